@@ -29,9 +29,10 @@
 /* What this build can do (A13). 1: the main job. 2: rules, capacity, disarm, node remove. 3: definitions that
  * change while the VM runs, and why it ended. 4: disks that
  * move, and VMs that come from hosts outside of the cluster or go there. 5: alerts. 6: a disk witness, hosts
- * that reset themselves, guests that hang, an order of starts, replicas at other sites. */
+ * that reset themselves, guests that hang, an order of starts, replicas at other sites. 7: volumes, disk
+ * images and fence devices are verified. */
 #ifndef FEATURE_LEVEL
-#define FEATURE_LEVEL 6
+#define FEATURE_LEVEL 7
 #endif
 
 /* X(kind, key in the audit trail, who, feature level since which it exists: A13). New ones go to the end: a
