@@ -30,6 +30,7 @@ libagents_a_SOURCES = \
 	agents/growing.c agents/growing.h \
 	agents/image.c agents/image.h \
 	agents/imagelock.c agents/imagelock.h \
+	agents/volume_id.c agents/volume_id.h \
 	agents/inventory.c agents/inventory.h \
 	agents/job.c agents/job.h \
 	agents/kernlog.c agents/kernlog.h \
@@ -114,6 +115,7 @@ agents_VirtualMachine_LDADD = libagents.a libdomain.a libcommon.a $(JSON_LIBS) $
 
 agents_SharedVolume_SOURCES = agents/SharedVolume.c \
 	agents/lock_proof.c agents/lock_proof.h \
+	agents/volume_verify.c agents/volume_verify.h \
 	agents/device_volume.c agents/device_volume.h \
 	agents/network_volume.c agents/network_volume.h \
 	agents/exclusive_volume.c agents/exclusive_volume.h

@@ -35,6 +35,7 @@
 #include "network_volume.h"
 #include "ocf.h"
 #include "program.h"
+#include "volume_verify.h"
 
 #define STORAGE      "the volume's storage"
 #define LOCK_WAIT_MS 2000
@@ -231,6 +232,7 @@ static int works(void)
 
     if (rc == OCF_SUCCESS) {
         say_disks();
+        verify_advertise();
         rc = say_space();
     }
     return rc;
@@ -288,11 +290,12 @@ static int check_known(void)
 
     (void)snprintf(folder, sizeof folder, "%s/.clusterd", v.source);
     if (!ocf_bool("known") || stat(folder, &st) == 0) {
-        return OCF_SUCCESS;
+        return verify_storage(v.source);
     }
     if (errno != ENOENT) {
         return fail_errno(OCF_ERR_GENERIC, "look at", folder);
     }
+    ocf_say("different: empty");
     return ocf_fail(
         OCF_ERR_INSTALLED,
         "volume '%s' on %s: '%s' is not the volume: it has no folder '.clusterd'; is the storage mounted on "
@@ -395,7 +398,7 @@ static int keep_or_unmount(int *mounted)
     int rc = dead ? OCF_SUCCESS : look_at_both(&same);
 
     if (rc != OCF_SUCCESS || same) {
-        return rc;
+        return rc != OCF_SUCCESS ? rc : verify_storage(v.source);
     }
     rc = find_source();
     if (rc != OCF_SUCCESS) {
@@ -445,6 +448,9 @@ static int do_start(void)
             (void)umount2(v.path, UMOUNT_NOFOLLOW); /* a failed start leaves nothing */
         }
     }
+    if (rc == OCF_SUCCESS) {
+        verify_started(v.path, true);
+    }
     return rc;
 }
 
@@ -466,6 +472,7 @@ static int do_stop(void)
     int mounted;
 
     while ((mounted = mounts_at(v.path)) == 1) {
+        verify_stopping(v.path);
         if (unmount() == 0) {
             continue;
         }
@@ -522,13 +529,19 @@ static int start_exclusive(void)
     struct exclusive_volume e = exclusive();
     int rc = exclusive_volume_start(&e);
 
-    return rc == OCF_SUCCESS ? works() : rc;
+    rc = rc == OCF_SUCCESS ? verify_storage(v.path) : rc;
+    rc = rc == OCF_SUCCESS ? works() : rc;
+    if (rc == OCF_SUCCESS) {
+        verify_started(v.path, false);
+    }
+    return rc;
 }
 
 static int stop_exclusive(void)
 {
     struct exclusive_volume e = exclusive();
 
+    verify_stopping(v.path);
     return exclusive_volume_stop(&e);
 }
 
@@ -636,6 +649,32 @@ static int mount_source(void)
     return k != NULL ? locked(k->mount, BOUNDED_KILL) : rc;
 }
 
+/* ---- the nonce (D9) ---- */
+
+static int do_verify(void)
+{
+    if (mounts_at(v.path) != 1) {
+        return ocf_fail(OCF_ERR_GENERIC, "nothing is mounted at '%s'", v.path);
+    }
+    return verify_nonce(v.path);
+}
+
+/* It takes turns with its predecessor alone, so that a write that hangs is never overtaken. */
+static int verify(void)
+{
+    char name[NAME_MAX];
+    struct err e = ERR_INIT;
+    int rc = identify();
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    (void)snprintf(name, sizeof name, ".verify-%s", v.name);
+    return lock_take(ocf_get("lock_dir"), name, LOCK_WAIT_MS, &e) < 0
+               ? ocf_fail_err(OCF_ERR_GENERIC, &e)
+               : bounded_run(do_verify, BOUNDED_KILL, STORAGE, NULL);
+}
+
 /* ---- proofs of image locks (C5) ---- */
 
 static int do_hold(void)
@@ -708,6 +747,21 @@ static const struct ocf_param params[] = {
      "Refuse a source without the folder '.clusterd' that the first start of the volume has made: its "
      "storage is not "
      "mounted."},
+    {"cluster_id", OCF_STRING, "", false, false, "UUID of the cluster",
+     "32 hexadecimal digits. Empty: the storage is not verified."},
+    {"cluster", OCF_STRING, "", false, false, "name of the cluster", "Recorded on the volume as its owner."},
+    {"owner", OCF_STRING, "", false, false, "check, take or release",
+     "check: start refuses storage that belongs to another cluster; take: it does not; release: stop removes "
+     "this cluster as the owner."},
+    {"nonce", OCF_STRING, "0", false, false, "the volume's current nonce",
+     "Storage with a lower nonce is a copy: start refuses it, and verify does not write to it."},
+    {"write_nonce", OCF_STRING, "0", false, false, "the nonce that verify writes", "0: verify only reads."},
+    {"await_nonce", OCF_STRING, "0", false, false, "the nonce that verify expects",
+     "If it finds a lower one, verify reads again for a second."},
+    {"node_id", OCF_INTEGER, "0", false, false, "id of this node",
+     "Selects this node's blocks of the nonce file."},
+    {"storage_id", OCF_STRING, "", false, false, "id of the LVM group or Ceph cluster",
+     "As an earlier start has printed it. Storage with another id is refused."},
     {"proof", OCF_STRING, "proof", false, false, "name of a proof of locks",
      "Names the file .clusterd/NAME.lock of the volume on which lock-hold and lock-try meet."},
     {"hold_ms", OCF_INTEGER, "0", false, false, "how long lock-hold holds, ms",
@@ -724,6 +778,8 @@ static const struct ocf_action actions[] = {
     {"validate-all", 20, 0, validate, NULL},
     {"mount", 30, 0, mount_source,
      "mounts the source as /etc/fstab has it, if it is not mounted yet, and checks it as validate-all does."},
+    {"verify", 10, 0, verify,
+     "writes write_nonce if it is set, then reads the volume's nonce uncached and prints it."},
     {"lock-hold", 30, 0, lock_hold,
      "takes QEMU's image lock on a file of the volume, prints held (or refused), and keeps it until its "
      "standard input, if a "

@@ -23,6 +23,10 @@ static const struct ocf_param params[] = {
     {"volume_dir", OCF_STRING, "/var/lib/clusterd/volumes", false, false, "folder of the volumes",
      "Folder in which each shared volume has its own; a VM's own folder lies on the volume of its first "
      "disk. What a VM has elsewhere is its host's."},
+    {"cluster_id", OCF_STRING, "", false, false, "UUID of the cluster",
+     "Selects the nonce files of the volumes."},
+    {"nonces", OCF_STRING, "", false, false, "current nonces of the VM's volumes",
+     "VOLUME=NONCE VOLUME=NONCE …: the action does nothing if a volume has a lower nonce on this host."},
     {"launcher", OCF_INTEGER, "0", false, false, "pid of the process that launched the agent",
      "When set, an action that changes a VM does nothing if that process is no more its parent."},
     {"state_file", OCF_STRING, NULL, false, true, "path of the saved memory state",

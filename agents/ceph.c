@@ -45,9 +45,14 @@ static bool read_option(const char *conf, const char *name, char *out, size_t si
     return *out != '\0';
 }
 
+bool ceph_fsid(const char *conf, char *out, size_t size)
+{
+    return read_option(conf, "fsid", out, size);
+}
+
 bool ceph_cluster(const char *conf, char *out, size_t size)
 {
-    return read_option(conf, "fsid", out, size) || ceph_monitors(conf, out, size);
+    return ceph_fsid(conf, out, size) || ceph_monitors(conf, out, size);
 }
 
 bool ceph_monitors(const char *conf, char *out, size_t size)

@@ -11,6 +11,8 @@
 
 /* Which cluster it is, whatever host asks: its number, else its monitors. False: the file does not say. */
 bool ceph_cluster(const char *conf, char *out, size_t size);
+/* Its fsid. False: the file has none. */
+bool ceph_fsid(const char *conf, char *out, size_t size);
 /* Its monitors, as the file has them. */
 bool ceph_monitors(const char *conf, char *out, size_t size);
 /* The next monitor of such a list, which *at is moved behind: the host, and the port ("" if it names none).

@@ -5,11 +5,13 @@
 #include <string.h>
 
 #include "ceph.h"
+#include "common/name.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "ocf.h"
 #include "program.h"
 #include "server.h"
+#include "volume_verify.h"
 
 #define LOOK_MS 5000
 
@@ -38,6 +40,18 @@ static bool any_monitor(long ms, char why[256])
     return false;
 }
 
+/* D9: without an fsid the file names only monitors, and those may differ between hosts. */
+static int verify_ceph(void)
+{
+    char fsid[40], id[NAME_SIZE];
+
+    if (!ceph_fsid(CEPH_CONF, fsid, sizeof fsid)) {
+        return OCF_SUCCESS;
+    }
+    (void)snprintf(id, sizeof id, "Ceph cluster %s", fsid);
+    return verify_storage_id(id);
+}
+
 int network_volume_look(const char *name, const char *node, const char *source)
 {
     long ms = ocf_left_ms() / 2 < LOOK_MS ? ocf_left_ms() / 2 : LOOK_MS;
@@ -48,6 +62,9 @@ int network_volume_look(const char *name, const char *node, const char *source)
     if (!net_disk_read(source, &d)) {
         return ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': parameter 'source' is '%.200s'; " NET_DISK_HELP,
                         name, source);
+    }
+    if (d.host[0] == '\0' && verify_ceph() != OCF_SUCCESS) {
+        return OCF_ERR_INSTALLED;
     }
     good = d.host[0] == '\0'
                ? any_monitor(ms, why)

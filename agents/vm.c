@@ -13,6 +13,7 @@
 #include "netmount.h"
 #include "ocf.h"
 #include "owner.h"
+#include "volume_id.h"
 
 #define LOCK_WAIT_MS 5000
 #define ASK_MS       2000
@@ -116,8 +117,33 @@ void vm_note(void)
     lock_note(lock_fd, ocf_action());
 }
 
+/* D9: the storage may have been replaced since the cluster verified it. A read that fails delays a launch,
+ * but does not hold up a VM that already exists here. */
+static int check_volumes(void)
+{
+    struct err e = ERR_INIT;
+    int rc = volume_id_check_all(ocf_get("volume_dir"), ocf_get("cluster_id"), ocf_get("nonces"), &e);
+    bool absent = rc != RC_OK && qemu_find(vm.uuid) == 0;
+
+    if (rc != RC_REFUSED && !absent) {
+        return OCF_SUCCESS;
+    }
+    if (rc == RC_REFUSED) {
+        ocf_say("different: yes");
+    }
+    if (absent) {
+        ocf_say("begun: no");
+    }
+    return ocf_fail_err(OCF_ERR_GENERIC, &e);
+}
+
 static int locked(void)
 {
+    int rc = check_volumes();
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
     vm_note();
     return change();
 }

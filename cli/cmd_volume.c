@@ -11,8 +11,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ONLINE_POLL_MS 300
-#define ONLINE_MAX_MS  30000
+#define ONLINE_POLL_MS   300
+#define ONLINE_MAX_MS    30000
+#define ACCEPT_OTHERS_MS 5000 /* the other nodes may still see the old storage */
 
 static int run_list(struct cli *c)
 {
@@ -68,6 +69,9 @@ static void print_volume(struct json_object *v)
         return;
     }
     printf("  missing on   %s\n", out_join(out_get(v, "missing_on")));
+    if (out_length(out_get(v, "different_on")) > 0) {
+        printf("  different    storage on %s\n", out_join(out_get(v, "different_on")));
+    }
     printf("  image locks  %s\n",
            out_length(out_get(v, "nodes")) < 2 ? "not tried: it is on fewer than two nodes"
            : out_bool(v, "locks_proven")
@@ -104,6 +108,24 @@ static size_t count_active(struct cli *c, struct json_object *names)
     return n;
 }
 
+/* D9: a refused volume is not left behind. It was mounted nowhere, so its removal takes a moment. */
+static int refuse_owned(struct cli *c, const char *name, struct json_object *volume)
+{
+    struct json_object *result = NULL;
+    char hint[1024];
+    int rc = query_get(c, "volume remove", client_args("volume", name, NULL), &result, "remove the volume");
+
+    json_object_put(result);
+    (void)snprintf(hint, sizeof hint,
+                   "remove the volume from that cluster first. If that cluster no longer exists, repeat the "
+                   "command with --force: clusterctl volume add %s --force --type %s --source %s%s",
+                   name, out_text(volume, "type"), out_text(volume, "source"),
+                   out_length(out_get(volume, "agents")) > 0 ? " --agent …" : "");
+    return rc != 0 ? rc
+                   : cli_refuse(c, RC_REFUSED, hint, "cannot add volume '%s': '%s' belongs to cluster '%s'",
+                                name, out_text(volume, "source"), out_text(volume, "owner_cluster"));
+}
+
 /* Each node mounts the volume by itself; waits until all have, or one says why it cannot. A drained host may
  * lack the storage, for it may be off its cables: it does not need it yet. */
 static int wait_online(struct cli *c, const char *name, struct json_object **volume)
@@ -117,6 +139,9 @@ static int wait_online(struct cli *c, const char *name, struct json_object **vol
 
         if (rc != 0 || c->no_wait || strcmp(out_text(*volume, "state"), "online") == 0) {
             return rc;
+        }
+        if (!out_is_null(*volume, "owner_cluster")) {
+            return refuse_owned(c, name, *volume);
         }
         missing = out_length(out_get(*volume, "missing_on"));
         active = out_is_null(*volume, "error") ? missing : count_active(c, out_get(*volume, "missing_on"));
@@ -182,6 +207,9 @@ static int run_add(struct cli *c)
         (void)json_object_object_add(args, "agents", json_object_get(agents));
     }
     json_object_put(agents);
+    if (cli_flag(c, "force")) {
+        (void)json_object_object_add(args, "force", json_object_new_boolean(true));
+    }
     rc = query_get(c, "volume add", args, &result, what);
     json_object_put(result);
     rc = rc != 0 ? rc : wait_online(c, c->arg[0], &volume);
@@ -195,6 +223,59 @@ static int run_add(struct cli *c)
             say_cost(out_text(volume, "path"));
         }
         json_object_put(document);
+    }
+    json_object_put(volume);
+    return rc;
+}
+
+/* Waits until the accepted storage is verified on all nodes. */
+static int wait_accepted(struct cli *c, const char *name, struct json_object **volume)
+{
+    long max = c->timeout_ms >= 0 ? c->timeout_ms : ONLINE_MAX_MS;
+
+    for (long waited = 0;; waited += ONLINE_POLL_MS) {
+        int rc = query_get(c, "volume show", client_args("volume", name, NULL), volume, "show the volume");
+
+        if (rc != 0 || c->no_wait || strcmp(out_text(*volume, "state"), "online") == 0) {
+            return rc;
+        }
+        if (waited >= max || (out_length(out_get(*volume, "nodes")) > 0 && waited >= ACCEPT_OTHERS_MS)) {
+            return out_length(out_get(*volume, "nodes")) > 0
+                       ? RC_OK
+                       : cli_refuse(c, RC_TIMED_OUT, "clusterctl status shows the cause",
+                                    "volume '%s' is not online yet: %s", name, out_text(*volume, "error"));
+        }
+        json_object_put(*volume);
+        client_pause(c, ONLINE_POLL_MS);
+    }
+}
+
+static int run_accept(struct cli *c)
+{
+    struct json_object *result = NULL, *volume = NULL;
+    const char *name = c->arg[0];
+    char what[128];
+    int rc =
+        cli_confirm(c,
+                    "VMs on volume '%s' will start from the storage that is mounted now. If it is an older "
+                    "copy, everything that they wrote after the copy was made is lost.",
+                    name);
+
+    (void)snprintf(what, sizeof what, "accept the storage of volume '%.64s'", name);
+    if (rc == 0) {
+        rc = query_get(c, "volume accept", client_args("volume", name, "node", cli_value(c, "node"), NULL),
+                       &result, what);
+    }
+    json_object_put(result);
+    rc = rc != 0 ? rc : wait_accepted(c, name, &volume);
+    if (rc == 0 && (c->json || c->xml)) {
+        rc = run_show(c);
+    } else if (rc == 0) {
+        printf("%s: accepted, online on %s\n", name, out_join(out_get(volume, "nodes")));
+        if (out_length(out_get(volume, "missing_on")) > 0) {
+            printf("note: it is not online on %s; clusterctl status shows why\n",
+                   out_join(out_get(volume, "missing_on")));
+        }
     }
     json_object_put(volume);
     return rc;
@@ -264,11 +345,8 @@ static int run_remove(struct cli *c)
 }
 
 const struct cli_handler cmd_volume[] = {
-    {"volume list", run_list},
-    {"volume show", run_show},
-    {"volume add", run_add},
-    {"volume set", run_set},
-    {"volume drain", run_drain},
-    {"volume remove", run_remove},
-    {NULL, NULL},
+    {"volume list", run_list},     {"volume show", run_show},
+    {"volume add", run_add},       {"volume accept", run_accept},
+    {"volume set", run_set},       {"volume drain", run_drain},
+    {"volume remove", run_remove}, {NULL, NULL},
 };

@@ -433,7 +433,17 @@ static const struct command volume[] = {
              {.option = "source", .value = "PATH", .type = ARG_PATH, .key = "source", .needed = ALWAYS,
               .help = "a directory, at the same path on every node"},
              {.option = "secret", .value = "UUID", .type = ARG_TEXT, .key = "secret",
-              .help = "libvirt's secret for the server (type network)"}}},
+              .help = "libvirt's secret for the server (type network)"},
+             {.option = "force", .key = "force", .help = "even if the storage belongs to another cluster"}}},
+    {.name = "volume accept",
+     .summary = "use the storage of a volume that was restored on purpose",
+     .details = "The nodes continuously verify that they all see the storage that the cluster last used. A snapshot "
+                "or a restored backup of a whole volume is different storage, so no VM starts from it. This command "
+                "makes it the volume. Its VMs then start from the disks as they are there, and everything that "
+                "they wrote after the copy was made is lost. Asks first.",
+     .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS},
+             {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
+              .help = "the node that sees the right storage, if the nodes disagree"}}},
     {.name = "volume set",
      .summary = "change settings of a volume",
      .details = "limit=100M: disks that move to it are copied at most so fast, each of them; limit=none: as "

@@ -5,6 +5,7 @@
 #include "core/network.h"
 #include "core/site.h"
 #include "core/transition.h"
+#include "core/volume_identity.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -230,6 +231,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_WITHDRAWN] = REACH_NAMED,
     [EV_VM_DISKS] = REACH_SUBJECT,
     [EV_VOLUME_SEEN] = REACH_NAMED,
+    [EV_VOLUME_NONCE] = REACH_NAMED,
     [EV_NODE_LISTS] = REACH_NAMED,
     [EV_NODE_FORGOTTEN] = REACH_NAMED,
     [EV_CMD_VM_EDIT] = REACH_SUBJECT,
@@ -322,6 +324,7 @@ static int dispatch(struct apply *a)
         [EV_VM_DISKS] = apply_vm_disks,
         [EV_NODE_STOPPED] = apply_node_stopped,
         [EV_VOLUME_SEEN] = apply_volume_seen,
+        [EV_VOLUME_NONCE] = apply_volume_nonce,
         [EV_NODE_LISTS] = apply_node_lists,
         [EV_NODE_FORGOTTEN] = apply_node_forgotten,
         [EV_VM_ENDED] = apply_vm_ended,

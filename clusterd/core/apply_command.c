@@ -3,6 +3,7 @@
 #include "core/op/op.h"
 #include "core/network.h"
 #include "core/site.h"
+#include "core/volume_identity.h"
 
 #include <string.h>
 
@@ -99,6 +100,7 @@ int apply_command(struct apply *a)
         [EV_CMD_RULE_ADD] = cmd_rule_add,
         [EV_CMD_RULE_REMOVE] = cmd_rule_remove,
         [EV_CMD_VOLUME_SET] = cmd_volume_set,
+        [EV_CMD_VOLUME_ACCEPT] = cmd_volume_accept,
         [EV_CMD_ALERT_ADD] = cmd_alert_add,
         [EV_CMD_ALERT_REMOVE] = cmd_alert_remove,
         [EV_CMD_ALERT_TEST] = cmd_alert_test,

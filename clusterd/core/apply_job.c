@@ -12,6 +12,7 @@
 #include "core/op/op.h"
 #include "core/processor.h"
 #include "core/site.h"
+#include "core/volume_identity.h"
 
 #include <string.h>
 
@@ -93,7 +94,10 @@ static int check_place(struct apply *a, const struct vm *vm, uint32_t node)
         return reject(a, RC_REFUSED, "D1: node '%s' has not said yet which disk '%.200s' is there",
                       a->s->node[node].name, vm_device(a->s, vm));
     }
-    return check_mounted(a, vm, node) != 0 ? a->out->rc : check_has_disks(a, vm, node);
+    if (check_mounted(a, vm, node) != 0 || check_volumes_verified(a, vm, node) != 0) {
+        return a->out->rc;
+    }
+    return check_has_disks(a, vm, node);
 }
 
 static bool saved_usable(const struct vm *vm)

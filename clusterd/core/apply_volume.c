@@ -4,6 +4,7 @@
 #include "core/exclusive.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
+#include "core/volume_identity.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -56,6 +57,7 @@ void volume_forget(struct volume *v, uint32_t node)
     v->refused &= others;
     v->granted &= others;
     v->proven[node] = 0;
+    identity_forget(v, node);
     for (uint32_t i = 1; i <= NODES_MAX; i++) {
         v->proven[i] &= others;
     }
@@ -93,7 +95,12 @@ int apply_volume_seen(struct apply *a)
         v->size_bytes = event_get_u64(e, "size_bytes", v->size_bytes);
         v->free_bytes = event_get_u64(e, "free_bytes", v->free_bytes);
         note_luns(a, v, e->node);
+        identity_learn(a, v);
         v->written |= v->lost != 0 ? NODE_BIT(e->node) : 0;
+        return 0;
+    }
+    if (a->s->level >= IDENTITY_LEVEL && event_get(e, "different") != NULL) {
+        identity_differs(a, v, e->node);
         return 0;
     }
     state_touch(a->s, NULL);
@@ -156,9 +163,6 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
 {
     node_set bit = NODE_BIT(j->node);
 
-    v->busy &= ~bit;
-    v->size_bytes = event_get_u64(a->e, "size_bytes", v->size_bytes);
-    v->free_bytes = event_get_u64(a->e, "free_bytes", v->free_bytes);
     if (volume_is_exclusive(v)) {
         exclusive_result(a, v, j);
         return;
@@ -174,7 +178,7 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
                     a->s->node[j->node].name, a->e->text ? a->e->text : "no reason given");
         if (event_get(a->e, "dead") != NULL && a->s->level >= 6) {
             volume_dies(a, v, j->node);
-        } else {
+        } else if (a->s->level < IDENTITY_LEVEL || !identity_is_other_storage(a->e)) {
             start_failed(a, v, j);
         }
         if (j->kind == JOB_VOLUME_STOP) {
@@ -203,7 +207,13 @@ void volume_result(struct apply *a, const struct job *j)
     if (v != NULL && is_lock(j->kind)) {
         result_lock(a, v, j);
     } else if (v != NULL) {
+        bool first = v->size_bytes == 0;
+
+        v->busy &= ~NODE_BIT(j->node);
+        v->size_bytes = event_get_u64(a->e, "size_bytes", v->size_bytes);
+        v->free_bytes = event_get_u64(a->e, "free_bytes", v->free_bytes);
         result_volume(a, v, j);
+        identity_job_ended(a, v, j, first);
     }
     volumes_remove(a);
 }

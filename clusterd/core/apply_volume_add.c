@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/net_disk.h"
+#include "core/volume_identity.h"
 
 static int check_path(struct apply *a, const char *source)
 {
@@ -167,6 +168,9 @@ int cmd_volume_add(struct apply *a)
     } else if (volume_is_exclusive(v)) {
         text_copy(v->agents, sizeof v->agents, event_get(a->e, "agents"));
         exclusive_added(a->s, v);
+    }
+    if ((a->e->flags & EVF_FORCE) != 0 && a->s->level >= IDENTITY_LEVEL) {
+        v->id.accepted = ~(node_set)0; /* D9: even if it belongs to another cluster */
     }
     if (state_add_volume(a->s, v) != 0) {
         free(v);

@@ -2,6 +2,27 @@
 #include "core/codec.h"
 #include "core/processor.h"
 
+static void c_identity(struct codec *c, struct volume_identity *id)
+{
+    c_bool(c, &id->has_nonce);
+    c_u64(c, &id->current);
+    c_u64(c, &id->pending);
+    c_node_id(c, &id->writer);
+    c_bool(c, &id->written);
+    c_bool(c, &id->full);
+    c_bool(c, &id->disputed);
+    c_u64(c, &id->eligible);
+    c_u64(c, &id->dissent);
+    c_u64(c, &id->unverified);
+    c_u64(c, &id->unknown);
+    c_u64(c, &id->different);
+    c_u64(c, &id->accepted);
+    c_u64(c, &id->accepted_at);
+    C_STR(c, id->storage);
+    C_STR(c, id->owner);
+    C_STR(c, id->error);
+}
+
 void c_volume(struct codec *c, struct volume *v)
 {
     C_STR(c, v->name);
@@ -52,6 +73,9 @@ void c_volume(struct codec *c, struct volume *v)
                 c_i64(c, &v->lost_ms[i]);
             }
         }
+    }
+    if (c->level >= 7) {
+        c_identity(c, &v->id);
     }
 }
 

@@ -19,6 +19,7 @@ struct applied {
     uint64_t op;        /* operation that the command began, or 0 */
     const char *broken; /* a state moved as no rule allows (transition.h): NULL, or what is wrong */
     bool alarm;         /* worth an operator's attention: err.msg says what, though rc may be 0 */
+    bool routine;       /* a periodic check that found nothing: it is left out of the audit trail */
 };
 
 /* Folds e, the entry at (term, index), into s. Total and deterministic: what cannot be is rejected with a

@@ -1,6 +1,7 @@
 /* decide_volume.c - a volume belongs on every node (REQ-C1), and its image locks are to be proven (C5). */
 #include "core/disk_fence.h"
 #include "core/exclusive.h"
+#include "core/volume_identity.h"
 
 /*
  * Only a volume's very first start may take an empty folder for it: what a host shows later where its storage
@@ -43,7 +44,7 @@ node_set volume_provable(const struct decide *d, const struct volume *v)
 
     /* A device's locks end at its host, and what one node mounts has nothing to prove. */
     for (uint32_t id = 1; id <= NODES_MAX && volume_has_files(v) && !volume_is_exclusive(v); id++) {
-        if (decide_ready(d, id) && (v->online & ~v->unproven & NODE_BIT(id)) != 0) {
+        if (decide_ready(d, id) && (volume_verified(v) & ~v->unproven & NODE_BIT(id)) != 0) {
             set |= NODE_BIT(id);
         }
     }

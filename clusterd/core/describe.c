@@ -2,6 +2,7 @@
 #include "core/disk_fence.h"
 #include "core/core.h"
 #include "core/state_edit.h"
+#include "core/volume_identity.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -329,6 +330,8 @@ static bool describe_cluster(const struct state *s, const struct event *e, char 
         text_format(out, size, "volume '%s' %s on node '%s'%s%s", e->subject,
                     e->num == 0 ? "works" : "has failed", node_name(s, e->node), e->text ? ": " : "",
                     e->text ? e->text : "");
+    } else if (e->kind == EV_VOLUME_NONCE) {
+        describe_nonce(e, node_name(s, e->node), out, size);
     } else if (e->kind == EV_WITHDRAWN) {
         text_format(out, size, "%s%s%s from node '%s' is withdrawn: it was not committed in time",
                     e->text ? e->text : "?", e->subject[0] ? " " : "", e->subject, node_name(s, e->node));

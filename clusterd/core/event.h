@@ -207,7 +207,11 @@
     /* a host's certificates: node, text = what is wrong; kv serials, tls=no */                              \
     X(EV_NODE_CERTIFICATE, "node-certificate", 'F', 6)                                                       \
     /* what was done that a live migration ends: node, subject, id = its operation, text */                  \
-    X(EV_VM_STEP, "vm-step", 'F', 6)
+    X(EV_VM_STEP, "vm-step", 'F', 6)                                                                         \
+    /* D9: node, subject = volume, num = enum nonce_step, which says what index, id and text are */          \
+    X(EV_VOLUME_NONCE, "volume-nonce", 'F', 7)                                                               \
+    /* D9: the storage that a node sees becomes the volume: subject; to = that node or 0 */                  \
+    X(EV_CMD_VOLUME_ACCEPT, "volume-accept", 'C', 7)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "it rises by itself once every node runs a version that can"

@@ -4,6 +4,7 @@
 #include "core/op/op.h"
 #include "core/place_impl.h"
 #include "core/processor.h"
+#include "core/volume_identity.h"
 
 #include <string.h>
 
@@ -113,7 +114,9 @@ static const struct volume *volume_saved_on(const struct state *s, const struct 
 /* The nodes where the VM finds it. */
 static node_set online_for(const struct decide *d, const struct vm *vm, const struct volume *v)
 {
-    return volume_is_exclusive(v) ? exclusive_offers(d, vm, v) : v->online;
+    node_set unusable = v->online & ~volume_usable(v); /* D9 */
+
+    return (volume_is_exclusive(v) ? exclusive_offers(d, vm, v) : v->online) & ~unusable;
 }
 
 static bool is_online(const struct decide *d, const struct vm *vm, const struct volume *v, uint32_t node,
@@ -121,6 +124,10 @@ static bool is_online(const struct decide *d, const struct vm *vm, const struct 
 {
     if ((online_for(d, vm, v) & NODE_BIT(node)) != 0) {
         return true;
+    }
+    if ((v->online & ~volume_usable(v) & NODE_BIT(node)) != 0) {
+        volume_why_unusable(v, node, soon, why);
+        return false;
     }
     if (volume_is_exclusive(v)) {
         exclusive_say(d, v, node, soon, why);

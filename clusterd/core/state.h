@@ -368,6 +368,27 @@ struct vm {
     enum tally_cause down_by;
 };
 
+/* D9: which nodes are known to see a volume's storage (volume_identity.h). Level 7. */
+struct volume_identity {
+    bool has_nonce;          /* its agent stores a nonce on it */
+    uint64_t current;        /* storage with a lower nonce is not the volume; 0: there is none yet */
+    uint64_t pending;        /* the last nonce that was announced */
+    uint32_t writer;         /* of the pending nonce; 0: no round is open */
+    bool written;            /* the writer has read it back */
+    bool full;               /* there was no space for the last one */
+    bool disputed;           /* two nodes saw different storage, and no third one decided */
+    node_set eligible;       /* had mounted the volume when the pending nonce was announced */
+    node_set dissent;        /* did not find the written nonce */
+    node_set unverified;     /* have mounted it, and not read a new nonce since */
+    node_set unknown;        /* their last read failed */
+    node_set different;      /* see different storage */
+    node_set accepted;       /* their next start takes the storage as it is … */
+    uint64_t accepted_at;    /* … by the command in this entry */
+    char storage[NAME_SIZE]; /* of a volume without files: the id that its storage reports */
+    char owner[NAME_SIZE];   /* the other cluster that the storage of a new volume belongs to */
+    char error[TEXT_SIZE];   /* of the last read that failed */
+};
+
 struct volume {
     char name[NAME_SIZE];
     char type[NAME_SIZE]; /* "directory", or level 6: "device", "network", "exclusive" */
@@ -408,6 +429,7 @@ struct volume {
     node_set dead; /* it works there again, but those who have files of its dead mount open are in its way */
     uint64_t lost_at[NODES_MAX + 1];
     int64_t lost_ms[NODES_MAX + 1];
+    struct volume_identity id;
     /* Derived: … that are being started from it, as the round of decisions counts them. */
     uint32_t booting;
 };

@@ -10,6 +10,7 @@
 #include "service/view_impl.h"
 
 #include "config.h"
+#include "core/volume_identity.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -336,13 +337,13 @@ static uint64_t low_of(const struct volume *vol, node_set online)
 
 static uint64_t nodes_of(const struct volume *vol, node_set online)
 {
-    return (uint64_t)__builtin_popcountll(online & vol->online);
+    return (uint64_t)__builtin_popcountll(online & volume_verified(vol));
 }
 
 static uint64_t missing_of(const struct volume *vol, node_set online)
 {
-    return volume_is_exclusive(vol) ? vol->online == 0
-                                    : (uint64_t)__builtin_popcountll(online & ~vol->online);
+    return volume_is_exclusive(vol) ? volume_verified(vol) == 0
+                                    : (uint64_t)__builtin_popcountll(online & ~volume_verified(vol));
 }
 
 static void add_volumes(struct families *f)

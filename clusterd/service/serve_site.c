@@ -6,6 +6,7 @@
 
 #include "core/site.h"
 #include "service/view_impl.h"
+#include "core/volume_identity.h"
 
 /* ---- sites ---- */
 
@@ -198,7 +199,7 @@ static bool is_calm(const struct state *s)
 /* This node starts the copies, one at a time: the first one that has the volume. */
 static bool is_to_prove(const struct view *v, const struct site *site, const struct volume *vol)
 {
-    node_set earlier = vol->online & view_nodes_online(v->s) & (NODE_BIT(v->world.self) - 1);
+    node_set earlier = volume_verified(vol) & view_nodes_online(v->s) & (NODE_BIT(v->world.self) - 1);
 
     return site->prove && v->quorate && earlier == 0 && is_calm(v->s);
 }
@@ -207,7 +208,7 @@ static void put_work_site(const struct view *v, const struct site *site, struct 
 {
     struct json_object *o = json_object_new_object();
     const struct volume *vol = state_volume(v->s, site->volume);
-    bool here = vol != NULL && !vol->removing && (vol->online & NODE_BIT(v->world.self)) != 0;
+    bool here = vol != NULL && !vol->removing && (volume_verified(vol) & NODE_BIT(v->world.self)) != 0;
 
     view_put(o, "name", json_object_new_string(site->name));
     view_put(o, "addresses", json_object_new_string(site->addresses));

@@ -83,6 +83,7 @@ static int c_volume_add(struct call *c, struct json_object **result)
         err_hint(c->err, "it is the directory where each node sees the shared file system, e.g. /srv/vms");
         return RC_USAGE;
     }
+    c->event.flags |= arg_flag(c, "force") ? EVF_FORCE : 0;
     rc = fill_word(c, "type");
     rc = rc != 0 ? rc : fill_word(c, "source");
     rc = rc != 0 ? rc : fill_secret(c);
@@ -90,10 +91,19 @@ static int c_volume_add(struct call *c, struct json_object **result)
     return rc != 0 ? rc : event_putf(&c->event, "path", "%s/%s", c->ctx->volume_dir, c->event.subject);
 }
 
+static int c_volume_accept(struct call *c, struct json_object **result)
+{
+    const struct node *n = arg_node(c, "node");
+
+    c->event.to = n != NULL ? n->id : 0;
+    return fill_subject(c, result);
+}
+
 const struct handler volume_handlers[] = {
     {"volume list", EV_NONE, q_volume_list},
     {"volume show", EV_NONE, q_volume_show},
     {"volume add", EV_CMD_VOLUME_ADD, c_volume_add},
+    {"volume accept", EV_CMD_VOLUME_ACCEPT, c_volume_accept},
     {"volume remove", EV_CMD_VOLUME_REMOVE, fill_subject},
     {.name = NULL},
 };

@@ -1,6 +1,7 @@
 /* view_object.c - nodes, VMs, volumes, fence devices and rules as documents. */
 #include "core/processor.h"
 #include "service/view_impl.h"
+#include "core/volume_identity.h"
 
 #include <string.h>
 
@@ -221,20 +222,20 @@ struct json_object *view_vms(const struct view *v)
 
 static const char *volume_state(const struct state *s, const struct volume *vol)
 {
-    node_set all = view_nodes_online(s);
+    node_set all = view_nodes_online(s), online = volume_verified(vol);
 
     if (vol->removing) {
         return "removing";
     }
-    if (((vol->online & all) == all && all != 0) || (volume_is_exclusive(vol) && vol->online != 0)) {
+    if (((online & all) == all && all != 0) || (volume_is_exclusive(vol) && online != 0)) {
         return "online";
     }
-    return (vol->online & all) != 0 ? "partial" : "offline";
+    return (online & all) != 0 ? "partial" : "offline";
 }
 
 node_set volume_missing(const struct state *s, const struct volume *vol)
 {
-    return volume_is_exclusive(vol) ? 0 : view_nodes_online(s) & ~vol->online;
+    return volume_is_exclusive(vol) ? 0 : view_nodes_online(s) & ~volume_verified(vol);
 }
 
 static uint32_t lowest(node_set set)
@@ -278,7 +279,7 @@ static struct json_object *agents_of(const struct volume *vol)
 struct json_object *view_volume(const struct view *v, const struct volume *vol, bool full)
 {
     struct json_object *o = json_object_new_object();
-    node_set online = vol->online & view_nodes_online(v->s);
+    node_set online = volume_verified(vol) & view_nodes_online(v->s);
 
     view_put_text(o, "name", vol->name);
     view_put_text(o, "type", vol->type);
@@ -310,6 +311,9 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
         view_put_int(o, "copy_rate", vol->copy_rate);
         view_put_text(o, "drains_to", vol->drains_to);
         view_put(o, "missing_on", view_node_names(v, volume_missing(v->s, vol)));
+        view_put(o, "different_on", view_node_names(v, vol->id.different));
+        view_put_text(o, "owner_cluster", vol->id.owner);
+        view_put_int(o, "nonce", vol->id.current);
         view_put_bool(o, "locks_proven", locks_proven(vol, online));
     }
     return o;

@@ -2,6 +2,7 @@
 #include "service/view_impl.h"
 
 #include "core/lost_path.h"
+#include "core/volume_identity.h"
 
 #include <stdio.h>
 
@@ -85,12 +86,89 @@ static void loss_problems(const struct view *v, const struct volume *vol, struct
     }
 }
 
+/* D9 */
+static void different_problem(const struct view *v, const struct volume *vol, struct json_object *list)
+{
+    node_set different = vol->id.different;
+    char names[400], others[400], hint[TEXT_SIZE];
+    const char *verb = (different & (different - 1)) == 0 ? "sees" : "see";
+
+    (void)view_names_text(v, different, names, sizeof names);
+    if (vol->id.owner[0] != '\0') {
+        text_format(hint, sizeof hint,
+                    "if that cluster no longer uses it: clusterctl volume accept %s; otherwise: clusterctl "
+                    "volume remove %s",
+                    vol->name, vol->name);
+        view_put_problem(list, vol->name, hint, "volume '%s' is offline: its storage belongs to cluster '%s'",
+                         vol->name, vol->id.owner);
+    } else if (vol->id.disputed) {
+        text_format(
+            hint, sizeof hint,
+            "mount the same storage on all nodes, or name the node that sees the right one: clusterctl "
+            "volume accept %s --node NODE",
+            vol->name);
+        view_put_problem(list, vol->name, hint,
+                         "volume '%s' is offline: the nodes see different storage at '%s', and the cluster "
+                         "cannot tell which is current; no VM starts from it",
+                         vol->name, vol->source);
+    } else if (volume_verified(vol) != 0) {
+        text_format(
+            hint, sizeof hint,
+            "mount the same storage as on %s (compare /etc/fstab and the array's mappings); the volume "
+            "then comes online automatically",
+            view_names_text(v, volume_verified(vol), others, sizeof others));
+        view_put_problem(list, vol->name, hint,
+                         "volume '%s' is not on %s, which %s different storage at '%s' (a snapshot, an old "
+                         "mirror or an empty mount point); no VM starts or migrates there",
+                         vol->name, names, verb, vol->source);
+    } else {
+        text_format(hint, sizeof hint,
+                    "mount the current storage; if you restored the volume on purpose: clusterctl volume "
+                    "accept %s",
+                    vol->name);
+        view_put_problem(
+            list, vol->name, hint,
+            "volume '%s' is offline: %s %s different storage at '%s' than the cluster last used (a "
+            "snapshot, an old mirror or an empty mount point); no VM starts from it",
+            vol->name, names, verb, vol->source);
+    }
+}
+
+static void identity_problems(const struct view *v, const struct volume *vol, struct json_object *list)
+{
+    char names[400];
+
+    if (vol->id.different != 0 || vol->id.disputed) {
+        different_problem(v, vol, list);
+    }
+    for (unsigned i = 0; i < v->s->vms && vol->id.different != 0; i++) {
+        const struct vm *vm = v->s->vm[i];
+        node_set on = vm_claim_set(vm) & vol->id.different & ~vol->lost;
+
+        if (on != 0 && view_is_on_volume(v->s, vm, vol)) {
+            view_put_problem(
+                list, vm->name,
+                "fix the mount on that node before you stop or migrate the VM: its latest writes "
+                "may be on either storage",
+                "VM '%s' is running on %s, which sees different storage as volume '%s'", vm->name,
+                view_names_text(v, on, names, sizeof names), vol->name);
+        }
+    }
+    if (vol->id.unknown != 0) {
+        view_put_problem(
+            list, vol->name, "check the connection to the storage; the check is repeated every 5 s",
+            "volume '%s' cannot be verified on %s, so no VM starts or migrates there for now: %s", vol->name,
+            view_names_text(v, vol->id.unknown, names, sizeof names), vol->id.error);
+    }
+}
+
 void view_volume_problems(const struct view *v, struct json_object *list)
 {
     for (unsigned i = 0; i < v->s->volumes; i++) {
         const struct volume *vol = v->s->volume[i];
-        node_set missing = volume_missing(v->s, vol) & ~vol->lost;
+        node_set missing = volume_missing(v->s, vol) & ~vol->lost & ~vol->id.different & ~vol->online;
 
+        identity_problems(v, vol, list);
         exclusive_problem(v, vol, list);
         loss_problems(v, vol, list);
         if (missing != 0 && !vol->removing) {

@@ -47,6 +47,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/shell_impl.h \
 	clusterd/shell/status.c clusterd/shell/status.h \
 	clusterd/shell/trail.c clusterd/shell/trail.h \
+	clusterd/shell/volume_check.c clusterd/shell/volume_check.h \
 	clusterd/shell/volumes.c clusterd/shell/volumes.h \
 	clusterd/shell/witness.c clusterd/shell/witness.h \
 	clusterd/shell/watchdog.c clusterd/shell/watchdog.h \

@@ -10,6 +10,7 @@
 #include "shell/alerting.h"
 #include "shell/fencing.h"
 #include "shell/live.h"
+#include "core/volume_identity.h"
 
 #define LOG_LINES_MAX 20
 #define LOG_LINE_MAX  300
@@ -135,6 +136,7 @@ static int start_vm_job(struct jobs *js, struct run *r)
         base_put(js->base, &param, "files", "%llu",
                  (unsigned long long)(vm->files != NULL ? vm->files[js->base->cfg.self] : 0));
     }
+    volume_checks_put_vm(js->volumes->checks, vm, r->job.kind, &param);
     if (r->job.kind == JOB_START && vm->cpu_model[0] != '\0') {
         base_put(js->base, &param, "cpu_model", "%s", vm->cpu_model);
     }
@@ -168,10 +170,11 @@ static int start_vm_job(struct jobs *js, struct run *r)
         if (r->job.flags & EVF_PAUSED) {
             base_put(js->base, &param, "migrate_paused", "1");
         }
-        if ((r->job.flags & EVF_PAUSED) == 0 || (r->job.flags & EVF_LOSS) != 0) {
-            /* libvirt knows few file systems as shared. The cluster has seen that these are: a lock that one
-             * end held was refused at the other (C5). D8: or else the VM would start cold on the same disk.
-             */
+        if (vm_storage_is_shared(js->replica->st, vm, r->job.node, r->job.to) ||
+            (r->job.flags & EVF_PAUSED) == 0 || (r->job.flags & EVF_LOSS) != 0) {
+            /* libvirt recognises few file systems as shared. Both nodes have read the same nonce (D9);
+             * without one, proven image locks show it (C5). D8: otherwise the VM would start cold on the same
+             * disk. */
             base_put(js->base, &param, "migrate_unsafe", "1");
         }
     }
@@ -209,6 +212,7 @@ static int start_volume_job(struct jobs *js, struct run *r)
     if (r->job.kind == JOB_VOLUME_START && v->size_bytes != 0) {
         base_put(js->base, &param, "known", "1"); /* some node has written to it before */
     }
+    volume_checks_put(js->volumes->checks, v, &r->job, &param);
     if (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY) {
         base_put(js->base, &param, "proof", "image-%u",
                  r->job.kind == JOB_LOCK_HOLD ? r->job.node : r->job.to);
@@ -378,7 +382,7 @@ void jobs_cancel(struct jobs *js)
     for (struct run *r = js->runs->first; r != NULL; r = r->next) {
         const struct node *to = state_node(js->replica->st, r->job.to);
         const struct op *o = state_op(js->replica->st, r->job.op);
-
+        const struct vm *vm = to != NULL ? state_vm(js->replica->st, r->job.subject) : NULL;
         bool copies = job_row(r->job.kind)->time == TIME_COPY;
         bool warm = r->job.kind == JOB_SAVE && (r->job.flags & EVF_WARM) != 0;
 
@@ -401,8 +405,12 @@ void jobs_cancel(struct jobs *js)
         if (r->purpose != RUN_JOB || (r->job.kind != JOB_MIGRATE && !copies && !warm) || r->cancelled) {
             continue;
         }
-        if ((to != NULL && (to->state == NODE_UNCLEAN || to->state == NODE_OFFLINE)) ||
-            (o != NULL && ((o->cancel && !r->clears_up) || (copies && o->state >= OPS_DONE)))) {
+        if (to != NULL && vm != NULL && vm_storage_differs(js->replica->st, vm, to->id)) { /* D9 */
+            base_log(js->base, LOG_L_NOTICE, "%s '%s' is aborted: node '%s' sees different storage",
+                     job_row(r->job.kind)->word, r->job.subject, to->name);
+            run_cancel(js->runs, r);
+        } else if ((to != NULL && (to->state == NODE_UNCLEAN || to->state == NODE_OFFLINE)) ||
+                   (o != NULL && ((o->cancel && !r->clears_up) || (copies && o->state >= OPS_DONE)))) {
             base_log(js->base, LOG_L_NOTICE, "%s '%s' is ended: %s", job_row(r->job.kind)->word,
                      r->job.subject, o != NULL && o->cancel ? "cancelled" : "that node is lost");
             run_cancel(js->runs, r);
@@ -485,7 +493,9 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
         obs = job_untouched(&r->job);
         inventory_ask(js->inventory, true); /* does libvirt answer? */
     }
-    if (vm != NULL && r->code != 0 && (job_is_launch(r->job.kind) || r->job.kind == JOB_RESUME)) {
+    if (vm != NULL && r->code != 0 &&
+        (job_is_launch(r->job.kind) || r->job.kind == JOB_RESUME ||
+         event_get(&r->result, "different") != NULL)) {
         volumes_doubt(js->volumes, vm);
     }
     if (vm != NULL && r->code != 0 && job_is_launch(r->job.kind)) {

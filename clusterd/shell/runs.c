@@ -254,7 +254,8 @@ int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, con
 {
     struct run_spec spec = {.agent = "SharedVolume", .action = action, .timeout_ms = timeout_ms};
 
-    spec.serial = v->path;
+    /* Starts wait for `verify`, so it must not queue behind a lock test. */
+    spec.serial = r->purpose == RUN_VERIFY ? NULL : v->path;
     base_put(rs->base, param, "name", "%s", v->name);
     base_put(rs->base, param, "path", "%s", v->path);
     base_put(rs->base, param, "type", "%s", v->type);
@@ -276,10 +277,11 @@ int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, con
 void run_keep_output(struct runs *rs, struct run *r, const struct run_result *res)
 {
     /* The rest is for people who run the agent by hand. */
-    static const char *const keys[] = {
-        "size_bytes", "free_bytes", "lock",   "conflict", "begun",  "switched", "left",
-        "copied",     "stays",      "there",  "host",     "abroad", "settled",  "luns",
-        "dead",       "network",    "passed", "migrated", "tried",  "saved",    "restored"};
+    static const char *const keys[] = {"size_bytes", "free_bytes", "lock",     "conflict",  "begun",
+                                       "switched",   "left",       "copied",   "stays",     "there",
+                                       "host",       "abroad",     "settled",  "luns",      "dead",
+                                       "network",    "passed",     "migrated", "tried",     "saved",
+                                       "restored",   "different",  "owner",    "has_nonce", "storage_id"};
     static const char behind[] = "behind: "; /* one for each file */
     const char *at = res->output, *line;
     char value[TEXT_SIZE];

@@ -23,6 +23,7 @@ enum run_purpose {
     RUN_SYNC,         /* C4: are the last writes of a VM that has ended on its volumes? */
     RUN_LAST_SYNC,    /* … before the result of its job is told */
     RUN_VOLUME,       /* does a volume that is mounted still work? */
+    RUN_VERIFY,       /* D9: is it still the same storage as on the other nodes? */
     RUN_SEEK,         /* has the storage come that a volume could not be started without? */
     RUN_GUESTS,       /* do the guests of VMs answer? */
     RUN_CERTIFICATES, /* are those of this host good? */

@@ -16,6 +16,7 @@ static void on_applied(void *ctx, const struct event *e, const struct applied *a
     counts_consider(&sh->counts);
     presence_applied(&sh->presence, e, a);
     inventory_applied(&sh->inventory, e, a);
+    volume_checks_applied(&sh->volume_checks, e, a);
     volumes_applied(&sh->volumes, e, a);
     places_applied(&sh->places, e);
     guests_applied(&sh->guests, e);
@@ -108,7 +109,10 @@ static void join_facts(struct shell *sh)
         .base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
     sh->firmware = (struct firmware){.base = &sh->base, .replica = &sh->replica, .runs = &sh->runs};
     sh->writes = (struct writes){.base = &sh->base, .replica = &sh->replica, .runs = &sh->runs};
+    sh->volume_checks = (struct volume_checks){
+        .base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
     sh->volumes = (struct volumes){.base = &sh->base,
+                                   .checks = &sh->volume_checks,
                                    .replica = &sh->replica,
                                    .witness = &sh->witness,
                                    .outbox = &sh->outbox,
@@ -252,6 +256,7 @@ void shell_free(struct shell *sh)
         follow_fini(&sh->follow);
         firmware_fini(&sh->firmware);
         places_fini(&sh->places);
+        volume_checks_fini(&sh->volume_checks);
         guests_fini(&sh->guests);
         self_stop_fini(&sh->self_stop);
         writes_fini(&sh->writes);
@@ -307,6 +312,7 @@ void shell_settle(struct shell *sh)
         certificates_consider(&sh->certificates);
         processors_consider(&sh->processors);
         volumes_consider(&sh->volumes);
+        volume_checks_consider(&sh->volume_checks);
         remote_consider(&sh->remote);
         self_stop_consider(&sh->self_stop);
         departure_consider(&sh->departure);
@@ -339,6 +345,7 @@ uint64_t shell_next_ms(const struct shell *sh)
         certificates_next_ms(&sh->certificates),
         processors_next_ms(&sh->processors),
         volumes_next_ms(&sh->volumes),
+        volume_checks_next_ms(&sh->volume_checks),
         remote_next_ms(&sh->remote),
         places_next_ms(&sh->places),
         networks_next_ms(&sh->networks),

@@ -247,6 +247,9 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
     case RUN_VOLUME:
         volumes_done(&sh->volumes, r, res);
         break;
+    case RUN_VERIFY:
+        volume_checks_done(&sh->volume_checks, r, res);
+        break;
     case RUN_SEEK:
         volumes_sought(&sh->volumes, r, res);
         break;

@@ -33,6 +33,7 @@
  *   follow          the definitions of VMs that run here follow them
  *   firmware        what this host has of a new VM's UEFI variables and TPM
  *   writes          what a VM that has ended may have left in this host's page cache (C4)
+ *   volume_check    whether a volume is the same storage as on the other nodes (D9)
  *   volumes         whether the volumes still work
  *   bridges         which host bridges and libvirt networks are there
  *   places          what VMs take from this host (D1)
@@ -103,6 +104,7 @@ struct shell {
     struct follow follow;
     struct firmware firmware;
     struct writes writes;
+    struct volume_checks volume_checks;
     struct volumes volumes;
     struct places places;
     struct networks networks;

@@ -98,6 +98,10 @@ void trail_end(struct trail *t, const struct event *e, const struct journal_entr
     size_t len = strlen(row->text);
     const char *why;
 
+    if (a->routine) {
+        base_log(t->base, LOG_L_DEBUG, "%s", row->text);
+        return;
+    }
     row->time_ms = e->time_ms;
     row->term = entry->term;
     row->index = entry->index;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/disk_fence.h"
+#include "core/volume_identity.h"
 
 #define LOOK_MS      60000 /* on average */
 #define NOT_MOUNTED  7     /* OCF_NOT_RUNNING */
@@ -34,6 +35,7 @@ static int look(struct volumes *vs, struct run *r, const struct volume *v)
     struct event param;
 
     event_init(&param, EV_NONE);
+    volume_checks_put(vs->checks, v, NULL, &param);
     return run_volume_agent(vs->runs, r, v, "monitor", AGENT_LOOK_MS, &param);
 }
 
@@ -85,6 +87,7 @@ static void seek(struct volumes *vs, const struct volume *v)
     if (v->size_bytes != 0) {
         base_put(vs->base, &param, "known", "1");
     }
+    volume_checks_put(vs->checks, v, NULL, &param);
     if (run_volume_agent(vs->runs, r, v, "mount", SEEK_MOST_MS, &param) != 0) {
         run_free(vs->runs, r);
     }
@@ -186,6 +189,7 @@ void volumes_doubt(struct volumes *vs, const struct vm *vm)
 
         if (v != NULL) {
             begin(vs, v);
+            volume_checks_doubt(vs->checks, v);
         }
     }
 }
@@ -208,7 +212,8 @@ void volumes_applied(struct volumes *vs, const struct event *e, const struct app
     }
     if ((e->kind == EV_VOLUME_SEEN && e->num != 0) || (e->kind == EV_DEADLINE && e->num == DL_LOSS)) {
         vs->seek_ms = 0;
-    } else if (e->kind == EV_INVENTORY && e->node == vs->base->cfg.self && has_paused(e)) {
+    } else if ((e->kind == EV_INVENTORY && e->node == vs->base->cfg.self && has_paused(e)) ||
+               (e->kind == EV_LEVEL && e->num >= IDENTITY_LEVEL)) {
         vs->look_ms = 0;
     }
 }
@@ -239,6 +244,9 @@ static bool has_news(const struct volumes *vs, const struct volume *v, const str
     }
     if (v->lost != 0 && (v->written & NODE_BIT(vs->base->cfg.self)) == 0) {
         return true; /* D8 */
+    }
+    if (identity_is_news(v, e)) {
+        return true;
     }
     return (v->online & (NODE_BIT(vs->base->cfg.self) - 1)) == 0 &&
            (differs(v->size_bytes, size, size / 1024) ||

@@ -13,6 +13,7 @@
 
 #include "shell/proposals.h"
 #include "shell/runs.h"
+#include "shell/volume_check.h"
 #include "shell/witness.h"
 
 #define VOLUMES_SOUGHT 32 /* the storage of more is not looked for */
@@ -24,6 +25,7 @@ struct volumes {
     struct runs *runs;
     struct witness_link *witness;
     struct outbox *outbox;
+    struct volume_checks *checks;
     uint64_t look_ms; /* the next look */
     uint64_t seek_ms; /* … at what waits for its storage */
     uint64_t

@@ -53,7 +53,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/sim_known.c \
 	tests/sim/sim_witness.c \
 	tests/sim/sim_alone.c \
-	tests/sim/sim_loss.c \
+	tests/sim/sim_loss.c tests/sim/sim_stale.c \
 	tests/sim/sim_world.c
 tests_sim_sim_LDFLAGS = -Wl,--wrap=node_become,--wrap=op_become
 tests_sim_sim_LDADD = libshell.a libjournal.a libcore.a libcommon.a

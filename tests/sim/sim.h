@@ -59,6 +59,8 @@ struct sim {
     struct host hosts[HOSTS_MAX];
     struct vm_world vm[VMS_MAX];
     bool volume_locks[VOLUME_ALONE + 1]; /* image locks hold there */
+    uint64_t nonce[VOLUME_ALONE + 1];    /* on the real storage of each volume */
+    uint64_t restored_from[VOLUMES_MAX]; /* its nonce before all of it was restored; 0: it was not */
     bool alone;                          /* there is VOLUME_ALONE */
     struct agent *agents;
     uint64_t uids;
@@ -344,6 +346,15 @@ void loss_fences(const struct state *st, uint32_t node);
 bool loss_begins(const struct state *st);
 bool loss_lasts(const struct host *h, unsigned volume);
 bool loss_settled(char *why, size_t size); /* they have */
+
+/* sim_stale.c: a host mounts a copy of a volume (D9) */
+void stale_params(struct agent *a, const char *current, const char *write, const char *cluster);
+bool stale_mounts(struct agent *a);                         /* false: the agent has recognised a copy */
+bool stale_accept(struct event *e, const struct state *st); /* the operator accepts a restored volume */
+void stale_advertise(struct agent *a);
+void stale_verify(struct agent *a);
+bool stale_has(const struct vm_world *w, const struct images *set, const struct host *h);
+void stale_check(int vm, int host); /* it runs there */
 
 /* sim_abroad.c */
 bool abroad_has(const struct vm_world *w); /* that host has it, or could start it */

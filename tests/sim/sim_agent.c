@@ -658,6 +658,7 @@ static void read_params(struct agent *a, const struct run_spec *spec)
     }
     if (a->act >= ACT_MOUNT) {
         a->volume = (unsigned)strtoul(param(spec, "name") + strlen("vol"), NULL, 10);
+        stale_params(a, param(spec, "nonce"), param(spec, "write_nonce"), param(spec, "cluster_id"));
     }
     if (a->act == ACT_HOLD || a->act == ACT_TRY) {
         a->tag = strtoull(param(spec, "proof") + strlen("image-"), NULL, 10);

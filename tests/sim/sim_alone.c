@@ -8,7 +8,7 @@
 
 bool alone_is(const struct agent *a)
 {
-    return a->act >= ACT_MOUNT && a->volume == VOLUME_ALONE;
+    return a->act >= ACT_MOUNT && a->act != ACT_VERIFY && a->volume == VOLUME_ALONE;
 }
 
 /* Another agent has its lock on that host. */
@@ -56,6 +56,9 @@ void alone_act(struct agent *a)
     } else if (!*mounted) {
         agent_failed(a, "nothing is mounted there");
         a->code = VOLUME_ABSENT;
+    }
+    if (*mounted) {
+        stale_advertise(a);
     }
 }
 

@@ -193,6 +193,10 @@ struct host {
     int64_t wall_offset_ms;
     bool mounted[VOLUME_ALONE + 1];
     struct {
+        bool mounted;
+        uint64_t nonce, until;
+    } stale[VOLUMES_MAX]; /* a copy of the volume at its source (D9) */
+    struct {
         uint64_t since, until; /* it is lost */
         bool hangs;            /* … and whoever asks waits in the kernel; else it fails */
     } path[VOLUMES_MAX];       /* its way to each volume */
@@ -355,6 +359,7 @@ enum act {
     ACT_TRY,
     ACT_WATCH,
     ACT_SEEK,
+    ACT_VERIFY,
     ACTS
 };
 enum agent_fault {
@@ -393,7 +398,9 @@ struct agent {
     bool stays_paused;  /* it is to leave its VM paused */
     bool asked;         /* an operator asks for something in the moment in which it ends */
     uint64_t tag, life;
-    struct images defined; /* that its config names */
+    bool verifies;               /* the cluster verifies its volume … */
+    uint64_t nonce, write_nonce; /* … which has this nonce, and is to get that one */
+    struct images defined;       /* that its config names */
     char state_file[PATH_SIZE];
     int about;                            /* ACT_DISKS: the VM, of which it holds no lock */
     char path[PATHS_OF_AGENT][PATH_SIZE]; /* files that move, from and to in turns; or that are to go */

@@ -432,7 +432,7 @@ static void op_device(struct event *e, const struct state *st)
 static void op_node(struct event *e, const struct state *st)
 {
     e->node = (uint32_t)between(1, (uint64_t)sim.n);
-    if (chance(300) && op_confirm(e, st)) {
+    if (stale_accept(e, st) || (chance(300) && op_confirm(e, st))) {
         return;
     }
     if (chance(100)) {

@@ -100,6 +100,8 @@
     X(agents_slow)                                                                                           \
     X(agents_left_behind)                                                                                    \
     X(agents_orphaned)                                                                                       \
+    X(stale_mounts)                                                                                          \
+    X(volumes_restored)                                                                                      \
     X(volumes_died)                                                                                          \
     X(paths_lost)                                                                                            \
     X(paths_missed)                                                                                          \

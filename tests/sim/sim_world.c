@@ -50,6 +50,7 @@ void world_set(int vm, int host, enum q q)
             check_started(vm, host);
             loss_started(vm, host);
         }
+        stale_check(vm, host);
         check_resumed(vm, host);
         check_memory(vm, host, old == Q_PAUSED);
         check_followed(vm, host);
@@ -719,6 +720,9 @@ static void needs(struct agent *a)
 
 static void mount_volume(struct agent *a)
 {
+    if (!stale_mounts(a)) {
+        return;
+    }
     sim.hosts[a->host].mounted[a->volume] = true;
     agent_say(a, "size_bytes: 1000000\nfree_bytes: 500000\n");
 }
@@ -734,6 +738,7 @@ static void watch_volume(struct agent *a)
 
     if (sim.hosts[a->host].mounted[a->volume]) {
         agent_say(a, "size_bytes: 1000000\nfree_bytes: %llu\n", 500000 - (unsigned long long)written);
+        stale_advertise(a);
     } else {
         agent_failed(a, "what was mounted there has died");
     }
@@ -809,6 +814,7 @@ const struct action acts[ACTS] = {
     [ACT_TRY] = {"SharedVolume", "lock-try", 10, 50, false, lock_try},
     [ACT_WATCH] = {"SharedVolume", "monitor", 10, 50, false, watch_volume},
     [ACT_SEEK] = {"SharedVolume", "mount", 10, 50, false, seek_volume},
+    [ACT_VERIFY] = {"SharedVolume", "verify", 2, 30, false, stale_verify},
 };
 
 void world_start_by_hand(int vm, int host)
@@ -827,7 +833,7 @@ void world_start_by_hand(int vm, int host)
         }
     }
     if (h->on && !h->paused && h->libvirt && images_mounted(w, w->last, h) && !w->known && !abroad_has(w) &&
-        !w->at_site) {
+        !w->at_site && !stale_has(w, &w->last, h)) {
         sim.stats.started_by_hand++;
         w->by_hand |= NODE_BIT(host + 1);
         w->unmarked |= NODE_BIT(host + 1);

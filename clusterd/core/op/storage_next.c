@@ -1,6 +1,7 @@
 /* storage_next.c - the next step of a VM whose disks move, and what a move has left (D2, D3, D4). */
 #include "core/copy.h"
 #include "core/op/op.h"
+#include "core/volume_identity.h"
 
 #include <string.h>
 
@@ -88,8 +89,8 @@ static uint32_t copy_node(const struct decide *d, const struct vm *vm)
             const struct volume *from = vm_volume(d->s, vm->copy->file[i].from),
                                 *to = vm_volume(d->s, vm->copy->file[i].to);
 
-            fits = (from == NULL || (from->online & NODE_BIT(id)) != 0) &&
-                   (to == NULL || (to->online & NODE_BIT(id)) != 0);
+            fits = (from == NULL || (volume_verified(from) & NODE_BIT(id)) != 0) &&
+                   (to == NULL || (volume_verified(to) & NODE_BIT(id)) != 0);
         }
         best = fits && (best == 0 || id == prefer) ? id : best;
     }

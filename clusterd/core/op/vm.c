@@ -1,6 +1,7 @@
 /* vm.c - what an operator's commands about a VM check alike, and how they begin an operation of it. */
 #include "core/exclusive.h"
 #include "core/op/op.h"
+#include "core/volume_identity.h"
 #include "core/processor.h"
 
 struct vm *the_vm(struct apply *a)
@@ -138,6 +139,10 @@ int check_target(struct apply *a, const struct vm *vm, uint32_t id)
         if (v != NULL && (v->online & NODE_BIT(id)) == 0) {
             return reject(a, RC_REFUSED, "volume '%s' is not online on node '%s'%s%.300s", v->name, n->name,
                           v->error[0] ? ": " : "", v->error);
+        }
+        if (v != NULL && (volume_usable(v) & NODE_BIT(id)) == 0) {
+            volume_why_unusable(v, id, &(bool){false}, why);
+            return reject(a, RC_REFUSED, "VM '%s' cannot be on node '%s': %s", vm->name, n->name, why);
         }
     }
     return check_has_disks(a, vm, id);
