@@ -72,6 +72,11 @@ int check_exclusive_job(struct apply *a, const struct volume *v)
     }
 }
 
+bool exclusive_may_retry_stop(const struct state *s, const struct volume *v, uint32_t node)
+{
+    return s->level >= 7 && v != NULL && (v->unsure & NODE_BIT(node)) != 0;
+}
+
 void exclusive_begins(struct volume *v, enum job_kind kind, uint32_t node)
 {
     node_set bit = NODE_BIT(node);

@@ -520,10 +520,11 @@ static int apply_volume_job(struct apply *a)
 /* Its executor need not be ready for a job of this kind. */
 static bool unready_may(const struct state *s, const struct event *e, const struct job_row *row)
 {
-    if (e->num == JOB_VOLUME_LOOK) { /* one whose libvirt is dead can say what is mounted there */
-        const struct node *n = state_node(s, e->node);
+    const struct node *n = state_node(s, e->node);
 
-        return n != NULL && (n->state == NODE_ONLINE || n->state == NODE_JOINING);
+    if (e->num == JOB_VOLUME_LOOK || e->num == JOB_VOLUME_STOP) { /* neither needs libvirt */
+        return n != NULL && (n->state == NODE_ONLINE || n->state == NODE_JOINING) &&
+               (e->num == JOB_VOLUME_LOOK || exclusive_may_retry_stop(s, state_volume(s, e->subject), n->id));
     }
     return row->unready &&
            (row->subject == OF_ALERT ? alert_may_run(s, e->node) : node_may_fence(s, e->node, e->to));

@@ -182,7 +182,7 @@ static void clear_up(struct decide *d, const struct volume *v, uint32_t node)
     if ((v->wait & bit) != 0 && (!stop || unsure)) {
         return;
     }
-    if (stop && !ready) {
+    if (stop && !ready && !exclusive_may_retry_stop(d->s, v, node)) {
         return;
     }
     if (stop) {

@@ -23,6 +23,9 @@ const struct vm *exclusive_user(const struct state *s, const struct volume *v, u
 const struct volume *vm_exclusive(const struct state *s, const struct vm *vm);
 /* Refuses a job for it that could mount it twice, or take it away from a VM. */
 int check_exclusive_job(struct apply *a, const struct volume *v);
+/* An unmount on that node has no confirmed result. Only another unmount releases the claim, so the node may
+ * repeat it without an inventory of this term (for example, while its libvirt does not answer). */
+bool exclusive_may_retry_stop(const struct state *s, const struct volume *v, uint32_t node);
 /* That job is in flight from now on. */
 void exclusive_begins(struct volume *v, enum job_kind kind, uint32_t node);
 /* What came of one. */
