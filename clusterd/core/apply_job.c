@@ -86,6 +86,10 @@ static int check_place(struct apply *a, const struct vm *vm, uint32_t node)
     if (a->s->level >= 2 && a->s->node[node].mode == MODE_DRAINED) {
         return reject(a, RC_REFUSED, "node '%s' is drained", a->s->node[node].name);
     }
+    if (a->s->level >= 7 && together_waits(a->s, vm, state_op(a->s, vm->op))) {
+        return reject(a, RC_REFUSED, "cannot move VM '%s': a VM that a rule keeps with it could not move",
+                      vm->name);
+    }
     if (a->s->level >= 2 && place_barred(a->s, &a->s->used, vm, node, why) != BAR_NONE) {
         return reject(a, RC_REFUSED, "VM '%s' cannot be on node '%s': %s", vm->name, a->s->node[node].name,
                       why);

@@ -481,6 +481,7 @@
 {"vm-migrate rejected: VM _ cannot be on node _: *", true},
 {"vm-start rejected: VM _ cannot be on node _: *", true},
 {"job rejected: VM _ cannot be on node _: *", true},
+{"job rejected: cannot move VM _: a VM that a rule keeps with it could not move", true},
 {"job start: node _ is a preferred owner*", true},
 {"job start: node _ can take it when all*", true},
 {"job migrate: node _ is a preferred owner*", true},

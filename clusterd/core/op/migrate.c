@@ -165,6 +165,20 @@ static bool may_not_move(const struct vm *vm, const struct op *o)
                                                        vm->claim[0].obs == OBS_RUNNING));
 }
 
+/* This round has ended another part of the same move as failed. The state does not show that yet. */
+static bool sibling_fails(const struct decide *d, const struct op *part)
+{
+    for (unsigned i = 0; d->out != NULL && op_is_together(d->s, part) && i < d->out->n; i++) {
+        const struct event *e = &d->out->e[i];
+        const struct op *ended = e->kind == EV_OP_END && e->num != OPS_DONE ? state_op(d->s, e->id) : NULL;
+
+        if (ended != NULL && ended->parent == part->parent) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, uint32_t from,
                      char why[TEXT_SIZE])
 {
@@ -173,7 +187,7 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
     bool soon = false;
     uint32_t to = 0;
 
-    if (together_waits(d->s, vm, o)) {
+    if (together_waits(d->s, vm, o) || (vm->claims != 0 && sibling_fails(d, o))) {
         decide_op_end(d, o, OPS_CANCELLED, "one that rules keep together with it could not move");
         return 0;
     }
