@@ -199,7 +199,8 @@ static void check_limits(struct host *h, uint32_t node, uint64_t before)
 {
     const struct state *st = h->sh->replica.st;
     unsigned starts = 0, moves[2] = {0, 0}; /* away, to there */
-    bool start = false, move[2] = {false, false};
+    unsigned start = 0;                     /* starts in flight when the newest one began */
+    bool move[2] = {false, false};
     unsigned most = st->opt.migrations_per_node != MOVES_AUTO ? st->opt.migrations_per_node : LANES_AUTO_MAX;
 
     for (unsigned i = 0; i < st->jobs; i++) {
@@ -210,15 +211,15 @@ static void check_limits(struct host *h, uint32_t node, uint64_t before)
         }
         if (j->node == node && (j->kind == JOB_START || j->kind == JOB_RESTORE)) {
             starts++;
-            start = start || j->id > before;
+            /* The QEMU of a warm restore exists already and its guest is paused, so it never waits. */
+            start = j->id > before && (j->flags & EVF_WARM) == 0 ? starts : start;
         } else if ((j->node == node || j->to == node) && j->to != 0 &&
                    (j->kind == JOB_MIGRATE || j->kind == JOB_SAVE)) {
             moves[j->to == node]++;
             move[j->to == node] = move[j->to == node] || j->id > before;
         }
     }
-    if ((start && starts > st->opt.starts_per_node) || (move[0] && moves[0] > most) ||
-        (move[1] && moves[1] > most)) {
+    if (start > st->opt.starts_per_node || (move[0] && moves[0] > most) || (move[1] && moves[1] > most)) {
         fail("placement: %u VMs start on node %u, %u move away and %u to there, at once", starts, node,
              moves[0], moves[1]);
     }

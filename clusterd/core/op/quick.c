@@ -86,6 +86,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
                                                  "its memory may be there");
         if (e != NULL) {
             e->flags = EVF_WARM;
+            d->starts[c->node]++; /* it never waits for starts_per_node, but later starts wait for it */
         }
         return;
     }
