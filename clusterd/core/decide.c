@@ -5,6 +5,7 @@
 #include "core/exclusive.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
+#include "core/site.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -182,9 +183,17 @@ bool decide_paused(struct decide *d)
 struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_kind kind, uint32_t node,
                               const char *why)
 {
-    bool known = job_row(kind)->since <= d->s->level;
-    struct event *e = known ? decide_emit(d, EV_JOB, "%s", why) : NULL;
+    const struct op *o = job_row(kind)->brings_up ? state_op(d->s, vm->op) : NULL;
+    char site[TEXT_SIZE];
+    struct event *e;
 
+    /* H1, H2, L2: the job would be rejected until the site answers, and that answer is refused while the VM
+     * has an operation. */
+    if (o != NULL && vm_waits_for_site(vm, site)) {
+        decide_op_failed(d, o, site);
+        return NULL;
+    }
+    e = job_row(kind)->since <= d->s->level ? decide_emit(d, EV_JOB, "%s", why) : NULL;
     if (e != NULL) {
         e->num = kind;
         e->node = node;

@@ -107,7 +107,8 @@ const char *decide_node_name(const struct decide *d, uint32_t node);
 const struct op *decide_node_op(const struct decide *d, uint32_t node, enum op_kind kind);
 /* decide_emit() for one VM: a job on a node for its operation, if it has one; an operation that begins
  * (parent: the drain or failback that it serves, or 0); its new owner while it is off, for an operation; and
- * what needs its name only. */
+ * what needs its name only. A job that would run a VM which may be at another site fails its operation
+ * instead. */
 struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_kind kind, uint32_t node,
                               const char *why);
 struct event *decide_emit_begin(struct decide *d, const struct vm *vm, enum op_kind kind, uint64_t parent,
