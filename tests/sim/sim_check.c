@@ -349,6 +349,9 @@ void check_cut(uint64_t index, const struct state *newest)
         struct vm_world *w = &sim.vm[i];
         const struct vm *vm = state_vm(newest, w->name);
 
+        /* A16, H1: its hand-over to the external host is among the lost entries, so no survivor knows of it.
+         */
+        w->lied = w->lied || (abroad_has(w) && vm != NULL && vm->abroad == ABROAD_NO);
         w->claims = vm != NULL ? vm_claim_set(vm) : 0;
         w->known = vm != NULL;
         w->abroad = vm != NULL ? vm->abroad : ABROAD_NO;
