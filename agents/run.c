@@ -356,6 +356,13 @@ static int watch_writes(virDomainPtr dom)
          ocf_sleep_ms(CONFIRM_MS)) {
         if (virt_has_io_error(dom)) {
             ocf_say("conflict: io-error");
+            if (io_error_is_stale(dom, qemu_find(vm.uuid))) {
+                ocf_say("dead: files");
+                return ocf_fail(OCF_ERR_GENERIC,
+                                "cannot resume VM '%s': its open disk files return I/O errors although the "
+                                "storage works and has free space, as after lost NFS locks",
+                                vm.name);
+            }
             return ocf_fail(OCF_ERR_GENERIC,
                             "VM '%s': QEMU has paused it again: a disk cannot be written (I/O error); is its "
                             "volume full?",

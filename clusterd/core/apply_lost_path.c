@@ -6,8 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define VMS_NAMED    3      /* the others are counted */
-#define RETRY_MAX_MS 600000 /* the longest pause between two fences for a loss */
+#define STALE_RESUMES 2      /* the first one may have failed just before the storage came back */
+#define VMS_NAMED     3      /* the others are counted */
+#define RETRY_MAX_MS  600000 /* the longest pause between two fences for a loss */
 
 /* ---- lost, and there again ---- */
 
@@ -30,6 +31,7 @@ void volume_lose(struct apply *a, struct volume *v, uint32_t node)
 
         if (c != NULL && vm_is_on(a->s->vm[i], v)) {
             c->unflushed = true;
+            c->stale_resumes = 0;
         }
     }
 }
@@ -160,6 +162,44 @@ int deadline_loss(struct apply *a)
         }
     }
     return reject(a, RC_REFUSED, "that node has the volume again, or is gone");
+}
+
+/* ---- open files that fail on storage that works ---- */
+
+/* L2: counts one restart, unless that would exceed restart_limit within restart_window_ms. */
+static bool take_restart(struct apply *a, struct vm *vm)
+{
+    if (!vm_comes_back(vm)) {
+        return false;
+    }
+    vm_count_restart(a, vm);
+    if (vm->restarts > vm->set.restart_limit) {
+        vm->restarts--; /* it stays paused, and is not a failed VM if it resumes after all */
+        return false;
+    }
+    return true;
+}
+
+void loss_resume_failed(struct apply *a, struct vm *vm, uint32_t node)
+{
+    struct claim *c = vm_claim(vm, node);
+
+    if (a->s->level < 7 || c == NULL) {
+        return;
+    }
+    if (event_get(a->e, "dead") == NULL || vm_lost_volume(a->s, vm, node) != NULL) {
+        c->stale_resumes = 0;
+    } else if (c->stale_resumes < STALE_RESUMES - 1) {
+        c->stale_resumes++;
+    } else if (c->stale_resumes < STALE_RESUMES && take_restart(a, vm)) {
+        c->stale_resumes = STALE_RESUMES;
+        vm->wait = false;
+    }
+}
+
+bool vm_has_stale_files(const struct vm *vm)
+{
+    return vm->claims == 1 && vm->claim[0].obs == OBS_PAUSED && vm->claim[0].stale_resumes >= STALE_RESUMES;
 }
 
 /* ---- what it means for a VM ---- */

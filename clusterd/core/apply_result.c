@@ -181,6 +181,9 @@ static void vm_job_failed(struct apply *a, struct vm *vm, const struct job *j, c
         vm->wait = j->kind == JOB_STOP || vm->abroad != ABROAD_NO; /* not in a busy loop */
         op_failed_try(a->s, vm, state_op(a->s, vm->op), j, text);
     }
+    if (io_error) {
+        loss_resume_failed(a, vm, j->node);
+    }
 }
 
 static void result_probe(struct apply *a, struct vm *vm, enum obs_state seen, bool late)

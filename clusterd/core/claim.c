@@ -97,6 +97,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         vm->suspended = vm->told_down = false;
         c->ran = true;
         c->halted = false;
+        c->stale_resumes = 0;
     }
     if (obs != OBS_UNKNOWN) {
         c->arrived = 0;

@@ -247,6 +247,9 @@ void c_vm(struct codec *c, struct vm *vm)
             c_bool(c, &vm->claim[i].halted);
             c_bool(c, &vm->claim[i].unflushed);
         }
+        if (c->level >= 7) {
+            c_u32(c, &vm->claim[i].stale_resumes);
+        }
         if (c->r != NULL && vm->claim[i].node == 0) {
             c->r->bad = true;
         }

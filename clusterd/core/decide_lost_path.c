@@ -5,6 +5,7 @@
 #include "core/lost_path.h"
 #include "core/op/op.h"
 #include "core/place_impl.h"
+#include "core/site.h"
 
 #include <string.h>
 
@@ -160,6 +161,49 @@ bool decide_dead_mount(struct decide *d, const struct vm *vm)
         return true;
     }
     return false;
+}
+
+/*
+ * D8: after an expired lease the NFS client marks QEMU's locks as lost, and every read or write through its
+ * open files fails from then on. The volume works, so only a new QEMU helps. It starts like any other, once
+ * this one is known to be gone (C1).
+ */
+bool decide_stale_files(struct decide *d, const struct vm *vm)
+{
+    const struct claim *c = &vm->claim[0];
+    char why[TEXT_SIZE];
+    struct event *e;
+
+    if (vm->claims != 1 || c->obs != OBS_PAUSED || c->stale_resumes == 0 || vm->wanted != WANT_RUNNING ||
+        vm->suspended) {
+        return false;
+    }
+    if (!vm_comes_back(vm) || (!vm_has_stale_files(vm) && vm->restarts >= vm->set.restart_limit)) {
+        if (!vm->wait || decide_node_op(d, c->node, OP_DRAIN) != NULL) {
+            return false; /* the resume is tried again */
+        }
+        decide_note(d,
+                    "its open disk files fail on node '%s' although the storage works, and %s prevents an "
+                    "automatic restart; run: clusterctl vm stop --force %s && clusterctl vm start %s",
+                    decide_node_name(d, c->node),
+                    vm->set.priority == PRIO_NONE ? "priority=none"
+                    : vm_may_be_at_site(vm)       ? "its replica site"
+                                                  : "restart_limit",
+                    vm->name, vm->name);
+        return true;
+    }
+    if (!vm_has_stale_files(vm) || vm->wait || decide_paused(d)) {
+        return false;
+    }
+    text_format(why, sizeof why,
+                "its open disk files fail on node '%s' although the storage works and has free space, as "
+                "after lost NFS locks: it is stopped and restarted (D8)",
+                decide_node_name(d, c->node));
+    e = decide_emit_begin(d, vm, OP_STOP, 0, c->node, 0, why);
+    if (e != NULL) {
+        e->flags = EVF_FORCE;
+    }
+    return true;
 }
 
 /* ---- its node ---- */

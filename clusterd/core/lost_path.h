@@ -19,6 +19,10 @@ void volume_regain(struct apply *a, struct volume *v, uint32_t node);
 void loss_node_down(struct state *s, uint32_t node);
 /* Its storage is there again, but its mount has died, and VMs that have files of that one open keep it. */
 void volume_dies(struct apply *a, struct volume *v, uint32_t node);
+/* Counts a resume that failed with an I/O error. The agent reports whether the storage worked meanwhile. */
+void loss_resume_failed(struct apply *a, struct vm *vm, uint32_t node);
+/* The files that its QEMU has open fail on storage that works, as after an expired NFS lease. */
+bool vm_has_stale_files(const struct vm *vm);
 /* The first volume of the VM that the node has lost; NULL: none. */
 const struct volume *vm_lost_volume(const struct state *s, const struct vm *vm, uint32_t node);
 /* C4: what may be said of the VM there: not that it is gone, while its writes may be in the node's kernel. */
@@ -47,6 +51,9 @@ void loss_say(const struct state *s, const struct volume *v, uint32_t node, char
 bool decide_loss(struct decide *d, const struct vm *vm);
 /* It stands paused, and the files that it has open are dead for good: it is ended, to start anew. */
 bool decide_dead_mount(struct decide *d, const struct vm *vm);
+/* Stops a VM for which vm_has_stale_files() holds, so that it restarts, or notes why it stays paused. False:
+ * the VM is handled as usual. */
+bool decide_stale_files(struct decide *d, const struct vm *vm);
 /* VMs stand still on the node and cannot leave it live: it is emptied of all others, then fenced. */
 void decide_loss_of_node(struct decide *d, const struct node *n);
 /* The next step of that, while the drain runs that has begun for it. */

@@ -361,6 +361,9 @@ static void without_op(struct decide *d, const struct vm *vm)
     if ((o == NULL || (o->flags & EVF_LOSS) != 0) && decide_loss(d, vm)) {
         return;
     }
+    if (decide_stale_files(d, vm)) {
+        return;
+    }
     if (o != NULL && (!vm->wait || off)) {
         drain_vm(d, vm, o);
         if (vm->claims != 0 || vm->wanted != WANT_RUNNING || off) {

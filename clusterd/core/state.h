@@ -123,6 +123,8 @@ struct claim {
     /* D8: its node has lost a volume of it since: what it wrote may be in the kernel when its QEMU has ended.
      * Level 6. */
     bool unflushed;
+    /* D8: consecutive resumes that failed with an I/O error although the storage worked. Level 7. */
+    uint32_t stale_resumes;
     /* Index of the committed success of the migration that brought it; 0: none, or the node has said since
      * what it has. */
     uint64_t arrived;

@@ -1,7 +1,7 @@
 /*
  * Hosts lose their way to a volume, for a moment or for long, one of them or all (D8). QEMU pauses the VMs
  * there at an I/O error, or hangs with them in the kernel; what it has written may reach the storage from
- * there after its end.
+ * there after its end. A QEMU may lose its NFS locks meanwhile: its open files then fail until it exits.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,6 +53,11 @@ static void lose(struct host *h, unsigned volume, uint64_t until, bool hangs)
         if (w->q[h->id] == Q_RUNNING && vm_is_lost(w, h->id, &stuck) && !copy_is_mirrored(w)) {
             world_set(vm, h->id, Q_PAUSED);
             w->io_error |= NODE_BIT(h->id + 1);
+            if (chaos() && chance(300)) {
+                trace("%s: the QEMU of %s loses its locks", h->name, w->name);
+                w->lockless = w->life[h->id];
+                w->crashes++; /* its restart counts as one */
+            }
         }
     }
     if (chance(900) && daemon_enter(h)) { /* libvirt tells */
@@ -81,6 +86,9 @@ void loss_heal(void)
 {
     for (int i = 0; i < sim.n; i++) {
         memset(sim.hosts[i].path, 0, sizeof sim.hosts[i].path);
+    }
+    for (int i = 0; i < sim.vms; i++) { /* else one that may not restart would stay paused */
+        sim.vm[i].lockless = 0;
     }
 }
 
@@ -134,8 +142,9 @@ bool loss_hinders(struct agent *a)
     if (a->act >= ACT_MOUNT) {
         lost = is_lost(&sim.hosts[a->host], a->volume);
     }
-    if (a->act == ACT_RESUME && lost && !a->stays_paused && w->q[a->host] == Q_PAUSED) {
-        agent_say(a, "conflict: io-error\n");
+    if (a->act == ACT_RESUME && !a->stays_paused && w->q[a->host] == Q_PAUSED &&
+        (lost || w->lockless == w->life[a->host])) {
+        agent_say(a, "conflict: io-error\n%s", lost ? "" : "dead: files\n");
     } else if (!lost || !((a->act == ACT_SAVE) || (a->act == ACT_STOP && hangs && chance(500)) ||
                           (a->act >= ACT_MOUNT && a->act != ACT_UNMOUNT))) {
         return false;

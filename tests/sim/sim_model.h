@@ -299,6 +299,7 @@ struct vm_world {
     node_set halted;    /* W5: its node has paused it there, for want of a quorum */
     node_set io_error;  /* D8: its disk has failed there, and QEMU has paused it */
     node_set in_kernel; /* … its QEMU has ended there, and what it wrote may not have arrived */
+    uint64_t lockless;  /* the life of a QEMU whose open files fail for good; 0: none */
     bool hangs;         /* its guest, until it is reset or starts anew */
 
     unsigned disks, n_files;

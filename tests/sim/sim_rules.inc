@@ -344,6 +344,7 @@
 {"op-begin start: it was restored and still stands paused", true},
 {"op-begin start: W#: its node had paused it for want of a quorum, and it is still that node's", false},
 {"op-begin stop: it runs though it is wanted stopped", true},
+{"op-begin stop: its open disk files fail on node _ *", true},
 {"op-begin stop: its node*", true},
 {"op-begin stop: its host goes down and it cannot leave: shut down", true},
 {"op-cancel rejected: node # has not joined with this session", true},

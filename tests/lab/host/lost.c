@@ -2,16 +2,47 @@
  * lost.c - preloaded into a host's bindfs, which stands for its client of a storage: while /run/lost is there
  * the host has no way to the storage. Reads and writes fail; what has reached it stays, so flushes succeed,
  * unless /run/lost says "flush".
+ *
+ * Each byte appended to /run/leases is an expired NFS lease: files that were in use before it fail until they
+ * are closed, as with Linux's NFS_LOCK_LOST. Files that are opened afterwards work.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/types.h>
 #include <unistd.h>
 
 ssize_t pread64(int fd, void *to, size_t len, off_t at);
 ssize_t pwrite64(int fd, const void *from, size_t len, off_t at);
+
+#define FDS 1024
+
+static _Atomic off_t lease_of[FDS]; /* the lease under which a descriptor was first used; 0: not used yet */
+
+static bool has_lost_locks(int fd)
+{
+    struct stat st;
+    off_t lease = stat("/run/leases", &st) == 0 ? st.st_size + 1 : 1;
+
+    if (fd < 0 || fd >= FDS) {
+        return false;
+    }
+    if (lease_of[fd] == 0) {
+        lease_of[fd] = lease;
+    }
+    errno = EIO;
+    return lease_of[fd] != lease;
+}
+
+int close(int fd)
+{
+    if (fd >= 0 && fd < FDS) {
+        lease_of[fd] = 0;
+    }
+    return (int)syscall(SYS_close, fd);
+}
 
 static bool is_lost(bool flush)
 {
@@ -29,12 +60,12 @@ static bool is_lost(bool flush)
 
 ssize_t pread64(int fd, void *to, size_t len, off_t at)
 {
-    return is_lost(false) ? -1 : syscall(SYS_pread64, fd, to, len, at);
+    return is_lost(false) || has_lost_locks(fd) ? -1 : syscall(SYS_pread64, fd, to, len, at);
 }
 
 ssize_t pwrite64(int fd, const void *from, size_t len, off_t at)
 {
-    return is_lost(false) ? -1 : syscall(SYS_pwrite64, fd, from, len, at);
+    return is_lost(false) || has_lost_locks(fd) ? -1 : syscall(SYS_pwrite64, fd, from, len, at);
 }
 
 int fsync(int fd)

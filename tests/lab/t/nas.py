@@ -36,6 +36,10 @@ class Nas(Cluster):
         for node in nodes:
             self.host(node).run("rm", "/run/lost")
 
+    def expire_lease(self, node):
+        """Files that are open there fail for good; the volume itself keeps working."""
+        self.host(node).run("sh", "-c", "echo >>/run/leases")
+
     def hang(self, node):
         self.host(node).run("pkill", "-STOP", "-x", "bindfs")
 
