@@ -175,7 +175,7 @@ bool decide_stale_files(struct decide *d, const struct vm *vm)
     struct event *e;
 
     if (vm->claims != 1 || c->obs != OBS_PAUSED || c->stale_resumes == 0 || vm->wanted != WANT_RUNNING ||
-        vm->suspended) {
+        vm->suspended || vm_may_be_at_site(vm)) {
         return false;
     }
     if (!vm_comes_back(vm) || (!vm_has_stale_files(vm) && vm->restarts >= vm->set.restart_limit)) {
@@ -186,10 +186,7 @@ bool decide_stale_files(struct decide *d, const struct vm *vm)
                     "its open disk files fail on node '%s' although the storage works, and %s prevents an "
                     "automatic restart; run: clusterctl vm stop --force %s && clusterctl vm start %s",
                     decide_node_name(d, c->node),
-                    vm->set.priority == PRIO_NONE ? "priority=none"
-                    : vm_may_be_at_site(vm)       ? "its replica site"
-                                                  : "restart_limit",
-                    vm->name, vm->name);
+                    vm->set.priority == PRIO_NONE ? "priority=none" : "restart_limit", vm->name, vm->name);
         return true;
     }
     if (!vm_has_stale_files(vm) || vm->wait || decide_paused(d)) {

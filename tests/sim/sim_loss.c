@@ -142,7 +142,7 @@ bool loss_hinders(struct agent *a)
     if (a->act >= ACT_MOUNT) {
         lost = is_lost(&sim.hosts[a->host], a->volume);
     }
-    if (a->act == ACT_RESUME && !a->stays_paused && w->q[a->host] == Q_PAUSED &&
+    if (a->act == ACT_RESUME && w != NULL && !a->stays_paused && w->q[a->host] == Q_PAUSED &&
         (lost || w->lockless == w->life[a->host])) {
         agent_say(a, "conflict: io-error\n%s", lost ? "" : "dead: files\n");
     } else if (!lost || !((a->act == ACT_SAVE) || (a->act == ACT_STOP && hangs && chance(500)) ||
