@@ -441,6 +441,19 @@ static struct state *copied(const struct state *st)
     return copy;
 }
 
+/* The core is pure, so the same state and world need only one check. Padding that differs costs one more. */
+static bool is_new_view(struct host *h, const struct world *w)
+{
+    const struct state *st = h->sh->replica.st;
+    const uint64_t at[] = {h->session, st->term, st->index};
+    const struct hash zero = {0, 0};
+    struct hash view = hash_bytes(hash_bytes(zero, at, sizeof at), w, sizeof *w);
+    bool same = hash_eq(view, h->view_checked);
+
+    h->view_checked = view;
+    return !same;
+}
+
 /* A coordinator that sees nothing to do has overlooked nothing: core_decide looks at what has changed alone.
  * Nor would one see anything that has taken the state from it (S5). */
 static void check_overlooked(struct host *h)
@@ -456,10 +469,13 @@ static void check_overlooked(struct host *h)
         (sim.flipped && h->id == sim.flip)) { /* A14: no entry has told of what changed there */
         return;
     }
+    shell_world(h->sh, &w);
+    if (!is_new_view(h, &w)) {
+        return;
+    }
     if (core_check(h->sh->replica.st) != NULL && !anything_lied() && !sim.flipped) {
         fail("core_check: %s: %s", h->name, core_check(h->sh->replica.st));
     }
-    shell_world(h->sh, &w);
     copy = copied(h->sh->replica.st);
     if (core_decide_all(copy, &w, &d) == 0 && d.n > 0) {
         core_describe(copy, &d.e[0], text, sizeof text);

@@ -225,6 +225,7 @@ struct host {
     bool disputed;    /* and whether it knew of a dispute then (A14) */
     uint64_t checked; /* entries up to here were compared */
     uint64_t digested;
+    struct hash view_checked;      /* the state and world that check_overlooked() saw last */
     uint64_t lead_term, lead_last; /* its log, as long as it leads */
     struct hash lead_chain;
 };
