@@ -39,22 +39,28 @@ static bool name_is_plain(const char *s)
 static int read_arbiter(cmap_handle_t h, struct corosync_info *out, struct err *err)
 {
     char algorithm[64] = "ffsplit";
-    uint32_t votes;
+    uint32_t votes = 0;
+    bool has_votes = get_u32(h, "quorum.device.votes", &votes);
 
     (void)get_text(h, "quorum.device.net.algorithm", algorithm, sizeof algorithm);
-    votes = get_u32(h, "quorum.device.votes", &votes) ? votes : 1;
-    if (strcmp(algorithm, "ffsplit") != 0 || votes != 1) {
+    if (has_votes && votes == 1 && strcmp(algorithm, "ffsplit") == 0) {
+        out->arbiter = true;
+        return 0;
+    }
+    if (has_votes) {
         (void)err_set(
             err, RC_REFUSED,
             "corosync.conf has a quorum device with algorithm '%s' and %u votes: clusterd cannot be "
             "safe with it",
             algorithm, votes);
-        err_hint(err, "set 'votes: 1' and 'algorithm: ffsplit' in the section 'device' on every node and "
-                      "restart corosync and corosync-qdevice");
-        return RC_REFUSED;
+    } else {
+        (void)err_set(err, RC_REFUSED,
+                      "corosync.conf has a quorum device without 'quorum.device.votes': corosync-qdevice "
+                      "needs that key for the algorithm ffsplit, and would never vote");
     }
-    out->arbiter = true;
-    return 0;
+    err_hint(err, "set 'votes: 1' and 'algorithm: ffsplit' in the section 'device' on every node and "
+                  "restart corosync and corosync-qdevice");
+    return RC_REFUSED;
 }
 
 /* A1, A11: these make quorum out of nothing, or of votes that remember nothing. */

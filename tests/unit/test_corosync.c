@@ -149,7 +149,11 @@ static void a_device_may_decide_between_halves(void **state)
     assert_int_equal(corosync_read_info(&info, &err), 0);
     assert_false(info.arbiter);
     corosync_double_set("quorum.device.model", "net");
+    assert_int_equal(corosync_read_info(&info, &err), RC_REFUSED); /* corosync-qdevice would not start */
+    assert_non_null(strstr(err.msg, "without 'quorum.device.votes'"));
+    assert_non_null(strstr(err.hint, "set 'votes: 1'"));
     for (size_t i = 0; i < G_N_ELEMENTS(odd); i++) {
+        corosync_double_set("quorum.device.votes", "1");
         assert_int_equal(corosync_read_info(&info, &err), 0);
         assert_true(info.arbiter);
         corosync_double_set(odd[i].key, odd[i].value);
