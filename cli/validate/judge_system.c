@@ -19,7 +19,7 @@ static const struct version {
     {"distribution", NULL, WARNING, "bring all hosts to the newest release, one after the other"},
     {"kernel", "5.3", WARNING,
      "install the same updates on all hosts, and reboot those that run an older kernel"},
-    {"corosync", "3.0", WARNING, "install the same updates on all hosts, and restart corosync"},
+    {"corosync", "3.1", WARNING, "install the same updates on all hosts, and restart corosync"},
     {"libvirt", "7.0", WARNING,
      "install the same updates on all hosts: a VM moves to a newer libvirt, not always back"},
     {"qemu", "5.2", WARNING,

@@ -62,6 +62,16 @@ static void test_versions_that_differ_are_named_with_their_hosts(void **state)
     judged_fini(&j);
 }
 
+static void test_corosync_3_0_is_too_old(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judged_init(&j, "{'node1': {'system': {'corosync': '3.0.4'}}}", NULL, judge_system);
+    assert_string_equal(judged_seen(&j, FAILED, "node1", "corosync"), "3.0.4 is too old: 3.1 is needed");
+    judged_fini(&j);
+}
+
 static void test_many_hosts_are_told_apart(void **state)
 {
     char hosts[8192] = "{"; /* the rest is zeros */
@@ -344,6 +354,7 @@ int main(void)
         cmocka_unit_test(test_versions_that_differ_are_named_with_their_hosts),
         cmocka_unit_test(test_a_corosync_conf_that_is_slow_and_partly_ignored),
         cmocka_unit_test(test_copies_of_a_host_are_found),
+        cmocka_unit_test(test_corosync_3_0_is_too_old),
         cmocka_unit_test(test_many_hosts_are_told_apart),
         cmocka_unit_test(test_a_program_that_says_no_version_in_time),
         cmocka_unit_test(test_the_newest_common_model_is_one_that_all_can_run),
