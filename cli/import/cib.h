@@ -16,6 +16,7 @@
  *    "orders": [{"id", "sets": [[ID…]…]}…],
  *    "tickets": [{"id", "ticket", "resources": [ID…]}…],
  *    "levels": [{"node", "level", "devices": [ID…]}…],
+ *    "ambiguous_levels": [NODE…],                 several patterns or attributes of levels match these
  *    "alerts": [{"id", "path", "recipient", "kinds": [TEXT…], "parameters": {…}}…],   one for each recipient
  *    "acls": BOOL}
  *

@@ -302,32 +302,82 @@ static bool is_target(const xmlNode *level, const pe_node_t *n)
     return has != NULL && value != NULL && strcmp(has, value) == 0;
 }
 
+static bool is_same_target(const xmlNode *a, const xmlNode *b)
+{
+    static const char *const keys[] = {"target-pattern", "target-attribute", "target-value"};
+    bool same = true;
+
+    if (cib_attribute(a, "target") != NULL || cib_attribute(b, "target") != NULL) {
+        return cib_attribute(a, "target") != NULL &&
+               cib_attribute(b, "target") != NULL; /* both name the node */
+    }
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        same = same && g_strcmp0(cib_attribute(a, keys[i]), cib_attribute(b, keys[i])) == 0;
+    }
+    return same;
+}
+
+/* Pacemaker uses the levels of one target only: the node's name if a level has it, else one of the matching
+ * patterns and attributes (find_topology_for_host() in its fenced_remote.c). Returns a level of that target.
+ */
+static const xmlNode *chosen_target(const xmlNode *all, const pe_node_t *node)
+{
+    const xmlNode *first = NULL;
+
+    for (xmlNode *n = first_named_child(all, "fencing-level"); n != NULL; n = crm_next_same_xml(n)) {
+        if (!is_target(n, node)) {
+            continue;
+        }
+        if (cib_attribute(n, "target") != NULL) {
+            return n;
+        }
+        first = first != NULL ? first : n;
+    }
+    return first;
+}
+
+static void put_level(struct cib *c, const xmlNode *n, const pe_node_t *node)
+{
+    const char *index = cib_attribute(n, "index"), *devices = cib_attribute(n, "devices");
+    struct json_object *o, *list;
+    char **id;
+
+    if (index == NULL || devices == NULL) {
+        return;
+    }
+    id = g_strsplit(devices, ",", -1);
+    o = json_object_new_object();
+    list = json_object_new_array();
+    cib_put(o, "node", node->details->uname);
+    (void)json_object_object_add(o, "level", json_object_new_int((int)strtol(index, NULL, 10)));
+    for (char **d = id; *d != NULL; d++) {
+        (void)json_object_array_add(list, json_object_new_string(g_strstrip(*d)));
+    }
+    (void)json_object_object_add(o, "devices", list);
+    append(c, "levels", o);
+    g_strfreev(id);
+}
+
 void cib_levels(struct cib *c)
 {
     xmlNode *all = first_named_child(first_named_child(c->set->input, "configuration"), "fencing-topology");
 
     (void)json_object_object_add(c->facts, "levels", json_object_new_array());
-    for (xmlNode *n = first_named_child(all, "fencing-level"); n != NULL; n = crm_next_same_xml(n)) {
-        const char *index = cib_attribute(n, "index"), *devices = cib_attribute(n, "devices");
+    (void)json_object_object_add(c->facts, "ambiguous_levels", json_object_new_array());
+    for (GList *i = c->set->nodes; i != NULL; i = i->next) {
+        const pe_node_t *node = i->data;
+        const xmlNode *chosen = chosen_target(all, node);
+        bool others = false;
 
-        for (GList *i = c->set->nodes; i != NULL && index != NULL && devices != NULL; i = i->next) {
-            const pe_node_t *node = i->data;
-            char **id = is_target(n, node) ? g_strsplit(devices, ",", -1) : NULL;
-            struct json_object *o, *list;
-
-            if (id == NULL) {
-                continue;
+        for (xmlNode *n = first_named_child(all, "fencing-level"); n != NULL; n = crm_next_same_xml(n)) {
+            if (is_target(n, node) && is_same_target(n, chosen)) {
+                put_level(c, n, node);
+            } else {
+                others = others || is_target(n, node);
             }
-            o = json_object_new_object();
-            list = json_object_new_array();
-            cib_put(o, "node", node->details->uname);
-            (void)json_object_object_add(o, "level", json_object_new_int((int)strtol(index, NULL, 10)));
-            for (char **d = id; *d != NULL; d++) {
-                (void)json_object_array_add(list, json_object_new_string(g_strstrip(*d)));
-            }
-            (void)json_object_object_add(o, "devices", list);
-            append(c, "levels", o);
-            g_strfreev(id);
+        }
+        if (others && cib_attribute(chosen, "target") == NULL) {
+            append(c, "ambiguous_levels", json_object_new_string(node->details->uname));
         }
     }
 }

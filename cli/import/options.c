@@ -68,13 +68,22 @@ static void raise_option(struct import *im, const char *key, int64_t value)
     }
 }
 
+/* Pacemaker 3.0.2 renamed stonith-NAME to fencing-NAME. It still reads the old name if the new one is unset.
+ */
+static const char *fencing_key(struct json_object *properties, const char *key, const char *old_key)
+{
+    return import_text(properties, key) != NULL ? key : old_key;
+}
+
 /* A device that needs longer than others. */
 static void raise_fence_timeout(struct import *im)
 {
-    struct json_object *resources = out_get(im->facts, "resources");
+    struct json_object *resources = out_get(im->facts, "resources"),
+                       *properties = out_get(im->facts, "properties");
 
-    raise_option(im, "fence_timeout_ms",
-                 import_ms(import_text(out_get(im->facts, "properties"), "stonith-timeout")));
+    raise_option(
+        im, "fence_timeout_ms",
+        import_ms(import_text(properties, fencing_key(properties, "fencing-timeout", "stonith-timeout"))));
     for (size_t i = 0; i < out_length(resources); i++) {
         struct json_object *r = json_object_array_get_idx(resources, i), *p = out_get(r, "parameters");
 
@@ -89,11 +98,13 @@ static void say_properties(struct import *im)
 {
     struct json_object *p = out_get(im->facts, "properties");
     const char *policy = import_text(p, "no-quorum-policy"), *limit = import_text(p, "migration-limit"),
-               *watchdog = import_text(p, "stonith-watchdog-timeout");
+               *enabled_key = fencing_key(p, "fencing-enabled", "stonith-enabled"),
+               *watchdog_key = fencing_key(p, "fencing-watchdog-timeout", "stonith-watchdog-timeout"),
+               *watchdog = import_text(p, watchdog_key);
 
-    if (!import_true(p, "stonith-enabled", true)) {
+    if (!import_true(p, enabled_key, true)) {
         import_say(
-            im, REMARK_TO_DO, "stonith-enabled", "add a fence device for each host: docs/install.md, Fencing",
+            im, REMARK_TO_DO, enabled_key, "add a fence device for each host: docs/install.md, Fencing",
             "FENCING IS SWITCHED OFF in this cluster: clusterd starts no VM of a lost host elsewhere before "
             "the host is known to be off");
     } else if (json_object_object_length(out_get(im->model, "fences")) == 0) {
@@ -105,7 +116,7 @@ static void say_properties(struct import *im)
                    "a node without quorum ends its VMs; in Pacemaker it was told to '%s'", policy);
     }
     if (watchdog != NULL && strtol(watchdog, NULL, 10) != 0) {
-        import_say(im, REMARK_LEFT_OUT, "stonith-watchdog-timeout", "add a fence device that cuts the power",
+        import_say(im, REMARK_LEFT_OUT, watchdog_key, "add a fence device that cuts the power",
                    "clusterd has no fencing by watchdog");
     }
     if (import_true(p, "stop-all-resources", false)) {
@@ -117,6 +128,19 @@ static void say_properties(struct import *im)
         raise_option(im, "migrations_per_node", strtol(limit, NULL, 10));
     }
     raise_fence_timeout(im);
+}
+
+static void say_ambiguous_levels(struct import *im)
+{
+    struct json_object *nodes = out_get(im->facts, "ambiguous_levels");
+
+    if (out_length(nodes) > 0) {
+        import_say(
+            im, REMARK_TO_DO, "fencing-topology", "check the fence devices of these nodes in the document",
+            "several patterns or attributes match %s. Pacemaker uses the levels of any one of them; the "
+            "document has those of the first",
+            out_join(nodes));
+    }
 }
 
 /* ---- what is no VM ---- */
@@ -172,5 +196,6 @@ void import_options(struct import *im)
 {
     say_nodes(im);
     say_properties(im);
+    say_ambiguous_levels(im);
     say_others(im);
 }
