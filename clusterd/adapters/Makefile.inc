@@ -17,6 +17,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/program.c clusterd/adapters/program.h \
 	clusterd/adapters/quorum_device.c clusterd/adapters/quorum_device.h \
 	clusterd/adapters/rows.c clusterd/adapters/rows.h \
+	clusterd/adapters/run_secrets.c clusterd/adapters/run_secrets.h \
 	clusterd/adapters/runner.c clusterd/adapters/runner.h \
 	clusterd/adapters/section.c clusterd/adapters/section.h \
 	clusterd/adapters/standby.c clusterd/adapters/standby.h \

@@ -1,6 +1,7 @@
 #include "adapters/runner.h"
 
 #include "adapters/program.h"
+#include "adapters/run_secrets.h"
 #include "adapters/standby.h"
 #include "adapters/telling.h"
 #include "common/rc.h"
@@ -42,6 +43,7 @@ struct run {
     guint deadline;
     bool reported; /* the result is out, the process hangs in the kernel */
     char *refused; /* why it will not be started */
+    struct buf secrets;
 };
 
 static void consider(struct runner *r);
@@ -58,6 +60,7 @@ static void run_free(struct run *run)
     program_spec_fini(&run->spec);
     g_free(run->serial);
     g_free(run->refused);
+    buf_fini(&run->secrets);
     g_free(run);
 }
 
@@ -90,8 +93,10 @@ static void on_end(void *ctx, const struct run_result *res, bool gone)
 {
     struct run *run = ctx;
     struct runner *r = run->r;
+    struct run_result masked = *res;
 
-    report(run, res);
+    secret_scrub(&run->secrets, masked.reason, sizeof masked.reason);
+    report(run, &masked);
     if (gone) {
         (void)g_queue_remove(&r->running, run);
         run_free(run);
@@ -253,6 +258,7 @@ static struct run *run_new(struct runner *r, const struct run_spec *spec)
     run->timeout_ms = spec->timeout_ms;
     run->since_us = g_get_monotonic_time();
     program_spec_init(&run->spec);
+    run_secrets(spec, &run->secrets);
     if (!plain_name(spec->agent) || !plain_name(spec->action) ||
         (spec->fence && !g_str_has_prefix(spec->agent, "fence_"))) {
         run->refused =

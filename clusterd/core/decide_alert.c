@@ -1,6 +1,8 @@
 /* decide_alert.c - who tells the next notice of each alert. */
 #include "core/alert.h"
 
+#include "common/secret.h"
+
 /* The coordinator first: it is the one that is certainly there. After a failure the others in turn, for a way
  * out, a mail server or the program itself may be missing on one node alone. */
 static uint32_t executor(const struct decide *d, uint32_t tries)
@@ -28,6 +30,7 @@ void decide_alerts(struct decide *d)
         struct event *e = node != 0 ? decide_emit(d, EV_JOB, "%s", n->text) : NULL;
 
         if (e != NULL) {
+            secret_mask_command(e->why, sizeof e->why);
             e->num = JOB_ALERT;
             e->node = node;
             e->index = n->index;

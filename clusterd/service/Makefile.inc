@@ -33,6 +33,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_problem_volume.c \
 	clusterd/service/view_put.c \
 	clusterd/service/view_quorum.c \
+	clusterd/service/view_secret.c clusterd/service/view_secret.h \
 	clusterd/service/view_site.c \
 	clusterd/service/view_spare.c \
 	clusterd/service/view_together.c

@@ -234,6 +234,7 @@ int request_handle(struct request_ctx *ctx, struct json_object *request, uint64_
 
     *answer = NULL;
     view_init(&c.view, ctx->shell);
+    c.view.read_only = ctx->looks;
     event_init(&c.event, EV_NONE);
     rc = carry_out(&c, request, request_id, &result);
     event_fini(&c.event);

@@ -18,6 +18,7 @@ struct view {
     const char *cluster; /* its name */
     struct world world;
     bool quorate;
+    bool read_only;                /* the client is not root, and sees no secrets */
     char problem[TEXT_SIZE];       /* why it is not quorate */
     const struct journal *journal; /* may be NULL (tests): no votes are shown then */
     const struct shell *shell;     /* for progress; may be NULL */
@@ -45,7 +46,7 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
 struct json_object *view_operation(const struct view *v, const struct op *op, bool full);
 /* What a forecast for drains of these nodes rests on where nothing was measured; NULL: all was. */
 struct json_object *view_guess(const struct state *s, node_set drained);
-/* secrets: parameters such as passwords are shown as they are, else as "********". */
+/* secrets: all parameter values are shown, else only the harmless ones (common/secret.h). */
 struct json_object *view_fence(const struct view *v, const struct fence_device *f, bool secrets);
 /* An alert, and how it gets on. secrets: its parameters as they are. */
 struct json_object *view_alert(const struct view *v, const struct alert *al, bool secrets);

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "common/secret.h"
 #include "core/alert.h"
 
 static unsigned count_waiting(const struct state *s, const struct alert *al)
@@ -29,15 +30,19 @@ struct json_object *view_alert(const struct view *v, const struct alert *al, boo
         (void)json_object_array_add(kinds, json_object_new_string(k));
     }
     for (unsigned i = 0; i < al->params; i++) {
-        const char *key = al->param[i].key;
+        const char *key = al->param[i].key, *value = al->param[i].value;
 
         view_put(params, key,
-                 json_object_new_string(!secrets && view_is_secret(key) ? "********" : al->param[i].value));
+                 json_object_new_string(secrets ? value : secret_shown(SECRET_ALERT, key, value)));
     }
     view_put_text(o, "name", al->name);
     view_put_text(o, "program", al->program);
     view_put_text(o, "mail", mail ? al->recipient : NULL);
-    view_put_text(o, "recipient", mail ? NULL : al->recipient);
+    /* The recipient of a program can be a secret, such as the URL of a webhook. */
+    view_put_text(o, "recipient",
+                  mail                                       ? NULL
+                  : v->read_only && al->recipient[0] != '\0' ? SECRET_MASK
+                                                             : al->recipient);
     view_put(o, "kinds", kinds);
     view_put(o, "parameters", params);
     view_put_text(o, "state", al->error[0] != '\0' ? "failing" : waiting > 0 ? "waiting" : "ready");

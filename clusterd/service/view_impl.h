@@ -46,8 +46,6 @@ void view_node_problems(const struct view *v, struct json_object *list);
 void view_alert_problems(const struct view *v, struct json_object *list);
 /* view_site.c */
 void view_replica_problems(const struct view *v, struct json_object *list);
-/* view_object.c: a parameter of that name is shown to nobody who does not ask for it. */
-bool view_is_secret(const char *key);
 
 /* view_quorum.c: nodes that do not reach the witness, though it votes: left alone with half of the votes they
  * stop. */

@@ -1,4 +1,5 @@
 /* view_object.c - nodes, VMs, volumes, fence devices and rules as documents. */
+#include "common/secret.h"
 #include "core/processor.h"
 #include "service/view_impl.h"
 #include "core/volume_identity.h"
@@ -264,13 +265,16 @@ static bool locks_proven(const struct volume *vol, node_set online)
 }
 
 /* D5: what mounts it, a text for each name and parameter. */
-static struct json_object *agents_of(const struct volume *vol)
+static struct json_object *agents_of(const struct view *v, const struct volume *vol)
 {
     struct json_object *list = json_object_new_array();
     const char *at = vol->agents;
     char line[OCF_AGENTS_SIZE];
 
     while (ocf_agents_next(&at, line, sizeof line)) {
+        if (v->read_only) {
+            secret_mask_agent_line(line, sizeof line);
+        }
         (void)json_object_array_add(list, json_object_new_string(line));
     }
     return list;
@@ -296,7 +300,7 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
     view_put_text(o, "error", vol->error);
     view_put_int(o, "limit", vol->limit);
     if (volume_is_exclusive(vol)) {
-        view_put(o, "agents", agents_of(vol));
+        view_put(o, "agents", agents_of(v, vol));
         view_put(o, "may_be_mounted_on", view_node_names(v, vol->held));
     }
     if (full) {
@@ -331,12 +335,6 @@ struct json_object *view_volumes(const struct view *v)
 
 /* ---- fence devices and rules ---- */
 
-bool view_is_secret(const char *key)
-{
-    return strstr(key, "passw") != NULL || strstr(key, "secret") != NULL || strstr(key, "token") != NULL ||
-           strstr(key, "key") != NULL || strstr(key, "community") != NULL; /* SNMP's password */
-}
-
 struct json_object *view_fence(const struct view *v, const struct fence_device *f, bool secrets)
 {
     struct json_object *o = json_object_new_object(), *params = json_object_new_object();
@@ -348,8 +346,9 @@ struct json_object *view_fence(const struct view *v, const struct fence_device *
     for (unsigned i = 0; i < f->params; i++) {
         const char *value = f->param[i].value;
 
-        view_put(params, f->param[i].key,
-                 json_object_new_string(!secrets && view_is_secret(f->param[i].key) ? "********" : value));
+        view_put(
+            params, f->param[i].key,
+            json_object_new_string(secrets ? value : secret_shown(SECRET_FENCE, f->param[i].key, value)));
     }
     view_put(o, "parameters", params);
     return o;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "common/secret.h"
 #include "common/why.h"
 #include "core/alert.h"
 
@@ -20,7 +21,7 @@ static void put_time(struct jobs *js, struct event *param, int64_t ms)
     base_put(js->base, param, "CLUSTERD_TIME", "%s.%03dZ", day, (int)(ms % 1000));
     base_put(js->base, param, "CRM_alert_timestamp", "%s.%03dZ", day, (int)(ms % 1000));
     base_put(js->base, param, "CRM_alert_timestamp_epoch", "%lld", (long long)seconds);
-    base_put(js->base, param, "CRM_alert_timestamp_usec", "%d", (int)(ms % 1000) * 1000);
+    base_put(js->base, param, "CRM_alert_timestamp_usec", "%06d", (int)(ms % 1000) * 1000);
 }
 
 /* As Pacemaker has it for a resource: a VM or a volume. */
@@ -96,6 +97,7 @@ int alerting_run(struct jobs *js, struct run *r)
     const struct notice *n = al != NULL ? alert_next(js->replica->st, al) : NULL;
     struct run_spec spec = {.agent = "alert", .action = "alert", .timeout_ms = r->job.timeout_ms};
     struct event param;
+    struct notice masked;
 
     if (n == NULL || n->index != r->job.loss) {
         return RC_NOT_FOUND;
@@ -104,7 +106,9 @@ int alerting_run(struct jobs *js, struct run *r)
     for (unsigned i = 0; i < al->params; i++) {
         base_put(js->base, &param, al->param[i].key, "%s", al->param[i].value);
     }
-    put_notice(js, &param, al, n);
+    masked = *n;
+    secret_mask_command(masked.text, sizeof masked.text);
+    put_notice(js, &param, al, &masked);
     spec.program = al->program;
     return run_program(js->runs, r, &spec, &param);
 }

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/secret.h"
+
 #define TRIM_MS      (10 * 60 * 1000)
 #define TRIM_SOON_MS 1000 /* while there is more */
 
@@ -78,6 +80,7 @@ void trail_begin(const struct trail *t, const struct event *e, struct history_ro
     snprintf(row->kind, sizeof row->kind, "%s", event_key(e->kind));
     snprintf(row->why, sizeof row->why, "%s", e->why);
     core_describe(st, e, row->text, sizeof row->text);
+    secret_mask_command(row->text, sizeof row->text);
     tidy(e, row->text);
     add_detail(st, e, job, row->text, sizeof row->text);
     concerns_vm(t, e, job, row->vm);

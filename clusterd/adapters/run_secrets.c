@@ -1,0 +1,28 @@
+#include "adapters/run_secrets.h"
+
+#include <glib.h>
+#include <string.h>
+
+/* The parameters that clusterd adds describe the event or the job. Only a program's recipient can be a
+ * secret among them, such as the URL of a webhook. */
+static bool is_added(const struct run_spec *spec, const char *key)
+{
+    if (strcmp(key, "CLUSTERD_RECIPIENT") == 0 && spec->program != NULL) {
+        return spec->program[0] == '\0';
+    }
+    return g_str_has_prefix(key, "CLUSTERD_") || g_str_has_prefix(key, "CRM_alert_") ||
+           g_str_has_prefix(key, "CRM_meta_");
+}
+
+void run_secrets(const struct run_spec *spec, struct buf *list)
+{
+    for (unsigned i = 0; i < spec->params; i++) {
+        const char *key = spec->param[i].key, *value = spec->param[i].value;
+
+        if ((spec->fence || spec->program != NULL) && !is_added(spec, key)) {
+            secret_collect(list, spec->fence ? SECRET_FENCE : SECRET_ALERT, key, value);
+        } else if (strcmp(key, "agents") == 0) {
+            secret_collect_agents(list, value);
+        }
+    }
+}

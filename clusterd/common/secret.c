@@ -1,0 +1,234 @@
+#include "common/secret.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/ocf_agents.h"
+
+#define SCRUB_MIN 3    /* a shorter value cannot be distinguished from ordinary text */
+#define CUT_MIN   4    /* the same for the start of a value at the end of a truncated text */
+#define TEXT_MAX  1024 /* of the texts that are edited here; the rest is dropped */
+
+/* Each name has a blank on both sides. Free-form options, scripts and their arguments are left out. */
+static const char *const allowed[] = {
+    [SECRET_FENCE] =
+        " action api_path api_version aptpl auth cipher cmd_prompt command_prompt debug debug_file delay"
+        " devices disable_timeout drac_version host hostname identity_file inet4_only inet6_only ip ipaddr"
+        " ipmitool_path ipmitool_timeout ipport lanplus logfile login login_timeout method missing_as_off"
+        " node_name nodename notls plug plug_separator port port_as_ip power_timeout power_wait privlvl"
+        " pve_node pve_node_auto quiet readonly redfish_uri region retry_on ribcl ribcl_version secure"
+        " separator shell_timeout snmp_auth_prot snmp_priv_prot snmp_sec_level snmp_version ssh ssl"
+        " ssl_insecure ssl_secure stonith_status_sleep suborg sudo switch systems_uri target tls1.0"
+        " use_sudo username verbose verbose_level vmtype zone ",
+    [SECRET_ALERT] =
+        " email_client email_sender sendmail trap_add_hires_timestamp_oid trap_binary trap_fencing_tasks"
+        " trap_monitor_success trap_node_states trap_resource_tasks trap_snmp_persistent_dir trap_version ",
+    [SECRET_VOLUME] =
+        " activation_mode device discovery_type fast_stop force_unmount fstype lvname partial_activation"
+        " portal run_fsck tag target try_recovery udev vg_access_mode vgname volgrpname ",
+};
+
+/* ---- the allow-list ---- */
+
+static bool is_allowed(enum secret_owner owner, const char *key, size_t len)
+{
+    char word[72];
+
+    return (size_t)snprintf(word, sizeof word, " %.*s ", (int)len, key) < sizeof word &&
+           strstr(allowed[owner], word) != NULL;
+}
+
+/* An address can carry credentials too: USER:PASSWORD@HOST, or the query of a URL. */
+static bool has_credentials(const char *value)
+{
+    const char *colon = strchr(value, ':');
+
+    return strchr(value, '?') != NULL || (colon != NULL && strchr(colon, '@') != NULL);
+}
+
+/* A fence device's "plug.node1" is "plug" for one node. */
+static bool is_harmless(enum secret_owner owner, const char *key, size_t len, const char *value)
+{
+    const char *dot = owner == SECRET_FENCE ? memchr(key, '.', len) : NULL;
+
+    return (is_allowed(owner, key, len) || (dot != NULL && is_allowed(owner, key, (size_t)(dot - key)))) &&
+           !has_credentials(value);
+}
+
+const char *secret_shown(enum secret_owner owner, const char *key, const char *value)
+{
+    return is_harmless(owner, key, strlen(key), value) ? value : SECRET_MASK;
+}
+
+/* The value in a line of a volume's agents, if it is a secret; else NULL. */
+static char *agent_secret(char *line)
+{
+    char *equals = strchr(line, '=');
+
+    return equals == NULL || is_harmless(SECRET_VOLUME, line, (size_t)(equals - line), equals + 1)
+               ? NULL
+               : equals + 1;
+}
+
+void secret_mask_agent_line(char *line, size_t size)
+{
+    char *value = agent_secret(line);
+
+    if (value != NULL) {
+        (void)snprintf(value, size - (size_t)(value - line), "%s", SECRET_MASK);
+    }
+}
+
+/* ---- editing a text ---- */
+
+/* Replaces each run of marked bytes by one mask. What no longer fits is cut between two characters. */
+static void mask_marked(char *text, size_t size, const bool marked[TEXT_MAX])
+{
+    char out[TEXT_MAX + sizeof SECRET_MASK];
+    size_t len = 0;
+
+    for (size_t i = 0; i < TEXT_MAX && text[i] != '\0' && len < TEXT_MAX; i++) {
+        if (!marked[i]) {
+            out[len++] = text[i];
+        } else if (i == 0 || !marked[i - 1]) {
+            memcpy(out + len, SECRET_MASK, sizeof SECRET_MASK);
+            len += strlen(SECRET_MASK);
+        }
+    }
+    if (len >= size) {
+        for (len = size - 1; len > 0 && ((unsigned char)out[len] & 0xc0U) == 0x80; len--) {
+        }
+    }
+    memcpy(text, out, len);
+    text[len] = '\0';
+}
+
+static void mark(bool marked[TEXT_MAX], size_t from, size_t len)
+{
+    for (size_t i = from; i < from + len && i < TEXT_MAX; i++) {
+        marked[i] = true;
+    }
+}
+
+/* ---- commands in the audit trail ---- */
+
+static bool starts(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* A word that may be shown: an agent's name, a harmless parameter, or what follows the secrets. */
+static bool is_plain_word(const char *at, size_t len, bool volume)
+{
+    char word[TEXT_MAX];
+
+    (void)snprintf(word, sizeof word, "%.*s", (int)len, at);
+    if (!volume) {
+        return starts(word, "kind=");
+    }
+    return ocf_agents_is_name(word) || starts(word, "agents=ocf:") || starts(word, "path=/") ||
+           (strchr(word, '=') != NULL && agent_secret(word) == NULL);
+}
+
+void secret_mask_command(char *text, size_t size)
+{
+    bool volume = starts(text, "volume-add "), hiding = false, marked[TEXT_MAX] = {false};
+    const char *at = volume                       ? strstr(text, " agents=")
+                     : starts(text, "alert-add ") ? strstr(text, " recipient=")
+                                                  : NULL;
+
+    if (at == NULL) {
+        return;
+    }
+    /* A value may contain blanks, so a secret lasts until the next word that is known to be plain. */
+    while (*at != '\0' && !starts(at, " - rejected: ")) {
+        const char *word = at + 1;
+        size_t len = strcspn(word, " \n"), key = strcspn(word, "= \n");
+
+        if (is_plain_word(word, len, volume)) {
+            hiding = false;
+        } else if (hiding) {
+            mark(marked, (size_t)(at - text), len + 1);
+        } else if (key < len) {
+            mark(marked, (size_t)(word - text) + key + 1, len - key - 1);
+            hiding = true;
+        }
+        at = word + len;
+    }
+    mask_marked(text, size, marked);
+}
+
+/* ---- the output of programs ---- */
+
+static void add(struct buf *list, const char *value, size_t len)
+{
+    if (len >= SCRUB_MIN) {
+        buf_raw(list, value, len);
+        buf_u8(list, 0);
+    }
+}
+
+/* A program that prints a command line escapes quotes and backslashes, so the parts between them count. */
+static void add_value(struct buf *list, const char *value)
+{
+    static const char escaped[] = "'\"\\";
+
+    add(list, value, strlen(value));
+    if (strpbrk(value, escaped) == NULL) {
+        return;
+    }
+    while (*value != '\0') {
+        size_t len = strcspn(value, escaped);
+
+        add(list, value, len);
+        value += len + strspn(value + len, escaped);
+    }
+}
+
+void secret_collect(struct buf *list, enum secret_owner owner, const char *key, const char *value)
+{
+    if (!is_harmless(owner, key, strlen(key), value)) {
+        add_value(list, value);
+    }
+}
+
+void secret_collect_agents(struct buf *list, const char *agents)
+{
+    char line[OCF_AGENTS_SIZE];
+
+    while (ocf_agents_next(&agents, line, sizeof line)) {
+        const char *value = agent_secret(line);
+
+        if (value != NULL) {
+            add_value(list, value);
+        }
+    }
+}
+
+static void mark_value(const char *text, const char *value, bool marked[TEXT_MAX])
+{
+    size_t len = strlen(value), total = strlen(text);
+
+    for (const char *at = strstr(text, value); at != NULL; at = strstr(at + 1, value)) {
+        mark(marked, (size_t)(at - text), len);
+    }
+    for (size_t part = CUT_MIN; part < len && part <= total; part++) {
+        if (memcmp(text + total - part, value, part) == 0) {
+            mark(marked, total - part, part);
+        }
+    }
+}
+
+/* All values are marked before any is replaced, because one may be a part of another. */
+void secret_scrub(const struct buf *list, char *text, size_t size)
+{
+    bool marked[TEXT_MAX] = {false};
+
+    if (list->failed) {
+        mark(marked, 0, TEXT_MAX);
+    }
+    for (size_t at = 0; !list->failed && at < list->len; at += strlen((const char *)list->data + at) + 1) {
+        mark_value(text, (const char *)list->data + at, marked);
+    }
+    mask_marked(text, size, marked);
+}

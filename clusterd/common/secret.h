@@ -1,0 +1,35 @@
+/*
+ * secret.h - which parameter values may be shown, and how the others are removed from a text.
+ *
+ * A name does not tell whether its value is a secret. So every value is a secret unless its name is on the
+ * allow-list in secret.c.
+ */
+#ifndef CLUSTERD_COMMON_SECRET_H
+#define CLUSTERD_COMMON_SECRET_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "common/buf.h"
+
+#define SECRET_MASK "********"
+
+/* The object that has the parameter. The same name can mean something else to another kind of program. */
+enum secret_owner { SECRET_FENCE, SECRET_ALERT, SECRET_VOLUME };
+
+/* The value if it is known to be harmless, else SECRET_MASK. */
+const char *secret_shown(enum secret_owner owner, const char *key, const char *value);
+/* Masks the value in one line of a volume's agents (common/ocf_agents.h), in place. */
+void secret_mask_agent_line(char *line, size_t size);
+/* Masks the recipient or the agents' parameters in core_describe()'s text of a command, in place. */
+void secret_mask_command(char *text, size_t size);
+
+/* Adds a parameter's value to a list for secret_scrub(), unless it is harmless. */
+void secret_collect(struct buf *list, enum secret_owner owner, const char *key, const char *value);
+/* The same for all parameters of a volume's agents. */
+void secret_collect_agents(struct buf *list, const char *agents);
+/* Masks the listed values in what a program printed, in place. If the list is incomplete because memory ran
+ * out, the whole text is masked. */
+void secret_scrub(const struct buf *list, char *text, size_t size);
+
+#endif

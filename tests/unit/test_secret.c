@@ -1,0 +1,113 @@
+/* Which parameter values are shown, and how the others are removed from texts. */
+#include "common/secret.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static void only_known_parameters_are_shown(void **state)
+{
+    static const struct {
+        enum secret_owner owner;
+        bool shown;
+        const char *key, *value;
+    } rows[] = {
+        {SECRET_FENCE, true, "ip", "fd00::1"},
+        {SECRET_FENCE, true, "plug.node1", "3"},
+        {SECRET_FENCE, true, "username", "admin@vsphere.local"},
+        {SECRET_FENCE, true, "auth", "md5"},
+        {SECRET_FENCE, false, "hexadecimal_kg", "abc123"},
+        {SECRET_FENCE, false, "password.node1", "abc"},
+        {SECRET_FENCE, false, "password.ip", "abc"},
+        {SECRET_FENCE, false, "ip", "admin:abc@bmc1"},
+        {SECRET_FENCE, false, "api_path", "/api?token=abc"},
+        {SECRET_FENCE, false, "i", "abc"},
+        {SECRET_FENCE, false, "", "abc"},
+        {SECRET_ALERT, true, "sendmail", "/usr/bin/msmtp"},
+        {SECRET_ALERT, false, "API_TOKEN", "one"},
+        {SECRET_ALERT, false, "auth", "abc"},
+        {SECRET_ALERT, false, "trap_options", "-A abc"},
+        {SECRET_VOLUME, true, "fstype", "xfs"},
+        {SECRET_VOLUME, false, "options", "pass=abc"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        assert_string_equal(secret_shown(rows[i].owner, rows[i].key, rows[i].value),
+                            rows[i].shown ? rows[i].value : SECRET_MASK);
+    }
+}
+
+static void commands_keep_all_but_their_secrets(void **state)
+{
+    static const char *const rows[][2] = {
+        {"alert-add a program=/p recipient=https://h/x?a=b c d=e kind=vm kind=node",
+         "alert-add a program=/p recipient=******** kind=vm kind=node"},
+        {"alert-add a program=/p recipient=abc - rejected: it exists",
+         "alert-add a program=/p recipient=******** - rejected: it exists"},
+        {"alert-add a mail=ops@example.org", "alert-add a mail=ops@example.org"},
+        {"volume-add v source=/dev/a agents=ocf:a:B\noptions=u=x,pass=a b\nfstype=xfs\nocf:a:C\nPIN=1\n "
+         "path=/v",
+         "volume-add v source=/dev/a agents=ocf:a:B\noptions=********\nfstype=xfs\nocf:a:C\nPIN=******** "
+         "path=/v"},
+        {"vm-set a recipient=b", "vm-set a recipient=b"},
+    };
+    char text[200];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        (void)snprintf(text, sizeof text, "%s", rows[i][0]);
+        for (int again = 0; again < 2; again++) { /* when it is stored, and when it is read */
+            secret_mask_command(text, sizeof text);
+            assert_string_equal(text, rows[i][1]);
+        }
+    }
+}
+
+static void output_is_scrubbed(void **state)
+{
+    static const char *const rows[][2] = {
+        {"ipmitool -H bmc1 -Pabc -y abcdefgh", "ipmitool -H bmc1 -P******** -y ********"},
+        {"cut short: -y abcdef", "cut short: -y ********"},
+        {"-P 'left'\"'\"'right' failed", "-P '********'\"'\"'********' failed"},
+        {"mount -o pass=xyz /dev/a: exit status 2", "mount -o ******** /dev/a: exit status 2"},
+    };
+    struct buf list = BUF_INIT;
+    char text[200], small[12] = "abc \xc3\xa4\xc3\xa4";
+
+    (void)state;
+    secret_collect(&list, SECRET_FENCE, "ip", "bmc1");
+    secret_collect(&list, SECRET_FENCE, "password", "abc");
+    secret_collect(&list, SECRET_FENCE, "hexadecimal_kg", "abcdefgh");
+    secret_collect(&list, SECRET_FENCE, "passwd", "left'right");
+    secret_collect(&list, SECRET_ALERT, "tries", "2");
+    secret_collect_agents(&list, "ocf:a:B\ndevice=/dev/a\noptions=pass=xyz\n");
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        (void)snprintf(text, sizeof text, "%s", rows[i][0]);
+        secret_scrub(&list, text, sizeof text);
+        assert_string_equal(text, rows[i][1]);
+    }
+    secret_scrub(&list, small, sizeof small);
+    assert_string_equal(small, "******** \xc3\xa4");
+    (void)snprintf(small, sizeof small, "abc x\xc3\xa4\xc3\xa4");
+    secret_scrub(&list, small, sizeof small);
+    assert_string_equal(small, "******** x"); /* not half of a character */
+    list.failed = true;
+    secret_scrub(&list, text, sizeof text);
+    assert_string_equal(text, SECRET_MASK);
+    buf_fini(&list);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_known_parameters_are_shown),
+        cmocka_unit_test(commands_keep_all_but_their_secrets),
+        cmocka_unit_test(output_is_scrubbed),
+    };
+
+    return cmocka_run_group_tests_name("secret", tests, NULL, NULL);
+}
