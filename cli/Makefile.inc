@@ -74,6 +74,7 @@ libcli_a_SOURCES = \
 	cli/plan_text.c cli/plan_text.h \
 	cli/progress.c cli/progress.h \
 	cli/query.c cli/query.h \
+	cli/parameters.c cli/parameters.h \
 	cli/read_file.c cli/read_file.h \
 	cli/received.c cli/received.h \
 	cli/recoveries.c cli/recoveries.h cli/recoveries_ask.c cli/recoveries_json.c cli/recoveries_text.c \

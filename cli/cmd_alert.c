@@ -2,6 +2,7 @@
 #include "cli.h"
 #include "client.h"
 #include "output.h"
+#include "parameters.h"
 #include "query.h"
 
 #include <stdio.h>
@@ -40,11 +41,12 @@ static int run_list(struct cli *c)
 static int run_add(struct cli *c)
 {
     static const char *const options[] = {"program", "mail", "recipient"};
-    struct json_object *pairs = query_pairs(c, 1), *args;
+    struct json_object *pairs, *args;
     char text[160];
+    int rc = parameters_read(c, &pairs);
 
-    if (pairs == NULL) {
-        return RC_USAGE;
+    if (rc != 0) {
+        return rc;
     }
     args = client_args("alert", c->arg[0], NULL);
     for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {

@@ -3,6 +3,7 @@
 #include "client.h"
 #include "fence_agent.h"
 #include "output.h"
+#include "parameters.h"
 #include "query.h"
 #include "wait.h"
 
@@ -145,14 +146,11 @@ static void try_out(struct cli *c)
 
 static int run_add(struct cli *c)
 {
-    struct json_object *pairs = query_pairs(c, 1), *args, *result;
+    struct json_object *pairs, *args, *result;
     char what[128];
-    int rc;
+    int rc = parameters_read(c, &pairs);
 
-    if (pairs == NULL) {
-        return RC_USAGE;
-    }
-    rc = cli_flag(c, "force") ? 0 : check(c, pairs);
+    rc = rc != 0 || cli_flag(c, "force") ? rc : check(c, pairs);
     if (rc != 0) {
         json_object_put(pairs);
         return rc;

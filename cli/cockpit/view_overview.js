@@ -44,7 +44,7 @@ function next() {
                 step("A fence device for each host:",
                     "without it nothing of a lost host ever starts elsewhere by itself.",
                     "clusterctl fence add ipmi-node1 --agent fence_ipmilan --nodes node1 " +
-                        "ip=ADDRESS username=USER password=PASSWORD"),
+                        "ip=ADDRESS username=USER --from-file password=-"),
             !live.volumes.size && step("A volume for the disks of VMs:",
                 "a folder that all hosts have mounted at the same path, such as an NFS share.",
                 "clusterctl volume add vol1 --source /mnt/vol1"),

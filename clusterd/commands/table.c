@@ -474,7 +474,8 @@ static const struct command volume[] = {
 static const struct command fence[] = {
     {.name = "fence list", .look = true,
      .summary = "list the fence devices",
-     .details = "Passwords are shown as stars; `clusterctl config export` has them.",
+     .details = "Only parameter values that are known to be harmless are shown; the others appear as stars. "
+                "`clusterctl config export` has all values.",
      .arg = {{.key = "secrets", .secret = true}}},
     {.name = "fence agents",
      .summary = "list the kinds of fence devices that this host knows",
@@ -492,7 +493,7 @@ static const struct command fence[] = {
                 "(KEY=VALUE), which are checked. Then the device is asked for its nodes' power state, as by "
                 "fence test; with --no-wait, --json or --xml it is not.\n\n"
                 "clusterctl fence add ipmi1 --agent fence_ipmilan --nodes node1 ip=10.0.0.1 username=admin "
-                "password=secret lanplus=1 cipher=3 power_wait=0\n\n"
+                "lanplus=1 cipher=3 power_wait=0 --from-file password=-\n\n"
                 "For fence_ipmilan power_wait=0 saves two seconds; the agent asks for the power state "
                 "anyway. Without cipher=3 some BMCs take 15 seconds for each answer.\n\n"
                 "A device of several nodes (a PDU, a chassis, a hypervisor) is told which one is meant: "
@@ -513,6 +514,8 @@ static const struct command fence[] = {
               .help = "the nodes that it can switch off"},
              {.option = "level", .value = "L", .type = ARG_NUMBER, .key = "level",
               .help = "1 to 9 (1): lower ones are tried first, those of one level together"},
+             {.option = "from-file", .value = "KEY=FILE", .type = ARG_TEXT, .many = true,
+              .help = "read the value of KEY from FILE (-: standard input), because all users can see a command line"},
              {.option = "replace", .key = "replace",
               .help = "in place of the device of that name, in one step"},
              {.option = "force", .help = "whatever the agent says of its parameters"}}},
@@ -532,7 +535,8 @@ static const struct command fence[] = {
 static const struct command alert[] = {
     {.name = "alert list", .look = true,
      .summary = "list the alerts: who is told of what, and whether that gets through",
-     .details = "Passwords are shown as stars; `clusterctl config export` has them.",
+     .details = "Only parameter values that are known to be harmless are shown; the others appear as stars. "
+                "`clusterctl config export` has all values.",
      .arg = {{.key = "secrets", .secret = true}}},
     {.name = "alert add",
      .summary = "have people told when something happens",
@@ -555,6 +559,8 @@ static const struct command alert[] = {
               .help = "whom the program is to tell, in its own terms"},
              {.option = "kind", .value = "KIND,…", .type = ARG_TEXT, .many = true, .key = "kinds",
               .help = "of what (problem)"},
+             {.option = "from-file", .value = "KEY=FILE", .type = ARG_TEXT, .many = true,
+              .help = "read the value of KEY from FILE (-: standard input), because all users can see a command line"},
              {.option = "replace", .key = "replace",
               .help = "in place of the alert of that name; what it has still to tell stays"}}},
     {.name = "alert test",

@@ -1,0 +1,105 @@
+#include "parameters.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/json.h"
+#include "core/event.h"
+#include "output.h"
+#include "query.h"
+#include "read_file.h"
+
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+
+/* From a terminal: one line, without echo. Owned by the caller; NULL: the error is printed. */
+static char *ask(struct cli *c, const char *key, size_t *len)
+{
+    char prompt[160], *typed, *text;
+
+    (void)snprintf(prompt, sizeof prompt, "%s: ", key);
+    typed = getpass(prompt);
+    text = typed != NULL ? strdup(typed) : NULL;
+    if (text == NULL) {
+        (void)cli_refuse(c, RC_BAD_INPUT, NULL, "cannot read parameter '%s' from the terminal", key);
+        return NULL;
+    }
+    *len = strlen(text);
+    return text;
+}
+
+/* The value is the file's only line. No error quotes it. */
+static int read_value(struct cli *c, const char *key, const char *path, struct json_object *pairs)
+{
+    size_t len = 0, skip, line;
+    char *text = strcmp(path, "-") == 0 && isatty(STDIN_FILENO)
+                     ? ask(c, key, &len)
+                     : read_file(c, path, EVENT_VALUE_MAX, "a parameter", &len);
+    int rc = 0;
+
+    if (text == NULL) {
+        return RC_BAD_INPUT;
+    }
+    skip = strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0 ? strlen(BYTE_ORDER_MARK) : 0;
+    line = strcspn(text + skip, "\r\n");
+    if (line == 0 || skip + line + strspn(text + skip + line, "\r\n") != len) {
+        rc = cli_refuse(c, RC_BAD_INPUT, "the file must contain the value and nothing else",
+                        "cannot read parameter '%s' from '%s': %s", key, path,
+                        line == 0 ? "the first line is empty" : "the file is not a single line of text");
+    } else {
+        (void)json_object_object_add(pairs, key, json_object_new_string_len(text + skip, (int)line));
+    }
+    free(text);
+    return rc;
+}
+
+static int read_values(struct cli *c, struct json_object *files, struct json_object *pairs)
+{
+    unsigned from_input = 0;
+
+    JSON_EACH(files, it)
+    {
+        const char *key = json_object_iter_peek_name(&it);
+
+        if (out_get(pairs, key) != NULL) {
+            return cli_refuse(c, RC_USAGE, "remove one of the two",
+                              "parameter '%s' is given both as KEY=VALUE and by --from-file", key);
+        }
+        from_input += strcmp(out_text(files, key), "-") == 0;
+    }
+    if (from_input > 1) {
+        return cli_refuse(c, RC_USAGE, "put the other values into files: --from-file KEY=FILE",
+                          "only one parameter can be read from standard input");
+    }
+    JSON_EACH(files, it)
+    {
+        const char *key = json_object_iter_peek_name(&it);
+        int rc = read_value(c, key, json_object_get_string(json_object_iter_peek_value(&it)), pairs);
+
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return 0;
+}
+
+int parameters_read(struct cli *c, struct json_object **pairs)
+{
+    struct json_object *options = json_object_new_object();
+    int rc = query_option_pairs(c, "from-file", "files", "write it as KEY=FILE, or KEY=- for standard input",
+                                options);
+
+    *pairs = rc == 0 ? query_pairs(c, 1) : NULL;
+    if (*pairs == NULL) {
+        rc = RC_USAGE;
+    } else if (out_get(options, "files") != NULL) {
+        rc = read_values(c, out_get(options, "files"), *pairs);
+    }
+    if (rc != 0) {
+        json_object_put(*pairs);
+        *pairs = NULL;
+    }
+    json_object_put(options);
+    return rc;
+}

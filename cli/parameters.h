@@ -1,0 +1,13 @@
+/*
+ * parameters.h - the parameters of a fence device or an alert, from the command line and from files.
+ */
+#ifndef CLI_PARAMETERS_H
+#define CLI_PARAMETERS_H
+
+#include "cli.h"
+
+/* The KEY=VALUE arguments after the name, and each --from-file KEY=FILE, as an object (owned by the caller).
+ * 0, or the code of the printed error. */
+int parameters_read(struct cli *c, struct json_object **pairs);
+
+#endif
