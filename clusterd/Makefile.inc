@@ -11,6 +11,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/guest_address.c clusterd/common/guest_address.h \
 	clusterd/common/ocf_agents.c clusterd/common/ocf_agents.h \
 	clusterd/common/secret.c clusterd/common/secret.h \
+	clusterd/common/watchdog_driver.h \
 	clusterd/common/rc.c clusterd/common/rc.h \
 	clusterd/common/subnet.c clusterd/common/subnet.h \
 	clusterd/common/why.c clusterd/common/why.h

@@ -22,8 +22,15 @@ static const char *device(const struct inspected *host, const void *x)
     }
     d = json_object_array_get_idx(devices, 0);
     next = (next + 1) % 2;
-    (void)snprintf(text[next], sizeof text[next], "%s, %s s, %s", judge_text(d, "identity"),
-                   judge_text(d, "timeout"), judge_text(d, "state"));
+    if (out_is_null(d, "identity")) {
+        (void)snprintf(text[next], sizeof text[next], "/dev/%s, unknown driver", judge_text(d, "device"));
+    } else { /* ipmi_watchdog reports its action, but no state */
+        bool ipmi = !out_is_null(d, "action");
+
+        (void)snprintf(text[next], sizeof text[next], "%s, %s s, %s%s", judge_text(d, "identity"),
+                       judge_text(d, "timeout"), ipmi ? "action " : "",
+                       judge_text(d, ipmi ? "action" : "state"));
+    }
     return text[next];
 }
 

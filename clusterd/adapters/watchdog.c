@@ -3,6 +3,7 @@
 #include "adapters/host.h"
 #include "adapters/log.h"
 #include "common/rc.h"
+#include "common/watchdog_driver.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +32,7 @@ struct watchdog_device {
     struct clock_port clock;
     struct watchdog_info info; /* of a FIFO: what it does */
     bool fifo, trusted, retired;
-    uint32_t timeout_ms; /* it resets this host so long after its lease at the latest */
+    uint32_t timeout_ms; /* of the device; reset_ms() is what the host promises */
     uint32_t wait_ms;    /* what the device is set to now (watchdog_wait_ms()) */
     bool coarse;         /* it knows only a few times: it stays at the shorter one */
     uint64_t held_ms, span_ms;
@@ -40,6 +41,22 @@ struct watchdog_device {
     atomic_int error; /* of the last petting */
     pthread_t thread;
 };
+
+static const char *identity(const struct watchdog_device *w)
+{
+    return (const char *)w->info.identity;
+}
+
+static bool is_ipmi(const struct watchdog_device *w)
+{
+    return strcmp(identity(w), WATCHDOG_IPMI) == 0;
+}
+
+/* W2: the host is reset at most this long after its lease has expired. */
+static uint32_t reset_ms(const struct watchdog_device *w)
+{
+    return w->timeout_ms * watchdog_expiries(identity(w));
+}
 
 /* ---- the lease, for the next daemon ---- */
 
@@ -86,7 +103,8 @@ static uint32_t set_wait(const struct watchdog_device *w, uint32_t ms)
 
 static void choose_wait(struct watchdog_device *w, uint64_t left_ms)
 {
-    uint32_t ms = w->coarse ? w->timeout_ms / 2 : watchdog_wait_ms(w->timeout_ms, left_ms), got;
+    uint64_t each_ms = left_ms / watchdog_expiries(identity(w));
+    uint32_t ms = w->coarse ? w->timeout_ms / 2 : watchdog_wait_ms(w->timeout_ms, each_ms), got;
 
     if (ms == w->wait_ms) {
         return;
@@ -169,7 +187,7 @@ static void release(void *ctx)
         (void)start(w);
         log_error("alarm: the watchdog '%s' cannot be stopped: it resets this host %.1f s after clusterd has "
                   "ended, unless clusterd begins again before that",
-                  w->path, w->timeout_ms / 1e3);
+                  w->path, reset_ms(w) / 1e3);
         return;
     }
     record_write(w, 0, 0);
@@ -227,21 +245,42 @@ static int set_timeout(struct watchdog_device *w, struct err *err)
     return 0;
 }
 
-/* The first one has a second name, which has no number. */
-static bool is_nowayout(const struct watchdog_device *w)
+/* The first line of a file in sysfs, without its end; "" if the file cannot be read. */
+static const char *read_setting(const char *file, char *out, int size)
 {
-    char path[PATH_MAX], file[PATH_MAX + sizeof CLASS + 16];
-    const char *name = realpath(w->path, path) != NULL ? strrchr(path, '/') + 1 : "";
-    FILE *f;
-    bool is;
+    FILE *f = fopen(file, "re");
 
-    (void)snprintf(file, sizeof file, CLASS "%s%s/nowayout", name, strcmp(name, "watchdog") == 0 ? "0" : "");
-    f = fopen(file, "re");
-    is = f != NULL && fgetc(f) == '1';
+    if (f == NULL || fgets(out, size, f) == NULL) {
+        out[0] = '\0';
+    }
     if (f != NULL) {
         (void)fclose(f);
     }
-    return is;
+    out[strcspn(out, "\n")] = '\0';
+    return out;
+}
+
+/* The first one has a second name, which has no number. */
+static bool is_nowayout(const struct watchdog_device *w)
+{
+    char path[PATH_MAX], file[PATH_MAX + sizeof CLASS + 16], value[8];
+    const char *name = realpath(w->path, path) != NULL ? strrchr(path, '/') + 1 : "";
+
+    (void)snprintf(file, sizeof file, CLASS "%s%s/nowayout", name, strcmp(name, "watchdog") == 0 ? "0" : "");
+    (void)read_setting(is_ipmi(w) ? WATCHDOG_IPMI_PARAMETERS "nowayout" : file, value, sizeof value);
+    return value[0] == '1' || value[0] == 'Y';
+}
+
+/* W6: ipmi_watchdog can be told to do nothing when it expires. "": it resets the host or powers it off. */
+static const char *ipmi_flaw(void)
+{
+    char action[32];
+
+    (void)read_setting(WATCHDOG_IPMI_PARAMETERS "action", action, sizeof action);
+    return strcmp(action, "reset") == 0 || strcmp(action, "power_cycle") == 0 ||
+                   strcmp(action, "power_off") == 0
+               ? ""
+               : "; the module ipmi_watchdog is not loaded with action=reset, power_cycle or power_off (W6)";
 }
 
 /* W4: it stands still together with the host, which goes on later and knows nothing of it. */
@@ -265,14 +304,15 @@ static void say(struct watchdog_device *w, bool trusted_anyway)
     const char *why =
         w->retired     ? "; clusterd.conf names it no more, so it is disarmed as soon as all nodes know"
         : is_virtual() ? "; W4: this host is a virtual machine, and its watchdog stands still with it"
-        : w->fifo || strcmp((const char *)w->info.identity, SOFTDOG) == 0
+        : w->fifo || strcmp(identity(w), SOFTDOG) == 0
             ? "; W6: it is software, which a kernel that hangs takes along"
+        : is_ipmi(w)                                ? ipmi_flaw()
         : (w->info.options & WDIOF_MAGICCLOSE) == 0 ? "; W6: it stops when clusterd crashes"
                                                     : "";
 
     w->trusted = !w->retired && (*why == '\0' || trusted_anyway);
     log_notice("watchdog '%s' (%.32s) resets this host %.1f s after its last petting%s%s", w->path,
-               (const char *)w->info.identity, w->timeout_ms / 1e3, why,
+               identity(w), reset_ms(w) / 1e3, why,
                w->trusted || w->retired ? "" : ": the others do not rely on it, and wait for a fence device");
     if (is_nowayout(w)) {
         log_warning(
@@ -348,7 +388,7 @@ void watchdog_port(struct watchdog_device *w, struct watchdog_port *out)
                                       .release = release,
                                       .held_ms = w->held_ms,
                                       .span_ms = w->span_ms,
-                                      .timeout_ms = w->timeout_ms,
+                                      .timeout_ms = reset_ms(w),
                                       .trusted = w->trusted,
                                       .retired = w->retired};
     }

@@ -85,6 +85,11 @@ check_PROGRAMS += tests/unit/test_watchdog
 tests_unit_test_watchdog_SOURCES = tests/unit/test_watchdog.c
 tests_unit_test_watchdog_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_watchdog_LDADD = libadapters.a libcommon.a $(CMOCKA_LIBS) $(GLIB_LIBS) $(QB_LIBS)
+check_PROGRAMS += tests/unit/test_watchdog_drivers
+tests_unit_test_watchdog_drivers_SOURCES = tests/unit/test_watchdog_drivers.c
+tests_unit_test_watchdog_drivers_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_watchdog_drivers_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ioctl,--wrap=fopen
+tests_unit_test_watchdog_drivers_LDADD = $(tests_unit_test_watchdog_LDADD)
 check_PROGRAMS += tests/unit/test_witness_disk
 tests_unit_test_witness_disk_SOURCES = tests/unit/test_witness_disk.c
 tests_unit_test_witness_disk_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS) \
