@@ -349,6 +349,10 @@ static void put(struct buf *b, const char *fmt, ...)
 
 void setup_conf(const struct setup_plan *plan, struct buf *out)
 {
+    /* corosync uses a dead link until this timeout. With a second link it has to change over well before the
+     * token is lost. The only link is better not given up early. */
+    unsigned ping_timeout_ms = plan->links > 1 ? 400 : 2000;
+
     put(out,
         "# The same on all nodes. clusterd keeps the nodelist in step with the cluster's members.\n"
         "totem {\n  version: 2\n  cluster_name: %s\n  transport: knet\n"
@@ -360,9 +364,9 @@ void setup_conf(const struct setup_plan *plan, struct buf *out)
         plan->cluster);
     for (unsigned i = 0; i < plan->links; i++) {
         put(out,
-            "  interface {\n    linknumber: %u\n    knet_ping_interval: 200\n    knet_ping_timeout: 2000\n"
+            "  interface {\n    linknumber: %u\n    knet_ping_interval: 200\n    knet_ping_timeout: %u\n"
             "    knet_pong_count: 1\n  }\n",
-            i);
+            i, ping_timeout_ms);
     }
     put(out, "}\nquorum {\n  provider: corosync_votequorum\n}\nlogging {\n  to_syslog: yes\n}\nnodelist {\n");
     for (unsigned i = 0; i < plan->nodes; i++) {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/json.h"
+#include "common/watchdog_driver.h"
 #include "core/options.h"
 #include "core/timing.h"
 #include "output.h"
@@ -115,6 +116,25 @@ static int64_t look_at_ring(const struct inspection *in, struct times *t)
     return token + consensus;
 }
 
+/* corosync sends on a dead link until it has declared that link dead. The token must outlast that. */
+static void look_at_links(const struct inspection *in, struct times *t)
+{
+    int64_t token = greatest(in, "token_ms", 0), timeout = greatest(in, "link_timeout_ms", 0);
+    char remedy[200];
+
+    if (token == 0 || timeout == 0) {
+        return;
+    }
+    (void)snprintf(
+        remedy, sizeof remedy,
+        "on every node, in each section 'interface' of corosync.conf, set knet_ping_timeout: %" PRId64
+        " and knet_ping_interval: %" PRId64 "; then: corosync-cfgtool -R",
+        token * 2 / 5, token / 5);
+    must(add(t, timeout, COROSYNC, "knet_ping_timeout"), 2 * timeout <= token, remedy,
+         "otherwise a healthy node can be fenced when one network fails, although another network works",
+         "at most half of token (%s)", timing_span(token).text);
+}
+
 static void look_at_journal(const struct inspection *in, struct times *t)
 {
     int64_t election = greatest(in, "election_ms", ELECTION_MS),
@@ -176,16 +196,30 @@ static void look_at_grace(const struct inspection *in, struct times *t)
 
 /* ---- a lost node is off ---- */
 
-/* Its watchdog's, in ms; 0: clusterd has none there. */
+/* The device that clusterd.conf names. /dev/watchdog, or a link to it, is the first one. */
+static struct json_object *watchdog_at(struct json_object *devices, const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    for (size_t i = 0; slash != NULL && i < out_length(devices); i++) {
+        if (strcmp(judge_text(json_object_array_get_idx(devices, i), "device"), slash + 1) == 0) {
+            return json_object_array_get_idx(devices, i);
+        }
+    }
+    return out_length(devices) > 0 ? json_object_array_get_idx(devices, 0) : NULL;
+}
+
+/* How long its watchdog can take to reset it, in ms; 0: clusterd has none there. */
 static int64_t watchdog_ms(const struct inspection *in, const char *node)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *devices = out_get(judge_facts(&in->host[i], "watchdog"), "devices");
+        struct json_object *timing = judge_facts(&in->host[i], "timing");
 
-        if (strcmp(in->host[i].host, node) == 0 &&
-            out_get(judge_facts(&in->host[i], "timing"), "watchdog") != NULL) {
-            return out_length(devices) == 0 ? 0
-                                            : 1000 * number(json_object_array_get_idx(devices, 0), "timeout");
+        if (strcmp(in->host[i].host, node) == 0 && out_get(timing, "watchdog") != NULL) {
+            struct json_object *d = watchdog_at(out_get(judge_facts(&in->host[i], "watchdog"), "devices"),
+                                                judge_text(timing, "watchdog"));
+
+            return 1000 * number(d, "timeout") * watchdog_expiries(judge_text(d, "identity"));
         }
     }
     return 0;
@@ -278,6 +312,7 @@ void timing_look(const struct inspection *in, struct times *t)
 
     t->n = 0;
     ring = look_at_ring(in, t);
+    look_at_links(in, t);
     look_at_journal(in, t);
     look_at_quorum(in, t, ring);
     look_at_stops(in, t);

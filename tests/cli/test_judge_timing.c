@@ -96,12 +96,45 @@ static void test_leases_of_storage(void **state)
     judged_fini(&j);
 }
 
+/* The device that clusterd.conf names counts, and iTCO_wdt counts twice. */
+static void test_a_takeover_that_is_too_early_for_itco(void **state)
+{
+    static const char cluster[] =
+        "{" OPTIONS("30000", "15000", "60000") ", 'nodes': [{'name': 'node1', 'takeover_ms': 42900}]}";
+    struct judged j;
+
+    (void)state;
+    judged_init(&j,
+                "{'node1': {'timing': {'watchdog': '/dev/watchdog1'}, 'watchdog': {'devices': ["
+                "{'device': 'watchdog', 'identity': 'IPMI', 'timeout': '10'}, "
+                "{'device': 'watchdog1', 'identity': 'iTCO_wdt', 'timeout': '10'}]}}}",
+                cluster, judge_timing);
+    assert_non_null(
+        strstr(judged_seen(&j, WARNING, NULL, "takeover from node1 without a fence"), "more than 50 s"));
+    judged_fini(&j);
+}
+
+static void test_a_dead_link_that_outlasts_the_token(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judged_init(&j, "{'node1': {'timing': {'token_ms': 1000, 'link_timeout_ms': 2000}}}", NULL, judge_timing);
+    assert_non_null(strstr(judged_remedy(&j, WARNING, NULL, "knet_ping_timeout"), "knet_ping_timeout: 400 "));
+    judged_fini(&j);
+    judged_init(&j, "{'node1': {'timing': {'token_ms': 3000, 'link_timeout_ms': 1500}}}", NULL, judge_timing);
+    assert_non_null(judged_seen(&j, PASSED, NULL, "knet_ping_timeout")); /* corosync's defaults */
+    judged_fini(&j);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_times_in_order),
         cmocka_unit_test(test_times_out_of_order),
         cmocka_unit_test(test_a_watchdog_that_has_another_time),
+        cmocka_unit_test(test_a_takeover_that_is_too_early_for_itco),
+        cmocka_unit_test(test_a_dead_link_that_outlasts_the_token),
         cmocka_unit_test(test_leases_of_storage),
     };
 

@@ -71,6 +71,14 @@ static void bare_hosts_become_a_cluster(void **unused)
     assert_non_null(strstr((char *)b.data, "cluster_name: prod\n"));
     assert_non_null(strstr((char *)b.data, "    name: node2\n    nodeid: 2\n    ring0_addr: 10.0.0.12\n"));
     assert_null(strstr((char *)b.data, "linknumber: 1"));
+    assert_non_null(strstr((char *)b.data, "knet_ping_timeout: 2000\n"));
+
+    plan.links = 2; /* a dead link is given up before the token is lost */
+    buf_reset(&b);
+    setup_conf(&plan, &b);
+    buf_u8(&b, '\0');
+    assert_non_null(strstr((char *)b.data, "knet_ping_timeout: 400\n"));
+    assert_null(strstr((char *)b.data, "knet_ping_timeout: 2000\n"));
     buf_fini(&b);
 }
 
