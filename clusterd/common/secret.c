@@ -95,7 +95,7 @@ static void mask_marked(char *text, size_t size, const bool marked[TEXT_MAX])
             len += strlen(SECRET_MASK);
         }
     }
-    if (len >= size) {
+    if (len >= size && size > 0) {
         for (len = size - 1; len > 0 && ((unsigned char)out[len] & 0xc0U) == 0x80; len--) {
         }
     }

@@ -12,8 +12,8 @@ tests_unit_test_forecast_LDADD = libcore.a libcommon.a $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/test_secret
 tests_unit_test_secret_SOURCES = tests/unit/test_secret.c
-tests_unit_test_secret_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_secret_LDADD = libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_secret_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_unit_test_secret_LDADD = libservice.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS)
 
 check_PROGRAMS += tests/unit/test_net_disk
 tests_unit_test_net_disk_SOURCES = tests/unit/test_net_disk.c

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "service/view_secret.h"
+
 static void only_known_parameters_are_shown(void **state)
 {
     static const struct {
@@ -101,12 +103,44 @@ static void output_is_scrubbed(void **state)
     buf_fini(&list);
 }
 
+static const char *text_of(struct json_object *events, size_t i, const char *key)
+{
+    return json_object_get_string(json_object_object_get(json_object_array_get_idx(events, i), key));
+}
+
+static void rows_of_older_versions_are_masked_when_read(void **state)
+{
+    static const char rows[] =
+        "[{'kind': 'job-result', 'text': 'status failed (1): Unable to run ipmitool -P abc123'},"
+        " {'kind': 'job', 'text': 'alert', 'why': 'alert-add a program=/p recipient=abc456'}]";
+    static char key[] = "password", value[] = "abc123";
+    static struct state s;
+    struct kv param = {key, value};
+    struct fence_device device = {.param = &param, .params = 1}, *devices[] = {&device};
+    struct view v = {.s = &s};
+    struct json_object *events = json_tokener_parse(rows);
+
+    (void)state;
+    s.fence = devices;
+    s.fences = 1;
+    view_mask_events(&v, events, "JOB");
+    assert_string_equal(text_of(events, 0, "text"), "status failed (1): Unable to run ipmitool -P ********");
+    assert_string_equal(text_of(events, 1, "why"), "alert-add a program=/p recipient=********");
+    json_object_put(events);
+
+    events = json_tokener_parse(rows);
+    view_mask_events(&v, events, "abc");
+    assert_int_equal(json_object_array_length(events), 0);
+    json_object_put(events);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_known_parameters_are_shown),
         cmocka_unit_test(commands_keep_all_but_their_secrets),
         cmocka_unit_test(output_is_scrubbed),
+        cmocka_unit_test(rows_of_older_versions_are_masked_when_read),
     };
 
     return cmocka_run_group_tests_name("secret", tests, NULL, NULL);

@@ -1,0 +1,30 @@
+/* A secret, a line break, and any bytes as an agent's message or a command: the secret does not survive. */
+#include "tests/fuzz/fuzz.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/secret.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char value[2048] = "", text[400], *rest;
+    struct buf list = BUF_INIT;
+
+    if (size > 0) {
+        memcpy(value, data, size < sizeof value ? size : sizeof value - 1);
+    }
+    rest = value + strcspn(value, "\n");
+    if (*rest != '\0') {
+        *rest++ = '\0';
+    }
+    (void)snprintf(text, sizeof text, "%.399s", rest);
+    secret_mask_command(text, sizeof text);
+    secret_collect(&list, SECRET_FENCE, "password", value);
+    secret_collect_agents(&list, rest);
+    secret_scrub(&list, text, sizeof text);
+    assert(strlen(value) < 3 || strchr(value, '*') != NULL || strstr(text, value) == NULL);
+    buf_fini(&list);
+    return 0;
+}
