@@ -1,6 +1,5 @@
 /* delete: files that a VM has left behind go, if they are proven to be of no more use (D3). */
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -127,16 +126,12 @@ static void keep_what_it_has(const struct domain *d)
 
 static void check_file(struct waste *w)
 {
-    int fd = open(w->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
-    int used = fd >= 0 ? imagelock_is_used(fd) : -1;
+    int used = imagelock_is_used(w->path);
 
     if (used == 1) {
         keep(w, RC_BUSY, "somebody has it open: a QEMU, or a copy that has not ended yet");
     } else if (used < 0) {
         keep(w, RC_IO, "whether somebody has it open cannot be told: %s", strerror(errno));
-    }
-    if (fd >= 0) {
-        (void)close(fd);
     }
 }
 

@@ -1,7 +1,6 @@
 #include "firmware_folder.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <ftw.h>
 #include <limits.h>
 #include <stdio.h>
@@ -63,22 +62,20 @@ int firmware_folder_copy(const char *from, const char *to, struct err *e)
 
 /* nftw() has no argument for its function. */
 static char in_the_way[PATH_MAX];
+static int why_not_known;
 static bool in_part; /* its snapshots stay */
 
+/* 0: not in use; 1: in use; 2: not known, and why_not_known is the errno. */
 static int look(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
-    int fd = kind == FTW_F ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW) : -1, used = 0;
+    int used = kind == FTW_F && S_ISREG(st->st_mode) ? imagelock_is_used(path) : 0;
 
-    (void)st;
     (void)at;
-    if (fd >= 0) {
-        used = imagelock_is_used(fd) == 1;
-        (void)close(fd);
-    }
-    if (used) {
+    why_not_known = errno;
+    if (used != 0) {
         (void)snprintf(in_the_way, sizeof in_the_way, "%s", path);
     }
-    return used;
+    return used < 0 ? 2 : used;
 }
 
 static int drop(const char *path, const struct stat *st, int kind, struct FTW *at)
@@ -97,6 +94,7 @@ static int drop(const char *path, const struct stat *st, int kind, struct FTW *a
 int firmware_folder_delete(const char *path, struct err *e)
 {
     char place[FIRMWARE_PATH_SIZE];
+    int used;
 
     if (access(path, F_OK) < 0 && errno == ENOENT) {
         return RC_OK;
@@ -104,8 +102,11 @@ int firmware_folder_delete(const char *path, struct err *e)
     in_the_way[0] = '\0';
     in_part = firmware_new_folder(&vm.domain, vm.domain.name, vm.domain.uuid, ocf_get("volume_dir"), place) &&
               strcmp(path, place) == 0;
-    if (nftw(path, look, FDS, FTW_PHYS) > 0) {
-        return err_set(e, RC_BUSY, "'%s' is in use", in_the_way);
+    used = nftw(path, look, FDS, FTW_PHYS);
+    if (used > 0) {
+        return used == 1 ? err_set(e, RC_BUSY, "'%s' is in use", in_the_way)
+                         : err_set(e, RC_IO, "cannot check whether '%s' is in use: %s", in_the_way,
+                                   strerror(why_not_known));
     }
     return nftw(path, drop, FDS, FTW_PHYS | FTW_DEPTH) == 0
                ? files_sync_folder(path, e)

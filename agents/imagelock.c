@@ -71,13 +71,24 @@ int imagelock_take_to_read(int fd)
     return writes < 0 ? -1 : writes == 0;
 }
 
-int imagelock_is_used(int fd)
+int imagelock_is_used(const char *path)
 {
     struct flock l = {.l_type = F_WRLCK, .l_whence = SEEK_SET}; /* whatever byte is locked */
+    /* D3: an NFS 4 client that only reads may get a delegation, and then does not ask the server for the
+     * locks of other readers. Opening for writing ends all read delegations. */
+    int fd = open(path, O_RDWR | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW), rc, why;
 
-    return fcntl(fd, F_OFD_GETLK, &l) < 0 ? -1 : l.l_type != F_UNLCK;
+    if (fd < 0) {
+        return errno == ENOENT ? 0 : -1;
+    }
+    rc = fcntl(fd, F_OFD_GETLK, &l) < 0 ? -1 : l.l_type != F_UNLCK;
+    why = errno;
+    (void)close(fd);
+    errno = why;
+    return rc;
 }
 
+/* Read-only is enough to find writers: NFS grants no read delegation while the file is open for writing. */
 static int probe(const char *path, off_t at)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), rc;

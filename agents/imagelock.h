@@ -14,8 +14,8 @@ int imagelock_take(int fd);
 /* The same for one who reads and forbids others to write, as QEMU does with what lies below an image; it ends
  * with the file's last descriptor. */
 int imagelock_take_to_read(int fd);
-/* Whether anybody else has the image open, to write or to read: 1, 0, or -1 when that cannot be asked. */
-int imagelock_is_used(int fd);
+/* Whether a process on any host has locked the regular file, to write or to read: 1, 0, or -1 with errno. */
+int imagelock_is_used(const char *path);
 /* Gives it back. 0, or -1 with errno. */
 int imagelock_drop(int fd);
 

@@ -266,9 +266,9 @@ static void who_has_a_file_open_is_seen(void **unused)
     int one = open(in(dir, "a"), O_RDWR | O_CLOEXEC), two = open(in(dir, "a"), O_RDWR | O_CLOEXEC);
 
     (void)unused;
-    assert_int_equal(imagelock_is_used(two), 0);
+    assert_int_equal(imagelock_is_used(in(dir, "a")), 0);
     assert_int_equal(imagelock_take_to_read(one), 1);
-    assert_int_equal(imagelock_is_used(two), 1);
+    assert_int_equal(imagelock_is_used(in(dir, "a")), 1);
     assert_int_equal(imagelock_take_to_read(two), 1);
     assert_int_equal(imagelock_take(two), 0); /* nobody may write what others read */
     (void)close(one);
