@@ -192,17 +192,32 @@ bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
 
 /* ---- the copy that is written to ---- */
 
+int drbd_set_role(unsigned minor, const char *role)
+{
+    char name[WORD_SIZE];
+    const char *const ask[] = {"drbdadm", "sh-resource", name, NULL};
+    const char *const set[] = {"drbdadm", role, name, NULL};
+    struct buf said = BUF_INIT;
+    int rc;
+
+    (void)snprintf(name, sizeof name, "minor-%u", minor);
+    rc = program_read(ask, &said, NULL);
+    buf_u8(&said, 0);
+    if (rc == RC_OK && !said.failed && said.len > 1) {
+        const char *resource = (const char *)said.data;
+
+        (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(resource, "\n"), resource);
+    }
+    buf_fini(&said);
+    return program_run(set, NULL);
+}
+
 static int set_role(const char *path, const char *role)
 {
-    char name[32];
-    const char *const args[] = {"drbdadm", role, name, NULL};
     struct stat st;
 
-    if (stat(path, &st) < 0 || major(st.st_rdev) != DRBD_MAJOR) {
-        return RC_NOT_FOUND;
-    }
-    (void)snprintf(name, sizeof name, "minor-%u", minor(st.st_rdev));
-    return program_run(args, NULL);
+    return stat(path, &st) == 0 && major(st.st_rdev) == DRBD_MAJOR ? drbd_set_role(minor(st.st_rdev), role)
+                                                                   : RC_NOT_FOUND;
 }
 
 int drbd_open(const char *path, int flags, bool *raised)

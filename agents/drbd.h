@@ -26,6 +26,12 @@ bool drbd_find(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fe
 bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e);
 
 /*
+ * Makes a device "primary" or "secondary". DRBD 9 has one role for each resource and needs its name. DRBD 8.4
+ * has one for each volume, and names only a resource without volumes.
+ */
+int drbd_set_role(unsigned minor, const char *role);
+
+/*
  * Opens a disk, DRBD's or not. DRBD 8.4 lets nobody read a copy that is not written to, so that this host may
  * write to it (raised) until drbd_lower(), after the descriptor is closed. A file descriptor, or -1 with
  * errno.

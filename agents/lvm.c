@@ -88,6 +88,21 @@ void lvm_group_fini(struct lvm_group *g)
     buf_fini(&g->disks);
 }
 
+const char *lvm_group_activation(const char *name)
+{
+    struct buf rows = BUF_INIT;
+    bool shared = false;
+
+    if (report("vgs", "vg_lock_type", name, &rows, NULL) == RC_OK) {
+        char *text = (char *)rows.data, *row = next_row(&text);
+        const char *type = field(&row);
+
+        shared = strcmp(type, "sanlock") == 0 || strcmp(type, "dlm") == 0 || strcmp(type, "idm") == 0;
+    }
+    buf_fini(&rows);
+    return shared ? "sy" : "y";
+}
+
 /* ---- logical volumes ---- */
 
 struct disks {

@@ -26,6 +26,8 @@ const char *lvm_group_name(const char *path);
  */
 int lvm_group_read(const char *name, struct lvm_group *out, struct err *e);
 void lvm_group_fini(struct lvm_group *g);
+/* The argument of `lvchange --activate`. With lvmlockd "y" is exclusive and would prevent live migration. */
+const char *lvm_group_activation(const char *name);
 
 /*
  * Which logical volume a path names, active here or not, and on which disks. RC_OK; RC_NOT_FOUND: none (out

@@ -121,8 +121,13 @@ static int look(const char *path, const char *vm_uuid, bool *there, bool *ours, 
 
 int lvm_volume_activate(const char *path, bool active, struct err *e)
 {
-    const char *const args[] = {"lvchange", "--activate", active ? "y" : "n", name_of(path), NULL};
+    const char *args[] = {"lvchange", "--activate", "n", name_of(path), NULL}, *name;
+    char group[256];
 
+    if (active) {
+        split(path, group, &name);
+        args[2] = lvm_group_activation(group);
+    }
     return program_run(args, e);
 }
 

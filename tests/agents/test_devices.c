@@ -237,6 +237,19 @@ static void a_drbd_disk_that_is_behind_takes_no_vm(void **unused)
     assert_int_equal(rc, RC_REFUSED);
 }
 
+/* drbdadm 9 refuses the minor number of a volume; drbdadm 8.4 refuses to name its resource. */
+static void a_drbd_role_is_set_as_each_version_wants(void **unused)
+{
+    (void)unused;
+    write_file("bin/drbdadm",
+               "#!/bin/sh\ncase $1 in sh-resource) cat $D/$2 ;; *) echo $* >>$D/roles ;; esac\n");
+    write_file("minor-9", "web1\n");
+    make("chmod +x $D/bin/drbdadm");
+    assert_int_equal(drbd_set_role(9, "primary"), RC_OK);
+    assert_int_equal(drbd_set_role(8, "secondary"), RC_OK);
+    make("printf 'primary web1\\nsecondary minor-8\\n' | diff - $D/roles");
+}
+
 /* libvirt's hook: active where its VM is, of the cluster's groups only. */
 static void a_vm_finds_its_volumes_active(void **unused)
 {
@@ -260,6 +273,18 @@ static void a_vm_finds_its_volumes_active(void **unused)
     assert_non_null(realpath(path, hook_path));
     assert_int_equal(setenv("HOOK", hook_path, 1), 0);
     make(hook);
+}
+
+/* With lvmlockd "y" takes an exclusive lock, and the target of a live migration could not get one. */
+static void a_shared_group_is_activated_in_shared_mode(void **unused)
+{
+    (void)unused;
+    stand_in("vgs", "vg_san", "  sanlock ");
+    assert_string_equal(lvm_group_activation("vg_san"), "sy");
+    make("cd $D && rm said && CLUSTERD_RUN=$D/run sh $HOOK web1 prepare begin - <xml && "
+         "printf '%s\\n' '--activate sy vg_san/data-2' '--activate sy vg_san/web1' | diff said -");
+    stand_in("vgs", "vg_san", "  ");
+    assert_string_equal(lvm_group_activation("vg_san"), "y");
 }
 
 /* C7: the agent may be missing, forbidden or fail: that is no reason to refuse anybody's VM. */
@@ -292,7 +317,9 @@ int main(void)
         cmocka_unit_test(a_logical_volume_is_known_with_its_disks),
         cmocka_unit_test(a_drbd_disk_is_known_by_its_ends),
         cmocka_unit_test(a_drbd_disk_that_is_behind_takes_no_vm),
+        cmocka_unit_test(a_drbd_role_is_set_as_each_version_wants),
         cmocka_unit_test(a_vm_finds_its_volumes_active),
+        cmocka_unit_test(a_shared_group_is_activated_in_shared_mode),
         cmocka_unit_test(only_a_disk_in_use_keeps_a_vm_down),
         cmocka_unit_test(only_a_folder_of_dev_can_be_a_group),
     };
