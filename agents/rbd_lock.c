@@ -40,12 +40,24 @@ static bool has_key(const char *user)
     return access(path, R_OK) == 0;
 }
 
-static int block(const char *user, const char *client, struct err *e)
+static int block_with(const char *command, const char *user, const char *client, struct err *e)
 {
-    const char *const args[] = {"timeout", "-k1",       ANSWER_S, "ceph", "--id",    user,
-                                "osd",     "blocklist", "add",    client, BLOCKED_S, NULL};
+    const char *const args[] = {"timeout", "-k1",   ANSWER_S, "ceph", "--id",    user,
+                                "osd",     command, "add",    client, BLOCKED_S, NULL};
 
     return program_run(args, e);
+}
+
+/* Before Ceph 16 the command is "blacklist"; `ceph` reports an unknown command as EINVAL. */
+static int block(const char *user, const char *client, struct err *e)
+{
+    struct err first = ERR_INIT;
+    int rc = block_with("blocklist", user, client, &first);
+
+    if (rc == RC_FAILED && strstr(first.msg, "EINVAL") != NULL) {
+        return block_with("blacklist", user, client, e);
+    }
+    return rc == RC_OK ? rc : err_set(e, rc, "%s", first.msg);
 }
 
 static const char *text_of(json_object *lock, const char *key)
@@ -58,21 +70,41 @@ static const char *text_of(json_object *lock, const char *key)
                : "";
 }
 
-/* list: what `rbd lock ls` prints. */
-static int block_holders(const char *user, json_object *list, struct err *e)
+/* False: this is not a lock as rbd prints it. */
+static bool add_holder(const char *id, json_object *lock, struct buf *clients)
 {
-    size_t n = json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
-    int rc = RC_OK;
+    const char *client = text_of(lock, "address");
 
-    for (size_t i = 0; i < n && rc == RC_OK; i++) {
-        json_object *lock = json_object_array_get_idx(list, i);
-        const char *client = text_of(lock, "address");
-
-        if (strncmp(text_of(lock, "id"), AUTO, strlen(AUTO)) == 0 && *client != '\0') {
-            rc = block(user, client, e);
-        }
+    if (*id == '\0' || *client == '\0') {
+        return false;
     }
-    return rc;
+    if (strncmp(id, AUTO, strlen(AUTO)) == 0) {
+        buf_raw(clients, client, strlen(client) + 1);
+    }
+    return true;
+}
+
+bool rbd_lock_holders(const char *text, struct buf *clients)
+{
+    json_object *list = json_tokener_parse(text);
+    bool good = true;
+
+    if (json_object_is_type(list, json_type_array)) {
+        for (size_t i = 0; i < json_object_array_length(list); i++) {
+            json_object *lock = json_object_array_get_idx(list, i);
+
+            good = good && add_holder(text_of(lock, "id"), lock, clients);
+        }
+    } else if (json_object_is_type(list, json_type_object)) {
+        json_object_object_foreach(list, id, lock)
+        {
+            good = good && add_holder(id, lock, clients);
+        }
+    } else {
+        good = text[strspn(text, " \n")] == '\0';
+    }
+    (void)json_object_put(list);
+    return good && !clients->failed;
 }
 
 static int break_lock(const struct domain_disk *k, const char *user, struct err *e)
@@ -80,17 +112,17 @@ static int break_lock(const struct domain_disk *k, const char *user, struct err 
     const char *image = k->source + strlen(RBD);
     const char *const args[] = {"timeout", "-k1", ANSWER_S, "rbd",      "--id", user,
                                 "lock",    "ls",  image,    "--format", "json", NULL};
-    struct buf out = BUF_INIT;
-    int rc;
+    struct buf out = BUF_INIT, clients = BUF_INIT;
+    int rc = program_read(args, &out, e);
 
-    rc = program_read(args, &out, e);
     buf_u8(&out, 0);
-    if (rc == RC_OK && !out.failed) {
-        json_object *list = json_tokener_parse((const char *)out.data);
-
-        rc = block_holders(user, list, e);
-        (void)json_object_put(list);
+    if (rc == RC_OK && (out.failed || !rbd_lock_holders((const char *)out.data, &clients))) {
+        rc = err_set(e, RC_BAD_INPUT, "cannot parse the output of 'rbd lock ls %s --format json'", image);
     }
+    for (size_t at = 0; rc == RC_OK && at < clients.len; at += strlen((const char *)clients.data + at) + 1) {
+        rc = block(user, (const char *)clients.data + at, e);
+    }
+    buf_fini(&clients);
     buf_fini(&out);
     return rc;
 }
@@ -122,7 +154,7 @@ int rbd_locks_break(const struct domain *d, struct err *e)
         if (k->writable && !k->shareable && strncmp(k->source, RBD, strlen(RBD)) == 0) {
             name_user(k, user);
             rc = break_lock(k, has_key(user) ? user : "admin", e);
-            if (rc != RC_OK) {
+            if (rc != RC_OK && rc != RC_BAD_INPUT) {
                 say_remedy(user, rc, e);
             }
         }

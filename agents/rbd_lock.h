@@ -9,8 +9,17 @@
 #ifndef CLUSTERD_AGENTS_RBD_LOCK_H
 #define CLUSTERD_AGENTS_RBD_LOCK_H
 
+#include <stdbool.h>
+
+#include "common/buf.h"
 #include "common/err.h"
 #include "domain/domain.h"
+
+/*
+ * Parses `rbd lock ls --format json`: an array of locks, or in older versions an object keyed by lock id.
+ * Appends the address of each client that holds an automatic lock, with its NUL. False: unknown format.
+ */
+bool rbd_lock_holders(const char *text, struct buf *clients);
 
 /* RC_OK; else e says what kept it from that, and Ceph does it later. */
 int rbd_locks_break(const struct domain *d, struct err *e);
