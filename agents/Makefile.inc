@@ -28,6 +28,7 @@ libagents_a_SOURCES = \
 	agents/ending.c agents/ending.h \
 	agents/files.c agents/files.h \
 	agents/growing.c agents/growing.h \
+	agents/guest_agent.c agents/guest_agent.h \
 	agents/image.c agents/image.h \
 	agents/imagelock.c agents/imagelock.h \
 	agents/volume_id.c agents/volume_id.h \

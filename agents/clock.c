@@ -8,8 +8,7 @@
 #include "ocf.h"
 
 #define CHANNEL  "name='org.qemu.guest_agent.0' state='connected'"
-#define ANSWER_S 2    /* for each of its two answers; the VM's next job waits for them */
-#define DEFAULT  (-1) /* libvirt's own time */
+#define ANSWER_S 2 /* for each of its two answers; the VM's next job waits for them */
 
 static bool has_agent(virDomainPtr dom)
 {
@@ -45,5 +44,6 @@ void clock_set(virDomainPtr dom)
     if (ask(dom, &behind_s) && virDomainSetTime(dom, 0, 0, VIR_DOMAIN_TIME_SYNC) == 0) {
         (void)ocf_fail(OCF_SUCCESS, "its guest's clock was %.1f s behind, and is set", behind_s);
     }
-    (void)virDomainAgentSetResponseTimeout(dom, DEFAULT, 0);
+    /* This is libvirt's initial value. Its "DEFAULT" means 5 s, which is too short for a freeze. */
+    (void)virDomainAgentSetResponseTimeout(dom, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK, 0);
 }

@@ -1,13 +1,14 @@
 /*
  * guests.c - whether the guest agents of VMs answer; of those that do not, what the guest does besides. A
- * guest that hangs costs libvirt five seconds, so several are asked at the same time.
+ * guest that hangs costs five seconds, so several are asked at the same time.
  */
+#include "guest_agent.h"
 #include "ocf.h"
 #include "qemu.h"
 #include "vm.h"
 
 #include <inttypes.h>
-#include <libvirt/virterror.h>
+#include <libvirt/libvirt-qemu.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,12 +17,12 @@
 #include "common/hash.h"
 #include "common/rc.h"
 
-#define AT_ONCE  5 /* libvirtd answers so many requests of a client at the same time */
+#define AT_ONCE  5
+#define ANSWER_S 5
 #define CHANNEL  "name='org.qemu.guest_agent.0' state='connected'"
 #define SPARE_MS 300
 
 struct asking {
-    virConnectPtr conn;
     const char *at; /* the rest of the list */
     pthread_mutex_t mutex;
 };
@@ -79,34 +80,34 @@ static uint64_t picture_of(virConnectPtr conn, virDomainPtr dom)
  * NULL: not known. An agent that refuses the question is there, too. */
 static const char *ask(virDomainPtr dom)
 {
-    long long seconds;
-    unsigned nanos;
-    char *xml;
+    /* libvirt's typed calls, such as virDomainGetTime(), wait forever once the agent has answered before. */
+    char *reply = virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-ping\"}", ANSWER_S, 0), *xml;
     bool open;
 
-    if (virDomainGetTime(dom, &seconds, &nanos, 0) == 0) {
+    if (reply != NULL) {
+        free(reply);
         return "answers";
     }
-    switch (virGetLastErrorCode()) {
-    case VIR_ERR_INTERNAL_ERROR:
-        return virGetLastErrorDomain() == VIR_FROM_QEMU ? "answers" : NULL;
-    case VIR_ERR_AGENT_UNRESPONSIVE:
-    case VIR_ERR_AGENT_UNSYNCED:
+    switch (guest_agent_failure(virGetLastError())) {
+    case GUEST_AGENT_REFUSED:
+        return "answers";
+    case GUEST_AGENT_NO_REPLY:
         xml = virDomainGetXMLDesc(dom, 0);
         open = xml != NULL && strstr(xml, CHANNEL) != NULL;
         free(xml);
         return open ? "silent" : xml != NULL ? "closed" : NULL;
-    default:
-        return NULL;
+    case GUEST_AGENT_NOT_KNOWN:
+        break;
     }
+    return NULL;
 }
 
-static void look_at(struct asking *a, const char *uuid)
+static void look_at(struct asking *a, virConnectPtr conn, const char *uuid)
 {
-    virDomainPtr dom = virDomainLookupByUUIDString(a->conn, uuid);
+    virDomainPtr dom = virDomainLookupByUUIDString(conn, uuid);
     const char *word = dom != NULL && virt_state(dom) == VIRT_RUNNING ? ask(dom) : NULL;
     bool silent = word != NULL && strcmp(word, "silent") == 0;
-    uint64_t disks = 0, sent = 0, picture = silent ? picture_of(a->conn, dom) : 0;
+    uint64_t disks = 0, sent = 0, picture = silent ? picture_of(conn, dom) : 0;
 
     if (silent) {
         count_work(dom, &disks, &sent);
@@ -122,21 +123,32 @@ static void look_at(struct asking *a, const char *uuid)
     }
 }
 
-static void *work(void *ctx)
+/* Each thread has its own connection: see virt_beside(). False: libvirtd is unreachable. */
+static bool work(struct asking *a)
 {
-    struct asking *a = ctx;
+    virConnectPtr conn;
     char word[QEMU_UUID_SIZE], uuid[QEMU_UUID_SIZE];
     int n = 0;
 
+    if (virt_open(ocf_get("hypervisor"), false, &conn, NULL) != RC_OK) {
+        return false;
+    }
     for (bool more = true; more;) {
         (void)pthread_mutex_lock(&a->mutex);
         more = sscanf(a->at, " %36s%n", word, &n) == 1;
         a->at += more ? n : 0;
         (void)pthread_mutex_unlock(&a->mutex);
         if (more && qemu_uuid(word, uuid)) {
-            look_at(a, uuid);
+            look_at(a, conn, uuid);
         }
     }
+    (void)virConnectClose(conn);
+    return true;
+}
+
+static void *work_in_thread(void *asking)
+{
+    (void)work(asking);
     return NULL;
 }
 
@@ -145,22 +157,18 @@ static int ask_all(void)
 {
     struct asking a = {.at = ocf_get("guests"), .mutex = PTHREAD_MUTEX_INITIALIZER};
     pthread_t thread[AT_ONCE];
-    struct err e = ERR_INIT;
+    size_t guests = strlen(a.at) / QEMU_UUID_SIZE;
     unsigned n = 0;
+    bool reached;
 
-    if (virt_open(ocf_get("hypervisor"), false, &a.conn, &e) != RC_OK) {
-        return OCF_ERR_GENERIC;
-    }
-    while (n < AT_ONCE - 1 && n < strlen(a.at) / QEMU_UUID_SIZE &&
-           pthread_create(&thread[n], NULL, work, &a) == 0) {
+    while (n < AT_ONCE - 1 && n + 1 < guests && pthread_create(&thread[n], NULL, work_in_thread, &a) == 0) {
         n++;
     }
-    (void)work(&a);
+    reached = work(&a);
     while (n > 0) {
         (void)pthread_join(thread[--n], NULL);
     }
-    (void)virConnectClose(a.conn);
-    return OCF_SUCCESS;
+    return reached ? OCF_SUCCESS : OCF_ERR_GENERIC;
 }
 
 int run_guests(void)

@@ -1,38 +1,97 @@
 #include "replica/freeze.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/rc.h"
+#include "guest_agent.h"
+#include "lock.h"
+#include "ocf.h"
+#include "qemu.h"
 #include "virt.h"
 
-#define FREEZE_MS 10000 /* a guest may have programs that write something first */
-#define HOLD_MS   5000
-#define THAWS     5
+#define LOCKS        "/run/clusterd/freezes"
+#define LOCK_MS      2000
+#define FREEZE_MS    10000 /* a guest may have programs that write something first */
+#define HOLD_MS      5000
+#define THAW_MS      (24L * 3600 * 1000)
+#define PAUSE_MAX_MS 5000
 
-/* In a process of its own. */
-static void keep(const char *uuid, int said, int until)
+enum { SAID_FD = 3, UNTIL_FD };
+
+/* This process can outlive the cycle, so it must not keep the cycle's locks and pipes open. */
+static bool keep_only(int said, int until)
 {
-    struct pollfd end = {.fd = until, .events = POLLIN};
+    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+    int fds[] = {null, null, null, said, until};
+
+    for (int i = 0; i <= UNTIL_FD; i++) {
+        fds[i] = fcntl(fds[i], F_DUPFD, UNTIL_FD + 1);
+    }
+    for (int i = 0; i <= UNTIL_FD; i++) {
+        if (dup2(fds[i], i) < 0) {
+            return false;
+        }
+    }
+    (void)close_range(UNTIL_FD + 1, ~0U, 0);
+    return true;
+}
+
+/* Connects each time, because libvirtd may have restarted. */
+static bool thaw(const char *uuid)
+{
     virConnectPtr conn;
     virDomainPtr dom;
-    bool held;
+    bool thawed = false;
+
+    if (virt_open("qemu:///system", false, &conn, NULL) != RC_OK) {
+        return false;
+    }
+    if (virt_find(conn, uuid, &dom) == 1) {
+        thawed = virDomainFSThaw(dom, NULL, 0, 0) >= 0;
+        (void)virDomainFree(dom);
+    }
+    (void)virConnectClose(conn);
+    return thawed;
+}
+
+static void thaw_until_thawed(const char *uuid)
+{
+    long until = ocf_now_ms() + THAW_MS, pause_ms = 500;
+
+    while (!thaw(uuid) && qemu_find(uuid) != 0 && ocf_now_ms() < until) {
+        ocf_sleep_ms(pause_ms);
+        pause_ms = pause_ms * 2 < PAUSE_MAX_MS ? pause_ms * 2 : PAUSE_MAX_MS;
+    }
+}
+
+/* In a process of its own, one for each VM: a late thaw must not end the next freeze. */
+static void keep(const char *uuid, int said, int until)
+{
+    struct pollfd end = {.fd = UNTIL_FD, .events = POLLIN};
+    virConnectPtr conn;
+    virDomainPtr dom;
+    bool held, refused;
 
     (void)setsid();
     (void)signal(SIGTERM, SIG_IGN);
     (void)signal(SIGPIPE, SIG_IGN);
-    if (virt_open("qemu:///system", false, &conn, NULL) != RC_OK || virt_find(conn, uuid, &dom) != 1) {
+    if (!keep_only(said, until) || lock_take(LOCKS, uuid, LOCK_MS, NULL) < 0 ||
+        virt_open("qemu:///system", false, &conn, NULL) != RC_OK || virt_find(conn, uuid, &dom) != 1) {
         _exit(1);
     }
     held = virDomainFSFreeze(dom, NULL, 0, 0) >= 0;
-    if (write(said, held ? "y" : "n", 1) == 1 && held) {
+    refused = !held && guest_agent_failure(virGetLastError()) == GUEST_AGENT_REFUSED;
+    if (write(SAID_FD, held ? "y" : "n", 1) == 1 && held) {
         (void)poll(&end, 1, HOLD_MS);
     }
-    /* Also after an error: some of its file systems may be frozen. */
-    for (int i = 0; i < THAWS && virDomainFSThaw(dom, NULL, 0, 0) < 0 && held; i++) {
-        (void)sleep(1);
+    /* Also after an error: some file systems may be frozen, and a request that timed out may still run. */
+    if (virDomainFSThaw(dom, NULL, 0, 0) < 0 &&
+        !(refused && guest_agent_failure(virGetLastError()) == GUEST_AGENT_REFUSED)) {
+        thaw_until_thawed(uuid);
     }
     _exit(0);
 }

@@ -2,7 +2,7 @@
  * freeze.h - a guest holds its file systems still for the moment of a recovery point, by its agent.
  *
  * A guest that stays frozen is as good as dead. So a process of its own thaws it: when it is told to, when
- * whoever asked has died, or after some seconds.
+ * whoever asked has died, or after some seconds. It repeats the request until the guest is thawed.
  */
 #ifndef CLUSTERD_REPLICA_FREEZE_H
 #define CLUSTERD_REPLICA_FREEZE_H

@@ -42,6 +42,8 @@ tests_agents_test_channel_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 
 agent_fuzzers = tests/agents/fuzz_state tests/agents/fuzz_kept tests/agents/fuzz_qemu tests/agents/fuzz_drbd \
 	tests/agents/fuzz_growing tests/agents/fuzz_volume_id
+	tests/agents/fuzz_rbd_lock \
+	tests/agents/fuzz_growing
 noinst_PROGRAMS += $(agent_fuzzers)
 EXTRA_DIST += tests/agents/run tests/agents/corpus tests/agents/hosts.py \
 	tests/agents/t_contract.py \
@@ -79,6 +81,29 @@ tests_agents_fuzz_drbd_SOURCES = tests/agents/fuzz_drbd.c $(FUZZ_MAIN)
 tests_agents_fuzz_drbd_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_drbd_LDFLAGS = $(FUZZ_FLAGS)
 tests_agents_fuzz_drbd_LDADD = libagents.a libcommon.a
+tests_agents_fuzz_rbd_lock_SOURCES = tests/agents/fuzz_rbd_lock.c agents/rbd_lock.c $(FUZZ_MAIN)
+tests_agents_fuzz_rbd_lock_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
+tests_agents_fuzz_rbd_lock_LDFLAGS = $(FUZZ_FLAGS)
+tests_agents_fuzz_rbd_lock_LDADD = libagents.a libcommon.a $(JSON_LIBS) $(XML_LIBS)
+
+check_PROGRAMS += tests/agents/test_rbd_lock
+tests_agents_test_rbd_lock_SOURCES = tests/agents/test_rbd_lock.c tests/agents/shell.h agents/rbd_lock.c
+tests_agents_test_rbd_lock_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
+tests_agents_test_rbd_lock_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS) $(XML_LIBS)
+
+check_PROGRAMS += tests/agents/test_imagelock
+tests_agents_test_imagelock_SOURCES = tests/agents/test_imagelock.c
+tests_agents_test_imagelock_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_agents_test_imagelock_LDFLAGS = -Wl,--wrap=fcntl
+tests_agents_test_imagelock_LDADD = libagents.a $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/agents/test_guest_agent
+tests_agents_test_guest_agent_SOURCES = tests/agents/test_guest_agent.c
+tests_agents_test_guest_agent_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(VIRT_CFLAGS)
+tests_agents_test_guest_agent_LDADD = libagents.a $(CMOCKA_LIBS)
+
+TESTS += tests/agents/drbd
+EXTRA_DIST += tests/agents/drbd
 
 check_PROGRAMS += tests/agents/test_served
 tests_agents_test_served_SOURCES = tests/agents/test_served.c tests/agents/shell.h

@@ -5,8 +5,9 @@
  * sent: from then on it must never be missing again. The last SLOTS writes are all on each disk. Each of them
  * is checked at boot, and again and again while the guest runs, past its own memory.
  * At PORT it sends back what comes by TCP: the collector keeps a connection there (lablib/connection.py).
- * The power button ends the guest. Where it has a channel for a guest agent, that answers; told "lab-hang",
- * the guest does nothing any more, and keeps the channel open.
+ * The power button ends the guest. Where it has a channel for a guest agent, a process answers there. After
+ * its reply to "lab-hang" that process is stopped with the channel open, and the guest does nothing any more.
+ * After "lab-slow-freeze" a freeze takes SLOW_S seconds.
  *
  * lab-guest NAME COLLECTOR PORT DIRTY-MIB-PER-SECOND DISKS PACE FULL-MIB
  * PACE: ticks and writes come so many times more seldom, where many guests share few processors.
@@ -19,6 +20,7 @@
 #include <linux/rtc.h>
 #include <poll.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -42,6 +44,7 @@
 #define TICK_NS    10000000L
 #define WRITE_NS   100000000L
 #define INPUTS_MAX 8
+#define SLOW_S     8
 #define MAGIC      0x4742414cu /* "LABG" */
 
 /* As the collector reads it: little-endian, no padding. */
@@ -68,7 +71,7 @@ struct block {
 static struct report base; /* what all reports have in common */
 static int sock, n_disks;
 static long pace;
-static volatile bool hangs;
+static volatile bool *hangs;                    /* shared with the agent's process */
 static int disks[DISKS_MAX], direct[DISKS_MAX]; /* direct: past the page cache */
 
 static uint32_t crc32(const void *data, size_t size)
@@ -188,7 +191,7 @@ static void wait_for(int timer_fd)
     uint64_t expired;
 
     (void)!read(timer_fd, &expired, sizeof(expired));
-    while (hangs)
+    while (*hangs)
         pause();
 }
 
@@ -238,31 +241,47 @@ static void set_clock(void)
     close(fd);
 }
 
-/* Of each request a line, as qemu-guest-agent speaks: "guest-sync" wants its number back. */
-static void *agent(void *path)
+/* As qemu-guest-agent replies: "guest-sync" wants its number back. No file system is really frozen. */
+static void reply(int fd, const char *line)
+{
+    static bool slow, frozen;
+    const char *id = strstr(line, "\"id\":");
+
+    slow = slow || strstr(line, "lab-slow-freeze") != NULL;
+    if (strstr(line, "guest-set-time") != NULL)
+        set_clock();
+    if (strstr(line, "guest-fsfreeze-status") != NULL) {
+        dprintf(fd, "{\"return\": \"%s\"}\n", frozen ? "frozen" : "thawed");
+    } else if (strstr(line, "guest-fsfreeze-") != NULL) {
+        frozen = strstr(line, "guest-fsfreeze-freeze") != NULL;
+        sleep(frozen && slow ? SLOW_S : 0);
+        dprintf(fd, "{\"return\": 1}\n");
+    } else {
+        dprintf(fd, "{\"return\": %lld}\n",
+                id != NULL ? strtoll(id + 5, NULL, 10) : 1000000000LL * time(NULL));
+    }
+}
+
+/* Each request is a line. */
+static void agent(const char *path)
 {
     int fd = open(path, O_RDWR | O_CLOEXEC);
     FILE *port = fd >= 0 ? fdopen(fd, "r") : NULL;
     char line[1024];
 
     while (port != NULL) {
-        const char *id;
-
         if (fgets(line, sizeof(line), port) == NULL) { /* nobody is at the other end yet */
             clearerr(port);
             usleep(100000);
             continue;
         }
-        hangs = hangs || strstr(line, "lab-hang") != NULL;
-        while (hangs)
-            pause();
-        if (strstr(line, "guest-set-time") != NULL)
-            set_clock();
-        id = strstr(line, "\"id\":");
-        dprintf(fd, "{\"return\": %lld}\n",
-                id != NULL ? strtoll(id + 5, NULL, 10) : 1000000000LL * time(NULL));
+        reply(fd, line);
+        if (strstr(line, "lab-hang") != NULL) { /* libvirt has its reply, and so suspects nothing */
+            *hangs = true;
+            raise(SIGSTOP);
+        }
     }
-    return NULL;
+    _exit(1);
 }
 
 static size_t n_pages;
@@ -321,7 +340,7 @@ static void *echo(void *connection)
     ssize_t n;
 
     while ((n = read(fd, bytes, sizeof(bytes))) > 0) {
-        while (hangs)
+        while (*hangs)
             pause();
         if (send(fd, bytes, (size_t)n, MSG_NOSIGNAL) != n)
             break;
@@ -368,7 +387,7 @@ static void tick_for_ever(void)
         for (nfds_t i = 1; i < n; i++)
             if (fds[i].revents)
                 power_button(fds[i].fd);
-        while (hangs)
+        while (*hangs)
             pause();
         if (fds[0].revents && read(fds[0].fd, &expired, sizeof(expired)) > 0)
             report('T', ++ticks);
@@ -410,6 +429,11 @@ int main(int argc, char **argv)
     sock = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (sock < 0 || connect(sock, (struct sockaddr *)&collector, sizeof(collector)) < 0)
         die("reach the collector");
+    hangs = mmap(NULL, sizeof(*hangs), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (hangs == MAP_FAILED)
+        die("get memory");
+    if (glob("/dev/vport*", 0, NULL, &ports) == 0 && fork() == 0)
+        agent(ports.gl_pathv[0]);
     open_disks((int)strtol(argv[5], NULL, 10));
     pace = strtol(argv[6], NULL, 10);
     get_memory(strtoul(argv[7], NULL, 10));
@@ -419,8 +443,6 @@ int main(int argc, char **argv)
     look_at_disks();
     start_thread(answer_callers, (void *)(intptr_t)listen_at((uint16_t)strtoul(argv[3], NULL, 10)));
     start_thread(writer, NULL);
-    if (glob("/dev/vport*", 0, NULL, &ports) == 0)
-        start_thread(agent, ports.gl_pathv[0]);
     if (rate > 0)
         start_thread(dirtier, (void *)(uintptr_t)rate);
     tick_for_ever();

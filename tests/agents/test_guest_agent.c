@@ -1,0 +1,35 @@
+/* What the errors of libvirt 9.0 and 11.2 say about a guest's agent. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <cmocka.h>
+
+#include "agents/guest_agent.h"
+
+static enum guest_agent_failure failure(int code, int domain, char *message)
+{
+    return guest_agent_failure(&(virError){.code = code, .domain = domain, .message = message});
+}
+
+static void errors_of_both_versions_are_understood(void **unused)
+{
+    char agent[] = "cannot acquire state change lock (held by agent=remoteDispatchDomainFSFreeze)";
+    char monitor[] = "cannot acquire state change lock (held by monitor=remoteDispatchDomainSave)";
+
+    (void)unused;
+    assert_int_equal(failure(VIR_ERR_AGENT_UNRESPONSIVE, VIR_FROM_QEMU, NULL), GUEST_AGENT_NO_REPLY);
+    assert_int_equal(failure(112, VIR_FROM_QEMU, NULL), GUEST_AGENT_NO_REPLY);
+    assert_int_equal(failure(VIR_ERR_OPERATION_TIMEOUT, VIR_FROM_DOMAIN, agent), GUEST_AGENT_NO_REPLY);
+    assert_int_equal(failure(VIR_ERR_INTERNAL_ERROR, VIR_FROM_QEMU, NULL), GUEST_AGENT_REFUSED);
+    assert_int_equal(failure(113, VIR_FROM_QEMU, NULL), GUEST_AGENT_REFUSED);
+    assert_int_equal(failure(VIR_ERR_OPERATION_TIMEOUT, VIR_FROM_DOMAIN, monitor), GUEST_AGENT_NOT_KNOWN);
+    assert_int_equal(failure(VIR_ERR_INTERNAL_ERROR, VIR_FROM_RPC, NULL), GUEST_AGENT_NOT_KNOWN);
+    assert_int_equal(guest_agent_failure(NULL), GUEST_AGENT_NOT_KNOWN);
+}
+
+int main(void)
+{
+    static const struct CMUnitTest tests[] = {cmocka_unit_test(errors_of_both_versions_are_understood)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
