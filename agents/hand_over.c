@@ -10,7 +10,6 @@
 #include <libxml/tree.h>
 
 #include "common/rc.h"
-#include "domain/firmware.h"
 #include "domain/size.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
@@ -81,7 +80,6 @@ static void put_mark(xmlDoc *tree)
 /* UEFI's variables are in the VM's memory, and QEMU writes them to their file there when it arrives. */
 static void place_firmware(void)
 {
-    const struct domain_device *tpm;
     char path[REMOTE_URI_SIZE];
 
     (void)snprintf(path, sizeof path, NVRAM_PATH, h.target.name);
@@ -89,15 +87,6 @@ static void place_firmware(void)
         (void)xmlSetProp(h.target.nvram.source_node, X("file"), X(path));
     } else if (h.target.nvram.node != NULL) {
         xmlNodeSetContent(h.target.nvram.node, X(path));
-    }
-    if (firmware_disconnect(&h.target) && domain_renew(&h.target) == RC_OK &&
-        (tpm = firmware_tpm(&h.target)) !=
-            NULL) { /* its state comes with the memory, to libvirt's own emulator */
-        xmlNode *source = xml_child(xml_child(tpm->node, "backend", true), "source", true);
-
-        if (source != NULL) {
-            xml_drop(source);
-        }
     }
 }
 
@@ -146,6 +135,20 @@ static int check_snapshots(struct err *e)
     return RC_REFUSED;
 }
 
+/* The cluster runs a TPM's emulator itself. The other host has no such emulator, and libvirt refuses to
+ * change the type of a TPM during a migration. */
+static int check_tpm(struct err *e)
+{
+    for (size_t i = 0; i < h.live.n_devices; i++) {
+        if (strcmp(h.live.devices[i].kind, "tpm") == 0 && strcmp(h.live.devices[i].type, "external") == 0) {
+            (void)err_set(e, RC_REFUSED, "a VM with a TPM cannot leave the cluster while it runs");
+            err_hint(e, "clusterctl vm stop %s, then copy its disks and its TPM state to that host", vm.name);
+            return RC_REFUSED;
+        }
+    }
+    return RC_OK;
+}
+
 static int check(void)
 {
     static struct errs all;
@@ -158,6 +161,7 @@ static int check(void)
     (void)remote_map_networks(&h.target, &h.there, ocf_get("networks"), &all);
     hand_over_judge(&h, &all);
     (void)errs_keep(&all, check_snapshots(errs_next(&all)));
+    (void)errs_keep(&all, check_tpm(errs_next(&all)));
     if (h.n_copied > 0) {
         (void)errs_keep(&all, remote_pool_open(&h.pool, &h.there, ocf_get("remote_pool"), errs_next(&all)));
         (void)remote_check_room(&h.there, h.pool.pool, h.bytes, &all);

@@ -103,28 +103,45 @@ static int check_cpu(const struct remote *to, const struct domain *d, struct err
     return RC_REFUSED;
 }
 
-/* Memory that is free, or that only caches files. */
-static uint64_t free_memory(const struct remote *to)
+static bool is_available(const char *field)
 {
-    virNodeMemoryStats stat[16];
-    int n = sizeof stat / sizeof *stat;
-    uint64_t kib = 0;
+    return strcmp(field, VIR_NODE_MEMORY_STATS_FREE) == 0 ||
+           strcmp(field, VIR_NODE_MEMORY_STATS_BUFFERS) == 0 ||
+           strcmp(field, VIR_NODE_MEMORY_STATS_CACHED) == 0;
+}
 
-    if (virNodeGetMemoryStats(to->conn, VIR_NODE_MEMORY_STATS_ALL_CELLS, stat, &n, 0) < 0) {
-        return UINT64_MAX;
+/* Memory that is free, or that only caches files. False: see libvirt's last error. */
+static bool free_memory(const struct remote *to, uint64_t *mib)
+{
+    virNodeMemoryStats stat[64];
+    uint64_t kib = 0;
+    int n = 0;
+
+    /* libvirt accepts only the exact number of values. */
+    if (virNodeGetMemoryStats(to->conn, VIR_NODE_MEMORY_STATS_ALL_CELLS, NULL, &n, 0) < 0 ||
+        n > (int)(sizeof stat / sizeof *stat) ||
+        virNodeGetMemoryStats(to->conn, VIR_NODE_MEMORY_STATS_ALL_CELLS, stat, &n, 0) < 0) {
+        return false;
     }
     for (int i = 0; i < n; i++) {
-        if (strcmp(stat[i].field, VIR_NODE_MEMORY_STATS_TOTAL) != 0) {
-            kib += stat[i].value; /* free, buffers, cached */
-        }
+        kib += is_available(stat[i].field) ? stat[i].value : 0;
     }
-    return kib * 1024;
+    *mib = kib >> 10;
+    return true;
 }
 
 static int check_memory(const struct remote *to, const struct domain *d, struct err *e)
 {
-    uint64_t mib = domain_size(d).current_mib + RESERVE_MB, there = free_memory(to) / MIB;
+    uint64_t mib = domain_size(d).current_mib + RESERVE_MB, there = 0;
 
+    if (!free_memory(to, &there)) {
+        if (virGetLastErrorCode() == VIR_ERR_NO_SUPPORT) {
+            return RC_OK; /* the host has no such statistics */
+        }
+        (void)err_set(e, RC_REFUSED, "cannot read the free memory of host '%s': %s", to->name, virt_why());
+        err_hint(e, "virsh -c %s nodememstats", to->uri);
+        return RC_REFUSED;
+    }
     if (there >= mib) {
         return RC_OK;
     }

@@ -2,8 +2,9 @@
 
 import time
 
-from hosts import LAB, Vm, expect, host, link_cut, test, until
+from hosts import LAB, QUICK_STOP, Vm, expect, host, link_cut, test, until
 from lablib import guest
+from t_firmware import keeper
 
 URI = "qemu+tcp://outside1/system"
 
@@ -83,6 +84,18 @@ def what_speaks_against_it_is_said_before():
     vm.fails(1, "hand_over", "another VM of the name", rc=6, **move())
     outside("virsh", "undefine", vm.name)
     vm.is_at(1)
+
+
+@test
+def the_check_refuses_too_little_memory_and_a_tpm():
+    vm, config, _, _ = keeper("stays", tpm=True)
+    outside("sh", "-c", "sed -E 's/^(MemFree|Buffers|Cached):.*/\\1: 20480 kB/' /proc/meminfo >/run/meminfo; "
+            "mount --bind /run/meminfo /proc/meminfo")
+    try:
+        vm.fails(1, "hand_over", "has 60 MiB of memory free", "a VM with a TPM", rc=6, config=config, check="1", **move())
+    finally:
+        outside("umount", "/proc/meminfo")
+        vm.ok(1, "stop", config=config, **QUICK_STOP)
 
 
 @test
