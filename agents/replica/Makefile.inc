@@ -11,6 +11,7 @@ libreplica_a_SOURCES = \
 	agents/replica/cycle.c agents/replica/cycle.h agents/replica/cycle_impl.h \
 	agents/replica/copy_firmware.c agents/replica/copy_firmware.h \
 	agents/replica/cycle_copy.c \
+	agents/replica/backup_space.c \
 	agents/replica/delta.h \
 	agents/replica/delta_format.c agents/replica/delta_format.h \
 	agents/replica/delta_read.c \

@@ -291,6 +291,7 @@ int cycle_turn(struct cycle *c, struct err *e)
     int rc = send_leftovers(c, e);
 
     rc = rc == RC_OK ? find_changes(c, &copy, e) : rc;
+    rc = rc == RC_OK && is_backup(c) ? backup_check_space(c, e) : rc;
     if (rc == RC_OK && copy) {
         rc = cycle_copy(c, e);
     }

@@ -49,6 +49,20 @@ static bool is_same(const struct block_sum *a, const struct block_sum *b)
     return a->lo == b->lo && a->hi == b->hi;
 }
 
+/* A piece that the other side lacks. data: NULL for zeros. */
+static int put(struct cycle *c, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
+{
+    const char *bytes = data;
+
+    if (c->counted == NULL) {
+        return spool_put(&c->spool, disk, offset, data, len, e);
+    }
+    if (bytes != NULL && (bytes[0] != 0 || memcmp(bytes, bytes + 1, len - 1) != 0)) {
+        *c->counted += len;
+    }
+    return RC_OK;
+}
+
 static int compare_zeros(struct cycle *c, unsigned disk, uint64_t offset, uint64_t len, struct err *e)
 {
     static const struct block_sum zeros;
@@ -58,7 +72,7 @@ static int compare_zeros(struct cycle *c, unsigned disk, uint64_t offset, uint64
         uint64_t left = offset + len - at;
 
         if (!is_same(&c->sum[at / DELTA_BLOCK - c->sum_first], &zeros)) {
-            rc = spool_put(&c->spool, disk, at, NULL, left < DELTA_BLOCK ? left : DELTA_BLOCK, e);
+            rc = put(c, disk, at, NULL, left < DELTA_BLOCK ? left : DELTA_BLOCK, e);
         }
     }
     return rc;
@@ -77,14 +91,13 @@ static int compare(void *ctx, unsigned disk, uint64_t offset, const void *data, 
     cycle_moves(c);
     c->news->bytes += len;
     if (!c->compare) { /* a new replica has zeros everywhere */
-        return data != NULL ? spool_put(&c->spool, disk, offset, data, len, e) : RC_OK;
+        return data != NULL ? put(c, disk, offset, data, len, e) : RC_OK;
     }
     if (data == NULL) {
         return compare_zeros(c, disk, offset, len, e);
     }
     here = block_sum(data, len);
-    return is_same(&here, &c->sum[block - c->sum_first]) ? RC_OK
-                                                         : spool_put(&c->spool, disk, offset, data, len, e);
+    return is_same(&here, &c->sum[block - c->sum_first]) ? RC_OK : put(c, disk, offset, data, len, e);
 }
 
 /* Reads on until the line is needed (1), or to the end (0). */
@@ -102,11 +115,10 @@ static int read_part(struct cycle *c, struct err *e)
     return rc >= RC_OK && ended != RC_OK ? ended : rc;
 }
 
-static int copy_round(struct cycle *c, struct err *e)
+/* The next read starts at the first disk and makes this mark (0: none). */
+static void rewind_disks(struct cycle *c, uint64_t mark)
 {
     struct capture *k = &c->vm->capture;
-    uint64_t mark = cycle_number(c);
-    int rc, sent = RC_OK;
 
     k->since = c->since;
     k->point = mark;
@@ -115,6 +127,30 @@ static int copy_round(struct cycle *c, struct err *e)
     k->disk = 0;
     k->offset = 0;
     c->sums = 0;
+}
+
+int cycle_count(struct cycle *c, uint64_t *bytes, struct err *e)
+{
+    int rc;
+
+    *bytes = 0;
+    c->counted = bytes;
+    c->compare = c->there.coming > 0 || c->there.newest > 0;
+    rewind_disks(c, 0);
+    do {
+        rc = fetch_sums(c, e);
+        rc = rc == RC_OK ? read_part(c, e) : rc;
+    } while (rc == 1);
+    c->counted = NULL;
+    return rc;
+}
+
+static int copy_round(struct cycle *c, struct err *e)
+{
+    uint64_t mark = cycle_number(c);
+    int rc, sent = RC_OK;
+
+    rewind_disks(c, mark);
     rc = cycle_head(c, cycle_number(c),
                     e); /* not the mark's: the point is whole after the moment at the end */
     if (rc != RC_OK) {

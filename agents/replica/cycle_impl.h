@@ -30,6 +30,7 @@ struct cycle {
     unsigned sum_disk;
     uint64_t sum_first;
     size_t sums;
+    uint64_t *counted; /* not NULL during cycle_count() */
 };
 
 /* The whole of it, for a VM that is open. */
@@ -54,5 +55,10 @@ void cycle_moves(const struct cycle *c);
 /* cycle_copy.c: reads everything, or all that was written since c->since, as the disks run. After it, little
  * is left that c->since counts. */
 int cycle_copy(struct cycle *c, struct err *e);
+/* Reads all disks and writes nothing: how many bytes of data cycle_copy() would send. c->since must be 0. */
+int cycle_count(struct cycle *c, uint64_t *bytes, struct err *e);
+
+/* backup_space.c: RC_REFUSED if a backup to the VM's own volume would use the space reserved for VMs. */
+int backup_check_space(struct cycle *c, struct err *e);
 
 #endif

@@ -7,13 +7,16 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "common/rc.h"
 #include "files.h"
+#include "volume.h"
 
-#define FOLDER "%.4000s/.clusterd"
-#define BACKUP "backup."
+#define FOLDER   "%.4000s/.clusterd"
+#define BACKUP   "backup."
+#define PART_MIN (1ull << 20)
 
 int spool_open(struct spool *s, const char *volume, const char *uuid, struct err *e)
 {
@@ -72,6 +75,30 @@ void spool_close(struct spool *s)
     }
 }
 
+uint64_t spool_free_bytes(const struct spool *s)
+{
+    struct statvfs fs;
+
+    return statvfs(s->folder, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
+}
+
+/* The spool is on a volume of VMs, which pause when it is full. Parts become smaller as it fills up. */
+static int fit_part(struct spool *s, struct err *e)
+{
+    uint64_t free_bytes = spool_free_bytes(s);
+
+    if (free_bytes < VOLUME_RESERVE + 2 * PART_MIN) {
+        (void)err_set(e, RC_IO,
+                      "cannot write temporary files in '%.200s': the volume is full (%" PRIu64
+                      " MiB are free, and %llu MiB are reserved for running VMs)",
+                      s->folder, free_bytes >> 20, VOLUME_RESERVE >> 20);
+        err_hint(e, "free some space on that volume; no changes are lost");
+        return RC_IO;
+    }
+    s->fits = (free_bytes - VOLUME_RESERVE) / 2;
+    return RC_OK;
+}
+
 static int open_file(struct spool *s, struct err *e)
 {
     char path[4200];
@@ -102,7 +129,7 @@ bool spool_is_full(const struct spool *s)
     if (s->out != NULL) {
         delta_size(s->out, &stored, &changed);
     }
-    return stored >= s->part;
+    return stored >= s->part || (s->out != NULL && stored >= s->fits);
 }
 
 int spool_put(struct spool *s, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
@@ -110,7 +137,8 @@ int spool_put(struct spool *s, unsigned disk, uint64_t offset, const void *data,
     int rc = spool_is_full(s) ? close_file(s, false, e) : RC_OK;
 
     if (rc == RC_OK && s->out == NULL) {
-        rc = open_file(s, e);
+        rc = fit_part(s, e);
+        rc = rc == RC_OK ? open_file(s, e) : rc;
     }
     if (rc != RC_OK) {
         return rc;

@@ -16,6 +16,7 @@ struct spool {
     char folder[4096];
     bool backup;              /* the caller may set it: those of backups, and no others, are seen */
     uint64_t part;            /* SPOOL_PART */
+    uint64_t fits;            /* the open file may not grow beyond this either: free space is limited */
     struct delta_head head;   /* of the point that is being written */
     struct delta_writer *out; /* NULL: no file is open */
     int fd;
@@ -25,6 +26,9 @@ struct spool {
 /* The spool of a VM; makes the folder. volume: the path of one. */
 int spool_open(struct spool *s, const char *volume, const char *uuid, struct err *e);
 void spool_close(struct spool *s);
+
+/* Free space of its volume; UINT64_MAX: not known. */
+uint64_t spool_free_bytes(const struct spool *s);
 
 /* A point begins, with part head->part. */
 void spool_begin(struct spool *s, const struct delta_head *head);

@@ -90,6 +90,7 @@ int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, u
 /* All of it is there: it is judged, made durable and named. With the last part the replica is at its point.
  * After an error the file is gone: RC_BAD_INPUT: it is damaged, and may be offered again. */
 int store_take(struct store *s, uint64_t point, uint32_t part, struct err *e);
+#define STORE_DUE_BYTES (64ull << 20)
 /* Whether enough waits that store_apply() is worth its while, or none more can be taken before. */
 bool store_is_due(const struct store *s);
 /* Carries out what is left: applies deltas, makes and drops recovery points. Repeats itself after a crash. */

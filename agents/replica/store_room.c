@@ -77,6 +77,14 @@ int store_volume_room(const struct store *s, uint64_t bytes, struct err *e)
     if (left >= bytes + VOLUME_RESERVE) {
         return RC_OK;
     }
+    if (s->each) {
+        (void)err_set(e, RC_REFUSED,
+                      "the target '%.160s' is full: the next part of the backup needs %" PRIu64
+                      " MiB, %" PRIu64 " MiB are free, and %llu MiB must stay free",
+                      s->folder, MIB(bytes) + 1, MIB(left), VOLUME_RESERVE >> 20);
+        err_hint(e, "free some space and repeat the command; it continues where it stopped");
+        return RC_REFUSED;
+    }
     (void)err_set(e, RC_REFUSED,
                   "the volume of its replica is full: %" PRIu64 " MiB are needed, and %" PRIu64
                   " MiB are free, of which %llu stay for the VMs there",

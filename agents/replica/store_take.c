@@ -14,7 +14,6 @@
 
 #define SECTOR      512
 #define DISK_MAX    (64ull << 40)
-#define DUE_BYTES   (64ull << 20)
 #define DUE_WAITING 20
 #define FILE_MODE   0600
 
@@ -215,5 +214,5 @@ bool store_is_due(const struct store *s)
     for (unsigned i = 0; i < s->has->waitings; i++) {
         bytes += s->has->waiting[i].bytes;
     }
-    return bytes >= DUE_BYTES || s->has->waitings >= DUE_WAITING;
+    return bytes >= STORE_DUE_BYTES || s->has->waitings >= DUE_WAITING;
 }
