@@ -77,6 +77,12 @@ static void print_volume(struct json_object *v)
            : out_bool(v, "locks_proven")
                ? "proven to hold between its nodes"
                : "not proven: live migration arrives paused, and fencing alone protects");
+    if (!out_is_null(v, "disk_locks_proven") && out_length(out_get(v, "nodes")) >= 2) {
+        printf("  disk locks   %s\n",
+               out_bool(v, "disk_locks_proven")
+                   ? "verified: a second start on another node is refused"
+                   : "not verified on any directory volume: a second start with virsh may not be refused");
+    }
     print_copies(v);
     print_last(v);
 }

@@ -291,7 +291,13 @@ static void judge_bare(struct json_object *v, struct findings *f)
     bool served = strcmp(judge_text(v, "type"), "network") == 0,
          online = strcmp(judge_text(v, "state"), "online") == 0;
 
-    if (online && served) {
+    if (online && !out_is_null(v, "disk_locks_proven") && !out_bool(v, "disk_locks_proven")) {
+        findings_add(f, WARNING, NULL, judge_text(v, "name"),
+                     "add a directory volume on NFS 4.1 or later, CephFS or GFS2: "
+                     "clusterctl volume add NAME --source DIRECTORY",
+                     "no directory volume has verified locks between all nodes, so a VM that is started with "
+                     "virsh may open a disk that is in use on another node (C7)");
+    } else if (online && served) {
         findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL,
                      "the server of its disks answers all hosts");
     } else if (online) {

@@ -63,6 +63,9 @@ void view_spare_problem(const struct view *v, struct json_object *list);
 /* view_together.c: of VMs that move together, who they are; and with `full` how far each is. */
 void view_together(const struct view *v, const struct op *op, struct json_object *o, bool full);
 
+/* view_disk_locks.c: each pair of these nodes shares a directory volume whose locks are verified (C7). */
+bool view_disk_locks_proven(const struct state *s, node_set nodes);
+
 /* view_problem_volume.c */
 void view_volume_problems(const struct view *v, struct json_object *list);
 

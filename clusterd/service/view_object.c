@@ -319,6 +319,9 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
         view_put_text(o, "owner_cluster", vol->id.owner);
         view_put_int(o, "nonce", vol->id.current);
         view_put_bool(o, "locks_proven", locks_proven(vol, online));
+        if (!volume_has_files(vol)) {
+            view_put_bool(o, "disk_locks_proven", view_disk_locks_proven(v->s, online));
+        }
     }
     return o;
 }

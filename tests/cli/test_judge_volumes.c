@@ -156,11 +156,26 @@ static void test_block_devices_are_judged_by_the_clusters_looks(void **state)
     judged_fini(&j);
 }
 
+/* C7: for example on OCFS2 with its default cluster stack. */
+static void test_block_devices_without_verified_locks_are_named(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judged_init(&j, "{'node1': " HOST("") ", 'node2': " HOST("") "}",
+                "{'volumes': [{'name': 'san', 'type': 'device', 'path': '/dev/vg_san', 'state': 'online', "
+                "'nodes': ['node1', 'node2'], 'disk_locks_proven': false}]}",
+                judge_volumes);
+    assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "san"), "no directory volume has verified locks"));
+    judged_fini(&j);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_good_storage_is_one_line),
         cmocka_unit_test(test_block_devices_are_judged_by_the_clusters_looks),
+        cmocka_unit_test(test_block_devices_without_verified_locks_are_named),
         cmocka_unit_test(test_other_storage_at_the_same_place_is_found),
         cmocka_unit_test(test_all_that_is_wrong_is_named_at_once),
         cmocka_unit_test(test_hosts_without_a_cluster_need_shared_storage),

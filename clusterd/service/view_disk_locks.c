@@ -1,0 +1,27 @@
+/* view_disk_locks.c - whether the locks on block devices and network disks work between the nodes (C7). */
+#include "service/view_impl.h"
+
+/* The locks are stored on the directory volumes. On some, such as OCFS2 with o2cb, they stay on one host. */
+static bool share_locks(const struct state *s, uint32_t a, uint32_t b)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        const struct volume *vol = s->volume[i];
+
+        if ((vol->proven[a] & NODE_BIT(b)) != 0 && (vol->proven[b] & NODE_BIT(a)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool view_disk_locks_proven(const struct state *s, node_set nodes)
+{
+    for (uint32_t a = 1; a <= NODES_MAX; a++) {
+        for (uint32_t b = a + 1; b <= NODES_MAX; b++) {
+            if ((nodes & NODE_BIT(a)) != 0 && (nodes & NODE_BIT(b)) != 0 && !share_locks(s, a, b)) {
+                return false;
+            }
+        }
+    }
+    return nodes != 0;
+}
