@@ -92,7 +92,8 @@ def the_check_refuses_too_little_memory_and_a_tpm():
     outside("sh", "-c", "sed -E 's/^(MemFree|Buffers|Cached):.*/\\1: 20480 kB/' /proc/meminfo >/run/meminfo; "
             "mount --bind /run/meminfo /proc/meminfo")
     try:
-        vm.fails(1, "hand_over", "has 60 MiB of memory free", "a VM with a TPM", rc=6, config=config, check="1", **move())
+        vm.fails(1, "hand_over", "has 60 MiB of memory free", "a VM with a TPM", rc=6, config=config, check="1",
+                 **move())
     finally:
         outside("umount", "/proc/meminfo")
         vm.ok(1, "stop", config=config, **QUICK_STOP)
