@@ -36,13 +36,14 @@ static const char *parameters(struct json_object *pairs, char *out, size_t size)
 static void print_list(struct json_object *document)
 {
     struct json_object *list = out_get(document, "fences");
-    struct table *t = table_new(5);
+    struct table *t = table_new(6);
     char text[512];
 
     table_cell(t, "FENCE DEVICE");
     table_cell(t, "AGENT");
     table_cell(t, "NODES");
     table_cell(t, "LEVEL");
+    table_cell(t, "VERIFIED FOR");
     table_cell(t, "PARAMETERS");
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
@@ -51,6 +52,7 @@ static void print_list(struct json_object *document)
         table_cell(t, "%s", out_text(o, "agent"));
         table_cell(t, "%s", out_join(out_get(o, "nodes")));
         table_cell(t, "%" PRId64, out_int(o, "level"));
+        table_cell(t, "%s", out_length(out_get(o, "verified")) > 0 ? out_join(out_get(o, "verified")) : "-");
         table_cell(t, "%s", parameters(out_get(o, "parameters"), text, sizeof text));
     }
     table_print(t, 0);
@@ -144,12 +146,23 @@ static void try_out(struct cli *c)
     batch_fini(&b);
 }
 
+/* N5: --force does not lift this. 0, or the printed error's code. */
+static int check_agent(struct cli *c)
+{
+    struct err err = ERR_INIT;
+
+    return fence_check_agent(cli_value(c, "agent"), &err) != 0
+               ? cli_fail(c, &err, "cannot add fence device '%.64s'", c->arg[0])
+               : 0;
+}
+
 static int run_add(struct cli *c)
 {
     struct json_object *pairs, *args, *result;
     char what[128];
     int rc = parameters_read(c, &pairs);
 
+    rc = rc != 0 ? rc : check_agent(c);
     rc = rc != 0 || cli_flag(c, "force") ? rc : check(c, pairs);
     if (rc != 0) {
         json_object_put(pairs);

@@ -59,6 +59,28 @@ static bool look_at_test(struct cli *c, struct json_object *fence)
     return false;
 }
 
+/* N5: the tests have verified what could be verified. */
+static void update_unverified(struct cli *c, struct json_object *fences)
+{
+    struct json_object *result = NULL, *now;
+    struct err err = ERR_INIT;
+
+    now = client_call(c, "fence list", NULL, &result, &err) == 0 ? out_get(result, "fences") : NULL;
+    for (size_t i = 0; i < out_length(fences); i++) {
+        struct json_object *fence = json_object_array_get_idx(fences, i);
+
+        for (size_t k = 0; k < out_length(now); k++) {
+            struct json_object *same = json_object_array_get_idx(now, k);
+
+            if (strcmp(out_text(same, "name"), out_text(fence, "name")) == 0) {
+                (void)json_object_object_add(fence, "unverified",
+                                             json_object_get(out_get(same, "unverified")));
+            }
+        }
+    }
+    json_object_put(result);
+}
+
 static void test_fences(struct cli *c, struct json_object *fences)
 {
     int64_t until = client_now_ms() + FENCES_MS;
@@ -191,6 +213,7 @@ void cluster_look(struct cli *c, struct inspection *in)
     }
     json_object_put(result);
     test_fences(c, in->fences);
+    update_unverified(c, in->fences);
     show_volumes(c, out_get(in->status, "volumes"));
     in->plans = plans(c, out_get(in->status, "nodes"));
     show_vms(c, in);

@@ -70,7 +70,13 @@ static void judge_fence(struct findings *f, struct json_object *fence)
     char hint[160];
 
     (void)snprintf(hint, sizeof hint, "mend it, then: clusterctl fence test %s", name);
-    if (strcmp(state, "done") == 0) {
+    if (strcmp(state, "done") == 0 && out_length(out_get(fence, "unverified")) > 0) {
+        (void)snprintf(hint, sizeof hint, "when the node is up: clusterctl fence test %s", name);
+        findings_add(f, FAILED, NULL, "fence device", hint,
+                     "'%s' answers, but is not used for fencing %s: it has not reported ON while the node "
+                     "was up (N5)",
+                     name, out_join(out_get(fence, "unverified")));
+    } else if (strcmp(state, "done") == 0) {
         findings_add(f, PASSED, NULL, "fence device", NULL, "'%s' answers for %s", name,
                      out_join(out_get(fence, "nodes")));
     } else if (test == NULL) {

@@ -164,7 +164,8 @@ static void build_fence(struct run *run, const struct run_spec *spec)
     }
     run->spec.path = g_strdup_printf("%s/%s", run->r->c.fence_dir, spec->agent);
     run->spec.input = g_string_free(in, FALSE);
-    run->spec.lock_path = g_strdup(run->r->lock_path);
+    /* N1: a query that outlives its daemon switches nothing, so the next daemon need not wait for it. */
+    run->spec.lock_path = strcmp(spec->action, "status") != 0 ? g_strdup(run->r->lock_path) : NULL;
     g_ptr_array_add(run->spec.env, g_strdup(STANDBY_ENV));
 }
 

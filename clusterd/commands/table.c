@@ -523,7 +523,8 @@ static const struct command fence[] = {
      .summary = "ask a fence device for its nodes' power state; switches nothing",
      .details = "It fails as well when a node that is online is said to be off: then the device would "
                 "switch another one. Of disks it is asked whether they know the nodes' keys. status names the "
-                "devices that failed, or were never tested.",
+                "devices that failed, or are not verified: a device is used for a node only after it has "
+                "reported ON while that node was up.",
      .arg = {{.word = "NAME", .type = ARG_FENCE, .key = "fence", .needed = ALWAYS}}},
     {.name = "fence remove",
      .summary = "forget a fence device",

@@ -49,6 +49,7 @@ libcore_a_SOURCES = \
 	clusterd/core/explain.c \
 	clusterd/core/given.c \
 	clusterd/core/fence.c clusterd/core/fence.h \
+	clusterd/core/fence_verify.c clusterd/core/fence_verify.h \
 	clusterd/core/forecast.c clusterd/core/forecast.h \
 	clusterd/core/kinds.c clusterd/core/kinds.h \
 	clusterd/core/level.c \

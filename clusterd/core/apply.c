@@ -1,5 +1,6 @@
 #include "core/alert.h"
 #include "core/certificate.h"
+#include "core/fence_verify.h"
 #include "core/losses.h"
 #include "core/processor.h"
 #include "core/network.h"
@@ -140,6 +141,9 @@ int level_raise(struct apply *a, unsigned level)
 
         options_init(&now);
         a->s->opt.startup_grace_ms = now.startup_grace_ms;
+    }
+    if (a->s->level < FENCE_VERIFY_LEVEL && level >= FENCE_VERIFY_LEVEL) {
+        fence_verify_begins(a->s);
     }
     if (a->s->startup) { /* whoever has not come yet keeps its time */
         a->s->cold = (struct cold_start){a->s->term, a->index};
@@ -336,6 +340,8 @@ static int dispatch(struct apply *a)
         [EV_NODE_AWAITED] = apply_node_awaited,
         [EV_NODE_UNSTEADY] = apply_node_unsteady,
         [EV_NODE_ARMED] = apply_node_armed,
+        [EV_FENCE_SEEN] = apply_fence_seen,
+        [EV_FENCE_REFUTED] = apply_fence_refuted,
         [EV_WITNESS_REMOVED] = apply_witness_removed,
         [EV_NODE_PROCESSOR] = apply_node_processor,
         [EV_VM_PROCESSOR] = apply_vm_processor,

@@ -1,5 +1,6 @@
 /* apply_disk_fence.c - disks that were cut off from a node, and keys that nodes register for theirs (D7). */
 #include "core/disk_fence.h"
+#include "core/fence_verify.h"
 
 #include <string.h>
 
@@ -86,12 +87,17 @@ void disk_fence_node_up(struct state *s, uint32_t node, bool new_boot)
         f->failed &= ~NODE_BIT(node);
         f->keyed &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
         f->cut &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
+        f->said_off &= new_boot ? ~NODE_BIT(node) : ~(node_set)0; /* N5: it may have been off */
     }
 }
 
 void disk_fence_forget(struct state *s, uint32_t node)
 {
     disk_fence_node_up(s, node, true);
+    for (unsigned i = 0; i < s->fences; i++) {
+        s->fence[i]->verified &= ~NODE_BIT(node);
+        s->fence[i]->refuted &= ~NODE_BIT(node);
+    }
     for (unsigned i = 0; i < s->volumes; i++) {
         s->volume[i]->on_luns &= ~NODE_BIT(node);
     }
@@ -132,6 +138,7 @@ void key_result(struct apply *a, const struct job *j, const char *why)
         f->busy &= ~bit;
         f->failed &= ~bit;
         f->keyed |= bit;
+        fence_saw(a, f, j->node, j->id, true); /* N5: `on` succeeds only once the disks list the key */
         if (f->failed == 0) {
             fence_note(a, f->name, "");
         }

@@ -1,6 +1,7 @@
 /* apply_fence.c - an operator's commands about fence devices. */
 #include "core/disk_fence.h"
 #include "core/fence.h"
+#include "core/fence_verify.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -124,9 +125,7 @@ int cmd_fence_add(struct apply *a)
     }
     if (old != NULL && is_at_work(a->s, old)) {
         (void)reject(a, RC_REFUSED, "fence device '%s' is at work", old->name);
-        advise(a, "try again in some seconds, between two tries of it; or add the right one at once, under "
-                  "another name and "
-                  "with another --level");
+        advise(a, "try again in some seconds, between two tries of it");
         return RC_REFUSED;
     }
     f = calloc(1, sizeof *f);
@@ -139,6 +138,7 @@ int cmd_fence_add(struct apply *a)
     f->level = (uint32_t)a->e->num;
     rc = fence_fill(f, a->e);
     if (rc == 0 && check_params(a, f) == 0 && check_disk_fence(a, f, old) == 0) {
+        fence_inherit(a, f, old);
         rc = state_add_fence(a->s, f);
     }
     if (rc != 0) {

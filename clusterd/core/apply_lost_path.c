@@ -1,5 +1,6 @@
 /* apply_lost_path.c - which node has lost which volume, and what may follow from that (D8). */
 #include "core/exclusive.h"
+#include "core/fence_verify.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 
@@ -316,6 +317,8 @@ bool loss_allows(const struct state *s, const struct node *n, bool fence, char w
         text_format(why, TEXT_SIZE, "the node is %s", node_state_key(s, n));
     } else if (state_fences_of(s, n->id) == 0) {
         text_format(why, TEXT_SIZE, "no fence device reaches the node");
+    } else if (!fence_is_possible(s, n->id)) {
+        (void)fence_node_unverified(s, n->id, why);
     } else if (other != NULL) {
         text_format(why, TEXT_SIZE, "one node at a time: node '%s' is %s", other->name,
                     other->state == NODE_ONLINE    ? "being emptied"

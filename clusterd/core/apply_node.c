@@ -1,6 +1,7 @@
 /* apply_node.c - nodes come and go (N1, N2). */
 #include "core/disk_fence.h"
 #include "core/exclusive.h"
+#include "core/fence_verify.h"
 #include "core/losses.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
@@ -281,6 +282,7 @@ int apply_node_up(struct apply *a)
                     "node '%s' was confirmed fenced, yet it is back with the same boot: "
                     "its fence device does not tell the truth",
                     n->name);
+        fence_distrust(a->s, n->id); /* N5 */
     }
     if (n->id != 0 && n->outcast && !new_boot) {
         outcast_is_back(a, n);

@@ -1,6 +1,7 @@
 /* apply_result.c - what came of a job, or that nothing was heard of it in time. */
 #include "core/alert.h"
 #include "core/disk_fence.h"
+#include "core/fence_verify.h"
 #include "core/lost_path.h"
 #include "core/network.h"
 #include "core/op/op.h"
@@ -273,12 +274,14 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
 static void result_fence(struct apply *a, const struct job *j)
 {
     struct node *n = state_node(a->s, j->to);
+    char text[TEXT_SIZE];
+    const char *failure = fence_failure(a, j, text); /* N5 */
 
-    a->s->tally.fences[a->e->num == 0]++;
+    a->s->tally.fences[failure == NULL]++;
     if (n == NULL) {
         return;
     }
-    if (a->e->num == 0) {
+    if (failure == NULL) {
         fence_note(a, j->subject, "");
     } else if (event_get(a->e, "keys") != NULL) {
         disk_fence_keys_lost(a, j->subject);
@@ -287,10 +290,10 @@ static void result_fence(struct apply *a, const struct job *j)
         node_try_online(a, n); /* N1: it came back while the agent ran; that loss is over */
         return;
     }
-    if (a->e->num == 0 && disk_fence_result(a, n, j)) {
+    if (failure == NULL && disk_fence_result(a, n, j)) {
         return;
     }
-    if (a->e->num == 0) {
+    if (failure == NULL) {
         node_down(a, n, true); /* S3, C1: the confirmed fence of that very loss */
         op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
         return;
@@ -298,7 +301,7 @@ static void result_fence(struct apply *a, const struct job *j)
     n->fence_tries++;
     n->fence_wait = true;
     text_format(n->error, sizeof n->error, "fencing by '%s' from node '%s' failed: %s", j->subject,
-                a->s->node[j->node].name, a->e->text ? a->e->text : "no reason given");
+                a->s->node[j->node].name, failure);
 }
 
 /* An operation has asked a fence device whether a node's power is on. */

@@ -112,6 +112,13 @@ void c_fence(struct codec *c, struct fence_device *f)
         c_u64(c, &f->wait);
         c_u64(c, &f->cut);
     }
+    if (c->level >= 7) {
+        c_u64(c, &f->added);
+        c_u64(c, &f->verified);
+        c_u64(c, &f->said_off);
+        c_u64(c, &f->said_off_at);
+        c_u64(c, &f->refuted);
+    }
 }
 
 void c_op(struct codec *c, struct op *o)

@@ -1,5 +1,6 @@
 /* decide_fence.c - a lost node is switched off: by which devices, and who runs their agents (S3, N1, N3). */
 #include "core/disk_fence.h"
+#include "core/fence_verify.h"
 #include "core/losses.h"
 
 #include <stdio.h>
@@ -23,18 +24,29 @@ static const struct fence_device *level_from(const struct state *s, uint32_t nod
     return best;
 }
 
-/* The first device of the try-th level that reaches a node, round and round. */
+/* N5: the same, of the levels whose OFF counts. An unverified plug may also belong to another host. */
+static const struct fence_device *verified_from(const struct state *s, uint32_t node, uint64_t level)
+{
+    const struct fence_device *f = level_from(s, node, level);
+
+    while (f != NULL && fence_level_unverified(s, node, f->level) != NULL) {
+        f = level_from(s, node, (uint64_t)f->level + 1);
+    }
+    return f;
+}
+
+/* The first device of the try-th such level that reaches a node, round and round. */
 static const struct fence_device *fence_pick(const struct state *s, uint32_t node, uint32_t try,
                                              unsigned *levels)
 {
-    const struct fence_device *f = level_from(s, node, 0);
+    const struct fence_device *f = verified_from(s, node, 0);
 
     *levels = 0;
-    for (const struct fence_device *l = f; l != NULL; l = level_from(s, node, (uint64_t)l->level + 1)) {
+    for (const struct fence_device *l = f; l != NULL; l = verified_from(s, node, (uint64_t)l->level + 1)) {
         ++*levels;
     }
     for (try = *levels == 0 ? 0 : try % *levels; try > 0; try--) {
-        f = level_from(s, node, (uint64_t)f->level + 1);
+        f = verified_from(s, node, (uint64_t)f->level + 1);
     }
     return f;
 }
@@ -133,8 +145,12 @@ static bool may_return(struct decide *d, const struct node *n)
 /* No device that switches its power is left to be tried: what its VMs wait for. */
 static void note_unfenced(struct decide *d, const struct node *n)
 {
+    char why[TEXT_SIZE];
+
     if (n->armed_ms != 0) {
         note_watchdog(d, n);
+    } else if (fence_node_unverified(d->s, n->id, why) != NULL) {
+        decide_note(d, "%.250s; power the host off, then: clusterctl node confirm-down %s", why, n->name);
     } else if (node_is_cut_off(d->s, n->id)) {
         decide_note(
             d,
@@ -229,7 +245,11 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
     if (state_fences_of(d->s, node) == 0) {
         return "it is lost, and no fence device reaches it (clusterctl node confirm-down)";
     }
-    if (node_is_cut_off(d->s, node) && fences_of_power(d->s, node) == 0) {
+    if (!fence_is_possible(d->s, node)) {
+        return "it is lost, and no verified fence device reaches it (clusterctl node confirm-down)";
+    }
+    if (node_is_cut_off(d->s, node) &&
+        (fences_of_power(d->s, node) == 0 || verified_from(d->s, node, 0) == NULL)) {
         return n->ended ? "its disks are cut off, and its power may be on (clusterctl node confirm-down)"
                         : NULL;
     }

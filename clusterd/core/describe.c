@@ -1,6 +1,7 @@
 /* describe.c - each event in one line, for the log and the audit trail. */
 #include "core/disk_fence.h"
 #include "core/core.h"
+#include "core/fence.h"
 #include "core/state_edit.h"
 #include "core/volume_identity.h"
 
@@ -305,6 +306,16 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
         text_format(out, size, "node '%s' says what its processors can do for guests", name);
     } else if (e->kind == EV_NODE_CERTIFICATE) {
         text_format(out, size, "certificates of node '%s': %s", name, e->text != NULL ? e->text : "good");
+    } else if (e->kind == EV_FENCE_SEEN) {
+        text_format(out, size, "node '%s' queried fence device '%s' about node '%s': %s", name, e->subject,
+                    node_name(s, e->to),
+                    e->num == FENCE_SAYS_ON    ? "ON"
+                    : e->num == FENCE_SAYS_OFF ? "OFF"
+                    : e->text != NULL          ? e->text
+                                               : "no answer");
+    } else if (e->kind == EV_FENCE_REFUTED) {
+        text_format(out, size, "node '%s' is running, although fence device '%s' reported OFF", name,
+                    e->subject);
     } else if (e->kind == EV_NODE_LISTS) {
         text_format(out, size, "corosync.conf of node '%s' names all members", name);
     } else if (e->kind == EV_NODE_FORGOTTEN) {

@@ -211,7 +211,12 @@
     /* D9: node, subject = volume, num = enum nonce_step, which says what index, id and text are */          \
     X(EV_VOLUME_NONCE, "volume-nonce", 'F', 7)                                                               \
     /* D9: the storage that a node sees becomes the volume: subject; to = that node or 0 */                  \
-    X(EV_CMD_VOLUME_ACCEPT, "volume-accept", 'C', 7)
+    X(EV_CMD_VOLUME_ACCEPT, "volume-accept", 'C', 7)                                                         \
+    /* N5: node has queried fence device `subject` about node `to`: index = applied when it began, num: 0 =  \
+     * ON, 2 = OFF, 1 = no answer, text = why */                                                             \
+    X(EV_FENCE_SEEN, "fence-seen", 'F', 7)                                                                   \
+    /* N5: node is alive, although fence device `subject` has reported it as off: index = applied */         \
+    X(EV_FENCE_REFUTED, "fence-refuted", 'F', 7)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "it rises by itself once every node runs a version that can"

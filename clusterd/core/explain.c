@@ -1,5 +1,6 @@
 /* explain.c - what decide sees, in words: for `clusterctl explain`. */
 #include "core/losses.h"
+#include "core/fence_verify.h"
 #include "core/op/op.h"
 #include "core/processor.h"
 #include "core/site.h"
@@ -321,6 +322,21 @@ const char *core_remedy_of(struct waits *r, const struct vm *vm)
     return r->remedy;
 }
 
+/* N5 */
+static void explain_fences(const struct state *s, const struct node *n, struct buf *out)
+{
+    char why[TEXT_SIZE];
+
+    for (unsigned i = 0; i < s->fences; i++) {
+        const struct fence_device *f = s->fence[i];
+
+        if ((fence_unverified(s, f) & NODE_BIT(n->id)) != 0) {
+            line(out, "fencing: %s (N5)",
+                 fence_why_unverified(f, (f->refuted & NODE_BIT(n->id)) != 0, n->name, why));
+        }
+    }
+}
+
 int core_explain_node(const struct state *s, const struct world *w, const char *name, struct buf *out)
 {
     const struct node *n = state_node_by_name(s, name);
@@ -350,6 +366,7 @@ int core_explain_node(const struct state *s, const struct world *w, const char *
         line(out, "watchdog: were it lost, its VMs would start elsewhere after %.1f s without a fence (%s)",
              core_takeover_ms(s, n) / 1e3, parts);
     }
+    explain_fences(s, n, out);
     if (ails != NULL) {
         line(out, "ails: %s; it gets no VMs, and nothing waits for its word", ails);
     }

@@ -22,6 +22,23 @@ enum fence_kind fence_kind(const char *agent)
     return FENCE_POWER;
 }
 
+/* Source: get_power_status() of fence_sbd, and msgwait in sbd(8). */
+bool fence_is_message(const char *agent)
+{
+    return strstr(agent, "fence_sbd") != NULL;
+}
+
+int fence_check_agent(const char *agent, struct err *err)
+{
+    if (!fence_is_message(agent)) {
+        return 0;
+    }
+    (void)err_set(err, RC_USAGE, "%.63s cannot confirm a fence: %s (N5)", agent, FENCE_MESSAGE_WHY);
+    err_hint(err, "use a device that switches the power (clusterctl fence agents), or set `watchdog` in "
+                  "clusterd.conf");
+    return RC_USAGE;
+}
+
 const char *fence_own(const struct kv *param, unsigned params, const char *key, size_t len, const char *node)
 {
     for (unsigned i = 0; i < params; i++) {

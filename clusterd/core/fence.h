@@ -15,6 +15,16 @@ enum fence_kind {
 };
 enum fence_kind fence_kind(const char *agent);
 
+/* The exit status of an agent's `status`. */
+#define FENCE_SAYS_ON  0
+#define FENCE_SAYS_OFF 2
+
+/* N5: the agent reports OFF as soon as it has left a message for the node, which may still run. */
+bool fence_is_message(const char *agent);
+#define FENCE_MESSAGE_WHY "SBD reports that a message was written, not that the host is off"
+/* Refuses such an agent for a new device (RC_USAGE, err says why). Stored ones and documents stay valid. */
+int fence_check_agent(const char *agent, struct err *err);
+
 /* What KEY (the first len bytes of key) is for this node alone; NULL: nothing of its own. */
 const char *fence_own(const struct kv *param, unsigned params, const char *key, size_t len, const char *node);
 /*

@@ -5,6 +5,7 @@
  * entries. So what matters is noted before the entry is applied (notice_begin), and compared afterwards.
  */
 #include "core/alert.h"
+#include "core/fence_verify.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 
@@ -88,6 +89,9 @@ static void judge_lost(const struct apply *a, const struct node *node, struct no
         say(n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' is lost%s", node->name,
             state_fences_of(a->s, node->id) == 0
                 ? ", and no fence device reaches it: its VMs wait until somebody confirms that it is off"
+            : !fence_is_possible(a->s, node->id) && node->armed_ms == 0
+                ? ", and no verified fence device reaches it: its VMs wait until somebody confirms that it "
+                  "is off"
                 : "");
     }
 }
@@ -130,6 +134,11 @@ static void judge_fence(const struct apply *a, const struct before *b, struct no
 {
     const struct node *node = state_node(a->s, b->job.to);
 
+    if (a->e->kind == EV_FENCE_REFUTED) {
+        say(n, ALERT_FENCING | ALERT_PROBLEM, false,
+            "fence device '%s' reported OFF while node '%s' was running, and is not used for that node",
+            a->e->subject, a->s->node[a->e->node].name);
+    }
     if (b->job.kind != JOB_FENCE || node == NULL) {
         return;
     }

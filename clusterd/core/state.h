@@ -451,6 +451,12 @@ struct fence_device {
     node_set failed; /* could not, the last time … */
     node_set wait;   /* … and pause before the next (deadline DL_KEY) */
     node_set cut;    /* are cut off, and have not booted since */
+    /* Level 7, N5 (fence_verify.h). */
+    uint64_t added;       /* the entry that brought these settings; 0: an older level */
+    node_set verified;    /* it has reported ON for these nodes while they were up */
+    node_set said_off;    /* it has reported OFF while they counted as up, … */
+    uint64_t said_off_at; /* … the last time by this entry */
+    node_set refuted;     /* they were alive after that */
 };
 
 /* What somebody may want to know, and who is told: alert.h. */

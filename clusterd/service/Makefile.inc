@@ -25,6 +25,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view.c clusterd/service/view.h clusterd/service/view_impl.h \
 	clusterd/service/view_news.c \
 	clusterd/service/view_alert.c \
+	clusterd/service/view_fence.c clusterd/service/view_fence.h \
 	clusterd/service/view_network.c clusterd/service/view_network.h \
 	clusterd/service/view_object.c \
 	clusterd/service/view_op.c \

@@ -6,6 +6,7 @@
  * that tell the same of 8,000 VMs would drown whoever stores it. Counters are of what a node did while it was
  * the coordinator, so their sum is the cluster's.
  */
+#include "core/fence_verify.h"
 #include "service/handler.h"
 #include "service/view_impl.h"
 
@@ -365,7 +366,8 @@ static void add_fences(struct families *f)
     for (unsigned i = 0; i < f->v->s->fences; i++) {
         const struct fence_device *d = f->v->s->fence[i];
 
-        sample(f, d->tested && d->error[0] == '\0', "device", d->name, NULL);
+        sample(f, d->tested && d->error[0] == '\0' && fence_unverified(f->v->s, d) == 0, "device", d->name,
+               NULL);
     }
 }
 

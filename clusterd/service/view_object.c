@@ -1,6 +1,7 @@
 /* view_object.c - nodes, VMs, volumes, fence devices and rules as documents. */
 #include "common/secret.h"
 #include "core/processor.h"
+#include "service/view_fence.h"
 #include "service/view_impl.h"
 #include "core/volume_identity.h"
 
@@ -346,6 +347,7 @@ struct json_object *view_fence(const struct view *v, const struct fence_device *
     view_put_text(o, "agent", f->agent);
     view_put(o, "nodes", view_node_names(v, f->nodes));
     view_put_int(o, "level", f->level);
+    view_put_verified(v, f, o);
     for (unsigned i = 0; i < f->params; i++) {
         const char *value = f->param[i].value;
 

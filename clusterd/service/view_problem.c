@@ -1,5 +1,6 @@
 /* view_problem.c - what is wrong, and what to do about it. view_problem_node.c has that of nodes,
  * view_problem_volume.c that of volumes. */
+#include "service/view_fence.h"
 #include "service/view_impl.h"
 #include "service/view_network.h"
 
@@ -300,31 +301,6 @@ static void vm_problems(const struct view *v, struct json_object *list)
     }
 }
 
-/* Better told now than when a host is lost. */
-static void fence_problems(const struct view *v, struct json_object *list)
-{
-    const char *first = NULL;
-    char names[400], hint[160];
-    size_t len = 0;
-
-    for (unsigned i = 0; i < v->s->fences && v->s->level >= 2; i++) {
-        const struct fence_device *f = v->s->fence[i];
-
-        (void)snprintf(hint, sizeof hint, "mend it, then: clusterctl fence test %s", f->name);
-        if (f->error[0] != '\0') {
-            view_put_problem(list, f->name, hint, "fence device '%s' failed its last test: %s", f->name,
-                             f->error);
-        } else if (!f->tested && len < sizeof names) {
-            first = first != NULL ? first : f->name;
-            len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len ? ", " : "", f->name);
-        }
-    }
-    if (first != NULL) {
-        (void)snprintf(hint, sizeof hint, "clusterctl fence test %s", first);
-        view_put_problem(list, first, hint, "never tested, so it may fail when a host is lost: %s", names);
-    }
-}
-
 /* Some node is not there yet. */
 static bool incomplete(const struct state *s)
 {
@@ -406,7 +382,7 @@ struct json_object *view_problems(const struct view *v)
     level_problem(v, list);
     stranger_problems(v, list);
     view_node_problems(v, list);
-    fence_problems(v, list);
+    view_fence_problems(v, list);
     view_alert_problems(v, list);
     view_replica_problems(v, list);
     view_network_problems(v, list);

@@ -1,5 +1,6 @@
 /* view_problem_node.c - what is wrong with nodes. */
 #include "core/disk_fence.h"
+#include "core/fence_verify.h"
 #include "service/view_impl.h"
 
 #include <stdio.h>
@@ -35,11 +36,13 @@ static void unclean_problem(const struct view *v, const struct node *n, struct j
         (void)snprintf(wait, sizeof wait, "it is being fenced (try %u): %s", n->fence_tries + 1, n->error);
     } else if (fencing) {
         (void)snprintf(wait, sizeof wait, "it is being fenced (try 1)");
-    } else if (!has_fence_device(v->s, n->id) && n->armed_ms != 0) {
+    } else if (!fence_is_possible(v->s, n->id) && n->armed_ms != 0) {
         (void)snprintf(wait, sizeof wait, "its own watchdog resets it within %.1f s of its loss",
                        core_takeover_ms(v->s, n) / 1e3);
     } else if (!has_fence_device(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait, "no fence device reaches it, so it waits for an operator");
+    } else if (!fence_is_possible(v->s, n->id)) {
+        (void)snprintf(wait, sizeof wait, "no verified fence device reaches it, so it waits for an operator");
     } else if (node_is_cut_off(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait, "%.300s, so only what has all its files there starts elsewhere%s",
                        n->error, n->ended ? "" : " once the node has had time to end it");
@@ -111,7 +114,7 @@ static void barred_problem(const struct node *n, const struct node *by, struct j
 /* After a cold start it may be booting; who is there knows better. */
 static void awaited(const struct view *v, const struct node *n, char until[64], char hint[200])
 {
-    bool fenced = has_fence_device(v->s, n->id);
+    bool fenced = fence_is_possible(v->s, n->id);
     char when[32];
 
     if (view_local_time(v->s->opened_ms != 0 ? v->s->opened_ms + v->s->opt.startup_grace_ms : 0, when)) {

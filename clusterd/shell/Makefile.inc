@@ -15,6 +15,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/follow.c clusterd/shell/follow.h \
 	clusterd/shell/doubt.c clusterd/shell/doubt.h \
 	clusterd/shell/driver.c clusterd/shell/driver.h \
+	clusterd/shell/fence_probe.c clusterd/shell/fence_probe.h \
 	clusterd/shell/fencing.c clusterd/shell/fencing.h \
 	clusterd/shell/intake.c clusterd/shell/intake.h \
 	clusterd/shell/firmware.c clusterd/shell/firmware.h \

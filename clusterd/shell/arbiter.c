@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/disk_fence.h"
+#include "core/fence_verify.h"
 #include "shell/fencing.h"
 
 #define LOOK_MS      200   /* what the others have is known by then, or an election is over */
@@ -110,7 +111,8 @@ static void level_failed(struct arbiter *ar, uint32_t node, const char *device, 
     (void)snprintf(ar->why, sizeof ar->why, "fence device '%s' cannot switch off node '%s': %.200s", device,
                    replica_node_name(ar->replica, node), why);
     base_log(ar->base, LOG_L_ERROR, "%s", ar->why);
-    for (; f != NULL; f = fence_power_next(st, node, f->level, f->name)) {
+    for (f = f != NULL ? fence_power_next(st, node, f->level, "") : NULL; f != NULL;
+         f = fence_power_next(st, node, f->level, f->name)) {
         ar->target[node].device++;
     }
     if (fence_device_after(st, node, ar->target[node].device) == NULL) {
@@ -137,11 +139,17 @@ static bool run_device(struct arbiter *ar, struct run *r, const struct fence_dev
 static void switch_off(struct arbiter *ar, uint32_t node)
 {
     const struct fence_device *f = fence_device_after(ar->replica->st, node, ar->target[node].device);
+    const struct fence_device *unverified;
     struct run *r;
 
     if (f == NULL) {
         (void)snprintf(ar->why, sizeof ar->why, "no fence device can switch off node '%s'",
                        replica_node_name(ar->replica, node));
+        return;
+    }
+    unverified = fence_level_unverified(ar->replica->st, node, f->level);
+    if (unverified != NULL) {
+        level_failed(ar, node, unverified->name, "it is not verified for that node (N5)");
         return;
     }
     r = run_new(ar->runs, RUN_ARBITER);
@@ -155,6 +163,19 @@ static void switch_off(struct arbiter *ar, uint32_t node)
                  replica_node_name(ar->replica, node), r->again ? "off or waited for" : "switched off");
         (void)run_device(ar, r, f);
     }
+}
+
+/* N5: no OFF counts after an `off` that failed. If the device was only slow, a second `off` succeeds. */
+static void off_failed(struct arbiter *ar, struct run *r, const struct fence_device *f,
+                       const struct run_result *res)
+{
+    if (!r->off_repeated) {
+        r->off_repeated = true;
+        (void)run_device(ar, r, f);
+        return;
+    }
+    level_failed(ar, r->job.to, f->name, res->reason);
+    run_free(ar->runs, r);
 }
 
 /* S3: only their status proves it, of all devices of the level after the last of them was switched. One that
@@ -175,13 +196,15 @@ void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *re
             run_free(ar->runs, r);
             return;
         }
-        level_failed(ar, node, r->device, r->reason[0] != '\0' ? r->reason : fencing_why_unread(res));
+        level_failed(ar, node, r->device, fencing_why_unread(res));
         run_free(ar->runs, r);
         return;
     }
     if (!r->again && (!res->started || res->timed_out || res->code != 0)) {
-        (void)snprintf(r->reason, sizeof r->reason, "%s", res->reason);
+        off_failed(ar, r, f, res);
+        return;
     }
+    r->off_repeated = false;
     next = fence_power_next(st, node, f->level, f->name);
     if (next == NULL && !r->again) {
         r->again = true;

@@ -59,6 +59,9 @@ int fencing_run(struct jobs *js, struct run *r, const char *action)
     if (f == NULL) {
         return RC_NOT_FOUND;
     }
+    if (fence_is_message(f->agent)) {
+        return RC_USAGE; /* N5: at any feature level */
+    }
     event_init(&param, EV_NONE);
     target = r->purpose == RUN_OWN_KEY ? js->base->cfg.self : r->job.to;
     if (!put_fence_params(js, f, replica_node_name(js->replica, target), &param) &&
@@ -190,6 +193,7 @@ static void next_device(struct jobs *js, struct run *r)
         snprintf(r->device, sizeof r->device, "%s", next->name);
         r->purpose = r->again ? RUN_STATUS : RUN_OFF;
         r->code = 0;
+        r->off_repeated = false;
         rc = r->again ? fencing_run(js, r, "status") : fencing_off(js, r);
     }
     if (rc != 0) {
@@ -197,12 +201,37 @@ static void next_device(struct jobs *js, struct run *r)
     }
 }
 
+/*
+ * N5: `off` has failed, and the status is OFF. Either the device was only slow, and a second `off` succeeds
+ * because the host is already off. Or the device no longer knows the plug (fence_virt), and it fails again.
+ */
+static void repeat_off(struct jobs *js, struct run *r)
+{
+    const struct job *job = state_job(js->replica->st, r->job.id);
+    char why[TEXT_SIZE];
+
+    if (!r->off_repeated && job != NULL && !job->orphan && js->presence->quorate) { /* C2 */
+        r->off_repeated = true;
+        r->purpose = RUN_OFF;
+        if (fencing_run(js, r, "off") == 0) {
+            return;
+        }
+    }
+    snprintf(why, sizeof why, "the status is OFF, but does not count because the power-off failed: %.250s",
+             r->reason);
+    fencing_failed(js, r, why);
+}
+
 void fencing_status_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     char reason[TEXT_SIZE];
 
     if (res->started && !res->timed_out && fencing_says_off(res)) {
-        next_device(js, r);
+        if (r->code == 0) {
+            next_device(js, r);
+        } else {
+            repeat_off(js, r);
+        }
         return;
     }
     if (r->code != 0) {

@@ -7,7 +7,7 @@
 
 #include "shell/job.h"
 
-/* By r->device: "off" or "status". 0, or why it could not be started. */
+/* By r->device: "off" or "status". 0, or why it could not be started (job_why_not_started()). */
 int fencing_run(struct jobs *js, struct run *r, const char *action);
 /*
  * Switches off. D7: one that takes the right to write away is asked first whether it knows this node's key.

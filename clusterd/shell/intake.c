@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "core/fence_verify.h"
+
 #define ORDERED_MS 10000
 
 /* Its number is the next of its session; EV_NODE_UP begins one (again, when the node was taken for down). */
@@ -29,7 +31,7 @@ static bool may_take(struct intake *in, const struct event *e)
     struct journal_event ev = {.type = JOURNAL_EV_MEMBER_LEAVES, .member = {e->node}};
     const struct node *n = state_node(in->replica->st, e->node);
     bool ordered = e->kind == EV_CMD_NODE_FENCE && n != NULL && n->state != NODE_OFFLINE &&
-                   state_fences_of(in->replica->st, n->id) > 0;
+                   fence_is_possible(in->replica->st, n->id);
     bool stops = e->kind == EV_NODE_STOPPED;
     bool leaves = e->kind == EV_NODE_LEFT || ordered || stops;
 

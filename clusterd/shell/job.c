@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/fence.h"
+
 bool job_is_launch(enum job_kind k)
 {
     return job_row(k)->needs == NEEDS_NOWHERE;
@@ -20,6 +22,7 @@ const char *job_why_not_started(int rc)
 {
     return rc == RC_NOT_FOUND ? "it is not there any more"
            : rc == RC_REFUSED ? "S1: nothing tells its agent which of the device's nodes is meant"
+           : rc == RC_USAGE   ? FENCE_MESSAGE_WHY " (N5)"
                               : rc_key(rc);
 }
 

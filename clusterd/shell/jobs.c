@@ -505,7 +505,7 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
         return; /* what became of it? */
     }
     if (r->job.kind == JOB_FENCE) {
-        /* Only its status proves it (S3), and proves it even when `off` itself complained. */
+        /* Only its status proves it (S3). It is also read after an `off` that failed: see repeat_off(). */
         r->purpose = RUN_STATUS;
         if (fencing_run(js, r, "status") == 0) {
             return;

@@ -12,6 +12,7 @@ enum run_purpose {
     RUN_STATUS,       /* … or of the fenced node's power */
     RUN_OFF,          /* … which another device gives it too */
     RUN_ARBITER,      /* A11: a voter that is missing is switched off, without a quorum */
+    RUN_FENCE_PROBE,  /* N5: does a fence device report ON for a node that is up? */
     RUN_OWN_KEY,      /* D7: do the disks that are to be cut off know this node's key? */
     RUN_INVENTORY,    /* C3 */
     RUN_SELF_STOP,    /* S2 */
@@ -44,7 +45,8 @@ struct run {
     char device[NAME_SIZE]; /* the fence device that is at work: of one level, one after the other */
     bool again; /* all of them were switched off: are they still? RUN_VOLUME: it has failed once. A save: its
                    agent was killed, and this is the next one */
-    int code;   /* of the action, when the purpose is not RUN_JOB any more */
+    bool off_repeated; /* its `off` has failed, and runs a second time */
+    int code;          /* of the action, when the purpose is not RUN_JOB any more */
     char reason[TEXT_SIZE];
     uint64_t index;        /* what was applied when it began */
     uint64_t rev;          /* RUN_FOLLOW: the inventory's word, … */

@@ -157,6 +157,7 @@ static void join_work(struct shell *sh)
                              .volumes = &sh->volumes,
                              .places = &sh->places,
                              .inventory = &sh->inventory};
+    sh->fence_probe = (struct fence_probe){.jobs = &sh->jobs};
     sh->self_stop = (struct self_stop){.base = &sh->base,
                                        .replica = &sh->replica,
                                        .lease = &sh->lease,
@@ -258,6 +259,7 @@ void shell_free(struct shell *sh)
         places_fini(&sh->places);
         volume_checks_fini(&sh->volume_checks);
         guests_fini(&sh->guests);
+        fence_probe_fini(&sh->fence_probe);
         self_stop_fini(&sh->self_stop);
         writes_fini(&sh->writes);
         runs_fini(&sh->runs);
@@ -302,6 +304,7 @@ void shell_settle(struct shell *sh)
         pulse_consider(&sh->pulse);
         watchdog_consider(
             &sh->watchdog); /* C2: its lease is that of a node with VMs before one is launched */
+        fence_probe_consider(&sh->fence_probe); /* a query gives way before a fence starts */
         jobs_start(&sh->jobs);
         jobs_cancel(&sh->jobs);
         runs_share(&sh->runs);
@@ -342,6 +345,7 @@ uint64_t shell_next_ms(const struct shell *sh)
         deadlines_next_ms(&sh->deadlines),
         inventory_next_ms(&sh->inventory),
         guests_next_ms(&sh->guests),
+        fence_probe_next_ms(&sh->fence_probe),
         certificates_next_ms(&sh->certificates),
         processors_next_ms(&sh->processors),
         volumes_next_ms(&sh->volumes),

@@ -215,6 +215,9 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
     case RUN_LAST_SYNC:
         jobs_done(&sh->jobs, r, res);
         break;
+    case RUN_FENCE_PROBE:
+        fence_probe_done(&sh->fence_probe, r, res);
+        break;
     case RUN_ARBITER:
         arbiter_done(&sh->arbiter, r, res);
         break;

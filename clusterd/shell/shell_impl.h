@@ -45,6 +45,7 @@
  *   job             a job that runs here, and its end
  *   live            … which moves a VM while it runs
  *   fencing         … which switches a node off
+ *   fence_probe     fence devices are queried until they are verified (N5)
  *   alerting        … which tells people of something
  *   jobs            starts the jobs of this node, and ends what nobody waits for (C2)
  *   self_stop       ends this node's VMs when its lease is over (S2)
@@ -71,6 +72,7 @@
 #include "shell/decider.h"
 #include "shell/departure.h"
 #include "shell/doubt.h"
+#include "shell/fence_probe.h"
 #include "shell/guests.h"
 #include "shell/jobs.h"
 #include "shell/members.h"
@@ -113,6 +115,7 @@ struct shell {
     struct certificates certificates;
     struct processors processors;
     struct jobs jobs;
+    struct fence_probe fence_probe;
     struct self_stop self_stop;
     struct watchdog watchdog;
     struct decider decider;

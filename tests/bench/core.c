@@ -294,6 +294,11 @@ static void build(void)
         (void)event_put(&e, "agent", "fence_ipmilan");
         (void)event_putf(&e, "nodes", "%u", id);
         fact(&e, 1);
+        e = make(EV_FENCE_SEEN, name);
+        e.node = 1;
+        e.to = id;
+        e.index = s->index;
+        fact(&e, 1);
     }
     option("starts_per_node", "256");
     (void)settle(&ignored);

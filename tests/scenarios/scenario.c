@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/disk_fence.h"
+#include "core/fence_verify.h"
 #include "rig.h"
 #include "rows.h"
 
@@ -62,12 +64,19 @@ static enum event_kind kind_named(const char *word, char who)
 /* do COMMAND …: an operator's */
 static void play_command(struct rig *r, char **words, unsigned n)
 {
+    bool unverified = strcmp(words[n - 1], "unverified") == 0;
+    struct fence_device *f;
     struct event e;
 
     event_init(&e, kind_named(words[0], 'C'));
-    event_words(r, &e, words + 1, n - 1);
+    event_words(r, &e, words + 1, n - 1 - unverified);
     snprintf(e.by, sizeof e.by, "root@node%u", r->w.self);
     fact(r, &e, r->w.self);
+    /* N5: the daemons query a new device at once. Unless the story is about that, it reports ON. */
+    f = strcmp(words[0], "fence-add") == 0 && !unverified ? state_fence(r->s, words[1]) : NULL;
+    if (f != NULL && f->added == r->index && !fence_has_keys(r->s, f)) {
+        f->verified |= f->nodes & fence_nodes_up(r->s);
+    }
 }
 
 /* say N FACT …: of a node about itself */

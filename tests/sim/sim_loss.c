@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/lost_path.h"
+#include "core/fence_verify.h"
 #include "sim.h"
 
 #define SEEN_US     (60 * SECOND)   /* a node notices by then that it cannot write either */
@@ -225,7 +226,7 @@ static bool can_be_left(const struct state *st, const struct host *h, unsigned v
     uint32_t node = (uint32_t)h->id + 1;
     bool some = false;
 
-    if (state_node(st, node) == NULL || h->bmc_dead || state_fences_of(st, node) == 0 ||
+    if (state_node(st, node) == NULL || h->bmc_dead || !fence_is_possible(st, node) ||
         !has_refuge(st, node)) {
         return false;
     }

@@ -388,8 +388,9 @@ struct agent {
     enum agent_phase phase;
     int vm, target; /* -1: none */
     unsigned volume;
-    bool off;   /* it is to come, and to be off */
-    bool stays; /* it is to come no more */
+    bool off;      /* it is to come, and to be off */
+    bool stays;    /* it is to come no more */
+    bool mistyped; /* N5: its fence device does not know the plug */
     bool force, arrives_paused, warm, again, torn;
     uint64_t powers;  /* the target's, as it was decided: another boot of it may not have the locks that were
                          proven */

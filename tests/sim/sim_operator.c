@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/fence_verify.h"
 #include "sim.h"
 #include "sim_network.h"
 
@@ -148,6 +149,14 @@ static void setup_fence(struct event *e, const struct state *st, int device, int
     event_putf(e, "param.host", "node%d", i + 1);
 }
 
+/* N5: such a device reports OFF whatever the host does. Older levels believe it. */
+static void mistype_plug(struct event *e, const struct state *st, unsigned permille)
+{
+    if (st->level >= FENCE_VERIFY_LEVEL && chance(permille)) {
+        event_put(e, "param.plug", "mistyped");
+    }
+}
+
 /* Where its disks are, or where they are to be when it comes from the other host. */
 static struct images own_images(int i)
 {
@@ -217,6 +226,7 @@ static void setup(void)
         setup_volume(&e, step - 1);
     } else if (step < first_vm) {
         setup_fence(&e, shell_state(h->sh), step - 1 - sim.volumes, sim.n0);
+        mistype_plug(&e, shell_state(h->sh), 50);
     } else if (step == first_vm + sim.vms + sim.witness.wanted) {
         setup_alone(&e);
     } else if (step == first_vm + sim.vms) {
@@ -426,6 +436,7 @@ static void op_device(struct event *e, const struct state *st)
         setup_fence(e, st, (int)e->node - 1, sim.n);
         e->flags = chance(300) ? EVF_FORCE : 0;
         e->kind = chance(400) ? EV_CMD_FENCE_REMOVE : EV_CMD_FENCE_ADD;
+        mistype_plug(e, st, 300);
     }
 }
 
@@ -493,6 +504,32 @@ static bool discard(struct host *h, const struct state *st)
     return false;
 }
 
+/* N5: a lost host has no verified device. The operator powers it off, and confirms that. */
+static bool confirm_unverified(struct host *h, const struct state *st)
+{
+    struct event e;
+
+    for (int i = 0; i < sim.n; i++) {
+        const struct node *n = state_node(st, (uint32_t)i + 1);
+        struct host *t = &sim.hosts[i];
+
+        if (n == NULL || t == h || (n->state != NODE_UNCLEAN && !n->stopped) || (!t->broken && !n->outcast) ||
+            state_fences_of(st, n->id) == 0 || fence_is_possible(st, n->id)) {
+            continue;
+        }
+        t->power = false;
+        host_crash(t);
+        world_returned(t);
+        sim.stats.confirmed_unverified++;
+        event_init(&e, EV_CMD_NODE_CONFIRM_DOWN);
+        e.node = n->id;
+        e.flags = EVF_FORCE;
+        ask(h, ++sim.request, &e);
+        return true;
+    }
+    return false;
+}
+
 /* After the faults: nothing new, but the cluster is armed, what was left drained takes VMs again, and every
  * node can be fenced. */
 static void tidy(struct host *h)
@@ -511,7 +548,7 @@ static void tidy(struct host *h)
         event_put(&e, "starts_per_node", "4");
         ask(h, ++sim.request, &e);
     }
-    if (discard(h, st)) {
+    if (confirm_unverified(h, st) || discard(h, st)) {
         return;
     }
     event_init(&e, EV_NONE);

@@ -134,6 +134,8 @@
     X(fences_unreported)                                                                                     \
     X(fences_slow)                                                                                           \
     X(fences_void)                                                                                           \
+    X(plugs_mistyped)                                                                                        \
+    X(confirmed_unverified)                                                                                  \
     X(fences_by_half)                                                                                        \
     X(dog_resets)                                                                                            \
     X(dog_takeovers)                                                                                         \

@@ -648,6 +648,9 @@ static void fence_off(struct agent *a)
         agent_failed(a, "the BMC does not answer");
         return;
     }
+    if (a->mistyped) {
+        return; /* N5: worse than fence_virt, whose `off` fails for a name that it does not know */
+    }
     if (t->on && a->fault == AF_LIE && chaos()) {
         t->spared = true; /* its status says so, too */
         world_lied(t);
@@ -694,11 +697,15 @@ static void fence_status(struct agent *a)
     uint64_t bit = outlet(a->serial);
     bool on = bit != 0 ? (t->cut & bit) == 0 : t->power;
 
-    a->code = !bmc_answers(a) ? 1 : on && !t->spared ? 0 : 2;
+    a->code = !bmc_answers(a) ? 1 : on && !t->spared && !a->mistyped ? 0 : 2;
     if (a->code != 2) {
         return;
     }
     agent_say(a, "Status: OFF\n");
+    if (a->mistyped) {
+        sim.stats.plugs_mistyped++;
+        return; /* N5: this lie excuses nothing */
+    }
     if ((t->cut & bit) != 0 && has_power(a)) {
         return; /* true, and no proof: another one gives it power */
     }

@@ -116,6 +116,7 @@ static struct state *cluster(void)
     event_put(&e, "nodes", "2");
     event_put(&e, "param.ip", "10.0.0.2");
     assert_int_equal(fact(s, &e, 1).rc, 0);
+    state_fence(s, "ipmi2")->verified = NODE_BIT(2);
     event_init(&e, EV_CMD_VM_ADD);
     snprintf(e.subject, sizeof e.subject, "web1");
     event_set_text(&e, "<domain/>");

@@ -20,7 +20,7 @@ static void add_device(struct kit *k, const char *name, uint32_t level)
 
     (void)snprintf(f->name, sizeof f->name, "%s", name);
     (void)snprintf(f->agent, sizeof f->agent, "fence_ipmilan");
-    f->nodes = NODE_BIT(2);
+    f->nodes = f->verified = NODE_BIT(2);
     f->level = level;
     assert_int_equal(state_add_fence(k->sh->replica.st, f), 0);
 }
@@ -117,6 +117,41 @@ static void a_half_waits_where_anything_is_in_doubt(void **state)
     }
 }
 
+/* N5 */
+static void an_unverified_device_is_not_used(void **state)
+{
+    char why[JOURNAL_TEXT_MAX];
+    struct kit k;
+
+    (void)state;
+    begin(&k);
+    k.sh->replica.st->fence[0]->verified = 0;
+    lose(&k);
+    kit_pass(&k, 2000);
+    assert_null(kit_find(&k, "off"));
+    assert_false(shell_quorate(k.sh, why, sizeof why));
+    assert_non_null(strstr(why, "'bmc2' cannot switch off node 'two': it is not verified"));
+    kit_close(&k);
+}
+
+/* N5: the status is read only after an `off` that has succeeded, at the first try or at the second. */
+static void a_failed_off_proves_nothing(void **state)
+{
+    (void)state;
+    for (int second = 0; second < 2; second++) {
+        struct kit k;
+
+        begin(&k);
+        lose(&k);
+        kit_end(&k, kit_find(&k, "off"), 1, "");
+        assert_null(kit_find(&k, "status"));
+        kit_end(&k, kit_find(&k, "off"), second, "");
+        assert_int_equal(kit_find(&k, "status") != NULL, second == 0);
+        assert_false(is_open(&k));
+        kit_close(&k);
+    }
+}
+
 static void without_a_proof_it_is_not_off(void **state)
 {
     static const char *const said[] = {"Status: ON\n", OFF, OFF};
@@ -152,7 +187,7 @@ static void the_next_level_is_tried(void **state)
     add_device(&k, "pdu-b", 2);
     lose(&k);
     kit_end(&k, kit_find(&k, "off"), 1, "");
-    kit_end(&k, kit_find(&k, "status"), 1, "");
+    kit_end(&k, kit_find(&k, "off"), 1, "");
     kit_pass(&k, 500);
     kit_end(&k, kit_find(&k, "off"), 0, ""); /* a */
     assert_null(kit_find(&k, "status"));
@@ -240,6 +275,8 @@ int main(void)
         cmocka_unit_test(a_half_goes_on_once_the_other_is_off),
         cmocka_unit_test(who_has_just_started_waits),
         cmocka_unit_test(a_half_waits_where_anything_is_in_doubt),
+        cmocka_unit_test(an_unverified_device_is_not_used),
+        cmocka_unit_test(a_failed_off_proves_nothing),
         cmocka_unit_test(without_a_proof_it_is_not_off),
         cmocka_unit_test(the_next_level_is_tried),
         cmocka_unit_test(who_is_cut_off_from_disks_is_not_off),

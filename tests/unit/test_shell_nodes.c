@@ -364,6 +364,7 @@ static void a_refused_order_to_fence_costs_no_vote(void **state)
     kit_open(&k);
     assert_int_equal(kit_command(&k, EV_CMD_FENCE_ADD, "ipmi1", NULL, "agent", "fence_x", "nodes", "1", NULL),
                      0);
+    state_fence(k.sh->replica.st, "ipmi1")->verified = NODE_BIT(1);
     event_init(&e, EV_CMD_NODE_FENCE);
     e.node = 1;
     shell_command(k.sh, 1, &e);
@@ -517,6 +518,88 @@ static void a_daemon_that_was_stopped_is_not_fenced(void **state)
     kit_close(&k);
 }
 
+static struct fence_device *add_unverified(struct kit *k)
+{
+    assert_int_equal(kit_command(k, EV_CMD_FENCE_ADD, "ipmi2", NULL, "agent", "fence_x", "nodes", "2", NULL),
+                     0);
+    return state_fence(k->sh->replica.st, "ipmi2");
+}
+
+/* A device of node 2 that is verified (N5). */
+static void add_device(struct kit *k)
+{
+    add_unverified(k)->verified = NODE_BIT(2);
+}
+
+/* N5: a new device is queried, with growing pauses, until it reports ON. A failure is committed once. */
+static void a_device_is_queried_until_it_is_verified(void **state)
+{
+    const struct fence_device *f;
+    uint64_t index = 0;
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    f = add_unverified(&k);
+    kit_pass(&k, 1500);
+    for (unsigned pause = 2000; pause <= 8000; pause *= 2) {
+        kit_end(&k, kit_find(&k, "status"), 1, "");
+        kit_pass(&k, pause - 1000);
+        assert_null(kit_find(&k, "status"));
+        index = index != 0 ? index : shell_state(k.sh)->index;
+        assert_int_equal(shell_state(k.sh)->index, index);
+        kit_pass(&k, 1000);
+    }
+    assert_int_equal(f->verified, 0);
+    assert_string_not_equal(f->error, "");
+    kit_end(&k, kit_find(&k, "status"), 0, "Status: ON\n");
+    kit_pass(&k, 20000);
+    assert_int_equal(f->verified, NODE_BIT(2));
+    assert_string_equal(f->error, "");
+    assert_null(kit_find(&k, "status"));
+    kit_close(&k);
+}
+
+/* Agents of one device run one after the other, so a query that hangs would delay a failover. */
+static void a_query_gives_way_to_a_fence(void **state)
+{
+    struct kit_run *query;
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    (void)add_unverified(&k);
+    kit_pass(&k, 1500);
+    query = kit_find(&k, "status");
+    assert_false(query->cancelled);
+    state_fence(k.sh->replica.st, "ipmi2")->verified = NODE_BIT(2); /* by another node */
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    assert_non_null(kit_find(&k, "off"));
+    assert_true(query->cancelled);
+    kit_close(&k);
+}
+
+/* N5: fence_virt reports OFF for a domain that it no longer knows, and only its `off` fails. */
+static void a_failed_off_proves_nothing(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    add_device(&k);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    for (int i = 0; i < 2; i++) {
+        kit_end(&k, kit_find(&k, "off"), 1, "");
+        kit_end(&k, kit_find(&k, "status"), 2, "Status: OFF\n");
+    }
+    assert_null(kit_find(&k, "off"));
+    assert_int_equal(state_node(shell_state(k.sh), 2)->state, NODE_UNCLEAN);
+    assert_non_null(strstr(state_node(shell_state(k.sh), 2)->error, "the power-off failed"));
+    kit_close(&k);
+}
+
 /* N1: it is back while the agent of its fence still tries to reach a BMC that was dead. */
 static void a_fence_ends_with_its_loss(void **state)
 {
@@ -526,8 +609,7 @@ static void a_fence_ends_with_its_loss(void **state)
 
     (void)state;
     two_nodes(&k);
-    assert_int_equal(kit_command(&k, EV_CMD_FENCE_ADD, "ipmi2", NULL, "agent", "fence_x", "nodes", "2", NULL),
-                     0);
+    add_device(&k);
     shell_view(k.sh, 1, 1, true, 3);
     kit_pass(&k, 1000);
     r = kit_find(&k, "off");
@@ -549,8 +631,7 @@ static void a_fence_ends_with_its_loss(void **state)
 static void two_nodes_and_a_device(struct kit *k)
 {
     two_nodes(k);
-    assert_int_equal(kit_command(k, EV_CMD_FENCE_ADD, "ipmi2", NULL, "agent", "fence_x", "nodes", "2", NULL),
-                     0);
+    add_device(k);
     kit_pass(k, 10000);
     assert_int_equal(k->readies, 0);
 }
@@ -632,6 +713,7 @@ static void a_fence_looks_for_its_own_key(void **state)
     assert_string_equal(event_get(&r->param, "plug"), "node1");
     kit_end(&k, r, 0, "");
     state_fence(k.sh->replica.st, "san")->busy = 0; /* node 2 has ended it, too */
+    state_fence(k.sh->replica.st, "san")->verified |= NODE_BIT(2);
     shell_view(k.sh, 1, 1, true, 3);
     kit_pass(&k, 1000);
     assert_null(kit_find(&k, "off"));
@@ -651,8 +733,8 @@ static void a_fence_looks_for_its_own_key(void **state)
     kit_close(&k);
 }
 
-/* S3: `off` complains, as some do of a host that was off already, or whose BMC answers late. That it is off
- * its status says, for which the VMs need not wait until other hosts are off. */
+/* S3: `off` fails because the BMC answers late, and succeeds when it is repeated. The status goes first in
+ * the queue: the VMs need not wait until other hosts are off. */
 static void a_complaint_is_no_failed_fence(void **state)
 {
     struct kit_run *r;
@@ -660,8 +742,7 @@ static void a_complaint_is_no_failed_fence(void **state)
 
     (void)state;
     two_nodes(&k);
-    assert_int_equal(kit_command(&k, EV_CMD_FENCE_ADD, "ipmi2", NULL, "agent", "fence_x", "nodes", "2", NULL),
-                     0);
+    add_device(&k);
     shell_view(k.sh, 1, 1, true, 3);
     kit_pass(&k, 1000);
     r = kit_find(&k, "off");
@@ -671,6 +752,8 @@ static void a_complaint_is_no_failed_fence(void **state)
     assert_non_null(r);
     assert_true(r->goes_on);
     kit_end(&k, r, 2, "Status: OFF\n");
+    kit_end(&k, kit_find(&k, "off"), 0, "Success: Already OFF\n");
+    kit_end(&k, kit_find(&k, "status"), 2, "Status: OFF\n");
     assert_int_equal(state_node(shell_state(k.sh), 2)->state, NODE_OFFLINE);
     assert_true(state_node(shell_state(k.sh), 2)->fenced);
     kit_close(&k);
@@ -685,8 +768,7 @@ static void who_leaves_leaves_its_fences(void **state)
 
     (void)state;
     two_nodes(&k);
-    assert_int_equal(kit_command(&k, EV_CMD_FENCE_ADD, "ipmi2", NULL, "agent", "fence_x", "nodes", "2", NULL),
-                     0);
+    add_device(&k);
     shell_view(k.sh, 1, 1, true, 3);
     kit_pass(&k, 1000);
     r = kit_find(&k, "off");
@@ -785,8 +867,7 @@ static void a_node_that_may_still_be_fenced_is_barred(void **state)
 
     (void)state;
     two_nodes(&k);
-    assert_int_equal(
-        kit_command(&k, EV_CMD_FENCE_ADD, "bmc", NULL, "agent", "fence_ipmilan", "nodes", "2", NULL), 0);
+    add_device(&k);
     shell_view(k.sh, 1, 1, true, 3);
     kit_pass(&k, 100);
     assert_non_null(kit_find(&k, "off"));
@@ -1207,6 +1288,9 @@ int main(void)
         cmocka_unit_test(who_hangs_often_fences_all_the_same),
         cmocka_unit_test(who_has_hung_listens_before_it_gives_up),
         cmocka_unit_test(a_daemon_that_was_stopped_is_not_fenced),
+        cmocka_unit_test(a_device_is_queried_until_it_is_verified),
+        cmocka_unit_test(a_query_gives_way_to_a_fence),
+        cmocka_unit_test(a_failed_off_proves_nothing),
         cmocka_unit_test(a_fence_ends_with_its_loss),
         cmocka_unit_test(agents_wait_at_the_first_doubt),
         cmocka_unit_test(a_pause_between_rare_heartbeats_is_no_doubt),

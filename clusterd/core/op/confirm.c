@@ -4,6 +4,7 @@
  * (S3).
  */
 #include "core/disk_fence.h"
+#include "core/fence_verify.h"
 #include "core/op/op.h"
 
 static int begin(struct apply *a)
@@ -101,6 +102,7 @@ static void note_answer(struct apply *a, struct op *o, const struct job *j, uint
 
 static void power(struct apply *a, struct op *o, const struct job *j, enum power said, const char *why)
 {
+    const struct fence_device *f = state_fence(a->s, j->subject);
     char text[TEXT_SIZE];
 
     if (said == POWER_UNKNOWN) {
@@ -109,6 +111,11 @@ static void power(struct apply *a, struct op *o, const struct job *j, enum power
         text_format(text, sizeof text, "fence device '%s' says that node '%s' is on", j->subject,
                     a->s->node[j->to].name);
         note_answer(a, o, j, CONFIRM_ON, text);
+    } else if (a->s->level >= FENCE_VERIFY_LEVEL &&
+               (f == NULL || j->id < f->added || !fence_is_verified(a->s, f, j->to))) {
+        text_format(text, sizeof text, "fence device '%s' reports OFF, but is not verified for %s (N5)",
+                    j->subject, a->s->node[j->to].name);
+        note_answer(a, o, j, 0, text);
     } else {
         note_answer(a, o, j, CONFIRM_OFF, "");
     }

@@ -1,6 +1,7 @@
 /* fence.c - an operator has a node switched off, or a lost volume asks for it (D8). It counts as lost from
  * then on, and decide_fence.c does the rest. */
 #include "core/disk_fence.h"
+#include "core/fence_verify.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 
@@ -18,6 +19,21 @@ static int order(struct apply *a, struct node *n)
     return 0;
 }
 
+/* N5: the node would count as lost, and nothing could confirm that it is off. */
+static int reject_unverified(struct apply *a, const struct node *n)
+{
+    char why[TEXT_SIZE];
+
+    (void)reject(a, RC_REFUSED, "%s (N5)", fence_node_unverified(a->s, n->id, why));
+    if ((fence_nodes_up(a->s) & NODE_BIT(n->id)) != 0) {
+        advise(a, "fix the device, then: clusterctl fence test %s",
+               fence_first_unverified(a->s, n->id)->name);
+    } else {
+        advise(a, "power the host off, then: clusterctl node confirm-down %s", n->name);
+    }
+    return RC_REFUSED;
+}
+
 static int begin(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
@@ -32,6 +48,9 @@ static int begin(struct apply *a)
     }
     if (n->state == NODE_OFFLINE) {
         return reject(a, RC_REFUSED, "node '%s' is offline already", n->name);
+    }
+    if (!fence_is_possible(a->s, n->id)) {
+        return reject_unverified(a, n);
     }
     if (!node_has_others(a->s, n->id)) { /* L2: it would be lost, with its VMs, and nobody could end that */
         (void)reject(a, RC_REFUSED, "no other node is there that could fence node '%s'", n->name);
@@ -85,6 +104,8 @@ static void next(struct decide *d, const struct op *o)
     }
     if (state_fences_of(d->s, n->id) == 0) {
         decide_op_end(d, o, OPS_FAILED, "no fence device reaches the node any more");
+    } else if (!fence_is_possible(d->s, n->id)) {
+        decide_op_end(d, o, OPS_FAILED, fence_node_unverified(d->s, n->id, why));
     } else if (fence_is_spent(d->s, n) && !fence_runs(d->s, n->id)) {
         text_format(why, sizeof why, "not fenced in %u tries: %.300s", n->fence_tries, n->error);
         decide_op_end(d, o, OPS_FAILED, why);

@@ -1,5 +1,6 @@
 /* fence_test.c - a fence device is asked about the power of each of its nodes. */
 #include "core/disk_fence.h"
+#include "core/fence_verify.h"
 #include "core/op/op.h"
 
 static int begin(struct apply *a)
@@ -52,8 +53,11 @@ static void keys_told(struct apply *a, struct op *o, const struct job *j, enum p
 static void power(struct apply *a, struct op *o, const struct job *j, enum power said, const char *why)
 {
     const struct node *n = state_node(a->s, j->to);
-    const struct fence_device *f = state_fence(a->s, o->subject);
+    struct fence_device *f = state_fence(a->s, o->subject);
 
+    if (f != NULL && said != POWER_UNKNOWN) {
+        fence_saw(a, f, j->to, j->id, said == POWER_ON); /* N5 */
+    }
     if (said == POWER_UNKNOWN) {
         failed(a, o, j, why);
     } else if (a->s->level < 2) {

@@ -1,0 +1,77 @@
+#include "service/view_fence.h"
+
+#include <stdio.h>
+
+#include "core/fence.h"
+#include "core/fence_verify.h"
+#include "service/view_impl.h"
+
+/* Below FENCE_VERIFY_LEVEL both may be empty: nothing is recorded yet. */
+void view_put_verified(const struct view *v, const struct fence_device *f, struct json_object *o)
+{
+    view_put(o, "verified", view_node_names(v, f->verified));
+    view_put(o, "unverified", view_node_names(v, fence_unverified(v->s, f)));
+}
+
+static void unverified_problem(const struct view *v, const struct fence_device *f, node_set nodes,
+                               bool refuted, struct json_object *list)
+{
+    bool failed = !refuted && !fence_is_message(f->agent) && f->error[0] != '\0';
+    char names[150], why[TEXT_SIZE], unused[200] = "", hint[400];
+
+    if (nodes == 0) {
+        return;
+    }
+    (void)view_names_text(v, nodes, names, sizeof names);
+    if (fence_is_message(f->agent)) {
+        (void)snprintf(hint, sizeof hint,
+                       "add a device that switches the power (clusterctl fence add --help), then: "
+                       "clusterctl fence remove %s",
+                       f->name);
+    } else if (refuted) {
+        (void)snprintf(hint, sizeof hint,
+                       "check its plug or address (clusterctl fence list), then add the device again with "
+                       "--replace: clusterctl fence add --help");
+    } else {
+        (void)snprintf(hint, sizeof hint, "%sclusterctl fence test %s",
+                       (nodes & fence_nodes_up(v->s)) == 0 ? "when the node is up: "
+                       : failed                            ? "fix the device, then: "
+                                                           : "",
+                       f->name);
+    }
+    if (fence_is_message(f->agent) ||
+        fence_level_unverified(v->s, (uint32_t)__builtin_ctzll(nodes) + 1, f->level) != NULL) {
+        (void)snprintf(unused, sizeof unused, "; level %u is not used for fencing %s", f->level, names);
+    }
+    view_put_problem(list, f->name, hint, "%s%s%s%s (N5)", fence_why_unverified(f, refuted, names, why),
+                     unused, failed ? "; last error: " : "", failed ? f->error : "");
+}
+
+/* An operator learns it now, and not when a host is lost. */
+void view_fence_problems(const struct view *v, struct json_object *list)
+{
+    const char *first = NULL;
+    char names[400], hint[160];
+    size_t len = 0;
+
+    for (unsigned i = 0; i < v->s->fences; i++) {
+        const struct fence_device *f = v->s->fence[i];
+        node_set unverified = fence_unverified(v->s, f);
+
+        (void)snprintf(hint, sizeof hint, "mend it, then: clusterctl fence test %s", f->name);
+        if (unverified != 0) {
+            unverified_problem(v, f, unverified & f->refuted, true, list);
+            unverified_problem(v, f, unverified & ~f->refuted, false, list);
+        } else if (f->error[0] != '\0') {
+            view_put_problem(list, f->name, hint, "fence device '%s' failed its last test: %s", f->name,
+                             f->error);
+        } else if (!f->tested && v->s->level >= 2 && v->s->level < FENCE_VERIFY_LEVEL && len < sizeof names) {
+            first = first != NULL ? first : f->name;
+            len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", f->name);
+        }
+    }
+    if (first != NULL) {
+        (void)snprintf(hint, sizeof hint, "clusterctl fence test %s", first);
+        view_put_problem(list, first, hint, "never tested, so it may fail when a host is lost: %s", names);
+    }
+}
