@@ -84,6 +84,15 @@ static bool fence3_there(const struct state *s)
 {
     return state_fence(s, "bmc3") != NULL;
 }
+static bool fences_verified(const struct state *s)
+{
+    unsigned verified = 0;
+
+    for (unsigned i = 0; i < s->fences; i++) {
+        verified += s->fence[i]->verified == s->fence[i]->nodes;
+    }
+    return verified == HOSTS;
+}
 static bool web_runs(const struct state *s)
 {
     return runs(s, "web1");
@@ -228,6 +237,7 @@ static const struct step {
     {LIFE_YOUNG, "plan", ASK("vm migrate plan", "\"vms\":[\"web1\"]"), NULL, asked},
     {LIFE_YOUNG, "events", ASK("events", "\"limit\":20"), NULL, asked},
     {LIFE_YOUNG, "quorum", ASK("quorum", ""), NULL, asked},
+    {LIFE_OLD, "fence devices verified", NULL, NULL, fences_verified},
     {LIFE_OLD, "three votes", NULL, NULL, whole},
     {LIFE_OLD, "power cut", NULL, cut_power, survived},
     {LIFE_OLD, "rejoin", NULL, NULL, back},
