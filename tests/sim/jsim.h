@@ -87,10 +87,14 @@ struct node {
     uint64_t witness_lost_until, witness_hung_until; /* its way to the witness's disk (A12) */
     uint64_t witness_life;                           /* so often it has opened that */
     char witness_is[512];                            /* for the trace */
-    bool witness_favours;                            /* as corosync has heard last */
-    bool gone;        /* its host is off for good, or until it returns when all thought so */
-    bool given_up;    /* the operator has named it: it was off then */
-    bool left_behind; /* its journal is of the time before the force: it shall be set aside */
+    struct {                                         /* the newest set that it has written there, … */
+        struct journal_members members;
+        uint64_t term, index; /* … and its entry */
+    } witness_set;
+    bool witness_favours; /* as corosync has heard last */
+    bool gone;            /* its host is off for good, or until it returns when all thought so */
+    bool given_up;        /* the operator has named it: it was off then */
+    bool left_behind;     /* its journal is of the time before the force: it shall be set aside */
     uint64_t given_incarnation;
 };
 
@@ -317,6 +321,8 @@ void witness_begin(void);
 void witness_end(void);
 void witness_open(struct node *n);
 void witness_io(struct node *n, const struct journal_action *a);
+/* The members in this node's copy there, while a survivor may still take them over; else NULL. */
+const struct journal_members *witness_pending_set(const struct node *n);
 void witness_item(struct item *item);
 void witness_fault(struct node *n);
 void witness_replace(void);

@@ -327,11 +327,12 @@ bool check_may_lose(const struct node *lost)
         const struct node *n = &sim.nodes[i];
         const struct journal_load *s = &n->disk.now;
         struct journal_members m = stored_members(&s->snapshot, s->entries, s->n_entries);
+        const struct journal_members *pending = witness_pending_set(n);
 
         if (n->gone || n->left_behind) {
             continue; /* what it knows of does not matter any more */
         }
-        if (m.n > 0 && !set_survives(&m, lost)) {
+        if ((m.n > 0 && !set_survives(&m, lost)) || (pending != NULL && !set_survives(pending, lost))) {
             return false;
         }
         formed = formed || m.n > 0;

@@ -100,6 +100,27 @@ static void land(struct wio *io, bool torn)
     }
 }
 
+/* The witness may get a change of the members before any node's disk has it, that of its author included. */
+static void note_set(struct node *n)
+{
+    const struct journal_entry *e = journal_entry_at(n->j, n->j->members_index);
+
+    if (e != NULL && !journal_members_settled(n->j)) {
+        n->witness_set.members = *journal_members(n->j);
+        n->witness_set.term = e->term;
+        n->witness_set.index = e->index;
+    }
+}
+
+const struct journal_members *witness_pending_set(const struct node *n)
+{
+    uint64_t term = sim.truth.n > 0 ? sim.truth.v[sim.truth.n - 1].term : 0;
+    bool pending =
+        term < n->witness_set.term || (term == n->witness_set.term && sim.truth.n < n->witness_set.index);
+
+    return pending ? &n->witness_set.members : NULL;
+}
+
 void witness_io(struct node *n, const struct journal_action *a)
 {
     uint64_t delay = draw(sim.witness_ms + 1);
@@ -118,6 +139,7 @@ void witness_io(struct node *n, const struct journal_action *a)
     io->ok = sim.now >= n->witness_lost_until && (sim.healed || !chance(2));
     if (a->io.op == JOURNAL_WITNESS_WRITE) {
         memcpy(io->data, a->io.data, (size_t)io->len);
+        note_set(n);
     } else if (a->io.op == JOURNAL_WITNESS_COPY) {
         const struct journal_load *s = &n->disk.now;
 

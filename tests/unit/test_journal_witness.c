@@ -67,7 +67,7 @@ static bool copy_is_whole(const struct bench *b)
     return b->head.session == b->k.config.session && b->head.copy.last == jlog_last(&b->k.j->log);
 }
 
-static void begin(struct bench *b, uint64_t io_ms)
+static void begin(struct bench *b, uint64_t io_ms, size_t bytes)
 {
     char text[BYTES + 1];
 
@@ -76,7 +76,7 @@ static void begin(struct bench *b, uint64_t io_ms)
     b->disk = calloc(1, JOURNAL_WITNESS_MIN);
     assert_non_null(b->disk);
     memset(text, 'x', BYTES);
-    text[BYTES] = '\0';
+    text[bytes] = '\0';
     kit_begin(&b->k, 1, 2);
     kit_elect(&b->k, true);
     open_disk(b);
@@ -104,7 +104,7 @@ static void a12_a_new_copy_takes_the_old_ones_place_when_it_is_whole(void **unus
     unsigned heads = 0;
 
     (void)unused;
-    begin(&b, 60);
+    begin(&b, 60, BYTES);
     last = b.head.copy.last;
     kit_restart(&b.k); /* the next daemon writes a copy of its own */
     open_disk(&b);
@@ -127,7 +127,7 @@ static void a12_a_slow_disk_gets_its_copy(void **unused)
     struct bench b;
 
     (void)unused;
-    begin(&b, 150);
+    begin(&b, 150, BYTES);
     end(&b);
 }
 
@@ -138,7 +138,7 @@ static void a12_who_is_cut_off_says_that_the_witness_votes_elsewhere(void **unus
     struct bench b;
 
     (void)unused;
-    begin(&b, 60);
+    begin(&b, 60, BYTES);
     for (unsigned i = 0; i < 100 && jvoters_votes(&b.k.j->members) < 3; i++) {
         go_on(&b);
     }
@@ -153,12 +153,55 @@ static void a12_who_is_cut_off_says_that_the_witness_votes_elsewhere(void **unus
     end(&b);
 }
 
+/*
+ * A9, A10: node 2's removal has reached the witness alone, then node 1 loses its journal. Node 2 cannot know
+ * that the removal was never committed, so it must not continue by the old set: a majority is lost.
+ */
+static void a12_a_removal_taken_from_the_witness_is_in_force(void **unused)
+{
+    struct bench one, two = {.io_ms = 60};
+    uint64_t term;
+
+    (void)unused;
+    begin(&one, 60, 1);
+    for (unsigned i = 0; i < 100 && jvoters_votes(&one.k.j->members) < 3; i++) {
+        go_on(&one);
+    }
+    go_on(&one);
+    term = one.k.j->promise.term;
+    kit_begin(&two.k, 2, 2);
+    kit_follow(&two.k, 1, term, &one.k.j->log, one.k.j->commit);
+    assert_int_equal(jvoters_votes(&two.k.j->members), 3);
+    one.k.hold = true; /* its own disk hangs */
+    assert_int_equal(kit_change(&one.k, JOURNAL_EV_MEMBER_REMOVE, 2), RC_OK);
+    for (unsigned i = 0; i < 30 && !copy_is_whole(&one); i++) {
+        kit_wait(&one.k, one.io_ms);
+        (void)land(&one);
+    }
+    assert_true(copy_is_whole(&one) && !journal_members_settled(one.k.j));
+
+    two.disk = one.disk;
+    open_disk(&two);
+    for (unsigned i = 0; i < 200; i++) {
+        kit_wait(&two.k, two.io_ms);
+        kit_hello_empty(&two.k, 1, 555);
+        kit_forget(&two.k);
+        (void)land(&two);
+        assert_false(journal_is_coordinator(two.k.j));
+    }
+    assert_int_equal(jlog_last(&two.k.j->log), jlog_last(&one.k.j->log));
+    assert_null(kit_member(&two.k, 2));
+    kit_end(&two.k);
+    end(&one);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a12_a_new_copy_takes_the_old_ones_place_when_it_is_whole),
         cmocka_unit_test(a12_a_slow_disk_gets_its_copy),
         cmocka_unit_test(a12_who_is_cut_off_says_that_the_witness_votes_elsewhere),
+        cmocka_unit_test(a12_a_removal_taken_from_the_witness_is_in_force),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
