@@ -162,6 +162,7 @@ agents_host_host_SOURCES = \
 	agents/host/probe_ports.c \
 	agents/host/issue.c \
 	agents/host/kvm.c agents/host/kvm.h \
+	agents/host/life.c \
 	agents/host/renew.c \
 	agents/host/read.c agents/host/read.h \
 	agents/host/site_key.c

@@ -16,7 +16,7 @@ static const struct {
     int (*run)(struct json_object *request, struct json_object *result, struct err *err);
 } actions[] = {
     {"inspect", inspect},           {"probe", probe},           {"configure", configure}, {"issue", issue},
-    {"fence-agents", fence_agents}, {"ocf-agents", ocf_agents}, {"site-key", site_key}};
+    {"fence-agents", fence_agents}, {"ocf-agents", ocf_agents}, {"site-key", site_key},   {"life", life}};
 
 void put_text(struct json_object *o, const char *key, const char *text)
 {
@@ -103,7 +103,7 @@ int main(int argc, char **argv)
     }
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,
-                  "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key <REQUEST");
+                  "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life <REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

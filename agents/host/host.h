@@ -37,6 +37,13 @@ int ocf_agents(struct json_object *request, struct json_object *result, struct e
 /* {}: {"authority": HEX, "secret", "hash": HEX, "firewalls": […]}: this cluster's authority as other sites
  * know it, and a new secret for one of them (docs/replicas.md). */
 int site_key(struct json_object *request, struct json_object *result, struct err *err);
+/*
+ * A16: watches the volumes for some seconds for signs that absent nodes are alive, and changes nothing.
+ * {"nodes": [NAME…], "volumes": [{"name", "source", "images": [PATH below the source…]}…]}:
+ * {"signs": [{"kind": "stamp"|"disk-lock", "node", "volume"} or {"kind": "image-lock", "image", "volume"}…],
+ *  "unread": [VOLUME…]}
+ */
+int life(struct json_object *request, struct json_object *result, struct err *err);
 /* `host renew`, which runs at each start of clusterd: no request, and texts for the log. Returns
  * the exit status. */
 int renew(void);

@@ -795,8 +795,14 @@ static const struct command quorum_group[] = {
                 "/etc/corosync/corosync.conf from a survivor to it before it starts: with an older list of "
                 "nodes, which lacks one of them, it would keep them from forming a ring. One that is there "
                 "with a new journal, after its disk was replaced, has lost its vote: switch it off, give it "
-                "up with the others, and start it again afterwards. It is written into the audit trail.",
-     .arg = {{.key = "nodes", .type = ARG_MEMBERS, .needed = IN_REQUEST}}},
+                "up with the others, and start it again afterwards. It is written into the audit trail.\n\n"
+                "The command first watches the shared volumes for 6 s. It is refused if an absent node shows signs "
+                "of life: its stamp file changes, or a VM image is locked. An evicted node has no vote until it "
+                "has rebooted.",
+     .arg = {{.key = "nodes", .type = ARG_MEMBERS, .needed = IN_REQUEST},
+             {.key = "alive", .type = ARG_MEMBERS},
+             {.option = "force",
+              .help = "also evict nodes that show signs of life; no VM starts until they are fenced or confirmed down"}}},
     {.name = "quorum witness",
      .summary = "show the disk witness, add it, or remove it",
      .details = "A witness is a small disk with a vote: a file on a volume (1 GiB at most, sparse), or a LUN that all "
@@ -971,6 +977,7 @@ const struct command command_requests[] = {
      .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST},
              {.key = "action", .type = ARG_WORD, .choices = "inspect|probe", .needed = IN_REQUEST},
              {.key = "request", .type = ARG_FILE, .needed = IN_REQUEST}}}, /* agents/host/host.h */
+    {.name = "quorum life"}, /* `life` of agents/host/host.h */
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
     {.name = "node drain plan", .look = true,
      .arg = {{.key = "nodes", .type = ARG_NODES, .needed = IN_REQUEST},

@@ -73,14 +73,15 @@ int apply_node_forgotten(struct apply *a)
  * before, and his word is theirs for that loss; N3 is still asked of each, and a fence device that reaches
  * one switches it off. S1: where the others have put a VM since is not known here: none is launched before
  * each node that may have it has said so, or is proven off.
- * A11: where no operator but half of the nodes has forced it, the others' fence devices have said just before
- * that they are off.
+ * A16: one that shows signs of life is evicted too, but its claims stay until it is fenced, has rebooted or
+ * is confirmed down by a command of its own. A11: where no operator but half of the nodes has forced it, the
+ * others' fence devices have said just before that they are off.
  */
 int apply_quorum_forced(struct apply *a)
 {
     bool off = event_get(a->e, "off") != NULL;
     unsigned level = event_level(EV_QUORUM_FORCED);
-    node_set may_have = 0;
+    node_set may_have = 0, alive = a->s->level >= 7 ? event_get_u64(a->e, "alive", 0) : 0;
 
     /* It cannot be refused: the journal goes on already. All that are left know this level (shell_force()).
      */
@@ -99,6 +100,10 @@ int apply_quorum_forced(struct apply *a)
                 node_lose(a, n, NODE_UNCLEAN);
             }
             n->given_up = n->loss;
+        }
+        if ((a->e->id & alive & NODE_BIT(id)) != 0) {
+            n->given_up = 0;
+            op_end_of_node(a, id, OP_CONFIRM, OPS_FAILED, "the node shows signs of life (A16)");
         }
         may_have |= n->state != NODE_OFFLINE ? NODE_BIT(id) : 0;
     }

@@ -257,19 +257,32 @@ static void take_announcement(const struct apply *a, struct node *n, bool new_bo
     n->error[0] = '\0';
 }
 
+/*
+ * A16, S1: an evicted node that was never known to be off may have rebooted before the quorum was forced, and
+ * run VMs for the others since. So its new boot id proves nothing, and its inventory is awaited.
+ */
+static void await_inventory(struct apply *a, const struct node *n)
+{
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        a->s->vm[i]->unseen |= NODE_BIT(n->id);
+        state_touch(a->s, a->s->vm[i]);
+    }
+}
+
 int apply_node_up(struct apply *a)
 {
     const struct event *e = a->e;
     const char *name = event_get(e, "name"), *boot = event_get(e, "boot");
     uint32_t level = (uint32_t)event_get_u64(e, "feature_level", 1);
     struct node *n;
-    bool new_boot;
+    bool new_boot, evicted;
 
     if (check_announcement(a, name, boot, level) != 0) {
         return a->out->rc;
     }
     n = &a->s->node[e->node];
     new_boot = strcmp(n->boot, boot) != 0;
+    evicted = a->s->level >= 7 && n->outcast && n->state != NODE_OFFLINE;
     if (n->id != 0 && n->fence_wanted && !new_boot) {
         if (node_has_others(a->s, n->id)) {
             return reject(a, RC_REFUSED, "node '%s' is to be fenced by an operator's order", n->name);
@@ -311,6 +324,9 @@ int apply_node_up(struct apply *a)
         node_drop_orphans(a, n->id, n->session); /* and so are the fence agents that it ran */
     } else {
         node_doubt_claims(a, n->id);
+    }
+    if (evicted) {
+        await_inventory(a, n);
     }
     exclusive_node_up(a->s, n->id);
     return 0;

@@ -173,7 +173,8 @@ static void describe_forced(const struct state *s, const struct event *e, char *
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         at = strlen(out);
         if ((e->id & NODE_BIT(id)) != 0 && at + 1 < size) {
-            (void)snprintf(out + at, size - at, " %s", node_name(s, id));
+            (void)snprintf(out + at, size - at, " %s%s", node_name(s, id),
+                           (event_get_u64(e, "alive", 0) & NODE_BIT(id)) != 0 ? " (may be alive)" : "");
         }
     }
 }

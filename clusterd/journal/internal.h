@@ -290,14 +290,15 @@ struct journal {
     /* Coordinator (and candidate: progress[].granted). */
     struct jprogress *progress; /* owned, JOURNAL_NODES_MAX */
     size_t n_progress;
-    uint64_t sent;         /* multicast up to here */
-    uint64_t announced;    /* the commit mark that was multicast last */
-    uint64_t lead_ms;      /* since when */
-    uint64_t heartbeat_ms; /* the next one is due */
-    uint64_t kept;         /* the commit mark at the last one */
-    uint64_t commit_ms;    /* since when the oldest uncommitted entry waits */
-    uint64_t open_index;   /* of this term's OPEN */
-    bool members_due;      /* look whether the members need a change */
+    uint64_t sent;                    /* multicast up to here */
+    uint64_t announced;               /* the commit mark that was multicast last */
+    uint64_t lead_ms;                 /* since when */
+    uint64_t heartbeat_ms;            /* the next one is due */
+    uint64_t kept;                    /* the commit mark at the last one */
+    uint64_t commit_ms;               /* since when the oldest uncommitted entry waits */
+    uint64_t open_index;              /* of this term's OPEN */
+    uint64_t admitted, admitted_term; /* JOURNAL_EV_ADMIT: its nodes, and the term for which they count */
+    bool members_due;                 /* look whether the members need a change */
     bool foreign_alarmed;
     uint64_t snapshot_asked, bytes_since; /* TAKE_SNAPSHOT was said at; payload bytes since the snapshot */
     uint64_t waiting_bytes;               /* payload of what the coordinator has not committed yet */
@@ -383,6 +384,7 @@ uint64_t jvoters_at(const struct journal *j, uint64_t index, struct journal_memb
 /* Recomputes the effective set after the log changed (A9). */
 void jvoters_refresh(struct journal *j);
 /* Coordinator: one change towards what is wanted, if one is due and allowed (A9, A10). */
+int jvoters_admit(struct journal *j, uint64_t nodes);
 void jvoters_drive(struct journal *j);
 int jvoters_add(struct journal *j, uint32_t node);
 int jvoters_remove(struct journal *j, uint32_t node);

@@ -600,6 +600,8 @@ static int on_event(struct journal *j, const struct journal_event *event)
     case JOURNAL_EV_MEMBER_STAYS:
         jvoters_stays(j, event->member.node);
         return RC_OK;
+    case JOURNAL_EV_ADMIT:
+        return jvoters_admit(j, event->admit.nodes);
     case JOURNAL_EV_ENDS:
         j->ends = ENDS_SOON;
         return RC_OK;

@@ -235,6 +235,9 @@ enum journal_event_type {
     JOURNAL_EV_MEMBER_LEAVES, /* member: its daemon would end in order, or be fenced; may it? - coordinator
                                  only */
     JOURNAL_EV_MEMBER_STAYS,  /* member: it does not, after all - coordinator only */
+    /* admit: after a forced quorum only these nodes may get a first vote, in this term (A16) - coordinator
+     * only */
+    JOURNAL_EV_ADMIT,
     JOURNAL_EV_ENDS, /* this daemon is to end, and will: if its vote rests, it does not wake any more */
     JOURNAL_EV_SNAPSHOT_TAKEN, /* taken: the store holds a snapshot, durably */
     JOURNAL_EV_SNAPSHOT_DATA,  /* data: the answer to JOURNAL_READ_SNAPSHOT */
@@ -289,6 +292,9 @@ struct journal_event {
         struct {
             uint32_t node;
         } member;
+        struct {
+            uint64_t nodes; /* bit i - 1 for node i */
+        } admit;
         struct {
             const uint32_t *given; /* voters that are given up; none of them is in the view */
             size_t n;

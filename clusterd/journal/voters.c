@@ -212,6 +212,27 @@ static bool witness_votes(const struct journal *j)
     return votes % 2 == 0;
 }
 
+/*
+ * A16: an evicted node that returns may be about to be fenced, and its vote would take the quorum with it.
+ * Only the state knows that, and a new coordinator may not have applied it yet: so it waits to be told.
+ */
+static bool is_admitted(const struct journal *j, const struct journal_member *m)
+{
+    return j->members.forced == 0 || m->kind != JOURNAL_NODE || m->rests ||
+           (j->admitted_term == j->promise.term && m->node <= 64 && (j->admitted >> (m->node - 1) & 1) != 0);
+}
+
+int jvoters_admit(struct journal *j, uint64_t nodes)
+{
+    if (j->role != JOURNAL_LEADER) {
+        return RC_REFUSED;
+    }
+    j->admitted = nodes;
+    j->admitted_term = j->promise.term;
+    j->members_due = true;
+    return RC_OK;
+}
+
 /* What this member should become: a new incarnation's place, or a voter. False: nothing. */
 static bool member_due(struct journal *j, const struct journal_member *old, struct journal_member *wanted)
 {
@@ -237,7 +258,7 @@ static bool member_due(struct journal *j, const struct journal_member *old, stru
         return false;
     }
     if (old->votes == 0 && peer->leaves_ms == 0 && peer->ends == 0 && p != NULL && jrepl_live(j, p) &&
-        p->feed == FEED_LIVE && p->match >= j->commit) {
+        p->feed == FEED_LIVE && p->match >= j->commit && is_admitted(j, old)) {
         wanted->votes = 1; /* it has caught up */
         wanted->rests = false;
         return true;

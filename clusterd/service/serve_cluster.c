@@ -2,6 +2,8 @@
  */
 #include "service/handler.h"
 
+#include <string.h>
+
 static int q_status(struct call *c, struct json_object **result)
 {
     *result = view_status(&c->view);
@@ -32,23 +34,110 @@ static int create(struct call *c, struct json_object **result)
     return rc;
 }
 
+static node_set arg_members(struct call *c, const char *key)
+{
+    struct json_object *names = arg_get(c, key);
+    node_set set = 0;
+
+    for (size_t i = 0; names != NULL && i < json_object_array_length(names); i++) {
+        set |= NODE_BIT(arg_member_id(c, json_object_get_string(json_object_array_get_idx(names, i))));
+    }
+    return set;
+}
+
 /* A16. It is begun; that it is done shows in `quorum`. */
 static int force(struct call *c, struct json_object **result)
 {
-    struct json_object *names = arg_get(c, "nodes");
-    node_set down = 0;
-    int rc;
+    int rc = shell_force(c->ctx->shell, arg_members(c, "nodes"), arg_members(c, "alive"), c->ctx->by, c->err);
 
-    for (size_t i = 0; i < json_object_array_length(names); i++) {
-        down |= NODE_BIT(arg_member_id(c, json_object_get_string(json_object_array_get_idx(names, i))));
-    }
-    rc = shell_force(c->ctx->shell, down, c->ctx->by, c->err);
     if (rc == 0) {
         view_init(&c->view, c->ctx->shell);
         *result = view_quorum(&c->view);
     }
     return rc;
 }
+
+/* ---- signs of life (A16) ---- */
+
+#define LIFE_MS           15000                /* the program ends sooner, also where storage hangs */
+#define LIFE_IMAGES_BYTES (EVENT_TEXT_MAX / 2) /* one locked image is enough, so not all have to be named */
+
+/* No present node may run the VM; claimed: an absent one did. */
+static bool is_elsewhere(const struct view *v, const struct vm *vm, bool claimed)
+{
+    for (unsigned i = 0; i < vm->claims; i++) {
+        if ((v->world.ring & NODE_BIT(vm->claim[i].node)) != 0) {
+            return false;
+        }
+    }
+    return (vm->claims > 0) == claimed;
+}
+
+/* The images on the volume, relative to it, that only absent nodes can have open. */
+static void add_images(const struct view *v, const struct volume *vol, bool claimed, size_t *left,
+                       struct json_object *images)
+{
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        const struct vm *vm = v->s->vm[i];
+
+        for (unsigned k = 0; k < vm->disks && is_elsewhere(v, vm, claimed); k++) {
+            size_t len = strlen(vm->disk[k]);
+
+            if (len <= *left && vm_volume(v->s, vm->disk[k]) == vol) {
+                *left -= len;
+                (void)json_object_array_add(images, json_object_new_string(vm->disk[k] + strlen(vol->path)));
+            }
+        }
+    }
+}
+
+/* The request of `host life` (agents/host/host.h), owned by the caller. */
+static struct json_object *life_request(const struct view *v)
+{
+    struct json_object *request = json_object_new_object(), *nodes = json_object_new_array();
+    struct json_object *volumes = json_object_new_array();
+    size_t left = LIFE_IMAGES_BYTES;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (state_node(v->s, id) != NULL && (v->world.ring & NODE_BIT(id)) == 0) {
+            (void)json_object_array_add(nodes, json_object_new_string(v->s->node[id].name));
+        }
+    }
+    for (unsigned i = 0; i < v->s->volumes; i++) {
+        const struct volume *vol = v->s->volume[i];
+        struct json_object *o, *images;
+
+        if (strcmp(vol->type, "directory") != 0) {
+            continue;
+        }
+        o = json_object_new_object();
+        images = json_object_new_array();
+        add_images(v, vol, true, &left, images);
+        add_images(v, vol, false, &left, images);
+        (void)json_object_object_add(o, "name", json_object_new_string(vol->name));
+        (void)json_object_object_add(o, "source", json_object_new_string(vol->source));
+        (void)json_object_object_add(o, "images", images);
+        (void)json_object_array_add(volumes, o);
+    }
+    (void)json_object_object_add(request, "nodes", nodes);
+    (void)json_object_object_add(request, "volumes", volumes);
+    return request;
+}
+
+static int q_life(struct call *c, struct json_object **result)
+{
+    struct json_object *request = life_request(&c->view);
+
+    (void)result;
+    shell_ask(
+        c->ctx->shell, c->request, c->view.world.self, "life",
+        json_object_to_json_string_ext(request, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE),
+        LIFE_MS);
+    json_object_put(request);
+    return REQUEST_DEFERRED;
+}
+
+/* ---- options, and the pause of high availability ---- */
 
 static int q_option_list(struct call *c, struct json_object **result)
 {
@@ -84,6 +173,7 @@ const struct handler cluster_handlers[] = {
     {"quorum", EV_NONE, q_quorum},
     {"cluster create", EV_NONE, create},
     {"quorum force", EV_NONE, force},
+    {"quorum life", EV_NONE, q_life},
     {"option list", EV_NONE, q_option_list},
     {"option set", EV_CMD_OPTION_SET, c_option_set},
     {"disarm", EV_CMD_DISARM, c_disarm},

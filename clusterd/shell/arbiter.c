@@ -235,7 +235,7 @@ static void go_on(struct arbiter *ar)
 {
     struct err err = ERR_INIT;
 
-    if (members_force(ar->members, ar->absent, "the quorum device", true, &err) != 0) {
+    if (members_force(ar->members, ar->absent, 0, "the quorum device", true, &err) != 0) {
         (void)snprintf(ar->why, sizeof ar->why, "%.200s", err.msg);
     }
 }

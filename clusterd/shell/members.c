@@ -31,6 +31,28 @@ static bool wake_votes(struct members *ms)
     return false;
 }
 
+/* A16: no vote for an evicted node before it has rebooted, nor while a fence agent may still power it off. */
+static void admit_voters(struct members *ms)
+{
+    const struct state *st = ms->replica->st;
+    struct journal_event ev = {.type = JOURNAL_EV_ADMIT, .admit = {~(node_set)0}};
+
+    if (journal_members(ms->replica->j)->forced == 0) {
+        return;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        ev.admit.nodes &= ~(st->node[id].outcast ? NODE_BIT(id) : 0);
+    }
+    for (unsigned i = 0; i < st->jobs; i++) {
+        ev.admit.nodes &= ~(st->job[i].kind == JOB_FENCE ? NODE_BIT(st->job[i].to) : 0);
+    }
+    if (ev.admit.nodes != ms->admitted || ms->admitted_term != st->term) {
+        ms->admitted = ev.admit.nodes;
+        ms->admitted_term = st->term;
+        (void)driver_feed(ms->driver, &ev, NULL);
+    }
+}
+
 static void removal_failed(struct members *ms, const struct op *o, const char *why)
 {
     struct event e;
@@ -303,6 +325,9 @@ void members_consider(struct members *ms)
 {
     tell_witness(ms);
     expect_votes(ms);
+    if (replica_leads(ms->replica) && replica_is_current(ms->replica)) {
+        admit_voters(ms);
+    }
     if (!replica_is_current(ms->replica) || !journal_members_settled(ms->replica->j)) {
         return;
     }

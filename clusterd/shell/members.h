@@ -19,11 +19,13 @@ struct members {
     struct intake *intake;
     struct proposals *proposals;
     struct status *status;
-    uint64_t change_ms; /* no change is asked of the journal before */
-    uint64_t expect_ms; /* corosync is not told before how many votes to expect */
-    struct hash told;   /* of the list that the port was told last, … */
-    uint64_t seen;      /* … which is as that entry left it; 0: look */
-    uint64_t lists_ms;  /* it is told again then; NEVER: no need */
+    uint64_t change_ms;     /* no change is asked of the journal before */
+    uint64_t expect_ms;     /* corosync is not told before how many votes to expect */
+    struct hash told;       /* of the list that the port was told last, … */
+    uint64_t seen;          /* … which is as that entry left it; 0: look */
+    uint64_t lists_ms;      /* it is told again then; NEVER: no need */
+    node_set admitted;      /* A16: the nodes that the journal may give a vote, … */
+    uint64_t admitted_term; /* … as it was told in this term */
 };
 
 /* Coordinator: what the state wants of the members is asked of the journal. Everybody: corosync's list. */
@@ -34,7 +36,8 @@ uint64_t members_next_ms(const struct members *ms);
 /* The first creation although configured nodes are absent. */
 int members_create(struct members *ms, struct err *err);
 /* A forced quorum, without the nodes `down`, which `by` has confirmed to be powered off; off: by what their
- * fence devices say (A11). */
-int members_force(struct members *ms, node_set down, const char *by, bool off, struct err *err);
+ * fence devices say (A11). alive: those of them that show signs of life, and do not count as off. */
+int members_force(struct members *ms, node_set down, node_set alive, const char *by, bool off,
+                  struct err *err);
 
 #endif

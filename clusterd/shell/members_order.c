@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define ALIVE_LEVEL 7
+
 /* ---- creation (A10) ---- */
 
 static int create_refused(const struct members *ms, int rc, struct err *err)
@@ -159,8 +161,8 @@ static int force_check(const struct members *ms, const struct journal_status *s,
     return *given != 0 ? 0 : err_set(err, RC_REFUSED, "no voter is missing: nothing has to be forced");
 }
 
-static int force_now(struct members *ms, const struct journal_status *s, node_set given, const char *by,
-                     bool off, struct err *err)
+static int force_now(struct members *ms, const struct journal_status *s, node_set given, node_set alive,
+                     const char *by, bool off, struct err *err)
 {
     struct journal_event ev = {.type = JOURNAL_EV_FORCE};
     uint32_t nodes[NODES_MAX + 1];
@@ -182,6 +184,9 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
                    (unsigned long long)s->last, (long long)ms->replica->st->time_ms);
     if (off) {
         base_put(ms->base, &e, "off", "1");
+    }
+    if (alive != 0) {
+        base_put(ms->base, &e, "alive", "%llu", (unsigned long long)alive);
     }
     event_encode(&e, &b);
     event_fini(&e);
@@ -213,7 +218,23 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
     return 0;
 }
 
-int members_force(struct members *ms, node_set down, const char *by, bool off, struct err *err)
+/* A16: below this level every evicted node counts as off, so one that is alive cannot be evicted safely. */
+static int force_alive(const struct members *ms, node_set alive, struct err *err)
+{
+    if (alive == 0 || ms->replica->st->level >= ALIVE_LEVEL) {
+        return 0;
+    }
+    (void)err_set(err, RC_REFUSED,
+                  "evicting nodes that may be alive needs feature level %u, and the cluster has %u (A16)",
+                  ALIVE_LEVEL, ms->replica->st->level);
+    err_hint(
+        err,
+        "power them off, wait until the storage has released their locks, then: clusterctl quorum force");
+    return RC_REFUSED;
+}
+
+int members_force(struct members *ms, node_set down, node_set alive, const char *by, bool off,
+                  struct err *err)
 {
     struct journal_status *status = malloc(sizeof *status);
     node_set given = 0;
@@ -225,7 +246,10 @@ int members_force(struct members *ms, node_set down, const char *by, bool off, s
     journal_status(ms->replica->j, status);
     rc = force_check(ms, status, down, &given, err);
     if (rc == 0) {
-        rc = force_now(ms, status, given, by, off, err);
+        rc = force_alive(ms, alive & given, err);
+    }
+    if (rc == 0) {
+        rc = force_now(ms, status, given, alive & given, by, off, err);
     }
     free(status);
     return rc;

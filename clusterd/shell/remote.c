@@ -285,7 +285,8 @@ bool remote_asked(struct remote *rm, uint32_t from, struct rd *r)
     }
     if (to != rm->base->cfg.self) {
         /* another one's */
-    } else if (strcmp(action, "inspect") != 0 && strcmp(action, "probe") != 0) {
+    } else if (strcmp(action, "inspect") != 0 && strcmp(action, "probe") != 0 &&
+               strcmp(action, "life") != 0) {
         tell_failed(rm, from, id, "its clusterd does not do that for other nodes");
     } else if (rm->base->leaving) {
         tell_failed(rm, from, id, "its clusterd is being stopped");

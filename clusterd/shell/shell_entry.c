@@ -441,14 +441,14 @@ int shell_create(struct shell *sh, struct err *err)
     return rc;
 }
 
-int shell_force(struct shell *sh, node_set down, const char *by, struct err *err)
+int shell_force(struct shell *sh, node_set down, node_set alive, const char *by, struct err *err)
 {
     int rc;
 
     if (!shell_enter(sh)) {
         return err_set(err, RC_FAILED, "this daemon has stopped after a failure: see its log");
     }
-    rc = members_force(&sh->members, down, by, false, err);
+    rc = members_force(&sh->members, down, alive, by, false, err);
     shell_settle(sh);
     return rc;
 }

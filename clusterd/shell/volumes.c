@@ -10,6 +10,7 @@
 #define NOT_MOUNTED  7     /* OCF_NOT_RUNNING */
 #define SEEK_MS      10000
 #define SEEK_MOST_MS 20000 /* a mount may take so long */
+#define STAMP_MS     2000  /* well within what agents/host/life.c watches */
 
 static bool is_here(const struct volumes *vs, const struct volume *v)
 {
@@ -150,8 +151,26 @@ static void seek_all(struct volumes *vs)
     }
 }
 
+/* A16: an absent node may only be partitioned. `quorum force` there sees by our stamp on this volume that we
+ * are alive. NULL: no node is absent. */
+static const struct volume *to_stamp(const struct volumes *vs)
+{
+    const struct state *st = vs->replica->st;
+    const struct volume *v = NULL;
+
+    for (unsigned i = 0; i < st->volumes && v == NULL && state_absent(st) != NULL && may_look(vs); i++) {
+        v = strcmp(st->volume[i]->type, "directory") == 0 && is_here(vs, st->volume[i]) ? st->volume[i]
+                                                                                        : NULL;
+    }
+    return v;
+}
+
 void volumes_consider(struct volumes *vs)
 {
+    if (vs->base->now >= vs->stamp_ms && to_stamp(vs) != NULL) {
+        vs->stamp_ms = vs->base->now + STAMP_MS;
+        begin(vs, to_stamp(vs));
+    }
     if (vs->base->leaving) { /* N2: its end waits for all that runs, and a storage path that hangs would make
                           it late */
         runs_cancel(vs->runs, RUN_VOLUME);
@@ -179,6 +198,7 @@ uint64_t volumes_next_ms(const struct volumes *vs)
         some = waits(vs, vs->replica->st->volume[i]) || is_watched(vs, vs->replica->st->volume[i]);
     }
     next = may_look(vs) ? vs->look_ms : NEVER;
+    next = vs->stamp_ms < next && to_stamp(vs) != NULL ? vs->stamp_ms : next;
     return some && vs->seek_ms < next ? vs->seek_ms : next;
 }
 

@@ -45,6 +45,17 @@ static void change_members(struct node *n)
     node_step(n, &ev);
 }
 
+/* A16: as the shell does once evicted nodes have rebooted. */
+static void admit(struct node *n)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_ADMIT, .admit = {UINT64_MAX}};
+
+    if (n->up && !node_stands(n) && !sim.failed && journal_members(n->j)->forced != 0 &&
+        n->j->admitted_term != n->j->promise.term) {
+        node_step(n, &ev);
+    }
+}
+
 void client_asks(void)
 {
     struct node *n = node_coordinator();
@@ -64,6 +75,7 @@ void client_asks(void)
         if (chance(sim.healed || witness ? 200 : sim.member_permille) && !node_stands(n) && !sim.failed) {
             change_members(n);
         }
+        admit(n);
         if (!sim.healed && chance(5) && !node_stands(n) && !sim.failed) {
             node_step(n, &resign);
         }

@@ -479,6 +479,12 @@ static void stay_away(node_set named)
     }
 }
 
+/* A file server still has image locks of the dead hosts, so they may be alive: the operator says --force. */
+static bool stale_locks(const struct host *h)
+{
+    return h->sh->replica.st->level >= 7 && chance(300);
+}
+
 /* The operator, at one of those that are left. */
 static void force(void)
 {
@@ -495,7 +501,7 @@ static void force(void)
             sim.newest_index =
                 h->sh->replica.st->index; /* who is left alone goes on from there in this very call, … */
             h->countdown = 0;             /* … and dies later: what is lost is not known before its end */
-            rc = shell_force(h->sh, named, "root", &err);
+            rc = shell_force(h->sh, named, stale_locks(h) ? named : 0, "root", &err);
             sim.newest_index = replica_leads(&h->sh->replica) ? sim.newest_index : newest;
             trace("%s: quorum force: %s%s%s", h->name, rc_key(rc), rc ? ": " : "", rc ? err.msg : "");
             sim.stats.forces_asked += rc == 0;
@@ -524,7 +530,7 @@ static void force_wrongly(struct host *h)
                      ? 0
                      : NODE_BIT(m->v[i].node);
     }
-    if (shell_force(h->sh, (named & h->sh->presence.ring) != 0 ? named : 0, "root", &err) == 0) {
+    if (shell_force(h->sh, (named & h->sh->presence.ring) != 0 ? named : 0, 0, "root", &err) == 0) {
         fail("N3: %s forces the quorum, and whom it gives up nobody has confirmed to be down", h->name);
     }
     daemon_left(h);
@@ -654,8 +660,23 @@ void member_forced(const struct host *h)
     sim.forced = sim.forced || (h->sh != NULL && h->sh->replica.j->line != 0);
 }
 
+/* A16: an evicted node has no vote before it has announced a new boot. */
+static void check_evicted(void)
+{
+    const struct shell *sh = sim.forced ? ruler() : NULL;
+
+    for (uint32_t id = 1; sh != NULL && id <= (uint32_t)sim.n; id++) {
+        const struct journal_member *m = jvoters_find(journal_members(sh->replica.j), id);
+
+        if (sh->replica.st->node[id].outcast && m != NULL && m->votes > 0) {
+            fail("A16: node%u was evicted, and has a vote before it has rebooted", id);
+        }
+    }
+}
+
 void member_operator(void)
 {
+    check_evicted();
     for (int i = 0; i < sim.n; i++) {
         member_forced(&sim.hosts[i]);
     }

@@ -484,6 +484,48 @@ static void a16_a_snapshot_in_pieces_is_answered_in_its_line(void **unused)
     kit_end(&k);
 }
 
+static void admit(struct kit *k, uint64_t nodes)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_ADMIT, .admit = {nodes}};
+
+    assert_int_equal(kit_step(k, &ev), RC_OK);
+}
+
+/* Node 3, with its new journal, has all entries. */
+static void catches_up(struct kit *k)
+{
+    for (unsigned i = 0; i < 5; i++) {
+        struct jmsg m = kit_acked(k, 3, k->j->promise.term, jlog_last(&k->j->log));
+
+        m.incarnation = 555;
+        m.line = k->j->line;
+        kit_hear(k, &m);
+        kit_wait(k, 50);
+        kit_forget(k);
+    }
+}
+
+/* It may be about to be fenced: with its vote the survivor would lose the quorum then. */
+static void a16_an_evicted_node_votes_only_once_it_is_admitted(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    forced(&k);
+    kit_view(&k, true, 2, 1U, 3U);
+    kit_hello_empty(&k, 3, 555);
+    catches_up(&k);
+    assert_int_equal(member(&k, 3)->incarnation, 555);
+    assert_int_equal(member(&k, 3)->votes, 0); /* the coordinator was told nothing yet */
+    admit(&k, 3);
+    catches_up(&k);
+    assert_int_equal(member(&k, 3)->votes, 0);
+    admit(&k, 7);
+    catches_up(&k);
+    assert_int_equal(member(&k, 3)->votes, 1);
+    kit_end(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -498,6 +540,7 @@ int main(void)
         cmocka_unit_test(a16_without_their_votes_nothing_has_changed),
         cmocka_unit_test(a16_each_try_waits_longer),
         cmocka_unit_test(a16_who_was_given_up_comes_back_without_a_vote),
+        cmocka_unit_test(a16_an_evicted_node_votes_only_once_it_is_admitted),
         cmocka_unit_test(a16_a_journal_of_both_sides_is_recalled),
         cmocka_unit_test(a16_a_history_given_up_is_set_aside),
         cmocka_unit_test(a16_a_line_that_is_not_claimed_yet_is_awaited),

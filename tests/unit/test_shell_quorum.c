@@ -608,9 +608,9 @@ static void who_is_away_is_named_whatever_its_vote(void **state)
     assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
     shell_view(k.sh, 1, 1, false, 2);
     kit_pass(&k, 1000);
-    assert_int_equal(shell_force(k.sh, NODE_BIT(2), "root", &err), RC_REFUSED);
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2), 0, "root", &err), RC_REFUSED);
     assert_non_null(strstr(err.msg, "is not here"));
-    assert_int_equal(shell_force(k.sh, NODE_BIT(2) | NODE_BIT(3), "root", &err), 0);
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2) | NODE_BIT(3), 0, "root", &err), 0);
     kit_close(&k);
 }
 
@@ -628,7 +628,7 @@ static void a_forced_quorum_says_from_where_it_goes_on(void **state)
     assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
     shell_view(k.sh, 1, 1, false, 2);
     kit_pass(&k, 1000);
-    assert_int_equal(shell_force(k.sh, NODE_BIT(2), "root", &err), 0);
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2), 0, "root", &err), 0);
     kit_pass(&k, 1000);
     for (uint64_t i = 2; (entry = journal_entry_at(k.sh->replica.j, i)) != NULL; i++) {
         struct event e;
@@ -639,6 +639,45 @@ static void a_forced_quorum_says_from_where_it_goes_on(void **state)
         }
     }
     assert_int_equal(found, 1);
+    kit_close(&k);
+}
+
+/* A16: below level 7 the claims of an evicted node would be released although it is alive. */
+static void a_living_node_is_not_evicted_at_an_older_level(void **state)
+{
+    struct journal_load l = kit_stored(2, 6);
+    struct err err = ERR_INIT;
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    shell_view(k.sh, 1, 1, false, 2);
+    kit_pass(&k, 1000);
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2), NODE_BIT(2), "root", &err), RC_REFUSED);
+    assert_non_null(strstr(err.msg, "needs feature level 7"));
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2), 0, "root", &err), 0);
+    kit_close(&k);
+}
+
+/* A16: with its old boot it would be fenced, and its vote would take the quorum with it. */
+static void an_evicted_node_is_not_admitted_before_it_has_rebooted(void **state)
+{
+    struct journal_load l = kit_stored(2, FEATURE_LEVEL);
+    struct err err = ERR_INIT;
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    k.sh->replica.st->node[2] = (struct node){.id = 2, .name = "other", .feature_level = FEATURE_LEVEL};
+    shell_view(k.sh, 1, 1, false, 2);
+    kit_pass(&k, 1000);
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2), NODE_BIT(2), "root", &err), 0);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    assert_int_equal(k.sh->replica.j->admitted & 3, NODE_BIT(1));
+    k.sh->replica.st->node[2].outcast = false; /* as the announcement of a new boot does */
+    kit_pass(&k, 1000);
+    assert_int_equal(k.sh->replica.j->admitted & 3, 3);
     kit_close(&k);
 }
 
@@ -654,7 +693,7 @@ static void the_last_node_can_be_given_up(void **state)
     assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
     shell_view(k.sh, 1, 1, false, 2);
     kit_pass(&k, 1000);
-    assert_int_equal(shell_force(k.sh, NODE_BIT(2) | NODE_BIT(NODES_MAX), "root", &err), 0);
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2) | NODE_BIT(NODES_MAX), 0, "root", &err), 0);
     kit_close(&k);
 }
 
@@ -680,7 +719,7 @@ static void no_quorum_is_forced_that_a_survivor_cannot_read(void **state)
         jmsg_write(&b, &m);
         shell_message(k.sh, 2, b.data, b.len);
         err = (struct err)ERR_INIT;
-        assert_int_equal(shell_force(k.sh, NODE_BIT(3) | NODE_BIT(4) | NODE_BIT(5), "root", &err),
+        assert_int_equal(shell_force(k.sh, NODE_BIT(3) | NODE_BIT(4) | NODE_BIT(5), 0, "root", &err),
                          level == 1 ? RC_REFUSED : 0);
         assert_true(level == 2 || strstr(err.msg, "feature level 1") != NULL);
         kit_close(&k);
@@ -1069,6 +1108,8 @@ int main(void)
         cmocka_unit_test(who_has_missed_entries_says_nothing_of_votes),
         cmocka_unit_test(an_old_set_has_no_majority),
         cmocka_unit_test(who_is_away_is_named_whatever_its_vote),
+        cmocka_unit_test(a_living_node_is_not_evicted_at_an_older_level),
+        cmocka_unit_test(an_evicted_node_is_not_admitted_before_it_has_rebooted),
         cmocka_unit_test(the_last_node_can_be_given_up),
         cmocka_unit_test(a_forced_quorum_says_from_where_it_goes_on),
         cmocka_unit_test(no_quorum_is_forced_that_a_survivor_cannot_read),
