@@ -437,6 +437,17 @@ static void look_less(struct state *s, const struct decide *d)
     s->looks = kept;
 }
 
+/* Whatever happens to a VM may leave such a node empty (decide_node.c). */
+static bool has_failed_drain(const struct state *s)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (s->node[id].mode == MODE_DRAINING && s->node[id].op == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int core_decide(struct state *s, const struct world *w, struct decisions *out)
 {
     unsigned before = out->n;
@@ -450,7 +461,7 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
         memcpy(s->looked, w, sizeof *w);
     }
     look_less(s, &d);
-    if (d.all || s->look_nodes || exclusive_waits(s) || loss_pends(s)) {
+    if (d.all || s->look_nodes || exclusive_waits(s) || loss_pends(s) || has_failed_drain(s)) {
         look_at_nodes(&d);
         s->look_nodes = out->n > before; /* what was decided may come to nothing */
     }

@@ -132,6 +132,35 @@ static void ask_the_power(struct decide *d, const struct node *n)
     }
 }
 
+/* The VM is on the node, or may have to start there again. */
+static bool is_left_on(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    const struct op *o = state_op(s, vm->op);
+    bool failed = s->level >= 7 && o == NULL && vm->wanted == WANT_RUNNING && !vm_comes_back(vm);
+
+    return vm_claim(vm, node) != NULL || (o != NULL && o->from == node) || (vm->owner == node && !failed);
+}
+
+/* Its drain has failed, and the VMs that were left have gone or failed since. */
+static void decide_emptied(struct decide *d, const struct node *n)
+{
+    struct event *e;
+
+    if (n->mode != MODE_DRAINING || n->op != 0) {
+        return;
+    }
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        if (is_left_on(d->s, d->s->vm[i], n->id)) {
+            return;
+        }
+    }
+    e = decide_emit(d, EV_NODE_DRAINED, "the drain of node '%s' did not finish, but no VM is left on it now",
+                    n->name);
+    if (e != NULL) {
+        e->node = n->id;
+    }
+}
+
 /* Nothing to decide: why it takes so long. */
 static void note_barred(struct decide *d, const struct node *n)
 {
@@ -161,4 +190,5 @@ void decide_node(struct decide *d, const struct node *n)
     decide_loss_of_node(d, n);
     decide_keys(d, n);
     ask_the_power(d, n);
+    decide_emptied(d, n);
 }

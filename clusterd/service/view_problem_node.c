@@ -87,14 +87,59 @@ static void ailing_problem(const struct view *v, const struct node *n, struct js
             ? "start it there: systemctl start clusterd. Until then a VM that ends there stays down"
         : (v->world.observing & bit) != 0 ? "look at its log, mend it, then there: systemctl restart clusterd"
         : (v->world.unstored & bit) != 0
-            ? "make room on it, or mend its disk: see its log. Drain it first if that takes long: with a "
-              "file system "
-              "that can only be read its corosync ends when another node comes or goes"
+            ? "on that host, free space in /var/lib/clusterd or repair its disk; journalctl -u clusterd "
+              "shows "
+              "the error. Its VMs cannot be migrated until then. Do not reboot other nodes meanwhile: on a "
+              "read-only file system corosync exits when the membership changes"
         : (v->world.blind & bit) != 0 ? "look there: systemctl status libvirtd"
                                       : "look at its log, and at its libvirtd";
 
     view_put_problem(list, n->name, hint, "node '%s' gets no VMs, and what runs there is left alone: %s",
                      n->name, core_ailment(&v->world, n->id));
+}
+
+/* N2: its clusterd was stopped, and its corosync has followed. */
+static void gone_down_problem(const struct view *v, const struct node *n, struct json_object *list)
+{
+    int64_t gone = v->shell != NULL ? shell_gone_ms(v->shell, n->id) : 0;
+    unsigned vms = view_vms_on(v->s, n->id);
+    char when[32] = "soon", then[96] = "";
+
+    (void)view_local_time(gone != 0 ? gone + v->s->opt.restart_grace_ms : 0, when);
+    if (vms > 0) {
+        (void)snprintf(then, sizeof then, "; %u VM%s elsewhere once the node is confirmed off", vms,
+                       vms == 1 ? " starts" : "s start");
+    }
+    view_put_problem(list, n->name, NULL,
+                     "node '%s' has gone down: unless it returns, it is declared lost %s%s%s", n->name,
+                     gone != 0 ? "at " : "", when, then);
+}
+
+/* A16: it is back with the boot in which it was evicted. */
+static void evicted_problem(const struct node *n, struct json_object *list)
+{
+    view_put_problem(list, n->name, "unless it is being fenced, reboot that host: systemctl reboot",
+                     "node '%s' was evicted by a forced quorum: it has no vote and gets no VMs until it has "
+                     "rebooted (A16)",
+                     n->name);
+}
+
+/* VMs that are off count as well: the drain could not give them to another node. */
+static void undrained_problem(const struct view *v, const struct node *n, struct json_object *list)
+{
+    unsigned left = 0;
+    char hint[300];
+
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        left += v->s->vm[i]->owner == n->id || vm_claim(v->s->vm[i], n->id) != NULL;
+    }
+    if (left > 0) { /* else the last one is starting elsewhere, and then the node is drained */
+        (void)snprintf(hint, sizeof hint,
+                       "clusterctl node drain %s tries again, clusterctl node resume %s gives it up", n->name,
+                       n->name);
+        view_put_problem(list, n->name, hint, "node '%s' could not be emptied: %u VM%s left on it", n->name,
+                         left, left == 1 ? " is" : "s are");
+    }
 }
 
 /* N1: it has said what it runs; what it waits for is another node. */
@@ -201,7 +246,7 @@ static void disk_problems(const struct view *v, struct json_object *list)
 {
     const struct volume *open = NULL;
     node_set nodes = 0;
-    char names[400];
+    char names[400], hint[200];
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);
@@ -210,7 +255,8 @@ static void disk_problems(const struct view *v, struct json_object *list)
             continue;
         }
         if (node_is_cut_off(v->s, id)) {
-            view_put_problem(list, n->name, "clusterctl node drain, then reboot that host",
+            (void)snprintf(hint, sizeof hint, "clusterctl node drain %s, then reboot that host", n->name);
+            view_put_problem(list, n->name, hint,
                              "node '%s' was cut off from its disks, and cannot use them before it has booted",
                              n->name);
         }
@@ -241,7 +287,7 @@ static void certificate_problem(const struct node *n, struct json_object *list)
 void view_node_problems(const struct view *v, struct json_object *list)
 {
     node_set unfenced = 0, full = 0;
-    char names[400], hint[200], vms[32];
+    char names[400], vms[32];
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);
@@ -257,6 +303,9 @@ void view_node_problems(const struct view *v, struct json_object *list)
         if (n->unlisted && (n->state != NODE_ONLINE || (v->world.unstored & NODE_BIT(id)) != 0)) {
             unlisted_problem(v, n, list);
         }
+        if (n->outcast && n->state == NODE_UNCLEAN && (v->world.present & NODE_BIT(id)) != 0) {
+            evicted_problem(n, list);
+        }
         if (n->unsteady) {
             unsteady_problem(v, n, list);
         }
@@ -269,6 +318,8 @@ void view_node_problems(const struct view *v, struct json_object *list)
             unclean_problem(v, n, list);
         } else if (node_barred_by(v->s, n) != NULL) {
             barred_problem(n, node_barred_by(v->s, n), list);
+        } else if ((v->world.stopped & ~v->world.ring & NODE_BIT(id)) != 0) {
+            gone_down_problem(v, n, list);
         } else if (core_ailment(&v->world, id) != NULL) {
             ailing_problem(v, n, list);
         } else if (is_awaited_back(v, n)) {
@@ -284,11 +335,7 @@ void view_node_problems(const struct view *v, struct json_object *list)
                 "within %u s",
                 n->name, v->s->opt.restart_grace_ms / 1000);
         } else if (n->state == NODE_ONLINE && n->mode == MODE_DRAINING && n->op == 0) {
-            (void)snprintf(hint, sizeof hint,
-                           "clusterctl node drain %s tries again, clusterctl node resume %s gives it up",
-                           n->name, n->name);
-            view_put_problem(list, n->name, hint, "node '%s' could not be emptied: %u VM%s left on it",
-                             n->name, view_vms_on(v->s, id), view_vms_on(v->s, id) == 1 ? " is" : "s are");
+            undrained_problem(v, n, list);
         } else if (n->state == NODE_OFFLINE && n->fenced) {
             view_put_problem(
                 list, n->name, "find out why it was lost, then switch it on", "node '%s' %s%s", n->name,

@@ -88,7 +88,13 @@ static bool is_stopped(struct presence *p, uint32_t node)
     const struct node *n = state_node(p->replica->st, node);
     uint64_t *gone = &p->peer[node].gone_ms;
 
-    *gone = (p->ring & NODE_BIT(node)) != 0 ? 0 : *gone != 0 ? *gone : p->base->now;
+    if ((p->ring & NODE_BIT(node)) != 0) {
+        *gone = 0;
+        p->peer[node].gone_wall_ms = 0;
+    } else if (*gone == 0) {
+        *gone = p->base->now;
+        p->peer[node].gone_wall_ms = p->base->p.clock.wall_ms(p->base->p.clock.ctx);
+    }
     return n != NULL && n->stopped &&
            (*gone == 0 || p->base->now < *gone + p->replica->st->opt.restart_grace_ms);
 }

@@ -37,6 +37,7 @@ struct presence {
         uint64_t said_ms[AILMENTS]; /* when it last said so; 0: never, or it has come anew since */
         uint64_t unsaid_ms;         /* since when it is there and has not said what it runs; 0: it has */
         uint64_t gone_ms;           /* since when its corosync is not in the ring; 0: it is */
+        int64_t gone_wall_ms;       /* … by the wall clock, for people */
         struct err *refusal;        /* owned; why its last EV_NODE_UP was rejected; NULL: it was not */
     } peer[NODES_MAX + 1];
     node_set writing;               /* their heartbeat on the witness moves (A12) */

@@ -109,6 +109,8 @@ const struct err *shell_odd_quorum(const struct shell *sh);
 bool shell_has_arbiter(const struct shell *sh);
 /* An operator has removed this node. */
 bool shell_is_removed(const struct shell *sh);
+/* Wall clock at which this node saw that node's corosync leave the ring; 0: it is in the ring. */
+int64_t shell_gone_ms(const struct shell *sh, uint32_t node);
 /* Whose heartbeat on the witness moves (A12). */
 node_set shell_witness_writers(const struct shell *sh);
 /* Progress of an operation, 0 to 1; negative when unknown. */

@@ -552,6 +552,11 @@ bool shell_is_removed(const struct shell *sh)
     return replica_is_removed(&sh->replica);
 }
 
+int64_t shell_gone_ms(const struct shell *sh, uint32_t node)
+{
+    return sh->presence.peer[node].gone_wall_ms;
+}
+
 node_set shell_witness_writers(const struct shell *sh)
 {
     return sh->presence.writing;

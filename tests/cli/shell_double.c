@@ -252,6 +252,13 @@ bool shell_witness(const struct shell *sh, struct journal_witness_status *status
     return false;
 }
 
+int64_t shell_gone_ms(const struct shell *sh, uint32_t node)
+{
+    (void)sh;
+    (void)node;
+    return 0;
+}
+
 node_set shell_witness_writers(const struct shell *sh)
 {
     (void)sh;

@@ -60,6 +60,7 @@
 {"node-drain rejected: node _ is drained already", false},
 {"node-drained node-drained: nothing is left on node _", false},
 {"node-drained node-drained: nothing is left on node _; it took *", true},
+{"node-drained node-drained: the drain of node _ did not finish*", true},
 {"node-drain rejected: a drain may last *", true},
 {"node-resume rejected: _ needs feature level #, and the cluster has #", true},
 {"node-set rejected: *", true},

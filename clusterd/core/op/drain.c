@@ -145,8 +145,8 @@ int apply_node_drained(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
     struct op *o = n != NULL ? state_op(a->s, n->op) : NULL;
-    bool down =
-        o != NULL && o->phase != DRAIN_HOST_STAYS; /* what is off may stay its host's, which comes back */
+    /* What is off may stay its host's, which comes back; so may what has failed since its drain has ended. */
+    bool down = o != NULL ? o->phase != DRAIN_HOST_STAYS : a->s->level >= 7;
 
     if (n == NULL || n->mode != MODE_DRAINING) {
         return reject(a, RC_REFUSED, "node %u is not being drained", a->e->node);
