@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -25,6 +26,7 @@
 #define WAIT_MS   100
 #define SILENT_MS 30000 /* its source may sync for long */
 #define READ_MS   2000  /* what is on the storage can be read there, if not at once */
+#define STALL_MS  60000 /* libvirt reads nothing from the pipe; it starts QEMU in this time */
 #define PIPE_SIZE (1 << 20)
 #define FAILED    "failed: "
 
@@ -117,8 +119,16 @@ static int stopped(struct err *e)
                                : RC_OK;
 }
 
+static int stalled(long read_at, struct err *e)
+{
+    return ocf_now_ms() - read_at > STALL_MS
+               ? err_set(e, RC_TIMED_OUT, "libvirt has read none of its memory for %d s", STALL_MS / 1000)
+               : stopped(e);
+}
+
 static int feed(const uint8_t *data, size_t len, struct err *e)
 {
+    long read_at = ocf_now_ms();
     int rc = RC_OK;
 
     if (!r.begun) {
@@ -131,7 +141,24 @@ static int feed(const uint8_t *data, size_t len, struct err *e)
 
         data += n > 0 ? n : 0;
         len -= n > 0 ? (size_t)n : 0;
-        rc = stopped(e);
+        read_at = n > 0 ? ocf_now_ms() : read_at;
+        rc = stalled(read_at, e);
+    }
+    return rc;
+}
+
+/*
+ * A small state fits into the pipe before libvirt has opened it. Closing the pipe then would discard the
+ * state, and libvirt would wait for a writer forever.
+ */
+static int await_empty_pipe(struct err *e)
+{
+    long began = ocf_now_ms();
+    int unread = 0, rc = RC_OK;
+
+    while (rc == RC_OK && r.restored == 0 && ioctl(r.out, FIONREAD, &unread) == 0 && unread > 0) {
+        ocf_sleep_ms(1); /* the guest is paused meanwhile */
+        rc = stalled(began, e);
     }
     return rc;
 }
@@ -211,6 +238,7 @@ static int finish(const struct growing *g, ssize_t last, struct state *st, struc
     }
     rc = rc == RC_OK ? state_check_disks(st, e) : rc;
     rc = rc == RC_OK ? feed(r.chunk, (size_t)last, e) : rc;
+    rc = rc == RC_OK ? await_empty_pipe(e) : rc;
     (void)close(r.out);
     r.out = -1;
     while (rc == RC_OK && r.restored == 0) {
