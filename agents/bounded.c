@@ -31,6 +31,13 @@ void bounded_by_silence(long ms, const char *hangs)
     silent = hangs;
 }
 
+void bounded_by_silence_if_long(long ms, const char *hangs)
+{
+    if (ocf_left_ms() > ms) {
+        bounded_by_silence(ms, hangs);
+    }
+}
+
 bool bounded_cancelled(void)
 {
     return cancelled;

@@ -39,6 +39,8 @@ struct bounded_last {
  * given up when its child has printed nothing for `ms`. hangs: what does not answer then.
  */
 void bounded_by_silence(long ms, const char *hangs);
+/* The same for an action whose time-out may be days: it applies only if the time-out is longer than `ms`. */
+void bounded_by_silence_if_long(long ms, const char *hangs);
 /*
  * Runs fn in a child and returns what it returned (an OCF code). A SIGTERM to the agent, or the agent's
  * death, cancels: the child's bounded_cancelled() becomes true. `hangs` names what does not answer, for the

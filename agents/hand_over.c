@@ -432,5 +432,6 @@ int run_hand_over(void)
     }
     rc = rc == OCF_SUCCESS ? ocf_need("tag") : rc;
     rc = rc == OCF_SUCCESS ? vm_outlast_stop() : rc;
+    bounded_by_silence_if_long(JOB_SILENT_MS, "libvirt on this host or the other one");
     return rc == OCF_SUCCESS ? vm_change(do_hand_over, NULL) : rc;
 }

@@ -16,6 +16,9 @@ enum job_end {
     JOB_CANCELLED, /* aborted, since somebody wanted it */
 };
 
+/* L2: a watcher that has printed nothing for so long is itself blocked in a call to libvirt. */
+#define JOB_SILENT_MS 300000
+
 /* How a job is watched. What is not needed is 0. */
 struct job_watch {
     long until;      /* ocf_now_ms(): aborted then, JOB_TIMED_OUT; a job that copies disks has none, … */

@@ -17,6 +17,9 @@
 #define LOOK_MS   100
 #define SWITCH_MS 5
 #define OTHERS_MS 30000 /* somebody else's job is awaited */
+#define SILENT_MS                                                                                            \
+    90000               /* more than the longest waits in a row: a restart of libvirtd, and the jobs' ends   \
+                         */
 #define END_MS    15000 /* a job's end, once it is wanted */
 #define NAMES_MAX 64    /* that QEMU may have already */
 
@@ -381,6 +384,8 @@ int mirror_mirror(void)
 
     /* Without its daemon nobody would hear which files the VM has: then it keeps the old ones. */
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+    /* L2: the child cannot check stall_ms while a call to libvirt or the storage blocks it. */
+    bounded_by_silence_if_long(ocf_int("stall_ms") + SILENT_MS, "libvirtd or a volume of the VM");
     return rc == OCF_SUCCESS ? vm_change(do_mirror, NULL) : rc;
 }
 

@@ -513,5 +513,6 @@ int run_take_over(void)
     if (rc == OCF_SUCCESS && domain_safe(&vm.domain, &e) != RC_OK) {
         rc = ocf_fail_err(OCF_ERR_CONFIGURED, &e);
     }
+    bounded_by_silence_if_long(JOB_SILENT_MS, "libvirt on this host or the other one");
     return rc == OCF_SUCCESS ? vm_change(do_take_over, NULL) : rc;
 }

@@ -6,7 +6,7 @@ import random
 import re
 import threading
 
-from hosts import QUICK_STOP, SECOND, VOLUME, Vm, expect, host, test, until
+from hosts import QUICK_STOP, SECOND, VOLUME, Vm, expect, host, hung_libvirtd, test, until, wait_progress
 from lablib import guest
 
 MIB = 1 << 20
@@ -412,3 +412,19 @@ def writing(moving, target, mib_s):
     finally:
         over.set()
         thread.join()
+
+
+@test
+def a_mirror_ends_when_libvirtd_hangs():
+    """L2: the agent's own time-out is days, and its check for progress is blocked in a call to libvirt."""
+    moving = Moving()
+    moving.add("a.qcow2", data="write -P 1 0 100M")
+    moving.start()
+    parameters = moving.parameters(limit=str(MIB), stall_ms="5000", CRM_meta_timeout="864000000")
+    with moving.vm.background(1, "mirror", **parameters) as (process, _):
+        wait_progress(process)
+        with hung_libvirtd(1):
+            _, said = process.communicate(timeout=110)
+    expect(process.returncode == 1 and "has not answered within 95000 ms" in said, said)
+    until("its child has undone the copy", lambda: moving.vm.line(1)[5] == "lock=free", 60)
+    moving.has_stayed()
