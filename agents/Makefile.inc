@@ -71,6 +71,7 @@ agents_VirtualMachine_SOURCES = agents/VirtualMachine.c \
 	agents/copy_files.c agents/copy_files.h \
 	agents/copy_state.c agents/copy_state.h \
 	agents/copying.c agents/copying.h \
+	agents/post_copy.c agents/post_copy.h \
 	agents/delete.c \
 	agents/discard.c \
 	agents/dump.c \

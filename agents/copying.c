@@ -7,6 +7,7 @@
 
 #include "common/rc.h"
 #include "ocf.h"
+#include "post_copy.h"
 #include "vm.h"
 
 #define STOP_MS      300   /* QEMU's own default */
@@ -44,6 +45,7 @@ static unsigned flags_of(const struct copying *c)
         ocf_bool("migrate_unsafe") ? VIR_MIGRATE_UNSAFE : 0; /* only where the cluster itself knows: shared */
     flags |= c->steer.may_slow ? VIR_MIGRATE_AUTO_CONVERGE : 0;
     flags |= c->steer.may_post_copy ? VIR_MIGRATE_POSTCOPY : 0;
+    flags |= c->resumes ? post_copy_resume_flag() : 0;
     flags |= c->way.tls && c->transport != TRANSPORT_RDMA ? VIR_MIGRATE_TLS : 0;
     flags |= c->way.tunnelled ? VIR_MIGRATE_TUNNELLED : 0;
     return flags;
@@ -91,7 +93,7 @@ static int perform(void *arg)
     if (rc == 0) {
         rc = transport_add(c->transport, c->packed, &flags, &params, &n, &max);
     }
-    if (rc == 0) { /* else it is what the last migration has left */
+    if (rc == 0 && !c->resumes) { /* else it is what the last migration has left */
         rc = virDomainMigrateSetMaxDowntime(c->dom, c->steer.stop_ms, 0);
     }
     if (rc == 0) {
@@ -224,10 +226,43 @@ static bool tries_again(struct copying *c, enum job_end end, long until)
             lanes_next(&c->lanes, stalled ? "carries nothing any more" : c->why));
 }
 
+/* C5: the link has failed after the switch to post-copy. Each failed attempt moves on to the next network. */
+static enum job_end resume(struct copying *c, const struct job_watch *watch, enum job_end end,
+                           long long *remaining)
+{
+    char given_up[100] = "", last[sizeof c->why];
+
+    while (end != JOB_DONE && c->steer.switched &&
+           post_copy_await(&c->steer, c->way.uri, given_up, sizeof given_up)) {
+        if (!c->resumes) {
+            ocf_say("progress: step: the link has failed during post-copy; the guest may freeze until the "
+                    "migration is resumed, for at most %d s",
+                    POST_COPY_STALL_MS / 1000);
+        }
+        c->resumes = true;
+        end = job_run_watched(c->steer.dom, perform, c, watch, remaining);
+        if (end == JOB_DONE) {
+            ocf_say("progress: step: the migration was resumed, and all memory has arrived");
+        } else if (lanes_next(&c->lanes, c->why)) {
+            share_begin(&c->steer.share, &c->lanes, c->steer.dom);
+            c->limit_mib = c->steer.share.mib;
+        }
+    }
+    if (given_up[0] != '\0') {
+        (void)snprintf(last, sizeof last, "%s", c->why);
+        (void)snprintf(c->why, sizeof c->why, "%s; libvirt reported: %.380s", given_up, last);
+    }
+    return end;
+}
+
 enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target, long until,
                          long long *remaining)
 {
-    struct job_watch watch = {.until = until, .gets_on = steer, .arg = &c->steer};
+    struct job_watch watch = {.until = until,
+                              .lost = post_copy_stalled,
+                              .free = post_copy_pause,
+                              .gets_on = steer,
+                              .arg = &c->steer};
     virDomainPtr beside;
 
     enum job_end end;
@@ -253,7 +288,7 @@ enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target
         steer_begin(c, beside, until);
         end = job_run_watched(beside, perform, c, &watch, remaining);
     }
-    return end;
+    return resume(c, &watch, end, remaining);
 }
 
 static void end_half(virConnectPtr conn)

@@ -27,6 +27,7 @@ struct copying {
     const char *target;
     enum transport transport;
     bool may_pack, packed;   /* on a slow line all memory is packed */
+    bool resumes;            /* after a failure in post-copy */
     bool no_post_copy;       /* the other host's kernel does not let QEMU */
     unsigned long long line; /* bytes a second that it carried of what was not; 0: not known */
 };
@@ -37,9 +38,9 @@ int copying_check(struct copying *c, virDomainPtr dom, struct err *e);
 enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target, long until,
                          long long *remaining);
 /*
- * C5: it has failed after the switch to post-copy. What is at either end lacks a part of its memory, or is
- * older than the disks: both are ended, so that the VM starts anew. The other one only if its host answers;
- * else its claim waits for the fence.
+ * C5: it has failed after the switch to post-copy, and could not be resumed. What is at either end lacks a
+ * part of its memory, or is older than the disks: both are ended, so that the VM starts anew. The other one
+ * only if its host answers; else its claim waits for the fence.
  */
 void copying_end_halves(struct copying *c);
 /* Prints what the cluster learns of a move from: "migrated: total_ms=…"; it has begun then. */

@@ -112,6 +112,8 @@ static bool carry_out(struct steer *s, const struct converge_next *next)
     case CONVERGE_POST_COPY:
         if (virDomainMigrateStartPostCopy(s->dom, 0) == 0) {
             s->switched = true;
+            s->post_copy_moved = ocf_now_ms();
+            /* clusterd looks for "(post-copy)" in this step */
             say_step(next, "it goes on at the other node now, and the rest follows (post-copy)");
         } else {
             s->may_post_copy = false;

@@ -30,10 +30,12 @@ struct steer {
     unsigned long long rate_max; /* of the line */
     unsigned long long stop_told_ms; /* that QEMU was told to allow */
     uint32_t slow;
-    bool slowed, switched;    /* it goes on at the target: post-copy */
-    bool asked;               /* QEMU was asked how fast the guest changes its memory, … */
-    unsigned long long dirty; /* … and has answered; 0: not yet */
-    char why[300];            /* it was given up; empty: it was not */
+    bool slowed, switched;             /* it goes on at the target: post-copy */
+    bool asked;                        /* QEMU was asked how fast the guest changes its memory, … */
+    unsigned long long dirty;          /* … and has answered; 0: not yet */
+    unsigned long long post_copy_sent; /* bytes, … */
+    long post_copy_moved;              /* … and when that last grew: ocf_now_ms() */
+    char why[300];                     /* it was given up; empty: it was not */
 };
 
 /* For struct job_watch: what is to be done now. False: given up. */

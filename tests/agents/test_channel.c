@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "agents/channel.h"
+#include "agents/post_copy.h"
 #include "agents/reach.h"
 #include "common/rc.h"
 
@@ -96,9 +97,21 @@ static void words_are_those_of_the_option(void **unused)
     assert_int_equal(channel_from(""), CHANNEL_COUNT);
 }
 
+static void post_copy_is_resumed_only_where_libvirt_survives_it(void **unused)
+{
+    (void)unused;
+    assert_false(post_copy_version_resumes(8004000));
+    assert_true(post_copy_version_resumes(8005000));
+    assert_true(post_copy_version_resumes(11001000));
+    assert_false(post_copy_version_resumes(11002000));
+    assert_false(post_copy_version_resumes(11003001));
+    assert_true(post_copy_version_resumes(11004000));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(post_copy_is_resumed_only_where_libvirt_survives_it),
         cmocka_unit_test(each_channel_has_its_ways),
         cmocka_unit_test(what_a_host_cannot_do_is_refused_with_the_remedy),
         cmocka_unit_test(memory_goes_as_the_channel_says),
