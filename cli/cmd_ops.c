@@ -87,6 +87,9 @@ static int run_cancel(struct cli *c)
     if (rc == 0 && !output_document(c, result, NULL)) {
         printf("operation %s: it ends as soon as that is safe (clusterctl ops wait %s)\n", c->arg[0],
                c->arg[0]);
+        if (!out_is_null(out_get(result, "operation"), "cancelling")) {
+            printf("operation %s: %s\n", c->arg[0], out_text(out_get(result, "operation"), "cancelling"));
+        }
     }
     json_object_put(result);
     return rc;

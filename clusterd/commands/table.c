@@ -852,8 +852,9 @@ static const struct command ops[] = {
              {.option = "all", .help = "all that are in flight"}}},
     {.name = "ops cancel",
      .summary = "end an operation as soon as that is safe",
-     .details = "A drain stops where it is. A VM that is on its way arrives, or stays, before its operation "
-                "ends.",
+     .details = "A drain stops where it is. A start, shutdown, save, restore, migration or copy is "
+                "interrupted. Where that is not safe, the answer says why, and when the step ends at the "
+                "latest.",
      .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
     {.name = NULL},
 };

@@ -29,6 +29,7 @@ libcore_a_SOURCES = \
 	clusterd/core/certificate.c clusterd/core/certificate.h \
 	clusterd/core/check.c \
 	clusterd/core/choose_network.c \
+	clusterd/core/cancel.c clusterd/core/cancel.h \
 	clusterd/core/claim.c \
 	clusterd/core/codec.h clusterd/core/codec_field.c clusterd/core/codec_object.c clusterd/core/codec_vm.c \
 	clusterd/core/copy.c clusterd/core/copy.h \

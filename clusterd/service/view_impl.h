@@ -42,6 +42,12 @@ struct json_object *view_problems(const struct view *v);
 /* view_problem_node.c */
 void view_node_problems(const struct view *v, struct json_object *list);
 
+/* view_stall.c: operations without progress, as problems and as their number; and of a cancelled operation,
+ * what it still waits for. */
+void view_stall_problems(const struct view *v, struct json_object *list);
+unsigned view_stalls(const struct view *v);
+void view_put_cancelling(const struct view *v, const struct op *op, struct json_object *o);
+
 /* view_alert.c */
 void view_alert_problems(const struct view *v, struct json_object *list);
 /* view_site.c */

@@ -87,6 +87,7 @@ static void make_stamp(const struct view *v, char out[STAMP_SIZE])
 
     add(&h, &v->world, sizeof v->world);
     add_text(&h, v->quorate ? "quorate" : v->problem);
+    add_number(&h, view_stalls(v));
     if (v->journal != NULL) {
         add_votes(&h, v->journal);
         for (uint32_t id = 1; id <= NODES_MAX; id++) {

@@ -287,6 +287,7 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     view_put_text(o, "why", op->why);
     put_bytes(v, op, o);
     put_times(v, op, o);
+    view_put_cancelling(v, op, o);
     if (op->kind == OP_LIVE || op->kind == OP_QUICK) {
         put_live(v, op, o);
     }

@@ -387,6 +387,7 @@ struct json_object *view_problems(const struct view *v)
     view_replica_problems(v, list);
     view_network_problems(v, list);
     view_volume_problems(v, list);
+    view_stall_problems(v, list);
     vm_problems(v, list);
     return list;
 }

@@ -6,6 +6,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/arbiter.c clusterd/shell/arbiter.h \
 	clusterd/shell/base.c clusterd/shell/base.h \
 	clusterd/shell/bridges.c clusterd/shell/bridges.h \
+	clusterd/shell/cancel.c clusterd/shell/cancel.h \
 	clusterd/shell/certificates.c clusterd/shell/certificates.h \
 	clusterd/shell/counts.c clusterd/shell/counts.h \
 	clusterd/shell/deadlines.c clusterd/shell/deadlines.h \

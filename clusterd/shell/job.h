@@ -22,6 +22,7 @@ struct jobs {
     struct volumes *volumes;
     struct places *places;
     struct inventory *inventory;
+    struct progress *progress;
 };
 
 /* C1: it needs the VM to exist nowhere, and brings it into being. */

@@ -6,11 +6,12 @@
 #include "core/copy.h"
 #include "core/disk_fence.h"
 #include "core/site.h"
+#include "core/volume_identity.h"
 #include "shell/agent_output.h"
 #include "shell/alerting.h"
+#include "shell/cancel.h"
 #include "shell/fencing.h"
 #include "shell/live.h"
-#include "core/volume_identity.h"
 
 #define LOG_LINES_MAX 20
 #define LOG_LINE_MAX  300
@@ -367,10 +368,11 @@ static void cancel_receiving(struct jobs *js, struct run *r)
 {
     const struct vm *vm = state_vm(js->replica->st, r->job.subject);
     const struct claim *source = vm != NULL ? vm_claim(vm, r->job.node) : NULL;
+    bool failed = state_job(js->replica->st, r->job.id) == NULL &&
+                  (vm == NULL || vm->saved.tag != r->job.id) &&
+                  (source == NULL || source->obs != OBS_UNKNOWN);
 
-    if (replica_is_current(js->replica) && state_job(js->replica->st, r->job.id) == NULL &&
-        (vm == NULL || vm->saved.tag != r->job.id) && (source == NULL || source->obs != OBS_UNKNOWN) &&
-        !r->cancelled) {
+    if (replica_is_current(js->replica) && (failed || cancel_ends_receiving(js, r)) && !r->cancelled) {
         run_cancel(js->runs, r);
     }
 }
@@ -382,7 +384,9 @@ void jobs_cancel(struct jobs *js)
     for (struct run *r = js->runs->first; r != NULL; r = r->next) {
         const struct node *to = state_node(js->replica->st, r->job.to);
         const struct op *o = state_op(js->replica->st, r->job.op);
-        const struct vm *vm = to != NULL ? state_vm(js->replica->st, r->job.subject) : NULL;
+        const struct vm *vm = to != NULL && job_row(r->job.kind)->subject == OF_VM
+                                  ? state_vm(js->replica->st, r->job.subject)
+                                  : NULL;
         bool copies = job_row(r->job.kind)->time == TIME_COPY;
         bool warm = r->job.kind == JOB_SAVE && (r->job.flags & EVF_WARM) != 0;
 
@@ -402,15 +406,16 @@ void jobs_cancel(struct jobs *js)
             alerting_cancel(js, r);
             continue;
         }
-        if (r->purpose != RUN_JOB || (r->job.kind != JOB_MIGRATE && !copies && !warm) || r->cancelled) {
+        if (r->purpose != RUN_JOB || r->cancelled) {
             continue;
         }
-        if (to != NULL && vm != NULL && vm_storage_differs(js->replica->st, vm, to->id)) { /* D9 */
+        if (vm != NULL && vm_storage_differs(js->replica->st, vm, to->id)) { /* D9 */
             base_log(js->base, LOG_L_NOTICE, "%s '%s' is aborted: node '%s' sees different storage",
                      job_row(r->job.kind)->word, r->job.subject, to->name);
             run_cancel(js->runs, r);
-        } else if ((to != NULL && (to->state == NODE_UNCLEAN || to->state == NODE_OFFLINE)) ||
-                   (o != NULL && ((o->cancel && !r->clears_up) || (copies && o->state >= OPS_DONE)))) {
+        } else if (((r->job.kind == JOB_MIGRATE || copies || warm) && to != NULL &&
+                    (to->state == NODE_UNCLEAN || to->state == NODE_OFFLINE)) ||
+                   cancel_interrupts(js, r) || (o != NULL && copies && o->state >= OPS_DONE)) {
             base_log(js->base, LOG_L_NOTICE, "%s '%s' is ended: %s", job_row(r->job.kind)->word,
                      r->job.subject, o != NULL && o->cancel ? "cancelled" : "that node is lost");
             run_cancel(js->runs, r);

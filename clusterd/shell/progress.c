@@ -1,5 +1,6 @@
 #include "shell/progress.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -26,6 +27,13 @@ static unsigned slot_of(struct progress *p, uint64_t op)
     return slot;
 }
 
+static void note_change(struct progress *p, unsigned slot, bool changed)
+{
+    if (changed) {
+        p->last[slot].advanced_ms = p->base->p.clock.wall_ms(p->base->p.clock.ctx);
+    }
+}
+
 static void send(struct progress *p, struct buf *b)
 {
     if (!b->failed) {
@@ -42,6 +50,8 @@ void progress_note(struct progress *p, uint64_t op, double fraction, bool tell)
     if (tell && p->last[slot].ms != 0 && p->base->now < p->last[slot].ms + PROGRESS_MS && fraction < 1) {
         return;
     }
+    /* Its own broadcast comes back rounded, which is no change. */
+    note_change(p, slot, fabs(fraction - p->last[slot].fraction) > 1e-5);
     p->last[slot].fraction = fraction;
     p->last[slot].ms = p->base->now;
     if (tell) {
@@ -79,6 +89,7 @@ void progress_note_bytes(struct progress *p, uint64_t op, uint64_t remaining, ui
     if (tell && p->last[slot].bytes_ms != 0 && p->base->now < p->last[slot].bytes_ms + PROGRESS_MS) {
         return;
     }
+    note_change(p, slot, remaining != p->last[slot].bytes.remaining || total != p->last[slot].bytes.total);
     measure(p, slot, remaining, total);
     p->last[slot].bytes.remaining = remaining;
     p->last[slot].bytes.total = total;
@@ -102,6 +113,7 @@ void progress_note_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_
     if (tell && p->last[slot].live_ms != 0 && p->base->now < p->last[slot].live_ms + PROGRESS_MS) {
         return;
     }
+    note_change(p, slot, pass != live->pass);
     live->dirty = dirty;
     live->pass = pass;
     p->last[slot].live_ms = p->last[slot].ms = p->base->now;
@@ -125,6 +137,7 @@ void progress_note_step(struct progress *p, uint64_t op, const char *text)
         memmove(live->step[0], live->step[1], sizeof live->step - sizeof live->step[0]);
     }
     (void)snprintf(live->step[live->steps++], PROGRESS_STEP, "%s", text);
+    live->post_copy = live->post_copy || strstr(text, "(post-copy)") != NULL; /* as agents/steer.c words it */
     p->last[slot].ms = p->base->now;
 }
 
@@ -136,6 +149,22 @@ const struct progress_live *progress_live_of(const struct progress *p, uint64_t 
         }
     }
     return NULL;
+}
+
+/* An operation without a slot may have lost it to others. It has not reported since the oldest of them did.
+ */
+int64_t progress_time_of(const struct progress *p, uint64_t op)
+{
+    uint64_t oldest = UINT64_MAX;
+
+    for (unsigned i = 0; i < PROGRESS_MAX; i++) {
+        if (p->last[i].op == op) {
+            return p->last[i].advanced_ms;
+        }
+        oldest = p->last[i].ms < oldest ? p->last[i].ms : oldest;
+    }
+    return oldest == 0 ? 0
+                       : p->base->p.clock.wall_ms(p->base->p.clock.ctx) - (int64_t)(p->base->now - oldest);
 }
 
 double progress_of(const struct progress *p, uint64_t op)

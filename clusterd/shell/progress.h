@@ -18,6 +18,7 @@ struct progress_bytes {
 struct progress_live {
     uint64_t dirty; /* bytes a second, in the last pass; 0: not known */
     uint32_t pass;  /* over its memory, from 1; 0: not known */
+    bool post_copy; /* the VM runs on its target, and the rest of its memory follows */
     unsigned steps;
     char step[STEPS_MAX][PROGRESS_STEP]; /* the oldest first */
 };
@@ -27,6 +28,7 @@ struct progress {
     struct outbox *outbox;
     struct {
         uint64_t op, ms;
+        int64_t advanced_ms; /* wall clock when one of its figures last changed */
         double fraction;
         struct progress_bytes bytes;
         uint64_t bytes_ms; /* when it was told how many */
@@ -51,5 +53,13 @@ void progress_note_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_
 void progress_note_step(struct progress *p, uint64_t op, const char *text);
 /* NULL when nothing is known of it. */
 const struct progress_live *progress_live_of(const struct progress *p, uint64_t op);
+/* The wall clock time after which it has made no progress that this node knows of; 0: it has made none. */
+int64_t progress_time_of(const struct progress *p, uint64_t op);
+
+/* live may be NULL. */
+static inline bool progress_is_post_copy(const struct progress_live *live)
+{
+    return live != NULL && live->post_copy;
+}
 
 #endif

@@ -148,6 +148,7 @@ static void join_facts(struct shell *sh)
 static void join_work(struct shell *sh)
 {
     sh->jobs = (struct jobs){.base = &sh->base,
+                             .progress = &sh->progress,
                              .replica = &sh->replica,
                              .presence = &sh->presence,
                              .lease = &sh->lease,

@@ -119,6 +119,8 @@ double shell_progress(const struct shell *sh, uint64_t op);
  * not known. */
 bool shell_progress_bytes(const struct shell *sh, uint64_t op, uint64_t *remaining, uint64_t *total,
                           uint64_t *rate);
+/* When it last made progress, by the wall clock; 0: it has reported none. */
+int64_t shell_progress_time(const struct shell *sh, uint64_t op);
 /* What is known of a live migration besides; NULL: nothing. Borrowed. */
 const struct progress_live *shell_progress_live(const struct shell *sh, uint64_t op);
 /* The disk witness as this node sees it. True: there is one; err says what is wrong with it here (rc 0:

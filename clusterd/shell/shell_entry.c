@@ -578,6 +578,11 @@ bool shell_progress_bytes(const struct shell *sh, uint64_t op, uint64_t *remaini
     return b.total != 0;
 }
 
+int64_t shell_progress_time(const struct shell *sh, uint64_t op)
+{
+    return progress_time_of(&sh->progress, op);
+}
+
 const struct progress_live *shell_progress_live(const struct shell *sh, uint64_t op)
 {
     return progress_live_of(&sh->progress, op);

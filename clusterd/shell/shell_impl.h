@@ -47,6 +47,7 @@
  *   fencing         … which switches a node off
  *   fence_probe     fence devices are queried until they are verified (N5)
  *   alerting        … which tells people of something
+ *   cancel          … whose operation was cancelled (L2)
  *   jobs            starts the jobs of this node, and ends what nobody waits for (C2)
  *   self_stop       ends this node's VMs when its lease is over (S2)
  *   watchdog        … and is petted until then (W1)

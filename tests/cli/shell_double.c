@@ -11,6 +11,7 @@ struct event double_event;
 struct applied double_applied;
 bool double_quorate = true;
 uint32_t double_slow_ring_ms;
+int64_t double_progress_ms;
 
 static struct state *state;
 static struct buf snapshot;
@@ -282,6 +283,13 @@ const struct progress_live *shell_progress_live(const struct shell *sh, uint64_t
     (void)sh;
     (void)op;
     return NULL;
+}
+
+int64_t shell_progress_time(const struct shell *sh, uint64_t op)
+{
+    (void)sh;
+    (void)op;
+    return double_progress_ms;
 }
 
 double shell_progress(const struct shell *sh, uint64_t op)

@@ -11,6 +11,7 @@ extern struct event double_event; /* the last one that was sent; kind EV_NONE: n
 extern struct applied double_applied;
 extern bool double_quorate;
 extern uint32_t double_slow_ring_ms; /* as shell_slow_ring_ms() says; 0 after each test */
+extern int64_t double_progress_ms;   /* as shell_progress_time() says */
 
 /* Three nodes, a volume, a fence device, VM web1 running on node1; fresh after each call. */
 void double_reset(void);

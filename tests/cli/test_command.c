@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "service/request.h"
 #include "service/view.h"
@@ -342,6 +343,99 @@ static void a_slow_corosync_is_a_problem(void **unused)
     double_slow_ring_ms = 0;
 }
 
+static int64_t seconds_ago(int64_t s)
+{
+    return ((int64_t)time(NULL) - s) * 1000;
+}
+
+/* An operation of web1 that began an hour ago. Its job, if it has one, began so many seconds ago. */
+static struct op *begin_op(enum op_kind kind, enum job_kind job, int64_t job_s)
+{
+    struct state *s = double_state();
+    struct op *o = state_add_op(s, 900, kind);
+
+    (void)snprintf(o->subject, sizeof o->subject, "web1");
+    o->state = job != JOB_NONE ? OPS_RUNNING : OPS_QUEUED;
+    o->started_ms = seconds_ago(3600);
+    s->vm[0]->op = o->id;
+    if (job != JOB_NONE) {
+        struct job *j = state_add_job(s, 901, job);
+
+        (void)snprintf(j->subject, sizeof j->subject, "web1");
+        j->op = o->id;
+        j->node = 1;
+        j->timeout_ms = 1800000;
+        o->job_ms = seconds_ago(job_s);
+        s->vm[0]->job = j->id;
+    }
+    return o;
+}
+
+static const char *news_stamp(void)
+{
+    struct view v;
+
+    view_init(&v, ctx.shell);
+    json_object_put(answer);
+    answer = view_news(&v, NULL);
+    return at("stamp");
+}
+
+static bool status_says(const char *text)
+{
+    assert_int_equal(command("status", ""), 0);
+    return strstr(at("result/problems"), text) != NULL;
+}
+
+/* L2 */
+static void an_operation_without_progress_is_a_problem(void **unused)
+{
+    struct op *o = begin_op(OP_LIVE, JOB_MIGRATE, 30);
+    char stamp[100];
+
+    (void)unused;
+    assert_false(status_says("no progress"));
+    (void)snprintf(stamp, sizeof stamp, "%s", news_stamp());
+    o->job_ms = seconds_ago(90);
+    assert_true(status_says("operation 900 (live-migrate 'web1') has made no progress since"));
+    assert_true(status_says("step 'migrate' on node 'node1' has not finished; it ends by"));
+    assert_true(status_says("clusterctl ops cancel 900"));
+    assert_string_not_equal(stamp, news_stamp()); /* no entry of the journal says that it has stalled */
+    double_progress_ms = seconds_ago(10);
+    assert_false(status_says("no progress"));
+    double_progress_ms = 0;
+
+    double_reset();
+    (void)begin_op(OP_STOP, JOB_STOP, 600); /* its guest has half an hour */
+    assert_false(status_says("no progress"));
+
+    double_reset();
+    (void)begin_op(OP_QUICK, JOB_RESTORE, 90);
+    assert_true(status_says("step 'restore'"));
+    double_state()->vm[0]->memory_mib = 65536; /* so much takes longer to read */
+    assert_false(status_says("no progress"));
+
+    double_reset();
+    (void)begin_op(OP_LIVE, JOB_NONE, 0);
+    assert_true(status_says("has made no progress"));
+    double_state()->op[0].ended_ms = seconds_ago(10); /* it waits for its turn, and the queue moves */
+    assert_false(status_says("no progress"));
+}
+
+static void a_cancelled_operation_says_what_it_waits_for(void **unused)
+{
+    (void)unused;
+    begin_op(OP_LIVE, JOB_MIGRATE, 1)->cancel = true;
+    assert_int_equal(command("ops show", "\"op\":\"900\""), 0);
+    assert_string_equal(at("result/cancelling"), "step 'migrate' on node 'node1' is being interrupted");
+
+    double_reset();
+    begin_op(OP_QUICK, JOB_RESTORE, 1)->cancel = true;
+    assert_int_equal(command("ops show", "\"op\":\"900\""), 0);
+    assert_non_null(strstr(at("result/cancelling"), "is not interrupted, because that node may have the only "
+                                                    "copy of the VM's memory; it ends by "));
+}
+
 /* core/timing.h: what was in order stays so, unless it is forced; each that is not is named. */
 static void settings_keep_times_in_order(void **unused)
 {
@@ -599,6 +693,8 @@ int main(void)
         cmocka_unit_test_setup(all_that_keeps_a_domain_out_is_told, setup),
         cmocka_unit_test_setup(documents_have_the_contracts_members, setup),
         cmocka_unit_test_setup(a_slow_corosync_is_a_problem, setup),
+        cmocka_unit_test_setup(an_operation_without_progress_is_a_problem, setup),
+        cmocka_unit_test_setup(a_cancelled_operation_says_what_it_waits_for, setup),
         cmocka_unit_test_setup(settings_keep_times_in_order, setup),
         cmocka_unit_test_setup(a_vm_that_can_run_on_one_node_only_is_told, setup),
         cmocka_unit_test_setup(a_volume_that_is_nearly_full_is_told, setup),

@@ -811,6 +811,127 @@ static void migration_ends(bool cancelled)
     kit_close(&k);
 }
 
+static void cancel_op_of_web(struct kit *k)
+{
+    struct event e;
+
+    event_init(&e, EV_CMD_OP_CANCEL);
+    e.id = state_vm(shell_state(k->sh), "web")->op;
+    shell_command(k->sh, 1, &e);
+    kit_pass(k, 100);
+    assert_int_equal(k->answer_rc, 0);
+}
+
+/* L2: the agent is interrupted, and the operation ends with what is there afterwards. */
+static void cancel_ends(struct kit *k, const char *action, const char *inventory, enum vm_wanted wanted)
+{
+    struct kit_run *r = kit_find(k, action);
+    uint64_t op = state_vm(shell_state(k->sh), "web")->op;
+
+    assert_false(r->cancelled);
+    cancel_op_of_web(k);
+    assert_true(r->cancelled);
+    kit_end(k, r, 1, "");
+    kit_end(k, kit_find(k, "inventory"), 0, inventory);
+    assert_int_equal(state_op(shell_state(k->sh), op)->state, OPS_CANCELLED);
+    assert_int_equal(state_vm(shell_state(k->sh), "web")->wanted, wanted);
+    kit_close(k);
+}
+
+static void run_web(struct kit *k)
+{
+    kit_add_vm(k);
+    kit_end(k, kit_find(k, "start"), 0, "state: running\n");
+}
+
+static void save_and_restore_web(struct kit *k)
+{
+    run_web(k);
+    kit_end(k, stop_web(k, EVF_SAVE, "save"), 0, "state: absent\n");
+    assert_int_equal(kit_command(k, EV_CMD_VM_START, "web", NULL, NULL), 0);
+}
+
+static void a_cancel_interrupts_start_stop_save_and_restore(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_add_vm(&k);
+    cancel_ends(&k, "start", NOTHING, WANT_STOPPED);
+    run_web(&k);
+    (void)stop_web(&k, 0, "stop");
+    cancel_ends(&k, "stop", RUNS, WANT_RUNNING);
+    run_web(&k);
+    (void)stop_web(&k, EVF_SAVE, "save");
+    cancel_ends(&k, "save", RUNS, WANT_RUNNING);
+    save_and_restore_web(&k);
+    cancel_ends(&k, "restore", NOTHING, WANT_SAVED);
+}
+
+static void cancel_awaits(struct kit *k, const char *action)
+{
+    cancel_op_of_web(k);
+    assert_false(kit_find(k, action)->cancelled);
+    kit_close(k);
+}
+
+/* S7, C5 */
+static void a_cancel_awaits_what_cannot_be_undone(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    run_web(&k);
+    (void)stop_web(&k, EVF_FORCE, "stop");
+    cancel_awaits(&k, "stop");
+
+    run_web(&k);
+    (void)stop_web(&k, 0, "stop");
+    state_op(k.sh->replica.st, k.answer_op)->recovery = true; /* no operator wanted it */
+    cancel_awaits(&k, "stop");
+
+    save_and_restore_web(&k);
+    state_vm(k.sh->replica.st, "web")->saved.tag = 0; /* the save's result was lost with its node */
+    cancel_awaits(&k, "restore");
+
+    run_web(&k);
+    kit_add_node(&k);
+    r = begin_migration(&k);
+    progress_note_step(&k.sh->progress, 9998, "the rest follows (post-copy): it is busy");
+    state_op(k.sh->replica.st, 9998)->cancel = true;
+    jobs_cancel(&k.sh->jobs);
+    assert_false(r->cancelled);
+    k.sh->replica.st->node[2].state = NODE_UNCLEAN;
+    jobs_cancel(&k.sh->jobs);
+    assert_true(r->cancelled);
+    kit_close(&k);
+}
+
+/* L2: an agent that repeats its figures makes no progress. */
+static void only_new_figures_are_progress(void **state)
+{
+    static const char line[] = "progress: 0.57 remaining=43 total=100";
+    struct kit_run *r;
+    struct kit k;
+    int64_t first;
+
+    (void)state;
+    run_web(&k);
+    r = stop_web(&k, EVF_SAVE, "save");
+    assert_int_equal(shell_progress_time(k.sh, k.answer_op), 0);
+    shell_run_line(k.sh, r->id, line);
+    first = shell_progress_time(k.sh, k.answer_op);
+    assert_int_equal(first, k.now);
+    kit_pass(&k, 1000);
+    shell_run_line(k.sh, r->id, line);
+    kit_pass(&k, 1000);
+    assert_int_equal(shell_progress_time(k.sh, k.answer_op), first);
+    shell_run_line(k.sh, r->id, "progress: 0.57 remaining=42 total=100");
+    assert_int_equal(shell_progress_time(k.sh, k.answer_op), k.now);
+    kit_close(&k);
+}
+
 /* Whoever has set a migration_uri gets just that; else the agent hears where the target is. */
 static void a_migration_knows_its_way(void **state)
 {
@@ -896,6 +1017,9 @@ int main(void)
         cmocka_unit_test(a_save_that_was_called_off_is_not_taken_up),
         cmocka_unit_test(a_start_knows_which_nodes_are_off),
         cmocka_unit_test(a_migration_that_is_in_vain_ends),
+        cmocka_unit_test(a_cancel_interrupts_start_stop_save_and_restore),
+        cmocka_unit_test(a_cancel_awaits_what_cannot_be_undone),
+        cmocka_unit_test(only_new_figures_are_progress),
         cmocka_unit_test(a_migration_knows_its_way),
         cmocka_unit_test(an_agent_without_a_job_is_minded),
     };

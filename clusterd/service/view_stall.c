@@ -1,0 +1,256 @@
+/* view_stall.c - operations that make no progress, and what a cancelled operation still waits for (L2). */
+#include "service/view_impl.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "core/cancel.h"
+#include "shell/progress.h"
+
+#define JOB_STALL_MS  60000  /* an agent is running */
+#define WAIT_STALL_MS 300000 /* no agent is running */
+#define SILENT_MIB_S  50     /* a saved state is synced, verified and restored without progress reports */
+#define STALLS_MAX    20     /* further ones are counted */
+
+static int64_t later(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+static const struct job *job_of(const struct state *s, const struct op *op)
+{
+    for (unsigned i = 0; i < s->jobs; i++) {
+        if (s->job[i].op == op->id) {
+            return &s->job[i];
+        }
+    }
+    return NULL;
+}
+
+static const char *node_of(const struct state *s, const struct job *j)
+{
+    const struct node *n = state_node(s, j->node);
+
+    return n != NULL ? n->name : "?";
+}
+
+static void find_deadline(void *ctx, const struct deadline *d)
+{
+    struct deadline *wanted = ctx;
+
+    if (d->kind == wanted->kind && d->id == wanted->id) {
+        wanted->ms = d->ms;
+    }
+}
+
+/* When the coordinator gives the job up: "by 12:00:00", or "within 40 s" where its start is not recorded. */
+static void latest_end(const struct state *s, const struct op *op, const struct job *j, char out[48])
+{
+    struct deadline d = {.kind = DL_JOB, .id = j->id, .ms = j->timeout_ms};
+    char at[32];
+
+    core_deadlines(s, find_deadline, &d);
+    if (op->job_ms != 0 && view_local_time(op->job_ms + d.ms, at)) {
+        (void)snprintf(out, 48, "by %s", at);
+    } else {
+        (void)snprintf(out, 48, "within %" PRIu32 " s", (d.ms + 999) / 1000);
+    }
+}
+
+/* Why `ops cancel` does not interrupt the job; NULL: it does. */
+static const char *why_awaited(const struct view *v, const struct op *op, const struct job *j)
+{
+    static const char *const why[] = {
+        [CANCEL_INTERRUPTS] = NULL,
+        [CANCEL_AWAITS_STEP] = "it cannot be undone halfway",
+        [CANCEL_AWAITS_SHUTDOWN] = "the guest was already asked to shut down",
+        [CANCEL_AWAITS_MEMORY] = "that node may have the only copy of the VM's memory",
+        [CANCEL_AWAITS_POST_COPY] = "the VM already runs on its target and needs the rest of its memory"};
+    bool post_copy = j->kind == JOB_MIGRATE && v->shell != NULL &&
+                     progress_is_post_copy(shell_progress_live(v->shell, op->id));
+
+    return why[post_copy ? CANCEL_AWAITS_POST_COPY : cancel_effect_on(v->s, j)];
+}
+
+/* ---- cancelled ---- */
+
+static unsigned open_parts(const struct state *s, const struct op *op, int64_t *last_end_ms)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < s->ops && op_row(op->kind)->subject != OF_VM; i++) {
+        if (s->op[i].parent == op->id) {
+            n += s->op[i].state < OPS_DONE;
+            *last_end_ms = later(*last_end_ms, s->op[i].ended_ms);
+        }
+    }
+    return n;
+}
+
+void view_put_cancelling(const struct view *v, const struct op *op, struct json_object *o)
+{
+    const struct job *j = op->cancel ? job_of(v->s, op) : NULL;
+    const char *why = j != NULL ? why_awaited(v, op, j) : NULL;
+    int64_t unused = 0;
+    unsigned parts = op->cancel ? open_parts(v->s, op, &unused) : 0;
+    char text[TEXT_SIZE], end[48];
+
+    if (why != NULL) {
+        latest_end(v->s, op, j, end);
+        (void)snprintf(text, sizeof text,
+                       "step '%s' on node '%s' is not interrupted, because %s; it ends %s at the latest",
+                       job_row(j->kind)->word, node_of(v->s, j), why, end);
+    } else if (j != NULL) {
+        (void)snprintf(text, sizeof text, "step '%s' on node '%s' is being interrupted%s",
+                       job_row(j->kind)->word, node_of(v->s, j),
+                       j->kind == JOB_STOP ? "; the guest may still shut down" : "");
+    } else if (parts != 0) {
+        (void)snprintf(text, sizeof text,
+                       "%u of its parts %s still in progress; clusterctl ops list shows each part", parts,
+                       parts == 1 ? "is" : "are");
+    } else {
+        return;
+    }
+    view_put_text(o, "cancelling", text);
+}
+
+/* ---- without progress ---- */
+
+/* What is the same for all operations. */
+struct scan {
+    int64_t now_ms;
+    int64_t turn_ms; /* when a queued operation last had a reason to wait for its turn */
+};
+
+static struct scan scan_begin(const struct state *s)
+{
+    struct scan scan = {0, 0};
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    scan.now_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    for (unsigned i = 0; i < s->ops; i++) {
+        scan.turn_ms = later(scan.turn_ms, s->op[i].ended_ms);
+    }
+    for (unsigned i = 0; i < s->jobs; i++) {
+        if (job_row(s->job[i].kind)->subject == OF_VM) {
+            scan.turn_ms = scan.now_ms;
+        }
+    }
+    return scan;
+}
+
+/* For so long a job may report nothing. */
+static int64_t patience_ms(const struct state *s, const struct job *j)
+{
+    const struct vm *vm = state_vm(s, j->subject);
+
+    if (j->kind == JOB_STOP && (j->flags & EVF_FORCE) == 0) {
+        return later(JOB_STALL_MS, j->timeout_ms); /* the guest has this time to shut down */
+    }
+    if (vm != NULL && (j->kind == JOB_SAVE || j->kind == JOB_RESTORE)) {
+        return JOB_STALL_MS + (int64_t)(vm->memory_mib * 1000 / SILENT_MIB_S);
+    }
+    return JOB_STALL_MS;
+}
+
+/* The time of its last progress if that is too long ago, else 0. */
+static int64_t stalled_since(const struct view *v, const struct scan *scan, const struct op *op)
+{
+    int64_t since = later(op->started_ms, op->job_ms), patience = WAIT_STALL_MS;
+    const struct job *j;
+
+    /* A drain, a fence and the addition of a node have problems of their own, with better hints. */
+    if (op->state >= OPS_DONE || since == 0 || scan->now_ms - since < JOB_STALL_MS || op->kind == OP_DRAIN ||
+        op->kind == OP_FENCE || op->kind == OP_NODE_ADD || open_parts(v->s, op, &since) != 0) {
+        return 0;
+    }
+    j = op->state == OPS_RUNNING ? job_of(v->s, op) : NULL;
+    if (j != NULL && op_row(op->kind)->subject == OF_VM) {
+        patience = patience_ms(v->s, j);
+    }
+    if (op->state == OPS_QUEUED) {
+        since = later(since, scan->turn_ms);
+    } else if (v->shell != NULL) {
+        since = later(since, shell_progress_time(v->shell, op->id));
+    }
+    return scan->now_ms - since > patience ? since : 0;
+}
+
+unsigned view_stalls(const struct view *v)
+{
+    struct scan scan = scan_begin(v->s);
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < v->s->ops && v->quorate; i++) {
+        n += stalled_since(v, &scan, &v->s->op[i]) != 0;
+    }
+    return n;
+}
+
+/* ": step 'restore' on node 'node2' …", ": it waits: …", or "". */
+static void describe_stall(const struct view *v, const struct op *op, const struct job *j,
+                           char out[TEXT_SIZE])
+{
+    const struct vm *vm = op_row(op->kind)->subject == OF_VM ? state_vm(v->s, op->subject) : NULL;
+    char end[48];
+
+    out[0] = '\0';
+    if (j != NULL && job_row(j->kind)->time == TIME_COPY) { /* its deadline is days away */
+        (void)snprintf(out, TEXT_SIZE, ": step '%s' on node '%s' copies nothing", job_row(j->kind)->word,
+                       node_of(v->s, j));
+    } else if (j != NULL) {
+        latest_end(v->s, op, j, end);
+        (void)snprintf(out, TEXT_SIZE, ": step '%s' on node '%s' has not finished; it ends %s at the latest",
+                       job_row(j->kind)->word, node_of(v->s, j), end);
+    } else if (vm != NULL) {
+        struct waits *waits = core_waits_new(v->s, &v->world);
+        const char *why = core_waits_of(waits, vm);
+
+        (void)snprintf(out, TEXT_SIZE, "%s%s", why[0] != '\0' ? ": " : "", why);
+        core_waits_free(waits);
+    }
+}
+
+static void stall_problem(const struct view *v, const struct op *op, int64_t since_ms,
+                          struct json_object *list)
+{
+    const struct job *j = job_of(v->s, op);
+    const struct node *n = state_node(v->s, op->node);
+    const char *about = op->subject[0] != '\0' ? op->subject : n != NULL ? n->name : v->cluster;
+    char since[32] = "?", detail[TEXT_SIZE], check[NAME_SIZE + 64] = "", cancel[80] = "", hint[TEXT_SIZE];
+
+    (void)view_local_time(since_ms, since);
+    describe_stall(v, op, j, detail);
+    if (j != NULL) {
+        (void)snprintf(check, sizeof check, "check libvirtd and the storage on node '%s'", node_of(v->s, j));
+    } else {
+        (void)snprintf(check, sizeof check, "clusterctl events shows its last steps");
+    }
+    if (!op->cancel && op->kind != OP_NODE_REMOVE && (j == NULL || why_awaited(v, op, j) == NULL)) {
+        (void)snprintf(cancel, sizeof cancel, "; to cancel it: clusterctl ops cancel %" PRIu64, op->id);
+    }
+    (void)snprintf(hint, sizeof hint, "%s%s", check, cancel);
+    view_put_problem(list, about, hint, "operation %" PRIu64 " (%s '%s') has made no progress since %s%s",
+                     op->id, op_row(op->kind)->word, about, since, detail);
+}
+
+/* Without a quorum no operation continues, which is a problem of its own. */
+void view_stall_problems(const struct view *v, struct json_object *list)
+{
+    struct scan scan = scan_begin(v->s);
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < v->s->ops && v->quorate; i++) {
+        int64_t since = stalled_since(v, &scan, &v->s->op[i]);
+
+        if (since != 0 && n++ < STALLS_MAX) {
+            stall_problem(v, &v->s->op[i], since, list);
+        }
+    }
+    if (n > STALLS_MAX) {
+        view_put_problem(list, v->cluster, "clusterctl ops list", "%u more operations make no progress",
+                         n - STALLS_MAX);
+    }
+}
