@@ -41,9 +41,7 @@ tests_agents_test_channel_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(VIRT_CFLAGS)
 tests_agents_test_channel_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 
 agent_fuzzers = tests/agents/fuzz_state tests/agents/fuzz_kept tests/agents/fuzz_qemu tests/agents/fuzz_drbd \
-	tests/agents/fuzz_growing tests/agents/fuzz_volume_id
-	tests/agents/fuzz_rbd_lock \
-	tests/agents/fuzz_growing
+	tests/agents/fuzz_growing tests/agents/fuzz_volume_id tests/agents/fuzz_rbd_lock
 noinst_PROGRAMS += $(agent_fuzzers)
 EXTRA_DIST += tests/agents/run tests/agents/corpus tests/agents/hosts.py \
 	tests/agents/t_contract.py \
