@@ -21,6 +21,7 @@
 #include "luns.h"
 #include "lvm.h"
 #include "ocf.h"
+#include "volume_verify.h"
 
 #define GROUPS      "/run/clusterd/groups"
 #define BLOCK       4096
@@ -168,7 +169,12 @@ void device_volume_forget(const char *source)
 static int look_at_group(const struct lvm_group *g)
 {
     const char *end = (const char *)g->disks.data + g->disks.len;
+    char id[sizeof g->uuid + 16];
 
+    (void)snprintf(id, sizeof id, "LVM group %s", g->uuid);
+    if (g->uuid[0] != '\0' && verify_storage_id(id) != OCF_SUCCESS) {
+        return OCF_ERR_INSTALLED;
+    }
     for (const char *disk = (const char *)g->disks.data; disk < end; disk += strlen(disk) + 1) {
         look_at(disk, 0);
     }

@@ -63,7 +63,7 @@ static int report(const char *program, const char *fields, const char *about, st
 int lvm_group_read(const char *name, struct lvm_group *out, struct err *e)
 {
     struct buf rows = BUF_INIT;
-    int rc = report("vgs", "vg_size,vg_free,autoactivation,pv_name", name, &rows, e);
+    int rc = report("vgs", "vg_size,vg_free,autoactivation,pv_name,vg_uuid", name, &rows, e);
     char *text = (char *)rows.data, *row;
 
     *out = (struct lvm_group){.disks = BUF_INIT};
@@ -75,6 +75,7 @@ int lvm_group_read(const char *name, struct lvm_group *out, struct err *e)
         out->by_itself = *field(&row) != '\0';
         disk = field(&row);
         buf_raw(&out->disks, disk, strlen(disk) + 1);
+        (void)snprintf(out->uuid, sizeof out->uuid, "%s", field(&row));
     }
     buf_fini(&rows);
     if (rc == RC_OK && out->disks.len == 0) {

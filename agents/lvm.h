@@ -16,6 +16,7 @@
 
 struct lvm_group {
     uint64_t size_bytes, free_bytes;
+    char uuid[40];
     bool by_itself;   /* each host activates its volumes as it boots */
     struct buf disks; /* the paths of those that it lies on, each with its NUL; owned */
 };

@@ -73,7 +73,7 @@ int verify_storage_id(const char *id)
 {
     const char *known = ocf_get("storage_id");
 
-    if (!is_enabled() || *id == '\0') {
+    if (!is_enabled()) {
         return OCF_SUCCESS;
     }
     if (*known != '\0' && strcmp(id, known) != 0) {

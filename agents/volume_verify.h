@@ -9,7 +9,7 @@
 
 /* Fails, and prints `different: yes`, if the storage is a copy or belongs to another cluster. */
 int verify_storage(const char *root);
-/* The same for storage without files, which reports this id; "" if it has none. */
+/* The same for storage without files, which reports this id. */
 int verify_storage_id(const char *id);
 /* A start has succeeded. bound: the root is a bind mount that the start has made or checked. */
 void verify_started(const char *root, bool bound);
