@@ -5,6 +5,7 @@
 
 #include "common/ipc.h"
 #include "common/json.h"
+#include "service/view_secret.h"
 
 #define DEPTH_MAX 8 /* of nested JSON; ours needs 4 */
 
@@ -216,6 +217,9 @@ static int carry_out(struct call *c, struct json_object *request, uint64_t reque
     }
     event_init(&c->event, handler->kind);
     rc = handler->run(c, result);
+    if (rc == 0 && c->view.read_only) {
+        view_mask_secrets(&c->view, *result, arg_text(c, "search"));
+    }
     if (rc == 0 && handler->kind != EV_NONE) {
         rc = send_event(c, request_id);
         rc = rc != 0 ? rc : REQUEST_DEFERRED;

@@ -1,6 +1,5 @@
 /* serve_ops.c - operations, and the audit trail. */
 #include "service/handler.h"
-#include "service/view_secret.h"
 
 #include <inttypes.h>
 
@@ -75,9 +74,6 @@ static int q_events(struct call *c, struct json_object **result)
         f.before_index == 0 && json_object_array_length(list) == 0) {
         json_object_put(list);
         return refuse_unknown_node(c, f.node);
-    }
-    if (c->view.read_only) {
-        view_mask_events(&c->view, list, f.search);
     }
     *result = answer_wrap("events", list);
     (void)json_object_object_add(*result, "more", more != 0 ? json_object_new_int64((int64_t)more) : NULL);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/json.h"
 #include "common/secret.h"
 
 static void collect(const struct state *s, struct buf *list)
@@ -27,56 +28,86 @@ static void collect(const struct state *s, struct buf *list)
     }
 }
 
-static const char *member(struct json_object *event, const char *key)
+static const char *member(struct json_object *o, const char *key)
 {
-    const char *text = json_object_get_string(json_object_object_get(event, key));
+    const char *text = json_object_get_string(json_object_object_get(o, key));
 
     return text != NULL ? text : "";
 }
 
-/* An agent's output follows the first colon of a text about a failure. The rest is clusterd's own wording,
- * in which a mask would give a secret away. True: the member has changed. */
-static bool mask_member(struct json_object *event, const char *key, const struct buf *list)
+/* An agent's output is an error, or follows the first colon of another message. The rest is clusterd's own
+ * wording, in which a mask would give a secret away. True: the member has changed. */
+static bool mask_member(struct json_object *o, const char *key, const struct buf *list)
 {
-    char text[sizeof(struct history_row)], *output;
+    char text[1024], *output;
 
-    (void)snprintf(text, sizeof text, "%s", member(event, key));
+    if ((size_t)snprintf(text, sizeof text, "%s", member(o, key)) >= sizeof text) {
+        return false; /* a document: no recorded message is this long */
+    }
     secret_mask_command(text, sizeof text);
-    output = member(event, "vm")[0] == '\0' ? strstr(text, ": ") : NULL;
-    if (output != NULL) {
+    output = strcmp(key, "error") == 0 ? text : strstr(text, ": ");
+    if (output != NULL && member(o, "vm")[0] == '\0') {
         secret_scrub(list, output, sizeof text - (size_t)(output - text));
     }
-    if (strcmp(text, member(event, key)) == 0) {
+    if (strcmp(text, member(o, key)) == 0) {
         return false;
     }
-    (void)json_object_object_add(event, key, json_object_new_string(text));
+    (void)json_object_object_add(o, key, json_object_new_string(text));
     return true;
 }
 
-static bool matches(struct json_object *event, const char *search)
+static bool matches(struct json_object *o, const char *search)
 {
     static const char *const keys[] = {"kind", "node", "vm", "text", "why"};
     bool found = false;
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        found = found || strcasestr(member(event, keys[i]), search) != NULL;
+        found = found || strcasestr(member(o, keys[i]), search) != NULL;
     }
     return found;
 }
 
-void view_mask_events(const struct view *v, struct json_object *events, const char *search)
+static bool mask_messages(struct json_object *o, const struct buf *list)
+{
+    static const char *const keys[] = {"text", "why", "error", "waits"};
+    bool changed = false;
+
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        if (json_object_is_type(json_object_object_get(o, keys[i]), json_type_string)) {
+            changed = mask_member(o, keys[i], list) || changed;
+        }
+    }
+    return changed;
+}
+
+/* False: the value is to be removed from its list. The agents of VMs get no secrets, and VMs are many. */
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as our own answers */
+static bool mask_all(struct json_object *value, const struct buf *list, const char *search)
+{
+    if (json_object_is_type(value, json_type_array)) {
+        for (size_t i = json_object_array_length(value); i-- > 0;) {
+            if (!mask_all(json_object_array_get_idx(value, i), list, search)) {
+                (void)json_object_array_del_idx(value, i, 1);
+            }
+        }
+    }
+    if (!json_object_is_type(value, json_type_object)) {
+        return true;
+    }
+    JSON_EACH(value, it)
+    {
+        if (strcmp(json_object_iter_peek_name(&it), "vms") != 0) {
+            (void)mask_all(json_object_iter_peek_value(&it), list, search);
+        }
+    }
+    return !mask_messages(value, list) || search == NULL || matches(value, search);
+}
+
+void view_mask_secrets(const struct view *v, struct json_object *answer, const char *search)
 {
     struct buf list = BUF_INIT;
 
     collect(v->s, &list);
-    for (size_t i = json_object_array_length(events); i-- > 0;) {
-        struct json_object *event = json_object_array_get_idx(events, i);
-        bool changed = mask_member(event, "text", &list);
-
-        changed = mask_member(event, "why", &list) || changed;
-        if (changed && search != NULL && !matches(event, search)) {
-            (void)json_object_array_del_idx(events, i, 1);
-        }
-    }
+    (void)mask_all(answer, &list, search);
     buf_fini(&list);
 }

@@ -123,13 +123,19 @@ static void rows_of_older_versions_are_masked_when_read(void **state)
     (void)state;
     s.fence = devices;
     s.fences = 1;
-    view_mask_events(&v, events, "JOB");
+    view_mask_secrets(&v, events, "JOB");
     assert_string_equal(text_of(events, 0, "text"), "status failed (1): Unable to run ipmitool -P ********");
     assert_string_equal(text_of(events, 1, "why"), "alert-add a program=/p recipient=********");
     json_object_put(events);
 
+    events = json_tokener_parse("{'operations': [{'error': 'ipmitool -P abc123', 'why': null}]}");
+    view_mask_secrets(&v, events, NULL);
+    assert_string_equal(text_of(json_object_object_get(events, "operations"), 0, "error"),
+                        "ipmitool -P ********");
+    json_object_put(events);
+
     events = json_tokener_parse(rows);
-    view_mask_events(&v, events, "abc");
+    view_mask_secrets(&v, events, "abc");
     assert_int_equal(json_object_array_length(events), 0);
     json_object_put(events);
 }
