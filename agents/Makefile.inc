@@ -12,6 +12,7 @@ libagents_a_SOURCES = \
 	agents/bounded.c agents/bounded.h \
 	agents/cause.c agents/cause.h \
 	agents/carriers.c agents/carriers.h \
+	agents/image_set.c agents/image_set.h \
 	agents/ceph.c agents/ceph.h \
 	agents/chain.c agents/chain.h \
 	agents/channel.c agents/channel.h \
@@ -91,6 +92,7 @@ agents_VirtualMachine_SOURCES = agents/VirtualMachine.c \
 	agents/mirror_disks.c \
 	agents/mirror_files.c \
 	agents/mirror_watch.c \
+	agents/images.c agents/images.h \
 	agents/needs.c \
 	agents/rbd_lock.c agents/rbd_lock.h \
 	agents/reach.c agents/reach.h \

@@ -1,6 +1,7 @@
 /* VirtualMachine: one libvirt domain as an OCF resource. The tables; the actions are in run, look, save,
  * migrate, … */
 #include "firmware.h"
+#include "images.h"
 #include "ocf.h"
 #include "reach.h"
 #include "vm.h"
@@ -86,6 +87,15 @@ static const struct ocf_param params[] = {
      "cards, and not only of disks that have moved."},
     {"files", OCF_STRING, "", false, false, "checksum of what the VM takes from this host",
      "As `needs` has said it: a start is refused when it is another one now. Unset: that is not looked at."},
+    {"images", OCF_STRING, "", false, false, "path of the record of the VM's image files",
+     "The files that the VM last ran on, as an earlier action has printed them, and disks of other VMs."},
+    {"image_check", OCF_STRING, "", false, false, "how to check the VM's image files",
+     "For start and restore: start, first (ignore overlays that no VM uses) or confirmed (only record the "
+     "files). For stop and save: guard (refuse if only the running VM still has an image). For images: "
+     "running, "
+     "stopped, watch or add. Unset: nothing is checked."},
+    {"images_sealed", OCF_BOOLEAN, "0", false, false, "the record has the final times of the files",
+     "The VM has not run since the record was made, so a file with another time was modified."},
     {"paths", OCF_STRING, NULL, false, false, "path of a list of files",
      "Path of a file that has one path a line. For mirror, settle and copy: a file of the VM that moves, and "
      "the one that "
@@ -159,12 +169,12 @@ static const struct ocf_param params[] = {
 
 static const struct ocf_action actions[] = {
     {"start", 60, 0, run_start, NULL},
-    {"stop", 120, 0, run_stop, NULL},
+    {"stop", 120, 0, images_stop, NULL},
     {"monitor", 30, 10, look_monitor, NULL},
     {"migrate_to", 600, 0, migrate_to, NULL},
     {"migrate_from", 60, 0, migrate_from, NULL},
     {"validate-all", 30, 0, validate_all, NULL},
-    {"save", 600, 0, save_save,
+    {"save", 600, 0, images_save,
      "writes the memory to state_file and ends the VM; a failure leaves it running. Refused where the memory "
      "would fill the volume, which would pause all VMs there."},
     {"restore", 600, 0, save_restore,
@@ -203,6 +213,8 @@ static const struct ocf_action actions[] = {
     {"needs", 600, 0, run_needs,
      "tells what the VM takes from this host: files on no shared volume, with a checksum, and what is "
      "missing."},
+    {"images", 20, 0, images_run,
+     "compares the VM's image files with the record in `images`, and prints the new record."},
     {"sync", 20, 0, run_sync,
      "after a VM's end: has what it wrote through this host's page cache written to its volumes."},
     {"dump", 10, 0, run_dump,

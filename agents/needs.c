@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "common/rc.h"
+#include "images.h"
 #include "ocf.h"
 #include "places.h"
 #include "secrets.h"
@@ -79,7 +80,7 @@ static int still_so(const struct places *p)
     return OCF_SUCCESS;
 }
 
-int vm_check_needs(void)
+static int check_needs(void)
 {
     struct err e = ERR_INIT;
     struct domain_needs needs;
@@ -92,7 +93,14 @@ int vm_check_needs(void)
     rc = domain_needs(&vm.domain, &needs);
     rc = rc != RC_OK ? err_set(&e, rc, "out of memory") : look(&needs, 0, &p, &e);
     domain_needs_fini(&needs);
-    rc = rc == RC_OK ? still_so(&p) : ocf_fail_err(OCF_ERR_GENERIC, &e);
+    return rc == RC_OK ? still_so(&p) : ocf_fail_err(OCF_ERR_GENERIC, &e);
+}
+
+int vm_check_needs(void)
+{
+    int rc = check_needs();
+
+    rc = rc == OCF_SUCCESS ? images_check_start() : rc;
     if (rc != OCF_SUCCESS) {
         ocf_say("begun: no");
     }

@@ -69,6 +69,7 @@ libcli_a_SOURCES = \
 	cli/metrics.c cli/metrics.h \
 	cli/nearest.c \
 	cli/order.c cli/order.h \
+	cli/images.c cli/images.h \
 	cli/outcome.c cli/outcome.h \
 	cli/output.c cli/output.h cli/output_table.c cli/output_text.c cli/output_xml.c \
 	cli/plan_text.c cli/plan_text.h \

@@ -3,6 +3,7 @@
 #include "client.h"
 #include "config_diff.h"
 #include "config_model.h"
+#include "images.h"
 #include "import/import.h"
 #include "output.h"
 #include "query.h"
@@ -217,6 +218,11 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
     if (rc == 0) {
         diff_make(d, now, wanted, states);
     }
+    for (unsigned i = 0; i < d->n; i++) {
+        if (d->v[i].command != NULL && strcmp(d->v[i].command, "vm add") == 0) {
+            d->v[i].stale = images_objections(c, d->v[i].args);
+        }
+    }
     json_object_put(now);
     json_object_put(wanted);
     json_object_put(states);
@@ -236,6 +242,9 @@ static void print_change(const struct change *x)
     for (size_t i = 0; i < out_length(x->adapted); i++) {
         printf("    %s\n", out_clean(json_object_get_string(json_object_array_get_idx(x->adapted, i))));
     }
+    for (size_t i = 0; i < out_length(x->stale); i++) {
+        printf("    warning: %s\n", json_object_get_string(json_object_array_get_idx(x->stale, i)));
+    }
     if (x->refusal[0] != '\0') {
         printf("    cannot be done: %s\n", x->refusal);
     }
@@ -252,6 +261,9 @@ static struct json_object *changes_document(const struct changes *d)
 
         if (d->v[i].adapted != NULL) {
             (void)json_object_object_add(o, "adapted", json_object_get(d->v[i].adapted));
+        }
+        if (out_length(d->v[i].stale) > 0) {
+            (void)json_object_object_add(o, "warnings", json_object_get(d->v[i].stale));
         }
         (void)json_object_array_add(list, o);
     }
@@ -335,6 +347,17 @@ static int confirm_removals(struct cli *c, const struct changes *d)
     return rc;
 }
 
+/* Before the first change, and before the removals: without a terminal only the first question is shown. */
+static int confirm_images(struct cli *c, const struct changes *d)
+{
+    int rc = 0;
+
+    for (unsigned i = 0; i < d->n && rc == 0 && !c->yes; i++) { /* with --yes each change prints them */
+        rc = images_confirm(c, d->v[i].name, d->v[i].stale);
+    }
+    return rc;
+}
+
 static int apply(struct cli *c, struct changes *d)
 {
     struct batch b;
@@ -369,6 +392,7 @@ static int run_apply(struct cli *c)
         print_diff(c, &d);
     } else if (rc == 0) {
         rc = check_possible(c, &d);
+        rc = rc != 0 ? rc : confirm_images(c, &d);
         rc = rc != 0 ? rc : confirm_removals(c, &d);
         rc = rc != 0 ? rc : apply(c, &d);
     }

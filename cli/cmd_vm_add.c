@@ -2,6 +2,7 @@
 #include "cli.h"
 #include "client.h"
 #include "config_model.h"
+#include "images.h"
 #include "install.h"
 #include "libvirt.h"
 #include "output.h"
@@ -280,6 +281,16 @@ static int read_domain(struct cli *c, struct addition *a)
     return a->xml != NULL ? 0 : RC_BAD_INPUT;
 }
 
+/* D10: one that runs already, or brings its disks along, has no older image to start from. */
+static int confirm_images(struct cli *c, const struct addition *a, struct json_object *args)
+{
+    struct json_object *reasons = a->runs || arrives(c) || a->seen.n > 0 ? NULL : images_objections(c, args);
+    int rc = images_confirm(c, a->name, reasons);
+
+    json_object_put(reasons);
+    return rc;
+}
+
 static int run_add(struct cli *c)
 {
     struct addition *a = calloc(1, sizeof *a);
@@ -301,6 +312,7 @@ static int run_add(struct cli *c)
         }
         args = add_args(c, a);
         rc = add_arrival(c, args);
+        rc = rc != 0 || !is_xml ? rc : confirm_images(c, a, args);
         if (rc != 0) {
             json_object_put(args);
         } else {

@@ -3,13 +3,13 @@
 #include "client.h"
 #include "config_model.h"
 #include "editor.h"
+#include "images.h"
 #include "output.h"
 #include "query.h"
 #include "read_file.h"
 #include "wait.h"
 
 #include "common/hash.h"
-#include "domain/adapt.h"
 #include "domain/admit.h"
 #include "domain/change.h"
 
@@ -184,44 +184,12 @@ static int run_set(struct cli *c)
 
 /* ---- vm edit ---- */
 
-/* An image below a volume's source is the one that the cluster names by the volume's own path. */
-static int name_images(struct cli *c, struct domain *d)
-{
-    struct json_object *result = NULL, *all;
-    struct domain_volume *volume;
-    struct buf said = {.len = 0};
-    int rc = query_get(c, "volume list", NULL, &result, "list the volumes");
-    unsigned n;
-
-    if (rc != 0) {
-        return rc;
-    }
-    all = out_get(result, "volumes");
-    n = (unsigned)out_length(all);
-    volume = calloc((size_t)n + 1, sizeof *volume);
-    if (volume == NULL) {
-        abort();
-    }
-    for (unsigned i = 0; i < n; i++) {
-        struct json_object *v = json_object_array_get_idx(all, i);
-        const char *type = out_text(v, "type");
-
-        volume[i] = (struct domain_volume){out_text(v, "name"), out_text(v, "source"),
-                                           strcmp(type, "device") == 0 || strcmp(type, "network") == 0};
-    }
-    adapt_paths(d, VOLUME_DIR, volume, n, &said);
-    buf_fini(&said);
-    free(volume);
-    json_object_put(result);
-    return 0;
-}
-
 /* S7: the old image of a disk lacks what was written since; two that were mixed up lack more. */
 static int confirm_images(struct cli *c, const char *was, const char *is)
 {
     struct domain_changes *all;
     struct domain a, b;
-    int rc = compare(was, is, &a, &b, &all) && all->n > 0 ? name_images(c, &b) : 0;
+    int rc = compare(was, is, &a, &b, &all) && all->n > 0 ? images_name(c, &b) : 0;
 
     for (unsigned i = 0; i < all->n && rc == 0; i++) {
         const struct domain_change *v = &all->v[i];

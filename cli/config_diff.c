@@ -41,6 +41,7 @@ void diff_fini(struct changes *d)
     for (unsigned i = 0; i < d->n; i++) {
         json_object_put(d->v[i].args);
         json_object_put(d->v[i].adapted);
+        json_object_put(d->v[i].stale);
     }
     free(d->v);
     memset(d, 0, sizeof *d);

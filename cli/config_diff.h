@@ -16,6 +16,7 @@ struct change {
     struct json_object *args;    /* owned */
     struct json_object *adapted; /* owned; what a domain XML is changed in when it is added; NULL: nothing */
     char refusal[512];
+    struct json_object *stale; /* owned; why the disks of a VM are not its newest state (D10); may be NULL */
 };
 
 struct changes {

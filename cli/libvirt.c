@@ -241,3 +241,55 @@ bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const cha
     }
     return status == 0;
 }
+
+/* The agent gets a text as the path of a file, in that variable. Returns the file's descriptor, or -1. */
+static int give_text(const char *variable, const char *text)
+{
+    int fd = memfd_create(variable, 0);
+    char path[40];
+
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    if (fd >= 0 &&
+        (write(fd, text, strlen(text)) != (ssize_t)strlen(text) || setenv(variable, path, 1) != 0)) {
+        (void)close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+char *libvirt_check_images(struct cli *c, const char *xml, const char *images, bool sealed)
+{
+    int fd[] = {memfd_create("reason", MFD_CLOEXEC), give_text("OCF_RESKEY_config", xml),
+                give_text("OCF_RESKEY_images", images != NULL ? images : ""), -1};
+    struct json_object *how = NULL;
+    struct err e = ERR_INIT;
+    char *text = NULL;
+    int status = -1;
+    pid_t pid = 0;
+    size_t len = 0;
+
+    if (fd[0] >= 0 && fd[1] >= 0 && fd[2] >= 0 &&
+        client_call(c, "node libvirt", client_args("node", NULL, NULL), &how, &e) == 0 &&
+        setenv("OCF_RESKEY_image_check", "add", 1) == 0 &&
+        setenv("OCF_RESKEY_images_sealed", sealed ? "1" : "0", 1) == 0 &&
+        setenv("OCF_RESKEY_CRM_meta_timeout", DEADLINE_MS, 1) == 0 &&
+        run_agent(out_text(how, "agent"), "images", fd[0], &fd[3], &pid) == 0) {
+        text = read_all(fd[3], KEPT_MAX, &len);
+        (void)close(fd[3]); /* one that has more to say exits because of that */
+        fd[3] = -1;
+        (void)waitpid(pid, &status, 0);
+    }
+    for (size_t i = 0; i < sizeof fd / sizeof *fd; i++) {
+        if (fd[i] >= 0) {
+            (void)close(fd[i]);
+        }
+    }
+    (void)unsetenv("OCF_RESKEY_config");
+    (void)unsetenv("OCF_RESKEY_images");
+    json_object_put(how);
+    if (status != 0) {
+        free(text);
+        return NULL;
+    }
+    return text;
+}

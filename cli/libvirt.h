@@ -26,5 +26,8 @@ int libvirt_dump(struct cli *c, const char *node, const char *vm, size_t max, ch
  */
 bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const char *disks, char host[40],
                      char **kept);
+/* Has the agent check the image files of a domain against a list (common/image_list.h). Returns what it has
+ * printed, owned by the caller; NULL: it has failed. */
+char *libvirt_check_images(struct cli *c, const char *xml, const char *images, bool sealed);
 
 #endif

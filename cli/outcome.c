@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/image_list.h"
 #include "output.h"
 #include "progress.h"
 
@@ -31,6 +32,12 @@ void outcome_error(struct batch *b, const char *name, const struct err *err)
     (void)json_object_array_add(b->errors, e);
 }
 
+bool outcome_needs_confirmation(struct json_object *op)
+{
+    return strcmp(out_text(op, "kind"), "start") == 0 && strcmp(out_text(op, "state"), "failed") == 0 &&
+           image_needs_confirmation(out_text(op, "error"));
+}
+
 void outcome_judge(struct batch *b)
 {
     for (size_t i = 0; i < json_object_array_length(b->ops); i++) {
@@ -43,7 +50,11 @@ void outcome_judge(struct batch *b)
         }
         (void)err_set(&err, RC_FAILED, "%s",
                       out_is_null(op, "error") ? out_text(op, "state") : out_text(op, "error"));
-        if (!out_is_null(op, "vm")) {
+        if (outcome_needs_confirmation(op)) {
+            err.rc = RC_REFUSED;
+            err_hint(&err, "to start from this image anyway: clusterctl --yes vm start %s",
+                     out_text(op, "vm"));
+        } else if (!out_is_null(op, "vm")) {
             err_hint(&err, "clusterctl explain vm %s", out_text(op, "vm"));
         } else if (!out_is_null(op, "node")) {
             err_hint(&err, "clusterctl explain node %s", out_text(op, "node"));

@@ -16,5 +16,7 @@ void outcome_begun(struct batch *b);
 void outcome_print(struct batch *b, bool several, struct json_object *extra);
 /* What still runs, as "911 912"; "--all" when there are too many to type. */
 void outcome_running(struct batch *b, char *out, size_t size);
+/* D10: it is a start that was refused because of an image, which an operator can confirm. */
+bool outcome_needs_confirmation(struct json_object *op);
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "client.h"
 #include "common/json.h"
@@ -375,6 +376,36 @@ static int watch(struct watch *w)
     }
 }
 
+/* D10: asks about each start that was refused because of an image, and repeats it. True: one was repeated. */
+static bool confirm_starts(struct batch *b)
+{
+    bool asks = b->c->yes || (!b->quiet && isatty(STDIN_FILENO) && isatty(STDERR_FILENO)), again = false;
+
+    for (size_t i = 0; asks && !interrupted && i < json_object_array_length(b->ops); i++) {
+        struct json_object *op = json_object_array_get_idx(b->ops, i), *args, *result = NULL;
+        struct err err = ERR_INIT;
+
+        if (!outcome_needs_confirmation(op) ||
+            cli_confirm(b->c, "VM '%s': %s.", out_text(op, "vm"), out_text(op, "error")) != 0) {
+            continue;
+        }
+        args = client_args("vm", out_text(op, "vm"), "node", json_object_get_string(out_get(op, "to")), NULL);
+        (void)json_object_object_add(args, "confirm_images", json_object_new_boolean(true));
+        (void)json_object_object_add(args, "use_spare", json_object_new_boolean(true)); /* it had a place */
+        if (b->c->yes) {
+            cli_note(b->c, "warning: VM '%s': %s", out_text(op, "vm"), out_text(op, "error"));
+        }
+        if (client_call(b->c, "vm start", args, &result, &err) == 0) {
+            (void)json_object_array_put_idx(b->ops, i, json_object_get(out_get(result, "operation")));
+            again = true;
+        } else {
+            outcome_error(b, out_text(op, "vm"), &err);
+        }
+        json_object_put(result);
+    }
+    return again;
+}
+
 int batch_finish(struct batch *b, bool several, struct json_object *extra)
 {
     struct watch *w = b->watch;
@@ -387,7 +418,9 @@ int batch_finish(struct batch *b, bool several, struct json_object *extra)
             (void)detached(w, "interrupted");
         }
     } else if (json_object_array_length(b->ops) > 0 || out_length(b->later) > 0 || b->cut) {
-        (void)watch(w);
+        if (watch(w) == 0 && confirm_starts(b)) {
+            (void)watch(w);
+        }
         outcome_judge(b);
     }
     if (b->quiet) {

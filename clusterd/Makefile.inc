@@ -8,6 +8,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/net_disk.c clusterd/common/net_disk.h \
 	clusterd/common/rate.c clusterd/common/rate.h \
 	clusterd/common/rate_hours.c clusterd/common/rate_hours.h \
+	clusterd/common/image_list.c clusterd/common/image_list.h \
 	clusterd/common/guest_address.c clusterd/common/guest_address.h \
 	clusterd/common/ocf_agents.c clusterd/common/ocf_agents.h \
 	clusterd/common/secret.c clusterd/common/secret.h \

@@ -13,5 +13,7 @@
 
 /* As source_open(), by the VM's definition. source_close() in any case: its QEMU ends with the connection. */
 int rest_open(struct source *s, const char *definition, const char *only, const char *folder, struct err *e);
+/* For source_close(): stops that QEMU, and gives the images their modification times back. */
+void rest_close(struct source *s);
 
 #endif

@@ -9,6 +9,7 @@
 
 #include "common/buf.h"
 #include "common/rc.h"
+#include "replica/rest.h"
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
 #include "files.h"
@@ -198,6 +199,7 @@ void source_close(struct source *s)
     if (s->conn != NULL) {
         (void)virConnectClose(s->conn);
     }
+    rest_close(s);
     if (s->keeper != NULL) {
         (void)virConnectClose(s->keeper);
     }

@@ -16,6 +16,7 @@ struct source {
     char *xml;            /* its definition; owned */
     bool agent;           /* the guest has one that answers */
     virConnectPtr keeper; /* rest.h: its QEMU ends with this; else NULL */
+    struct rest *rest;    /* rest.h: what rest_close() needs; owned */
 };
 
 /*

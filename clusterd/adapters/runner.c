@@ -227,6 +227,18 @@ static void build_ocf(struct run *run, const struct run_spec *spec)
         add_ocf_param(env, "paths", path ? path : "");
         g_free(path);
     }
+    if (spec->xml_uuid && spec->images && !run->refused) {
+        /* A look may run beside a job of the same VM. */
+        char *path = write_document(run->r, spec->xml_uuid,
+                                    strcmp(spec->action, "images") == 0 ? ".look.images" : ".images",
+                                    spec->images, &run->refused);
+
+        if (strcmp(spec->action, "stop") == 0) {
+            g_clear_pointer(&run->refused, g_free); /* a full /run keeps no VM from stopping */
+        }
+        add_ocf_param(env, "images", path ? path : "");
+        g_free(path);
+    }
     if (spec->is_told && !run->refused) {
         add_told(run, spec);
     }

@@ -220,6 +220,7 @@ static const struct command vm[] = {
              {.option = "start", .key = "start", .help = "start it at once"},
              {.key = "from_uri", .type = ARG_TEXT}, /* from --from */
              {.key = "saved", .type = ARG_NUMBER}, /* its memory has come along from another site */
+             {.key = "images", .type = ARG_TEXT}, /* overlays that the operator has confirmed */
              {.key = "install", .type = ARG_FLAG}, /* from a file of virt-install's that has both documents */
              /* from --priority and --host-cache: */
              {.key = "set", .type = ARG_SETTINGS}}},
@@ -254,8 +255,11 @@ static const struct command vm[] = {
              {.option = "force", .help = "take it away from whoever has it open"}}},
     {.name = "vm start",
      .summary = "start VMs; a saved one goes on from where it was",
+     .details = "Asks first if a disk is not the VM's newest state: its file was replaced or modified while the VM "
+                "was off, or it is the backing file of a newer image or of another VM's disk.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
              {.option = "all", .help = "all that are off"},
+             {.key = "confirm_images", .type = ARG_FLAG}, /* the answer to that question */
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
               .help = "on this node (default: the best one)"},
              {.option = "use-spare", .key = "use_spare",
@@ -270,7 +274,7 @@ static const struct command vm[] = {
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
              {.option = "all", .help = "all that run or are to run; those that are busy once they are not"},
              {.option = "force", .key = "force",
-              .help = "switch off at once; also discards a saved state. Asks first"},
+              .help = "switch off at once; also discards a saved state, and the last copy of a deleted image. Asks first"},
              {.option = "save", .key = "save",
               .help = "save the memory to the shared volume; the next start goes on from there"}}},
     {.name = "vm reset",
@@ -980,6 +984,7 @@ const struct command command_requests[] = {
              {.key = "request", .type = ARG_FILE, .needed = IN_REQUEST}}}, /* agents/host/host.h */
     {.name = "quorum life"}, /* `life` of agents/host/host.h */
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
+    {.name = "vm images", .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}}}, /* cli/images.h */
     {.name = "node drain plan", .look = true,
      .arg = {{.key = "nodes", .type = ARG_NODES, .needed = IN_REQUEST},
              {.key = "by_ms", .type = ARG_DURATION},

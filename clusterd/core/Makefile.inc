@@ -10,6 +10,8 @@ libcore_a_SOURCES = \
 	clusterd/core/apply_exclusive.c \
 	clusterd/core/apply_fence.c \
 	clusterd/core/apply_guest.c \
+	clusterd/core/codec_images.c \
+	clusterd/core/images.c clusterd/core/images.h \
 	clusterd/core/apply_inventory.c \
 	clusterd/core/apply_job.c clusterd/core/apply_lost_path.c \
 	clusterd/core/apply_member.c \

@@ -1,6 +1,7 @@
 #include "core/alert.h"
 #include "core/certificate.h"
 #include "core/fence_verify.h"
+#include "core/images.h"
 #include "core/losses.h"
 #include "core/processor.h"
 #include "core/network.h"
@@ -241,6 +242,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_CMD_VM_EDIT] = REACH_SUBJECT,
     [EV_VM_ENDED] = REACH_SUBJECT,
     [EV_VM_HOST] = REACH_SUBJECT,
+    [EV_VM_IMAGES] = REACH_SUBJECT,
     [EV_VM_SNAPSHOTS] = REACH_NAMED,
     [EV_VM_STEP] = REACH_NAMED,
     [EV_CMD_VM_STORAGE] = REACH_SUBJECT,
@@ -333,6 +335,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_FORGOTTEN] = apply_node_forgotten,
         [EV_VM_ENDED] = apply_vm_ended,
         [EV_VM_HOST] = apply_vm_host,
+        [EV_VM_IMAGES] = apply_vm_images,
         [EV_VM_SNAPSHOTS] = apply_nothing,
         [EV_VM_STEP] = apply_nothing,
         [EV_VM_DOWN] = apply_vm_down,

@@ -8,6 +8,7 @@
 #include "core/copy.h"
 #include "core/disk_fence.h"
 #include "core/exclusive.h"
+#include "core/images.h"
 #include "core/network.h"
 #include "core/op/op.h"
 #include "core/processor.h"
@@ -344,7 +345,7 @@ static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm
     if (launch && check_claims(a, vm, row) != 0) { /* of several reasons this is the one to tell */
         return a->out->rc;
     }
-    if (check_abroad(a, vm, row) != 0 || check_settled(a, vm) != 0 ||
+    if (check_abroad(a, vm, row) != 0 || check_settled(a, vm) != 0 || images_check_job(a, vm, kind) != 0 ||
         (checks[kind] != NULL && checks[kind](a, vm) != 0)) {
         return a->out->rc;
     }
@@ -438,6 +439,7 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
     vm->job = a->index;
     vm->changed = a->index;
     copy_begins(a, vm, kind);
+    images_job_begins(a, vm, kind);
     away_begins(a, vm, kind);
     o = state_op(a->s, vm->op);
     if (o != NULL) {

@@ -2,6 +2,7 @@
 #include "core/alert.h"
 #include "core/disk_fence.h"
 #include "core/fence_verify.h"
+#include "core/images.h"
 #include "core/lost_path.h"
 #include "core/network.h"
 #include "core/op/op.h"
@@ -254,7 +255,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     if (a->e->obs == OBS_RUNNING && vm->claims == 1) {
         vm->owner = j->node;
     }
-    if (copy_result(a, vm, j)) {
+    if (copy_result(a, vm, j) || images_job_ended(a, vm, j)) {
         return;
     }
     why = vm_failure(a, vm, j);

@@ -1,5 +1,6 @@
 /* apply_vm.c - VMs are added, removed and set. */
 #include "core/copy.h"
+#include "core/images.h"
 #include "core/op/op.h"
 #include "core/site.h"
 
@@ -12,6 +13,7 @@ int settings_take(struct apply *a, struct vm_settings *set)
 
     for (unsigned i = 0; i < e->kvs; i++) {
         if (!definition_has_key(e->kv[i].key) && strcmp(e->kv[i].key, "start") != 0 &&
+            (a->s->level < IMAGES_LEVEL || strcmp(e->kv[i].key, "images") != 0) &&
             strcmp(e->kv[i].key, "wanted") != 0) {
             int rc = vm_settings_set(set, a->s->level, e->kv[i].key, e->kv[i].value, &a->out->err);
 
@@ -43,7 +45,7 @@ static struct vm *vm_read(struct apply *a)
     text_copy(vm->name, sizeof vm->name, a->e->subject);
     text_copy(vm->uuid, sizeof vm->uuid, event_get(a->e, "uuid"));
     definition_take(vm, d);
-    if (given_later(a, vm) != 0) {
+    if (given_later(a, vm) != 0 || images_added(a, vm) != 0) {
         vm_free(vm);
         return NULL;
     }
@@ -148,6 +150,7 @@ int cmd_vm_remove(struct apply *a)
         advise(a, "start it, or discard the state: clusterctl vm stop --force %s", vm->name);
         return RC_REFUSED;
     }
+    images_removed(a->s, vm);
     state_remove_vm(a->s, vm);
     return 0;
 }

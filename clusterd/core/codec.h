@@ -37,6 +37,10 @@ void *c_alloc(struct codec *c, size_t n, size_t size);
 /* ---- codec_vm.c ---- */
 void c_vm(struct codec *c, struct vm *vm);
 
+/* ---- codec_images.c ---- */
+void c_images(struct codec *c, struct vm_images *v);
+void c_removed(struct codec *c, struct state *s);
+
 /* ---- codec_object.c ---- */
 /* What there is once: term and index, the witness, the options; and all nodes. */
 void c_head(struct codec *c, struct state *s);

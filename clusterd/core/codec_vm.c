@@ -292,4 +292,5 @@ void c_vm(struct codec *c, struct vm *vm)
         c_u64(c, &vm->processor);
         C_STR(c, vm->cpu_model);
     }
+    c_images(c, &vm->images);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/net_disk.h"
+#include "core/images.h"
 
 /* ---- as events have it ---- */
 
@@ -432,7 +433,7 @@ int apply_vm_disks(struct apply *a)
     if (whole && event_get(e, "left") != NULL) {
         return follow_next(a, vm);
     }
-    if (follow(a, vm, whole) != 0) {
+    if (follow(a, vm, whole) != 0 || images_follow(a, vm) != 0) {
         return a->out->rc;
     }
     for (unsigned i = 0; i < vm->disks && a->s->level >= 2; i++) {

@@ -2,6 +2,7 @@
 #include "core/disk_fence.h"
 #include "core/core.h"
 #include "core/fence.h"
+#include "core/images.h"
 #include "core/state_edit.h"
 #include "core/volume_identity.h"
 
@@ -251,6 +252,8 @@ static bool describe_vm(const struct state *s, const struct event *e, char *out,
     } else if (e->kind == EV_VM_HOST) {
         text_format(out, size, "node '%s' %s what VM '%s' takes from its host%s%s", node_name(s, e->node),
                     e->num == 0 ? "has" : "lacks", e->subject, colon, text);
+    } else if (e->kind == EV_VM_IMAGES) {
+        images_describe(e, out, size);
     } else if (e->kind == EV_VM_PROCESSOR) {
         text_format(out, size, "node '%s' knows which features of its processor VM '%s' uses",
                     node_name(s, e->node), e->subject);

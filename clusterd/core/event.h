@@ -216,7 +216,10 @@
      * ON, 2 = OFF, 1 = no answer, text = why */                                                             \
     X(EV_FENCE_SEEN, "fence-seen", 'F', 7)                                                                   \
     /* N5: node is alive, although fence device `subject` has reported it as off: index = applied */         \
-    X(EV_FENCE_REFUTED, "fence-refuted", 'F', 7)
+    X(EV_FENCE_REFUTED, "fence-refuted", 'F', 7)                                                             \
+    /* D10, D11: the files that a VM has: node, subject, index; text = common/image_list.h; num = 1: it has  \
+       stopped, and their times are final */                                                                 \
+    X(EV_VM_IMAGES, "vm-images", 'F', 7)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "it rises by itself once every node runs a version that can"

@@ -7,6 +7,7 @@
  */
 #include "core/alert.h"
 #include "core/disk_fence.h"
+#include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 #include "core/site.h"
@@ -533,6 +534,9 @@ void decide_vm(struct decide *d, const struct vm *vm)
                     mute != NULL ? "%s on node '%s' is in flight, and that node cannot tell how it ends: %s"
                                  : "%s on node '%s' is in flight",
                     job_row(j->kind)->word, decide_node_name(d, j->node), mute);
+        return;
+    }
+    if (decide_last_copy(d, vm, o)) {
         return;
     }
     if (unheard != 0) {

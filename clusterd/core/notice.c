@@ -6,6 +6,7 @@
  */
 #include "core/alert.h"
 #include "core/fence_verify.h"
+#include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 
@@ -213,6 +214,7 @@ static void judge_vm(const struct apply *a, const struct before *b, struct notic
     struct vm *vm = state_vm(a->s, b->subject);
     const struct op *o = vm != NULL && b->op != 0 ? state_op(a->s, b->op) : NULL,
                     *whole = a->e->kind == EV_OP_END ? state_op(a->s, a->e->id) : NULL;
+    char why[TEXT_SIZE];
 
     if (whole != NULL && whole->kind == OP_TOGETHER && whole->state >= OPS_DONE) {
         judge_together(a, whole, n);
@@ -229,6 +231,9 @@ static void judge_vm(const struct apply *a, const struct before *b, struct notic
         name_node(a->s, n, a->e->node);
         say(n, ALERT_VM | ALERT_PROBLEM, false, "the guest of VM '%s' hangs%s%s", vm->name,
             a->e->text ? ": " : "", a->e->text ? a->e->text : "");
+    } else if (a->e->kind == EV_VM_IMAGES && last_copy_say(a->s, vm, why, n->why)) {
+        name_node(a->s, n, a->e->node);
+        say(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' loses a disk when it stops: %s", vm->name, why);
     } else if (a->e->kind == EV_CMD_REPLICA_REPORT) {
         judge_replica(a->e, vm, n);
     } else if (vm->end.time_ms != 0 && vm->end.time_ms != b->end_ms) {

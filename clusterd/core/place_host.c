@@ -151,11 +151,13 @@ static uint64_t ran_after(const struct vm *vm, const struct event *e)
 {
     const struct claim *c = vm_claim(vm, e->node);
     uint64_t files = files_of(e);
+    /* D10: of files on volumes the record says more, and an operator can confirm a replacement. */
+    bool unnamed = event_get(e, "unnamed") != NULL && (files != 0 || !vm->images.learned);
 
     if (c != NULL && vm->claims == 1 &&
         (c->obs == OBS_RUNNING ||
          (c->obs == OBS_PAUSED && c->ran && !c->half))) { /* what it runs on counts */
-        return event_get(e, "unnamed") != NULL                         ? NOT_NAMED
+        return unnamed                                                 ? NOT_NAMED
                : files != 0 || vm->files != NULL || vm->files_ran != 0 ? (files != 0 ? files : NOTHING)
                                                                        : 0;
     }

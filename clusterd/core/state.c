@@ -1,3 +1,4 @@
+#include "core/images.h"
 #include "core/processor.h"
 #include "core/state.h"
 
@@ -46,6 +47,7 @@ void vm_free(struct vm *vm)
         free(vm->away);
         free(vm->replica);
         free(vm->files);
+        free(vm->images.record);
         free(vm->xml);
         free(vm->disk);
         free(vm->network);
@@ -125,6 +127,7 @@ void state_free(struct state *s)
         free(s->network[i]);
     }
     processors_free(s);
+    images_free_removed(s);
     free(s->alert);
     free(s->notice);
     free(s->site);

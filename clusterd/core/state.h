@@ -271,6 +271,26 @@ enum guest_state {
     GUESTS
 };
 
+/* D10, D11: the image files that a VM last ran on (images.h). */
+struct vm_images {
+    char *record;            /* owned; common/image_list.h; NULL: an older version has added the VM */
+    bool learned;            /* a node has reported the record */
+    bool sealed;             /* it has the times of the files after the VM stopped */
+    uint32_t launches;       /* since that report, which may have opened the files */
+    uint64_t changed;        /* reports that began before this entry are out of date */
+    uint32_t lost_on;        /* the node whose QEMU has the only copy of an image; 0: none */
+    uint64_t lost_claim;     /* the index of its claim there */
+    char refusal[TEXT_SIZE]; /* why its last start was refused; empty: it was not */
+};
+
+/* D10: a VM that was removed may be added again with older disks. */
+#define REMOVED_KEPT 64
+struct removed_vm {
+    char uuid[40];
+    char *xml, *record; /* owned */
+    bool sealed;
+};
+
 struct vm {
     char name[NAME_SIZE];
     char uuid[40];
@@ -337,6 +357,7 @@ struct vm {
     struct vm_pace pace;
     uint64_t processor; /* the features that it uses since its cold start (processor.h); 0: not known */
     char cpu_model[NAME_SIZE]; /* … and the model that the cluster has given it; empty: its definition's */
+    struct vm_images images;   /* level 7 */
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */
@@ -536,6 +557,9 @@ enum drain_phase {
 #define STORAGE_MADE 2u
 /* OP_START: it has waited long enough for those that it starts after. */
 #define START_WAITED 1u
+/* D10: the VM was not wanted running before; the operator has confirmed its images as they are. */
+#define START_WAS_OFF   2u
+#define START_CONFIRMED 4u
 
 struct op {
     uint64_t id; /* index of the entry that began it */
@@ -655,6 +679,8 @@ struct state {
     char revoked[16384]; /* serial numbers of certificates that all hosts refuse (certificate.h); level 6 */
     struct network **network; /* level 6 */
     unsigned networks;
+    struct removed_vm removed[REMOVED_KEPT]; /* the oldest first; level 7 */
+    unsigned removeds;
     /* Derived; neither written nor part of the digest. */
     bool shows_all; /* a plan: nothing waits for its turn */
     struct usage used;

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "common/json.h"
+#include "core/images.h"
 #include "domain/admit.h"
 #include "domain/firmware.h"
 #include "domain/needs.h"
@@ -33,6 +34,34 @@ static int q_vm_show(struct call *c, struct json_object **result)
         }
     }
     return 0;
+}
+
+/* D10: what a client needs to check the disks of a VM that it is about to add, perhaps again. */
+static int q_vm_images(struct call *c, struct json_object **result)
+{
+    const struct state *s = c->view.s;
+    const struct vm *vm = state_vm_by_uuid(s, arg_text(c, "uuid"));
+    const struct removed_vm *removed = vm == NULL ? images_of_removed(s, arg_text(c, "uuid")) : NULL;
+    const char *xml = vm != NULL ? vm->xml : removed != NULL ? removed->xml : NULL;
+    const char *at = vm != NULL ? vm->images.record : removed != NULL ? removed->record : NULL;
+    bool sealed =
+        vm != NULL ? vm->images.sealed && vm->images.launches == 0 : removed != NULL && removed->sealed;
+    struct image_entry entry;
+    struct buf list = BUF_INIT;
+    int rc;
+
+    while (image_list_next(&at, &entry)) {
+        image_list_add(&list, &entry);
+    }
+    images_list_others(s, vm, c->view.world.self, true, &list);
+    rc = list.failed ? err_set(c->err, RC_NO_MEMORY, "out of memory") : 0;
+    if (rc == 0) {
+        *result = answer_wrap("images", json_object_new_string(image_list_text(&list)));
+        (void)json_object_object_add(*result, "xml", xml != NULL ? json_object_new_string(xml) : NULL);
+        (void)json_object_object_add(*result, "sealed", json_object_new_boolean(sealed));
+    }
+    buf_fini(&list);
+    return rc;
 }
 
 /* "It is off since 14:02 because …" */
@@ -331,6 +360,7 @@ static int c_vm_add(struct call *c, struct json_object **result)
     int rc = fill_definition(c, NULL, json_object_get_string(xml), (size_t)json_object_get_string_len(xml));
 
     (void)result;
+    rc = rc == 0 && c->view.s->level >= IMAGES_LEVEL ? fill_word(c, "images") : rc;
     return rc != 0 || arg_get(c, "saved") == NULL
                ? rc
                : event_putf(&c->event, "saved", "%llu", (unsigned long long)arg_number(c, "saved", 0));
@@ -367,6 +397,9 @@ static int c_vm_move(struct call *c, struct json_object **result)
     c->event.flags = arg_flag(c, "force") ? EVF_FORCE : 0; /* H2 */
     if (c->event.kind == EV_CMD_VM_START && check_spare(c) != 0) {
         return RC_REFUSED;
+    }
+    if (arg_flag(c, "confirm_images") && event_put(&c->event, "confirm_images", "yes") != 0) {
+        return err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
     if (fill_word(c, "method") != 0 ||
         (arg_get(c, "method") != NULL && c->view.s->level < event_level(EV_VM_STEP))) {
@@ -431,6 +464,7 @@ static int c_vm_stop(struct call *c, struct json_object **result)
 const struct handler vm_handlers[] = {
     {"vm list", EV_NONE, q_vm_list},
     {"vm show", EV_NONE, q_vm_show},
+    {"vm images", EV_NONE, q_vm_images},
     {"explain vm", EV_NONE, q_explain_vm},
     {"vm add", EV_CMD_VM_ADD, c_vm_add},
     {"vm remove", EV_CMD_VM_REMOVE, fill_subject},

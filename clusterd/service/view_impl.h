@@ -7,6 +7,8 @@
 
 #include "service/view.h"
 
+#define VM_PROBLEMS_MAX 50 /* then they are counted: the reasons of thousands take long, and say the same */
+
 /* view_put.c: members of an object; all but view_put() want keys that outlive it. Texts are made clean UTF-8;
  * an empty text, 0 as an id or time, is null.
  */
@@ -74,5 +76,10 @@ bool view_disk_locks_proven(const struct state *s, node_set nodes);
 
 /* view_problem_volume.c */
 void view_volume_problems(const struct view *v, struct json_object *list);
+
+/* view_problem_images.c */
+void view_image_problems(const struct view *v, struct json_object *list);
+/* D10: it is wanted running, and its images are why it does not. */
+bool view_start_is_refused(const struct vm *vm);
 
 #endif

@@ -7,8 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define VM_PROBLEMS_MAX 50 /* then they are counted: the reasons of thousands take long, and say the same */
-
 /* The journal's own space is reserved, so a full disk shows here first. */
 static void trail_problem(const struct view *v, struct json_object *list)
 {
@@ -190,7 +188,7 @@ static bool is_amiss(const struct view *v, const struct vm *vm)
 {
     const char *state = vm_state_key(v->s, vm);
 
-    return vm->op == 0 && vm->job == 0 && strcmp(state, "unknown") != 0 &&
+    return vm->op == 0 && vm->job == 0 && strcmp(state, "unknown") != 0 && !view_start_is_refused(vm) &&
            (is_leaving(v, vm) ||
             (vm->wanted == WANT_RUNNING && !vm->suspended && strcmp(state, "running") != 0));
 }
@@ -388,6 +386,7 @@ struct json_object *view_problems(const struct view *v)
     view_network_problems(v, list);
     view_volume_problems(v, list);
     view_stall_problems(v, list);
+    view_image_problems(v, list);
     vm_problems(v, list);
     return list;
 }

@@ -22,6 +22,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/firmware.c clusterd/shell/firmware.h \
 	clusterd/shell/inventory.c clusterd/shell/inventory.h \
 	clusterd/shell/guests.c clusterd/shell/guests.h \
+	clusterd/shell/images.c clusterd/shell/images.h \
 	clusterd/shell/job.c clusterd/shell/job.h \
 	clusterd/shell/jobs.c clusterd/shell/jobs.h \
 	clusterd/shell/lease.c clusterd/shell/lease.h \

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/copy.h"
+#include "core/images.h"
 #include "core/network.h"
 #include "shell/agent_output.h"
 
@@ -160,6 +161,37 @@ static bool list_paths(const struct runs *rs, const struct run *r, const struct 
     return true;
 }
 
+/* D10, D11: what the agent checks before a start or a stop. False: the job has nothing to do with that. */
+static bool list_images(struct runs *rs, const struct run *r, const struct vm *vm, struct buf *b,
+                        struct event *param)
+{
+    const struct state *st = rs->replica->st;
+    const struct op *o = state_op(st, r->job.op);
+    uint32_t self = rs->base->cfg.self;
+    bool starts =
+        r->job.kind == JOB_START || (r->job.kind == JOB_RESTORE && o != NULL && o->kind == OP_START);
+    bool asked = o != NULL && !o->recovery && o->parent == 0;
+    bool stops = (r->job.kind == JOB_STOP || r->job.kind == JOB_SAVE) && vm->claims > 0 &&
+                 vm->claim[0].node == self && !vm->claim[0].half &&
+                 (vm_volumes_online(st, vm) & NODE_BIT(self)) != 0;
+
+    if (r->purpose != RUN_JOB || st->level < IMAGES_LEVEL || (!starts && !stops)) {
+        return false;
+    }
+    images_list_record(vm, b);
+    if (starts) {
+        images_list_others(st, vm, self, asked, b);
+        base_put(rs->base, param, "image_check", "%s",
+                 o != NULL && o->kind == OP_START && (o->phase & START_CONFIRMED) != 0 ? "confirmed"
+                 : vm->images.record == NULL                                           ? "first"
+                                                                                       : "start");
+        base_put(rs->base, param, "images_sealed", "%d", vm->images.sealed && vm->images.launches == 1);
+    } else if (images_job_is_guarded(st, vm, r->job.kind, self)) {
+        base_put(rs->base, param, "image_check", "guard");
+    }
+    return starts || vm->images.learned;
+}
+
 /* ---- networks ---- */
 
 #define WAYS_SIZE (NETWORKS_KEPT * (NAME_SIZE + SUBNET_ADDRESS + 16))
@@ -209,7 +241,7 @@ void runs_share(struct runs *rs)
 int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char *action, uint32_t timeout_ms,
                  struct event *param)
 {
-    struct buf paths = BUF_INIT;
+    struct buf paths = BUF_INIT, images = BUF_INIT;
     int rc;
     struct run_spec spec = {.agent = "VirtualMachine", .action = action, .timeout_ms = timeout_ms};
 
@@ -231,7 +263,14 @@ int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char
     if (list_paths(rs, r, vm, &paths)) {
         spec.paths = paths.failed ? NULL : (const char *)paths.data;
     }
-    rc = paths.failed ? RC_NO_MEMORY : run_agent(rs, r, &spec, param);
+    if (list_images(rs, r, vm, &images, param)) {
+        spec.images = image_list_text(&images);
+    }
+    if (paths.failed || images.failed) {
+        event_fini(param);
+    }
+    rc = paths.failed || images.failed ? RC_NO_MEMORY : run_agent(rs, r, &spec, param);
+    buf_fini(&images);
     buf_fini(&paths);
     return rc;
 }

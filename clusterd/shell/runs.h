@@ -19,6 +19,7 @@ enum run_purpose {
     RUN_RECEIVE,      /* C1: a VM comes here while it is being saved, and its claim with it */
     RUN_ADOPT,        /* libvirt has a VM of the cluster's, and does not know whose it is */
     RUN_FOLLOW,       /* is a VM as its definition says? */
+    RUN_IMAGES,       /* D10, D11: which image files does it have? */
     RUN_FIRMWARE,     /* what this host has of a new VM's UEFI variables and TPM comes to its volume */
     RUN_PLACES,       /* what does it take from this host? */
     RUN_SYNC,         /* C4: are the last writes of a VM that has ended on its volumes? */

@@ -19,6 +19,7 @@ static void on_applied(void *ctx, const struct event *e, const struct applied *a
     volume_checks_applied(&sh->volume_checks, e, a);
     volumes_applied(&sh->volumes, e, a);
     places_applied(&sh->places, e);
+    images_applied(&sh->images);
     guests_applied(&sh->guests, e);
     processors_applied(&sh->processors, e);
     intake_applied(&sh->intake, e, a);
@@ -107,6 +108,11 @@ static void join_facts(struct shell *sh)
         .base = &sh->base, .presence = &sh->presence, .outbox = &sh->outbox, .runs = &sh->runs};
     sh->follow = (struct follow){
         .base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
+    sh->images = (struct image_watch){.base = &sh->base,
+                                      .replica = &sh->replica,
+                                      .proposals = &sh->proposals,
+                                      .runs = &sh->runs,
+                                      .follow = &sh->follow};
     sh->firmware = (struct firmware){.base = &sh->base, .replica = &sh->replica, .runs = &sh->runs};
     sh->writes = (struct writes){.base = &sh->base, .replica = &sh->replica, .runs = &sh->runs};
     sh->volume_checks = (struct volume_checks){
@@ -256,6 +262,7 @@ void shell_free(struct shell *sh)
         deadlines_fini(&sh->deadlines);
         remote_fini(&sh->remote);
         follow_fini(&sh->follow);
+        images_fini(&sh->images);
         firmware_fini(&sh->firmware);
         places_fini(&sh->places);
         volume_checks_fini(&sh->volume_checks);
@@ -310,6 +317,7 @@ void shell_settle(struct shell *sh)
         jobs_cancel(&sh->jobs);
         runs_share(&sh->runs);
         places_consider(&sh->places);
+        images_consider(&sh->images);
         networks_consider(&sh->networks);
         inventory_consider(&sh->inventory);
         guests_consider(&sh->guests);
@@ -353,6 +361,7 @@ uint64_t shell_next_ms(const struct shell *sh)
         volume_checks_next_ms(&sh->volume_checks),
         remote_next_ms(&sh->remote),
         places_next_ms(&sh->places),
+        images_next_ms(&sh->images),
         networks_next_ms(&sh->networks),
         pulse_next_ms(&sh->pulse),
         self_stop_next_ms(&sh->self_stop),

@@ -206,6 +206,7 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
         /* Before the result, after which the VM may be started anew. */
         r->told = follow_told(&sh->follow, r, res->output) == 0 || r->told;
     }
+    images_told(&sh->images, r, res);
     switch (r->purpose) {
     case RUN_JOB:
     case RUN_OFF:
@@ -233,6 +234,9 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
         break;
     case RUN_FOLLOW:
         follow_done(&sh->follow, r, res);
+        break;
+    case RUN_IMAGES:
+        images_done(&sh->images, r, res);
         break;
     case RUN_FIRMWARE:
         firmware_done(&sh->firmware, r, res);

@@ -31,6 +31,7 @@
  *   runs            programs that run for the shell
  *   remote          what another node is asked about its host
  *   follow          the definitions of VMs that run here follow them
+ *   images          which image files VMs have, and whether one is lost (D10, D11)
  *   firmware        what this host has of a new VM's UEFI variables and TPM
  *   writes          what a VM that has ended may have left in this host's page cache (C4)
  *   volume_check    whether a volume is the same storage as on the other nodes (D9)
@@ -75,6 +76,7 @@
 #include "shell/doubt.h"
 #include "shell/fence_probe.h"
 #include "shell/guests.h"
+#include "shell/images.h"
 #include "shell/jobs.h"
 #include "shell/members.h"
 #include "shell/networks.h"
@@ -105,6 +107,7 @@ struct shell {
     struct runs runs;
     struct remote remote;
     struct follow follow;
+    struct image_watch images;
     struct firmware firmware;
     struct writes writes;
     struct volume_checks volume_checks;

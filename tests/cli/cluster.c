@@ -344,7 +344,8 @@ static void act(struct agent *a, struct run_result *r, GString *out)
                strcmp(a->action, "start") == 0) {
         r->code = 5;
         (void)snprintf(r->reason, sizeof r->reason, "its storage is not there");
-    } else if (strcmp(a->action, "certificates") == 0 || strcmp(a->action, "processors") == 0) {
+    } else if (strcmp(a->action, "certificates") == 0 || strcmp(a->action, "processors") == 0 ||
+               strcmp(a->action, "images") == 0) {
         g_string_append(out, "trouble: \n"); /* nothing new */
     } else if (garbage && strcmp(a->action, "inventory") != 0) {
         r->code = 1;

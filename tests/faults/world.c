@@ -171,7 +171,7 @@ static bool agent_works(uint32_t node, const char *uuid)
     for (int i = 0; i < AGENTS_MAX; i++) {
         if (agents[i].due_ms != 0 && agents[i].host->id == node && strcmp(agents[i].uuid, uuid) == 0 &&
             strcmp(agents[i].action, "inventory") != 0 && strcmp(agents[i].action, "needs") != 0 &&
-            strcmp(agents[i].action, "processors") != 0) {
+            strcmp(agents[i].action, "processors") != 0 && strcmp(agents[i].action, "images") != 0) {
             return true;
         }
     }
@@ -259,7 +259,7 @@ static void agent_end(struct agent *a)
         (void)snprintf(out, sizeof out, "features: aes sse\nmodels: new=2\nhost: yes\nend: yes\n");
     } else if (strcmp(done.action, "certificates") == 0) {
         (void)snprintf(out, sizeof out, "serials: %02x\ntrouble: \n", done.host->id);
-    } else {
+    } else if (strcmp(done.action, "images") != 0) {
         vm_action(&done, out, sizeof out);
     }
     if (done.host->sh != NULL && done.host->starts == done.start) {

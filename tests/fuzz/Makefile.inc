@@ -106,6 +106,11 @@ tests_fuzz_fuzz_secret_SOURCES = tests/fuzz/fuzz_secret.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_secret_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_secret_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_secret_LDADD = libcommon.a
+noinst_PROGRAMS += tests/fuzz/fuzz_image_list
+tests_fuzz_fuzz_image_list_SOURCES = tests/fuzz/fuzz_image_list.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_image_list_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_image_list_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_image_list_LDADD = libcommon.a
 
 noinst_PROGRAMS += tests/fuzz/fuzz_served
 tests_fuzz_fuzz_served_SOURCES = tests/fuzz/fuzz_served.c tests/fuzz/fuzz_file.h agents/ceph.c agents/ceph.h $(FUZZ_MAIN)

@@ -348,6 +348,7 @@ enum act {
     ACT_INVENTORY,
     ACT_DISKS,
     ACT_NEEDS,
+    ACT_IMAGES,
     ACT_SYNC,
     ACT_GUESTS,
     ACT_PROCESSORS,

@@ -498,6 +498,12 @@ static void guests(struct agent *a)
     }
 }
 
+/* Simulated files have no inodes: nothing is recorded. */
+static void images(struct agent *a)
+{
+    (void)a;
+}
+
 /* All hosts are alike. */
 static void processors(struct agent *a)
 {
@@ -808,6 +814,7 @@ const struct action acts[ACTS] = {
     [ACT_INVENTORY] = {"VirtualMachine", "inventory", 5, 40, false, inventory},
     [ACT_DISKS] = {"VirtualMachine", "disks", 5, 40, false, disks},
     [ACT_NEEDS] = {"VirtualMachine", "needs", 5, 40, false, needs},
+    [ACT_IMAGES] = {"VirtualMachine", "images", 5, 40, false, images},
     [ACT_SYNC] = {"VirtualMachine", "sync", 5, 40, false, loss_sync},
     [ACT_GUESTS] = {"VirtualMachine", "guests", 5, 200, false, guests},
     [ACT_PROCESSORS] = {"VirtualMachine", "processors", 5, 400, false, processors},

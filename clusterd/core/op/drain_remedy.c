@@ -1,4 +1,5 @@
 /* drain_remedy.c - what would let a VM leave its node that cannot: said to people, it decides nothing. */
+#include "core/images.h"
 #include "core/op/op.h"
 #include "core/place_impl.h"
 
@@ -139,8 +140,8 @@ void drain_remedy(const struct decide *d, const struct vm *vm, char out[TEXT_SIZ
     char why[TEXT_SIZE];
 
     out[0] = '\0';
-    if (drain == NULL || drain->phase != DRAIN_HOST_STAYS || vm->op != 0 || vm->job != 0 ||
-        !decide_ready(d, n->id) || half_stays(vm)) {
+    if (last_copy_say(d->s, vm, why, out) || drain == NULL || drain->phase != DRAIN_HOST_STAYS ||
+        vm->op != 0 || vm->job != 0 || !decide_ready(d, n->id) || half_stays(vm)) {
         return;
     }
     p.avoid = NODE_BIT(n->id);

@@ -1,5 +1,6 @@
 /* drain_vm.c - how one VM leaves a node that is being drained (REQ-F5). */
 #include "core/exclusive.h"
+#include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 #include "core/processor.h"
@@ -10,7 +11,7 @@
 
 enum op_kind vm_own_way(const struct decide *d, const struct vm *vm)
 {
-    if (vm->fixed[0] != '\0' || vm_processor_binds(d->s, vm, d->open)) {
+    if (vm->fixed[0] != '\0' || vm_processor_binds(d->s, vm, d->open) || vm_is_last_copy(d->s, vm, NULL)) {
         return OP_NONE;
     }
     if (!vm->suspended && vm->set.migration != MIG_NONE && vm_stuck_live(vm) == NULL &&
@@ -83,8 +84,8 @@ bool would_stay_off(const struct decide *d, const struct vm *vm)
 /* What cannot leave a host that goes down is shut down in any case: it would lose its power. */
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    return strcmp(drain->blocked, "shutdown") == 0 &&
-           vm->tries < drain_tries(d, vm, drain) + DRAIN_TRIES && /* L2 */
+    return strcmp(drain->blocked, "shutdown") == 0 && !vm_is_last_copy(d->s, vm, NULL) && /* D11 */
+           vm->tries < drain_tries(d, vm, drain) + DRAIN_TRIES &&                         /* L2 */
            (drain->phase != DRAIN_HOST_STAYS || !would_stay_off(d, vm));
 }
 
@@ -165,6 +166,9 @@ static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
     bool off = vm->claims == 1 && live_leads_nowhere(d, vm->claim[0].node) && vm_own_way(d, vm) == OP_NONE;
     bool failed = vm->error[0] != '\0'; /* a move that was cancelled leaves no error */
 
+    if (vm_is_last_copy(d->s, vm, NULL)) {
+        return "an image was deleted or replaced, and only the running VM still has its data (D11)";
+    }
     if (vm->fixed[0] != '\0') {
         return vm->fixed;
     }

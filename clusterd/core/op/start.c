@@ -1,6 +1,9 @@
 /* start.c - a VM is to run, cold or from its saved state. */
+#include "core/images.h"
 #include "core/op/op.h"
 #include "core/site.h"
+
+#include <string.h>
 
 int vm_start(struct apply *a, struct vm *vm, uint32_t to)
 {
@@ -10,6 +13,11 @@ int vm_start(struct apply *a, struct vm *vm, uint32_t to)
         return a->out->rc;
     }
     o->to = to;
+    if (a->s->level >= IMAGES_LEVEL) {
+        o->phase |= vm->wanted != WANT_RUNNING ? START_WAS_OFF : 0;
+        o->phase |= event_get(a->e, "confirm_images") != NULL ? START_CONFIRMED : 0;
+        memset(vm->images.refusal, 0, sizeof vm->images.refusal);
+    }
     vm_begins_anew(vm);
     vm->wanted = WANT_RUNNING;
     vm->suspended = false;

@@ -1,4 +1,5 @@
 /* stop.c - a VM is to end, or, with --save, to go on later from where it is (save.c). */
+#include "core/images.h"
 #include "core/op/op.h"
 
 /* S7: its saved state is consumed, and the memory that came of it stands paused. */
@@ -65,7 +66,7 @@ static int begin(struct apply *a)
                vm->name, vm->name);
         return RC_REFUSED;
     }
-    if (op_row(kind)->driver->check(a, vm) != 0) {
+    if ((!force && last_copy_check(a, vm) != 0) || op_row(kind)->driver->check(a, vm) != 0) {
         return a->out->rc;
     }
     if (old != NULL) {

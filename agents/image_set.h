@@ -1,0 +1,45 @@
+/*
+ * image_set.h - the image files that a VM's definition leads to on this host, and the overlays of them.
+ *
+ * Only files on volumes count. Files of a single host, block devices and network disks are identified by
+ * places.h.
+ */
+#ifndef CLUSTERD_AGENTS_IMAGE_SET_H
+#define CLUSTERD_AGENTS_IMAGE_SET_H
+
+#include <sys/stat.h>
+
+#include "common/image_list.h"
+#include "domain/domain.h"
+
+struct image_file {
+    struct image_entry entry; /* its inode is 0 if the file is missing */
+    dev_t dev;                /* on this host */
+    size_t base;              /* of an overlay: the index of its backing file among the VM's files */
+    bool foreign;             /* of an overlay: it is a disk of another VM */
+};
+
+struct image_set {
+    struct image_file *v; /* owned */
+    size_t n;
+};
+
+void image_set_fini(struct image_set *set);
+/* The entries of a list. RC_OK, RC_BAD_INPUT or RC_NO_MEMORY. */
+int image_set_parse(const char *text, struct image_set *out, struct err *e);
+/* The entry with this path whose kind is between first and last; NULL: there is none. */
+const struct image_entry *image_set_find(const struct image_set *set, const char *path, enum image_kind first,
+                                         enum image_kind last);
+/* Fills inode, time and device from the file at its path, bypassing NFS's attribute cache. 0, or an errno. */
+int image_probe(struct image_file *file);
+
+/* The writable disks of the domain, each followed by its backing files. RC_OK, or e says why not. */
+int image_set_of(const struct domain *d, const char *volume_dir, struct image_set *out, struct err *e);
+/*
+ * The images that have one of the writable disks in their backing chain: among the files that `given` names,
+ * and with `neighbours` also in the directories of the disks. RC_OK or RC_NO_MEMORY.
+ */
+int image_set_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
+                       struct image_set *out, struct err *e);
+
+#endif

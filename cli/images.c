@@ -1,0 +1,171 @@
+#include "images.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client.h"
+#include "common/image_list.h"
+#include "config_model.h"
+#include "domain/adapt.h"
+#include "libvirt.h"
+#include "output.h"
+#include "query.h"
+
+#define KNOWN_MAX 4000 /* bytes: one value of an event */
+
+int images_name(struct cli *c, struct domain *d)
+{
+    struct json_object *result = NULL, *all;
+    struct domain_volume *volume;
+    struct buf said = {.len = 0};
+    int rc = query_get(c, "volume list", NULL, &result, "list the volumes");
+    unsigned n;
+
+    if (rc != 0) {
+        return rc;
+    }
+    all = out_get(result, "volumes");
+    n = (unsigned)out_length(all);
+    volume = calloc((size_t)n + 1, sizeof *volume);
+    if (volume == NULL) {
+        abort();
+    }
+    for (unsigned i = 0; i < n; i++) {
+        struct json_object *v = json_object_array_get_idx(all, i);
+        const char *type = out_text(v, "type");
+
+        volume[i] = (struct domain_volume){out_text(v, "name"), out_text(v, "source"),
+                                           strcmp(type, "device") == 0 || strcmp(type, "network") == 0};
+    }
+    adapt_paths(d, VOLUME_DIR, volume, n, &said);
+    buf_fini(&said);
+    free(volume);
+    json_object_put(result);
+    return 0;
+}
+
+static void add_reason(struct json_object *reasons, const char *text)
+{
+    (void)json_object_array_add(reasons, json_object_new_string(out_clean(text)));
+}
+
+/* The agent has named both files already. */
+static bool is_said(struct json_object *reasons, const char *a, const char *b)
+{
+    for (size_t i = 0; i < out_length(reasons); i++) {
+        const char *text = json_object_get_string(json_object_array_get_idx(reasons, i));
+
+        if (strstr(text, a) != NULL && strstr(text, b) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void compare_disk(const struct domain_disk *is, const struct domain_disk *was,
+                         struct json_object *reasons)
+{
+    struct stat a, b;
+    bool both = stat(is->source, &a) == 0 && stat(was->source, &b) == 0;
+    const char *age = "may be older than";
+    char text[1200];
+
+    if (strcmp(is->source, was->source) == 0 || (both && a.st_dev == b.st_dev && a.st_ino == b.st_ino) ||
+        is_said(reasons, is->source, was->source)) {
+        return;
+    }
+    if (both && S_ISREG(a.st_mode) && S_ISREG(b.st_mode) && a.st_mtime != b.st_mtime) {
+        age = a.st_mtime < b.st_mtime ? "is older than" : "was modified later, but may have older data than";
+    }
+    (void)snprintf(text, sizeof text, "'%.500s' of disk %.32s %s '%.500s', which the VM last ran on",
+                   is->source, is->target, age, was->source);
+    add_reason(reasons, text);
+}
+
+static void compare_disks(const struct domain *is, const char *last_xml, struct json_object *reasons)
+{
+    struct domain was;
+
+    if (last_xml == NULL || domain_load(last_xml, strlen(last_xml), "the definition", &was, NULL) != 0) {
+        return;
+    }
+    for (size_t i = 0; i < is->n_disks; i++) {
+        const struct domain_disk *disk = &is->disks[i], *before = domain_disk(&was, disk->target);
+
+        if (disk->below == 0 && disk->writable && disk->source[0] != '\0' && before != NULL &&
+            before->writable && before->source[0] != '\0') {
+            compare_disk(disk, before, reasons);
+        }
+    }
+    domain_fini(&was);
+}
+
+static void read_lines(char *output, struct json_object *args, struct json_object *reasons)
+{
+    char known[KNOWN_MAX] = "", *rest = NULL;
+    size_t len = 0;
+
+    for (char *line = strtok_r(output, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+        if (strncmp(line, "stale: ", 7) == 0) {
+            add_reason(reasons, line + 7);
+        } else if (strncmp(line, "record: ", 8) == 0 && len + strlen(line) < sizeof known) {
+            len += (size_t)snprintf(known + len, sizeof known - len, "%s", line + 8);
+        }
+    }
+    if (len > 0) {
+        (void)json_object_object_add(args, "images", json_object_new_string(known));
+    }
+}
+
+struct json_object *images_objections(struct cli *c, struct json_object *args)
+{
+    struct json_object *reasons = json_object_new_array(), *last = NULL;
+    const char *xml = json_object_get_string(out_get(args, "xml"));
+    struct err err = ERR_INIT;
+    struct domain d;
+    char *output;
+
+    if (domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0) {
+        return reasons;
+    }
+    /* An older daemon does not know this request, and has recorded nothing. */
+    if (client_call(c, "vm images", client_args("uuid", d.uuid, NULL), &last, &err) == 0 &&
+        images_name(c, &d) == 0 && domain_renew(&d) == 0) {
+        output = libvirt_check_images(c, d.xml, json_object_get_string(out_get(last, "images")),
+                                      out_bool(last, "sealed"));
+        if (output != NULL) {
+            read_lines(output, args, reasons);
+        }
+        free(output);
+        compare_disks(&d, json_object_get_string(out_get(last, "xml")), reasons);
+    }
+    json_object_put(last);
+    domain_fini(&d);
+    return reasons;
+}
+
+int images_confirm(struct cli *c, const char *vm, struct json_object *reasons)
+{
+    struct buf b = BUF_INIT;
+    int rc = 0;
+
+    for (size_t i = 0; i < out_length(reasons); i++) {
+        const char *text = json_object_get_string(json_object_array_get_idx(reasons, i));
+
+        buf_raw(&b, "; ", i > 0 ? 2 : 0);
+        buf_raw(&b, text, strlen(text));
+    }
+    buf_u8(&b, 0);
+    if (b.failed) {
+        abort();
+    }
+    if (b.len > 1 && c->yes) {
+        cli_note(c, "warning: VM '%s': %s", vm, (const char *)b.data);
+    } else if (b.len > 1) {
+        rc = cli_confirm(c, "VM '%s': %s.", vm, (const char *)b.data);
+    }
+    buf_fini(&b);
+    return rc;
+}

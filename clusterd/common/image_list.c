@@ -1,0 +1,137 @@
+#include "common/image_list.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+static const char *const kinds[IMAGE_KINDS] = {
+    [IMAGE_DISK] = "disk",   [IMAGE_BACKING] = "backing", [IMAGE_LOST] = "lost", [IMAGE_OVERLAY] = "overlay",
+    [IMAGE_KNOWN] = "known", [IMAGE_OTHER] = "other",     [IMAGE_SKIP] = "skip", [IMAGE_VM] = "vm"};
+
+static int hex_digit(char c)
+{
+    return c >= '0' && c <= '9' ? c - '0' : c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
+}
+
+/* Reads up to the next separator, which stays unread. */
+static bool read_text(const char **at, char *out, size_t size)
+{
+    size_t n = 0;
+
+    for (; **at != '\0' && strchr(",;\n", **at) == NULL; (*at)++) {
+        int c = (unsigned char)**at;
+
+        if (c == '%') {
+            if (hex_digit((*at)[1]) < 0 || hex_digit((*at)[2]) < 0) {
+                return false;
+            }
+            c = hex_digit((*at)[1]) * 16 + hex_digit((*at)[2]);
+            *at += 2;
+        }
+        if (c == 0 || n + 1 >= size) {
+            return false;
+        }
+        out[n++] = (char)c;
+    }
+    out[n] = '\0';
+    return true;
+}
+
+static bool read_field(const char **at, char *out, size_t size)
+{
+    return read_text(at, out, size) && **at == ',' && *(*at)++ == ',';
+}
+
+static bool read_number(const char **at, uint64_t *out)
+{
+    char text[24];
+
+    *out = 0;
+    if (!read_field(at, text, sizeof text)) {
+        return false;
+    }
+    for (const char *c = text; *c != '\0'; c++) {
+        if (*c < '0' || *c > '9' || *out > (UINT64_MAX - (uint64_t)(*c - '0')) / 10) {
+            return false;
+        }
+        *out = *out * 10 + (uint64_t)(*c - '0');
+    }
+    return true;
+}
+
+bool image_list_next(const char **at, struct image_entry *out)
+{
+    const char *p = *at;
+    unsigned kind = 0;
+    char word[16];
+
+    if (p == NULL || !read_field(&p, word, sizeof word) || !read_field(&p, out->target, sizeof out->target) ||
+        !read_number(&p, &out->inode) || !read_number(&p, &out->mtime_ns) ||
+        !read_text(&p, out->path, sizeof out->path) || *p == ',' || out->path[0] == '\0') {
+        return false;
+    }
+    while (kind < IMAGE_KINDS && strcmp(word, kinds[kind]) != 0) {
+        kind++;
+    }
+    if (kind == IMAGE_KINDS) {
+        return false;
+    }
+    out->kind = (enum image_kind)kind;
+    *at = p + strspn(p, ";\n");
+    return true;
+}
+
+bool image_list_is_valid(const char *text)
+{
+    struct image_entry entry;
+
+    while (image_list_next(&text, &entry)) {
+    }
+    return text == NULL || *text == '\0';
+}
+
+static void add_text(struct buf *b, const char *text)
+{
+    for (; *text != '\0'; text++) {
+        unsigned char c = (unsigned char)*text;
+        bool plain = c >= ' ' && c <= '~' && strchr(",;%", c) == NULL;
+        char part[4];
+
+        buf_raw(b, part, (size_t)snprintf(part, sizeof part, plain ? "%c" : "%%%02X", c));
+    }
+}
+
+void image_list_add(struct buf *b, const struct image_entry *entry)
+{
+    char numbers[48];
+
+    add_text(b, kinds[entry->kind]);
+    buf_u8(b, ',');
+    add_text(b, entry->target);
+    buf_raw(b, numbers,
+            (size_t)snprintf(numbers, sizeof numbers, ",%" PRIu64 ",%" PRIu64 ",", entry->inode,
+                             entry->mtime_ns));
+    add_text(b, entry->path);
+    buf_raw(b, ";", 2);
+    b->len -= b->failed ? 0 : 1;
+}
+
+void image_list_add_path(struct buf *b, enum image_kind kind, const char *path)
+{
+    struct image_entry entry = {.kind = kind};
+
+    (void)snprintf(entry.path, sizeof entry.path, "%s", path);
+    image_list_add(b, &entry);
+}
+
+const char *image_list_text(const struct buf *b)
+{
+    return b->len > 0 && !b->failed ? (const char *)b->data : "";
+}
+
+bool image_needs_confirmation(const char *reason)
+{
+    size_t len = strlen(reason), rule = strlen(IMAGE_RULE);
+
+    return len > rule && strcmp(reason + len - rule, IMAGE_RULE) == 0;
+}

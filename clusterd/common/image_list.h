@@ -1,0 +1,61 @@
+/*
+ * image_list.h - the image files of a VM as text: what the cluster records, and what the agent is given
+ * (D10).
+ *
+ * Each entry is "KIND,TARGET,INODE,MTIME_NS,PATH" and ends with ';' or a newline. In TARGET and PATH, %XX
+ * stands for a separator, a '%', or a byte that is not printable ASCII.
+ *
+ * A file is identified by its path and inode number. Both are the same on every node that mounts the volume,
+ * and neither changes when the guest writes. Device numbers differ between nodes and are never recorded.
+ */
+#ifndef CLUSTERD_COMMON_IMAGE_LIST_H
+#define CLUSTERD_COMMON_IMAGE_LIST_H
+
+#include "common/buf.h"
+
+#define IMAGE_PATH_SIZE  300              /* escaped, an entry fits one line of an agent's output */
+#define IMAGE_RECORD_MAX (32 * 1024)      /* bytes recorded for one VM */
+#define IMAGE_RULE       " (D10)"         /* ends the reason of a start that an operator can confirm */
+#define IMAGE_OPEN_MARK  ".clusterd-open" /* IMAGE + this exists while a backup or replica has it open */
+
+enum image_kind {
+    IMAGE_DISK,    /* the file that the guest writes to */
+    IMAGE_BACKING, /* a backing file or data file of such a file */
+    IMAGE_LOST,    /* either of these, deleted or replaced while QEMU had it open (D11) */
+    IMAGE_OVERLAY, /* an overlay of a disk that the VM writes to anyway: reported, never blocks a start */
+    IMAGE_KNOWN,   /* may be such an overlay: not reported, never blocks a start */
+    /* Only given to the agent, never recorded: */
+    IMAGE_OTHER, /* a disk of another VM, which may be an overlay */
+    IMAGE_SKIP,  /* a disk of another VM that is known not to be an overlay */
+    IMAGE_VM,    /* the next entries belong to the VM whose UUID is PATH */
+    IMAGE_KINDS
+};
+
+struct image_entry {
+    enum image_kind kind;
+    char target[24];   /* "vda" */
+    uint64_t inode;    /* 0: unknown */
+    uint64_t mtime_ns; /* 0: unknown */
+    char path[IMAGE_PATH_SIZE];
+};
+
+/* Reads the entry at *at and advances. False at the end, for NULL, or at a malformed entry (*at stays there).
+ */
+bool image_list_next(const char **at, struct image_entry *out);
+/* Whether the whole text consists of entries. */
+bool image_list_is_valid(const char *text);
+/* Appends an entry with its ';'. The buffer stays NUL-terminated; len does not count the NUL. */
+void image_list_add(struct buf *b, const struct image_entry *entry);
+/* The same for an entry that has only a kind and a path. */
+void image_list_add_path(struct buf *b, enum image_kind kind, const char *path);
+/* The text of a buffer that was filled by these functions; "" when it is empty. */
+const char *image_list_text(const struct buf *b);
+/* The VM ran on this file. */
+static inline bool image_is_own(const struct image_entry *entry)
+{
+    return entry->kind <= IMAGE_LOST;
+}
+/* Whether the reason of a failed start ends with IMAGE_RULE. */
+bool image_needs_confirmation(const char *reason);
+
+#endif

@@ -1,0 +1,96 @@
+/* view_problem_images.c - problems with the image files of a VM (D10, D11). */
+#include "service/view_impl.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/images.h"
+
+bool view_start_is_refused(const struct vm *vm)
+{
+    return vm->images.refusal[0] != '\0' && vm->wanted == WANT_RUNNING &&
+           (vm->claims == 0 || vm->claim[0].obs == OBS_UNKNOWN);
+}
+
+static void last_copy_problem(const struct view *v, const struct vm *vm, struct json_object *list)
+{
+    char why[TEXT_SIZE], backup[TEXT_SIZE], hint[3 * TEXT_SIZE];
+    const struct volume *volume;
+    struct image_entry lost;
+
+    if (!vm_is_last_copy(v->s, vm, &lost) || !last_copy_say(v->s, vm, why, backup)) {
+        return;
+    }
+    volume = vm_volume(v->s, lost.path);
+    (void)snprintf(
+        hint, sizeof hint,
+        "%s; then give the VM a new file there while it runs: virsh blockcopy %s %s %s/%s-%s.rescued "
+        "--wait --pivot",
+        backup, vm->name, lost.target, volume != NULL ? volume->path : "/var/tmp", vm->name, lost.target);
+    view_put_problem(list, vm->name, hint, "VM '%s' loses disk %s when it stops: %s", vm->name, lost.target,
+                     why);
+}
+
+static const struct vm *user_of(const struct state *s, const char *path)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (disks_have(s->vm[i]->disk, s->vm[i]->disks, path)) {
+            return s->vm[i];
+        }
+    }
+    return NULL;
+}
+
+/* Only while the VM runs does its node notice that the overlay was deleted. */
+static void overlay_problem(const struct view *v, const struct vm *vm, struct json_object *list)
+{
+    const char *at = vm->claims != 0 ? vm->images.record : NULL;
+    char hint[IMAGE_PATH_SIZE + 2 * NAME_SIZE + 100];
+    struct image_entry entry;
+
+    while (image_list_next(&at, &entry)) {
+        const struct vm *clone = entry.kind == IMAGE_OVERLAY ? user_of(v->s, entry.path) : NULL;
+
+        if (clone != NULL && clone != vm) {
+            (void)snprintf(hint, sizeof hint, "create that disk again, or: clusterctl vm remove %s",
+                           clone->name);
+            view_put_problem(list, clone->name, hint,
+                             "disk '%s' of VM '%s' is probably corrupt: VM '%s' writes to its backing file",
+                             entry.path, clone->name, vm->name);
+            return;
+        }
+        if (entry.kind == IMAGE_OVERLAY && clone == NULL) {
+            (void)snprintf(hint, sizeof hint, "it blocks nothing; if you do not need its data: rm '%s'",
+                           entry.path);
+            view_put_problem(list, vm->name, hint,
+                             "overlay '%s' is left over: VM '%s' writes to its backing file (disk %s)",
+                             entry.path, vm->name, entry.target);
+            return;
+        }
+    }
+}
+
+void view_image_problems(const struct view *v, struct json_object *list)
+{
+    size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
+    char hint[2 * NAME_SIZE + 160];
+
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        last_copy_problem(v, v->s->vm[i], list);
+    }
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        const struct vm *vm = v->s->vm[i];
+
+        if (view_start_is_refused(vm)) {
+            (void)snprintf(
+                hint, sizeof hint,
+                "to use the newer image: clusterctl vm edit %s; to confirm this one: clusterctl vm "
+                "start %s",
+                vm->name, vm->name);
+            view_put_problem(list, vm->name, hint, "VM '%s' is not started automatically: %s", vm->name,
+                             vm->images.refusal);
+        } else if (json_object_array_length(list) < most) {
+            overlay_problem(v, vm, list);
+        }
+    }
+}

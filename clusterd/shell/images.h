@@ -1,0 +1,34 @@
+/*
+ * images.h - records the image files of the VMs on this host, and notices when one is deleted or replaced
+ * (D10, D11).
+ *
+ * The agent examines one VM when it has arrived or libvirt has changed it. In between, one run of the agent
+ * compares the files of all VMs here with their records.
+ */
+#ifndef CLUSTERD_SHELL_IMAGES_H
+#define CLUSTERD_SHELL_IMAGES_H
+
+#include "shell/follow.h"
+
+struct image_watch {
+    struct base *base;
+    struct replica *replica;
+    struct proposals *proposals;
+    struct runs *runs;
+    const struct follow *follow;
+    struct noted examined; /* the situation in which each VM was last examined */
+    uint64_t look_ms;      /* when to find the VMs that are due */
+    uint64_t watch_ms;     /* when to compare all files with their records; NEVER: no VM is here */
+};
+
+void images_fini(struct image_watch *im);
+void images_consider(struct image_watch *im);
+uint64_t images_next_ms(const struct image_watch *im);
+/* An entry was applied: a VM may have arrived or stopped. */
+void images_applied(struct image_watch *im);
+/* Any agent has ended: proposes the record that it has printed, before the result of its job. */
+void images_told(struct image_watch *im, const struct run *r, const struct run_result *res);
+/* A run of RUN_IMAGES has ended. */
+void images_done(struct image_watch *im, struct run *r, const struct run_result *res);
+
+#endif

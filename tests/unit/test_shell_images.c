@@ -1,0 +1,108 @@
+/* What the shell gives the agent to check a VM's images with, and what it records of the answer (D10, D11).
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "core/images.h"
+#include "tests/unit/shell_kit.h"
+
+#define DISK    "disk,vda,12,100,/var/lib/clusterd/volumes/v/web.img;"
+#define STOPPED "disk,vda,12,200,/var/lib/clusterd/volumes/v/web.img;"
+#define LOST    "lost,vda,12,100,/var/lib/clusterd/volumes/v/web.img;"
+
+static struct vm *web(const struct kit *k)
+{
+    return state_vm(k->sh->replica.st, "web");
+}
+
+static const char *param(struct kit *k, const char *action, const char *key)
+{
+    const struct kit_run *r = kit_find(k, action);
+
+    assert_non_null(r);
+    return event_get(&r->param, key) != NULL ? event_get(&r->param, key) : "";
+}
+
+static void stop(struct kit *k)
+{
+    kit_add_vm(k);
+    kit_end(k, kit_find(k, "start"), 0, "record: " DISK "\nrecorded: running\nstate: running\n");
+    assert_string_equal(web(k)->images.record, DISK);
+    assert_int_equal(kit_command(k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
+    assert_string_equal(param(k, "stop", "image_check"), "guard");
+}
+
+static void stopped(struct kit *k)
+{
+    stop(k);
+    kit_end(k, kit_find(k, "stop"), 0, "state: absent\nrecord: " STOPPED "\nrecorded: stopped\n");
+    assert_string_equal(web(k)->images.record, STOPPED);
+}
+
+static void only_an_operator_confirms_an_image(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    stopped(&k);
+    assert_int_equal(kit_command(&k, EV_CMD_VM_START, "web", NULL, "confirm_images", "yes", NULL), 0);
+    assert_string_equal(param(&k, "start", "image_check"), "confirmed");
+    kit_end(&k, kit_find(&k, "start"), 0, "record: " DISK "\nrecorded: running\nstate: running\n");
+    for (int i = 0; i < 10 && kit_find(&k, "start") == NULL; i++) { /* it crashes */
+        shell_look(k.sh);
+        kit_pass(&k, 1200);
+        kit_end(&k, kit_find(&k, "inventory"), 0, NOTHING);
+    }
+    assert_string_equal(param(&k, "start", "image_check"), "start");
+    assert_string_equal(param(&k, "start", "images_sealed"), "0");
+    kit_close(&k);
+}
+
+/* Else the VM's own writes would look like a restored copy, or a second try would pass unasked. */
+static void final_times_count_until_the_files_are_opened(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    stopped(&k);
+    assert_int_equal(kit_command(&k, EV_CMD_VM_START, "web", NULL, NULL), 0);
+    assert_string_equal(param(&k, "start", "images_sealed"), "1");
+    kit_end(&k, kit_find(&k, "start"), 1, "begun: no\n");
+    assert_int_equal(web(&k)->images.launches, 0);
+    kit_close(&k);
+
+    stopped(&k);
+    assert_int_equal(kit_command(&k, EV_CMD_VM_START, "web", NULL, NULL), 0);
+    kit_end(&k, kit_find(&k, "start"), 1, "record: " DISK "\nrecorded: running\n");
+    assert_int_equal(web(&k)->images.launches, 1);
+    assert_string_equal(web(&k)->images.record, STOPPED);
+    kit_close(&k);
+}
+
+static void a_stop_that_finds_a_lost_image_fails(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    stop(&k);
+    kit_end(&k, kit_find(&k, "stop"), 1, "record: " LOST "\nrecorded: running\n");
+    kit_end(&k, kit_find(&k, "inventory"), 0, RUNS);
+    assert_true(vm_is_last_copy(k.sh->replica.st, web(&k), NULL));
+    assert_null(kit_find(&k, "stop"));
+    assert_int_equal(web(&k)->wanted, WANT_RUNNING);
+    kit_close(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_an_operator_confirms_an_image),
+        cmocka_unit_test(final_times_count_until_the_files_are_opened),
+        cmocka_unit_test(a_stop_that_finds_a_lost_image_fails),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
