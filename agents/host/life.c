@@ -86,7 +86,7 @@ static void check_stamp(const char *node, struct stamp *s, struct json_object *s
     if (read(fd, now, sizeof now - 1) > 0 && s->text[0] != '\0' && strcmp(now, s->text) != 0) {
         add_sign(signs, "stamp", "node", node);
         s->alive = true;
-    } else if (s->text[0] == '\0' && imagelock_is_used(fd) == 1) {
+    } else if (s->text[0] == '\0' && imagelock_is_used(path) == 1) {
         add_sign(signs, "disk-lock", "node", node);
         s->alive = true;
     } else if (s->text[0] == '\0') {
