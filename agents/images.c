@@ -234,11 +234,7 @@ static int check_start(struct check *c)
         return err_set(&c->e, RC_REFUSED, "%s%s" IMAGE_RULE, first, more);
     }
     for (size_t i = 0; i < c->files.n && !mode_is("add"); i++) {
-        char mark[PATH_MAX];
-
         keep(c, &c->files.v[i].entry, c->files.v[i].entry.kind);
-        (void)snprintf(mark, sizeof mark, "%s" IMAGE_OPEN_MARK, c->files.v[i].entry.path);
-        (void)unlink(mark); /* of a backup that was killed */
     }
     for (size_t i = 0; i < c->overlays.n; i++) {
         keep(c, &c->overlays.v[i].entry, IMAGE_KNOWN);
@@ -326,6 +322,15 @@ static void keep_backing(struct check *c, const char *target)
     }
 }
 
+/* The VM writes to the image, so a mark beside it is that of a backup that was killed. */
+static void remove_mark(const char *path)
+{
+    char mark[PATH_MAX];
+
+    (void)snprintf(mark, sizeof mark, "%s" IMAGE_OPEN_MARK, path);
+    (void)unlink(mark);
+}
+
 /* Records the files that QEMU has open. *lost: the path of one that has lost its name, or NULL. */
 static int keep_files(struct check *c, int pid, const char **lost)
 {
@@ -337,6 +342,9 @@ static int keep_files(struct check *c, int pid, const char **lost)
         const struct image_entry *before = recorded(c, now.path);
         enum held held = held_by(pid, &c->files.v[i], before);
 
+        if (held == HELD_WRITING) {
+            remove_mark(now.path);
+        }
         if (held == HELD_UNNAMED) {
             *lost = c->files.v[i].entry.path;
             keep(c, before != NULL ? before : &now, IMAGE_LOST);
@@ -450,7 +458,7 @@ int images_run(void)
 {
     int rc = mode_is("watch") ? OCF_SUCCESS : vm_configure();
 
-    /* It only reads: no lock, and killed when the storage hangs. */
+    /* It changes no VM: no lock, and killed when the storage hangs. */
     return rc == OCF_SUCCESS ? bounded_run(do_images, BOUNDED_KILL, "its storage", NULL) : rc;
 }
 

@@ -11,8 +11,7 @@
 #define SOON_MS      200
 #define LOOKS_AT_ONE 2
 #define NO_VM        "00000000-0000-0000-0000-000000000000"
-#define IMAGES_RETRY 2 /* in the place of a situation, which is odd: it is examined again in the next round  \
-                        */
+#define IMAGES_RETRY 2 /* noted instead of a situation, which is odd: examine it in the next round */
 
 void images_fini(struct image_watch *im)
 {

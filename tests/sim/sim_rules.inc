@@ -35,6 +35,7 @@
 {"vm-guest rejected: VM _ is at work, or was since its guest was looked at", true},
 {"vm-guest rejected: there is no VM _", true},
 {"vm-processor rejected: *", true},
+{"vm-images rejected: *", true},
 {"node-processor rejected: *", true},
 {"node-certificate rejected: *", true},
 {"node-awaited node: # of # nodes were lost at once*", false},

@@ -498,10 +498,11 @@ static void guests(struct agent *a)
     }
 }
 
-/* Simulated files have no inodes: nothing is recorded. */
+/* Nobody replaces a simulated file, so every record has the same one. */
 static void images(struct agent *a)
 {
-    (void)a;
+    agent_say(a, "record: disk,vda,1,1,/image;\nrecorded: %s\n",
+              sim.vm[a->about].q[a->host] == Q_NONE ? "stopped" : "running");
 }
 
 /* All hosts are alike. */
