@@ -81,5 +81,7 @@ void view_volume_problems(const struct view *v, struct json_object *list);
 void view_image_problems(const struct view *v, struct json_object *list);
 /* D10: it is wanted running, and its images are why it does not. */
 bool view_start_is_refused(const struct vm *vm);
+/* D11: what its nodes lack is a deleted image, not a file of some hosts. */
+bool view_image_is_deleted(const struct vm *vm);
 
 #endif

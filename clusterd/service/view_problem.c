@@ -213,7 +213,7 @@ static bool is_bound(const struct view *v, const struct vm *vm)
 {
     node_set to;
 
-    return vm->fixed[0] != '\0' || vm_is_tied(v->s, vm, &to, NULL);
+    return vm->fixed[0] != '\0' || (vm_is_tied(v->s, vm, &to, NULL) && !view_image_is_deleted(vm));
 }
 
 static void bound_problem(const struct view *v, const struct vm *vm, struct json_object *list)

@@ -12,9 +12,44 @@ bool view_start_is_refused(const struct vm *vm)
            (vm->claims == 0 || vm->claim[0].obs == OBS_UNKNOWN);
 }
 
+/* A node has reported as missing the image that was deleted while the VM ran. */
+static bool find_deleted(const struct vm *vm, struct image_entry *entry)
+{
+    const char *at = vm->lacks != 0 ? vm->images.record : NULL;
+
+    while (image_list_next(&at, entry)) {
+        if (entry->kind == IMAGE_LOST && strstr(vm->lacks_what, entry->path) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool view_image_is_deleted(const struct vm *vm)
+{
+    struct image_entry entry;
+
+    return find_deleted(vm, &entry);
+}
+
+static void deleted_problem(const struct vm *vm, struct json_object *list)
+{
+    char hint[NAME_SIZE + 160];
+    struct image_entry entry;
+
+    if (vm->claims == 0 && find_deleted(vm, &entry)) {
+        (void)snprintf(
+            hint, sizeof hint,
+            "put the file back; or restore a backup: clusterctl vm remove %s; clusterctl vm restore DIR",
+            vm->name);
+        view_put_problem(list, vm->name, hint, "VM '%s' cannot start: image '%s' of disk %s was deleted",
+                         vm->name, entry.path, entry.target);
+    }
+}
+
 static void last_copy_problem(const struct view *v, const struct vm *vm, struct json_object *list)
 {
-    char why[TEXT_SIZE], backup[TEXT_SIZE], hint[3 * TEXT_SIZE];
+    char why[TEXT_SIZE], backup[TEXT_SIZE], hint[4 * TEXT_SIZE];
     const struct volume *volume;
     struct image_entry lost;
 
@@ -22,11 +57,12 @@ static void last_copy_problem(const struct view *v, const struct vm *vm, struct 
         return;
     }
     volume = vm_volume(v->s, lost.path);
-    (void)snprintf(
-        hint, sizeof hint,
-        "%s; then give the VM a new file there while it runs: virsh blockcopy %s %s %s/%s-%s.rescued "
-        "--wait --pivot",
-        backup, vm->name, lost.target, volume != NULL ? volume->path : "/var/tmp", vm->name, lost.target);
+    (void)snprintf(hint, sizeof hint,
+                   "%s; then give the VM a new file there while it runs: virsh blockcopy %s %s "
+                   "%s/%s-%s.rescued --wait --pivot; "
+                   "or discard its data with clusterctl vm stop --force %s",
+                   backup, vm->name, lost.target, volume != NULL ? volume->path : "/var/tmp", vm->name,
+                   lost.target, vm->name);
     view_put_problem(list, vm->name, hint, "VM '%s' loses disk %s when it stops: %s", vm->name, lost.target,
                      why);
 }
@@ -77,16 +113,16 @@ void view_image_problems(const struct view *v, struct json_object *list)
 
     for (unsigned i = 0; i < v->s->vms; i++) {
         last_copy_problem(v, v->s->vm[i], list);
+        deleted_problem(v->s->vm[i], list);
     }
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
 
         if (view_start_is_refused(vm)) {
-            (void)snprintf(
-                hint, sizeof hint,
-                "to use the newer image: clusterctl vm edit %s; to confirm this one: clusterctl vm "
-                "start %s",
-                vm->name, vm->name);
+            (void)snprintf(hint, sizeof hint,
+                           "put the newest image back, or name it with clusterctl vm edit %s; to start from "
+                           "this one: clusterctl --yes vm start %s",
+                           vm->name, vm->name);
             view_put_problem(list, vm->name, hint, "VM '%s' is not started automatically: %s", vm->name,
                              vm->images.refusal);
         } else if (json_object_array_length(list) < most) {
