@@ -2,6 +2,7 @@
  * decide_lost_path.c - VMs whose node has lost its way to their volume (D8): they wait, move live, or the
  * node is emptied of all others and fenced.
  */
+#include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 #include "core/place_impl.h"
@@ -175,7 +176,7 @@ bool decide_stale_files(struct decide *d, const struct vm *vm)
     struct event *e;
 
     if (vm->claims != 1 || c->obs != OBS_PAUSED || c->stale_resumes == 0 || vm->wanted != WANT_RUNNING ||
-        vm->suspended || vm_may_be_at_site(vm)) {
+        vm->suspended || vm_may_be_at_site(vm) || vm_is_last_copy(d->s, vm, NULL) /* D11 */) {
         return false;
     }
     if (!vm_comes_back(vm) || (!vm_has_stale_files(vm) && vm->restarts >= vm->set.restart_limit)) {

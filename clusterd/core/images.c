@@ -284,7 +284,8 @@ int last_copy_check(struct apply *a, const struct vm *vm)
 /* After it the VM's QEMU is gone, and no operator has said --force. */
 static bool ends_qemu(const struct op *o)
 {
-    return o->kind == OP_STOP ? (o->flags & EVF_FORCE) == 0 : o->kind == OP_SAVE || op_row(o->kind)->moves;
+    return o->kind == OP_STOP ? (o->flags & EVF_FORCE) == 0 || op_own_choice(o)
+                              : o->kind == OP_SAVE || op_row(o->kind)->moves;
 }
 
 bool images_job_is_guarded(const struct state *s, const struct vm *vm, enum job_kind kind, uint32_t node)
