@@ -331,6 +331,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_STOPPED] = apply_node_stopped,
         [EV_VOLUME_SEEN] = apply_volume_seen,
         [EV_VOLUME_NONCE] = apply_volume_nonce,
+        [EV_VOLUME_UNVERIFIED] = apply_volume_unverified,
         [EV_NODE_LISTS] = apply_node_lists,
         [EV_NODE_FORGOTTEN] = apply_node_forgotten,
         [EV_VM_ENDED] = apply_vm_ended,

@@ -3,6 +3,22 @@
 #include "core/exclusive.h"
 #include "core/volume_identity.h"
 
+/* L1: a node that cannot write its journal neither announces nor confirms a nonce. Others must not wait for
+ * it. */
+static void decide_unverified(struct decide *d, const struct volume *v)
+{
+    node_set silent = v->id.has_nonce ? v->online & d->w->unstored & ~v->id.different : 0;
+
+    for (silent &= ~(v->id.unverified & v->id.unknown); silent != 0; silent &= silent - 1) {
+        struct event *e = decide_emit(d, EV_VOLUME_UNVERIFIED, "the node cannot write its journal (D9)");
+
+        if (e != NULL) {
+            e->node = (uint32_t)__builtin_ctzll(silent) + 1;
+            text_copy(e->subject, sizeof e->subject, v->name);
+        }
+    }
+}
+
 /*
  * Only a volume's very first start may take an empty folder for it: what a host shows later where its storage
  * is not mounted has not what the first one has put there (the agent's `known`). So the others follow the
@@ -13,6 +29,7 @@ void decide_volume(struct decide *d, const struct volume *v)
     bool first = !v->removing && v->online == 0 && v->size_bytes == 0;
     bool under_way = v->busy != 0;
 
+    decide_unverified(d, v);
     if (volume_is_exclusive(v)) {
         decide_exclusive(d, v);
         return;

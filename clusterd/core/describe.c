@@ -347,6 +347,9 @@ static bool describe_cluster(const struct state *s, const struct event *e, char 
                     e->text ? e->text : "");
     } else if (e->kind == EV_VOLUME_NONCE) {
         describe_nonce(e, node_name(s, e->node), out, size);
+    } else if (e->kind == EV_VOLUME_UNVERIFIED) {
+        text_format(out, size, "volume '%s' is no longer verified on node '%s'", e->subject,
+                    node_name(s, e->node));
     } else if (e->kind == EV_WITHDRAWN) {
         text_format(out, size, "%s%s%s from node '%s' is withdrawn: it was not committed in time",
                     e->text ? e->text : "?", e->subject[0] ? " " : "", e->subject, node_name(s, e->node));

@@ -210,6 +210,8 @@
     X(EV_VM_STEP, "vm-step", 'F', 6)                                                                         \
     /* D9: node, subject = volume, num = enum nonce_step, which says what index, id and text are */          \
     X(EV_VOLUME_NONCE, "volume-nonce", 'F', 7)                                                               \
+    /* D9: node cannot write its journal, so it takes no part in verifying volume `subject` */               \
+    X(EV_VOLUME_UNVERIFIED, "volume-unverified", 'D', 7)                                                     \
     /* D9: the storage that a node sees becomes the volume: subject; to = that node or 0 */                  \
     X(EV_CMD_VOLUME_ACCEPT, "volume-accept", 'C', 7)                                                         \
     /* N5: node has queried fence device `subject` about node `to`: index = applied when it began, num: 0 =  \

@@ -384,6 +384,22 @@ int apply_volume_nonce(struct apply *a)
     return 0;
 }
 
+int apply_volume_unverified(struct apply *a)
+{
+    struct volume *v = state_volume(a->s, a->e->subject);
+    uint32_t node = a->e->node;
+
+    if (v == NULL || !v->id.has_nonce || node == 0 || (v->online & ~v->id.different & NODE_BIT(node)) == 0) {
+        return reject(a, RC_REFUSED, "volume '%s' is not online on node %u", a->e->subject, node);
+    }
+    identity_forget(v, node);
+    v->id.unverified |= NODE_BIT(node);
+    v->id.unknown |= NODE_BIT(node);
+    text_copy(v->id.error, sizeof v->id.error, "the node cannot write its journal");
+    settle(a, v);
+    return 0;
+}
+
 void describe_nonce(const struct event *e, const char *node, char *out, size_t size)
 {
     if (e->num == NONCE_UNKNOWN) {

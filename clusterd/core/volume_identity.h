@@ -57,6 +57,7 @@ bool identity_accepts(const struct volume *v, const struct job *j);
 /* ---- applying entries ---- */
 
 int apply_volume_nonce(struct apply *a);
+int apply_volume_unverified(struct apply *a);
 int cmd_volume_accept(struct apply *a);
 /* a->e is the result of a job that mounts, unmounts or probes the volume. first: it was never mounted. */
 void identity_job_ended(struct apply *a, struct volume *v, const struct job *j, bool first);

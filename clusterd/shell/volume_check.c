@@ -174,6 +174,9 @@ static void consider(struct volume_checks *vc, const struct volume *v, struct vo
     if (is_running(vc, v)) {
         return;
     }
+    if ((v->id.unknown & NODE_BIT(self)) != 0 && c->read_ms > vc->base->now + RETRY_MS) {
+        c->read_ms = vc->base->now + RETRY_MS;
+    }
     if (v->id.writer == self && !v->id.written && c->written != v->id.pending) {
         c->written = c->read = v->id.pending;
         c->read_ms = vc->base->now + 2 * period_ms(vc);
@@ -310,7 +313,7 @@ void volume_checks_done(struct volume_checks *vc, struct run *r, const struct ru
         if (read_result(vc, v, res, &r->result)) {
             report(vc, v, &r->result);
         }
-        if (r->result.num == NONCE_UNKNOWN || r->result.num == NONCE_REMOUNTED) {
+        if (r->result.num == NONCE_REMOUNTED) { /* it is rejected while the volume is busy */
             c->read_ms = vc->base->now + RETRY_MS;
         }
     }

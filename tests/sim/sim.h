@@ -350,7 +350,7 @@ bool loss_settled(char *why, size_t size); /* they have */
 /* sim_stale.c: a host mounts a copy of a volume (D9) */
 void stale_params(struct agent *a, const char *current, const char *write, const char *cluster);
 bool stale_mounts(struct agent *a);                         /* false: the agent has recognised a copy */
-bool stale_accept(struct event *e, const struct state *st); /* the operator accepts a restored volume */
+bool stale_accept(struct event *e, const struct state *st); /* … a restored or disputed volume */
 void stale_advertise(struct agent *a);
 void stale_verify(struct agent *a);
 bool stale_has(const struct vm_world *w, const struct images *set, const struct host *h);

@@ -759,6 +759,17 @@ static bool reports(struct host *h)
     return true;
 }
 
+/* D9: a dispute between two nodes needs the operator if no second node is left to agree. */
+static void end_volume_dispute(struct host *h)
+{
+    struct event e;
+
+    event_init(&e, EV_NONE);
+    if (stale_accept(&e, shell_state(h->sh)) && chance(10)) {
+        ask(h, ++sim.request, &e);
+    }
+}
+
 void drive_operator(void)
 {
     uint64_t number = sim.asks++, rng = stream(STREAM_COMMAND, number);
@@ -779,6 +790,8 @@ void drive_operator(void)
     } else if (h != NULL && sim.phase == PHASE_LIVENESS) {
         if (chance(sim.flipped ? 300 : 20)) {
             tidy(h);
+        } else {
+            end_volume_dispute(h);
         }
     } else if (h != NULL && sim.phase == PHASE_CHAOS && kept(STREAM_COMMAND, number)) {
         wish(h);

@@ -59,11 +59,14 @@ bool stale_accept(struct event *e, const struct state *st)
     for (unsigned i = 0; i < st->volumes; i++) {
         const struct volume *v = st->volume[i];
         unsigned number = (unsigned)strtoul(v->name + strlen("vol"), NULL, 10);
+        node_set nodes = chaos()          ? (v->online == 0 ? v->id.different : 0)
+                         : v->id.disputed ? v->online & ~v->id.unknown
+                                          : 0;
 
-        if (number < VOLUMES_MAX && v->id.different != 0 && v->online == 0) {
+        if (number < VOLUMES_MAX && nodes != 0) {
             e->kind = EV_CMD_VOLUME_ACCEPT;
             e->node = 0;
-            e->to = (uint32_t)__builtin_ctzll(v->id.different) + 1;
+            e->to = (uint32_t)__builtin_ctzll(nodes) + 1;
             (void)snprintf(e->subject, sizeof e->subject, "%s", v->name);
             return true;
         }
