@@ -110,6 +110,11 @@ static bool leave(void)
         who[1] = NULL;
         n = left = 1;
     }
+    /* A16: the others may be evicted nodes that have only just booted. They cannot go on without a vote. */
+    while (sim.force_begun && !voter_stays(who) && sim.now < end && !sim.failed) {
+        run_until(sim.now + 100);
+    }
+    end = sim.now + LEAVE_MS;
     trace("node %u leaves, and %u", who[0]->id, who[1] != NULL ? who[1]->id : 0);
     sim.stats.leaves += n;
     for (unsigned i = 0; i < n; i++) {
