@@ -1,6 +1,7 @@
 /* apply_lost_path.c - which node has lost which volume, and what may follow from that (D8). */
 #include "core/exclusive.h"
 #include "core/fence_verify.h"
+#include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 
@@ -241,6 +242,9 @@ bool vm_leaves_loss(const struct state *s, const struct vm *vm, uint32_t node)
 {
     bool leaves = false;
 
+    if (vm_is_last_copy(s, vm, NULL)) {
+        return false; /* D11: it cannot move, and a fence would lose its disk */
+    }
     for (unsigned i = 0; i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
 

@@ -159,6 +159,31 @@ int images_follow(struct apply *a, struct vm *vm)
     return rc;
 }
 
+void images_accept_volume(struct state *s, const struct volume *v)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        struct vm *vm = s->vm[i];
+        char *end = vm->images.record;
+        const char *at = end, *from = end;
+        struct image_entry entry;
+
+        if (end == NULL || (vm->claims != 0 && vm->claim[0].ran)) {
+            continue;
+        }
+        for (; image_list_next(&at, &entry); from = at) {
+            if (!image_is_own(&entry) || vm_volume(s, entry.path) != v) {
+                memmove(end, from, (size_t)(at - from));
+                end += at - from;
+            }
+        }
+        if (end != at) {
+            *end = '\0';
+            memset(vm->images.refusal, 0, sizeof vm->images.refusal);
+            vm->images.changed = s->index;
+        }
+    }
+}
+
 void images_list_record(const struct vm *vm, struct buf *out)
 {
     const char *at = vm->images.record;

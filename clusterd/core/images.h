@@ -28,6 +28,9 @@ void images_removed(struct state *s, struct vm *vm);
 const struct removed_vm *images_of_removed(const struct state *s, const char *uuid);
 /* Its definition has followed the running VM, or a copy of its disks. 0, or it is rejected. */
 int images_follow(struct apply *a, struct vm *vm);
+/* An operator has accepted a restored volume as it is (D9), and so the images on it of VMs that do not run.
+ */
+void images_accept_volume(struct state *s, const struct volume *v);
 /* Appends its record. */
 void images_list_record(const struct vm *vm, struct buf *out);
 /* The nodes where all volumes of its disks are online. */

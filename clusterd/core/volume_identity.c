@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "core/images.h"
 #include "core/op/op.h"
 
 static uint32_t first_of(node_set set)
@@ -469,6 +470,7 @@ static void mounted(struct apply *a, struct volume *v, const struct job *j, bool
     }
     if (accepted) {
         take_as_is(v, j->node);
+        images_accept_volume(a->s, v);
         retry_starts(a, v);
     }
     identity_learn(a, v);
@@ -574,6 +576,7 @@ int cmd_volume_accept(struct apply *a)
     }
     if ((v->online & NODE_BIT(node)) != 0) {
         take_as_is(v, node);
+        images_accept_volume(a->s, v);
         retry_starts(a, v);
     } else {
         v->id.accepted = NODE_BIT(node);

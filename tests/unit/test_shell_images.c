@@ -96,12 +96,29 @@ static void a_stop_that_finds_a_lost_image_fails(void **state)
     kit_close(&k);
 }
 
+static void an_accepted_volume_needs_no_second_confirmation(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    stopped(&k);
+    images_accept_volume(k.sh->replica.st, state_volume(k.sh->replica.st, "v"));
+    assert_string_equal(web(&k)->images.record, "");
+    kit_close(&k);
+
+    stop(&k); /* it still runs, and its record shows whether its image is lost */
+    images_accept_volume(k.sh->replica.st, state_volume(k.sh->replica.st, "v"));
+    assert_string_equal(web(&k)->images.record, DISK);
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_operator_confirms_an_image),
         cmocka_unit_test(final_times_count_until_the_files_are_opened),
         cmocka_unit_test(a_stop_that_finds_a_lost_image_fails),
+        cmocka_unit_test(an_accepted_volume_needs_no_second_confirmation),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
