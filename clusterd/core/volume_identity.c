@@ -434,7 +434,10 @@ void identity_learn(struct apply *a, struct volume *v)
     if (a->s->level < IDENTITY_LEVEL) {
         return;
     }
-    v->id.has_nonce = v->id.has_nonce || event_get(a->e, "has_nonce") != NULL;
+    if (!v->id.has_nonce && event_get(a->e, "has_nonce") != NULL) {
+        v->id.has_nonce = true;
+        state_touch(a->s, NULL);
+    }
     if (v->id.storage[0] == '\0') {
         text_copy(v->id.storage, sizeof v->id.storage, event_get(a->e, "storage_id"));
     }
