@@ -178,6 +178,18 @@ static bool is_left_there(const struct state *s, const struct vm *vm, const stru
            (o->tried & ~NODE_BIT(o->from)) != 0;
 }
 
+/* L2: a drain's migration failed although none of its jobs did, so no attempt was counted. The drain would
+ * repeat it at once and without limit. */
+static bool failed_uncounted(const struct state *s, const struct vm *vm, const struct op *o,
+                             enum op_state end)
+{
+    const struct op *parent = state_op(s, o->parent);
+
+    return s->level >= 7 && end == OPS_FAILED && o->tries == 0 &&
+           (o->kind == OP_LIVE || o->kind == OP_QUICK) && parent != NULL && parent->kind == OP_DRAIN &&
+           vm_claim(vm, parent->node) != NULL;
+}
+
 int apply_op_end(struct apply *a)
 {
     struct op *o = state_op(a->s, a->e->id), *parent;
@@ -204,6 +216,7 @@ int apply_op_end(struct apply *a)
             if (parent != NULL && parent->kind == OP_RESUME) {
                 vm->home = 0; /* it could not go home; it stays where it is */
             }
+            vm->tries += failed_uncounted(a->s, vm, o, (enum op_state)a->e->num);
             vm->wait = vm->tries > 0; /* a next try of the cluster's own waits a little */
             vm->owner = leaves_drained(a->s, o) && vm->claims == 0 ? o->from : vm->owner;
         } else {

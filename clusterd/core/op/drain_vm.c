@@ -52,6 +52,20 @@ enum op_kind drain_way(const struct decide *d, const struct vm *vm, const struct
     return drain->mode == MIG_QUICK ? OP_QUICK : OP_LIVE;
 }
 
+/* A VM that cannot be saved moves live instead, if nothing rules that out. */
+static bool live_replaces_quick(const struct decide *d, const struct vm *vm)
+{
+    return !vm_moves_saved(d->s, vm) && vm->claim[0].obs == OBS_RUNNING && vm_stuck_live(vm) == NULL &&
+           vm_exclusive(d->s, vm) == NULL && !live_leads_nowhere(d, vm->claim[0].node);
+}
+
+bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain)
+{
+    enum op_kind way = drain_way(d, vm, drain);
+
+    return way == OP_LIVE || (way == OP_QUICK && live_replaces_quick(d, vm));
+}
+
 /* This drain has saved it, and no other node could restore it: once is enough. */
 static bool came_back(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
@@ -118,11 +132,9 @@ enum op_kind drain_usual_kind(const struct decide *d, const struct vm *vm, const
     if (kind != OP_QUICK || vm_moves_saved(d->s, vm)) {
         return kind;
     }
-    return vm->claim[0].obs == OBS_RUNNING && vm_stuck_live(vm) == NULL && vm_exclusive(d->s, vm) == NULL &&
-                   vm->tries < drain_tries(d, vm, drain)
-               ? OP_LIVE
-           : drain_may_shut_down(d, vm, drain) ? OP_STOP
-                                               : OP_NONE;
+    return live_replaces_quick(d, vm) && vm->tries < drain_tries(d, vm, drain) ? OP_LIVE
+           : drain_may_shut_down(d, vm, drain)                                 ? OP_STOP
+                                                                               : OP_NONE;
 }
 
 enum op_kind drain_kind(const struct decide *d, const struct vm *vm, const struct op *drain)
@@ -163,7 +175,9 @@ bool half_stays(const struct vm *vm)
 
 static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
 {
-    bool off = vm->claims == 1 && live_leads_nowhere(d, vm->claim[0].node) && vm_own_way(d, vm) == OP_NONE;
+    bool off =
+        vm->claims == 1 && live_leads_nowhere(d, vm->claim[0].node) &&
+        (vm_own_way(d, vm) == OP_NONE || (vm->claim[0].obs == OBS_RUNNING && !vm_moves_saved(d->s, vm)));
     bool failed = vm->error[0] != '\0'; /* a move that was cancelled leaves no error */
 
     if (vm_is_last_copy(d->s, vm, NULL)) {

@@ -77,7 +77,7 @@ bool live_goes_not_to(const struct decide *d, const struct vm *vm, uint32_t node
         return false;
     }
     drain = state_op(d->s, d->s->node[vm->claim[0].node].op);
-    return (o != NULL                                  ? o->kind
-            : drain != NULL && drain->kind == OP_DRAIN ? drain_way(d, vm, drain)
-                                                       : vm_own_way(d, vm)) == OP_LIVE;
+    return o != NULL                                  ? o->kind == OP_LIVE
+           : drain != NULL && drain->kind == OP_DRAIN ? drain_moves_live(d, vm, drain)
+                                                      : vm_own_way(d, vm) == OP_LIVE;
 }

@@ -184,6 +184,8 @@ void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, ui
 enum op_kind vm_own_way(const struct decide *d, const struct vm *vm);
 /* The same in this drain, whether or not another node can take it. */
 enum op_kind drain_way(const struct decide *d, const struct vm *vm, const struct op *drain);
+/* Its first attempts are live migrations: that is its way, or it cannot be saved. */
+bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* How a VM is to leave its node in a drain, and how it would if the drain had time; OP_NONE: it may not move.
  */
 enum op_kind drain_usual_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
