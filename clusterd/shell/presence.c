@@ -236,8 +236,10 @@ void presence_heard(struct presence *p, uint32_t node)
         }
         if (node == p->base->cfg.self && p->base->now > p->peer[node].heard_ms + HELD_MS) {
             p->steady_ms = p->base->now;
-            p->look_ms = p->base->now + PROOF_MS;
-            p->said_ms = p->look_ms - LOOK_MS;
+            p->said_ms = p->base->now + PROOF_MS - LOOK_MS;
+            if (p->look_ms != 0) { /* A15: news that is waiting for a look must not wait longer */
+                p->look_ms = p->said_ms + LOOK_MS;
+            }
         }
         p->peer[node].heard_ms = p->word_ms = p->base->now;
     }

@@ -449,6 +449,33 @@ static void who_has_hung_listens_before_it_fences(void **state)
     kit_close(&k);
 }
 
+/* A15: just before the grace ends, the coordinator reads the observer's message and then a late one of its
+ * own. */
+static void a_late_own_message_does_not_hide_an_observer(void **state)
+{
+    static const uint8_t own[] = {SHELL_AILS, SHELL_MESSAGE_FORMAT, 0};
+    const struct node *n;
+    uint8_t text[8];
+    size_t len = shell_observe_message(text);
+    struct kit k;
+
+    (void)state;
+    n = two_nodes(&k);
+    shell_view(k.sh, 1, 3, true, 3);
+    kit_pass(&k, 2000);
+    assert_int_equal(n->state, NODE_GRACE);
+    shell_view(k.sh, 3, 3, true, 4);
+    for (unsigned i = 0; i < k.sh->deadlines.watches; i++) {
+        k.sh->deadlines.watched[i].due_ms = k.now + 100;
+    }
+    k.sh->presence.peer[1].heard_ms = k.now - 2000;
+    shell_message(k.sh, 2, text, len);
+    shell_message(k.sh, 1, own, sizeof own);
+    kit_pass(&k, 1000);
+    assert_int_equal(n->state, NODE_GRACE);
+    kit_close(&k);
+}
+
 /* N2: a slow disk holds the coordinator up again and again, while the others have much to say. The VMs of a
  * lost host would never start elsewhere. */
 static void who_hangs_often_fences_all_the_same(void **state)
@@ -1285,6 +1312,7 @@ int main(void)
         cmocka_unit_test(a_daemon_that_only_observes_is_not_fenced),
         cmocka_unit_test(a_daemon_that_cannot_store_is_not_fenced),
         cmocka_unit_test(who_has_hung_listens_before_it_fences),
+        cmocka_unit_test(a_late_own_message_does_not_hide_an_observer),
         cmocka_unit_test(who_hangs_often_fences_all_the_same),
         cmocka_unit_test(who_has_hung_listens_before_it_gives_up),
         cmocka_unit_test(a_daemon_that_was_stopped_is_not_fenced),
