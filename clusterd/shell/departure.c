@@ -125,6 +125,9 @@ void departure_consider(struct departure *dp)
             return;
         }
     }
+    if (said && dp->base->now < dp->base->leave_ms && answered_ms(dp) > dp->base->now) {
+        return; /* W1: its last word was proposed in the previous ring and committed in this one */
+    }
     driver_resign(dp->driver);
     dp->may_exit = true;
 }

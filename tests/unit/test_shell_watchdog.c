@@ -163,8 +163,31 @@ static void who_leaves_a_new_ring_lets_the_others_be_answered(void **state)
     shell_leave(k.sh);
     kit_pass(&k, 1000);
     assert_false(shell_may_exit(k.sh));
+    assert_int_equal(self(&k)->state, NODE_ONLINE);
     kit_pass(&k, 500);
     kit_pass(&k, 100);
+    assert_true(shell_may_exit(k.sh));
+    kit_close(&k);
+}
+
+/* The same when it had proposed its departure before the new ring formed. */
+static void a_departure_committed_in_a_new_ring_waits_too(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    kit_add_node(&k);
+    k.sh->replica.st->node[2].state = NODE_ONLINE;
+    kit_pass(&k, 2000);
+    (void)asks(&k, 500);
+    shell_view(k.sh, 1, 3, true, 2);
+    k.sh->departure.said_ms = k.now;
+    k.sh->replica.st->node[1].state = NODE_OFFLINE;
+    shell_leave(k.sh);
+    kit_pass(&k, 1000);
+    assert_false(shell_may_exit(k.sh));
+    kit_pass(&k, 500);
     assert_true(shell_may_exit(k.sh));
     kit_close(&k);
 }
@@ -178,6 +201,7 @@ int main(void)
         cmocka_unit_test(nobody_relies_on_a_watchdog_that_is_not_trusted),
         cmocka_unit_test(who_leaves_releases_it_once_that_is_committed),
         cmocka_unit_test(who_leaves_a_new_ring_lets_the_others_be_answered),
+        cmocka_unit_test(a_departure_committed_in_a_new_ring_waits_too),
     };
 
     return cmocka_run_group_tests_name("shell watchdog", tests, NULL, NULL);
