@@ -126,7 +126,8 @@ static bool is_online(const struct decide *d, const struct vm *vm, const struct 
         return true;
     }
     if ((v->online & ~volume_usable(v) & NODE_BIT(node)) != 0) {
-        volume_why_unusable(v, node, soon, why);
+        *soon |= volume_is_being_verified(v, node);
+        volume_why_unusable(v, node, why);
         return false;
     }
     if (volume_is_exclusive(v)) {

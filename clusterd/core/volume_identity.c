@@ -20,19 +20,35 @@ node_set volume_usable(const struct volume *v)
     return volume_verified(v) & ~v->id.unknown;
 }
 
-void volume_why_unusable(const struct volume *v, uint32_t node, bool *soon, char why[TEXT_SIZE])
+bool volume_is_being_verified(const struct volume *v, uint32_t node)
 {
-    node_set bit = NODE_BIT(node);
+    node_set waiting = v->online & v->id.unverified & ~v->id.unknown & ~v->id.different;
 
-    if ((v->id.different & bit) != 0) {
+    return (waiting & NODE_BIT(node)) != 0 && !v->id.disputed && nonce_writer(v) != 0;
+}
+
+const struct volume *vm_volume_being_verified(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        if (v != NULL && volume_is_being_verified(v, node)) {
+            return v;
+        }
+    }
+    return NULL;
+}
+
+void volume_why_unusable(const struct volume *v, uint32_t node, char why[TEXT_SIZE])
+{
+    if ((v->id.different & NODE_BIT(node)) != 0) {
         text_format(why, TEXT_SIZE, "the node sees different storage at the source of volume '%s' (D9)",
                     v->name);
     } else if (v->id.disputed) {
         text_format(why, TEXT_SIZE, "the nodes disagree about which storage is volume '%s' (D9)", v->name);
-    } else if ((v->id.unknown & bit) != 0 || nonce_writer(v) == 0) {
+    } else if (!volume_is_being_verified(v, node)) {
         text_format(why, TEXT_SIZE, "volume '%s' cannot be verified on the node: %s", v->name, v->id.error);
     } else {
-        *soon = true;
         text_format(why, TEXT_SIZE, "volume '%s' is being verified on the node (D9)", v->name);
     }
 }

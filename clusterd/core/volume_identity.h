@@ -31,8 +31,12 @@ enum nonce_step {
 node_set volume_verified(const struct volume *v);
 /* Those of them where a VM may start now: their last read succeeded. */
 node_set volume_usable(const struct volume *v);
-/* Why a node that has mounted the volume cannot use it. *soon is set if that will be settled in a moment. */
-void volume_why_unusable(const struct volume *v, uint32_t node, bool *soon, char why[TEXT_SIZE]);
+/* The node has just mounted the volume, and the next round will show whether it may use it. */
+bool volume_is_being_verified(const struct volume *v, uint32_t node);
+/* Why a node that has mounted the volume cannot use it. */
+void volume_why_unusable(const struct volume *v, uint32_t node, char why[TEXT_SIZE]);
+/* The first volume of the VM that is being verified on the node; NULL: none. */
+const struct volume *vm_volume_being_verified(const struct state *s, const struct vm *vm, uint32_t node);
 /* Every volume of the VM was verified to be the same storage on both nodes. */
 bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x, uint32_t y);
 

@@ -1,6 +1,7 @@
 /* launch.c - bringing a VM up, cold or from its saved state, for every operation after which it runs. */
 #include "core/op/op.h"
 #include "core/site.h"
+#include "core/volume_identity.h"
 
 #define NO_OTHER "no other node can take it"
 
@@ -63,6 +64,20 @@ static bool conflict_waits(struct decide *d, const struct vm *vm)
     return true;
 }
 
+/* D9: the node that an operator has named is not passed over for a check that takes a moment. */
+static bool named_node_waits(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    const struct volume *v = o->to != 0 && !op_own_choice(o) && (o->tried & NODE_BIT(o->to)) == 0
+                                 ? vm_volume_being_verified(d->s, vm, o->to)
+                                 : NULL;
+
+    if (v != NULL) {
+        decide_note(d, "volume '%s' is being verified on node '%s' (D9)", v->name,
+                    decide_node_name(d, o->to));
+    }
+    return v != NULL;
+}
+
 /* No QEMU of the VM exists anywhere: choose a node. */
 static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const struct op *o)
 {
@@ -89,7 +104,7 @@ static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const s
                       "N4: high availability is paused; it is tried again once it is armed");
         return;
     }
-    if (conflict_waits(d, vm)) {
+    if (conflict_waits(d, vm) || named_node_waits(d, vm, o)) {
         return;
     }
     if (vm->unit == 0 && o->to != 0 && !decide_may_start(d, vm, o->to)) {
