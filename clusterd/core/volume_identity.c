@@ -560,7 +560,9 @@ static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
         (void)reject(a, RC_REFUSED, "%s different storage as volume '%s'",
                      a->e->to != 0 ? "that node does not see" : "no node sees", v->name);
         advise(a, "clusterctl volume show %s", v->name);
-    } else if (v->id.disputed && a->e->to == 0) {
+        return RC_REFUSED;
+    }
+    if (v->id.disputed && a->e->to == 0) {
         (void)reject(a, RC_REFUSED, "the nodes disagree about which storage is volume '%s'", v->name);
         advise(a, "name the node that sees the right storage: clusterctl volume accept %s --node NODE",
                v->name);
