@@ -581,6 +581,14 @@ static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
     return a->out->rc;
 }
 
+/* The node that has it mounted; otherwise the one where the operator has typed the command, if possible. */
+static uint32_t default_node(const struct volume *v, uint32_t origin)
+{
+    node_set nodes = (v->id.different & v->online) != 0 ? v->id.different & v->online : v->id.different;
+
+    return origin != 0 && (nodes & NODE_BIT(origin)) != 0 ? origin : first_of(nodes);
+}
+
 int cmd_volume_accept(struct apply *a)
 {
     struct volume *v = state_volume(a->s, a->e->subject);
@@ -590,7 +598,7 @@ int cmd_volume_accept(struct apply *a)
         return reject(a, RC_NOT_FOUND, "there is no volume '%s'", a->e->subject);
     }
     if (node == 0) {
-        node = first_of((v->id.different & v->online) != 0 ? v->id.different & v->online : v->id.different);
+        node = default_node(v, a->e->origin);
     }
     if (check_accept(a, v, node) != 0) {
         return a->out->rc;
