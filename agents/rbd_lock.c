@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/buf.h"
+#include "common/json.h"
 #include "common/rc.h"
 #include "program.h"
 
@@ -96,9 +97,10 @@ bool rbd_lock_holders(const char *text, struct buf *clients)
             good = good && add_holder(text_of(lock, "id"), lock, clients);
         }
     } else if (json_object_is_type(list, json_type_object)) {
-        json_object_object_foreach(list, id, lock)
+        JSON_EACH(list, it)
         {
-            good = good && add_holder(id, lock, clients);
+            good = good &&
+                   add_holder(json_object_iter_peek_name(&it), json_object_iter_peek_value(&it), clients);
         }
     } else {
         good = text[strspn(text, " \n")] == '\0';
