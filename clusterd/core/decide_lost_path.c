@@ -256,9 +256,11 @@ static bool all_fit(struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
     const struct place p = {.avoid = NODE_BIT(node), .need_room = true};
     struct usage before = d->used;
+    node_set live_closed = d->live_closed;
     bool fit = true, soon = false;
     char reason[TEXT_SIZE];
 
+    d->live_closed = 0; /* after the fence they start cold, so a node without live migration can take them */
     for (unsigned i = 0; i < d->s->vms && fit; i++) {
         const struct vm *vm = d->s->vm[i];
         uint32_t to;
@@ -276,6 +278,7 @@ static bool all_fit(struct decide *d, uint32_t node, char why[TEXT_SIZE])
         }
     }
     d->used = before;
+    d->live_closed = live_closed;
     return fit;
 }
 
