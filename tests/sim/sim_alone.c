@@ -65,13 +65,17 @@ void alone_act(struct agent *a)
 bool alone_settled(const struct state *st, char *why, size_t size)
 {
     const struct volume *v = state_volume(st, "vol5");
-    int mounted = 0;
+    int mounted = 0, able = 0;
 
     for (int i = 0; i < sim.n; i++) {
         if (sim.hosts[i].sick == SICK_DISK) {
             return true; /* it may have it mounted, and cannot say */
         }
         mounted += sim.hosts[i].on && sim.hosts[i].mounted[VOLUME_ALONE];
+        able += member_expected(&sim.hosts[i]) && sim.hosts[i].sick == SICK_NOT;
+    }
+    if (able == 0 && mounted == 0) {
+        return true; /* no host can run a VM, so none is asked to mount it */
     }
     if (v != NULL && (mounted != 1 || __builtin_popcountll(v->online) != 1)) {
         snprintf(why, size, "D5: %s is mounted on %d hosts, and counts as online on %d", v->name, mounted,
