@@ -1,5 +1,6 @@
 #include "volume_id.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -37,19 +38,13 @@ uint64_t nonce_decode(const uint8_t block[NONCE_BLOCK])
     return magic == NONCE_MAGIC && rd_u64(&r) == checksum(block) ? nonce : 0;
 }
 
-static void put_u64(uint8_t *at, uint64_t value)
-{
-    for (size_t i = 0; i < sizeof value; i++) {
-        at[i] = (uint8_t)(value >> (8 * i));
-    }
-}
-
 static void nonce_encode(uint8_t block[NONCE_BLOCK], uint64_t nonce)
 {
+    uint64_t field[3] = {htole64(NONCE_MAGIC), htole64(nonce)};
+
+    field[2] = htole64(checksum((const uint8_t *)field));
     memset(block, 0, NONCE_BLOCK);
-    put_u64(block, NONCE_MAGIC);
-    put_u64(block + 8, nonce);
-    put_u64(block + 16, checksum(block));
+    memcpy(block, field, sizeof field);
 }
 
 static void nonce_path(const struct volume_id *v, char path[PATH_MAX])
@@ -124,6 +119,11 @@ static int write_own_block(int fd, unsigned node, uint64_t nonce)
 
     if (pair == NULL) {
         return errno;
+    }
+    /* The file gets its full size at once. Other nodes may cache the size, and would miss a block beyond it.
+     * A file system that cannot extend it this way still takes the write. */
+    if (got < (size_t)2 * NONCE_BLOCK) {
+        (void)!ftruncate(fd, NONCE_FILE);
     }
     offset += nonce_decode(pair + NONCE_BLOCK) < nonce_decode(pair) ? NONCE_BLOCK : 0;
     nonce_encode(pair, nonce);

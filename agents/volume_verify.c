@@ -7,7 +7,7 @@
 #include "ocf.h"
 #include "volume_id.h"
 
-#define AWAIT_MS 1000 /* for a client that caches although it was told not to */
+#define AWAIT_MS 3000 /* GlusterFS caches attributes for 1 s in the kernel, and again in its client */
 #define POLL_MS  100
 
 static struct volume_id volume_at(const char *root)
