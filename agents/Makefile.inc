@@ -33,6 +33,7 @@ libagents_a_SOURCES = \
 	agents/image.c agents/image.h \
 	agents/imagelock.c agents/imagelock.h \
 	agents/volume_id.c agents/volume_id.h \
+	agents/arrivals.c agents/arrivals.h \
 	agents/inventory.c agents/inventory.h \
 	agents/job.c agents/job.h \
 	agents/kernlog.c agents/kernlog.h \

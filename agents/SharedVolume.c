@@ -438,7 +438,8 @@ static int do_start(void)
     if (mounted < 0) {
         return fail_mounts();
     }
-    rc = mounted ? keep_or_unmount(&mounted) : OCF_SUCCESS;
+    rc = verify_starting(v.path);
+    rc = rc == OCF_SUCCESS && mounted ? keep_or_unmount(&mounted) : rc;
     if (rc == OCF_SUCCESS && !mounted) {
         rc = bind_source();
     }
@@ -757,7 +758,9 @@ static const struct ocf_param params[] = {
      "Storage with a lower nonce is a copy: start refuses it, and verify does not write to it."},
     {"write_nonce", OCF_STRING, "0", false, false, "the nonce that verify writes", "0: verify only reads."},
     {"await_nonce", OCF_STRING, "0", false, false, "the nonce that verify expects",
-     "If it finds a lower one, verify reads again for a second."},
+     "If it finds a lower one, verify reads again for 3 seconds."},
+    {"hold_arrivals", OCF_BOOLEAN, "0", false, false, "refuse incoming live migrations at first",
+     "After start, no VM on the volume may arrive until the volume's nonce has advanced."},
     {"node_id", OCF_INTEGER, "0", false, false, "id of this node",
      "Selects this node's blocks of the nonce file."},
     {"storage_id", OCF_STRING, "", false, false, "id of the LVM group or Ceph cluster",

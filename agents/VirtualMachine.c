@@ -233,9 +233,8 @@ static const struct ocf_action actions[] = {
     {"firmware", 60, 0, firmware_gather,
      "copies the UEFI variables and the TPM's state that this host has of a new VM to the VM's volume."},
     {"expect", 20, 0, firmware_expect,
-     "starts the emulator of its TPM, for a VM that is about to arrive by live migration; libvirt's hook "
-     "calls "
-     "it."},
+     "prepares for a VM that is about to arrive by live migration: refuses it if a volume is not verified, "
+     "and starts the emulator of its TPM. libvirt's hook calls it."},
     {"lock-disks", 20, 0, run_lock_disks,
      "locks the block devices of the domain in config, as long as its QEMU lives; refused where another host "
      "has one in use. libvirt's hook calls it before each start."},

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "arrivals.h"
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "files.h"
@@ -438,6 +439,7 @@ int firmware_expect(void)
     struct err e = ERR_INIT;
     int rc = vm_definition(&vm.domain, &e);
 
+    rc = rc == RC_OK ? arrivals_check(vm.domain.xml, &e) : rc; /* D9 */
     if (rc == RC_OK && firmware_disconnect(&vm.domain)) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
         rc = domain_renew(&vm.domain) == RC_OK ? RC_OK : err_set(&e, RC_NO_MEMORY, "out of memory");

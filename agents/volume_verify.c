@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "arrivals.h"
 #include "common/rc.h"
 #include "ocf.h"
 #include "volume_id.h"
@@ -92,11 +93,27 @@ void verify_advertise(void)
     }
 }
 
-void verify_started(const char *root, bool bound)
+int verify_starting(const char *root)
 {
     const struct volume_id v = volume_at(root);
     struct err e = ERR_INIT;
 
+    if (!is_enabled() || !ocf_bool("hold_arrivals")) {
+        arrivals_release(&v);
+        return OCF_SUCCESS;
+    }
+    return arrivals_hold(&v, &e) == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
+}
+
+void verify_started(const char *root, bool bound)
+{
+    const struct volume_id v = volume_at(root);
+    struct err e = ERR_INIT;
+    uint64_t nonce;
+
+    if (is_enabled() && ocf_bool("hold_arrivals") && nonce_read(&v, &nonce, NULL) == RC_OK) {
+        arrivals_note_nonce(&v, nonce);
+    }
     if (is_enabled() && bound) {
         mount_remember(&v);
     }
@@ -159,6 +176,7 @@ int verify_nonce(const char *root)
     if (rc != RC_OK) {
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
+    arrivals_note_nonce(&v, nonce);
     if (full) {
         ocf_say("full: yes");
     }

@@ -11,6 +11,8 @@
 int verify_storage(const char *root);
 /* The same for storage without files, which reports this id. */
 int verify_storage_id(const char *id);
+/* The volume is about to be bound at the root. */
+int verify_starting(const char *root);
 /* A start has succeeded. bound: the root is a bind mount that the start has made or checked. */
 void verify_started(const char *root, bool bound);
 /* Tells the daemon that the volume supports the action `verify`. */

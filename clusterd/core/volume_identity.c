@@ -77,6 +77,18 @@ bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t nod
     return false;
 }
 
+bool volume_awaits_arrival(const struct state *s, const struct volume *v, uint32_t node)
+{
+    for (unsigned i = 0; i < s->vms && v->id.has_nonce; i++) {
+        const struct claim *c = vm_claim(s->vm[i], node);
+
+        if (c != NULL && c->from != 0 && vm_is_on(s->vm[i], v)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < vm->disks; i++) {

@@ -42,6 +42,8 @@ bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x
 
 /* The node sees different storage as one of the VM's volumes. */
 bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t node);
+/* An unresolved live migration may still deliver a VM on the volume to the node. */
+bool volume_awaits_arrival(const struct state *s, const struct volume *v, uint32_t node);
 
 /* ---- what a node has to do ---- */
 

@@ -46,6 +46,10 @@ void volume_checks_put(struct volume_checks *vc, const struct volume *v, const s
     }
     base_put(vc->base, param, "nonce", "%llu", (unsigned long long)v->id.current);
     base_put(vc->base, param, "storage_id", "%s", v->id.storage);
+    /* D9: that VM would open its disks before this node has verified the new mount. */
+    if (volume_awaits_arrival(vc->replica->st, v, vc->base->cfg.self)) {
+        base_put(vc->base, param, "hold_arrivals", "1");
+    }
     if (v->removing) {
         base_put(vc->base, param, "owner", "release");
     } else if (v->size_bytes == 0) {

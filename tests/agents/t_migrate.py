@@ -14,6 +14,7 @@ from hosts import (
     marked,
     test,
     until,
+    volume,
     wait_progress,
 )
 
@@ -214,3 +215,18 @@ def the_death_of_either_libvirtd_leaves_the_guest_at_home():
             until("the guest runs at home", lambda: "state: running" in vm(1, "monitor").out)
             until("the target has nothing", lambda: vm(2, "monitor").rc == 7)
     expect(vm.evidence()["boots"] == boots)
+
+
+@test
+def a_late_migration_does_not_land_on_a_copy():
+    """D9: after a start with hold_arrivals, libvirt's hook admits a VM only once the nonce has advanced."""
+    cluster = {"cluster_id": "c" * 32, "cluster": "lab"}
+    vm = Vm("g1").fresh(1).booted()
+    expect(volume(1, "verify", node_id="1", write_nonce="5", **cluster).rc == 0)
+    expect(volume(2, "start", hold_arrivals="1", nonce="5", **cluster).rc == 0)
+    vm.fails(1, "migrate_to", "volume 'vol1' is not verified", "runs on at node1", **vm.move(1, 2))
+    vm.is_at(2, "absent")
+    expect(volume(1, "verify", node_id="1", write_nonce="6", **cluster).rc == 0)
+    vm.ok(1, "migrate_to", **vm.move(1, 2))
+    vm.is_at(2)
+    expect(volume(2, "start").rc == 0)

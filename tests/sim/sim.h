@@ -354,6 +354,7 @@ bool stale_accept(struct event *e, const struct state *st); /* … a restored or
 void stale_advertise(struct agent *a);
 void stale_verify(struct agent *a);
 bool stale_has(const struct vm_world *w, const struct images *set, const struct host *h);
+bool stale_refuses_arrival(const struct vm_world *w, const struct images *set, const struct host *h);
 void stale_check(int vm, int host); /* it runs there */
 
 /* sim_abroad.c */

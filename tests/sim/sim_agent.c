@@ -660,6 +660,7 @@ static void read_params(struct agent *a, const struct run_spec *spec)
     if (a->act >= ACT_MOUNT) {
         a->volume = (unsigned)strtoul(param(spec, "name") + strlen("vol"), NULL, 10);
         stale_params(a, param(spec, "nonce"), param(spec, "write_nonce"), param(spec, "cluster_id"));
+        a->holds_arrivals = param(spec, "hold_arrivals")[0] != '\0';
     }
     if (a->act == ACT_HOLD || a->act == ACT_TRY) {
         a->tag = strtoull(param(spec, "proof") + strlen("image-"), NULL, 10);

@@ -197,6 +197,10 @@ struct host {
         uint64_t nonce, until;
     } stale[VOLUMES_MAX]; /* a copy of the volume at its source (D9) */
     struct {
+        bool held;
+        uint64_t nonce;
+    } arrivals[VOLUMES_MAX]; /* libvirt's hook refuses VMs until the volume has a higher nonce */
+    struct {
         uint64_t since, until; /* it is lost */
         bool hangs;            /* … and whoever asks waits in the kernel; else it fails */
     } path[VOLUMES_MAX];       /* its way to each volume */
@@ -404,7 +408,8 @@ struct agent {
     uint64_t tag, life;
     bool verifies;               /* the cluster verifies its volume … */
     uint64_t nonce, write_nonce; /* … which has this nonce, and is to get that one */
-    struct images defined;       /* that its config names */
+    bool holds_arrivals;
+    struct images defined; /* that its config names */
     char state_file[PATH_SIZE];
     int about;                            /* ACT_DISKS: the VM, of which it holds no lock */
     char path[PATHS_OF_AGENT][PATH_SIZE]; /* files that move, from and to in turns; or that are to go */

@@ -14,6 +14,11 @@ static bool has_copy(const struct host *h, unsigned volume)
     return volume < VOLUMES_MAX && h->stale[volume].mounted;
 }
 
+static uint64_t *nonce_at(struct host *h, unsigned volume)
+{
+    return has_copy(h, volume) ? &h->stale[volume].nonce : &sim.nonce[volume];
+}
+
 void stale_params(struct agent *a, const char *current, const char *write, const char *cluster)
 {
     a->verifies = cluster[0] != '\0';
@@ -96,6 +101,10 @@ bool stale_mounts(struct agent *a)
         agent_failed(a, "it is an older copy");
         return false;
     }
+    if (a->volume < VOLUMES_MAX) {
+        h->arrivals[a->volume].held = a->holds_arrivals;
+        h->arrivals[a->volume].nonce = *nonce_at(h, a->volume);
+    }
     stale_advertise(a);
     return true;
 }
@@ -134,7 +143,7 @@ void stale_verify(struct agent *a)
     restore_now_and_then(a);
     avoid_limit(h, a);
     heal_if_due(h, a->volume);
-    nonce = has_copy(h, a->volume) ? &h->stale[a->volume].nonce : &sim.nonce[a->volume];
+    nonce = nonce_at(h, a->volume);
     if (a->write_nonce > *nonce && *nonce >= a->nonce) {
         *nonce = a->write_nonce;
     }
@@ -147,6 +156,19 @@ bool stale_has(const struct vm_world *w, const struct images *set, const struct 
         unsigned volume = w->files[set->of[d]].volume;
 
         if (has_copy(h, volume) && h->mounted[volume]) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool stale_refuses_arrival(const struct vm_world *w, const struct images *set, const struct host *h)
+{
+    for (unsigned d = 0; d < w->disks; d++) {
+        unsigned volume = w->files[set->of[d]].volume;
+
+        if (volume < VOLUMES_MAX && h->arrivals[volume].held &&
+            *nonce_at(&sim.hosts[h->id], volume) <= h->arrivals[volume].nonce) {
             return true;
         }
     }

@@ -153,7 +153,8 @@ bool world_migrate_begin(struct agent *a)
 {
     struct vm_world *w = &sim.vm[a->vm];
 
-    if (!loss_may_move(a) || !target_ready(a) || w->q[a->target] != Q_NONE || copy_is_mirrored(w)) {
+    if (!loss_may_move(a) || !target_ready(a) || w->q[a->target] != Q_NONE || copy_is_mirrored(w) ||
+        stale_refuses_arrival(w, &w->image[a->host], &sim.hosts[a->target])) {
         return false; /* the switch says why */
     }
     w->image[a->target] = w->image[a->host];
