@@ -129,6 +129,28 @@ static void a_volume_is_made_once(void **state)
     kit_close(&k);
 }
 
+/* D9: a migration from node 2 is unresolved, and may still deliver the VM here. */
+static void a_volume_start_holds_late_arrivals(void **state)
+{
+    struct kit k;
+    struct volume *v;
+
+    (void)state;
+    for (uint32_t from = 0; from <= 2; from += 2) {
+        struct event param;
+
+        kit_add_vm(&k);
+        v = state_volume(k.sh->replica.st, "v");
+        v->id.has_nonce = true;
+        state_vm(k.sh->replica.st, "web")->claim[0].from = from;
+        event_init(&param, EV_NONE);
+        volume_checks_put(k.sh->volumes.checks, v, NULL, &param);
+        assert_int_equal(event_get(&param, "hold_arrivals") != NULL, from != 0);
+        event_fini(&param);
+        kit_close(&k);
+    }
+}
+
 static const struct volume *volume(const struct kit *k)
 {
     return state_volume(shell_state(k->sh), "v");
@@ -988,6 +1010,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_job_runs_once_and_its_state_line_counts),
         cmocka_unit_test(a_volume_is_made_once),
+        cmocka_unit_test(a_volume_start_holds_late_arrivals),
         cmocka_unit_test(a_volume_that_has_died_is_started_anew),
         cmocka_unit_test(the_room_on_a_volume_is_told_when_it_has_changed),
         cmocka_unit_test(near_its_end_a_volume_tells_more),
