@@ -177,11 +177,12 @@ enum job_end job_run_watched(virDomainPtr dom, int (*call)(void *), void *arg, c
             say_progress(dom, w, &p);
             continue;
         }
-        (void)virDomainAbortJob(dom); /* again and again: the call may not have begun its job yet */
+        /* First: an abort makes QEMU flush over the dead link, and it answers no command while it waits. */
         if (w->free != NULL && ocf_now_ms() >= free_at) {
             w->free(w->arg);
             free_at = ocf_now_ms() + FREE_MS;
         }
+        (void)virDomainAbortJob(dom); /* again and again: the call may not have begun its job yet */
     }
     (void)pthread_join(thread, NULL);
     *remaining = p.remaining;
