@@ -118,6 +118,10 @@ void images_move(int vm, int host)
     snprintf(path, sizeof path, VOLUMES "%u/%s.%u", w->files[was].volume, w->name, w->n_files);
     w->image[host].of[disk] = image_new(vm, disk, path);
     w->files[w->image[host].of[disk]].by_hand = true;
+    /* The cluster cannot tell any more which of the disk's older files an interrupted move has left. */
+    for (unsigned i = 0; i < w->n_files; i++) {
+        w->files[i].left |= w->files[i].disk == disk && i != w->image[host].of[disk];
+    }
     w->files[was].copy = w->files[was].moved = false; /* what is left of it is his */
     images_write(w, host);
     sim.stats.images_moved++;
@@ -197,7 +201,7 @@ void check_followed(int vm, int host)
 void images_left(struct vm_world *w)
 {
     for (unsigned i = 0; i < w->n_files; i++) {
-        w->files[i].left = w->defined.of[w->files[i].disk] != i;
+        w->files[i].left = true;
     }
 }
 
@@ -229,6 +233,7 @@ void check_definition(struct vm_world *w, const struct vm *vm)
         if (set.of[d] != w->defined.of[d] && w->keeps) { /* the operator's now */
             w->files[w->defined.of[d]].copy = w->files[w->defined.of[d]].moved = false;
         }
+        w->files[set.of[d]].left = false;
         w->files[set.of[d]].by_hand = false; /* and everybody knows it */
         if (w->files[set.of[d]].gen == w->files[w->last.of[d]].gen) {
             w->last.of[d] = set.of[d]; /* copied while it was off */
