@@ -1,4 +1,6 @@
 /* decide_volume.c - a volume belongs on every node (REQ-C1), and its image locks are to be proven (C5). */
+#include <string.h>
+
 #include "core/disk_fence.h"
 #include "core/exclusive.h"
 #include "core/volume_identity.h"
@@ -84,11 +86,24 @@ static struct event *emit_lock_job(struct decide *d, const struct volume *v, enu
     return e;
 }
 
+/* A hold goes on after its node has lost the volume, and its result would end the next node's round. */
+static bool is_held(const struct decide *d, const struct volume *v)
+{
+    for (unsigned i = 0; i < d->s->jobs; i++) {
+        const struct job *j = &d->s->job[i];
+
+        if (j->kind == JOB_LOCK_HOLD && strcmp(j->subject, v->name) == 0 && decide_ready(d, j->node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* C5: one node holds an image lock, all others must be refused; released, they must get it. Then the next. */
 void decide_locks(struct decide *d, const struct volume *v)
 {
     node_set set = v->removing ? 0 : volume_provable(d, v);
-    bool tried = volume_is_tried(d->s, v), under_way = v->holding || tried;
+    bool tried = volume_is_tried(d->s, v), under_way = v->holding || tried || is_held(d, v);
     /* One tries at a time: two could refuse each other, which would prove nothing. */
     bool turn = v->prover != 0 && !tried;
 
