@@ -272,7 +272,13 @@ static bool binds_to_recovery(const struct event *e, const struct op *o)
 static int check_copy(struct apply *a, const struct vm *vm)
 {
     bool waste = a->e->num == JOB_DELETE;
+    const struct volume *v = copy_unverified_volume(a->s, vm, a->e->node);
 
+    /* D9: the VM would go on from files that only a copy of the volume has. */
+    if (a->s->level >= IDENTITY_LEVEL && a->e->num != JOB_SETTLE && v != NULL) {
+        return reject(a, RC_REFUSED, "volume '%s' is not verified on node '%s' (D9)", v->name,
+                      a->s->node[a->e->node].name);
+    }
     if (!waste && !copy_finds_devices(a->s, vm, a->e->node)) {
         return reject(a, RC_REFUSED, "D1: '%.200s' may be another disk on node '%s' than VM '%s' has",
                       vm_device(a->s, vm), a->s->node[a->e->node].name, vm->name);

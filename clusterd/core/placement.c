@@ -125,18 +125,11 @@ static bool is_online(const struct decide *d, const struct vm *vm, const struct 
     if ((online_for(d, vm, v) & NODE_BIT(node)) != 0) {
         return true;
     }
-    if ((v->online & ~volume_usable(v) & NODE_BIT(node)) != 0) {
-        *soon |= volume_is_being_verified(v, node);
-        volume_why_unusable(v, node, why);
-        return false;
-    }
-    if (volume_is_exclusive(v)) {
+    if (volume_is_exclusive(v) && (v->online & ~volume_usable(v) & NODE_BIT(node)) == 0) {
         exclusive_say(d, v, node, soon, why);
-        return false;
+    } else {
+        *soon |= volume_is_missing_briefly(v, node, why);
     }
-    *soon |= ((v->wait | v->failed) & NODE_BIT(node)) == 0;
-    text_format(why, TEXT_SIZE, "volume '%s' is not online there%s%s", v->name, v->error[0] ? ": " : "",
-                v->error);
     return false;
 }
 

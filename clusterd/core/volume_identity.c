@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "core/copy.h"
 #include "core/images.h"
 #include "core/op/op.h"
 
@@ -39,8 +40,13 @@ const struct volume *vm_volume_being_verified(const struct state *s, const struc
     return NULL;
 }
 
-void volume_why_unusable(const struct volume *v, uint32_t node, char why[TEXT_SIZE])
+bool volume_is_missing_briefly(const struct volume *v, uint32_t node, char why[TEXT_SIZE])
 {
+    if ((v->online & NODE_BIT(node)) == 0) {
+        text_format(why, TEXT_SIZE, "volume '%s' is not online there%s%s", v->name, v->error[0] ? ": " : "",
+                    v->error);
+        return ((v->wait | v->failed) & NODE_BIT(node)) == 0;
+    }
     if ((v->id.different & NODE_BIT(node)) != 0) {
         text_format(why, TEXT_SIZE, "the node sees different storage at the source of volume '%s' (D9)",
                     v->name);
@@ -51,6 +57,17 @@ void volume_why_unusable(const struct volume *v, uint32_t node, char why[TEXT_SI
     } else {
         text_format(why, TEXT_SIZE, "volume '%s' is being verified on the node (D9)", v->name);
     }
+    return volume_is_being_verified(v, node);
+}
+
+const struct volume *copy_unverified_volume(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if ((volume_verified(s->volume[i]) & NODE_BIT(node)) == 0 && copy_is_on(vm->copy, s->volume[i])) {
+            return s->volume[i];
+        }
+    }
+    return NULL;
 }
 
 bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x, uint32_t y)

@@ -33,8 +33,11 @@ node_set volume_verified(const struct volume *v);
 node_set volume_usable(const struct volume *v);
 /* The node has just mounted the volume, and the next round will show whether it may use it. */
 bool volume_is_being_verified(const struct volume *v, uint32_t node);
-/* Why a node that has mounted the volume cannot use it. */
-void volume_why_unusable(const struct volume *v, uint32_t node, char why[TEXT_SIZE]);
+/* Says why the node cannot use the volume. True if it is being started or verified there, so waiting helps.
+ */
+bool volume_is_missing_briefly(const struct volume *v, uint32_t node, char why[TEXT_SIZE]);
+/* The first volume that the VM's files move from or to, and that is not verified on the node; NULL: none. */
+const struct volume *copy_unverified_volume(const struct state *s, const struct vm *vm, uint32_t node);
 /* The first volume of the VM that is being verified on the node; NULL: none. */
 const struct volume *vm_volume_being_verified(const struct state *s, const struct vm *vm, uint32_t node);
 /* Every volume of the VM was verified to be the same storage on both nodes. */

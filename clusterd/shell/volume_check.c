@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/copy.h"
 #include "core/op/op.h"
 #include "core/volume_identity.h"
 #include "shell/agent_output.h"
@@ -69,9 +70,10 @@ void volume_checks_put_vm(struct volume_checks *vc, const struct vm *vm, enum jo
 
     for (unsigned i = 0; i < st->volumes && uses_disks[kind] && len + NAME_SIZE + 24 < sizeof list; i++) {
         const struct volume *v = st->volume[i];
+        bool used = vm_is_on(vm, v) || (job_row(kind)->time == TIME_COPY && copy_is_on(vm->copy, v));
 
         /* D8: a VM may leave a node that has lost the volume, and a read there would only hang. */
-        if (v->id.current != 0 && vm_is_on(vm, v) && (v->lost & NODE_BIT(vc->base->cfg.self)) == 0) {
+        if (v->id.current != 0 && used && (v->lost & NODE_BIT(vc->base->cfg.self)) == 0) {
             len += (size_t)snprintf(list + len, sizeof list - len, "%s%s=%llu", len > 0 ? " " : "", v->name,
                                     (unsigned long long)v->id.current);
         }

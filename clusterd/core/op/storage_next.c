@@ -83,23 +83,29 @@ static uint32_t copy_node(const struct decide *d, const struct vm *vm)
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool fits = decide_ready(d, id) && core_ailment(d->w, id) == NULL && (!there || id == prefer) &&
-                    copy_finds_devices(d->s, vm, id);
+                    copy_finds_devices(d->s, vm, id) && copy_unverified_volume(d->s, vm, id) == NULL;
 
-        for (unsigned i = 0; fits && i < vm->copy->files; i++) {
-            const struct volume *from = vm_volume(d->s, vm->copy->file[i].from),
-                                *to = vm_volume(d->s, vm->copy->file[i].to);
-
-            fits = (from == NULL || (volume_verified(from) & NODE_BIT(id)) != 0) &&
-                   (to == NULL || (volume_verified(to) & NODE_BIT(id)) != 0);
-        }
         best = fits && (best == 0 || id == prefer) ? id : best;
     }
     return best;
 }
 
+/* D9: the VM runs on a node that may see a copy of the volume. */
+static void await_volume(struct decide *d, const struct op *o, const struct volume *v, uint32_t node)
+{
+    char why[TEXT_SIZE];
+
+    if (volume_is_missing_briefly(v, node, why)) {
+        decide_note(d, "%s", why);
+    } else {
+        decide_op_end(d, o, OPS_FAILED, why);
+    }
+}
+
 static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o)
 {
     uint32_t node = vm->claims ? vm->claim[0].node : copy_node(d, vm);
+    const struct volume *unverified = node != 0 ? copy_unverified_volume(d->s, vm, node) : NULL;
 
     if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
@@ -109,6 +115,8 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
         decide_op_failed(d, o, "it was interrupted: its node or the clusterd there was lost; begin it anew");
     } else if (node == 0) {
         decide_note(d, "no node that is ready has all volumes of its disks");
+    } else if (unverified != NULL) {
+        await_volume(d, o, unverified, node);
     } else if (vm->claims == 0 && vm->unseen != 0) {
         decide_note(d, "C1: node '%s' has not said yet whether it runs there already",
                     decide_node_name(d, (uint32_t)__builtin_ctzll(vm->unseen) + 1));
@@ -140,6 +148,8 @@ static void go_on(struct decide *d, const struct vm *vm, const struct op *o)
         decide_op_end(d, o, OPS_DONE, "its disks have moved");
     } else if (vm->claims != 0) {
         op_row(OP_LIVE)->driver->next_of_vm(d, vm, o);
+    } else if (state_node(d->s, o->to) == NULL) {
+        decide_op_end(d, o, OPS_FAILED, "its disks have moved, but the target node was removed");
     } else {
         decide_emit_assign(d, vm, o->to, 0, "an operator wants it there");
     }

@@ -140,8 +140,7 @@ int check_target(struct apply *a, const struct vm *vm, uint32_t id)
             return reject(a, RC_REFUSED, "volume '%s' is not online on node '%s'%s%.300s", v->name, n->name,
                           v->error[0] ? ": " : "", v->error);
         }
-        if (v != NULL && (volume_usable(v) & NODE_BIT(id)) == 0 && !volume_is_being_verified(v, id)) {
-            volume_why_unusable(v, id, why);
+        if (v != NULL && (volume_usable(v) & NODE_BIT(id)) == 0 && !volume_is_missing_briefly(v, id, why)) {
             return reject(a, RC_REFUSED, "VM '%s' cannot be on node '%s': %s", vm->name, n->name, why);
         }
     }
