@@ -184,7 +184,6 @@
 {"op-end operation: it was interrupted: its node or the clusterd there was lost; begin it anew", false},
 {"op-end operation: its disks have moved", false},
 {"op-end operation: its disks have moved, but the target node was removed", true},
-{"op-end operation: volume _ is not online there*", true},
 {"op-end operation: nothing is left on it", false},
 {"op-end operation: that host does not have it*", true},
 {"op-end operation: the VM ended while its disks were copied; it starts from the old ones", false},
