@@ -1,6 +1,7 @@
 /* view_problem_volume.c - what is wrong with volumes. */
 #include "service/view_impl.h"
 
+#include "core/exclusive.h"
 #include "core/lost_path.h"
 #include "core/volume_identity.h"
 
@@ -76,11 +77,15 @@ static void loss_problems(const struct view *v, const struct volume *vol, struct
         if (n->state != NODE_ONLINE && n->state != NODE_JOINING) {
             continue; /* that is the greater trouble, and is told */
         }
+        if ((vol->id.different & NODE_BIT(id)) != 0 && exclusive_user(v->s, vol, id) == NULL) {
+            continue; /* different_problem() has the cause and the remedy */
+        }
         (void)view_local_time(vol->lost_ms[id], since);
         loss_say(v->s, vol, id, what);
         (void)snprintf(
             hint, sizeof hint,
-            "mend its way to the storage; clusterctl explain node %s says what is about to be done", n->name);
+            "restore its connection to the storage; to see what happens next: clusterctl explain node %s",
+            n->name);
         view_put_problem(list, vol->name, hint, "node '%s' has lost volume '%s' since %s; %s%s%s", n->name,
                          vol->name, since, what, vol->error[0] ? ". " : "", vol->error);
     }
