@@ -514,7 +514,7 @@ static bool confirm_unverified(struct host *h, const struct state *st)
         struct host *t = &sim.hosts[i];
 
         if (n == NULL || t == h || (n->state != NODE_UNCLEAN && !n->stopped) || (!t->broken && !n->outcast) ||
-            state_fences_of(st, n->id) == 0 || fence_is_possible(st, n->id)) {
+            (state_fences_of(st, n->id) == 0 && !n->outcast) || fence_is_possible(st, n->id)) {
             continue;
         }
         t->power = false;
