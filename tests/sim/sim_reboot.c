@@ -103,6 +103,19 @@ bool reboot_begins(void)
     return true;
 }
 
+/* D3: without libvirt it cannot report that an agent of a lost job has ended. */
+static bool may_still_copy(const struct host *h)
+{
+    const struct state *st = h->sh->replica.st;
+
+    for (unsigned i = 0; i < st->vms && !h->libvirt; i++) {
+        if (st->vm[i]->copy != NULL && st->vm[i]->copy->agent_on == (uint32_t)h->id + 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void drains(struct host *h)
 {
     struct host *other = sim.reboot.other >= 0 ? &sim.hosts[sim.reboot.other] : NULL;
@@ -117,7 +130,7 @@ static void drains(struct host *h)
         if (sim.reboot.beside == BESIDE_DIES) {
             goes_off(other);
         }
-        sim.reboot.blind = inventory_owed(&h->sh->inventory);
+        sim.reboot.blind = inventory_owed(&h->sh->inventory) || may_still_copy(h);
         is_asked(h);
     } else if (sim.now > sim.reboot.until) {
         sim.phase = PHASE_DONE;
