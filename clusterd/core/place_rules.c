@@ -1,4 +1,6 @@
 /* place_rules.c - what the rules of placement say: who is apart, who together, which nodes may have a VM. */
+#include <string.h>
+
 #include "core/op/op.h"
 #include "core/place_impl.h"
 
@@ -124,15 +126,31 @@ bool place_may_go_alone(const struct vm *vm)
     return vm->ended && vm->claims == 0;
 }
 
+/* The rules may have changed since the joint move began, so that its first VM is in another group now. */
+static bool moves_with_group(const struct state *s, const struct vm *vm, struct vm *const *group, unsigned n)
+{
+    const struct op *part = state_op(s, vm->op);
+
+    for (unsigned i = 0; i < n && op_is_together(s, part); i++) {
+        if (s->level < 7 || strcmp(group[i]->name, state_op(s, part->parent)->subject) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const struct vm *place_held_elsewhere(const struct state *s, const struct vm *vm, uint32_t node)
 {
     struct vm *group[RULE_VMS_MAX];
     unsigned n;
 
-    if (!place_has_rule(vm, RULE_TOGETHER) || op_is_together(s, state_op(s, vm->op))) {
+    if (!place_has_rule(vm, RULE_TOGETHER)) {
         return NULL;
     }
     n = place_group((struct vm *)(uintptr_t)vm, group);
+    if (moves_with_group(s, vm, group, n)) {
+        return NULL;
+    }
     for (unsigned i = 1; i < n; i++) {
         node_set bound = place_bound_for(s, group[i]);
 
