@@ -111,8 +111,9 @@ int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
-        /* D9: the VM could start from a copy of its disks. */
-        if (v != NULL && ((v->id.unverified | v->id.different | v->id.unknown) & NODE_BIT(node)) != 0) {
+        /* D9: the VM could start from a copy of its disks. A copy may still be mounted where the volume
+         * failed. */
+        if (v != NULL && ((v->id.has_nonce ? ~volume_usable(v) : v->id.different) & NODE_BIT(node)) != 0) {
             return reject(a, RC_REFUSED, "volume '%s' is not verified on node '%s' (D9)", v->name,
                           a->s->node[node].name);
         }
