@@ -179,6 +179,16 @@ static bool is_held_up(const struct decide *d, const struct vm *vm, const struct
     return j != NULL && decide_unheard(d, j->node) != NULL && (part == NULL || part->parent != drain->id);
 }
 
+/* L2: a VM records only one drain that it stays for. Two drains would take turns at it forever, so the newer
+ * one waits until the older one has ended. */
+static bool stays_for_older(const struct state *s, const struct vm *vm, const struct op *drain)
+{
+    const struct op *other = state_op(s, vm->stays);
+
+    return other != NULL && other->kind == OP_VOLUME_DRAIN && other->state < OPS_DONE &&
+           other->id < drain->id;
+}
+
 /* What is in the way of its move passes by itself; what does not is its reason to stay (L2). */
 static bool is_busy(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
@@ -226,7 +236,7 @@ static void next(struct decide *d, const struct op *o)
         if (vm->stays == o->id) {
             first = first != NULL ? first : vm;
             stay++;
-        } else if (is_busy(d, vm, o)) {
+        } else if (is_busy(d, vm, o) || stays_for_older(d->s, vm, o)) {
             busy++;
         } else {
             busy++;
