@@ -513,7 +513,8 @@ static bool confirm_unverified(struct host *h, const struct state *st)
         const struct node *n = state_node(st, (uint32_t)i + 1);
         struct host *t = &sim.hosts[i];
 
-        if (n == NULL || t == h || (n->state != NODE_UNCLEAN && !n->stopped) || (!t->broken && !n->outcast) ||
+        if (n == NULL || t == h || (n->state != NODE_UNCLEAN && !n->stopped) ||
+            (!t->broken && !n->outcast && (state_leaving(st) & NODE_BIT(n->id)) == 0) ||
             (state_fences_of(st, n->id) == 0 && !n->outcast) || fence_is_possible(st, n->id)) {
             continue;
         }

@@ -316,7 +316,10 @@ bool place_excused(const struct state *st, struct vm *vm)
                    sim.hosts[id - 1].sick == SICK_NOT;
 
         for (unsigned i = 0; i < n && all; i++) {
-            all = group[i]->claims > 0 || place_barred(st, &st->used, group[i], id, NULL) == BAR_NONE;
+            char why[TEXT_SIZE];
+
+            all = group[i]->claims > 0 || (place_barred(st, &st->used, group[i], id, NULL) == BAR_NONE &&
+                                           !vm_host_lacks(st, group[i], id, why));
         }
         all = all && node_memory_used_mib(st, id) + need <= node_memory_mib(st, node) &&
               (uint64_t)st->used.cpus[id] + cpus <= node_vcpus(st, node);
