@@ -183,14 +183,23 @@ bool decide_paused(struct decide *d)
 struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_kind kind, uint32_t node,
                               const char *why)
 {
-    const struct op *o = job_row(kind)->brings_up ? state_op(d->s, vm->op) : NULL;
-    char site[TEXT_SIZE];
+    const struct op *o = state_op(d->s, vm->op);
+    char text[TEXT_SIZE];
     struct event *e;
 
     /* H1, H2, L2: the job would be rejected until the site answers, and that answer is refused while the VM
      * has an operation. */
-    if (o != NULL && vm_waits_for_site(vm, site)) {
-        decide_op_failed(d, o, site);
+    if (o != NULL && job_row(kind)->brings_up && vm_waits_for_site(vm, text)) {
+        decide_op_failed(d, o, text);
+        return NULL;
+    }
+    /* H1, L1: a migration pauses or saves the VM, and it could not be resumed before that host has answered.
+     */
+    if (o != NULL && op_row(o->kind)->moves && (kind == JOB_MIGRATE || kind == JOB_SAVE) &&
+        vm->abroad == ABROAD_GOES) {
+        text_format(text, sizeof text, "it cannot be migrated until '%s' confirms that it is not there (H1)",
+                    vm->abroad_uri);
+        decide_op_failed(d, o, text);
         return NULL;
     }
     e = job_row(kind)->since <= d->s->level ? decide_emit(d, EV_JOB, "%s", why) : NULL;

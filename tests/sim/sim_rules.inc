@@ -411,6 +411,7 @@
 {"op-end operation: the node was lost; its VMs are recovered, not drained", false},
 {"op-end operation: volume _ is not online there*", true},
 {"op-end operation: volume _ cannot be verified on the node*", true},
+{"op-end operation: it cannot be migrated until *", true},
 {"op-end operation: what could come home is back", false},
 {"op-end rejected: that operation has ended", true},
 {"assign assign: failback: *", true},
