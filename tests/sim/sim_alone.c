@@ -71,6 +71,9 @@ bool alone_settled(const struct state *st, char *why, size_t size)
         if (sim.hosts[i].sick == SICK_DISK) {
             return true; /* it may have it mounted, and cannot say */
         }
+        if (sim.hosts[i].belied && sim.hosts[i].mounted[VOLUME_ALONE]) {
+            return true; /* S3: it was falsely confirmed to be off just after the last fault */
+        }
         mounted += sim.hosts[i].on && sim.hosts[i].mounted[VOLUME_ALONE];
         able += member_expected(&sim.hosts[i]) && sim.hosts[i].sick == SICK_NOT;
     }
