@@ -39,6 +39,7 @@ int apply_vm_guest(struct apply *a)
     if (e->num == GUEST_HANGS && (vm->op != 0 || vm->job != 0 || e->index < vm->changed)) {
         return reject(a, RC_REFUSED, "VM '%s' is at work, or was since its guest was looked at", vm->name);
     }
+    a->s->room += vm->guest != e->num; /* VMs that start after it are placed anew, with their groups */
     vm->guest_ms = vm->guest == e->num ? vm->guest_ms : e->time_ms;
     vm->guest = (uint32_t)e->num;
     vm->has_agent = vm->has_agent || e->num == GUEST_ANSWERS;
