@@ -402,6 +402,11 @@ void jobs_cancel(struct jobs *js)
             fencing_cancel(js, r);
             continue;
         }
+        if (r->purpose == RUN_JOB && js->base->leaving && !r->cancelled &&
+            (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY)) {
+            run_cancel(js->runs, r); /* N2: a proof that hangs must not keep the node from leaving in order */
+            continue;
+        }
         if (r->job.kind == JOB_ALERT) {
             alerting_cancel(js, r);
             continue;
