@@ -223,6 +223,12 @@ static void disks_made(struct state *s, const struct vm *vm, const struct job *j
     }
 }
 
+/* D3: the agent was killed, and its child may still create files. The node's next inventory tells. */
+static bool may_go_on(const struct apply *a)
+{
+    return a->s->level >= 7 && a->e->num != 0 && a->e->obs == OBS_UNKNOWN;
+}
+
 bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
 {
     struct vm_copy *c = vm->copy;
@@ -250,7 +256,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
             why = "the definition that it has there could not be committed";
         }
     }
-    if (j->kind == JOB_DELETE || j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS) {
+    if (j->kind == JOB_DELETE || ((j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS) && !may_go_on(a))) {
         c->agent_on = 0;
     }
     if (j->kind == JOB_DELETE) {
