@@ -102,6 +102,21 @@ static void await_volume(struct decide *d, const struct op *o, const struct volu
     }
 }
 
+/* C1: the VM may already run on that node. L2: no operation waits for a node that cannot report. */
+static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
+{
+    char why[TEXT_SIZE];
+
+    if (decide_unheard(d, node) == NULL) {
+        decide_note(d, "C1: node '%s' has not said yet whether it runs there already",
+                    decide_node_name(d, node));
+        return;
+    }
+    text_format(why, sizeof why, "S3: it may exist on node '%s', which cannot tell: %s",
+                decide_node_name(d, node), decide_unheard(d, node));
+    decide_op_end(d, o, OPS_FAILED, why);
+}
+
 static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o)
 {
     uint32_t node = vm->claims ? vm->claim[0].node : copy_node(d, vm);
@@ -118,8 +133,7 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
     } else if (unverified != NULL) {
         await_volume(d, o, unverified, node);
     } else if (vm->claims == 0 && vm->unseen != 0) {
-        decide_note(d, "C1: node '%s' has not said yet whether it runs there already",
-                    decide_node_name(d, (uint32_t)__builtin_ctzll(vm->unseen) + 1));
+        await_inventory(d, o, (uint32_t)__builtin_ctzll(vm->unseen) + 1);
     } else if (!has_turn(d, vm, node)) {
         return;
     } else if (copy_needs_disks(d->s, vm->copy) && (o->phase & STORAGE_MADE) == 0) {
