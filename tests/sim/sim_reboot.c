@@ -116,6 +116,19 @@ static bool may_still_copy(const struct host *h)
     return false;
 }
 
+/* W1: a host's lease ran out in an earlier fault, so its watchdog is about to add a failure. */
+static bool awaits_reset(void)
+{
+    for (int i = 0; i < sim.n; i++) {
+        const struct host *h = &sim.hosts[i];
+
+        if (h->on && h->dog.armed && host_clock_ms(h) >= h->dog.until_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void drains(struct host *h)
 {
     struct host *other = sim.reboot.other >= 0 ? &sim.hosts[sim.reboot.other] : NULL;
@@ -123,7 +136,9 @@ static void drains(struct host *h)
     if (sim.now < sim.healed_at + SEEN_US) {
         return;
     }
-    if (is_drained(h) && (sim.reboot.beside != BESIDE_LEAVES || is_drained(other)) && daemon_enter(h)) {
+    if (awaits_reset()) {
+        sim.phase = PHASE_DONE;
+    } else if (is_drained(h) && (sim.reboot.beside != BESIDE_LEAVES || is_drained(other)) && daemon_enter(h)) {
         sim.reboot.step = REBOOT_LEAVES;
         sim.reboot.until = sim.now + (other != NULL ? LONGER_US : ORDERS_US);
         sim.reboot.other_at = sim.reboot.beside == BESIDE_LEAVES ? sim.now + between(0, 400 * MS) : 0;
