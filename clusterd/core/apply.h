@@ -120,6 +120,8 @@ void node_doubt_claims(struct apply *a, uint32_t node);
 /* apply_copy.c */
 /* The VM has another definition: which of its files have moved follows from that. */
 void copy_follow(struct vm *vm);
+/* The definition in a->e is the VM's now. If it comes from an offline copy, the VM's other files follow. */
+void copy_committed(struct apply *a, struct vm *vm);
 /* No operation is at work on them any more: what needs nothing is forgotten. */
 void copy_tidy(const struct state *s, struct vm *vm);
 /* It exists nowhere: no QEMU has other files than its definition. */

@@ -168,6 +168,17 @@ static bool disks_moved(const struct vm *vm)
     return true;
 }
 
+/* D2, C6: the agent reports the definition after it has copied everything. The saved state must follow now:
+ * the old one names the old disks, and the job may still fail or its result be lost. */
+void copy_committed(struct apply *a, struct vm *vm)
+{
+    const struct job *j = state_job(a->s, vm->job);
+
+    if (a->s->level >= 7 && j != NULL && j->kind == JOB_COPY && vm->copy != NULL && disks_moved(vm)) {
+        others_moved(a, vm, JOB_COPY);
+    }
+}
+
 /* D2: the definition that the agent has told is the VM's now. */
 static bool is_committed(const struct apply *a, const struct vm *vm)
 {

@@ -436,6 +436,7 @@ int apply_vm_disks(struct apply *a)
     if (follow(a, vm, whole) != 0 || images_follow(a, vm) != 0) {
         return a->out->rc;
     }
+    copy_committed(a, vm);
     for (unsigned i = 0; i < vm->disks && a->s->level >= 2; i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
         char why[TEXT_SIZE];
