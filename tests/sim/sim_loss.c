@@ -195,7 +195,7 @@ static bool has_refuge(const struct state *st, uint32_t node)
     for (uint32_t id = 1; id <= (uint32_t)sim.n; id++) {
         const struct node *n = state_node(st, id);
 
-        if (n != NULL && id != node && n->state == NODE_ONLINE && n->mode == MODE_ACTIVE &&
+        if (n != NULL && id != node && n->state == NODE_ONLINE && n->mode == MODE_ACTIVE && !n->no_live &&
             node_memory_used_mib(st, id) + node_memory_used_mib(st, node) <= node_memory_mib(st, n) &&
             node_vcpus_used(st, id) + node_vcpus_used(st, node) <= node_vcpus(st, n)) {
             return true;

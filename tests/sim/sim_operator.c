@@ -504,6 +504,13 @@ static bool discard(struct host *h, const struct state *st)
     return false;
 }
 
+/* No device is verified, or the verified ones have failed for a minute and the others do not count. */
+static bool needs_confirmation(const struct state *st, const struct node *n)
+{
+    return !fence_is_possible(st, n->id) || (fence_first_unverified(st, n->id) != NULL &&
+                                             n->error[0] != '\0' && sim.now > sim.healed_at + 60 * SECOND);
+}
+
 /* N5: a lost host has no verified device. The operator powers it off, and confirms that. */
 static bool confirm_unverified(struct host *h, const struct state *st)
 {
@@ -515,7 +522,7 @@ static bool confirm_unverified(struct host *h, const struct state *st)
 
         if (n == NULL || t == h || (n->state != NODE_UNCLEAN && !n->stopped) ||
             (!t->broken && !n->outcast && (state_leaving(st) & NODE_BIT(n->id)) == 0) ||
-            (state_fences_of(st, n->id) == 0 && !n->outcast) || fence_is_possible(st, n->id)) {
+            (state_fences_of(st, n->id) == 0 && !n->outcast) || !needs_confirmation(st, n)) {
             continue;
         }
         t->power = false;
