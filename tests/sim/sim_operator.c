@@ -504,11 +504,14 @@ static bool discard(struct host *h, const struct state *st)
     return false;
 }
 
-/* No device is verified, or the verified ones have failed for a minute and the others do not count. */
-static bool needs_confirmation(const struct state *st, const struct node *n)
+/* No device is verified, or fencing has failed for a minute and no other attempt can succeed: the remaining
+ * devices do not count, or the only node left reaches no BMC. */
+static bool needs_confirmation(const struct host *h, const struct state *st, const struct node *n)
 {
-    return !fence_is_possible(st, n->id) || (fence_first_unverified(st, n->id) != NULL &&
-                                             n->error[0] != '\0' && sim.now > sim.healed_at + 60 * SECOND);
+    bool fails = n->error[0] != '\0' && sim.now > sim.healed_at + 60 * SECOND;
+    bool alone = h->blind && fence_nodes_up(st) == NODE_BIT(h->id + 1);
+
+    return !fence_is_possible(st, n->id) || (fails && (alone || fence_first_unverified(st, n->id) != NULL));
 }
 
 /* N5: a lost host has no verified device. The operator powers it off, and confirms that. */
@@ -522,7 +525,7 @@ static bool confirm_unverified(struct host *h, const struct state *st)
 
         if (n == NULL || t == h || (n->state != NODE_UNCLEAN && !n->stopped) ||
             (!t->broken && !n->outcast && (state_leaving(st) & NODE_BIT(n->id)) == 0) ||
-            (state_fences_of(st, n->id) == 0 && !n->outcast) || !needs_confirmation(st, n)) {
+            (state_fences_of(st, n->id) == 0 && !n->outcast) || !needs_confirmation(h, st, n)) {
             continue;
         }
         t->power = false;
