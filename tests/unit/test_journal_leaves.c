@@ -407,6 +407,31 @@ static void a9_who_has_just_come_is_counted_on(void **unused)
     kit_end(&k);
 }
 
+/* Node 3 has installed a snapshot, and still lacks the entries after it. */
+static void a9_a_node_with_a_new_snapshot_is_counted_on(void **unused)
+{
+    struct jprogress *p;
+    struct kit k;
+
+    (void)unused;
+    kit_begin(&k, 1, 3);
+    kit_elect(&k, true);
+    kit_view(&k, true, 2, 1U, 2U);
+    for (int i = 0; i < 50; i++) {
+        kit_forget(&k);
+        kit_propose(&k, "a");
+        kit_ack(&k, 2, 1, jlog_last(&k.j->log));
+        kit_wait(&k, 100);
+    }
+    kit_view(&k, true, 2, 1U, 3U);
+    p = jrepl_progress(k.j, 3, kit_member(&k, 3)->incarnation);
+    p->feed = FEED_SNAPSHOT;
+    p->snapshot = 40;
+    kit_ack(&k, 3, 1, 40);
+    assert_int_equal(kit_change(&k, JOURNAL_EV_MEMBER_LEAVES, 1), RC_BUSY);
+    kit_end(&k);
+}
+
 /* Node 3 has just died, and nobody knows yet: the coordinator is rebooted, and takes the quorum along. */
 static void a9_nobody_leaves_on_old_words(void **unused)
 {
@@ -443,6 +468,7 @@ int main(void)
         cmocka_unit_test(a9_who_cannot_store_is_not_counted_on),
         cmocka_unit_test(a9_whose_disk_has_just_filled_is_not_counted_on),
         cmocka_unit_test(a9_who_has_just_come_is_counted_on),
+        cmocka_unit_test(a9_a_node_with_a_new_snapshot_is_counted_on),
         cmocka_unit_test(a9_nobody_leaves_on_old_words),
         cmocka_unit_test(a9_who_never_had_a_vote_does_not_wake),
         cmocka_unit_test(a9_a_vote_wakes_where_its_node_is_away_and_nobody_leaves),
