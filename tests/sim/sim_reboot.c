@@ -138,7 +138,8 @@ static void drains(struct host *h)
     }
     if (awaits_reset()) {
         sim.phase = PHASE_DONE;
-    } else if (is_drained(h) && (sim.reboot.beside != BESIDE_LEAVES || is_drained(other)) && daemon_enter(h)) {
+    } else if (is_drained(h) && (sim.reboot.beside != BESIDE_LEAVES || is_drained(other)) &&
+               daemon_enter(h)) {
         sim.reboot.step = REBOOT_LEAVES;
         sim.reboot.until = sim.now + (other != NULL ? LONGER_US : ORDERS_US);
         sim.reboot.other_at = sim.reboot.beside == BESIDE_LEAVES ? sim.now + between(0, 400 * MS) : 0;
