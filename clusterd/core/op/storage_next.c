@@ -75,6 +75,12 @@ static bool has_groups(struct decide *d, const struct vm *vm)
     return true;
 }
 
+/* A drained node comes last: a job there would keep it from leaving in order when it is rebooted (N2). */
+static unsigned rank(const struct decide *d, uint32_t node, uint32_t prefer)
+{
+    return (d->s->node[node].mode != MODE_DRAINED ? 2 : 0) + (node == prefer ? 1 : 0);
+}
+
 /* A node that has all volumes of these files; 0: none. A logical volume is active where its VM is. */
 static uint32_t copy_node(const struct decide *d, const struct vm *vm)
 {
@@ -85,7 +91,9 @@ static uint32_t copy_node(const struct decide *d, const struct vm *vm)
         bool fits = decide_ready(d, id) && core_ailment(d->w, id) == NULL && (!there || id == prefer) &&
                     copy_finds_devices(d->s, vm, id) && copy_unverified_volume(d->s, vm, id) == NULL;
 
-        best = fits && (best == 0 || id == prefer) ? id : best;
+        if (fits && (best == 0 || rank(d, id, prefer) > rank(d, best, prefer))) {
+            best = id;
+        }
     }
     return best;
 }
