@@ -9,121 +9,121 @@ dist_pkglibexec_SCRIPTS = agents/drbd-fence-peer
 
 noinst_LIBRARIES += libagents.a
 libagents_a_SOURCES = \
-	agents/bounded.c agents/bounded.h \
-	agents/cause.c agents/cause.h \
-	agents/carriers.c agents/carriers.h \
-	agents/image_set.c agents/image_set.h \
-	agents/ceph.c agents/ceph.h \
-	agents/chain.c agents/chain.h \
-	agents/channel.c agents/channel.h \
-	agents/io_error.c agents/io_error.h \
-	agents/converge.c agents/converge.h \
-	agents/copy_data.c agents/copy_data.h \
-	agents/cpu.c agents/cpu.h \
-	agents/device.c agents/device.h \
-	agents/disk_id.c agents/disk_id.h \
-	agents/disk_keeper.c agents/disk_keeper.h \
-	agents/disk_lock.c agents/disk_lock.h \
-	agents/disk_mark.c agents/disk_mark.h \
-	agents/drbd.c agents/drbd.h \
-	agents/ending.c agents/ending.h \
-	agents/files.c agents/files.h \
-	agents/growing.c agents/growing.h \
-	agents/guest_agent.c agents/guest_agent.h \
-	agents/image.c agents/image.h \
-	agents/imagelock.c agents/imagelock.h \
-	agents/volume_id.c agents/volume_id.h \
-	agents/arrivals.c agents/arrivals.h \
-	agents/inventory.c agents/inventory.h \
-	agents/job.c agents/job.h \
-	agents/kernlog.c agents/kernlog.h \
-	agents/kept.c agents/kept.h \
-	agents/lock.c agents/lock.h \
-	agents/luns.c agents/luns.h \
-	agents/lvm.c agents/lvm.h \
-	agents/lvm_make.c agents/lvm_make.h \
-	agents/mounts.c agents/mounts.h \
-	agents/netmount.c agents/netmount.h \
-	agents/ocf.c agents/ocf.h \
-	agents/owner.c agents/owner.h \
-	agents/pace.c agents/pace.h \
-	agents/paths.c agents/paths.h \
-	agents/places.c agents/places.h \
-	agents/program.c agents/program.h \
-	agents/qcow2.c agents/qcow2.h \
-	agents/qemu.c agents/qemu.h \
-	agents/reason.c agents/reason.h \
-	agents/remote.c agents/remote.h agents/remote_check.c \
-	agents/remote_pool.c agents/remote_pool.h \
-	agents/server.c agents/server.h \
-	agents/shared.c agents/shared.h \
-	agents/state.c agents/state.h \
-	agents/tpm.c agents/tpm.h \
-	agents/virt.c agents/virt.h \
-	agents/volume.c agents/volume.h
+	agents/base/bounded.c agents/base/bounded.h \
+	agents/vm/cause.c agents/vm/cause.h \
+	agents/disk/carriers.c agents/disk/carriers.h \
+	agents/disk/image_set.c agents/disk/image_set.h \
+	agents/volume/ceph.c agents/volume/ceph.h \
+	agents/disk/chain.c agents/disk/chain.h \
+	agents/move/channel.c agents/move/channel.h \
+	agents/vm/io_error.c agents/vm/io_error.h \
+	agents/move/converge.c agents/move/converge.h \
+	agents/disk/copy_data.c agents/disk/copy_data.h \
+	agents/vm/cpu.c agents/vm/cpu.h \
+	agents/vm/device.c agents/vm/device.h \
+	agents/volume/disk_id.c agents/volume/disk_id.h \
+	agents/disk/disk_keeper.c agents/disk/disk_keeper.h \
+	agents/disk/disk_lock.c agents/disk/disk_lock.h \
+	agents/disk/disk_mark.c agents/disk/disk_mark.h \
+	agents/volume/drbd.c agents/volume/drbd.h \
+	agents/base/ending.c agents/base/ending.h \
+	agents/base/files.c agents/base/files.h \
+	agents/move/growing.c agents/move/growing.h \
+	agents/base/guest_agent.c agents/base/guest_agent.h \
+	agents/disk/image.c agents/disk/image.h \
+	agents/volume/imagelock.c agents/volume/imagelock.h \
+	agents/volume/volume_id.c agents/volume/volume_id.h \
+	agents/volume/arrivals.c agents/volume/arrivals.h \
+	agents/vm/inventory.c agents/vm/inventory.h \
+	agents/base/job.c agents/base/job.h \
+	agents/vm/kernlog.c agents/vm/kernlog.h \
+	agents/vm/kept.c agents/vm/kept.h \
+	agents/base/lock.c agents/base/lock.h \
+	agents/volume/luns.c agents/volume/luns.h \
+	agents/volume/lvm.c agents/volume/lvm.h \
+	agents/volume/lvm_make.c agents/volume/lvm_make.h \
+	agents/volume/mounts.c agents/volume/mounts.h \
+	agents/volume/netmount.c agents/volume/netmount.h \
+	agents/base/ocf.c agents/base/ocf.h \
+	agents/vm/owner.c agents/vm/owner.h \
+	agents/base/pace.c agents/base/pace.h \
+	agents/base/paths.c agents/base/paths.h \
+	agents/vm/places.c agents/vm/places.h \
+	agents/base/program.c agents/base/program.h \
+	agents/disk/qcow2.c agents/disk/qcow2.h \
+	agents/base/qemu.c agents/base/qemu.h \
+	agents/base/reason.c agents/base/reason.h \
+	agents/external/remote.c agents/external/remote.h agents/external/remote_check.c \
+	agents/external/remote_pool.c agents/external/remote_pool.h \
+	agents/volume/server.c agents/volume/server.h \
+	agents/volume/shared.c agents/volume/shared.h \
+	agents/disk/state.c agents/disk/state.h \
+	agents/vm/tpm.c agents/vm/tpm.h \
+	agents/base/virt.c agents/base/virt.h \
+	agents/volume/volume.c agents/volume/volume.h
 libagents_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(XXHASH_CFLAGS) -pthread
 
 agents_VirtualMachine_SOURCES = agents/VirtualMachine.c \
-	agents/clock.c agents/clock.h \
-	agents/processors.c \
-	agents/adopt.c \
-	agents/arrival.c agents/arrival.h agents/arrival_xml.c \
-	agents/copy.c \
-	agents/copy_disk.c agents/copy_disk.h \
-	agents/copy_files.c agents/copy_files.h \
-	agents/copy_state.c agents/copy_state.h \
-	agents/copying.c agents/copying.h \
-	agents/post_copy.c agents/post_copy.h \
-	agents/delete.c \
-	agents/discard.c \
-	agents/dump.c \
-	agents/firmware.c agents/firmware.h \
-	agents/firmware_folder.c agents/firmware_folder.h \
-	agents/firmware_move.c agents/firmware_move.h \
-	agents/follow.c \
-	agents/guests.c \
-	agents/hand_over.c agents/hand_over.h agents/hand_over_files.c \
-	agents/last_cycle.c agents/last_cycle.h \
-	agents/lock_disks.c \
-	agents/look.c \
-	agents/make_disks.c \
-	agents/media.c \
-	agents/lanes.c agents/lanes.h agents/migrate.c \
-	agents/mirror.c agents/mirror.h \
-	agents/mirror_disks.c \
-	agents/mirror_files.c \
-	agents/mirror_watch.c \
-	agents/images.c agents/images.h \
-	agents/needs.c \
-	agents/rbd_lock.c agents/rbd_lock.h \
-	agents/reach.c agents/reach.h \
-	agents/receive.c agents/receive.h \
-	agents/release.c \
-	agents/restore.c \
-	agents/run.c \
-	agents/save.c agents/save_files.c agents/save_files.h \
-	agents/secrets.c agents/secrets.h \
-	agents/share.c agents/share.h \
-	agents/virtual_networks.c agents/virtual_networks.h \
-	agents/snapshots.c agents/snapshots.h \
-	agents/snapshots_moved.c \
-	agents/steer.c agents/steer.h \
-	agents/sync.c \
-	agents/take_over.c \
-	agents/transport.c agents/transport.h \
-	agents/update.c \
-	agents/warm.c agents/warm.h \
-	agents/validate.c \
-	agents/vm.c agents/vm.h
+	agents/vm/clock.c agents/vm/clock.h \
+	agents/vm/processors.c \
+	agents/vm/adopt.c \
+	agents/external/arrival.c agents/external/arrival.h agents/external/arrival_xml.c \
+	agents/move/copy.c \
+	agents/move/copy_disk.c agents/move/copy_disk.h \
+	agents/move/copy_files.c agents/move/copy_files.h \
+	agents/move/copy_state.c agents/move/copy_state.h \
+	agents/move/copying.c agents/move/copying.h \
+	agents/move/post_copy.c agents/move/post_copy.h \
+	agents/move/delete.c \
+	agents/external/discard.c \
+	agents/vm/dump.c \
+	agents/vm/firmware.c agents/vm/firmware.h \
+	agents/vm/firmware_folder.c agents/vm/firmware_folder.h \
+	agents/vm/firmware_move.c agents/vm/firmware_move.h \
+	agents/vm/follow.c \
+	agents/vm/guests.c \
+	agents/external/hand_over.c agents/external/hand_over.h agents/external/hand_over_files.c \
+	agents/move/last_cycle.c agents/move/last_cycle.h \
+	agents/vm/lock_disks.c \
+	agents/vm/look.c \
+	agents/move/make_disks.c \
+	agents/move/media.c \
+	agents/move/lanes.c agents/move/lanes.h agents/move/migrate.c \
+	agents/move/mirror.c agents/move/mirror.h \
+	agents/move/mirror_disks.c \
+	agents/move/mirror_files.c \
+	agents/move/mirror_watch.c \
+	agents/vm/images.c agents/vm/images.h \
+	agents/vm/needs.c \
+	agents/vm/rbd_lock.c agents/vm/rbd_lock.h \
+	agents/move/reach.c agents/move/reach.h \
+	agents/move/receive.c agents/move/receive.h \
+	agents/external/release.c \
+	agents/move/restore.c \
+	agents/vm/run.c \
+	agents/move/save.c agents/move/save_files.c agents/move/save_files.h \
+	agents/vm/secrets.c agents/vm/secrets.h \
+	agents/move/share.c agents/move/share.h \
+	agents/vm/virtual_networks.c agents/vm/virtual_networks.h \
+	agents/vm/snapshots.c agents/vm/snapshots.h \
+	agents/vm/snapshots_moved.c \
+	agents/move/steer.c agents/move/steer.h \
+	agents/vm/sync.c \
+	agents/external/take_over.c \
+	agents/move/transport.c agents/move/transport.h \
+	agents/vm/update.c \
+	agents/move/warm.c agents/move/warm.h \
+	agents/vm/validate.c \
+	agents/vm/vm.c agents/vm/vm.h
 agents_VirtualMachine_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) -pthread
 agents_VirtualMachine_LDADD = libagents.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XXHASH_LIBS)
 
 agents_SharedVolume_SOURCES = agents/SharedVolume.c \
-	agents/lock_proof.c agents/lock_proof.h \
-	agents/volume_verify.c agents/volume_verify.h \
-	agents/device_volume.c agents/device_volume.h \
-	agents/network_volume.c agents/network_volume.h \
-	agents/exclusive_volume.c agents/exclusive_volume.h
+	agents/volume/lock_proof.c agents/volume/lock_proof.h \
+	agents/volume/volume_verify.c agents/volume/volume_verify.h \
+	agents/volume/device_volume.c agents/volume/device_volume.h \
+	agents/volume/network_volume.c agents/volume/network_volume.h \
+	agents/volume/exclusive_volume.c agents/volume/exclusive_volume.h
 agents_SharedVolume_LDADD = libagents.a libcommon.a
 
 # What hosts say of themselves, and have done to them, before they are a cluster and after.
@@ -170,7 +170,7 @@ agents_host_host_SOURCES = \
 	agents/host/renew.c \
 	agents/host/read.c agents/host/read.h \
 	agents/host/site_key.c
-agents_host_host_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_OCF_DIR='"$(ocfdir)"' -I$(top_srcdir)/agents -I$(top_builddir)
+agents_host_host_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_OCF_DIR='"$(ocfdir)"' -I$(top_builddir)
 agents_host_host_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(CMAP_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(GNUTLS_CFLAGS) $(FENCING_CFLAGS)
 agents_host_host_LDADD = libagents.a libjson.a libdomain.a libpki.a libcommon.a $(JSON_LIBS) $(CMAP_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS) $(GNUTLS_LIBS) $(FENCING_LIBS)
 

@@ -1,10 +1,10 @@
 /* VirtualMachine: one libvirt domain as an OCF resource. The tables; the actions are in run, look, save,
  * migrate, … */
-#include "firmware.h"
-#include "images.h"
-#include "ocf.h"
-#include "reach.h"
-#include "vm.h"
+#include "vm/firmware.h"
+#include "vm/images.h"
+#include "base/ocf.h"
+#include "move/reach.h"
+#include "vm/vm.h"
 
 static const struct ocf_param params[] = {
     {"config", OCF_STRING, NULL, true, true, "path of the VM's libvirt domain XML",

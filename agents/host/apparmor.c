@@ -5,7 +5,7 @@
 
 #include "common/buf.h"
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 
 #define FOLDER    "/etc/apparmor.d/"
 #define RULES_MAX (1 << 20)

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/rc.h"
-#include "program.h"
+#include "base/program.h"
 
 #define ARGS_MAX 24
 

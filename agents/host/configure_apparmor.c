@@ -5,7 +5,7 @@
 
 #include "apparmor.h"
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 
 #define RULES_MAX (1 << 20)
 

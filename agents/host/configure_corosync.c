@@ -7,7 +7,7 @@
 
 #include "common/rc.h"
 #include "corosync_conf.h"
-#include "files.h"
+#include "base/files.h"
 
 static const char *text_of(struct json_object *o, const char *key)
 {

@@ -8,7 +8,7 @@
 
 #include "common/json.h"
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 
 static const struct {
     const char *protocol, *from, *to, *what; /* to "": it is one port */

@@ -11,7 +11,7 @@
 
 #include "common/rc.h"
 #include "configure_pki.h"
-#include "files.h"
+#include "base/files.h"
 #include "pki/revoke.h"
 #include "read.h"
 

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "bounded.h"
+#include "base/bounded.h"
 #include "common/rc.h"
-#include "virt.h"
+#include "base/virt.h"
 
 #define TRY_MS 20000
 

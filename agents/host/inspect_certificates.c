@@ -12,7 +12,7 @@
 
 #include "common/buf.h"
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 #include "pki/pki.h"
 
 #define PEM_MAX (1 << 20)

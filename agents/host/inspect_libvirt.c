@@ -12,7 +12,7 @@
 #include "apparmor.h"
 #include "common/rc.h"
 #include "read.h"
-#include "virt.h"
+#include "base/virt.h"
 
 #define LIBVIRT_MS 11000
 

@@ -15,7 +15,7 @@
 
 #include "common/rc.h"
 #include "corosync_conf.h"
-#include "files.h"
+#include "base/files.h"
 #include "pki/pki.h"
 
 #define MARK_BLOCK 4096 /* clusterd/adapters/mark.c: two slots, each in a block of its own */

@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "common/rc.h"
-#include "netmount.h"
+#include "volume/netmount.h"
 #include "read.h"
-#include "virt.h"
+#include "base/virt.h"
 
 static void put_folders(struct json_object *facts)
 {

@@ -7,11 +7,11 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "cpu.h"
+#include "vm/cpu.h"
 #include "kvm.h"
-#include "ocf.h"
+#include "base/ocf.h"
 #include "read.h"
-#include "virt.h"
+#include "base/virt.h"
 
 /* For KVM and libvirt together: one that has just started first asks QEMU what it can do. */
 #define LOOK_MS 14000

@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "netmount.h"
+#include "volume/netmount.h"
 #include "read.h"
 
 #define VOLUMES     "/var/lib/clusterd/volumes/"

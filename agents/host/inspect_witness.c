@@ -17,7 +17,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "netmount.h"
+#include "volume/netmount.h"
 #include "read.h"
 
 /* ---- a device ---- */

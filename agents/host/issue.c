@@ -8,7 +8,7 @@
 
 #include "common/rc.h"
 #include "corosync_conf.h"
-#include "files.h"
+#include "base/files.h"
 #include "pki/pki.h"
 
 #define PEM_MAX   65536

@@ -8,7 +8,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 
-#include "bounded.h"
+#include "base/bounded.h"
 #include "common/buf.h"
 
 #define TRY_MS 9000 /* a busy host takes seconds for it, mostly to begin */

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "imagelock.h"
-#include "ocf.h"
+#include "volume/imagelock.h"
+#include "base/ocf.h"
 #include "read.h"
 
 #define WATCH_MS  6000  /* a node with a quorum writes its stamp every 2 s while another node is absent */

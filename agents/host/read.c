@@ -9,8 +9,8 @@
 
 #include "common/buf.h"
 #include "common/rc.h"
-#include "files.h"
-#include "ocf.h"
+#include "base/files.h"
+#include "base/ocf.h"
 
 #define OUTPUT_MS    6000 /* busy hosts take their time to load a program */
 #define SETTINGS_MAX (1 << 20)

@@ -4,7 +4,7 @@
 #ifndef CLUSTERD_AGENTS_HOST_READ_H
 #define CLUSTERD_AGENTS_HOST_READ_H
 
-#include "bounded.h"
+#include "base/bounded.h"
 #include "common/buf.h"
 #include "host.h"
 

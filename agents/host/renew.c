@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 #include "pki/revoke.h"
 
 #define PEM_MAX           65536

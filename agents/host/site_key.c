@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 #include "network.h"
 #include "pki/pki.h"
 

@@ -1,5 +1,4 @@
 # Replicas at another site: what the program `replica` is made of, for its unit tests as well.
-replica_cppflags = $(AM_CPPFLAGS) -I$(top_srcdir)/agents
 
 noinst_LIBRARIES += libreplica.a
 libreplica_a_SOURCES = \
@@ -60,7 +59,7 @@ libreplica_a_SOURCES = \
 	agents/replica/wire.c agents/replica/wire.h \
 	agents/replica/wish.c agents/replica/wish.h \
 	agents/replica/work.c agents/replica/work.h
-libreplica_a_CPPFLAGS = $(replica_cppflags) -DCLUSTERD_CTL_PROGRAM='"$(sbindir)/clusterctl"'
+libreplica_a_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_CTL_PROGRAM='"$(sbindir)/clusterctl"'
 libreplica_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(GNUTLS_CFLAGS) $(VIRT_CFLAGS) $(XML_CFLAGS) $(XXHASH_CFLAGS) $(ZSTD_CFLAGS) $(NBD_CFLAGS) -pthread
 # Whoever links libreplica.a needs these, and libagents.a, libdomain.a, libpki.a and libcommon.a before them.
 replica_libs = $(JSON_LIBS) $(GNUTLS_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XML_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS) $(NBD_LIBS)
@@ -71,13 +70,11 @@ agents_replica_replicas_SOURCES = agents/replica/replicas.c \
 	agents/replica/backup.c agents/replica/backup.h \
 	agents/replica/backup_restore.c \
 	agents/replica/backup_target.c
-agents_replica_replicas_CPPFLAGS = $(replica_cppflags)
 agents_replica_replicas_CFLAGS = $(libreplica_a_CFLAGS)
 agents_replica_replicas_LDADD = libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs)
 
 # The replicator: one on each node, beside clusterd.
 pkglibexec_PROGRAMS += agents/replica/replica
 agents_replica_replica_SOURCES = agents/replica/replica.c
-agents_replica_replica_CPPFLAGS = $(replica_cppflags)
 agents_replica_replica_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(GNUTLS_CFLAGS) $(VIRT_CFLAGS) $(QB_CFLAGS) -pthread
 agents_replica_replica_LDADD = libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs) $(QB_LIBS)

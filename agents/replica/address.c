@@ -11,7 +11,7 @@
 #include "common/rc.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
-#include "files.h"
+#include "base/files.h"
 #include "replica/adapt.h"
 #include "replica/fat.h"
 

@@ -20,14 +20,14 @@
 #include "domain/firmware.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
-#include "files.h"
-#include "program.h"
+#include "base/files.h"
+#include "base/program.h"
 #include "replica/adapt.h"
 #include "replica/disk.h"
 #include "replica/firmware_disks.h"
 #include "replica/message.h"
 #include "replica/store_impl.h"
-#include "volume.h"
+#include "volume/volume.h"
 
 #define SETTINGS_MAX 65536
 #define X(text)      ((const xmlChar *)(text))

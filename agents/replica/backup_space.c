@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "common/rc.h"
-#include "volume.h"
+#include "volume/volume.h"
 
 #define MIB_UP(bytes) (((uint64_t)(bytes) + (1u << 20) - 1) >> 20)
 

@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "common/rc.h"
-#include "volume.h"
+#include "volume/volume.h"
 
 #define ASK_MAX  0xffff0000u /* of an NBD question, in whole blocks */
 #define READ_MAX (1u << 20)

@@ -9,10 +9,10 @@
 
 #include "common/buf.h"
 #include "common/rc.h"
-#include "files.h"
-#include "last_cycle.h"
+#include "base/files.h"
+#include "move/last_cycle.h"
 #include "replica/freeze.h"
-#include "virt.h"
+#include "base/virt.h"
 
 #define TAG_MAX   64
 #define PATIENT_S 300

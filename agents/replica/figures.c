@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 #include "replica/notes.h"
 
 #define STATE    "state.json"

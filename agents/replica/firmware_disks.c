@@ -8,7 +8,7 @@
 
 #include "common/rc.h"
 #include "domain/firmware.h"
-#include "files.h"
+#include "base/files.h"
 #include "replica/delta.h"
 #include "replica/disk.h"
 

@@ -7,7 +7,7 @@
 #include "common/rc.h"
 #include "domain/size.h"
 #include "domain/xml_read.h"
-#include "remote.h"
+#include "external/remote.h"
 #include "replica/adapt.h"
 #include "replica/store_impl.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/rc.h"
-#include "volume.h"
+#include "volume/volume.h"
 
 /* The entry of a site's folder that ends with the UUID. */
 static bool find(const char *folder, const char *uuid, char out[256])

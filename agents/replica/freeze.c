@@ -7,11 +7,11 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "guest_agent.h"
-#include "lock.h"
-#include "ocf.h"
-#include "qemu.h"
-#include "virt.h"
+#include "base/guest_agent.h"
+#include "base/lock.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "base/virt.h"
 
 #define LOCKS        "/run/clusterd/freezes"
 #define LOCK_MS      2000

@@ -6,7 +6,7 @@
 
 #include "common/rc.h"
 #include "domain/domain.h"
-#include "files.h"
+#include "base/files.h"
 #include "replica/store.h"
 
 #define COPIED "old-disks-copied"

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 #include "replica/message.h"
 
 #define FILE_MAX 65536

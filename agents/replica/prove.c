@@ -11,7 +11,7 @@
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 #include "replica/adapt.h"
 #include "replica/copy_firmware.h"
 #include "replica/notes.h"

@@ -15,7 +15,7 @@
 #include "common/json.h"
 #include "common/rc.h"
 #include "domain/domain.h"
-#include "files.h"
+#include "base/files.h"
 #include "replica/adapt.h"
 #include "replica/address.h"
 #include "replica/backup.h"

@@ -13,7 +13,7 @@
 #include "domain/domain.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
-#include "virt.h"
+#include "base/virt.h"
 
 #define X(text)   ((const xmlChar *)(text))
 #define MEMORY    "64" /* MiB; no guest ever sees it */

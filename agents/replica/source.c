@@ -12,10 +12,10 @@
 #include "replica/rest.h"
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
-#include "files.h"
-#include "lock.h"
+#include "base/files.h"
+#include "base/lock.h"
 #include "replica/capture_impl.h"
-#include "virt.h"
+#include "base/virt.h"
 
 #define SOCKETS  "/run/clusterd/replica"
 #define X(text)  ((const xmlChar *)(text))

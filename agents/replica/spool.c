@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "files.h"
-#include "volume.h"
+#include "base/files.h"
+#include "volume/volume.h"
 
 #define FOLDER   "%.4000s/.clusterd"
 #define BACKUP   "backup."

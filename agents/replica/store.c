@@ -12,9 +12,9 @@
 
 #include "common/name.h"
 #include "common/rc.h"
-#include "files.h"
-#include "lock.h"
-#include "program.h"
+#include "base/files.h"
+#include "base/lock.h"
+#include "base/program.h"
 
 #define UUID_LENGTH 36
 #define HOUR_MS     3600000

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "files.h"
-#include "imagelock.h"
+#include "base/files.h"
+#include "volume/imagelock.h"
 
 static int find_point(const struct store *s, uint64_t point, struct layer **l, struct err *e)
 {

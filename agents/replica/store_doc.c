@@ -9,7 +9,7 @@
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 
 #define DOC_MAX (32u << 20)
 

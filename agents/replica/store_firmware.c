@@ -6,7 +6,7 @@
 
 #include "common/rc.h"
 #include "domain/firmware.h"
-#include "files.h"
+#include "base/files.h"
 #include "replica/firmware_disks.h"
 
 #define PATH (FIRMWARE_PATH_SIZE + 64)
@@ -22,7 +22,7 @@ static void set_aside(const char *folder, const char *name)
     (void)rename(path, old);
 }
 
-/* Where the VM has a kind of firmware whose file has not come, the agents may make it (agents/firmware.h). */
+/* Where the VM has a kind of firmware whose file has not come, the agents may make it (agents/vm/firmware.h). */
 static int allow_new(const char *folder, struct err *e)
 {
     char path[PATH];

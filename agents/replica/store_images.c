@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "program.h"
-#include "qcow2.h"
+#include "base/program.h"
+#include "disk/qcow2.h"
 
 #define CLUSTER_BITS  16 /* as large as a delta's blocks: nothing is read to be written */
 #define REFCOUNT_BITS 16

@@ -17,8 +17,8 @@
 
 #include "common/rc.h"
 #include "domain/domain.h"
-#include "files.h"
-#include "state.h"
+#include "base/files.h"
+#include "disk/state.h"
 
 #define PLACE "/.clusterd" /* clusterd looks there: core/apply_job.c */
 

@@ -14,9 +14,9 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "files.h"
-#include "program.h"
-#include "volume.h"
+#include "base/files.h"
+#include "base/program.h"
+#include "volume/volume.h"
 
 #define MOVED  "moved"
 #define LOCK   "store.lock" /* somebody may wait for it */

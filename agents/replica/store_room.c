@@ -11,8 +11,8 @@
 #include <sys/statvfs.h>
 
 #include "common/rc.h"
-#include "ocf.h"
-#include "volume.h"
+#include "base/ocf.h"
+#include "volume/volume.h"
 
 #define MIB(bytes) ((uint64_t)(bytes) >> 20)
 /* Thousands of replicas have many files: they are counted for a hundredth of the time at most. */

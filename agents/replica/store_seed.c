@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 
 #include "common/rc.h"
-#include "image.h"
-#include "program.h"
-#include "qcow2.h"
+#include "disk/image.h"
+#include "base/program.h"
+#include "disk/qcow2.h"
 
 /* What lies below an image, or beside it, may be any file of this host (H3). */
 static int find_format(const char *file, const char **format, struct err *e)

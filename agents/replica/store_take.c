@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 
 #define SECTOR      512
 #define DISK_MAX    (64ull << 40)

@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 #include "replica/cycle_impl.h"
-#include "state.h"
+#include "disk/state.h"
 
 /* The wishes that were answered, the last ones: each is seen again as long as it stands. */
 struct answered {

@@ -11,7 +11,7 @@
 
 #include "common/buf.h"
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 
 #define FOLDER      "/.wishes"
 #define FOLDER_MODE 0700

@@ -13,7 +13,7 @@
  *    and a row in commands/table.c. commands/commands.h says what else a command needs.
  * 3. What a node does for it is a job. If none of JOB_LIST does that, it gets a row: core_apply holds
  *    the job to what the row says of the VM's claims, the shell starts the agent with the row's action.
- * 4. agents/grow.c does it. agents/vm.h declares its function, a row in agents/VirtualMachine.c names it.
+ * 4. agents/grow.c does it. agents/vm/vm.h declares its function, a row in agents/VirtualMachine.c names it.
  *
  * Older versions know none of these: the rows and the event name the next feature level, and
  * FEATURE_LEVEL (core/event.h) rises. A kind's number stands in journals and snapshots: it never

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agents/drbd.h"
+#include "agents/volume/drbd.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "agents/growing.h"
+#include "agents/move/growing.h"
 #include "common/rc.h"
 
 static void parse(const uint8_t block[GROWING_BLOCK])

@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "agents/kept.h"
+#include "agents/vm/kept.h"
 #include "common/hash.h"
 
 #define HEAD 21 /* the file's first line; the hash follows */

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "agents/qemu.h"
+#include "agents/base/qemu.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "agents/state.h"
+#include "agents/disk/state.h"
 
 static void parse(const char *text, size_t len)
 {

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "agents/volume_id.h"
+#include "agents/volume/volume_id.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -3,7 +3,7 @@
 #define CLUSTERD_TESTS_AGENTS_SHELL_H
 
 #include "common/rc.h"
-#include "agents/program.h"
+#include "agents/base/program.h"
 
 static inline void make(const char *command)
 {

@@ -6,9 +6,9 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "agents/channel.h"
-#include "agents/post_copy.h"
-#include "agents/reach.h"
+#include "agents/move/channel.h"
+#include "agents/move/post_copy.h"
+#include "agents/move/reach.h"
 #include "common/rc.h"
 
 #define SSH "qemu+ssh://node2/system"

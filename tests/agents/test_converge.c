@@ -6,7 +6,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "agents/converge.h"
+#include "agents/move/converge.h"
 
 #define MIB 1048576ull
 

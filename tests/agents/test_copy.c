@@ -11,12 +11,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agents/carriers.h"
-#include "agents/copy_data.h"
-#include "agents/image.h"
-#include "agents/imagelock.h"
-#include "agents/ocf.h"
-#include "agents/state.h"
+#include "agents/disk/carriers.h"
+#include "agents/disk/copy_data.h"
+#include "agents/disk/image.h"
+#include "agents/volume/imagelock.h"
+#include "agents/base/ocf.h"
+#include "agents/disk/state.h"
 #include "common/rc.h"
 #include "domain/rename.h"
 #include "shell.h"

@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "agents/disk_id.h"
-#include "agents/drbd.h"
-#include "agents/lvm.h"
+#include "agents/volume/disk_id.h"
+#include "agents/volume/drbd.h"
+#include "agents/volume/lvm.h"
 #include "shell.h"
 
 static char dir[] = "/tmp/devices.XXXXXX", sys[64];

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "agents/disk_lock.h"
+#include "agents/disk/disk_lock.h"
 #include "shell.h"
 
 static char dir[] = "/tmp/disk-lock.XXXXXX";

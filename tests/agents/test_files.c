@@ -10,14 +10,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "agents/files.h"
-#include "agents/imagelock.h"
-#include "agents/kept.h"
-#include "agents/lock.h"
-#include "agents/luns.h"
-#include "agents/mounts.h"
-#include "agents/netmount.h"
-#include "agents/state.h"
+#include "agents/base/files.h"
+#include "agents/volume/imagelock.h"
+#include "agents/vm/kept.h"
+#include "agents/base/lock.h"
+#include "agents/volume/luns.h"
+#include "agents/volume/mounts.h"
+#include "agents/volume/netmount.h"
+#include "agents/disk/state.h"
 #include "common/rc.h"
 #include "tests/agents/folder.h"
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "agents/imagelock.h"
+#include "agents/volume/imagelock.h"
 
 static int lock_errno; /* the server's answer to F_OFD_GETLK; 0: it works */
 

@@ -2,10 +2,10 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "agents/ending.h"
-#include "agents/inventory.h"
-#include "agents/qemu.h"
-#include "agents/reason.h"
+#include "agents/base/ending.h"
+#include "agents/vm/inventory.h"
+#include "agents/base/qemu.h"
+#include "agents/base/reason.h"
 #include "common/rc.h"
 #include "tests/agents/folder.h"
 

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agents/program.h"
-#include "agents/qcow2.h"
+#include "agents/base/program.h"
+#include "agents/disk/qcow2.h"
 #include "common/rc.h"
 
 static char path[] = "/tmp/mirror.XXXXXX";

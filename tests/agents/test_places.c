@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "agents/image.h"
-#include "agents/places.h"
-#include "agents/shared.h"
+#include "agents/disk/image.h"
+#include "agents/vm/places.h"
+#include "agents/volume/shared.h"
 #include "shell.h"
 
 static char vol[] = "/dev/shm/places.XXXXXX", host[] = "/tmp/places.XXXXXX";

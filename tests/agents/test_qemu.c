@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "agents/qemu.h"
+#include "agents/base/qemu.h"
 #include "common/rc.h"
 #include "tests/agents/folder.h"
 

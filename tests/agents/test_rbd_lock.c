@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agents/rbd_lock.h"
+#include "agents/vm/rbd_lock.h"
 #include "shell.h"
 
 #define CLIENT "10.0.0.1:0/2361748452"

@@ -14,9 +14,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agents/ceph.h"
-#include "agents/disk_mark.h"
-#include "agents/server.h"
+#include "agents/volume/ceph.h"
+#include "agents/disk/disk_mark.h"
+#include "agents/volume/server.h"
 #include "shell.h"
 
 static char dir[] = "/tmp/served.XXXXXX", conf[64];

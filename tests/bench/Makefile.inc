@@ -9,6 +9,5 @@ tests_bench_core_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
 tests_bench_core_LDADD = libservice.a libjson.a libshell.a libjournal.a libcore.a libcommon.a $(JSON_LIBS)
 noinst_PROGRAMS += tests/bench/replica
 tests_bench_replica_SOURCES = tests/bench/replica.c tests/replica/machine.c tests/replica/machine.h
-tests_bench_replica_CPPFLAGS = $(replica_cppflags)
 tests_bench_replica_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(VIRT_CFLAGS)
 tests_bench_replica_LDADD = libreplica.a libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(replica_libs)

@@ -113,7 +113,7 @@ tests_fuzz_fuzz_image_list_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_image_list_LDADD = libcommon.a
 
 noinst_PROGRAMS += tests/fuzz/fuzz_served
-tests_fuzz_fuzz_served_SOURCES = tests/fuzz/fuzz_served.c tests/fuzz/fuzz_file.h agents/ceph.c agents/ceph.h $(FUZZ_MAIN)
+tests_fuzz_fuzz_served_SOURCES = tests/fuzz/fuzz_served.c tests/fuzz/fuzz_file.h agents/volume/ceph.c agents/volume/ceph.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_served_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_served_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_served_LDADD = libcommon.a
@@ -126,14 +126,12 @@ tests_fuzz_fuzz_nodelist_LDADD = libadapters.a libcommon.a
 
 noinst_PROGRAMS += tests/fuzz/fuzz_replica_message
 tests_fuzz_fuzz_replica_message_SOURCES = tests/fuzz/fuzz_replica_message.c $(FUZZ_MAIN)
-tests_fuzz_fuzz_replica_message_CPPFLAGS = $(replica_cppflags)
 tests_fuzz_fuzz_replica_message_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_replica_message_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_replica_message_LDADD = libreplica.a libcommon.a $(JSON_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_delta
 tests_fuzz_fuzz_delta_SOURCES = tests/fuzz/fuzz_delta.c $(FUZZ_MAIN)
-tests_fuzz_fuzz_delta_CPPFLAGS = $(replica_cppflags)
 tests_fuzz_fuzz_delta_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_delta_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_delta_LDADD = libreplica.a libcommon.a $(XXHASH_LIBS) $(ZSTD_LIBS)

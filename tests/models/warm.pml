@@ -14,12 +14,12 @@
  *   decisions()         core/mobility.c, core/op/quick.c, core/op/launch.c
  *   seen(), claim_ends() core/claim.c; MAY_HAVE: claim_may_be_received()
  *   result()            core/apply_result.c
- *   agent = WRITES      agents/warm.c: warm_save(); `file` is PART while libvirt writes it, WHOLE when QEMU has ended
- *   NAMES, TOLD         agents/save.c: publish(); NAMED: it is synced, and has its checksum. Only then `told`: warm_tell()
- *   BACK, GOES          agents/save.c: fail_ended()
- *   again, AGAIN        shell/jobs.c: save_again(); agents/save.c: take_up()
- *   INCOMING, told      agents/receive.c: follow(), finish()
- *   restore()           agents/restore.c: absent(), restore_in()
+ *   agent = WRITES      agents/move/warm.c: warm_save(); `file` is PART while libvirt writes it, WHOLE when QEMU has ended
+ *   NAMES, TOLD         agents/move/save.c: publish(); NAMED: it is synced, and has its checksum. Only then `told`: warm_tell()
+ *   BACK, GOES          agents/move/save.c: fail_ended()
+ *   again, AGAIN        shell/jobs.c: save_again(); agents/move/save.c: take_up()
+ *   INCOMING, told      agents/move/receive.c: follow(), finish()
+ *   restore()           agents/move/restore.c: absent(), restore_in()
  *
  * Budgets: OFFS power-offs, KILLS of an agent, RESTARTS of a daemon, LOSSES of a node that lives.
  *

@@ -21,12 +21,12 @@
 
 #include "common/hash.h"
 #include "common/rc.h"
-#include "files.h"
+#include "base/files.h"
 #include "replica/backup.h"
 #include "replica/cycle_impl.h"
 #include "replica/store_impl.h"
 #include "tests/replica/machine.h"
-#include "volume.h"
+#include "volume/volume.h"
 
 #define MIB       (1u << 20)
 #define DISK_SIZE (8u * MIB)

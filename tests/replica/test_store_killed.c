@@ -16,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agents/program.h"
+#include "agents/base/program.h"
 #include "common/rc.h"
 #include "model.h"
 

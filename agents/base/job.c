@@ -1,0 +1,199 @@
+#include "base/job.h"
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "base/bounded.h"
+#include "base/ocf.h"
+#include "base/virt.h"
+
+#define LOOK_MS 100
+#define SAY_MS  500
+#define FREE_MS 3000 /* an abort that has not helped by then will not */
+
+struct job {
+    int (*call)(void *);
+    void *arg;
+    pthread_mutex_t mutex;
+    pthread_cond_t ended;
+    bool done;
+    int rc;
+};
+
+static void *work(void *arg)
+{
+    struct job *j = arg;
+    int rc = j->call(j->arg);
+
+    (void)pthread_mutex_lock(&j->mutex);
+    j->rc = rc;
+    j->done = true;
+    (void)pthread_cond_signal(&j->ended);
+    (void)pthread_mutex_unlock(&j->mutex);
+    return NULL;
+}
+
+/* Waits a moment for the call's end; it wakes at once when it comes. */
+static bool ended_soon(struct job *j)
+{
+    struct timespec t;
+    bool done;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &t);
+    t.tv_nsec += LOOK_MS * 1000000L;
+    t.tv_sec += t.tv_nsec / 1000000000L;
+    t.tv_nsec %= 1000000000L;
+    (void)pthread_mutex_lock(&j->mutex);
+    if (!j->done) {
+        (void)pthread_cond_timedwait(&j->ended, &j->mutex, &t);
+    }
+    done = j->done;
+    (void)pthread_mutex_unlock(&j->mutex);
+    return done;
+}
+
+struct progress {
+    double fraction; /* never goes back, though a later pass of a migration has more to do than the end of the
+                        one before */
+    long said_ms, moved_ms; /* when the last line was printed, and when more bytes had gone than before */
+    unsigned long long later, gone;
+    long long remaining;
+    struct pace pace;
+    bool stands; /* whoever watches it says that it will not get on */
+};
+
+/* What is there to copy and what is left of it. Disks come first, and only then libvirt counts the memory. */
+static void count(virTypedParameterPtr params, int n, struct progress *p, unsigned long long *total,
+                  unsigned long long *remaining)
+{
+    unsigned long long disks = 0, left = 0, gone = 0, processed = 0;
+
+    (void)virTypedParamsGetULLong(params, n, VIR_DOMAIN_JOB_MEMORY_TOTAL, total);
+    (void)virTypedParamsGetULLong(params, n, VIR_DOMAIN_JOB_MEMORY_REMAINING, remaining);
+    (void)virTypedParamsGetULLong(params, n, VIR_DOMAIN_JOB_MEMORY_PROCESSED, &gone);
+    (void)virTypedParamsGetULLong(params, n, VIR_DOMAIN_JOB_DISK_TOTAL, &disks);
+    (void)virTypedParamsGetULLong(params, n, VIR_DOMAIN_JOB_DISK_REMAINING, &left);
+    (void)virTypedParamsGetULLong(params, n, VIR_DOMAIN_JOB_DISK_PROCESSED, &processed);
+    if (*total == 0 && disks > 0) {
+        *total = *remaining = p->later;
+    }
+    *total += disks;
+    *remaining += left;
+    if (gone + processed > p->gone) {
+        p->gone = gone + processed;
+        p->moved_ms = ocf_now_ms();
+    }
+}
+
+static void say_progress(virDomainPtr dom, const struct job_watch *w, struct progress *p)
+{
+    unsigned long long total = 0, remaining = 0;
+    virTypedParameterPtr params = NULL;
+    int n = 0, type = VIR_DOMAIN_JOB_NONE;
+    double fraction;
+
+    if (ocf_now_ms() - p->said_ms < SAY_MS || virDomainGetJobStats(dom, &type, &params, &n, 0) < 0) {
+        return;
+    }
+    count(params, n, p, &total, &remaining);
+    pace_read(&p->pace, params, n);
+    p->stands = w->gets_on != NULL && !w->gets_on(w->arg, &p->pace);
+    virTypedParamsFree(params, n);
+    if (!total) {
+        return;
+    }
+    p->said_ms = ocf_now_ms();
+    p->remaining = (long long)remaining;
+    fraction = 1.0 - (double)remaining / (double)total;
+    p->fraction = fraction > p->fraction ? fraction : p->fraction;
+    if (p->pace.pass > 0) {
+        ocf_say("progress: %.2f remaining=%llu total=%llu dirty=%llu pass=%u", p->fraction, remaining, total,
+                p->pace.dirty, p->pace.pass);
+    } else {
+        ocf_say("progress: %.2f remaining=%llu total=%llu", p->fraction, remaining, total);
+    }
+}
+
+static void job_init(struct job *j, int (*call)(void *), void *arg)
+{
+    pthread_condattr_t attr;
+
+    j->call = call;
+    j->arg = arg;
+    j->done = false;
+    j->rc = -1;
+    (void)pthread_mutex_init(&j->mutex, NULL);
+    (void)pthread_condattr_init(&attr);
+    (void)pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
+    (void)pthread_cond_init(&j->ended, &attr);
+    (void)pthread_condattr_destroy(&attr);
+}
+
+static void job_fini(struct job *j)
+{
+    (void)pthread_cond_destroy(&j->ended);
+    (void)pthread_mutex_destroy(&j->mutex);
+}
+
+/* Why it is to end now; JOB_DONE: it is not. */
+static enum job_end must_end(const struct job_watch *w, const struct progress *p)
+{
+    if (bounded_cancelled()) {
+        return JOB_CANCELLED;
+    }
+    if (w->lost != NULL && w->lost(w->arg)) {
+        return JOB_FAILED;
+    }
+    return p->stands || (w->until != 0 && ocf_now_ms() >= w->until) ||
+                   (w->stalled_ms != 0 && ocf_now_ms() - p->moved_ms > w->stalled_ms)
+               ? JOB_TIMED_OUT
+               : JOB_DONE;
+}
+
+enum job_end job_run_watched(virDomainPtr dom, int (*call)(void *), void *arg, const struct job_watch *w,
+                             long long *remaining)
+{
+    struct progress p = {
+        .said_ms = ocf_now_ms() - SAY_MS / 2, .moved_ms = ocf_now_ms(), .later = w->later, .remaining = -1};
+    enum job_end why = JOB_DONE;
+    long free_at = 0;
+    pthread_t thread;
+    struct job j;
+
+    *remaining = -1;
+    job_init(&j, call, arg);
+    if (pthread_create(&thread, NULL, work, &j) != 0) {
+        job_fini(&j);
+        return JOB_FAILED;
+    }
+    while (!ended_soon(&j)) {
+        if (why == JOB_DONE) {
+            why = must_end(w, &p);
+            free_at = ocf_now_ms() + (why == JOB_FAILED ? 0 : FREE_MS);
+        }
+        if (why == JOB_DONE) {
+            say_progress(dom, w, &p);
+            continue;
+        }
+        /* First: an abort makes QEMU flush over the dead link, and it answers no command while it waits. */
+        if (w->free != NULL && ocf_now_ms() >= free_at) {
+            w->free(w->arg);
+            free_at = ocf_now_ms() + FREE_MS;
+        }
+        (void)virDomainAbortJob(dom); /* again and again: the call may not have begun its job yet */
+    }
+    (void)pthread_join(thread, NULL);
+    *remaining = p.remaining;
+    why = j.rc == 0 ? JOB_DONE : why == JOB_DONE ? JOB_FAILED : why;
+    job_fini(&j);
+    return why;
+}
+
+enum job_end job_run(virDomainPtr dom, int (*call)(void *), void *arg, long until, long long *remaining)
+{
+    const struct job_watch w = {.until = until};
+
+    return job_run_watched(virt_beside(dom), call, arg, &w, remaining);
+}

@@ -1,0 +1,45 @@
+/*
+ * job.h - a long libvirt call (migration, save) watched while it runs: progress, cancellation, deadline.
+ */
+#ifndef CLUSTERD_AGENTS_JOB_H
+#define CLUSTERD_AGENTS_JOB_H
+
+#include <libvirt/libvirt.h>
+#include <stdbool.h>
+
+#include "base/pace.h"
+
+enum job_end {
+    JOB_DONE,
+    JOB_FAILED,    /* by itself: virt's reason in the call's own hands */
+    JOB_TIMED_OUT, /* aborted, since its time was over, or it did not get on */
+    JOB_CANCELLED, /* aborted, since somebody wanted it */
+};
+
+/* L2: a watcher that has printed nothing for so long is itself blocked in a call to libvirt. */
+#define JOB_SILENT_MS 300000
+
+/* How a job is watched. What is not needed is 0. */
+struct job_watch {
+    long until;      /* ocf_now_ms(): aborted then, JOB_TIMED_OUT; a job that copies disks has none, … */
+    long stalled_ms; /* … but must get on: aborted after so long without a byte, JOB_TIMED_OUT */
+    unsigned long long later; /* bytes of memory, which libvirt counts only once the disks are copied */
+    bool (*lost)(void *arg);  /* the other side does not answer any more: it is freed at once, and fails */
+    void (*free)(void *arg);  /* frees a call that an abort does not end */
+    bool (*gets_on)(void *arg, const struct pace *p); /* asked twice a second; false: JOB_TIMED_OUT */
+    void *arg;
+};
+
+/*
+ * Runs call(arg) (0 or -1) in a thread and prints "progress: FRACTION remaining=BYTES total=BYTES" at most
+ * twice a second; of memory that is copied while the VM runs also "dirty=BYTES pass=N". Aborts the domain's
+ * job at `until` (ocf_now_ms) or on bounded_cancelled(), and then still waits for the call to return, which a
+ * hung libvirtd may delay for ever: the caller is in a child of bounded.h. A call that was done before the
+ * abort reached it is JOB_DONE. remaining, in bytes, is the last that was heard; -1 when nothing was.
+ */
+enum job_end job_run(virDomainPtr dom, int (*call)(void *), void *arg, long until, long long *remaining);
+/* The same, watched by w. dom is one by another connection than that of the call: virt_beside(). */
+enum job_end job_run_watched(virDomainPtr dom, int (*call)(void *), void *arg, const struct job_watch *w,
+                             long long *remaining);
+
+#endif

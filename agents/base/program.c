@@ -1,0 +1,181 @@
+#include "base/program.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdint.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/rc.h"
+
+#define SAID_MAX 4096
+#define NO_SUCH  127 /* as a shell says it */
+#define FIRST_FD 3
+#define ASK_MS   500
+
+static int held = -1;
+
+void program_hold(int fd)
+{
+    held = fd;
+}
+
+static void become(const char *const *args, int out, int err)
+{
+    int null = open("/dev/null", O_RDWR);
+
+    /* What is held takes the place of standard input, from which nothing is read. */
+    if (dup2(held >= 0 ? held : null, STDIN_FILENO) < 0 || dup2(out >= 0 ? out : null, STDOUT_FILENO) < 0 ||
+        dup2(err, STDERR_FILENO) < 0 || close_range(FIRST_FD, ~0U, 0) < 0) {
+        _exit(1);
+    }
+    (void)signal(SIGPIPE, SIG_DFL);
+    (void)signal(SIGUSR1, SIG_IGN); /* until it listens to that */
+    (void)execvp(args[0], (char *const *)(uintptr_t)args);
+    _exit(NO_SUCH);
+}
+
+/* Reads to the end and keeps the beginning. */
+static void hear(int fd, char said[SAID_MAX])
+{
+    char chunk[SAID_MAX];
+    size_t len = 0;
+    ssize_t n;
+
+    while ((n = read(fd, chunk, sizeof chunk)) > 0 || (n < 0 && errno == EINTR)) {
+        size_t take = n < 0 ? 0 : (size_t)n < SAID_MAX - 1 - len ? (size_t)n : SAID_MAX - 1 - len;
+
+        memcpy(said + len, chunk, take);
+        len += take;
+    }
+    while (len > 0 && said[len - 1] == '\n') {
+        len--;
+    }
+    said[len] = '\0';
+}
+
+/* Asks how far it is, and keeps what it has said last. */
+static void ask(int fd, pid_t pid, bool (*heard)(const char *said), char said[SAID_MAX])
+{
+    struct pollfd p = {.fd = fd, .events = POLLIN};
+    ssize_t n = 1;
+
+    said[0] = '\0';
+    while (n != 0) {
+        bool spoke = poll(&p, 1, ASK_MS) > 0;
+
+        n = spoke ? read(fd, said, SAID_MAX - 1) : -1;
+        if (n > 0) {
+            said[n - (said[n - 1] == '\n')] = '\0';
+        }
+        (void)kill(pid, heard(n > 0 ? said : "") ? SIGUSR1 : SIGTERM);
+        if (n > 0) {
+            (void)poll(NULL, 0, ASK_MS);
+        }
+    }
+}
+
+/* out: its standard output; -1: nowhere. heard: as in program_ask(), or NULL. said: the beginning of its
+ * standard error, or the end. 0, or RC_FAILED. */
+static int run_to_end(const char *const *args, int out, bool (*heard)(const char *said), char said[SAID_MAX],
+                      int *status, struct err *e)
+{
+    int fds[2];
+    pid_t pid;
+
+    if (pipe2(fds, O_CLOEXEC) < 0) {
+        return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
+    }
+    pid = fork();
+    if (pid == 0) {
+        become(args, out, fds[1]);
+    }
+    (void)close(fds[1]);
+    if (pid < 0) {
+        (void)close(fds[0]);
+        return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
+    }
+    if (heard != NULL) {
+        ask(fds[0], pid, heard, said);
+    } else {
+        hear(fds[0], said);
+    }
+    (void)close(fds[0]);
+    while (waitpid(pid, status, 0) < 0 && errno == EINTR) {
+    }
+    return RC_OK;
+}
+
+static const char *last_line(const char *said)
+{
+    const char *last = strrchr(said, '\n');
+
+    last = last != NULL ? last + 1 : said;
+    last += strspn(last, " ");
+    return *last ? last : "it gave no reason";
+}
+
+static int run(const char *const *args, int out, bool (*heard)(const char *said), struct err *e)
+{
+    char said[SAID_MAX];
+    int status = 0, rc = run_to_end(args, out, heard, said, &status, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
+        return RC_OK;
+    }
+    if (WIFEXITED(status) && WEXITSTATUS(status) == NO_SUCH) {
+        return err_set(e, RC_NOT_FOUND, "there is no '%s' on this host", args[0]);
+    }
+    return err_set(e, RC_FAILED, "'%s' has failed: %s", args[0], last_line(said));
+}
+
+int program_status(const char *const *args, struct err *e)
+{
+    char said[SAID_MAX];
+    int status = 0;
+
+    if (run_to_end(args, -1, NULL, said, &status, e) != RC_OK) {
+        return -1;
+    }
+    (void)err_set(e, RC_FAILED, "%s", last_line(said));
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+int program_run(const char *const *args, struct err *e)
+{
+    return run(args, -1, NULL, e);
+}
+
+int program_show(const char *const *args, struct err *e)
+{
+    return run(args, STDERR_FILENO, NULL, e);
+}
+
+int program_ask(const char *const *args, bool (*heard)(const char *said), struct err *e)
+{
+    return run(args, -1, heard, e);
+}
+
+int program_read(const char *const *args, struct buf *out, struct err *e)
+{
+    int fd = memfd_create(args[0], MFD_CLOEXEC), rc;
+    char chunk[SAID_MAX];
+    ssize_t n;
+
+    if (fd < 0) {
+        return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
+    }
+    rc = run(args, fd, NULL, e);
+    for (off_t at = 0; rc == RC_OK && (n = pread(fd, chunk, sizeof chunk, at)) > 0; at += n) {
+        buf_raw(out, chunk, (size_t)n);
+    }
+    (void)close(fd);
+    return rc == RC_OK && out->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
+}

@@ -1,0 +1,492 @@
+#include "base/qemu.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "base/bounded.h"
+#include "common/buf.h"
+#include "common/rc.h"
+#include "base/ending.h"
+#include "base/ocf.h"
+
+#define ARGS_MAX (2u << 20) /* more than the kernel lets a process have */
+
+bool qemu_uuid(const char *s, char out[QEMU_UUID_SIZE])
+{
+    for (int i = 0; i < QEMU_UUID_SIZE - 1; i++) {
+        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
+
+        if (dash ? s[i] != '-' : !isxdigit((unsigned char)s[i])) {
+            return false;
+        }
+        out[i] = (char)tolower((unsigned char)s[i]);
+    }
+    out[QEMU_UUID_SIZE - 1] = '\0';
+    return s[QEMU_UUID_SIZE - 1] == '\0';
+}
+
+/* libvirt writes "guest=NAME,debug-threads=on" with commas of the name doubled; by hand it may be just
+ * "NAME". */
+static void parse_name(const char *arg, char *out, size_t size)
+{
+    size_t n = 0;
+
+    if (strncmp(arg, "guest=", 6) == 0) {
+        arg += 6;
+    }
+    for (; *arg && n + 1 < size; arg++) {
+        if (*arg == ',' && *++arg != ',') {
+            break;
+        }
+        out[n++] = *arg;
+    }
+    out[n] = '\0';
+}
+
+/* "fd=4,prefix=UUID …": the log of a TPM's emulator, each line of which begins with the VM's UUID. */
+static bool parse_tpm_log(const char *arg, char uuid[QEMU_UUID_SIZE])
+{
+    char word[QEMU_UUID_SIZE];
+
+    if (strncmp(arg, QEMU_TPM_LOG, sizeof QEMU_TPM_LOG - 1) != 0) {
+        return false;
+    }
+    (void)snprintf(word, sizeof word, "%s", arg + sizeof QEMU_TPM_LOG - 1);
+    return qemu_uuid(word, uuid);
+}
+
+bool qemu_parse(const char *args, size_t len, struct qemu *q)
+{
+    const char *end = args + len, *prev = "";
+    bool found = false;
+
+    q->name[0] = '\0';
+    q->emulates_tpm = false;
+    for (const char *a = args; a < end; a += strlen(a) + 1) {
+        if (!memchr(a, '\0', (size_t)(end - a))) {
+            break;
+        }
+        if (strcmp(prev, "-uuid") == 0 && qemu_uuid(a, q->uuid)) {
+            found = true;
+        } else if (strcmp(prev, "-name") == 0) {
+            parse_name(a, q->name, sizeof q->name);
+        } else if (strcmp(prev, "--log") == 0 && parse_tpm_log(a, q->uuid)) {
+            found = q->emulates_tpm = true;
+        }
+        prev = a;
+    }
+    return found;
+}
+
+/* Reads a whole file of /proc into b. 0, or -1 with errno. Its locks are killable, so it never outlives our
+ * deadline. */
+static int slurp(int dir, const char *name, struct buf *b)
+{
+    int fd = openat(dir, name, O_RDONLY | O_CLOEXEC), saved;
+    char chunk[8192];
+    ssize_t n = 0;
+
+    buf_reset(b);
+    if (fd < 0) {
+        return -1;
+    }
+    while (b->len < ARGS_MAX && (n = read(fd, chunk, sizeof chunk)) > 0) {
+        buf_raw(b, chunk, (size_t)n);
+    }
+    saved = errno;
+    (void)close(fd);
+    errno = b->failed ? ENOMEM : saved;
+    return n < 0 || b->failed ? -1 : 0;
+}
+
+/* A number among the fields of /proc/PID/stat, which count from 1; 0 when it cannot be read. */
+static unsigned long long stat_field(int dir, int field, struct buf *b)
+{
+    const char *at;
+
+    if (slurp(dir, "stat", b) < 0) {
+        return 0;
+    }
+    buf_u8(b, 0);
+    at = b->failed ? NULL : strrchr((const char *)b->data, ')'); /* the name, the second, may hold anything */
+    for (int i = 2; at && i < field; i++) {
+        at = strchr(at + 1, ' ');
+    }
+    return at ? strtoull(at, NULL, 10) : 0;
+}
+
+/* PF_EXITING among the kernel's flags: a zombie has it too. */
+static bool is_exiting(int dir, struct buf *b)
+{
+    return (stat_field(dir, 9, b) & 4) != 0;
+}
+
+bool qemu_pidfile(const char *link, char *name, size_t size)
+{
+    static const char run[] = "/run/libvirt/qemu/";
+    const char *file = link + sizeof run - 1, *end;
+
+    if (strncmp(link, run, sizeof run - 1) != 0 || strchr(file, '/') != NULL) {
+        return false;
+    }
+    end = strrchr(file, '.');
+    return end != NULL && (strcmp(end, ".pid") == 0 || strcmp(end, ".pid (deleted)") == 0) &&
+           snprintf(name, size, "%.*s", (int)(end - file), file) < (int)size;
+}
+
+/* By the files of a thread: 1 the process is some VM's QEMU, 0 it is not, -1 it is, and nothing tells whose.
+ */
+static int look_at_files(int task, const char *thread, struct qemu *q)
+{
+    char path[300], root[320], link[PATH_MAX];
+    struct dirent *de;
+    int fd, rc = 0;
+    DIR *d;
+
+    (void)snprintf(path, sizeof path, "%s/fd", thread);
+    (void)snprintf(root, sizeof root, "/proc/self/fd/%d/%s/root", task, thread); /* a container has its own */
+    fd = openat(task, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    d = fd >= 0 ? fdopendir(fd) : NULL;
+    if (!d && fd >= 0) {
+        (void)close(fd);
+    }
+    while (d && rc == 0 && (de = readdir(d))) {
+        ssize_t n = readlinkat(fd, de->d_name, link, sizeof link - 1);
+
+        link[n > 0 ? n : 0] = '\0';
+        if (qemu_pidfile(link, q->name, sizeof q->name)) {
+            rc = ending_whose(root, q->name, q->uuid) ? 1 : -1;
+            if (rc < 0 && readlinkat(fd, de->d_name, link, sizeof link) < 0) {
+                rc = 0; /* it has ended meanwhile */
+            }
+        }
+    }
+    if (d) {
+        (void)closedir(d);
+    }
+    return rc;
+}
+
+/*
+ * A QEMU that exits has no arguments, and yet it may still write (C4) when its storage does not answer. Where
+ * a thread hangs in a write, that one still has them. Where the kernel has writes of it (aio=native), the
+ * exit waits for these when the arguments have gone with all of the memory, and closes the files later: one
+ * of them is the pid file that libvirt has it hold. libvirt itself forgets such a VM after a minute.
+ */
+static int look_at_threads(int dir, struct buf *b, struct qemu *q)
+{
+    int fd = openat(dir, "task", O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = 0;
+    DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
+    struct dirent *de;
+    char name[300];
+
+    if (!d && fd >= 0) {
+        (void)close(fd);
+    }
+    while (d && rc == 0 && (de = readdir(d))) {
+        (void)snprintf(name, sizeof name, "%s/cmdline", de->d_name);
+        if (de->d_name[0] != '.' && slurp(fd, name, b) == 0) {
+            rc = b->len ? qemu_parse((const char *)b->data, b->len, q) : look_at_files(fd, de->d_name, q);
+        }
+    }
+    if (d) {
+        (void)closedir(d);
+    }
+    return rc;
+}
+
+/* 1 the process is some VM's QEMU, 0 it is not or has gone, -1: cannot tell. */
+static int look(int proc, const char *pid, struct buf *b, struct qemu *q)
+{
+    int dir = openat(proc, pid, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
+
+    if (dir < 0) {
+        return errno == ENOENT || errno == ESRCH ? 0 : -1;
+    }
+    rc = slurp(dir, "cmdline", b);
+    if (rc < 0) {
+        rc = errno == ENOENT || errno == ESRCH ? 0 : -1;
+    } else if (b->len) {
+        rc = qemu_parse((const char *)b->data, b->len, q);
+    } else {
+        rc = is_exiting(dir, b) ? look_at_threads(dir, b, q) : 0;
+    }
+    q->pid = (pid_t)strtol(pid, NULL, 10);
+    q->exits = rc == 1 && (q->emulates_tpm || is_exiting(dir, b));
+    (void)close(dir);
+    return rc;
+}
+
+static int add(struct qemu **list, int n, const struct qemu *q)
+{
+    struct qemu *more = n % 32 ? *list : realloc(*list, (size_t)(n + 32) * sizeof **list);
+
+    if (!more) {
+        return RC_NO_MEMORY;
+    }
+    *list = more;
+    more[n] = *q;
+    return n + 1;
+}
+
+/* The emulator of a TPM counts only when the VM's QEMU has gone. */
+static int drop_emulators(struct qemu *list, int n)
+{
+    int kept = 0;
+
+    for (int i = 0; i < n; i++) {
+        bool has_qemu = false;
+
+        for (int k = 0; list[i].emulates_tpm && k < n && !has_qemu; k++) {
+            has_qemu = !list[k].emulates_tpm && strcmp(list[k].uuid, list[i].uuid) == 0;
+        }
+        if (!has_qemu) {
+            struct qemu one = list[i];
+
+            list[i] = list[kept];
+            list[kept++] = one;
+        }
+    }
+    return kept;
+}
+
+int qemu_scan_in(const char *path, const char *uuid, struct qemu **out)
+{
+    DIR *proc = opendir(path);
+    struct buf b = BUF_INIT;
+    bool blind = false;
+    struct qemu q = {.pid = 0};
+    struct dirent *de;
+    int n = 0;
+
+    *out = NULL;
+    if (!proc) {
+        return RC_IO;
+    }
+    while (n >= 0 && (de = readdir(proc))) {
+        int is = isdigit((unsigned char)de->d_name[0]) ? look(dirfd(proc), de->d_name, &b, &q) : 0;
+
+        if (is < 0) {
+            blind = true;
+        } else if (is && (!uuid || strcmp(uuid, q.uuid) == 0)) {
+            n = add(out, n, &q);
+        }
+    }
+    n = n > 0 ? drop_emulators(*out, n) : n;
+    if (blind && (n == 0 || (n > 0 && !uuid))) {
+        n = RC_IO; /* S1: what cannot be seen is not absent; but whom we see is there (S2) */
+    }
+    if (n < 0) {
+        free(*out);
+        *out = NULL;
+    }
+    buf_fini(&b);
+    (void)closedir(proc);
+    return n;
+}
+
+int qemu_scan(struct qemu **out)
+{
+    return qemu_scan_in("/proc", NULL, out);
+}
+
+int qemu_get(const char *uuid, struct qemu *out)
+{
+    struct qemu *list;
+    int n = qemu_scan_in("/proc", uuid, &list);
+
+    if (n > 0) {
+        *out = list[0];
+        free(list);
+    }
+    return n > 0 ? 1 : n;
+}
+
+int qemu_find(const char *uuid)
+{
+    struct qemu q;
+    int n = qemu_get(uuid, &q);
+
+    return n > 0 ? q.pid : n;
+}
+
+/* libvirt gives QEMU a /dev of its own: a device there is another file, with the same number. */
+static bool is_same(const struct stat *a, const struct stat *b)
+{
+    return S_ISBLK(a->st_mode) ? S_ISBLK(b->st_mode) && a->st_rdev == b->st_rdev
+                               : a->st_dev == b->st_dev && a->st_ino == b->st_ino;
+}
+
+int qemu_has_open(pid_t pid, const struct stat *file)
+{
+    char path[64];
+    struct dirent *de;
+    struct stat st;
+    DIR *d;
+    int found = 0;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
+    d = opendir(path);
+    while (d && !found && (de = readdir(d))) {
+        found = fstatat(dirfd(d), de->d_name, &st, 0) == 0 && is_same(file, &st);
+    }
+    if (d) {
+        (void)closedir(d);
+    }
+    return found;
+}
+
+int qemu_with_file(const char *path, struct qemu *out)
+{
+    struct stat file;
+    struct qemu *list;
+    int n, found = 0;
+
+    if (stat(path, &file) < 0 || (n = qemu_scan(&list)) < 0) {
+        return RC_IO;
+    }
+    for (int i = 0; i < n && !found; i++) {
+        *out = list[i];
+        found = qemu_has_open(list[i].pid, &file);
+    }
+    free(list);
+    return found;
+}
+
+time_t qemu_began(pid_t pid)
+{
+    struct timespec up = {0, 0};
+    struct buf b = BUF_INIT;
+    unsigned long long ticks;
+    char path[64];
+    int dir;
+
+    (void)snprintf(path, sizeof path, "/proc/%d", (int)pid);
+    dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    ticks = dir >= 0 ? stat_field(dir, 22, &b) : 0; /* since the boot */
+    if (dir >= 0) {
+        (void)close(dir);
+    }
+    buf_fini(&b);
+    (void)clock_gettime(CLOCK_BOOTTIME, &up);
+    return ticks ? time(NULL) - up.tv_sec + (time_t)(ticks / (unsigned long long)sysconf(_SC_CLK_TCK)) : 0;
+}
+
+unsigned long long qemu_memory(pid_t pid)
+{
+    static const char *const keys[] = {"\nVmRSS:", "\nVmSwap:", "\nHugetlbPages:"};
+    unsigned long long kib = 0;
+    struct buf b = BUF_INIT;
+    char path[64];
+
+    (void)snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+    if (slurp(AT_FDCWD, path, &b) == 0) {
+        buf_u8(&b, 0);
+        for (size_t i = 0; i < sizeof keys / sizeof *keys && !b.failed; i++) {
+            const char *at = strstr((const char *)b.data, keys[i]);
+
+            kib += at != NULL ? strtoull(at + strlen(keys[i]), NULL, 10) : 0;
+        }
+    }
+    buf_fini(&b);
+    return kib * 1024;
+}
+
+int qemu_user(pid_t pid, uid_t *uid, gid_t *gid)
+{
+    const char *user = NULL, *group = NULL;
+    struct buf b = BUF_INIT;
+    char path[64];
+    int rc = RC_IO;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+    if (slurp(AT_FDCWD, path, &b) == 0) {
+        buf_u8(&b, 0);
+        user = b.failed ? NULL : strstr((const char *)b.data, "\nUid:");
+        group = b.failed ? NULL : strstr((const char *)b.data, "\nGid:");
+    }
+    if (user != NULL && group != NULL && sscanf(user, " Uid: %*u %*u %*u %u", uid) == 1 &&
+        sscanf(group, " Gid: %*u %*u %*u %u", gid) == 1) {
+        rc = RC_OK;
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+/* A pidfd of the VM's QEMU (its pid in *pid), -1 when it has gone, or the scan's code (below -1). */
+static int open_qemu(const char *uuid, pid_t *pid)
+{
+    int found = qemu_find(uuid), fd;
+
+    *pid = found > 0 ? found : 0;
+    if (found <= 0) {
+        return found ? found : -1;
+    }
+    fd = bounded_pidfd(found);
+    /* The number may have gone to another process between the look and the open. */
+    if (fd >= 0 && qemu_find(uuid) != found) {
+        (void)close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+int qemu_wait_end(const char *uuid, long ms)
+{
+    long until = ocf_now_ms() + ms;
+
+    for (;;) {
+        struct pollfd p = {-1, POLLIN, 0};
+        long left = until - ocf_now_ms();
+        pid_t pid;
+        int n;
+
+        p.fd = open_qemu(uuid, &pid);
+        if (p.fd < -1) {
+            return p.fd;
+        }
+        if (pid == 0) {
+            return 0;
+        }
+        if (left <= 0) {
+            if (p.fd >= 0) {
+                (void)close(p.fd);
+            }
+            return pid;
+        }
+        if (p.fd < 0) {
+            ocf_sleep_ms(5);
+            continue;
+        }
+        n = poll(&p, 1, (int)left);
+        if (n < 0 && errno == EINTR && bounded_cancelled()) {
+            until = 0;
+        }
+        (void)close(p.fd);
+        if (n == 0) {
+            return pid; /* whatever is left of it in /proc */
+        }
+        ocf_sleep_ms(1); /* dead to a pidfd and still in /proc: let its parent reap it */
+    }
+}
+
+void qemu_signal(const char *uuid, int sig)
+{
+    pid_t pid;
+    int fd = open_qemu(uuid, &pid);
+
+    if (fd >= 0) {
+        (void)syscall(SYS_pidfd_send_signal, fd, sig, NULL, 0u);
+        (void)close(fd);
+    }
+}

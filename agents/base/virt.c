@@ -1,0 +1,280 @@
+#include "base/virt.h"
+
+#include <libvirt/virterror.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/rc.h"
+#include "base/ocf.h"
+
+/* An API that had paused the VM, such as a migration, could not resume it. In libvirt's headers since 9.2;
+ * the daemon may be newer than they. */
+#define PAUSED_API_ERROR 14
+
+static const struct {
+    const char *word;
+    int rc;
+} states[] = {
+#define X(name, word, rc) [name] = {word, rc},
+    VIRT_STATES(X)
+#undef X
+};
+
+const char *virt_state_word(enum virt_state s)
+{
+    return states[s].word;
+}
+
+int virt_state_rc(enum virt_state s)
+{
+    return states[s].rc;
+}
+
+enum virt_state virt_state_from(const char *word)
+{
+    for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
+        if (strcmp(states[i].word, word) == 0) {
+            return (enum virt_state)i;
+        }
+    }
+    return VIRT_UNKNOWN;
+}
+
+static void quiet(void *unused, virErrorPtr err)
+{
+    (void)unused;
+    (void)err; /* by default libvirt prints each error on stderr; ours go into the exit reason */
+}
+
+int virt_open(const char *uri, bool readonly, virConnectPtr *conn, struct err *e)
+{
+    virSetErrorFunc(NULL, quiet);
+    *conn = readonly ? virConnectOpenReadOnly(uri) : virConnectOpen(uri);
+    if (*conn) {
+        return RC_OK;
+    }
+    (void)err_set(e, RC_UNREACHABLE, "cannot connect to libvirt at '%s': %s", uri, virt_why());
+    err_hint(e, "is libvirtd running? see: systemctl status libvirtd");
+    return RC_UNREACHABLE;
+}
+
+static void *run_events(void *unused)
+{
+    (void)unused;
+    while (virEventRunDefaultImpl() == 0) {
+    }
+    return NULL;
+}
+
+int virt_run_events(void)
+{
+    static bool running;
+    pthread_t thread;
+
+    if (!running) {
+        if (virEventRegisterDefaultImpl() < 0 || pthread_create(&thread, NULL, run_events, NULL) != 0) {
+            return RC_FAILED;
+        }
+        (void)pthread_detach(thread);
+        running = true;
+    }
+    return RC_OK;
+}
+
+const char *virt_why(void)
+{
+    const char *s = virGetLastErrorMessage();
+
+    return s ? s : "no reason given";
+}
+
+int virt_find(virConnectPtr conn, const char *uuid, virDomainPtr *dom)
+{
+    int active;
+
+    *dom = virDomainLookupByUUIDString(conn, uuid);
+    if (!*dom) {
+        return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? 0 : RC_FAILED;
+    }
+    active = virDomainIsActive(*dom);
+    if (active != 1) {
+        bool gone = active == 0 || virGetLastErrorCode() == VIR_ERR_NO_DOMAIN;
+
+        (void)virDomainFree(*dom);
+        *dom = NULL;
+        return gone ? 0 : RC_FAILED;
+    }
+    return 1;
+}
+
+virDomainPtr virt_beside(virDomainPtr dom)
+{
+    char *uri = virConnectGetURI(virDomainGetConnect(dom)), uuid[VIR_UUID_STRING_BUFLEN];
+    virConnectPtr conn = NULL;
+    virDomainPtr beside = NULL;
+
+    if (uri != NULL && virDomainGetUUIDString(dom, uuid) == 0 &&
+        virt_open(uri, false, &conn, NULL) == RC_OK) {
+        beside = virDomainLookupByUUIDString(conn, uuid);
+        if (beside == NULL) {
+            (void)virConnectClose(conn);
+        }
+    }
+    free(uri);
+    return beside != NULL ? beside : dom;
+}
+
+/*
+ * Both ends of a live migration are "paused, migrating": the target all along, the source in its last
+ * moments, or when its libvirtd restarted in them. The target's libvirt refuses to show its job; that is how
+ * it is told from the source.
+ */
+static bool is_incoming(virDomainPtr dom)
+{
+    virTypedParameterPtr params = NULL;
+    int n = 0, type = VIR_DOMAIN_JOB_NONE, op = -1;
+
+    if (virDomainGetJobStats(dom, &type, &params, &n, 0) < 0) {
+        return true;
+    }
+    (void)virTypedParamsGetInt(params, n, VIR_DOMAIN_JOB_OPERATION, &op);
+    virTypedParamsFree(params, n);
+    return op == VIR_DOMAIN_JOB_OPERATION_MIGRATION_IN;
+}
+
+static enum virt_state paused(virDomainPtr dom, int reason)
+{
+    switch (reason) {
+    case VIR_DOMAIN_PAUSED_MIGRATION:
+        return is_incoming(dom) ? VIRT_INCOMING : VIRT_PAUSED;
+    case VIR_DOMAIN_PAUSED_SAVE:
+        return VIRT_SAVING;
+    case VIR_DOMAIN_PAUSED_STARTING_UP:
+        return VIRT_STARTING;
+    case VIR_DOMAIN_PAUSED_SHUTTING_DOWN:
+        return VIRT_STOPPING;
+    case VIR_DOMAIN_PAUSED_CRASHED:
+    case VIR_DOMAIN_PAUSED_POSTCOPY_FAILED: /* C5: it has gone on at the target, with other disks */
+        return VIRT_CRASHED;
+    default:
+        return VIRT_PAUSED;
+    }
+}
+
+enum virt_state virt_state_of(virDomainPtr dom, int state, int reason)
+{
+    switch (state) {
+    case VIR_DOMAIN_RUNNING:
+        return reason == VIR_DOMAIN_RUNNING_POSTCOPY_FAILED ? VIRT_CRASHED /* it lacks a part of its memory */
+                                                            : VIRT_RUNNING;
+    case VIR_DOMAIN_BLOCKED:
+    case VIR_DOMAIN_PMSUSPENDED:
+        return VIRT_RUNNING;
+    case VIR_DOMAIN_PAUSED:
+        return paused(dom, reason);
+    case VIR_DOMAIN_SHUTDOWN:
+        return VIRT_STOPPING;
+    case VIR_DOMAIN_CRASHED:
+        return VIRT_CRASHED;
+    case VIR_DOMAIN_SHUTOFF:
+        return VIRT_ABSENT;
+    default:
+        return VIRT_UNKNOWN;
+    }
+}
+
+#define MARK_URI "https://clusterd.invalid/xml/mark/1" /* a name, not an address */
+
+#define HALT_URI "https://clusterd.invalid/xml/halted/1"
+
+bool virt_note_halt(virDomainPtr dom, bool halted)
+{
+    return virDomainSetMetadata(dom, VIR_DOMAIN_METADATA_ELEMENT, halted ? "<halted/>" : NULL,
+                                halted ? "clusterd-halt" : NULL, HALT_URI, VIR_DOMAIN_AFFECT_LIVE) == 0;
+}
+
+static bool has_note(virDomainPtr dom, const char *uri)
+{
+    char *note = virDomainGetMetadata(dom, VIR_DOMAIN_METADATA_ELEMENT, uri, VIR_DOMAIN_AFFECT_LIVE);
+    bool has = note != NULL;
+
+    free(note);
+    return has;
+}
+
+bool virt_is_halted(virDomainPtr dom)
+{
+    return virt_state(dom) == VIRT_PAUSED && has_note(dom, HALT_URI);
+}
+
+void virt_mark(virDomainPtr dom)
+{
+    if (virDomainSetMetadata(dom, VIR_DOMAIN_METADATA_ELEMENT, "<mark/>", "clusterd", MARK_URI,
+                             VIR_DOMAIN_AFFECT_LIVE) < 0) {
+        ocf_say("note: it could not be marked as clusterd's: %s", virt_why());
+    }
+}
+
+bool virt_is_marked(virDomainPtr dom)
+{
+    return has_note(dom, MARK_URI);
+}
+
+bool virt_is_by_hand(int state, int reason)
+{
+    return state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_USER;
+}
+
+bool virt_has_io_error(virDomainPtr dom)
+{
+    int state, reason;
+
+    return virDomainGetState(dom, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
+           reason == VIR_DOMAIN_PAUSED_IOERROR;
+}
+
+bool virt_is_held(virDomainPtr dom)
+{
+    int state, reason;
+
+    return virDomainGetState(dom, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
+           (reason == VIR_DOMAIN_PAUSED_SAVE || reason == VIR_DOMAIN_PAUSED_DUMP ||
+            reason == VIR_DOMAIN_PAUSED_SNAPSHOT);
+}
+
+bool virt_never_switched(const char *why)
+{
+    static const char end[] = "failed due to I/O error";
+    size_t n = strlen(why);
+
+    /*
+     * The source's libvirt gives a migration up when a disk's error pauses the VM
+     * (VIR_MIGRATE_ABORT_ON_ERROR); the target's would say "migration in". Its reason is replaced by that of
+     * the target's QEMU where that has ended first, for want of the rest. A text that is translated proves
+     * nothing.
+     */
+    return (strstr(why, "migration out") != NULL && n >= sizeof end - 1 &&
+            strcmp(why + n - (sizeof end - 1), end) == 0) ||
+           strstr(why, "load of migration failed") != NULL;
+}
+
+bool virt_may_have_moved(virDomainPtr dom)
+{
+    int state, reason;
+
+    return virDomainGetState(dom, &state, &reason, 0) < 0 ||
+           (state == VIR_DOMAIN_PAUSED &&
+            (reason == VIR_DOMAIN_PAUSED_MIGRATION || reason == VIR_DOMAIN_PAUSED_UNKNOWN ||
+             reason == PAUSED_API_ERROR));
+}
+
+enum virt_state virt_state(virDomainPtr dom)
+{
+    int state, reason;
+
+    if (virDomainGetState(dom, &state, &reason, 0) < 0) {
+        return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? VIRT_ABSENT : VIRT_UNKNOWN;
+    }
+    return virt_state_of(dom, state, reason);
+}

@@ -1,0 +1,280 @@
+#include "disk/copy_data.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "base/bounded.h"
+#include "common/rc.h"
+#include "base/ocf.h"
+#include "volume/volume.h"
+
+#define CHUNK     (8u << 20)
+#define CHUNK_MIN (64u << 10)
+#define BLOCK     (64u << 10) /* zeros of that size stay a hole */
+#define ALIGN     4096
+#define SAY_MS    500
+#define PAUSE_MS  50
+
+/* One file that is being copied. */
+struct copy {
+    struct copy_pace *pace;
+    int from, to;
+    const char *from_name, *to_name;
+    char *block;       /* owned; NULL: the kernel copies */
+    off_t behind;      /* what was written last, and may not be on the disk yet */
+    size_t behind_len; /* 0: nothing */
+    struct err *e;
+};
+
+uint64_t copy_data_size(const struct stat *st)
+{
+    uint64_t allocated = (uint64_t)st->st_blocks * 512, size = (uint64_t)st->st_size;
+
+    return allocated < size ? allocated : size;
+}
+
+/* ---- pace ---- */
+
+static void say(struct copy_pace *p)
+{
+    long now = ocf_now_ms();
+    uint64_t done = p->done < p->total ? p->done : p->total;
+
+    if (now - p->said_ms >= SAY_MS && p->total > 0) {
+        p->said_ms = now;
+        ocf_say("progress: %.2f remaining=%llu total=%llu", (double)done / (double)p->total,
+                (unsigned long long)(p->total - done), (unsigned long long)p->total);
+    }
+}
+
+/* Waits until so much may have been copied. What was not used while the storage was slower is lost. */
+static void keep_pace(struct copy_pace *p)
+{
+    for (;;) {
+        long now = ocf_now_ms();
+        uint64_t copied = p->copied - p->began_at;
+        uint64_t may = p->limit / 1000 * (uint64_t)(now - p->began_ms) +
+                       p->limit % 1000 * (uint64_t)(now - p->began_ms) / 1000;
+
+        say(p);
+        if (p->limit == 0 || may >= copied || bounded_cancelled()) {
+            if (p->limit != 0 && may > copied + p->limit) {
+                p->began_ms = now;
+                p->began_at = p->copied;
+            }
+            return;
+        }
+        ocf_sleep_ms(PAUSE_MS);
+    }
+}
+
+/* ---- writing ---- */
+
+/* A full volume pauses the VMs that write there: so this ends before it is. */
+static int check_room(struct copy *c, uint64_t need)
+{
+    struct statvfs fs;
+    uint64_t room;
+
+    if (fstatvfs(c->to, &fs) < 0) {
+        return RC_OK; /* what cannot be known refuses nothing */
+    }
+    room = (uint64_t)fs.f_bavail * fs.f_frsize;
+    if (room >= need + VOLUME_RESERVE) {
+        return RC_OK;
+    }
+    (void)err_set(c->e, RC_IO,
+                  "the volume of '%s' is full: %llu MiB are still to be written, and of the %llu MiB that "
+                  "are free %llu stay for the VMs there",
+                  c->to_name, (unsigned long long)((need + (1 << 20) - 1) >> 20),
+                  (unsigned long long)(room >> 20), VOLUME_RESERVE >> 20);
+    err_hint(c->e, "make room there, or choose another volume");
+    return RC_IO;
+}
+
+static int fail_write(struct copy *c)
+{
+    if (errno == ENOSPC || errno == EDQUOT) {
+        (void)err_set(c->e, RC_IO, "the volume of '%s' is full", c->to_name);
+        err_hint(c->e, "make room there, or choose another volume");
+        return RC_IO;
+    }
+    return err_set(c->e, RC_IO, "cannot write '%s': %s", c->to_name, strerror(errno));
+}
+
+/* Nobody reads either of them here next, and another host may write there. */
+static void forget(const struct copy *c, off_t at, off_t len)
+{
+    (void)posix_fadvise(c->from, at, len, POSIX_FADV_DONTNEED);
+    (void)posix_fadvise(c->to, at, len, POSIX_FADV_DONTNEED);
+}
+
+/* Two chunks at most are in memory only: so progress is real, and the sync at the end short. */
+static int write_behind(struct copy *c, off_t at, size_t len)
+{
+    static const unsigned all =
+        SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+
+    (void)sync_file_range(c->to, at, (off_t)len, SYNC_FILE_RANGE_WRITE);
+    if (c->behind_len > 0) {
+        if (sync_file_range(c->to, c->behind, (off_t)c->behind_len, all) < 0 && errno != ESPIPE &&
+            errno != EINVAL && errno != ENOSYS) {
+            return fail_write(c);
+        }
+        forget(c, c->behind, (off_t)c->behind_len);
+    }
+    c->behind = at;
+    c->behind_len = len;
+    return RC_OK;
+}
+
+static bool is_zero(const char *p, size_t len)
+{
+    return p[0] == 0 && memcmp(p, p + 1, len - 1) == 0;
+}
+
+static int write_all(struct copy *c, const char *data, size_t len, off_t at)
+{
+    while (len > 0) {
+        ssize_t n = pwrite(c->to, data, len, at);
+
+        if (n < 0 && errno != EINTR) {
+            return fail_write(c);
+        }
+        if (n > 0) {
+            data += n;
+            len -= (size_t)n;
+            at += n;
+        }
+    }
+    return RC_OK;
+}
+
+/* ---- reading ---- */
+
+/* Copies up to len bytes by way of this process. How many, or a negative code. */
+static ssize_t copy_by_hand(struct copy *c, off_t at, size_t len)
+{
+    ssize_t n = pread(c->from, c->block, len < CHUNK ? len : CHUNK, at);
+
+    if (n <= 0) {
+        return n < 0 && errno == EINTR ? 0
+                                       : err_set(c->e, RC_IO, "cannot read '%s': %s", c->from_name,
+                                                 n < 0 ? strerror(errno) : "it has become shorter");
+    }
+    for (size_t i = 0; i < (size_t)n; i += BLOCK) {
+        size_t part = (size_t)n - i < BLOCK ? (size_t)n - i : BLOCK;
+
+        if (!is_zero(c->block + i, part) && write_all(c, c->block + i, part, at + (off_t)i) != RC_OK) {
+            return RC_IO;
+        }
+    }
+    return n;
+}
+
+/* By the kernel, or by the file server alone, where both files are in one file system; else by hand. */
+static ssize_t copy_some(struct copy *c, off_t at, size_t len)
+{
+    loff_t in = at, out = at;
+    ssize_t n = c->block == NULL ? copy_file_range(c->from, &in, c->to, &out, len, 0) : -1;
+
+    if (n > 0) {
+        return n;
+    }
+    if (c->block == NULL && n < 0 && (errno == ENOSPC || errno == EDQUOT)) {
+        return fail_write(c);
+    }
+    if (c->block == NULL && posix_memalign((void **)&c->block, ALIGN, CHUNK) != 0) {
+        c->block = NULL;
+        return err_set(c->e, RC_NO_MEMORY, "out of memory");
+    }
+    return copy_by_hand(c, at, len);
+}
+
+static size_t chunk_size(const struct copy_pace *p)
+{
+    uint64_t tenth = p->limit / 10;
+
+    return p->limit == 0 || tenth > CHUNK ? CHUNK : tenth < CHUNK_MIN ? CHUNK_MIN : (size_t)tenth;
+}
+
+/* Copies [at, end), which is data. */
+static int copy_extent(struct copy *c, off_t at, off_t end)
+{
+    while (at < end) {
+        size_t chunk = chunk_size(c->pace);
+        ssize_t n = copy_some(c, at, end - at < (off_t)chunk ? (size_t)(end - at) : chunk);
+        int rc = n > 0 ? write_behind(c, at, (size_t)n) : (int)n;
+
+        if (rc != RC_OK) {
+            return rc;
+        }
+        at += n;
+        c->pace->done += (uint64_t)n;
+        c->pace->copied += (uint64_t)n;
+        keep_pace(c->pace);
+        if (bounded_cancelled()) {
+            return err_set(c->e, RC_FAILED, "it was cancelled");
+        }
+    }
+    return RC_OK;
+}
+
+static int copy_extents(struct copy *c, off_t size)
+{
+    off_t at = 0, end;
+    int rc = RC_OK;
+
+    while (rc == RC_OK && at < size) {
+        off_t data = lseek(c->from, at, SEEK_DATA);
+
+        if (data < 0 && errno == ENXIO) {
+            return RC_OK; /* only a hole is left */
+        }
+        end = data < 0 ? size : lseek(c->from, data, SEEK_HOLE);
+        data = data < 0 ? at : data; /* a file system that does not tell */
+        if (end <= data) {
+            return err_set(c->e, RC_IO, "cannot read '%s': %s", c->from_name, strerror(errno));
+        }
+        rc = copy_extent(c, data, end < size ? end : size);
+        at = end;
+    }
+    return rc;
+}
+
+/* ---- the whole ---- */
+
+int copy_data(struct copy_pace *p, int from, const char *from_name, int to, const char *to_name,
+              struct err *e)
+{
+    struct copy c = {.pace = p, .from = from, .to = to, .from_name = from_name, .to_name = to_name, .e = e};
+    uint64_t done = p->done;
+    struct stat st;
+    int rc = RC_OK;
+
+    if (p->began_ms == 0) {
+        p->began_ms = ocf_now_ms();
+    }
+    if (fstat(from, &st) < 0) {
+        return err_set(e, RC_IO, "cannot look at '%s': %s", from_name, strerror(errno));
+    }
+    if (ioctl(to, FICLONE, from) < 0) {
+        forget(&c, 0, 0); /* another host has written it */
+        rc = check_room(&c, copy_data_size(&st));
+        rc = rc == RC_OK && ftruncate(to, st.st_size) < 0 ? fail_write(&c) : rc;
+        rc = rc == RC_OK ? copy_extents(&c, st.st_size) : rc;
+    }
+    if (rc == RC_OK && fsync(to) < 0) {
+        rc = fail_write(&c);
+    }
+    forget(&c, 0, 0);
+    p->done = done + copy_data_size(&st);
+    free(c.block);
+    return rc;
+}

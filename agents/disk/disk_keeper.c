@@ -1,0 +1,294 @@
+#include "disk/disk_keeper.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/bounded.h"
+#include "common/hash.h"
+#include "common/rc.h"
+#include "disk/disk_lock.h"
+#include "base/files.h"
+#include "base/lock.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+
+#define STAMPS      "/run/clusterd/stamps" /* VOLUME: a link to this node's stamp there */
+#define KEEPERS     "/run/clusterd/disks"  /* UUID.lock: held by the VM's keeper */
+#define VOLUMES_MAX 64
+
+#define ANSWER_MS 6000 /* a volume that hangs costs a start no more */
+#define WAIT_MS   1500 /* for the end of a keeper whose QEMU has just ended */
+#define COMES_MS  10000
+#define LOOK_MS   100
+#define END_MS    500 /* one that waits for a volume that hangs cannot be ended */
+
+#define NAME_ALL 33 /* as hash_hex() */
+
+/* What a keeper holds. */
+static struct {
+    char link[PATH_MAX];
+    int fd;
+} held[VOLUMES_MAX];
+static unsigned volumes;
+
+/* ---- the keeper ---- */
+
+/* Tries again for a while: who has just ended a VM lets go a moment later. */
+static int take(const struct disk_locks *l, const char *stamp, const char *off, long until, struct err *e)
+{
+    int fd;
+
+    while ((fd = disk_locks_take(l, stamp, off, e)) == RC_BUSY && ocf_now_ms() < until) {
+        ocf_sleep_ms(20);
+    }
+    return fd;
+}
+
+/* On each volume that works here: two hosts that have one in common see each other. */
+static int take_all(const struct disk_locks *l, const char *off, struct err *e)
+{
+    long until = ocf_now_ms() + WAIT_MS;
+    DIR *d = opendir(STAMPS);
+    struct dirent *entry;
+    int fd = RC_OK;
+
+    while (d != NULL && fd != RC_BUSY && volumes < VOLUMES_MAX && (entry = readdir(d)) != NULL) {
+        char *link = held[volumes].link, stamp[PATH_MAX] = "";
+
+        (void)snprintf(link, PATH_MAX, STAMPS "/%s", entry->d_name);
+        fd = readlink(link, stamp, sizeof stamp - 1) > 0 ? take(l, stamp, off, until, e) : RC_NOT_FOUND;
+        if (fd >= 0) {
+            held[volumes++].fd = fd;
+        }
+    }
+    if (d != NULL) {
+        (void)closedir(d);
+    }
+    return fd == RC_BUSY ? fd : RC_OK;
+}
+
+/* A volume that this host gives up could not be unmounted. False: nothing is left to hold. */
+static bool let_go(void)
+{
+    bool holds = false;
+
+    for (unsigned i = 0; i < volumes; i++) {
+        if (held[i].fd >= 0 && faccessat(AT_FDCWD, held[i].link, F_OK, AT_SYMLINK_NOFOLLOW) < 0) {
+            (void)close(held[i].fd);
+            held[i].fd = -1;
+        }
+        holds = holds || held[i].fd >= 0;
+    }
+    return holds;
+}
+
+/* Until no QEMU of the VM is left; one may come until then. */
+static void keep(const char *uuid, int hangup, long until)
+{
+    struct signalfd_siginfo info;
+    int pid;
+
+    while ((pid = qemu_find(uuid)) != 0 || ocf_now_ms() < until) {
+        struct pollfd p[] = {{hangup, POLLIN, 0}, {pid > 0 ? bounded_pidfd(pid) : -1, POLLIN, 0}};
+
+        until = pid > 0 ? 0 : until;
+        (void)poll(p, 2, p[1].fd >= 0 ? -1 : LOOK_MS);
+        if (p[0].revents != 0 && read(hangup, &info, sizeof info) > 0 && !let_go()) {
+            return;
+        }
+        if (p[1].fd >= 0) {
+            (void)close(p[1].fd);
+            ocf_sleep_ms(p[1].revents != 0 ? 5 : 0); /* C4: it may have its last writes before it */
+        }
+    }
+}
+
+/* What tells these disks from others: a keeper has it in its note. */
+static const char *name_all(const struct disk_locks *l, char out[NAME_ALL])
+{
+    struct hash sum = {0, 0};
+
+    for (unsigned i = 0; i < l->n; i++) {
+        sum = hash_bytes(sum, &l->disk[i].at, sizeof l->disk[i].at);
+    }
+    hash_hex(sum, out);
+    return out;
+}
+
+/* The answer is a text if the disks are in use, else nothing. */
+static void __attribute__((noreturn))
+be_keeper(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off, int answer)
+{
+    struct err e = ERR_INIT;
+    long until = use == DISK_RUNS ? 0 : ocf_now_ms() + COMES_MS; /* a volume may hang for longer */
+    char all[NAME_ALL];
+    sigset_t hup;
+    int hangup, own;
+
+    (void)signal(SIGTERM, SIG_DFL);
+    (void)signal(SIGPIPE, SIG_IGN);
+    (void)sigemptyset(&hup);
+    (void)sigaddset(&hup, SIGHUP);
+    (void)sigprocmask(SIG_SETMASK, &hup, NULL);
+    /* C3: nothing of the agent's may stay open, least of all the VM's lock. */
+    (void)dup2(answer, 0);
+    (void)close_range(1, ~0U, 0);
+    hangup = signalfd(-1, &hup, SFD_CLOEXEC);
+    own = lock_take(KEEPERS, uuid, 0, NULL);
+    if (own < 0 || hangup < 0) {
+        _exit(0); /* another one is faster */
+    }
+    lock_note(own, name_all(l, all));
+    if (take_all(l, use == DISK_STARTS ? off : NULL, &e) == RC_BUSY) {
+        (void)!write(0, e.msg, strlen(e.msg));
+        _exit(0);
+    }
+    (void)close(0);
+    if (volumes == 0) {
+        _exit(0); /* the VM may get one when a volume works again */
+    }
+    keep(uuid, hangup, until);
+    _exit(0);
+}
+
+/* ---- who starts one ---- */
+
+/* The keeper's parent is the host's first process. */
+static void leave(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off,
+                  int answer)
+{
+    pid_t pid = fork();
+
+    if (pid == 0) {
+        (void)setsid();
+        if (fork() == 0) {
+            be_keeper(uuid, l, use, off, answer);
+        }
+        _exit(0);
+    }
+    while (pid > 0 && waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
+    }
+}
+
+/* RC_OK also when it does not answer: what it waits for is no reason to keep the VM down. */
+static int hear(int fd, struct err *e)
+{
+    long until = ocf_now_ms() + ANSWER_MS;
+    struct pollfd p = {fd, POLLIN, 0};
+    char text[sizeof e->msg];
+    ssize_t n = 0;
+
+    for (long left = ANSWER_MS; left > 0 && p.revents == 0; left = until - ocf_now_ms()) {
+        (void)poll(&p, 1, (int)left);
+    }
+    if (p.revents == 0) {
+        ocf_say("note: a volume does not answer: the VM goes on without a lock on its disks there");
+        return RC_OK;
+    }
+    n = read(fd, text, sizeof text - 1);
+    return n > 0 ? err_set(e, RC_BUSY, "%.*s", (int)n, text) : RC_OK;
+}
+
+/* A keeper that lives gets the signal. */
+static void tell(const char *uuid, int sig)
+{
+    char note[128];
+    time_t since;
+    long pid = lock_held(KEEPERS, uuid) == 1 && lock_last(KEEPERS, uuid, note, sizeof note, &since)
+                   ? strtol(note, NULL, 10)
+                   : 0;
+
+    if (pid > 1) {
+        (void)kill((pid_t)pid, sig);
+    }
+}
+
+void disk_keeper_end(const char *uuid)
+{
+    long until = ocf_now_ms() + END_MS;
+
+    tell(uuid, SIGTERM);
+    while (lock_held(KEEPERS, uuid) == 1 && ocf_now_ms() < until) {
+        ocf_sleep_ms(5);
+    }
+}
+
+/* A running VM has got other disks since. */
+static bool has_others(const char *uuid, const struct disk_locks *l)
+{
+    char note[128], all[NAME_ALL];
+    time_t since;
+
+    return lock_last(KEEPERS, uuid, note, sizeof note, &since) && strstr(note, name_all(l, all)) == NULL;
+}
+
+int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off, struct err *e)
+{
+    bool has_keeper = lock_held(KEEPERS, d->uuid) == 1;
+    struct disk_locks l;
+    int way[2], rc;
+
+    if (access(STAMPS, F_OK) != 0 || (has_keeper && use != DISK_RUNS)) {
+        return RC_OK;
+    }
+    disk_locks_of(d, &l);
+    if (has_keeper && !has_others(d->uuid, &l)) {
+        return RC_OK;
+    }
+    disk_keeper_end(d->uuid);
+    if (l.n == 0 || pipe2(way, O_CLOEXEC) < 0) {
+        return RC_OK;
+    }
+    leave(d->uuid, &l, use, off, way[1]);
+    (void)close(way[1]);
+    rc = hear(way[0], e);
+    (void)close(way[0]);
+    return rc;
+}
+
+/* ---- volumes ---- */
+
+void disk_keeper_join(const char *volume, const char *stamp)
+{
+    char link[PATH_MAX], old[PATH_MAX] = "";
+
+    (void)snprintf(link, sizeof link, STAMPS "/%s", volume);
+    if (readlink(link, old, sizeof old - 1) > 0 && strcmp(old, stamp) == 0) {
+        return;
+    }
+    (void)unlink(link);
+    if (files_mkdirs(STAMPS, 0755, NULL) != RC_OK || symlink(stamp, link) < 0) {
+        ocf_say("note: cannot make '%s': %s; VMs on block devices have no locks there", link,
+                strerror(errno));
+    }
+}
+
+void disk_keeper_leave(const char *volume)
+{
+    char link[PATH_MAX];
+    struct dirent *entry;
+    DIR *d;
+
+    (void)snprintf(link, sizeof link, STAMPS "/%s", volume);
+    d = unlink(link) == 0 ? opendir(KEEPERS) : NULL;
+    while (d != NULL && (entry = readdir(d)) != NULL) {
+        entry->d_name[strcspn(entry->d_name, ".")] = '\0';
+        if (entry->d_name[0] != '\0') {
+            tell(entry->d_name, SIGHUP);
+        }
+    }
+    if (d != NULL) {
+        (void)closedir(d);
+    }
+}

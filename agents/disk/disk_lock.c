@@ -1,0 +1,185 @@
+#include "disk/disk_lock.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "volume/ceph.h"
+#include "common/hash.h"
+#include "common/net_disk.h"
+#include "common/rc.h"
+#include "volume/disk_id.h"
+#include "volume/drbd.h"
+#include "volume/lvm.h"
+
+#define STAMP ".stamp"
+
+/* ---- which disks ---- */
+
+void disk_locks_add(struct disk_locks *l, const char *id, const char *path)
+{
+    const struct hash zero = {0, 0};
+
+    if (l->n < DISK_LOCKS_MAX) {
+        l->disk[l->n].path = path;
+        l->disk[l->n++].at = (off_t)(hash_bytes(zero, id, strlen(id)).lo >> 2);
+    }
+}
+
+/* At a server: by its text, which is the same in each definition; of Ceph with the cluster that is meant. */
+static bool is_served(const char *path, char id[DISK_ID_SIZE])
+{
+    char cluster[DISK_ID_SIZE - NET_DISK_SIZE] = "";
+    struct net_disk d;
+
+    if (!net_disk_read(path, &d)) {
+        return false;
+    }
+    if (d.host[0] == '\0') {
+        (void)ceph_cluster(CEPH_CONF, cluster, sizeof cluster);
+    }
+    (void)snprintf(id, DISK_ID_SIZE, "%s%s", path, cluster);
+    return true;
+}
+
+/* By a name that is the same on each host. LVM knows its volumes also where they are not active. */
+static bool is_known(const char *path, char id[DISK_ID_SIZE])
+{
+    struct stat st;
+    int rc;
+
+    if (strncmp(path, "/dev/", 5) != 0) {
+        return is_served(path, id);
+    }
+    if (stat(path, &st) == 0 && S_ISBLK(st.st_mode)) {
+        if (drbd_disk(st.st_rdev, id, &rc, NULL)) {
+            return id[0] != '\0'; /* also of a copy that is behind: its VM may run on the other one's data */
+        }
+        if (disk_id("/sys", st.st_rdev, id)) {
+            return true;
+        }
+    }
+    return lvm_disk_id("/sys", path, id, NULL) == RC_OK;
+}
+
+void disk_locks_of(const struct domain *d, struct disk_locks *out)
+{
+    char id[DISK_ID_SIZE];
+
+    out->n = 0;
+    for (size_t i = 0; i < d->n_disks; i++) {
+        const struct domain_disk *k = &d->disks[i];
+
+        if (k->writable && !k->shareable && is_known(k->source, id)) {
+            disk_locks_add(out, id, k->source);
+        }
+    }
+}
+
+/* ---- the locks ---- */
+
+static int byte(int fd, int cmd, off_t at, struct flock *l)
+{
+    *l = (struct flock){.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = at, .l_len = 1};
+    return fcntl(fd, cmd, l);
+}
+
+static int take_own(const struct disk_locks *l, int fd, struct err *e)
+{
+    struct flock f;
+
+    for (unsigned i = 0; i < l->n; i++) {
+        if (byte(fd, F_OFD_SETLK, l->disk[i].at, &f) < 0) {
+            return errno == EAGAIN || errno == EACCES
+                       ? err_set(e, RC_BUSY, "disk '%s' is in use by another VM of this host",
+                                 l->disk[i].path)
+                       : err_set(e, RC_IO, "cannot lock disk '%s': %s", l->disk[i].path, strerror(errno));
+        }
+    }
+    return RC_OK;
+}
+
+/* Whether one of the disks is in use at the node that has the stamp. */
+static int look_at(const struct disk_locks *l, int folder, const char *stamp, struct err *e)
+{
+    int fd = openat(folder, stamp, O_RDONLY | O_CLOEXEC | O_NOFOLLOW), rc = RC_OK;
+    struct flock f;
+
+    for (unsigned i = 0; fd >= 0 && i < l->n && rc == RC_OK; i++) {
+        if (byte(fd, F_OFD_GETLK, l->disk[i].at, &f) == 0 && f.l_type != F_UNLCK) {
+            rc = err_set(e, RC_BUSY, "disk '%s' is in use on node '%.*s'", l->disk[i].path,
+                         (int)(strlen(stamp) - strlen(STAMP)), stamp);
+        }
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return rc;
+}
+
+/* "node1.stamp" is one of "node3 node1". */
+static bool is_among(const char *stamp, const char *names)
+{
+    size_t len = strlen(stamp) - strlen(STAMP);
+
+    for (const char *n = names; *n != '\0'; n += strcspn(n, " ")) {
+        n += strspn(n, " ");
+        if (strcspn(n, " ") == len && strncmp(n, stamp, len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_stamp(const char *name)
+{
+    size_t len = strlen(name);
+
+    return len > strlen(STAMP) && strcmp(name + len - strlen(STAMP), STAMP) == 0;
+}
+
+static int look_at_others(const struct disk_locks *l, const char *own, const char *off, struct err *e)
+{
+    const char *name = strrchr(own, '/') + 1;
+    char folder[PATH_MAX];
+    struct dirent *entry;
+    int rc = RC_OK;
+    DIR *d;
+
+    (void)snprintf(folder, sizeof folder, "%.*s", (int)(name - own), own);
+    d = opendir(folder);
+    if (d == NULL) {
+        return err_set(e, RC_IO, "cannot read '%s': %s", folder, strerror(errno));
+    }
+    while (rc == RC_OK && (entry = readdir(d)) != NULL) {
+        if (is_stamp(entry->d_name) && strcmp(entry->d_name, name) != 0 && !is_among(entry->d_name, off)) {
+            rc = look_at(l, dirfd(d), entry->d_name, e);
+        }
+    }
+    (void)closedir(d);
+    return rc;
+}
+
+int disk_locks_take(const struct disk_locks *l, const char *stamp, const char *off, struct err *e)
+{
+    int fd = open(stamp, O_RDWR | O_CLOEXEC | O_NOFOLLOW), rc;
+
+    if (fd < 0) {
+        return err_set(e, RC_IO, "cannot open '%s': %s", stamp, strerror(errno));
+    }
+    rc = take_own(l, fd, e);
+    if (rc == RC_OK && off != NULL) {
+        rc = look_at_others(l, stamp, off, e);
+    }
+    if (rc != RC_OK) {
+        (void)close(fd);
+        return rc;
+    }
+    return fd;
+}

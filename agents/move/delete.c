@@ -1,0 +1,264 @@
+/* delete: files that a VM has left behind go, if they are proven to be of no more use (D3). */
+#include <errno.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "disk/carriers.h"
+#include "common/rc.h"
+#include "domain/firmware.h"
+#include "base/files.h"
+#include "vm/firmware_folder.h"
+#include "disk/image.h"
+#include "volume/imagelock.h"
+#include "volume/lvm_make.h"
+#include "base/ocf.h"
+#include "base/paths.h"
+#include "vm/vm.h"
+#include "volume/volume.h"
+
+#define SILENT_MS 300000 /* a large file takes its time, and says nothing */
+#define CHAIN_MAX 64
+
+/* What is to go. */
+struct waste {
+    const char *path;
+    bool there;
+    struct stat st;
+    struct err why; /* why it stays; rc RC_OK: it goes */
+};
+
+static struct paths paths;
+static struct waste waste[PATHS_MAX];
+static struct carrier carriers[PATHS_MAX];
+
+static void keep(struct waste *w, int rc, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+
+/* The first reason counts. */
+static void keep(struct waste *w, int rc, const char *fmt, ...)
+{
+    char why[PATH_MAX];
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(why, sizeof why, fmt, ap);
+    va_end(ap);
+    if (w->why.rc == RC_OK) {
+        (void)err_set(&w->why, rc, "%s", why);
+    }
+}
+
+/* ---- what the VM has ---- */
+
+static void keep_file(const char *path)
+{
+    struct stat st;
+
+    for (size_t i = 0; i < paths.n; i++) {
+        if (lvm_volume_is(path) && strcmp(waste[i].path, path) == 0) {
+            keep(&waste[i], RC_REFUSED, "the VM's definition names it");
+        }
+    }
+    for (size_t i = 0; *path == '/' && stat(path, &st) == 0 && i < paths.n; i++) {
+        if (waste[i].there && waste[i].st.st_dev == st.st_dev && waste[i].st.st_ino == st.st_ino) {
+            keep(&waste[i], RC_REFUSED, "the VM's definition names it: '%s'", path);
+        }
+    }
+}
+
+static void keep_chain(const struct domain_disk *k)
+{
+    char path[PATH_MAX], format[32];
+    struct image_below b;
+
+    (void)snprintf(path, sizeof path, "%s", k->source);
+    (void)snprintf(format, sizeof format, "%s", *k->format ? k->format : "raw");
+    for (int depth = 0; *path == '/' && depth < CHAIN_MAX; depth++) {
+        keep_file(path);
+        (void)image_read(path, format, &b);
+        keep_file(b.data);
+        (void)snprintf(path, sizeof path, "%s", b.backing);
+        (void)snprintf(format, sizeof format, "%s", b.format);
+    }
+}
+
+/* A folder of the VM's firmware stays as long as the definition names something in it. */
+static void keep_folder(const char *path)
+{
+    for (size_t i = 0; i < paths.n; i++) {
+        size_t len = strlen(waste[i].path);
+
+        if (strncmp(path, waste[i].path, len) == 0 && path[len] == '/') {
+            keep(&waste[i], RC_REFUSED, "the VM's definition names something in it: '%s'", path);
+        }
+    }
+}
+
+/* H1: the VM lives on at another host for good, on a copy of this disk. Those that both hosts see are not to
+ * go, and stay with all that they lie on. */
+static bool is_left_behind(const struct domain_disk *k)
+{
+    for (size_t i = 0; ocf_bool("gone") && i < paths.n; i++) {
+        if (strcmp(waste[i].path, k->source) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void keep_what_it_has(const struct domain *d)
+{
+    const struct domain_device *tpm = firmware_tpm(d);
+
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (!is_left_behind(&d->disks[i])) {
+            keep_chain(&d->disks[i]);
+        }
+    }
+    keep_file(firmware_variables(d));
+    keep_folder(firmware_variables(d));
+    keep_folder(tpm != NULL ? tpm->source : "");
+}
+
+/* ---- each by itself ---- */
+
+static void check_file(struct waste *w)
+{
+    int used = imagelock_is_used(w->path);
+
+    if (used == 1) {
+        keep(w, RC_BUSY, "somebody has it open: a QEMU, or a copy that has not ended yet");
+    } else if (used < 0) {
+        keep(w, RC_IO, "whether somebody has it open cannot be told: %s", strerror(errno));
+    }
+}
+
+static void check(struct waste *w)
+{
+    char volume[PATH_MAX];
+
+    if (lvm_volume_is(w->path)) {
+        return; /* whose it is, and whether it is open, is looked at as it goes */
+    }
+    if (!volume_of(w->path, volume)) {
+        keep(w, RC_REFUSED, "it is on no volume");
+    } else if (!volume_is_mounted(volume)) {
+        keep(w, RC_BUSY, "the volume '%s' is not mounted on this host", volume);
+    } else if (lstat(w->path, &w->st) < 0) {
+        if (errno != ENOENT && errno != ENOTDIR) {
+            keep(w, RC_IO, "it cannot be looked at: %s", strerror(errno));
+        }
+    } else if (S_ISREG(w->st.st_mode)) {
+        w->there = true;
+        check_file(w);
+    } else if (S_ISDIR(w->st.st_mode) && firmware_folder_is(w->path)) {
+        w->there = true;
+    } else {
+        keep(w, RC_REFUSED, "%s",
+             S_ISLNK(w->st.st_mode) ? "it is a link, whose file may be used elsewhere" : "it is no file");
+    }
+}
+
+/* What lies on an image that stays needs it, and so on. */
+static void keep_carriers(void)
+{
+    struct err e = ERR_INIT;
+    int rc = carriers_look(carriers, paths.n, ocf_get("volume_dir"), &e);
+    bool more = true;
+
+    for (size_t i = 0; i < paths.n; i++) {
+        if (waste[i].there && S_ISREG(waste[i].st.st_mode) && carriers[i].above[0] != '\0') {
+            keep(&waste[i], RC_REFUSED, "the image '%s' lies on it", carriers[i].above);
+        } else if (waste[i].there && S_ISREG(waste[i].st.st_mode) && rc != RC_OK) {
+            keep(&waste[i], RC_IO, "whether an image lies on it cannot be told: %s", e.msg);
+        }
+    }
+    while (more) {
+        more = false;
+        for (size_t i = 0; i < paths.n; i++) {
+            size_t on = carriers[i].on;
+
+            if (waste[i].why.rc == RC_OK && on > 0 && waste[on - 1].why.rc != RC_OK) {
+                keep(&waste[i], waste[on - 1].why.rc, "the image '%s', which stays, lies on it",
+                     waste[on - 1].path);
+                more = true;
+            }
+        }
+    }
+}
+
+/* ---- the whole ---- */
+
+static void drop(struct waste *w)
+{
+    char beside[PATH_MAX];
+    int rc = RC_OK;
+
+    if (lvm_volume_is(w->path)) {
+        rc = lvm_volume_remove(w->path, vm.uuid, &w->why);
+    } else if (w->there && S_ISDIR(w->st.st_mode)) {
+        rc = firmware_folder_delete(w->path, &w->why);
+    } else if (w->there) {
+        rc = unlink(w->path) == 0 || errno == ENOENT
+                 ? files_sync_folder(w->path, &w->why)
+                 : err_set(&w->why, RC_IO, "it cannot be deleted: %s", strerror(errno));
+    }
+    if (rc == RC_OK && snprintf(beside, sizeof beside, "%s.meta", w->path) < (int)sizeof beside) {
+        (void)unlink(beside); /* of a saved state */
+    }
+    if (rc == RC_OK) {
+        w->why.rc = RC_OK;
+        volume_drop_folders(w->path);
+        ocf_say("deleted: %s", w->path);
+    }
+}
+
+static int do_delete(void)
+{
+    const struct waste *first = NULL;
+    size_t n = 0;
+
+    for (size_t i = 0; i < paths.n; i++) {
+        waste[i].path = paths.v[i];
+        check(&waste[i]);
+        carriers[i] = (struct carrier){.dev = waste[i].st.st_dev, .ino = waste[i].st.st_ino};
+    }
+    keep_what_it_has(&vm.domain);
+    keep_carriers();
+    for (size_t i = 0; i < paths.n; i++) {
+        struct waste *w = &waste[i];
+
+        if (w->why.rc == RC_OK) {
+            drop(w);
+        }
+        if (w->why.rc != RC_OK) {
+            ocf_say("stays: %s: %s", w->path, w->why.msg);
+            first = first == NULL || first->why.rc == RC_REFUSED ? w : first;
+            n++;
+        }
+    }
+    if (first == NULL || first->why.rc == RC_REFUSED) {
+        return OCF_SUCCESS; /* that will not change */
+    }
+    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': %zu of its old files stay%s: '%s': %s", vm.name, n,
+                    n == 1 ? "s" : "", first->path, first->why.msg);
+}
+
+int run_delete(void)
+{
+    struct err e = ERR_INIT;
+    int rc = vm_configure();
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    if (paths_read(&paths, false, &e) != RC_OK) {
+        return ocf_fail_err(OCF_ERR_CONFIGURED, &e);
+    }
+    bounded_by_silence(SILENT_MS, "a volume");
+    rc = vm_change(do_delete, NULL);
+    paths_fini(&paths);
+    return rc;
+}

@@ -1,0 +1,143 @@
+#include "move/growing.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#include "common/rc.h"
+#include "base/files.h"
+
+#define MAGIC "clusterd-growing 1"
+/* libvirt's, src/qemu/qemu_saveimage.h */
+#define HALF  "LibvirtQemudPart"
+#define WHOLE "LibvirtQemudSave"
+
+static const char *const words[] = {"grows", "whole", "given-up"};
+
+void growing_format(const struct growing *g, uint8_t block[GROWING_BLOCK])
+{
+    const struct hash none = {0, 0};
+    char sum[33];
+    int n;
+
+    memset(block, 0, GROWING_BLOCK);
+    hash_hex(g->sum, sum);
+    n = snprintf((char *)block, GROWING_BLOCK / 2, MAGIC "\n%s %s %" PRIu64 " %" PRIu64 " %s\n", g->tag,
+                 words[g->is], g->beat, g->bytes, sum);
+    hash_hex(hash_bytes(none, block, (size_t)n), (char *)block + n);
+}
+
+int growing_parse(const uint8_t block[GROWING_BLOCK], struct growing *g)
+{
+    char text[GROWING_BLOCK + 1], word[16], sum[33];
+    uint8_t again[GROWING_BLOCK];
+
+    memcpy(text, block, GROWING_BLOCK);
+    text[GROWING_BLOCK] = '\0';
+    memset(g, 0, sizeof *g);
+    if (sscanf(text, MAGIC "\n%255s %15s %20" SCNu64 " %20" SCNu64 " %32s\n", g->tag, word, &g->beat,
+               &g->bytes, sum) != 5 ||
+        !state_tag_ok(g->tag) || !state_hash(sum, &g->sum)) {
+        return RC_CORRUPT;
+    }
+    while (strcmp(words[g->is], word) != 0) {
+        if (g->is == GROWING_GIVEN_UP) {
+            return RC_CORRUPT;
+        }
+        g->is++;
+    }
+    growing_format(g, again); /* its own checksum is in there */
+    return memcmp(again, block, GROWING_BLOCK) == 0 ? RC_OK : RC_CORRUPT;
+}
+
+int growing_create(const char *path, struct err *e)
+{
+    int fd;
+
+    (void)unlink(path);
+    fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_DIRECT | O_DSYNC | O_CLOEXEC, 0600);
+    return fd < 0 ? err_set(e, RC_IO, "cannot write '%s' past the page cache: %s", path, strerror(errno))
+                  : fd;
+}
+
+int growing_tell(int fd, const struct growing *g, struct err *e)
+{
+    _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
+
+    growing_format(g, block);
+    return pwrite(fd, block, sizeof block, 0) == (ssize_t)sizeof block
+               ? RC_OK
+               : err_set(e, RC_IO, "cannot tell how far its memory is written: %s", strerror(errno));
+}
+
+int growing_ask(const char *path, struct growing *g, struct err *e)
+{
+    _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
+    int fd = files_open(path, O_RDONLY | O_DIRECT | O_CLOEXEC), rc = RC_OK;
+    ssize_t n;
+
+    if (fd < 0) {
+        return err_set(e, errno == ENOENT || errno == ESTALE ? RC_NOT_FOUND : RC_IO, "cannot read '%s': %s",
+                       path, strerror(errno));
+    }
+    n = pread(fd, block, sizeof block, 0);
+    if (n < 0) {
+        rc = err_set(e, RC_IO, "cannot read '%s': %s", path, strerror(errno));
+    } else if (n != (ssize_t)sizeof block || growing_parse(block, g) != RC_OK) {
+        rc = err_set(e, RC_CORRUPT, "'%s' is damaged", path);
+    }
+    (void)close(fd);
+    return rc;
+}
+
+/* ---- the checksum ---- */
+
+struct growing_sum {
+    XXH3_state_t *x;
+};
+
+struct growing_sum *growing_sum_new(void)
+{
+    struct growing_sum *s = calloc(1, sizeof *s);
+
+    if (s != NULL && ((s->x = XXH3_createState()) == NULL || XXH3_128bits_reset(s->x) != XXH_OK)) {
+        growing_sum_free(s);
+        return NULL;
+    }
+    return s;
+}
+
+void growing_sum_free(struct growing_sum *s)
+{
+    if (s != NULL) {
+        (void)XXH3_freeState(s->x);
+        free(s);
+    }
+}
+
+void growing_sum_add(struct growing_sum *s, const void *data, size_t len)
+{
+    (void)XXH3_128bits_update(s->x, data, len);
+}
+
+struct hash growing_sum_now(const struct growing_sum *s)
+{
+    XXH128_hash_t h = XXH3_128bits_digest(s->x);
+
+    return (struct hash){h.low64, h.high64};
+}
+
+bool growing_finish_head(uint8_t *data, size_t len)
+{
+    if (len < sizeof WHOLE - 1 ||
+        (memcmp(data, HALF, sizeof HALF - 1) != 0 && memcmp(data, WHOLE, sizeof WHOLE - 1) != 0)) {
+        return false;
+    }
+    memcpy(data, WHOLE, sizeof WHOLE - 1);
+    return true;
+}

@@ -1,0 +1,397 @@
+/* mirror and settle: a running VM's disks get other files (D2). */
+#include "move/mirror.h"
+
+#include <inttypes.h>
+#include <libvirt/virterror.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+
+#include "common/rc.h"
+#include "base/ocf.h"
+#include "vm/snapshots.h"
+#include "vm/vm.h"
+
+#define LOOK_MS   100
+#define SWITCH_MS 5
+#define OTHERS_MS 30000 /* somebody else's job is awaited */
+#define SILENT_MS                                                                                            \
+    90000               /* more than the longest waits in a row: a restart of libvirtd, and the jobs' ends   \
+                         */
+#define END_MS    15000 /* a job's end, once it is wanted */
+#define NAMES_MAX 64    /* that QEMU may have already */
+
+static struct mirrors m;
+static struct err why; /* of the failure that ends the action */
+static bool switching; /* from here on a disk may have its new file */
+
+/* ---- before it begins ---- */
+
+/* Who has a job on the VM that a block copy would not bear, for people; false: nobody. */
+static bool is_held(char out[300])
+{
+    virDomainBlockJobInfo info;
+    virDomainJobInfo job;
+
+    for (size_t i = 0; i < m.n; i++) {
+        if (virDomainGetBlockJobInfo(m.dom, m.v[i].disk, &info, 0) == 1) {
+            (void)snprintf(
+                out, 300,
+                "disk %s has a block job already; see: virsh blockjob %.60s %s --info; it ends with: "
+                "--abort",
+                m.v[i].disk, vm.name, m.v[i].disk);
+            return true;
+        }
+    }
+    if (virDomainGetJobInfo(m.dom, &job) == 0 && job.type != VIR_DOMAIN_JOB_NONE) {
+        (void)snprintf(out, 300, "a backup or a dump of it is in progress; see: virsh domjobinfo %.60s",
+                       vm.name);
+        return true;
+    }
+    return false;
+}
+
+static int await_others(void)
+{
+    long until = ocf_now_ms() + OTHERS_MS;
+    bool said = false;
+    char held[300];
+
+    while (is_held(held)) {
+        if (ocf_now_ms() >= until || bounded_cancelled()) {
+            return err_set(&why, RC_BUSY, "%s", held);
+        }
+        if (!said) {
+            ocf_say("waits: %s", held);
+        }
+        said = true;
+        ocf_sleep_ms(LOOK_MS);
+    }
+    return RC_OK;
+}
+
+/* ---- the copies ---- */
+
+/*
+ * A libvirtd that died while a copy began does not know the names that it gave in QEMU, and gives them again:
+ * each try takes the next one.
+ */
+static int copy(const struct mirror *v, const char *xml, virTypedParameterPtr params, int n,
+                unsigned int flags)
+{
+    int rc, tries = 0;
+
+    do {
+        rc = virDomainBlockCopy(m.dom, v->disk, xml, params, n, flags);
+    } while (rc < 0 && strstr(virt_why(), "Duplicate node") != NULL && ++tries < NAMES_MAX);
+    return rc;
+}
+
+static int begin(const struct mirror *v)
+{
+    unsigned int flags = VIR_DOMAIN_BLOCK_COPY_REUSE_EXT | VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB |
+                         (v->below != NULL ? VIR_DOMAIN_BLOCK_COPY_SHALLOW : 0);
+    unsigned long long limit = (unsigned long long)ocf_int("limit") / m.n;
+    virTypedParameterPtr params = NULL;
+    char *xml = mirror_xml(&m, v);
+    int n = 0, max = 0, rc = xml != NULL ? 0 : -1;
+
+    if (rc == 0 && ocf_int("limit") > 0) {
+        rc = virTypedParamsAddULLong(&params, &n, &max, VIR_DOMAIN_BLOCK_COPY_BANDWIDTH,
+                                     limit > 0 ? limit : 1);
+    }
+    rc = rc == 0 ? copy(v, xml, params, n, flags) : rc;
+    rc = rc == 0 ? RC_OK
+                 : err_set(&why, RC_FAILED, "the copy of disk %s cannot begin: %s", v->disk, virt_why());
+    virTypedParamsFree(params, n);
+    free(xml);
+    return rc;
+}
+
+static int begin_all(void)
+{
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < m.n && rc == RC_OK; i++) {
+        rc = m.v[i].switched ? RC_OK : begin(&m.v[i]);
+    }
+    return rc;
+}
+
+/* ---- their end ---- */
+
+static bool any(enum mirror_state state)
+{
+    for (size_t i = 0; i < m.n; i++) {
+        if (m.v[i].state == state) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool any_ends(void)
+{
+    return any(MIRROR_ENDS);
+}
+
+static bool any_job(void)
+{
+    return any(MIRROR_COPIES) || any(MIRROR_READY) || any_ends();
+}
+
+static bool any_switched(void)
+{
+    for (size_t i = 0; i < m.n; i++) {
+        if (m.v[i].switched) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Until that is no more so; false: it still is, or nobody knows. */
+static bool outlast(bool (*is)(void), long pause_ms)
+{
+    long until = ocf_now_ms() + END_MS;
+    int rc;
+
+    while ((rc = mirrors_look(&m, &why)) == RC_OK && is() && ocf_now_ms() < until) {
+        ocf_sleep_ms(pause_ms);
+    }
+    return rc == RC_OK && !is();
+}
+
+/* The disks that have not switched keep their files. False: a job does not end. */
+static bool end_copies(void)
+{
+    if (mirrors_look(&m, &why) != RC_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < m.n; i++) {
+        if (m.v[i].state == MIRROR_COPIES || m.v[i].state == MIRROR_READY) {
+            (void)virDomainBlockJobAbort(m.dom, m.v[i].disk, VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
+        }
+    }
+    return outlast(any_job, LOOK_MS);
+}
+
+/* D2: the guest stands still, so old and new files are the same. RC_OK: all have the new ones. */
+static int switch_all(void)
+{
+    bool ended;
+
+    switching = true;
+    for (size_t i = 0; i < m.n; i++) {
+        const struct mirror *v = &m.v[i];
+
+        if (!v->switched &&
+            virDomainBlockJobAbort(m.dom, v->disk,
+                                   VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT | VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC) < 0) {
+            (void)err_set(&why, RC_FAILED, "disk %s does not take its new file: %s", v->disk, virt_why());
+            break;
+        }
+    }
+    ended = outlast(any_ends, SWITCH_MS);
+    for (size_t i = 0; i < m.n; i++) {
+        if (!m.v[i].switched) {
+            return why.msg[0] ? RC_FAILED
+                              : err_set(&why, RC_FAILED, "disk %s has not taken its new file%s", m.v[i].disk,
+                                        ended ? "" : " in time");
+        }
+    }
+    return RC_OK;
+}
+
+/* ---- the whole ---- */
+
+/* By its XML alone: a guest that stands still is not asked for its balloon. */
+static int say_definition(void)
+{
+    struct err e = ERR_INIT;
+    char *live = virDomainGetXMLDesc(m.dom, 0);
+    int rc = live != NULL ? vm_tell_moved(live, &e)
+                          : err_set(&e, RC_FAILED, "cannot read its XML: %s", virt_why());
+
+    free(live);
+    if (rc != RC_OK) {
+        (void)err_set(&why, rc, "its definition cannot be told: %s", e.msg);
+    }
+    return rc;
+}
+
+/* The VM is as it was, or says which of its disks have moved. */
+static int fail(bool suspended)
+{
+    bool ended = end_copies();
+    enum virt_state state;
+
+    if (suspended && (!switching || (ended && !any_switched())) && virDomainResume(m.dom) < 0) {
+        ocf_say("note: it could not be resumed: %s", virt_why());
+    }
+    mirrors_drop_files(&m);
+    /* D2: where some have the new files, which are the same, that is what it goes on with. */
+    ocf_say("settled: %s", ended && say_definition() == RC_OK ? "yes" : "no");
+    state = virt_state(m.dom);
+    ocf_say("state: %s", virt_state_word(state));
+    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': its disks have not moved%s: %s%s%s; on this host it is %s%s",
+                    vm.name, any_switched() ? " all" : "", why.msg, why.hint[0] ? "; " : "", why.hint,
+                    virt_state_word(state), ended ? "" : ", and a copy of a disk has not ended yet");
+}
+
+/* What libvirt knows of its snapshots and checkpoints is looked for beside its first disk. */
+static int copy_snapshots(void)
+{
+    struct err e = ERR_INIT;
+
+    if (m.folder == NULL || snapshots_move(m.dom, m.folder, &e) == RC_OK) {
+        return RC_OK;
+    }
+    return err_set(&why, RC_IO, "the descriptions of its snapshots cannot move: %s", e.msg);
+}
+
+static int move(void)
+{
+    enum virt_state state = virt_state(m.dom);
+    long began = ocf_now_ms(), stopped;
+    bool suspended = false;
+    int rc;
+
+    rc = mirrors_watch(&m, false, &why);
+    rc = rc == RC_OK ? copy_snapshots() : rc;
+    if (rc == RC_OK) {
+        mirrors_sync(&m);
+        rc = mirrors_watch(&m, false, &why); /* the guest has written meanwhile */
+    }
+    mirrors_hurry(&m); /* what is left is not slowed down while the guest stands still */
+    stopped = ocf_now_ms();
+    if (rc == RC_OK && state == VIRT_RUNNING) {
+        suspended = virDomainSuspend(m.dom) == 0;
+        rc = suspended ? RC_OK : err_set(&why, RC_FAILED, "it cannot be suspended: %s", virt_why());
+    }
+    rc = rc == RC_OK ? mirrors_watch(&m, true, &why) : rc;
+    rc = rc == RC_OK ? switch_all() : rc;
+    rc = rc == RC_OK ? say_definition() : rc;
+    if (rc != RC_OK) {
+        return fail(suspended);
+    }
+    ocf_say("settled: yes");
+    ocf_say("state: %s", virt_state_word(virt_state(m.dom)));
+    ocf_say("copied: bytes=%llu ms=%ld stopped_ms=%ld", mirrors_written(&m), stopped - began,
+            ocf_now_ms() - stopped);
+    return OCF_SUCCESS;
+}
+
+static int refuse(void)
+{
+    ocf_say("begun: no");
+    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': its disks cannot move: %s%s%s", vm.name, why.msg,
+                    why.hint[0] ? "; " : "", why.hint);
+}
+
+/* What an agent that died has left: block copies, some disks with new files, the VM suspended. */
+static int settle(void)
+{
+    int rc = RC_OK;
+
+    if (!end_copies()) {
+        rc = why.msg[0] ? RC_FAILED : err_set(&why, RC_FAILED, "a copy of a disk does not end");
+    }
+    rc = rc == RC_OK ? say_definition() : rc;
+    ocf_say("state: %s", virt_state_word(virt_state(m.dom)));
+    if (rc == RC_OK) {
+        ocf_say("settled: yes");
+        return OCF_SUCCESS;
+    }
+    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': which files it has is not known yet: %s", vm.name, why.msg);
+}
+
+static bool is_done(void)
+{
+    for (size_t i = 0; i < m.n; i++) {
+        if (!m.v[i].switched) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static int mirror(void)
+{
+    enum virt_state state = virt_state(m.dom);
+    int rc;
+
+    if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
+        (void)err_set(&why, RC_REFUSED, "it is %s", virt_state_word(state));
+        return refuse();
+    }
+    rc = mirrors_init(&m, true, &why);
+    if (rc == RC_OK &&
+        is_done()) { /* the rest stays until it is off; or an earlier agent has died at its end */
+        return settle();
+    }
+    rc = rc == RC_OK ? await_others() : rc;
+    rc = rc == RC_OK ? mirrors_make_files(&m, &why) : rc;
+    if (rc != RC_OK) {
+        return refuse();
+    }
+    return begin_all() == RC_OK ? move() : fail(false);
+}
+
+static int with_domain(int (*fn)(void))
+{
+    int rc = vm_open(&m.conn), found;
+
+    if (rc != OCF_SUCCESS) {
+        ocf_say("begun: no");
+        return rc;
+    }
+    found = virt_find(m.conn, vm.uuid, &m.dom);
+    if (found > 0) {
+        (void)snprintf(vm.name, sizeof vm.name, "%s", virDomainGetName(m.dom));
+        rc = fn();
+        mirrors_fini(&m);
+        (void)virDomainFree(m.dom);
+    } else {
+        ocf_say("begun: no");
+        rc = found == 0 ? ocf_fail(OCF_ERR_GENERIC, "VM '%s': it does not run on this host", vm.name)
+                        : vm_fail("ask libvirt about it");
+    }
+    (void)virConnectClose(m.conn);
+    return rc;
+}
+
+static int do_mirror(void)
+{
+    return with_domain(mirror);
+}
+
+static int read_and_settle(void)
+{
+    return mirrors_init(&m, false, &why) == RC_OK ? settle() : refuse();
+}
+
+static int do_settle(void)
+{
+    return with_domain(read_and_settle);
+}
+
+int mirror_mirror(void)
+{
+    int rc = vm_configure();
+
+    /* Without its daemon nobody would hear which files the VM has: then it keeps the old ones. */
+    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+    /* L2: the child cannot check stall_ms while a call to libvirt or the storage blocks it. */
+    bounded_by_silence_if_long(ocf_int("stall_ms") + SILENT_MS, "libvirtd or a volume of the VM");
+    return rc == OCF_SUCCESS ? vm_change(do_mirror, NULL) : rc;
+}
+
+int mirror_settle(void)
+{
+    int rc = vm_configure();
+
+    return rc == OCF_SUCCESS ? vm_change(do_settle, NULL) : rc;
+}

@@ -1,0 +1,89 @@
+/*
+ * mirror.h - a running VM's disks get other files: block copies that run side by side, and end at one moment.
+ *
+ * D2: old and new files are the same while the guest stands still, so it is suspended before the first disk
+ * takes its new file, and stays so until the definition that names them is committed.
+ */
+#ifndef CLUSTERD_AGENTS_MIRROR_H
+#define CLUSTERD_AGENTS_MIRROR_H
+
+#include <libvirt/libvirt.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "domain/domain.h"
+#include "base/paths.h"
+
+#define MIRRORS_MAX 64
+
+enum mirror_state {
+    MIRROR_NONE, /* there is no job: not begun, or it has ended */
+    MIRROR_COPIES,
+    MIRROR_READY, /* what is written from now on comes to both files */
+    MIRROR_ENDS,  /* the disk is about to take the new file, or to keep the old one */
+};
+
+/* One disk that moves. */
+struct mirror {
+    char disk[64]; /* vda */
+    const char *from, *to;
+    const char *format, *old_format;
+    const char *below,
+        *below_format; /* the image that stays below it; NULL: what is below is copied as well */
+    bool made;         /* by this process: nobody else has this file */
+    bool device;       /* the new one is a logical volume, which is there already */
+    bool switched;     /* the VM has the new file */
+    enum mirror_state state;
+    unsigned long long done, total; /* bytes */
+};
+
+struct mirrors {
+    virConnectPtr conn; /* owned, as dom is: whoever calls mirrors_init() sets both */
+    virDomainPtr dom;
+    struct paths paths; /* owned */
+    struct domain live; /* owned: the VM as it was before */
+    struct mirror v[MIRRORS_MAX];
+    size_t n;
+    const char *folder; /* where what belongs to it beside its disks will be; NULL: that does not move */
+};
+
+/*
+ * Reads `paths`, and finds the disks that it names in the running VM (D1: what QEMU has open counts). The
+ * folder of what its firmware keeps (domain/firmware.h) may stand there as well. all: the VM has each of
+ * them; else some may have moved before. mirrors_fini() in any case.
+ */
+int mirrors_init(struct mirrors *m, bool all, struct err *e);
+void mirrors_fini(struct mirrors *m);
+/* The new file of a disk, as libvirt is told of it; owned by the caller. NULL: out of memory. */
+char *mirror_xml(const struct mirrors *m, const struct mirror *v);
+/* Looks at the jobs anew: state, switched, done, total. A libvirtd that is restarted is awaited. RC_OK, or e
+ * says why it is not known. */
+int mirrors_look(struct mirrors *m, struct err *e);
+
+/* ---- mirror_watch.c ---- */
+
+/*
+ * Waits until the VM can be suspended, or, once it is (still), until its disks can take their new files; says
+ * how far it is. RC_OK, or e says why that will not be: a copy has failed or gets no further, or somebody has
+ * cancelled.
+ */
+int mirrors_watch(struct mirrors *m, bool still, struct err *e);
+/* The limit ends: the guest stands still. */
+void mirrors_hurry(const struct mirrors *m);
+
+/* ---- mirror_files.c ---- */
+
+/* Makes the new files, as empty and with the same options as the old ones. On failure none is left. */
+int mirrors_make_files(struct mirrors *m, struct err *e);
+/* What the new files take on their volumes, in bytes; of a logical volume: what was copied to it. */
+unsigned long long mirrors_written(const struct mirrors *m);
+/* Has written out what this host still keeps in memory of old and new files, for a suspend waits for that;
+ * for stall_ms at most: a volume may hang. */
+void mirrors_sync(const struct mirrors *m);
+/* Whether the volume of its new file has no room left. */
+bool mirror_is_full(const struct mirror *v);
+/* Deletes the files that this process has made and the VM does not have. */
+void mirrors_drop_files(struct mirrors *m);
+
+#endif

@@ -1,0 +1,251 @@
+/* mirror_disks.c - which disks of a running VM move, and how far their block copies are. */
+#include "move/mirror.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/rc.h"
+#include "domain/xml_read.h"
+#include "base/files.h"
+#include "vm/firmware_folder.h"
+#include "volume/lvm_make.h"
+#include "base/ocf.h"
+#include "base/virt.h"
+#include "vm/vm.h"
+
+#define LOOK_MS    100
+#define LIBVIRT_MS 40000 /* libvirtd ends within 30 s when it is restarted */
+
+#define X(text) ((const xmlChar *)(text))
+
+/* D1: a name may lead elsewhere than it did. */
+static bool is_file(const char *a, const char *b)
+{
+    return strcmp(a, b) == 0 || files_same(a, b);
+}
+
+static int read_live(virDomainPtr dom, struct domain *out, struct err *e)
+{
+    char *xml = virDomainGetXMLDesc(dom, 0);
+    int rc = xml != NULL ? domain_load(xml, strlen(xml), "the running domain's XML", out, e)
+                         : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
+
+    free(xml);
+    return rc;
+}
+
+/* ---- which disks ---- */
+
+/* Whether the image is one of those that go. */
+static bool goes(const struct paths *p, const char *image)
+{
+    for (size_t i = 0; i + 1 < p->n; i += 2) {
+        if (is_file(p->v[i], image)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *format_of(struct domain *d, const xmlNode *image)
+{
+    const xmlNode *format = xml_child(image, "format", false);
+    xmlChar *type = format != NULL ? xmlGetNoNsProp(format, X("type")) : NULL;
+    const xmlChar *kept = xmlDictLookup(d->texts, type != NULL ? type : X("raw"), -1);
+
+    xmlFree(type);
+    return kept != NULL ? (const char *)kept : "raw";
+}
+
+/* What is below a disk stays there, unless an image of it goes: then the new file gets all of it. */
+static void find_below(struct mirrors *m, size_t disk, struct mirror *out)
+{
+    const struct domain_disk *first = &m->live.disks[disk] + 1, *end = m->live.disks + m->live.n_disks;
+
+    if (first == end || first->below == 0) {
+        return;
+    }
+    for (const struct domain_disk *k = first; k < end && k->below > 0; k++) {
+        if (goes(&m->paths, k->source)) {
+            return;
+        }
+    }
+    out->below = first->source;
+    out->below_format = format_of(&m->live, first->node);
+}
+
+static int add(struct mirrors *m, size_t disk, const char *from, const char *to, struct err *e)
+{
+    const struct domain_disk *k = &m->live.disks[disk];
+    struct mirror *v = &m->v[m->n];
+
+    if (m->n == MIRRORS_MAX) {
+        return err_set(e, RC_REFUSED, "more than %d disks cannot move at once", MIRRORS_MAX);
+    }
+    *v = (struct mirror){.from = from, .to = to, .format = *k->format ? k->format : "raw"};
+    v->old_format = v->format;
+    v->device = lvm_volume_is(to);
+    (void)snprintf(v->disk, sizeof v->disk, "%s", k->target);
+    v->switched = is_file(k->source, to);
+    if (v->device) {
+        v->format = "raw"; /* with all that is below it */
+    } else {
+        find_below(m, disk, v);
+    }
+    m->n++;
+    return RC_OK;
+}
+
+/* Whether it is a disk's, or below one; *disk: its own. */
+static bool find_disk(const struct mirrors *m, const char *from, const char *to, size_t *disk)
+{
+    for (size_t i = 0; i < m->live.n_disks; i++) {
+        if (is_file(m->live.disks[i].source, from) || is_file(m->live.disks[i].source, to)) {
+            *disk = i;
+            return true;
+        }
+    }
+    return false;
+}
+
+int mirrors_init(struct mirrors *m, bool all, struct err *e)
+{
+    size_t disk;
+    int rc;
+
+    rc = paths_read(&m->paths, true, e);
+    rc = rc == RC_OK ? read_live(m->dom, &m->live, e) : rc;
+    for (size_t i = 0; rc == RC_OK && i < m->paths.n; i += 2) {
+        const char *from = m->paths.v[i], *to = m->paths.v[i + 1];
+
+        if (firmware_folder_is(from)) {
+            m->folder = to;
+        } else if (!find_disk(m, from, to, &disk)) {
+            rc = all ? err_set(e, RC_NOT_FOUND, "'%s' is no image of the running VM any more", from) : RC_OK;
+        } else if (strcmp(m->live.disks[disk].device, "cdrom") == 0 ||
+                   strcmp(m->live.disks[disk].device, "floppy") == 0) {
+            ocf_say("stays: %s",
+                    from); /* another medium in its drive is nothing that a guest would not notice */
+        } else if (m->live.disks[disk].below == 0) {
+            rc = add(m, disk, from, to, e);
+        }
+    }
+    return rc;
+}
+
+void mirrors_fini(struct mirrors *m)
+{
+    domain_fini(&m->live);
+    paths_fini(&m->paths);
+}
+
+/* ---- what libvirt is told ---- */
+
+char *mirror_xml(const struct mirrors *m, const struct mirror *v)
+{
+    const struct domain_disk *k = domain_disk(&m->live, v->disk);
+    xmlNode *disk = xmlNewNode(NULL, X("disk")), *driver = k ? xml_child(k->node, "driver", false) : NULL;
+    xmlBuffer *b = xmlBufferCreate();
+    char *xml = NULL;
+
+    driver = driver != NULL ? xmlCopyNode(driver, 1) : xmlNewNode(NULL, X("driver"));
+    if (disk != NULL && driver != NULL && b != NULL) {
+        (void)xmlSetProp(disk, X("type"), X(v->device ? "block" : "file"));
+        (void)xmlSetProp(driver, X("type"), X(v->format));
+        (void)xmlSetProp(xmlNewChild(disk, NULL, X("source"), NULL), X(v->device ? "dev" : "file"), X(v->to));
+        (void)xmlAddChild(disk, driver);
+        driver = NULL;
+        xml = xmlNodeDump(b, NULL, disk, 0, 0) > 0 ? strdup((const char *)xmlBufferContent(b)) : NULL;
+    }
+    xmlFreeNode(driver);
+    xmlFreeNode(disk);
+    xmlBufferFree(b);
+    return xml;
+}
+
+/* ---- how far they are ---- */
+
+/* In its last moments libvirt shows the job without its kind and state, and the disk still with the old file.
+ */
+static enum mirror_state state_of(const struct domain_disk *k, const struct mirror *v)
+{
+    const xmlNode *job = xml_child(k->node, "mirror", false), *source = xml_child(job, "source", false);
+    xmlChar *file = source != NULL ? xmlGetNoNsProp(source, X(v->device ? "dev" : "file")) : NULL;
+    xmlChar *kind = job != NULL ? xmlGetNoNsProp(job, X("job")) : NULL;
+    xmlChar *ready = job != NULL ? xmlGetNoNsProp(job, X("ready")) : NULL;
+    enum mirror_state state = MIRROR_ENDS;
+
+    if (file == NULL || strcmp((const char *)file, v->to) != 0) {
+        state = MIRROR_NONE; /* or it is somebody else's */
+    } else if (ready != NULL && strcmp((const char *)ready, "yes") == 0) {
+        state = MIRROR_READY;
+    } else if (ready == NULL && kind != NULL && *kind != '\0') {
+        state = MIRROR_COPIES;
+    }
+    xmlFree(ready);
+    xmlFree(kind);
+    xmlFree(file);
+    return state;
+}
+
+static void look_at(struct mirrors *m, struct mirror *v, const struct domain *now)
+{
+    const struct domain_disk *k = domain_disk(now, v->disk);
+    virDomainBlockJobInfo info;
+
+    v->state = k != NULL ? state_of(k, v) : MIRROR_NONE;
+    v->switched = k != NULL && is_file(k->source, v->to);
+    if ((v->state == MIRROR_COPIES || v->state == MIRROR_READY) &&
+        virDomainGetBlockJobInfo(m->dom, v->disk, &info, 0) == 1) {
+        v->done = info.cur;
+        v->total = info.end;
+    }
+}
+
+/* A libvirtd that was restarted knows the jobs, which have gone on. */
+static int reconnect(struct mirrors *m, struct err *e)
+{
+    long until = ocf_now_ms() + LIBVIRT_MS;
+    struct err ignored = ERR_INIT;
+    virConnectPtr new;
+    virDomainPtr dom;
+
+    do {
+        if (virt_open(ocf_get("hypervisor"), false, &new, &ignored) == RC_OK) {
+            int found = virt_find(new, vm.uuid, &dom);
+
+            if (found > 0) {
+                (void)virDomainFree(m->dom);
+                (void)virConnectClose(m->conn);
+                m->dom = dom;
+                m->conn = new;
+                return RC_OK;
+            }
+            (void)virConnectClose(new);
+            if (found == 0) {
+                return err_set(e, RC_NOT_FOUND, "it has ended meanwhile");
+            }
+        }
+        ocf_sleep_ms(LOOK_MS);
+    } while (ocf_now_ms() < until);
+    return err_set(e, RC_UNREACHABLE, "libvirtd does not answer any more");
+}
+
+int mirrors_look(struct mirrors *m, struct err *e)
+{
+    struct domain now = {.n_disks = 0};
+    struct err ignored = ERR_INIT;
+    int rc = read_live(m->dom, &now, &ignored);
+
+    if (rc != RC_OK) {
+        rc = reconnect(m, e);
+        rc = rc == RC_OK ? read_live(m->dom, &now, e) : rc;
+    }
+
+    for (size_t i = 0; rc == RC_OK && i < m->n; i++) {
+        look_at(m, &m->v[i], &now);
+    }
+    domain_fini(&now);
+    return rc;
+}

@@ -1,0 +1,177 @@
+/* mirror_watch.c - block copies on their way: progress, limit, and when they get no further. */
+#include "move/mirror.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/bounded.h"
+#include "common/rc.h"
+#include "base/ocf.h"
+#include "base/virt.h"
+
+#define LOOK_MS   100
+#define SWITCH_MS 5
+#define SAY_MS    500
+#define EMPTY     16           /* so much faster than data are empty parts passed */
+#define FAIR_MS   1000         /* QEMU writes in steps */
+#define SMALL     (8ull << 20) /* left to copy when the guest is suspended: a part of its stop */
+
+/* How the copies get on, in bytes and ms. */
+static struct {
+    unsigned long long left, total;
+    unsigned long long first;       /* what the first pass has to copy */
+    unsigned long long least, done; /* left at the best moment, and copied by then */
+    long better_ms;
+    double fraction; /* as it was said, at said_ms; it never goes back */
+    long said_ms;
+    /* the limit as it is, and what was copied, and stood in the new files, when that was chosen */
+    unsigned long long speed, steered, written;
+    long began_ms;
+} p;
+
+static void count(const struct mirrors *m)
+{
+    long now = ocf_now_ms();
+    double fraction;
+
+    p.left = p.total = 0;
+    for (size_t i = 0; i < m->n; i++) {
+        p.left += m->v[i].total - m->v[i].done;
+        p.total += m->v[i].total;
+    }
+    p.first = p.first > 0 ? p.first : p.total;
+    if (p.left < p.least || p.better_ms == 0) {
+        p.least = p.left;
+        p.done = p.total - p.left;
+        p.better_ms = now;
+    }
+    fraction = p.total > 0 ? 1.0 - (double)p.left / (double)p.total : 0;
+    p.fraction = fraction > p.fraction ? fraction : p.fraction;
+    if (p.total > 0 && now - p.said_ms >= SAY_MS) {
+        p.said_ms = now;
+        ocf_say("progress: %.2f remaining=%llu total=%llu", p.fraction, p.left, p.total);
+    }
+}
+
+/* Of all disks together, in bytes a second; 0: any. */
+static void set_speed(const struct mirrors *m, unsigned long long speed)
+{
+    if (speed == p.speed) {
+        return;
+    }
+    for (size_t i = 0; i < m->n; i++) {
+        (void)virDomainBlockJobSetSpeed(m->dom, m->v[i].disk, (unsigned long)(speed / m->n),
+                                        VIR_DOMAIN_BLOCK_JOB_SPEED_BANDWIDTH_BYTES);
+    }
+    p.speed = speed;
+}
+
+/*
+ * QEMU counts what is empty like data. So its limit is raised while the new files do not grow, and a sparse
+ * disk takes little longer than its data do; what has come too fast where they begin is made up for.
+ */
+static void steer(const struct mirrors *m)
+{
+    unsigned long long limit = (unsigned long long)ocf_int("limit"), done = p.total - p.left, written, fair;
+
+    if (limit == 0 || (done == p.steered && done < p.first)) {
+        return;
+    }
+    written = mirrors_written(m);
+    fair = limit * (unsigned long long)(ocf_now_ms() - p.began_ms + FAIR_MS) / 1000;
+    if (done >= p.first || written - p.written > (done - p.steered) / 4) {
+        set_speed(m, written > fair ? limit / 2 : limit);
+    } else {
+        set_speed(m, p.speed < limit * EMPTY ? p.speed * 2 : p.speed);
+    }
+    p.written = written;
+    p.steered = done;
+}
+
+static bool all_ready(const struct mirrors *m)
+{
+    for (size_t i = 0; i < m->n; i++) {
+        if (!m->v[i].switched && m->v[i].state != MIRROR_READY) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* libvirt does not tell why a job has failed. */
+static int check_lost(const struct mirrors *m, struct err *e)
+{
+    for (size_t i = 0; i < m->n; i++) {
+        const struct mirror *v = &m->v[i];
+
+        if (!v->switched && v->state == MIRROR_NONE) {
+            return err_set(e, RC_FAILED, "the copy of disk %s to '%s' has ended: %s", v->disk, v->to,
+                           mirror_is_full(v) ? "that volume is full"
+                                             : "it could not be written, or was aborted");
+        }
+    }
+    return RC_OK;
+}
+
+static int stalled(struct err *e)
+{
+    if (p.total - p.left > p.done + SMALL) {
+        (void)err_set(
+            e, RC_TIMED_OUT,
+            "its guest writes as fast as its disks can be copied: %llu MiB are left again and again",
+            p.left >> 20);
+        err_hint(e, "move it when it writes less, %slet it stand still for the rest: --quick",
+                 ocf_int("limit") > 0 ? "raise the limit, or " : "or ");
+        return RC_TIMED_OUT;
+    }
+    return err_set(e, RC_TIMED_OUT,
+                   "nothing was copied for %ld s (%llu MiB are left): does the volume that it moves to hang?",
+                   ocf_int("stall_ms") / 1000, p.left >> 20);
+}
+
+/* still: the guest stands still; so all has to be there. */
+static bool is_enough(const struct mirrors *m, bool still)
+{
+    if (!still && ocf_bool("quick") && p.first > 0 && p.total - p.left >= p.first) {
+        return true;
+    }
+    return all_ready(m) && (still || p.left <= SMALL);
+}
+
+int mirrors_watch(struct mirrors *m, bool still, struct err *e)
+{
+    int rc;
+
+    if (p.began_ms == 0) {
+        p.began_ms = ocf_now_ms();
+        p.speed = (unsigned long long)ocf_int("limit");
+    }
+    p.better_ms = 0;
+    for (;;) {
+        rc = mirrors_look(m, e);
+        rc = rc == RC_OK ? check_lost(m, e) : rc;
+        if (rc != RC_OK) {
+            return rc;
+        }
+        count(m);
+        if (bounded_cancelled()) {
+            return err_set(e, RC_FAILED, "it was cancelled");
+        }
+        if (is_enough(m, still)) {
+            return RC_OK;
+        }
+        if (!still) {
+            steer(m);
+        }
+        if (ocf_now_ms() - p.better_ms > ocf_int("stall_ms")) {
+            return stalled(e);
+        }
+        ocf_sleep_ms(still ? SWITCH_MS : LOOK_MS);
+    }
+}
+
+void mirrors_hurry(const struct mirrors *m)
+{
+    set_speed(m, 0);
+}

@@ -1,0 +1,561 @@
+/* save.c - the first half of a quick migration (C6, S7); restore.c has the other one. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "disk/chain.h"
+#include "common/rc.h"
+#include "base/ending.h"
+#include "base/files.h"
+#include "move/growing.h"
+#include "base/job.h"
+#include "move/last_cycle.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "move/save_files.h"
+#include "vm/snapshots.h"
+#include "disk/state.h"
+#include "vm/vm.h"
+#include "volume/volume.h"
+#include "move/warm.h"
+
+#define ABORTED_MS  200 /* libvirt goes back to what was before */
+#define CALL_OFF_MS 5000
+#define LOOK_MS     10
+
+static struct save_files f;
+
+static struct {
+    virConnectPtr conn;
+    virDomainPtr dom;
+    struct domain live; /* its XML as it runs: with the images below each disk */
+    struct state state;
+    struct warm warm;
+    bool followed; /* the target reads its memory meanwhile */
+    long save_ms, fsync_ms, checksum_ms;
+    char why[512];
+} s;
+
+static int read_live_xml(struct err *e)
+{
+    char *xml = virDomainGetXMLDesc(s.dom, 0);
+    int rc;
+
+    if (!xml) {
+        return err_set(e, RC_FAILED, "cannot read its XML: %s", virt_why());
+    }
+    rc = domain_parse(xml, strlen(xml), "the running domain's XML", &s.live, e);
+    free(xml);
+    return rc;
+}
+
+static int save_call(void *unused)
+{
+    int rc = virDomainSaveFlags(s.dom, f.tmp, NULL, 0);
+
+    (void)unused;
+    if (rc < 0) {
+        (void)snprintf(s.why, sizeof s.why, "%s", virt_why());
+    }
+    return rc;
+}
+
+static void tell_target(bool whole)
+{
+    if (s.followed) {
+        warm_tell(f.told, whole ? GROWING_WHOLE : GROWING_GIVEN_UP, whole ? &s.state : NULL);
+    }
+    s.followed = false;
+}
+
+/* Nothing was lost: libvirt let the VM go on, or we do. */
+static int fail_running(enum job_end end, enum virt_state state)
+{
+    if (state == VIRT_RUNNING || state == VIRT_PAUSED) {
+        (void)unlink(f.tmp); /* else it may be all that is left of its memory */
+    }
+    tell_target(false);
+    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: %s; on this host it is now %s", vm.name,
+                    end == JOB_TIMED_OUT   ? "it was not done in its time and was aborted"
+                    : end == JOB_CANCELLED ? "it was cancelled"
+                                           : s.why,
+                    virt_state_word(state));
+}
+
+/* By the connection that is open now; the save may have begun with an earlier one. */
+static bool resume(void)
+{
+    virDomainPtr dom;
+    bool runs = virt_find(s.conn, vm.uuid, &dom) > 0;
+
+    if (runs) {
+        runs = virDomainResume(dom) == 0;
+        (void)virDomainFree(dom);
+    }
+    return runs;
+}
+
+/* S7: what runs on has no saved state, whenever its host dies. */
+static bool take_name_away(void)
+{
+    struct err e = ERR_INIT;
+
+    return (unlink(f.meta) == 0 || errno == ENOENT || errno == EISDIR) &&
+           files_sync_folder(f.meta, &e) == RC_OK;
+}
+
+/*
+ * QEMU has ended and something after it went wrong: the VM comes back from the file that it has just written,
+ * here, under the same lock and claim. This is the one restore of that state; the file is gone afterwards. It
+ * runs on only if nobody has cancelled the save: that may have been the end of its node's quorum (S2). Else
+ * it stands paused, and the cluster resumes it by its own decision.
+ */
+static int fail_ended(const struct err *e, const char *file)
+{
+    bool runs = s.state.was_running;
+
+    tell_target(false);
+    if (virDomainRestoreFlags(s.conn, file, NULL, VIR_DOMAIN_SAVE_PAUSED) < 0) {
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "VM '%s': cannot save it: %s; and it cannot be brought back: %s; what it had in "
+                        "memory is in '%s', which "
+                        "may be damaged: start it cold, or look at that file first",
+                        vm.name, e->msg, virt_why(), file);
+    }
+    runs = take_name_away() && runs && !bounded_cancelled() && resume();
+    (void)unlink(file);
+    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: %s; it is %s%s", vm.name, e->msg,
+                    runs ? "running" : "paused", runs == s.state.was_running ? " as before" : "");
+}
+
+static int sync_file(const char *path, struct err *e)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC), rc = RC_OK;
+
+    if (fd < 0 || fsync(fd) < 0) {
+        rc = err_set(e, RC_IO, "cannot sync '%s': %s", path, strerror(errno));
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return rc;
+}
+
+static int not_cancelled(struct err *e)
+{
+    return bounded_cancelled() ? err_set(e, RC_FAILED, "it was cancelled or not done in its time") : RC_OK;
+}
+
+/* Everything about the saved file that can be known before it gets its name. */
+static int harden(struct err *e)
+{
+    long t = ocf_now_ms();
+    int rc = sync_file(f.tmp, e);
+
+    s.fsync_ms = ocf_now_ms() - t;
+    t = ocf_now_ms();
+    if (s.warm.summed) { /* while it was written */
+        s.state.bytes = s.warm.bytes;
+        s.state.checksum = s.warm.sum;
+    } else if (rc == RC_OK) {
+        rc = state_checksum(f.tmp, &s.state.bytes, &s.state.checksum, e);
+    }
+    s.checksum_ms = ocf_now_ms() - t;
+    if (rc == RC_OK && qemu_wait_end(vm.uuid, ocf_left_ms()) != 0) {
+        rc = err_set(e, RC_FAILED, "its QEMU process has not ended (C4)");
+    }
+    if (rc == RC_OK) {
+        s.state.n_disks = 0;
+        rc = state_look_at_disks(&s.live, &s.state, e);
+    }
+    return rc == RC_OK ? not_cancelled(e) : rc;
+}
+
+static int write_meta(struct err *e)
+{
+    struct buf b = BUF_INIT;
+    time_t now = time(NULL);
+    struct tm tm;
+    int rc;
+
+    (void)strftime(s.state.time, sizeof s.state.time, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &tm));
+    (void)snprintf(s.state.tag, sizeof s.state.tag, "%s", f.tag);
+    memcpy(s.state.uuid, vm.uuid, sizeof s.state.uuid);
+    state_format(&s.state, &b);
+    rc = b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : files_replace(f.meta, b.data, b.len, 0600, e);
+    buf_fini(&b);
+    return rc;
+}
+
+/*
+ * First the state gets its name, then the meta file; files_replace() syncs the folder, and with it both
+ * names. A crash in between leaves a pair that does not fit, which restore refuses.
+ */
+static int publish(void)
+{
+    struct err e = ERR_INIT;
+    char still[40];
+    long t;
+
+    if (harden(&e) != RC_OK) {
+        return fail_ended(&e, f.tmp);
+    }
+    t = ocf_now_ms();
+    if (rename(f.tmp, f.file) < 0) {
+        (void)err_set(&e, RC_IO, "cannot rename '%s': %s", f.tmp, strerror(errno));
+        return fail_ended(&e, f.tmp);
+    }
+    /* The storage may have stalled for long: who was to hear of this state may be gone since (S7). */
+    if (write_meta(&e) != RC_OK || not_cancelled(&e) != RC_OK) {
+        return fail_ended(&e, f.file);
+    }
+    tell_target(true);
+    s.fsync_ms += ocf_now_ms() - t;
+    (void)snprintf(still, sizeof still, " still_ms=%ld", ocf_now_ms() - s.warm.stopped);
+    ocf_say("saved: bytes=%llu save_ms=%ld fsync_ms=%ld checksum_ms=%ld%s", (unsigned long long)s.state.bytes,
+            s.save_ms, s.fsync_ms, s.checksum_ms, s.warm.stopped != 0 ? still : "");
+    return OCF_SUCCESS;
+}
+
+/*
+ * libvirt has reported no success. It may have gone on without us, though (vm_state_afterwards()): the VM is
+ * saved then, and has not run since (S7), if that is the last that its log says.
+ */
+static int not_saved(enum job_end end, time_t since)
+{
+    enum virt_state state;
+    virConnectPtr conn;
+
+    if (s.state.was_running && virt_state(s.dom) == VIRT_PAUSED && !bounded_cancelled()) {
+        (void)virDomainResume(s.dom);
+        (void)virt_note_halt(s.dom, false);
+    }
+    state = vm_state_afterwards();
+    if (state != VIRT_ABSENT ||
+        !ending_was(virDomainGetName(s.dom), s.warm.until != 0 ? "from snapshot" : "saved", since) ||
+        vm_open(&conn) != OCF_SUCCESS) {
+        return fail_running(end, state);
+    }
+    (void)virConnectClose(s.conn);
+    s.conn = conn;
+    return publish();
+}
+
+/* ---- a save whose agent was killed, with all its processes ---- */
+
+/* It has told of its save, and the tag is of this very job. */
+static bool was_begun(void)
+{
+    struct growing g;
+
+    return growing_ask(f.told, &g, NULL) == RC_OK && strcmp(g.tag, f.tag) == 0;
+}
+
+/* Its state has its name already. */
+static bool was_published(void)
+{
+    return save_files_read_meta(&f, &s.state, NULL) == RC_OK && strcmp(s.state.tag, f.tag) == 0 &&
+           strcmp(s.state.uuid, vm.uuid) == 0;
+}
+
+/* libvirt marks a file that is not whole, and does not read it then; and it notes how a QEMU has ended. */
+static int read_saved_xml(struct err *e)
+{
+    char *xml;
+    int rc;
+
+    if (access(f.tmp, F_OK) < 0) {
+        (void)rename(f.file, f.tmp); /* it was about to get its name */
+    }
+    xml = virDomainSaveImageGetXMLDesc(s.conn, f.tmp, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
+    if (xml == NULL) {
+        return err_set(e, RC_FAILED, "%s", virt_why());
+    }
+    rc = domain_parse(xml, strlen(xml), "the domain in the saved state", &s.live, e);
+    free(xml);
+    if (rc == RC_OK && !ending_was(s.live.name, "from snapshot", 0) && !ending_was(s.live.name, "saved", 0)) {
+        rc = err_set(e, RC_REFUSED, "its QEMU has not ended by that save");
+    }
+    return rc == RC_OK ? chain_name(&s.live) : rc;
+}
+
+static int take_up_ended(void)
+{
+    struct err e = ERR_INIT;
+
+    if (was_published()) { /* the target may have all of it, so this cannot be called off any more */
+        tell_target(true);
+        ocf_say("saved: by an agent that was killed");
+        return OCF_SUCCESS;
+    }
+    if (read_saved_xml(&e) != RC_OK) {
+        tell_target(false);
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "VM '%s': the agent that saved it was killed, and what it has left is not whole: %s",
+                        vm.name, e.msg);
+    }
+    s.state.was_running = ocf_bool("warm"); /* else the cluster knows it, and lets it go on */
+    return publish();
+}
+
+/* Called off, or done: what libvirt was asked for is over. */
+static void end_job(virDomainPtr dom)
+{
+    long until = ocf_now_ms() + ocf_left_ms() / 2;
+    virDomainJobInfo job;
+
+    while (virDomainGetJobInfo(dom, &job) == 0 && job.type != VIR_DOMAIN_JOB_NONE && ocf_now_ms() < until) {
+        (void)virDomainAbortJob(dom);
+        ocf_sleep_ms(LOOK_MS);
+    }
+}
+
+/* The VM is there: it goes on, and nothing is left of the save. */
+static int take_up_running(enum virt_state state)
+{
+    bool runs =
+        take_name_away() && (state == VIRT_RUNNING || (ocf_bool("warm") && !bounded_cancelled() && resume()));
+
+    (void)unlink(f.tmp);
+    (void)unlink(f.file);
+    tell_target(false);
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "VM '%s': cannot save it: its agent was killed; on this host it is now %s", vm.name,
+                    runs ? "running, as before" : virt_state_word(state));
+}
+
+/* libvirt has gone on with the save. A guest that still runs simply goes on; else what was saved counts. */
+static int take_up(void)
+{
+    virDomainPtr dom = virDomainLookupByUUIDString(s.conn, vm.uuid);
+    enum virt_state state = VIRT_ABSENT;
+
+    s.followed = ocf_bool("warm");
+    if (dom != NULL) { /* also a definition that was to go (S1) */
+        end_job(dom);
+        state = vm_state_afterwards();
+        (void)vm_adopt(dom);
+        (void)virDomainFree(dom);
+    }
+    if (state == VIRT_ABSENT) {
+        return take_up_ended();
+    }
+    return state == VIRT_RUNNING || state == VIRT_PAUSED
+               ? take_up_running(state)
+               : ocf_fail(OCF_ERR_GENERIC,
+                          "VM '%s': cannot save it: its agent was killed; on this host it is now %s", vm.name,
+                          virt_state_word(state));
+}
+
+/* ---- save, from its beginning ---- */
+
+static unsigned long long memory(void)
+{
+    int pid = qemu_find(vm.uuid);
+    unsigned long long used = pid > 0 ? qemu_memory(pid) : 0;
+
+    return used != 0 ? used : virDomainGetMaxMemory(s.dom) * 1024ull;
+}
+
+/* A save that fills its volume would pause every VM that writes there. What cannot be known refuses nothing.
+ */
+static bool has_room(unsigned long long need, unsigned long long *room)
+{
+    char folder[PATH_MAX];
+    struct statvfs fs;
+
+    (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(f.file, '/') - f.file) + 1, f.file);
+    if (statvfs(folder, &fs) < 0) {
+        return true;
+    }
+    *room = (unsigned long long)fs.f_bavail * fs.f_frsize;
+    return *room >= need + VOLUME_RESERVE;
+}
+
+static int check_room(void)
+{
+    unsigned long long need = memory(), room = 0;
+
+    return has_room(need, &room)
+               ? OCF_SUCCESS
+               : ocf_fail(
+                     OCF_ERR_GENERIC,
+                     "VM '%s': cannot save it: its memory takes %llu MiB, and in '%.*s' %llu MiB are free, "
+                     "of which %llu stay for the VMs there; make room, or move it live",
+                     vm.name, need >> 20, (int)(strrchr(f.file, '/') - f.file) + 1, f.file, room >> 20,
+                     VOLUME_RESERVE >> 20);
+}
+
+/*
+ * The memory is written while the guest runs. False: it has to be done as ever, and the VM is as it was.
+ */
+static bool save_warm(enum job_end *end)
+{
+    unsigned long long used = memory(), room = 0;
+    struct err e = ERR_INIT;
+    int rc = warm_check(&s.live, &e);
+
+    s.warm = (struct warm){.file = f.tmp, .most = used + used / 2};
+    s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* the rest is for the other way */
+    if (rc == RC_OK && !has_room(s.warm.most, &room)) {
+        rc = err_set(&e, RC_REFUSED, "its volume has no room for what it may change meanwhile");
+    }
+    if (rc == RC_OK) {
+        *end = warm_save(s.dom, &s.live, &s.warm);
+        (void)snprintf(s.why, sizeof s.why, "%s", s.warm.why);
+        if (*end != JOB_FAILED || virt_state(s.dom) == VIRT_ABSENT) {
+            return true;
+        }
+        (void)err_set(&e, RC_FAILED, "%s", s.warm.why);
+    }
+    ocf_say("cold: %s", e.msg);
+    tell_target(false);
+    (void)unlink(f.tmp);
+    return false;
+}
+
+/* S7: what runs has no saved state. Whoever comes after an agent that was killed knows then whose the files
+ * are. */
+static void begin_files(void)
+{
+    (void)unlink(f.tmp); /* left by a save whose host died */
+    (void)unlink(f.file);
+    (void)unlink(f.meta);
+    warm_tell(f.told, GROWING_ON, NULL);
+    s.followed = ocf_bool("warm");
+}
+
+static int save_domain(void)
+{
+    enum virt_state state = virt_state(s.dom);
+    struct err e = ERR_INIT;
+    long began = ocf_now_ms();
+    time_t since = time(NULL);
+    long long remaining;
+    enum job_end end;
+    int rc;
+
+    if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: it is %s", vm.name,
+                        virt_state_word(state));
+    }
+    s.state.was_running = state == VIRT_RUNNING;
+    /* A disk whose changes could not be told later is found before the VM stops. */
+    if (read_live_xml(&e) != RC_OK || state_look_at_disks(&s.live, &s.state, &e) != RC_OK ||
+        snapshots_keep(s.dom, &e) != RC_OK) {
+        err_wrap(&e, "VM '%s': cannot save it", vm.name);
+        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+    }
+    rc = check_room();
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    begin_files();
+    if (*ocf_get("last_cycle") && last_cycle(s.dom, ocf_get("last_cycle"), f.tag, &e) != RC_OK) {
+        err_wrap(&e, "VM '%s': it stays", vm.name);
+        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+    }
+    (void)snprintf(s.why, sizeof s.why, "cannot start a thread");
+    if (!ocf_bool("warm") || !s.state.was_running || !save_warm(&end)) {
+        s.warm.stopped = s.state.was_running ? ocf_now_ms() : 0;
+        end = job_run(s.dom, save_call, NULL, ocf_now_ms() + ocf_left_ms() * 3 / 4, &remaining);
+    }
+    s.save_ms = ocf_now_ms() - began;
+    return end == JOB_DONE ? publish() : not_saved(end, since);
+}
+
+static int do_save(void)
+{
+    int rc = vm_open(&s.conn), found;
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    found = virt_find(s.conn, vm.uuid, &s.dom);
+    if (found > 0) { /* for whoever reads what it says */
+        (void)snprintf(vm.name, sizeof vm.name, "%s", virDomainGetName(s.dom));
+    }
+    if (found >= 0 && was_begun()) {
+        rc = take_up();
+    } else if (found > 0 && ocf_bool("again")) { /* C2 */
+        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: its agent was killed before it had begun",
+                      vm.name);
+    } else if (found > 0) {
+        (void)vm_adopt(s.dom);
+        vm_tell_last_changes(s.dom);
+        vm_free_media(s.dom);
+        rc = save_domain();
+    } else if (found == 0) {
+        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: it does not run on this host", vm.name);
+    } else {
+        rc = vm_fail("ask libvirt about it");
+    }
+    if (found > 0) {
+        (void)virDomainFree(s.dom);
+    }
+    if (rc == OCF_SUCCESS) {
+        vm_say_gone(s.conn);
+    } else if (!ocf_bool("warm")) {
+        (void)unlink(f.told); /* nobody else reads it */
+    }
+    (void)virConnectClose(s.conn);
+    domain_fini(&s.live);
+    state_fini(&s.state);
+    return rc;
+}
+
+/*
+ * libvirt goes on with what it was asked for when the one who asked is killed, and the VM would end with its
+ * memory in a file that nobody knows (S7). So that is called off, and the VM runs on.
+ */
+static int call_off(void)
+{
+    virConnectPtr conn;
+    virDomainPtr dom;
+
+    if (vm_open(&conn) != OCF_SUCCESS) {
+        return OCF_ERR_GENERIC;
+    }
+    if (virt_find(conn, vm.uuid, &dom) > 0) {
+        if (virDomainAbortJob(dom) == 0) {
+            ocf_sleep_ms(ABORTED_MS);
+        }
+        (void)vm_adopt(dom);
+        (void)virDomainFree(dom);
+    }
+    (void)virConnectClose(conn);
+    return OCF_SUCCESS;
+}
+
+static int change(void)
+{
+    struct buf said = BUF_INIT;
+    int rc = vm_change(do_save, NULL);
+
+    if (rc != OCF_SUCCESS && ocf_bool("warm")) {
+        (void)bounded_ask(call_off, CALL_OFF_MS, &said);
+        buf_fini(&said);
+    }
+    return rc;
+}
+
+int save_save(void)
+{
+    int rc = save_files_find(&f);
+
+    /* S7: a state whose end nobody hears of would never be restored: without its daemon the save is
+     * cancelled, and the VM goes on. */
+    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (rc == OCF_SUCCESS) {
+        rc = vm_outlast_stop();
+    }
+    return rc == OCF_SUCCESS ? change() : rc;
+}

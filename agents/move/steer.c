@@ -1,0 +1,260 @@
+#include "move/steer.h"
+
+#include <json-c/json.h>
+#include <libvirt/libvirt-qemu.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "move/converge.h"
+#include "base/ocf.h"
+#include "move/transport.h"
+
+#define MIB              (1024ull * 1024)
+#define SHORT_MS         1000 /* a migration that takes no longer needs no steering */
+#define STOP_TOLD_MAX_MS 1000000
+#define RATE_MS          10000 /* after that the first pass tells how long it takes */
+
+static void say_step(const struct converge_next *next, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
+static void say_step(const struct converge_next *next, const char *fmt, ...)
+{
+    char what[100];
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(what, sizeof what, fmt, ap);
+    va_end(ap);
+    ocf_say("progress: step: %s: %s", what, next->why);
+    ocf_say("step: %s: %s", what, next->why);
+}
+
+/* ---- QEMU, where libvirt has no call for it ---- */
+
+/* What it answers, to be released; NULL: it refuses. */
+static json_object *ask_qemu(virDomainPtr dom, const char *command)
+{
+    char *answer = NULL;
+    json_object *doc, *value = NULL;
+
+    if (virDomainQemuMonitorCommand(dom, command, &answer, 0) < 0) {
+        return NULL;
+    }
+    doc = json_tokener_parse(answer);
+    free(answer);
+    if (json_object_object_get_ex(doc, "return", &value)) {
+        (void)json_object_get(value);
+    }
+    json_object_put(doc);
+    return value;
+}
+
+/*
+ * Within a second. What libvirt tells are the pages that have changed in a whole pass, however often: a guest
+ * that goes through the same memory all the time looks slower by that than it is.
+ */
+static void measure_dirty(struct steer *s)
+{
+    json_object *answer, *rate = NULL;
+
+    if (!s->asked) {
+        answer = ask_qemu(s->dom, "{\"execute\":\"calc-dirty-rate\",\"arguments\":{\"calc-time\":1}}");
+        s->asked = true;
+    } else {
+        answer = ask_qemu(s->dom, "{\"execute\":\"query-dirty-rate\"}");
+        if (json_object_object_get_ex(answer, "dirty-rate", &rate) && json_object_get_int64(rate) >= 0) {
+            s->dirty = (unsigned long long)json_object_get_int64(rate) * MIB + 1;
+        }
+    }
+    json_object_put(answer);
+}
+
+/* QEMU slows a guest step by step, from one pass to the next; this is its next one. */
+static bool slow_down(struct steer *s, uint32_t percent)
+{
+    char command[200];
+    json_object *answer;
+    bool done;
+
+    (void)snprintf(command, sizeof command,
+                   "{\"execute\":\"migrate-set-parameters\",\"arguments\":{\"cpu-throttle-initial\":%u,"
+                   "\"cpu-throttle-increment\":%u,\"max-cpu-throttle\":%u}}",
+                   percent, percent, percent);
+    answer = ask_qemu(s->dom, command);
+    done = answer != NULL;
+    json_object_put(answer);
+    return done;
+}
+
+/* ---- the steps ---- */
+
+/* False: given up. */
+static bool carry_out(struct steer *s, const struct converge_next *next)
+{
+    switch (next->step) {
+    case CONVERGE_STOP:
+        s->stop_ms = next->value;
+        if (virDomainMigrateSetMaxDowntime(s->dom, next->value, 0) == 0) {
+            say_step(next, "it may stand still for %u ms at the end", next->value);
+        }
+        return true;
+    case CONVERGE_SLOW:
+        s->slow = next->value;
+        s->slowed = false;
+        s->slow_since = s->pass;
+        if (slow_down(s, next->value)) {
+            say_step(next, "its CPUs are slowed by %u %%", next->value);
+        } else {
+            s->may_slow = false;
+        }
+        return true;
+    case CONVERGE_POST_COPY:
+        if (virDomainMigrateStartPostCopy(s->dom, 0) == 0) {
+            s->switched = true;
+            s->post_copy_moved = ocf_now_ms();
+            /* clusterd looks for "(post-copy)" in this step */
+            say_step(next, "it goes on at the other node now, and the rest follows (post-copy)");
+        } else {
+            s->may_post_copy = false;
+        }
+        return true;
+    case CONVERGE_GIVE_UP:
+        say_step(next, "its live migration is given up");
+        (void)snprintf(s->why, sizeof s->why, "%s", next->why);
+        return false;
+    case CONVERGE_GOES_ON:
+        break;
+    }
+    return true;
+}
+
+/*
+ * How fast memory crosses the line, by the pass before: what is empty, or compressed, takes less time than
+ * its size would. Short passes look slower than they are, as they are looked at twice a second: hence the
+ * better one of this and half of what it was before.
+ */
+static unsigned long long speed_of(const struct steer *s, const struct pace *p, long now)
+{
+    unsigned long long ms = (unsigned long long)(now - s->pass_began) + 1,
+                       speed = (p->pass > 1 ? s->left : p->total - p->left) * 1000 / ms;
+
+    return s->pass > 2 && s->speed / 2 > speed ? s->speed / 2 : speed;
+}
+
+/*
+ * QEMU compares the bytes that are left with those that it sends, which are few where they are compressed: so
+ * it is allowed a longer stop, that lasts as long as it should.
+ */
+static void allow_stop(struct steer *s, const struct pace *p)
+{
+    unsigned long long ms = s->stop_ms;
+
+    if (!s->compresses || s->speed == 0 || p->pass < 2) {
+        return;
+    }
+    ms = p->rate > 0 && p->rate < s->speed ? ms * s->speed / p->rate : ms;
+    ms = ms > STOP_TOLD_MAX_MS ? STOP_TOLD_MAX_MS : ms;
+    if (ms > s->stop_told_ms + s->stop_told_ms / 4 || ms < s->stop_told_ms / 2) {
+        s->stop_told_ms = ms;
+        (void)virDomainMigrateSetMaxDowntime(s->dom, ms, 0);
+    }
+}
+
+static struct converge_facts facts(const struct steer *s, unsigned long long left)
+{
+    long time_ms = s->until - ocf_now_ms();
+
+    return (struct converge_facts){.pass = s->pass,
+                                   .left = left,
+                                   .was = s->left,
+                                   .rate = s->speed,
+                                   .dirty = s->dirty,
+                                   .time_ms = time_ms > 0 ? (uint64_t)time_ms : 0,
+                                   .stop_ms = s->stop_ms,
+                                   .stop_max_ms = s->stop_max_ms,
+                                   .slow = s->slow,
+                                   .slowed = s->slowed,
+                                   .slow_since = s->slow_since,
+                                   .may_slow = s->may_slow,
+                                   .may_post_copy = s->may_post_copy};
+}
+
+/* A pass has begun, of which the guest has changed `left` while the one before was sent. */
+static bool decide(struct steer *s, unsigned long long left)
+{
+    struct converge_next next;
+
+    do {
+        struct converge_facts f = facts(s, left);
+
+        next = converge_decide(&f);
+        if (!carry_out(s, &next)) {
+            return false;
+        }
+    } while (next.step != CONVERGE_GOES_ON && !s->switched);
+    return true;
+}
+
+/* The first pass has begun. True: the line is slow, so that packed memory would be there sooner. */
+static bool should_pack(struct steer *s, const struct pace *p, long now)
+{
+    unsigned long long ms = (unsigned long long)(now - s->began) + 1, gone = p->total - p->left;
+
+    s->slow_line = p->pass == 1 && gone > 0 && transport_should_pack(s->rate_max, p->left * ms / gone);
+    if (s->slow_line) {
+        ocf_say("progress: step: it begins anew with its memory compressed: the line carries %.1f MiB/s",
+                (double)s->rate_max / (double)MIB);
+    }
+    s->may_pack = false;
+    return s->slow_line;
+}
+
+/* What is known of it as a whole. */
+static void note(struct steer *s, const struct pace *p, long now)
+{
+    if (s->began == 0 && p->pass > 0) {
+        s->began = s->pass_began = s->looked = now;
+        s->left = p->total;
+    }
+    s->pace = *p;
+    s->rate_max = p->rate > s->rate_max ? p->rate : s->rate_max;
+    if (!s->slowed && s->slow != 0 && p->throttle >= s->slow) {
+        s->slowed = true;
+        s->slow_since = p->pass;
+    }
+}
+
+bool steer(void *arg, const struct pace *p)
+{
+    struct steer *s = arg;
+    long now = ocf_now_ms(), since_ms = now - s->looked;
+    unsigned long long left;
+    bool gets_on;
+
+    note(s, p, now);
+    share_follow(&s->share, s->dom);
+    s->looked = now;
+    if (p->pass == 0 || s->switched || now - s->began < SHORT_MS) {
+        return true;
+    }
+    if (s->may_pack && should_pack(s, p, now)) {
+        return false;
+    }
+    if (s->dirty == 0) {
+        measure_dirty(s);
+    }
+    allow_stop(s, p);
+    if (p->pass == s->pass || (p->pass == 1 && (now - s->began < RATE_MS || p->left == p->total))) {
+        return true;
+    }
+    s->speed = speed_of(s, p, now);
+    left = p->left + (p->pass > 1 ? s->speed * (unsigned long long)since_ms / 2000 : 0); /* about */
+    s->pass = p->pass;
+    gets_on = decide(s, left);
+    if (p->pass > 1) {
+        s->left = left;
+        s->pass_began = now;
+    }
+    return gets_on;
+}

@@ -1,0 +1,121 @@
+#include "move/transport.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/rc.h"
+
+#define MIB         (1024ull * 1024)
+#define SLOW_LINE   (40 * MIB)   /* a CPU packs about as much a second */
+#define WORTH_MS    5000         /* less is not worth beginning anew */
+#define LARGE       (4096 * MIB) /* below that several streams cost more time than they save */
+#define STREAMS     4
+#define CACHE       (256 * MIB) /* of pages as they were sent, to tell what has changed in them */
+#define PACK_LEVEL  1
+#define PACK_THREAD 4
+
+static const char *const words[] = {
+#define X(name, word) word,
+    TRANSPORTS(X)
+#undef X
+};
+
+enum transport transport_from(const char *word)
+{
+    int t = 0;
+
+    while (t < TRANSPORT_COUNT && strcmp(words[t], word) != 0) {
+        t++;
+    }
+    return (enum transport)t;
+}
+
+bool transport_should_pack(unsigned long long line, unsigned long long left_ms)
+{
+    return line < SLOW_LINE && left_ms > WORTH_MS;
+}
+
+enum transport transport_choose(const struct transport_facts *f)
+{
+    return f->tls && f->memory >= LARGE && !f->post_copy ? TRANSPORT_PARALLEL : TRANSPORT_SINGLE;
+}
+
+/* ---- RDMA ---- */
+
+/* By libvirt's own list of network cards. */
+static bool has_rdma(virConnectPtr conn)
+{
+    virNodeDevicePtr *devices = NULL;
+    int n = virConnectListAllNodeDevices(conn, &devices, VIR_CONNECT_LIST_NODE_DEVICES_CAP_NET);
+    bool has = false;
+
+    for (int i = 0; i < n; i++) {
+        char *xml = has ? NULL : virNodeDeviceGetXMLDesc(devices[i], 0);
+
+        has = has || (xml != NULL && strstr(xml, "<feature name='rdma'/>") != NULL);
+        free(xml);
+        (void)virNodeDeviceFree(devices[i]);
+    }
+    free(devices);
+    return has;
+}
+
+int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e)
+{
+    virConnectPtr conn = NULL;
+    char *xml;
+    bool limited;
+
+    if (!has_rdma(virDomainGetConnect(dom))) {
+        return err_set(e, RC_REFUSED, "this host has no network card with RDMA");
+    }
+    if (virt_open(there, true, &conn, e) != RC_OK) {
+        return RC_UNREACHABLE;
+    }
+    limited = has_rdma(conn);
+    (void)virConnectClose(conn);
+    if (!limited) {
+        return err_set(e, RC_REFUSED, "the other host has no network card with RDMA");
+    }
+    xml = virDomainGetXMLDesc(dom, 0);
+    limited = xml != NULL && strstr(xml, "<hard_limit") != NULL;
+    free(xml);
+    if (!limited) {
+        (void)err_set(e, RC_REFUSED, "its definition sets no limit of its memory, which RDMA locks");
+        err_hint(e, "add <memtune><hard_limit> to it: clusterctl vm edit");
+        return RC_REFUSED;
+    }
+    return RC_OK;
+}
+
+/* ---- libvirt's flags ---- */
+
+static int add_compression(bool pack, virTypedParameterPtr *params, int *n, int *max)
+{
+    int rc = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION, "xbzrle");
+
+    rc = rc == 0 ? virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION_XBZRLE_CACHE, CACHE)
+                 : rc;
+    if (!pack) {
+        return rc;
+    }
+    rc = rc == 0 ? virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION, "mt") : rc;
+    rc = rc == 0 ? virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION_MT_THREADS, PACK_THREAD)
+                 : rc;
+    return rc == 0 ? virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION_MT_LEVEL, PACK_LEVEL)
+                   : rc;
+}
+
+int transport_add(enum transport t, bool pack, unsigned *flags, virTypedParameterPtr *params, int *n,
+                  int *max)
+{
+    if (t == TRANSPORT_PARALLEL) {
+        *flags |= VIR_MIGRATE_PARALLEL;
+        return virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_PARALLEL_CONNECTIONS, STREAMS);
+    }
+    if (t == TRANSPORT_COMPRESSED) {
+        *flags |= VIR_MIGRATE_COMPRESSED;
+        return add_compression(pack, params, n, max);
+    }
+    return 0;
+}

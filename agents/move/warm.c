@@ -1,0 +1,334 @@
+#include "move/warm.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libxml/tree.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/rc.h"
+#include "domain/firmware.h"
+#include "move/growing.h"
+#include "base/ocf.h"
+#include "base/virt.h"
+
+#define X(s)      ((const xmlChar *)(s))
+#define LOOK_MS   10
+#define PAUSE_MS  100   /* of the guest, for what is left when it stops */
+#define SLOWER_MS 10000 /* a guest that changes more than can be written meanwhile gets a longer one */
+#define PAUSE_MAX 1000
+
+#if LIBVIR_CHECK_VERSION(8, 9, 0)
+#define UNDEFINE                                                                                             \
+    (VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM |                                         \
+     VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA | VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA)
+#else
+#define UNDEFINE                                                                                             \
+    (VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA |                               \
+     VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA)
+#endif
+
+static struct {
+    virDomainPtr dom, beside, undefined; /* one for each thread: virt_beside() */
+    struct warm *w;
+    char *xml; /* of the snapshot */
+    atomic_bool begun, ended;
+    int file, told;
+    struct growing g;
+    struct growing_sum *sum;
+    uint8_t *chunk;
+    uint8_t head[GROWING_BLOCK]; /* of the file, as it is in the checksum */
+    bool failed;                 /* nobody reads it any more; it is written all the same */
+    bool suspended;
+    atomic_long stopped; /* ocf_now_ms(); 0: the guest runs */
+    uint64_t seen;
+    long began, pause_ms;
+} t = {.file = -1, .told = -1};
+
+int warm_check(const struct domain *live, struct err *e)
+{
+    if (firmware_tpm(live) != NULL) {
+        return err_set(e, RC_REFUSED, "its TPM can be open on one host only");
+    }
+    for (size_t i = 0; i < live->n_disks; i++) {
+        if (live->disks[i].writable && strcmp(live->disks[i].type, "file") != 0) {
+            return err_set(e, RC_REFUSED, "disk %s is no file", live->disks[i].target);
+        }
+    }
+    return RC_OK;
+}
+
+/* ---- how far the file is ---- */
+
+static bool add(uint64_t upto)
+{
+    while (t.g.bytes < upto) {
+        uint64_t left = upto - t.g.bytes;
+        ssize_t n = pread(t.file, t.chunk, left < GROWING_CHUNK ? left : GROWING_CHUNK, (off_t)t.g.bytes);
+
+        if (n <= 0) {
+            return false;
+        }
+        if (t.g.bytes == 0) {
+            if (n < GROWING_BLOCK || !growing_finish_head(t.chunk, (size_t)n)) {
+                return false;
+            }
+            memcpy(t.head, t.chunk, sizeof t.head);
+        }
+        growing_sum_add(t.sum, t.chunk, (size_t)n);
+        t.g.bytes += (uint64_t)n;
+    }
+    t.g.sum = growing_sum_now(t.sum);
+    return true;
+}
+
+/* What is on the storage now gets into the checksum. False: that cannot be told. */
+static bool look(bool whole)
+{
+    uint64_t upto;
+    struct stat st;
+
+    if (t.file < 0) {
+        t.file = open(t.w->file, O_RDONLY | O_CLOEXEC);
+    }
+    if (t.file < 0) {
+        return !whole && errno == ENOENT;
+    }
+    if (fstat(t.file, &st) < 0 || fdatasync(t.file) < 0) {
+        return false;
+    }
+    t.seen = (uint64_t)st.st_size;
+    upto = whole                    ? t.seen
+           : t.seen <= GROWING_HELD ? 0
+                                    : (t.seen - GROWING_HELD) / GROWING_BLOCK * GROWING_BLOCK;
+    return upto <= t.g.bytes ? upto == t.g.bytes || !whole : add(upto);
+}
+
+static void say(enum growing_is is)
+{
+    struct err e = ERR_INIT;
+
+    t.g.is = is;
+    t.g.beat++;
+    if (growing_tell(t.told, &t.g, &e) != RC_OK) {
+        t.failed = true;
+    }
+}
+
+/* A guest may change its memory faster than the storage takes it: then it stands still for the rest. */
+static void bring_to_end(void)
+{
+    long now = ocf_now_ms();
+
+    if (!t.suspended && (t.seen > t.w->most || now > t.began + (t.w->until - t.began) / 2)) {
+        t.suspended = virDomainSuspend(t.beside) == 0;
+    } else if (now > t.began + SLOWER_MS && t.pause_ms < PAUSE_MAX) {
+        t.pause_ms *= 2;
+        t.began = now; /* and again after that time */
+        (void)virDomainMigrateSetMaxDowntime(t.beside, (unsigned long long)t.pause_ms, 0);
+    }
+}
+
+static int on_change(virConnectPtr conn, virDomainPtr dom, int event, int detail, void *arg)
+{
+    (void)conn;
+    (void)dom;
+    (void)detail;
+    (void)arg;
+    if (event == VIR_DOMAIN_EVENT_SUSPENDED || event == VIR_DOMAIN_EVENT_RESUMED) {
+        t.stopped = event == VIR_DOMAIN_EVENT_SUSPENDED ? ocf_now_ms() : 0;
+    }
+    return 0;
+}
+
+/* Each thread gets a connection, and the moment is heard in which the guest stops. */
+static void connect_threads(virDomainPtr dom)
+{
+    (void)virt_run_events();
+    t.beside = virt_beside(dom);
+    t.undefined = virt_beside(dom);
+    (void)virConnectDomainEventRegisterAny(virDomainGetConnect(t.beside), t.beside,
+                                           VIR_DOMAIN_EVENT_ID_LIFECYCLE,
+                                           VIR_DOMAIN_EVENT_CALLBACK(on_change), NULL, NULL);
+}
+
+static void *tell(void *unused)
+{
+    uint64_t before = 0;
+
+    while (!t.ended) {
+        if (!t.failed && !look(false)) {
+            t.failed = true;
+            say(GROWING_GIVEN_UP);
+        }
+        t.begun = t.begun || t.file >= 0;
+        if (!t.failed) {
+            say(GROWING_ON);
+        }
+        bring_to_end();
+        if (t.seen == before) {
+            ocf_sleep_ms(LOOK_MS);
+        }
+        before = t.seen;
+    }
+    return unused;
+}
+
+/* ---- libvirt's part ---- */
+
+static int snapshot(void *unused)
+{
+    virDomainSnapshotPtr s =
+        virDomainSnapshotCreateXML(t.dom, t.xml,
+                                   VIR_DOMAIN_SNAPSHOT_CREATE_LIVE | VIR_DOMAIN_SNAPSHOT_CREATE_HALT |
+                                       VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA);
+
+    (void)unused;
+    if (s == NULL) {
+        (void)snprintf(t.w->why, sizeof t.w->why, "%s", virt_why());
+        return -1;
+    }
+    (void)virDomainSnapshotFree(s);
+    return 0;
+}
+
+/*
+ * S1: libvirt lets this wait until the snapshot ends, and does it then at once, whoever asked being alive or
+ * not. It gives up after 30 s, so it is asked again.
+ */
+static void *undefine(void *unused)
+{
+    while (!t.begun && !t.ended) {
+        ocf_sleep_ms(LOOK_MS);
+    }
+    while (virDomainUndefineFlags(t.undefined, UNDEFINE) < 0 && !t.ended) {
+        ocf_sleep_ms(LOOK_MS);
+    }
+    return unused;
+}
+
+static int define(void)
+{
+    char *xml = virDomainGetXMLDesc(t.dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
+    virDomainPtr defined = xml != NULL ? virDomainDefineXML(virDomainGetConnect(t.dom), xml) : NULL;
+
+    free(xml);
+    if (defined == NULL) {
+        (void)snprintf(t.w->why, sizeof t.w->why, "%s", virt_why());
+        return -1;
+    }
+    (void)virDomainFree(defined);
+    return 0;
+}
+
+/* Every disk stays as it is. NULL: out of memory. */
+static char *snapshot_xml(const struct domain *live, const char *file)
+{
+    xmlDoc *doc = xmlNewDoc(X("1.0"));
+    xmlNode *root = xmlNewNode(NULL, X("domainsnapshot")), *memory, *disks;
+    xmlChar *text = NULL;
+    char *xml;
+    int len;
+
+    (void)xmlDocSetRootElement(doc, root);
+    memory = xmlNewChild(root, NULL, X("memory"), NULL);
+    (void)xmlNewProp(memory, X("snapshot"), X("external"));
+    (void)xmlNewProp(memory, X("file"), X(file));
+    disks = xmlNewChild(root, NULL, X("disks"), NULL);
+    for (size_t i = 0; i < live->n_disks; i++) {
+        xmlNode *disk = xmlNewChild(disks, NULL, X("disk"), NULL);
+
+        (void)xmlNewProp(disk, X("name"), X(live->disks[i].target));
+        (void)xmlNewProp(disk, X("snapshot"), X("no"));
+    }
+    xmlDocDumpMemory(doc, &text, &len);
+    xmlFreeDoc(doc);
+    xml = text != NULL ? strdup((const char *)text) : NULL;
+    xmlFree(text);
+    return xml;
+}
+
+static bool begin(const struct domain *live)
+{
+    t.xml = snapshot_xml(live, t.w->file);
+    t.sum = growing_sum_new();
+    t.chunk = aligned_alloc(GROWING_BLOCK, GROWING_CHUNK);
+    (void)snprintf(t.w->why, sizeof t.w->why, "%s",
+                   t.told < 0 ? "its volume takes no writes past the page cache" : "out of memory");
+    return t.told >= 0 && t.xml != NULL && t.sum != NULL && t.chunk != NULL && define() == 0;
+}
+
+/* The rest of the file, which nobody writes any more; and its head, which libvirt has written once more. */
+static void sum_up(void)
+{
+    uint8_t head[GROWING_BLOCK];
+
+    t.w->summed = !t.failed && look(true) && pread(t.file, head, sizeof head, 0) == (ssize_t)sizeof head &&
+                  memcmp(head, t.head, sizeof head) == 0;
+    t.w->bytes = t.g.bytes;
+    t.w->sum = t.g.sum;
+}
+
+enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm *w)
+{
+    pthread_t teller, undefiner;
+    enum job_end end = JOB_FAILED;
+    long long remaining;
+    bool told, undefined;
+
+    t.dom = dom;
+    t.w = w;
+    t.began = ocf_now_ms();
+    t.pause_ms = PAUSE_MS;
+    if (!begin(live)) {
+        return JOB_FAILED;
+    }
+    connect_threads(dom);
+    (void)virDomainMigrateSetMaxDowntime(dom, PAUSE_MS, 0);
+    told = pthread_create(&teller, NULL, tell, NULL) == 0;
+    undefined = pthread_create(&undefiner, NULL, undefine, NULL) == 0;
+    (void)snprintf(w->why, sizeof w->why, "cannot start a thread");
+    if (told && undefined) {
+        end = job_run(dom, snapshot, NULL, w->until, &remaining);
+    }
+    t.ended = true;
+    if (told) {
+        (void)pthread_join(teller, NULL);
+    }
+    if (undefined) {
+        (void)pthread_join(undefiner, NULL);
+    } else {
+        (void)virDomainUndefineFlags(dom, UNDEFINE);
+    }
+    w->stopped = t.stopped;
+    if (end == JOB_DONE) {
+        sum_up();
+    } else if (t.suspended) {
+        (void)virDomainResume(dom); /* as it was; libvirt would say that somebody has suspended it */
+    }
+    return end;
+}
+
+void warm_tell(const char *told, enum growing_is is, const struct state *st)
+{
+    struct err e = ERR_INIT;
+
+    (void)snprintf(t.g.tag, sizeof t.g.tag, "%s", ocf_get("tag"));
+    if (st != NULL) {
+        t.g.bytes = st->bytes;
+        t.g.sum = st->checksum;
+    }
+    t.told = t.told < 0 ? growing_create(told, &e) : t.told;
+    if (t.told >= 0) {
+        say(is);
+    }
+    if (t.told >= 0 && is != GROWING_ON) {
+        (void)close(t.told);
+        t.told = -1;
+    }
+}

@@ -1,0 +1,218 @@
+#include "vm/cause.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#include "common/buf.h"
+#include "common/rc.h"
+#include "base/ending.h"
+#include "base/files.h"
+#include "vm/kernlog.h"
+#include "base/lock.h"
+
+#define GUESTS_LIST "/var/lib/libvirt/libvirt-guests"
+#define GUESTS_S    3600 /* libvirt-guests shuts down one after the other, each within five minutes */
+#define LIST_MAX    65536
+#define LINE_SHOWN  160
+
+static const struct {
+    const char *word, *text;
+} causes[CAUSE_KINDS] = {
+#define X(kind, word, text) [kind] = {word, text},
+    CAUSES(X)
+#undef X
+};
+
+const char *cause_word(enum cause_kind kind)
+{
+    return causes[kind].word;
+}
+
+static void set(struct cause *c, enum cause_kind kind)
+{
+    c->kind = kind;
+    (void)snprintf(c->text, sizeof c->text, "%s", causes[kind].text);
+}
+
+/* What a log says of its last life. */
+struct life {
+    char reason[32];       /* libvirt's word for its end */
+    int signal;            /* that QEMU was ended with, 0: none */
+    long pid;              /* who sent it */
+    char who[64];          /* … the program, as QEMU names it */
+    char last[LINE_SHOWN]; /* QEMU's last line before its end, which may be its reason */
+};
+
+/* QEMU's own line: neither libvirt's nor one of the arguments, nor what it says of its health at a start. */
+static bool is_qemus(const char *line)
+{
+    size_t len = strlen(line);
+
+    return len > 0 && *line != '-' && line[len - 1] != '\\' && strstr(line, "+0000: ") == NULL &&
+           strstr(line, "warning: ") == NULL && strstr(line, "char device redirected") == NULL;
+}
+
+/* Without its time and the program's name. */
+static const char *bare(const char *line)
+{
+    const char *colon = strstr(line, ": "), *qemu = strstr(line, "qemu");
+
+    return qemu != NULL && colon != NULL && qemu < colon ? colon + 2 : line;
+}
+
+static void read_line(char *line, struct life *life)
+{
+    static const char shut[] = ": shutting down, reason=", term[] = ": terminating on signal ";
+    const char *said = strstr(line, shut), *ended = strstr(line, term);
+
+    if (said != NULL) {
+        (void)snprintf(life->reason, sizeof life->reason, "%s", said + sizeof shut - 1);
+    } else if (ended != NULL) {
+        (void)sscanf(ended + sizeof term - 1, "%d from pid %ld (%63[^)]", &life->signal, &life->pid,
+                     life->who);
+    } else if (life->reason[0] == '\0' && is_qemus(line)) {
+        (void)snprintf(life->last, sizeof life->last, "%s", bare(line));
+    }
+}
+
+static void read_life(const char *log, struct life *life)
+{
+    const char *begin = log;
+    char line[1024];
+
+    for (const char *at = log; (at = strstr(at, ": starting up libvirt")) != NULL; at++) {
+        begin = at + strcspn(at, "\n");
+    }
+    memset(life, 0, sizeof *life);
+    while (*begin != '\0') {
+        size_t len = strcspn(begin, "\n");
+
+        (void)snprintf(line, sizeof line, "%.*s", (int)(len < sizeof line ? len : sizeof line - 1), begin);
+        read_line(line, life);
+        begin += len + (begin[len] == '\n');
+    }
+}
+
+static bool by_libvirt(const struct life *life)
+{
+    return strstr(life->who, "libvirtd") != NULL || strstr(life->who, "virtqemud") != NULL;
+}
+
+static void killed(const struct life *life, struct cause *c)
+{
+    set(c, life->pid == 1 ? CAUSE_HOST : CAUSE_KILLED);
+    if (life->pid == 1) {
+        (void)snprintf(c->text, sizeof c->text,
+                       "systemd of its host ended its QEMU (signal %d), as when the host shuts down",
+                       life->signal);
+    } else {
+        bool known = life->who[0] != '\0' && life->who[0] != '<'; /* it had ended before QEMU looked */
+
+        (void)snprintf(c->text, sizeof c->text, "process %ld%s%s%s of its host ended its QEMU (signal %d)",
+                       life->pid, known ? " (" : "", known ? life->who : "", known ? ")" : "", life->signal);
+    }
+}
+
+void cause_in_log(const char *log, struct cause *c)
+{
+    static const struct {
+        const char *reason;
+        enum cause_kind kind;
+    } said[] = {{"shutdown", CAUSE_SHUTDOWN}, {"destroyed", CAUSE_DESTROYED}, {"saved", CAUSE_SAVED},
+                {"migrated", CAUSE_MOVED},    {"crashed", CAUSE_CRASHED},     {"daemon", CAUSE_CRASHED},
+                {"failed", CAUSE_NO_LIFE}};
+    struct life life;
+
+    read_life(log, &life);
+    set(c, CAUSE_UNKNOWN);
+    for (size_t i = 0; i < sizeof said / sizeof *said; i++) {
+        if (strcmp(life.reason, said[i].reason) == 0) {
+            set(c, said[i].kind);
+        }
+    }
+    if (c->kind != CAUSE_NO_LIFE && life.signal != 0 && !by_libvirt(&life)) {
+        killed(&life, c);
+    } else if (c->kind == CAUSE_CRASHED && life.signal != 0) {
+        set(c, CAUSE_PANICKED); /* QEMU has lived on, and libvirt has ended it for that */
+    } else if (c->kind == CAUSE_CRASHED && life.last[0] != '\0') {
+        (void)snprintf(c->text, sizeof c->text, "its QEMU crashed or was killed; its last line was: %s",
+                       life.last);
+    }
+}
+
+bool cause_is_guests(const char *list, time_t listed, const char *uuid, time_t began, time_t ended)
+{
+    return strcasestr(list, uuid) != NULL && listed >= began && ended >= listed && ended - listed <= GUESTS_S;
+}
+
+static bool by_guests(const char *uuid, time_t began, time_t ended)
+{
+    struct buf b = BUF_INIT;
+    struct err e = ERR_INIT;
+    struct stat st;
+    bool is = stat(GUESTS_LIST, &st) == 0 && files_read(GUESTS_LIST, LIST_MAX, &b, &e) == RC_OK &&
+              cause_is_guests((const char *)b.data, st.st_mtime, uuid, began, ended);
+
+    buf_fini(&b);
+    return is;
+}
+
+/* The kernel knows more of a crash than QEMU, which had no time to say a word. */
+static void ask_kernel(const char *name, time_t ended, struct cause *c)
+{
+    char line[LINE_SHOWN];
+
+    switch (kernlog_of(name, ended, line, sizeof line)) {
+    case KERNLOG_MEMORY:
+        set(c, CAUSE_MEMORY);
+        break;
+    case KERNLOG_LIMIT:
+        set(c, CAUSE_MEMORY);
+        (void)snprintf(
+            c->text, sizeof c->text,
+            "its QEMU needed more memory than its control group may have, and the kernel killed it");
+        break;
+    case KERNLOG_FAULT:
+        (void)snprintf(c->text, sizeof c->text, "its QEMU crashed; the kernel's log says: %s", line);
+        break;
+    case KERNLOG_NOTHING:
+        break;
+    }
+}
+
+/* An agent of ours has ended it so. */
+static bool is_ours(const char *note, const struct cause *c)
+{
+    return (c->kind == CAUSE_SAVED && strstr(note, "(save)") != NULL) ||
+           (c->kind == CAUSE_MOVED && strstr(note, "(migrate_to)") != NULL);
+}
+
+bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct cause *c)
+{
+    char log[ENDING_TAIL], last[128];
+    time_t ended = 0, noted, began;
+
+    set(c, CAUSE_UNKNOWN);
+    if (!lock_last(lock_dir, uuid, last, sizeof last, &noted)) {
+        noted = ending_boot_time();
+    }
+    if (!ending_tail(name, log, sizeof log, &ended)) {
+        return true;
+    }
+    began = ending_life_began(log);
+    if (ending_was_ordered(last, noted, began, ended)) {
+        return false;
+    }
+    if (ended < noted) {
+        return true; /* that was an earlier life */
+    }
+    cause_in_log(log, c);
+    if (c->kind == CAUSE_CRASHED) {
+        ask_kernel(name, ended, c);
+    } else if ((c->kind == CAUSE_SHUTDOWN || c->kind == CAUSE_SAVED) && by_guests(uuid, began, ended)) {
+        set(c, CAUSE_HOST);
+    }
+    return c->kind != CAUSE_NO_LIFE && !is_ours(last, c);
+}

@@ -1,0 +1,474 @@
+#include "vm/firmware.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "volume/arrivals.h"
+#include "common/rc.h"
+#include "domain/firmware.h"
+#include "base/files.h"
+#include "volume/mounts.h"
+#include "base/ocf.h"
+#include "vm/tpm.h"
+#include "vm/vm.h"
+
+#define FILE_MAX  (64u << 20) /* variables have half a MiB, a TPM some KiB */
+#define SWTPM_DIR "/var/lib/libvirt/swtpm"
+#define LOCK_MS   5000
+#define LOCK_POLL 20
+#define NEW_TEXT                                                                                             \
+    "This VM has not started from this folder yet: what is missing here is made anew at its next start.\n"
+
+static int fail(const struct err *e)
+{
+    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': %s%s%s", vm.name, e->msg, e->hint[0] ? "; " : "", e->hint);
+}
+
+/* ---- copying ---- */
+
+/* The file that has the state of a TPM in that folder; false: it has none. */
+static bool find_state(const char *dir, char out[PATH_MAX])
+{
+    static const char *const names[] = {"tpm2-00.permall", "tpm-00.permall"};
+    struct stat st;
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        (void)snprintf(out, PATH_MAX, "%s/%s", dir, names[i]);
+        if (stat(out, &st) == 0 && st.st_size > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Where libvirt has that VM's. */
+static bool find_host_state(const struct domain *d, char dir[PATH_MAX], char out[PATH_MAX])
+{
+    static const char *const versions[] = {"tpm2", "tpm1.2"};
+
+    for (size_t i = 0; i < sizeof versions / sizeof *versions; i++) {
+        (void)snprintf(dir, PATH_MAX, SWTPM_DIR "/%s/%s", d->uuid, versions[i]);
+        if (find_state(dir, out)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_newer(const char *a, const char *b)
+{
+    struct stat x, y;
+
+    if (stat(a, &x) < 0 || stat(b, &y) < 0) {
+        return true; /* b is not there */
+    }
+    return x.st_mtim.tv_sec != y.st_mtim.tv_sec ? x.st_mtim.tv_sec > y.st_mtim.tv_sec
+                                                : x.st_mtim.tv_nsec > y.st_mtim.tv_nsec;
+}
+
+static int copy_variables(const char *from, const char *to, struct err *e)
+{
+    int rc = files_copy(from, to, FILE_MAX, e);
+
+    if (rc == RC_OK) {
+        ocf_say("note: the UEFI variables of '%s' are on the VM's volume now", from);
+    }
+    return rc;
+}
+
+/* state: its file in the folder `from`. What is volatile there is of no use to another life of the VM. */
+static int copy_tpm(const char *from, const char *state, const char *to, struct err *e)
+{
+    char path[PATH_MAX];
+    int rc = files_mkdirs(to, 0700, e);
+
+    if (rc == RC_OK && snprintf(path, sizeof path, "%s%s", to, strrchr(state, '/')) >= (int)sizeof path) {
+        rc = err_set(e, RC_BAD_INPUT, "'%s' is too long", to);
+    }
+    rc = rc == RC_OK ? files_copy(state, path, FILE_MAX, e) : rc;
+    if (rc == RC_OK) {
+        ocf_say("note: the TPM's state of '%s' is on the VM's volume now", from);
+    }
+    return rc;
+}
+
+/* ---- for a VM that is new in the cluster ---- */
+
+/* The VM's folder, if it has one. */
+static bool folder_of(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
+{
+    const struct domain_device *tpm = firmware_tpm(d);
+
+    return firmware_folder(firmware_variables(d), out) || (tpm != NULL && firmware_folder(tpm->source, out));
+}
+
+/* It comes with its word in it, or two hosts would take each other's for one that is in use. */
+static int make_folder(const char *folder, struct err *e)
+{
+    char own[PATH_MAX], word[PATH_MAX], host[65] = "";
+    int rc;
+
+    if (access(folder, F_OK) == 0) {
+        return RC_OK;
+    }
+    (void)gethostname(host, sizeof host - 1);
+    (void)snprintf(own, sizeof own, "%s.%s", folder, host);
+    (void)snprintf(word, sizeof word, "%.4000s/new", own);
+    rc = files_mkdirs(own, 0711, e);
+    rc = rc == RC_OK ? files_replace(word, NEW_TEXT, sizeof NEW_TEXT - 1, 0644, e) : rc;
+    if (rc == RC_OK && rename(own, folder) < 0 && errno != EEXIST && errno != ENOTEMPTY) {
+        rc = err_set(e, RC_IO, "cannot make the folder '%s': %s", folder, strerror(errno));
+    }
+    (void)unlink(word); /* where another host was first */
+    (void)rmdir(own);
+    return rc == RC_OK ? files_sync_folder(folder, e) : rc;
+}
+
+/* *fd holds the lock; -1: the folder is in use. */
+static int lock_new(const char *folder, int *fd, struct err *e)
+{
+    long until = ocf_now_ms() + LOCK_MS;
+    struct flock l = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/new", folder);
+    *fd = open(path, O_RDWR | O_CLOEXEC);
+    if (*fd < 0) {
+        return errno == ENOENT ? RC_OK : err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
+    }
+    while (fcntl(*fd, F_OFD_SETLK, &l) < 0) {
+        if (ocf_now_ms() >= until) {
+            (void)close(*fd);
+            return err_set(e, RC_BUSY, "another host has locked '%s'", path);
+        }
+        ocf_sleep_ms(LOCK_POLL);
+    }
+    return RC_OK;
+}
+
+static int gather(const struct domain *d, const char *variables, const char *tpm, const char *state,
+                  struct err *e)
+{
+    const struct domain_device *device = firmware_tpm(d);
+    char there[PATH_MAX];
+    int rc = RC_OK;
+
+    if (variables != NULL && is_newer(variables, firmware_variables(d))) {
+        rc = copy_variables(variables, firmware_variables(d), e);
+    }
+    if (rc == RC_OK && tpm != NULL && (!find_state(device->source, there) || is_newer(state, there))) {
+        rc = copy_tpm(tpm, state, device->source, e);
+    }
+    return rc;
+}
+
+/* The folder's volume is mounted here; else what is below its path would be the host's own. */
+static bool is_mounted(const char *folder)
+{
+    char volume[FIRMWARE_PATH_SIZE];
+
+    (void)snprintf(volume, sizeof volume, "%.*s", (int)(strstr(folder, FIRMWARE_FOLDER) - folder), folder);
+    return mounts_at(volume) == 1;
+}
+
+/* What this host has of the VM. */
+struct found {
+    int pid; /* of its QEMU; 0: none, negative: not known */
+    bool variables, tpm;
+    char from[FIRMWARE_PATH_SIZE], dir[PATH_MAX], state[PATH_MAX];
+};
+
+static void look(const struct domain *d, struct found *f)
+{
+    f->pid = qemu_find(d->uuid);
+    firmware_variables_before(d, f->from);
+    f->variables = firmware_variables(d)[0] != '\0' && access(f->from, R_OK) == 0;
+    f->tpm = firmware_tpm(d) != NULL && find_host_state(d, f->dir, f->state);
+}
+
+/* With the folder's word under a lock. */
+static int gather_into(const char *folder, const struct found *f, struct err *e)
+{
+    char word[PATH_MAX];
+
+    if (f->pid == 0) {
+        return gather(&vm.domain, f->variables ? f->from : NULL, f->tpm ? f->dir : NULL, f->state, e);
+    }
+    /* D4: of one that runs, after its end; and no other host makes a new TPM for it meanwhile. */
+    (void)snprintf(word, sizeof word, "%s/new", folder);
+    return unlink(word) == 0 ? RC_OK : err_set(e, RC_IO, "cannot remove '%s': %s", word, strerror(errno));
+}
+
+static int do_gather(void)
+{
+    char folder[FIRMWARE_PATH_SIZE];
+    struct err e = ERR_INIT;
+    int rc = RC_OK, fd = -1;
+    struct found f;
+
+    if (!folder_of(&vm.domain, folder)) {
+        return OCF_SUCCESS;
+    }
+    look(&vm.domain, &f);
+    if (is_mounted(folder)) {
+        rc = make_folder(folder, &e);
+        rc = rc == RC_OK ? lock_new(folder, &fd, &e) : rc;
+    } else if (f.pid != 0 || f.variables || f.tpm) {
+        rc = err_set(&e, RC_NOT_FOUND, "this host has %s of it, and the volume of '%s' is not mounted here",
+                     f.tpm ? "the TPM" : "the UEFI variables", folder);
+    }
+    if (rc == RC_OK && fd >= 0) {
+        rc = gather_into(folder, &f, &e);
+        (void)close(fd);
+    }
+    return rc == RC_OK ? OCF_SUCCESS : fail(&e);
+}
+
+int firmware_gather(void)
+{
+    int rc = vm_configure();
+
+    return rc == OCF_SUCCESS ? vm_change(do_gather, NULL) : rc;
+}
+
+/* ---- before a start ---- */
+
+static bool is_new(const char *folder)
+{
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/new", folder);
+    return access(path, F_OK) == 0;
+}
+
+static int say_gone(const char *what, const char *path, const char *folder, struct err *e)
+{
+    (void)err_set(e, RC_REFUSED, "it is not started, for %s were in '%s', and are gone", what, path);
+    err_hint(e,
+             "put them back from a backup; or, if they may be lost, allow new ones: mkdir -p '%s' && touch "
+             "'%s/new'",
+             folder, folder);
+    return RC_REFUSED;
+}
+
+/* libvirt makes new variables where there are none. */
+static int check_variables(const struct domain *d, struct err *e)
+{
+    const char *path = firmware_variables(d);
+    char folder[FIRMWARE_PATH_SIZE];
+
+    if (!firmware_folder(path, folder) || access(path, F_OK) == 0 || is_new(folder)) {
+        return RC_OK;
+    }
+    return say_gone("its UEFI variables", path, folder, e);
+}
+
+static int check_tpm(const struct domain *d, const char *dir, struct err *e)
+{
+    char folder[FIRMWARE_PATH_SIZE], state[PATH_MAX];
+    int rc;
+
+    if (find_state(dir, state)) {
+        return RC_OK;
+    }
+    if (!firmware_folder(dir, folder) || !is_new(folder)) {
+        return say_gone("the keys of its TPM", dir, folder, e);
+    }
+    rc = files_mkdirs(dir, 0700, e);
+    return rc == RC_OK ? tpm_make(d, dir, e) : rc;
+}
+
+/*
+ * A TPM that libvirt keeps itself, of a VM that was added before the cluster could: in a folder that may be
+ * the host's own. Another host's libvirt would make a new one, without a word.
+ */
+static int check_libvirts(const struct domain *d, struct err *e)
+{
+    char dir[PATH_MAX], state[PATH_MAX];
+
+    if (find_host_state(d, dir, state) || mounts_at(SWTPM_DIR) == 1) {
+        return RC_OK;
+    }
+    (void)err_set(e, RC_REFUSED, "it is not started, for the keys of its TPM are not on this host ('%s')",
+                  SWTPM_DIR);
+    err_hint(e, "start it where they are; to have them on its volume, stop it, and remove and add it again");
+    return RC_REFUSED;
+}
+
+static char started_from[FIRMWARE_PATH_SIZE]; /* the folder, "": none */
+
+/* What the place has is from before the VM ran elsewhere. */
+static void set_aside(const char *path)
+{
+    char old[PATH_MAX];
+
+    (void)snprintf(old, sizeof old, "%s.old", path);
+    (void)rename(path, old);
+}
+
+/* D4: the VM ran here from outside of the cluster, with what its firmware keeps in folders of this host. */
+static int bring(struct domain *d, struct err *e)
+{
+    char variables[FIRMWARE_PATH_SIZE], tpm[FIRMWARE_PATH_SIZE], state[PATH_MAX], folder[FIRMWARE_PATH_SIZE];
+    const struct domain_device *device = firmware_tpm(d);
+    struct buf said = BUF_INIT;
+    int rc = RC_OK;
+
+    (void)snprintf(variables, sizeof variables, "%s", firmware_variables(d));
+    (void)snprintf(tpm, sizeof tpm, "%s", device != NULL ? device->source : "");
+    firmware_place(d, d->name, d->uuid, ocf_get("volume_dir"), false, &said);
+    if (said.len > 0) {
+        rc = domain_renew(d) != RC_OK ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
+        device = firmware_tpm(d);
+        rc = rc == RC_OK && folder_of(d, folder) ? files_mkdirs(folder, 0711, e) : rc;
+    }
+    if (rc == RC_OK && strcmp(firmware_variables(d), variables) != 0) {
+        set_aside(firmware_variables(d));
+        rc = copy_variables(variables, firmware_variables(d), e);
+    }
+    if (rc == RC_OK && device != NULL && strcmp(device->source, tpm) != 0) {
+        set_aside(device->source);
+        rc = find_state(tpm, state)
+                 ? copy_tpm(tpm, state, device->source, e)
+                 : err_set(e, RC_NOT_FOUND, "the keys of its TPM were in '%s', and are gone", tpm);
+    }
+    buf_fini(&said);
+    return rc;
+}
+
+/* Checks that all is there, and starts the TPM's emulator unless libvirt does. */
+static int begin_tpm(const struct domain *d, const struct domain_device *tpm, struct err *e)
+{
+    int rc;
+
+    if (tpm->source[0] == '\0') {
+        return check_libvirts(d, e);
+    }
+    rc = check_tpm(d, tpm->source, e);
+    return rc == RC_OK ? tpm_start(d, tpm->source, false, e) : rc;
+}
+
+int firmware_begin(struct domain *d)
+{
+    const struct domain_device *tpm;
+    struct err e = ERR_INIT;
+    char socket[TPM_SOCKET_SIZE];
+    int rc = bring(d, &e);
+
+    rc = rc == RC_OK ? check_variables(d, &e) : rc;
+    tpm = firmware_tpm(d);
+    (void)folder_of(d, started_from);
+    rc = rc == RC_OK && tpm != NULL ? begin_tpm(d, tpm, &e) : rc;
+    if (rc == RC_OK && tpm != NULL && tpm->source[0] != '\0') {
+        tpm_socket(d->uuid, socket);
+        rc = firmware_connect(d, socket) == RC_OK ? RC_OK : err_set(&e, RC_NO_MEMORY, "out of memory");
+    }
+    return rc == RC_OK ? OCF_SUCCESS : fail(&e);
+}
+
+int firmware_restore(const struct domain *d)
+{
+    const struct domain_device *tpm = firmware_tpm(d);
+    const char *volumes = ocf_get("volume_dir");
+    struct err e = ERR_INIT;
+
+    if (tpm == NULL || strncmp(tpm->source, volumes, strlen(volumes)) != 0) {
+        return OCF_SUCCESS; /* libvirt runs its emulator */
+    }
+    return begin_tpm(d, tpm, &e) == RC_OK ? OCF_SUCCESS : fail(&e);
+}
+
+static bool is_of_host(const char *path)
+{
+    const char *volumes = ocf_get("volume_dir");
+
+    return *path != '\0' && strncmp(path, volumes, strlen(volumes)) != 0;
+}
+
+bool firmware_is_here(const struct domain *d)
+{
+    const struct domain_device *tpm = firmware_tpm(d);
+
+    return is_of_host(firmware_variables(d)) || (tpm != NULL && is_of_host(tpm->source));
+}
+
+/* Brings it, and puts the new places into the XML of the life that is over. */
+static int bring_after_end(struct domain *d, struct domain *live, struct err *e)
+{
+    struct buf said = BUF_INIT;
+    int rc = bring(d, e);
+
+    if (rc == RC_OK) {
+        firmware_place(live, d->name, d->uuid, ocf_get("volume_dir"), true, &said);
+        buf_fini(&said);
+        rc = domain_renew(live) == RC_OK ? vm_tell_moved(live->xml, e)
+                                         : err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    return rc;
+}
+
+void firmware_ended(const char *live)
+{
+    struct domain d = {.tree = NULL}, was = {.tree = NULL};
+    struct err e = ERR_INIT;
+    int rc = *ocf_get("config") && live != NULL ? vm_definition(&d, &e) : RC_NOT_FOUND;
+
+    if (rc == RC_OK && firmware_is_here(&d)) {
+        rc = domain_load(live, strlen(live), "the VM's last XML", &was, &e);
+        rc = rc == RC_OK ? bring_after_end(&d, &was, &e) : rc;
+        if (rc != RC_OK) {
+            ocf_say("note: what its firmware keeps is still on this host alone: %s", e.msg);
+        }
+    }
+    domain_fini(&d);
+    domain_fini(&was);
+}
+
+int firmware_expect(void)
+{
+    char state[FIRMWARE_PATH_SIZE];
+    struct err e = ERR_INIT;
+    int rc = vm_definition(&vm.domain, &e);
+
+    rc = rc == RC_OK ? arrivals_check(vm.domain.xml, &e) : rc; /* D9 */
+    if (rc == RC_OK && firmware_disconnect(&vm.domain)) {
+        (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
+        rc = domain_renew(&vm.domain) == RC_OK ? RC_OK : err_set(&e, RC_NO_MEMORY, "out of memory");
+        rc = rc == RC_OK && firmware_state(&vm.domain, state) ? tpm_start(&vm.domain, state, true, &e) : rc;
+    }
+    return rc == RC_OK ? OCF_SUCCESS : fail(&e);
+}
+
+/* QEMU writes them through the page cache, and libvirt has no setting for that. */
+void firmware_write_at_once(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), flags = 0;
+
+    if (fd >= 0 && ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0 && (flags & FS_SYNC_FL) == 0) {
+        flags |= FS_SYNC_FL;
+        (void)ioctl(fd, FS_IOC_SETFLAGS, &flags);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+}
+
+void firmware_began(void)
+{
+    char path[PATH_MAX];
+
+    if (started_from[0] != '\0') {
+        (void)snprintf(path, sizeof path, "%s/new", started_from);
+        (void)unlink(path);
+        firmware_write_at_once(firmware_variables(&vm.domain));
+    }
+}

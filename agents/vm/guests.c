@@ -1,0 +1,184 @@
+/*
+ * guests.c - whether the guest agents of VMs answer; of those that do not, what the guest does besides. A
+ * guest that hangs costs five seconds, so several are asked at the same time.
+ */
+#include "base/guest_agent.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "vm/vm.h"
+
+#include <inttypes.h>
+#include <libvirt/libvirt-qemu.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/hash.h"
+#include "common/rc.h"
+
+#define AT_ONCE  5
+#define ANSWER_S 5
+#define CHANNEL  "name='org.qemu.guest_agent.0' state='connected'"
+#define SPARE_MS 300
+
+struct asking {
+    const char *at; /* the rest of the list */
+    pthread_mutex_t mutex;
+};
+
+/* What it asks of its disks, and the packets that it sends: what comes to it is no work of its own. */
+static void count_work(virDomainPtr dom, uint64_t *disks, uint64_t *sent)
+{
+    virDomainPtr doms[] = {dom, NULL};
+    virDomainStatsRecordPtr *recs = NULL;
+    int n = virDomainListGetStats(doms, VIR_DOMAIN_STATS_BLOCK | VIR_DOMAIN_STATS_INTERFACE, &recs, 0);
+
+    for (int i = 0; n > 0 && i < recs[0]->nparams; i++) {
+        const virTypedParameter *p = &recs[0]->params[i];
+        const char *dot = strrchr(p->field, '.');
+        bool disk = strncmp(p->field, "block.", 6) == 0 && dot != NULL && strcmp(dot, ".reqs") == 0;
+        bool net = strncmp(p->field, "net.", 4) == 0 && strstr(p->field, ".tx.pkts") != NULL;
+
+        if (p->type == VIR_TYPED_PARAM_ULLONG) {
+            *disks += disk ? p->value.ul : 0;
+            *sent += net ? p->value.ul : 0;
+        }
+    }
+    if (n > 0) {
+        virDomainStatsRecordListFree(recs);
+    }
+}
+
+static int add_bytes(virStreamPtr stream, const char *data, size_t len, void *hash)
+{
+    struct hash *h = hash;
+
+    (void)stream;
+    *h = hash_bytes(*h, data, len);
+    return (int)len;
+}
+
+/* A checksum of what its display shows; 0: it has none. */
+static uint64_t picture_of(virConnectPtr conn, virDomainPtr dom)
+{
+    virStreamPtr stream = virStreamNew(conn, 0);
+    struct hash h = {0, 0};
+    char *type = stream != NULL ? virDomainScreenshot(dom, stream, 0, 0) : NULL;
+
+    if (type != NULL && virStreamRecvAll(stream, add_bytes, &h) == 0) {
+        (void)virStreamFinish(stream);
+    }
+    free(type);
+    if (stream != NULL) {
+        (void)virStreamFree(stream);
+    }
+    return h.lo;
+}
+
+/* "answers"; "silent": somebody has the channel open in the guest, and says nothing; "closed": nobody has.
+ * NULL: not known. An agent that refuses the question is there, too. */
+static const char *ask(virDomainPtr dom)
+{
+    /* libvirt's typed calls, such as virDomainGetTime(), wait forever once the agent has answered before. */
+    char *reply = virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-ping\"}", ANSWER_S, 0), *xml;
+    bool open;
+
+    if (reply != NULL) {
+        free(reply);
+        return "answers";
+    }
+    switch (guest_agent_failure(virGetLastError())) {
+    case GUEST_AGENT_REFUSED:
+        return "answers";
+    case GUEST_AGENT_NO_REPLY:
+        xml = virDomainGetXMLDesc(dom, 0);
+        open = xml != NULL && strstr(xml, CHANNEL) != NULL;
+        free(xml);
+        return open ? "silent" : xml != NULL ? "closed" : NULL;
+    case GUEST_AGENT_NOT_KNOWN:
+        break;
+    }
+    return NULL;
+}
+
+static void look_at(struct asking *a, virConnectPtr conn, const char *uuid)
+{
+    virDomainPtr dom = virDomainLookupByUUIDString(conn, uuid);
+    const char *word = dom != NULL && virt_state(dom) == VIRT_RUNNING ? ask(dom) : NULL;
+    bool silent = word != NULL && strcmp(word, "silent") == 0;
+    uint64_t disks = 0, sent = 0, picture = silent ? picture_of(conn, dom) : 0;
+
+    if (silent) {
+        count_work(dom, &disks, &sent);
+    }
+    if (word != NULL) {
+        (void)pthread_mutex_lock(&a->mutex);
+        printf("guest %s %s %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", uuid, word, disks, sent, picture);
+        (void)fflush(stdout); /* at the time-out, what is known so far counts */
+        (void)pthread_mutex_unlock(&a->mutex);
+    }
+    if (dom != NULL) {
+        (void)virDomainFree(dom);
+    }
+}
+
+/* Each thread has its own connection: see virt_beside(). False: libvirtd is unreachable. */
+static bool work(struct asking *a)
+{
+    virConnectPtr conn;
+    char word[QEMU_UUID_SIZE], uuid[QEMU_UUID_SIZE];
+    int n = 0;
+
+    if (virt_open(ocf_get("hypervisor"), false, &conn, NULL) != RC_OK) {
+        return false;
+    }
+    for (bool more = true; more;) {
+        (void)pthread_mutex_lock(&a->mutex);
+        more = sscanf(a->at, " %36s%n", word, &n) == 1;
+        a->at += more ? n : 0;
+        (void)pthread_mutex_unlock(&a->mutex);
+        if (more && qemu_uuid(word, uuid)) {
+            look_at(a, conn, uuid);
+        }
+    }
+    (void)virConnectClose(conn);
+    return true;
+}
+
+static void *work_in_thread(void *asking)
+{
+    (void)work(asking);
+    return NULL;
+}
+
+/* In a child: a line "guest UUID answers|silent|closed DISKS SENT PICTURE" for each. */
+static int ask_all(void)
+{
+    struct asking a = {.at = ocf_get("guests"), .mutex = PTHREAD_MUTEX_INITIALIZER};
+    pthread_t thread[AT_ONCE];
+    size_t guests = strlen(a.at) / QEMU_UUID_SIZE;
+    unsigned n = 0;
+    bool reached;
+
+    while (n < AT_ONCE - 1 && n + 1 < guests && pthread_create(&thread[n], NULL, work_in_thread, &a) == 0) {
+        n++;
+    }
+    reached = work(&a);
+    while (n > 0) {
+        (void)pthread_join(thread[--n], NULL);
+    }
+    return reached ? OCF_SUCCESS : OCF_ERR_GENERIC;
+}
+
+int run_guests(void)
+{
+    struct buf b = BUF_INIT;
+    int rc = bounded_ask(ask_all, ocf_left_ms() - SPARE_MS, &b);
+
+    (void)fwrite(b.data, 1, b.len, stdout);
+    buf_fini(&b);
+    return rc == OCF_SUCCESS || rc < 0
+               ? OCF_SUCCESS
+               : ocf_fail(OCF_ERR_GENERIC, "guests: libvirtd does not answer at '%s'", ocf_get("hypervisor"));
+}

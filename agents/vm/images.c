@@ -1,0 +1,525 @@
+#include "vm/images.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/rc.h"
+#include "base/files.h"
+#include "disk/image_set.h"
+#include "base/ocf.h"
+#include "vm/vm.h"
+
+#define LIST_MAX    (16u << 20)
+#define SKEW_NS     UINT64_C(5000000000) /* on a cluster file system each host sets times by its own clock */
+#define GUARD_MS    5000                 /* storage that hangs delays a stop by this much */
+#define REASON_SIZE 340
+
+/* The record that the cluster has given, and what is on the volumes now. */
+struct check {
+    struct image_set given, files, overlays;
+    struct buf record; /* the new one */
+    struct err e;
+};
+
+static bool mode_is(const char *mode)
+{
+    return strcmp(ocf_get("image_check"), mode) == 0;
+}
+
+static int read_given(struct check *c)
+{
+    struct buf b = BUF_INIT;
+    int rc = *ocf_get("images") != '\0' ? files_read(ocf_get("images"), LIST_MAX, &b, &c->e) : RC_OK;
+
+    rc = rc == RC_OK && b.len > 0 ? image_set_parse((const char *)b.data, &c->given, &c->e) : rc;
+    buf_fini(&b);
+    return rc;
+}
+
+static int read_files(struct check *c)
+{
+    int rc = read_given(c);
+
+    return rc == RC_OK ? image_set_of(&vm.domain, ocf_get("volume_dir"), &c->files, &c->e) : rc;
+}
+
+/* Releases the check. Returns the OCF code for rc. */
+static int check_fini(struct check *c, int rc)
+{
+    image_set_fini(&c->given);
+    image_set_fini(&c->files);
+    image_set_fini(&c->overlays);
+    buf_fini(&c->record);
+    return rc == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &c->e);
+}
+
+static const struct image_entry *recorded(const struct check *c, const char *path)
+{
+    return image_set_find(&c->given, path, IMAGE_DISK, IMAGE_LOST);
+}
+
+static bool is_older(const struct image_entry *now, const struct image_entry *before)
+{
+    return now->mtime_ns + SKEW_NS < before->mtime_ns;
+}
+
+/* ---- the new record ---- */
+
+static void keep(struct check *c, const struct image_entry *entry, enum image_kind kind)
+{
+    struct image_entry kept = *entry;
+
+    kept.kind = kind;
+    if (c->record.len + 8 * sizeof kept < IMAGE_RECORD_MAX) {
+        image_list_add(&c->record, &kept);
+    }
+}
+
+static int say_record(struct check *c, const char *end)
+{
+    const char *at = image_list_text(&c->record);
+
+    if (c->record.failed) {
+        return err_set(&c->e, RC_NO_MEMORY, "out of memory");
+    }
+    for (size_t n; *at != '\0'; at += n) {
+        n = strcspn(at, ";") + 1;
+        ocf_say("record: %.*s", (int)n, at);
+    }
+    ocf_say("recorded: %s", end);
+    return RC_OK;
+}
+
+/* ---- before a start (D10) ---- */
+
+static const char *time_text(uint64_t ns, char out[32])
+{
+    time_t seconds = (time_t)(ns / 1000000000);
+    struct tm tm;
+
+    if (localtime_r(&seconds, &tm) == NULL || strftime(out, 32, "%Y-%m-%d %H:%M:%S", &tm) == 0) {
+        (void)snprintf(out, 32, "?");
+    }
+    return out;
+}
+
+/* The end of a long path says more than its beginning. */
+static const char *tail(const char *path)
+{
+    size_t len = strlen(path);
+
+    return len > 100 ? path + len - 100 : path;
+}
+
+/* A backup or a replica has the image open while the VM is off, and writes its bitmaps there. */
+static bool is_open_at_rest(const char *path)
+{
+    char mark[PATH_MAX];
+    int fd;
+
+    (void)snprintf(mark, sizeof mark, "%s" IMAGE_OPEN_MARK, path);
+    fd = files_open(mark, O_RDONLY | O_CLOEXEC);
+    return fd >= 0 && close(fd) == 0;
+}
+
+/* The times are restored before the mark is removed, so they are read again after it. */
+static bool is_modified(const struct image_file *file, const struct image_entry *before)
+{
+    struct image_file again = *file;
+
+    return (ocf_bool("images_sealed") ? file->entry.mtime_ns != before->mtime_ns
+                                      : is_older(&file->entry, before)) &&
+           !is_open_at_rest(file->entry.path) && image_probe(&again) == 0 &&
+           again.entry.mtime_ns != before->mtime_ns;
+}
+
+/* Whether this is not the file as the VM left it; why says so. */
+static bool differs(const struct check *c, const struct image_file *file, char why[REASON_SIZE])
+{
+    const struct image_entry *now = &file->entry, *before = recorded(c, now->path);
+    char is[32], was[32];
+
+    if (before == NULL || now->inode == 0) {
+        return false;
+    }
+    if (before->kind == IMAGE_LOST || before->inode != now->inode) {
+        (void)snprintf(
+            why, REASON_SIZE,
+            "'%.100s' of disk %s (modified %s) has replaced the file that the VM last ran on, and may "
+            "be older",
+            tail(now->path), now->target, time_text(now->mtime_ns, is));
+        return true;
+    }
+    if (is_modified(file, before)) {
+        (void)snprintf(why, REASON_SIZE,
+                       "'%.100s' of disk %s was modified while the VM was off, and may be an older copy: its "
+                       "time is %s instead of %s",
+                       tail(now->path), now->target, time_text(now->mtime_ns, is),
+                       time_text(before->mtime_ns, was));
+        return true;
+    }
+    return false;
+}
+
+/* An overlay is obsolete once the VM has run on its backing file, as after a block commit. The next
+ * snapshot may get the same name and inode, but not the same time. */
+static bool is_known(const struct check *c, const struct image_file *overlay)
+{
+    const struct image_entry *known =
+        image_set_find(&c->given, overlay->entry.path, IMAGE_OVERLAY, IMAGE_KNOWN);
+
+    return known != NULL && known->inode == overlay->entry.inode &&
+           (known->mtime_ns == 0 || known->mtime_ns == overlay->entry.mtime_ns);
+}
+
+static bool is_newer(const struct check *c, const struct image_file *overlay, char why[REASON_SIZE])
+{
+    const struct image_entry *base = &c->files.v[overlay->base].entry;
+
+    if (is_known(c, overlay) || (!overlay->foreign && overlay->entry.mtime_ns < base->mtime_ns)) {
+        return false;
+    }
+    (void)snprintf(
+        why, REASON_SIZE,
+        overlay->foreign
+            ? "'%.100s' of disk %s is the older backing file of '%.100s', a disk of another VM; writing "
+              "to it corrupts that disk"
+            : "'%.100s' of disk %s is older than its overlay '%.100s'; the VM would lack the overlay's "
+              "data and corrupt the overlay",
+        tail(base->path), base->target, tail(overlay->entry.path));
+    return true;
+}
+
+/* Prints each reason against a start. Returns how many there are; first gets the first. */
+static unsigned say_objections(const struct check *c, char first[REASON_SIZE])
+{
+    char why[REASON_SIZE];
+    unsigned n = 0;
+
+    for (size_t i = 0; i < c->files.n + c->overlays.n; i++) {
+        if (i < c->files.n ? differs(c, &c->files.v[i], why)
+                           : is_newer(c, &c->overlays.v[i - c->files.n], why)) {
+            ocf_say("stale: %s", why);
+            if (n++ == 0) {
+                memcpy(first, why, REASON_SIZE);
+            }
+        }
+    }
+    return n;
+}
+
+/* "first": an older version has run the VM, and has not recorded what its block commits left behind. */
+static int check_start(struct check *c)
+{
+    char first[REASON_SIZE], more[32] = "";
+    int rc = read_files(c);
+    unsigned n;
+
+    rc = rc == RC_OK ? image_set_overlays(&c->files, &c->given, !mode_is("first"), &c->overlays, &c->e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    n = say_objections(c, first);
+    if (n > 0 && !mode_is("confirmed") && !mode_is("add")) {
+        if (n > 1) {
+            (void)snprintf(more, sizeof more, "; %u more like it", n - 1);
+        }
+        return err_set(&c->e, RC_REFUSED, "%s%s" IMAGE_RULE, first, more);
+    }
+    for (size_t i = 0; i < c->files.n && !mode_is("add"); i++) {
+        keep(c, &c->files.v[i].entry, c->files.v[i].entry.kind);
+    }
+    for (size_t i = 0; i < c->overlays.n; i++) {
+        keep(c, &c->overlays.v[i].entry, IMAGE_KNOWN);
+    }
+    return say_record(c, "running");
+}
+
+int images_check_start(void)
+{
+    struct check c = {.e = ERR_INIT};
+
+    return *ocf_get("image_check") == '\0' ? OCF_SUCCESS : check_fini(&c, check_start(&c));
+}
+
+/* ---- while it runs (D11) ---- */
+
+enum held {
+    HELD_NOT,
+    HELD_READING,
+    HELD_WRITING,
+    HELD_UNNAMED /* QEMU has a file open that had this path, and has it no more */
+};
+
+static enum held held_by_fd(int dir, const char *fd, const struct image_file *file, const char *real,
+                            uint64_t inode_before)
+{
+    size_t len = strlen(real);
+    char link[PATH_MAX];
+    ssize_t n = readlinkat(dir, fd, link, sizeof link - 1);
+    struct stat st, mode;
+    bool known, named;
+
+    link[n > 0 ? n : 0] = '\0';
+    if (link[0] != '/' || strncmp(link, "/dev/", 5) == 0) {
+        return HELD_NOT;
+    }
+    named = strncmp(link, real, len) == 0 && (link[len] == '\0' || strcmp(link + len, " (deleted)") == 0);
+    known = fstatat(dir, fd, &st, 0) == 0 && S_ISREG(st.st_mode);
+    /* A volume that was mounted again has another device number, and the same inodes. */
+    if (known
+            ? st.st_ino == file->entry.inode && (st.st_dev == file->dev || st.st_ino == inode_before || named)
+            : named && file->entry.inode != 0 && (inode_before == 0 || file->entry.inode == inode_before)) {
+        return fstatat(dir, fd, &mode, AT_SYMLINK_NOFOLLOW) == 0 && (mode.st_mode & S_IWUSR) != 0
+                   ? HELD_WRITING
+                   : HELD_READING;
+    }
+    return named || (known && st.st_ino == inode_before) ? HELD_UNNAMED : HELD_NOT;
+}
+
+static enum held held_by(int pid, const struct image_file *file, const struct image_entry *before)
+{
+    char path[64], real[PATH_MAX];
+    enum held held = HELD_NOT;
+    const struct dirent *de;
+    bool unnamed = false;
+    DIR *dir;
+
+    if (realpath(file->entry.path, real) == NULL) {
+        (void)snprintf(real, sizeof real, "%s", file->entry.path);
+    }
+    (void)snprintf(path, sizeof path, "/proc/%d/fd", pid);
+    dir = opendir(path);
+    while (dir != NULL && (de = readdir(dir)) != NULL) {
+        enum held one = held_by_fd(dirfd(dir), de->d_name, file, real, before != NULL ? before->inode : 0);
+
+        unnamed = unnamed || one == HELD_UNNAMED;
+        held = one != HELD_UNNAMED && one > held ? one : held;
+    }
+    if (dir != NULL) {
+        (void)closedir(dir);
+    }
+    return held == HELD_NOT && unnamed ? HELD_UNNAMED : held;
+}
+
+/* The header of a lost image cannot be read, so its backing files stay as they were recorded. */
+static void keep_backing(struct check *c, const char *target)
+{
+    for (size_t i = 0; i < c->given.n; i++) {
+        const struct image_entry *entry = &c->given.v[i].entry;
+
+        if (entry->kind == IMAGE_BACKING && strcmp(entry->target, target) == 0 &&
+            image_set_find(&c->files, entry->path, IMAGE_DISK, IMAGE_BACKING) == NULL) {
+            keep(c, entry, IMAGE_BACKING);
+        }
+    }
+}
+
+/* The VM writes to the image, so a mark beside it is that of a backup that was killed. */
+static void remove_mark(const char *path)
+{
+    char mark[PATH_MAX];
+
+    (void)snprintf(mark, sizeof mark, "%s" IMAGE_OPEN_MARK, path);
+    (void)unlink(mark);
+}
+
+/* Records the files that QEMU has open. *lost: the path of one that has lost its name, or NULL. */
+static int keep_files(struct check *c, int pid, const char **lost)
+{
+    int rc = RC_OK;
+
+    *lost = NULL;
+    for (size_t i = 0; i < c->files.n; i++) {
+        struct image_entry now = c->files.v[i].entry;
+        const struct image_entry *before = recorded(c, now.path);
+        enum held held = held_by(pid, &c->files.v[i], before);
+
+        if (held == HELD_WRITING) {
+            remove_mark(now.path);
+        }
+        if (held == HELD_UNNAMED) {
+            *lost = c->files.v[i].entry.path;
+            keep(c, before != NULL ? before : &now, IMAGE_LOST);
+            keep_backing(c, now.target);
+        } else if (held != HELD_NOT) {
+            if (before != NULL && before->inode == now.inode && before->mtime_ns < now.mtime_ns) {
+                now.mtime_ns = before->mtime_ns; /* the guest's writes are no news */
+            }
+            keep(c, &now, now.kind);
+        } else if (now.kind == IMAGE_DISK) {
+            rc = err_set(&c->e, RC_BUSY, "QEMU does not have '%s' open", now.path);
+        }
+    }
+    return *lost != NULL ? RC_OK : rc;
+}
+
+/* D10: an overlay is obsolete only if QEMU writes to its backing file. Else the definition has yet to follow
+ * a new snapshot. A clone that another VM uses stays a reason to ask. */
+static void keep_overlays(struct check *c, int pid)
+{
+    for (size_t i = 0; i < c->overlays.n; i++) {
+        const struct image_file *overlay = &c->overlays.v[i], *base = &c->files.v[overlay->base];
+
+        if (is_known(c, overlay) ||
+            (!overlay->foreign && held_by(pid, base, recorded(c, base->entry.path)) == HELD_WRITING)) {
+            struct image_entry entry = overlay->entry;
+            bool scratch = held_by(pid, overlay, NULL) != HELD_NOT; /* of a backup job, which writes to it */
+
+            entry.mtime_ns = scratch ? 0 : entry.mtime_ns;
+            keep(c, &entry, scratch ? IMAGE_KNOWN : IMAGE_OVERLAY);
+        }
+    }
+}
+
+/* guard: prints a record only if an image is lost, and fails then. */
+static int check_running(struct check *c, bool guard)
+{
+    int pid = qemu_find(vm.uuid),
+        rc = pid > 0 ? read_files(c) : err_set(&c->e, RC_NOT_FOUND, "it does not run");
+    const char *lost = NULL;
+
+    rc = rc == RC_OK ? keep_files(c, pid, &lost) : rc;
+    if (guard && lost == NULL) {
+        return RC_OK;
+    }
+    rc = rc == RC_OK ? image_set_overlays(&c->files, &c->given, true, &c->overlays, &c->e) : rc;
+    if (rc == RC_OK) {
+        keep_overlays(c, pid);
+        rc = say_record(c, "running");
+    }
+    return guard ? RC_REFUSED : rc;
+}
+
+/* Without libvirt and /proc, so that it is cheap for many VMs. */
+static int watch(struct check *c)
+{
+    const char *uuid = NULL;
+    int rc = read_given(c);
+
+    for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
+        const struct image_entry *before = &c->given.v[i].entry;
+        struct image_file now = c->given.v[i];
+
+        if (before->kind == IMAGE_VM) {
+            uuid = before->path;
+        } else if (uuid != NULL &&
+                   (before->kind == IMAGE_LOST || before->kind == IMAGE_KNOWN || image_probe(&now) != 0 ||
+                    now.entry.inode != before->inode || now.entry.mtime_ns < before->mtime_ns ||
+                    (before->kind == IMAGE_OVERLAY && now.entry.mtime_ns != before->mtime_ns))) {
+            ocf_say("changed: %s", uuid);
+            uuid = NULL;
+        }
+    }
+    return rc;
+}
+
+/* ---- after it has stopped ---- */
+
+/* A file that was replaced meanwhile keeps its old entry, so that the next start notices it. */
+static int seal(struct check *c)
+{
+    int rc = read_given(c);
+
+    for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
+        const struct image_entry *before = &c->given.v[i].entry;
+        struct image_file now = c->given.v[i];
+        int error = image_is_own(before) || before->mtime_ns == 0 ? image_probe(&now) : 0;
+
+        if (error != 0 && error != ENOENT) {
+            rc = err_set(&c->e, RC_IO, "cannot read image '%s': %s", before->path, strerror(error));
+        }
+        keep(c, now.entry.inode == before->inode && !is_older(&now.entry, before) ? &now.entry : before,
+             before->kind);
+    }
+    return rc == RC_OK ? say_record(c, "stopped") : rc;
+}
+
+/* ---- the actions ---- */
+
+static int do_images(void)
+{
+    struct check c = {.e = ERR_INIT};
+
+    return check_fini(&c, mode_is("watch")     ? watch(&c)
+                          : mode_is("running") ? check_running(&c, false)
+                          : mode_is("stopped") ? seal(&c)
+                                               : check_start(&c));
+}
+
+int images_run(void)
+{
+    int rc = mode_is("watch") ? OCF_SUCCESS : vm_configure();
+
+    /* It changes no VM: no lock, and killed when the storage hangs. */
+    return rc == OCF_SUCCESS ? bounded_run(do_images, BOUNDED_KILL, "its storage", NULL) : rc;
+}
+
+static int do_guard(void)
+{
+    struct check c = {.e = ERR_INIT};
+    bool lost = vm_definition(&vm.domain, &c.e) == RC_OK && qemu_uuid(vm.domain.uuid, vm.uuid) &&
+                check_running(&c, true) == RC_REFUSED;
+
+    (void)check_fini(&c, RC_OK);
+    domain_fini(&vm.domain);
+    return lost ? OCF_ERR_GENERIC : OCF_SUCCESS;
+}
+
+static int do_seal(void)
+{
+    struct check c = {.e = ERR_INIT};
+
+    (void)seal(&c); /* the cluster asks again later */
+    return check_fini(&c, RC_OK);
+}
+
+/* Runs fn in a child and passes on what it prints. -1: the storage hangs, which keeps no VM from stopping. */
+static int ask(int (*fn)(void))
+{
+    struct buf b = BUF_INIT;
+    long ms = ocf_left_ms() / 8;
+    int rc = bounded_ask(fn, ms < GUARD_MS ? ms : GUARD_MS, &b);
+
+    if (rc >= 0 && b.len > 0) {
+        (void)fwrite(b.data, 1, b.len, stdout);
+        (void)fflush(stdout);
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+/* D11: the image may have been deleted a moment ago, and the cluster does not know yet. */
+static int guard(void)
+{
+    return mode_is("guard") && ask(do_guard) == OCF_ERR_GENERIC
+               ? ocf_fail(OCF_ERR_GENERIC,
+                          "an image was deleted or replaced, and only the running VM still has "
+                          "its data (D11)")
+               : OCF_SUCCESS;
+}
+
+int images_stop(void)
+{
+    int rc = guard();
+
+    rc = rc == OCF_SUCCESS ? run_stop() : rc;
+    if (rc == OCF_SUCCESS && *ocf_get("images") != '\0') {
+        (void)ask(do_seal);
+    }
+    return rc;
+}
+
+int images_save(void)
+{
+    int rc = guard();
+
+    return rc == OCF_SUCCESS ? save_save() : rc;
+}

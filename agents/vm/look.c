@@ -1,0 +1,292 @@
+#include "vm/cause.h"
+#include "vm/inventory.h"
+#include "base/lock.h"
+#include "base/ocf.h"
+#include "vm/vm.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "common/rc.h"
+
+/* What is left for libvirt to answer in; the rest is for /proc and for saying so. */
+#define SPARE_MS 300
+/* A VM that is just coming or going is seen by only one of libvirt and /proc; a moment later both agree. */
+#define AGAIN_MS 100
+/* libvirt's files of them, a folder for each VM */
+#define SNAPSHOTS   "/var/lib/libvirt/qemu/snapshot"
+#define CHECKPOINTS "/var/lib/libvirt/qemu/checkpoint"
+
+static long ask_ms(void)
+{
+    long left = ocf_left_ms() - SPARE_MS;
+
+    return left > 50 ? left : 50;
+}
+
+/* One look with both eyes. */
+static struct inventory_seen look(void)
+{
+    struct inventory_seen s = {.said = VIRT_UNKNOWN};
+    struct qemu q;
+    int found;
+
+    s.answered = vm_ask(ocf_get("hypervisor"), ask_ms(), &s.said, NULL) == RC_OK;
+    found = qemu_get(vm.uuid, &q);
+    s.pid = found > 0 ? q.pid : found;
+    s.exits = found > 0 && q.exits;
+    return s;
+}
+
+static int answer(struct inventory_seen s, enum virt_state state)
+{
+    const char *p = s.exits      ? "its QEMU process exits (does it hang on its storage?)"
+                    : s.pid > 0  ? "a QEMU process of it exists"
+                    : s.pid == 0 ? "no QEMU process of it exists"
+                                 : QEMU_BLIND;
+
+    ocf_say("state: %s", virt_state_word(state));
+    if (!s.answered && s.pid > 0) {
+        /* A libvirtd that restarts or hangs is not the VM's death. */
+        ocf_say("note: libvirtd does not answer; the VM's QEMU is process %d", (int)s.pid);
+        return OCF_SUCCESS;
+    }
+    if (!s.answered) {
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "VM '%s': not known whether it runs: libvirtd does not answer, %s; look at "
+                        "libvirtd, or restart it",
+                        vm.name, p);
+    }
+    if (state == VIRT_UNKNOWN) {
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': not known whether it runs: libvirt says %s, %s; stop it",
+                        vm.name, virt_state_word(s.said), p);
+    }
+    if (virt_state_rc(state) == OCF_ERR_GENERIC) {
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s' is %s here, not running; stop it with force=1", vm.name,
+                        virt_state_word(state));
+    }
+    return virt_state_rc(state);
+}
+
+int look_monitor(void)
+{
+    struct inventory_seen s;
+    enum virt_state state;
+    int rc = vm_identify();
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    s = look();
+    state = inventory_settle(&s);
+    if (s.answered && state == VIRT_UNKNOWN) {
+        ocf_sleep_ms(AGAIN_MS);
+        s = look();
+        state = inventory_settle(&s);
+    }
+    return answer(s, state);
+}
+
+/* S1: what libvirt would start by itself at this host's boot, also if it does not run now; or what anybody
+ * could start here. */
+static int ask_defined(virConnectPtr conn, const char *word, unsigned which)
+{
+    virDomainPtr *doms = NULL;
+    int n = virConnectListAllDomains(conn, &doms, which);
+
+    for (int i = 0; i < n; i++) {
+        char uuid[VIR_UUID_STRING_BUFLEN];
+
+        if (virDomainGetUUIDString(doms[i], uuid) == 0) {
+            printf("%s %s - %s\n", uuid, word, virDomainGetName(doms[i]));
+        }
+        (void)virDomainFree(doms[i]);
+    }
+    free(doms);
+    return n < 0 ? OCF_ERR_GENERIC : OCF_SUCCESS;
+}
+
+static int say_active(virConnectPtr conn)
+{
+    virDomainStatsRecordPtr *recs = NULL;
+    int n = virConnectGetAllDomainStats(conn, VIR_DOMAIN_STATS_STATE, &recs,
+                                        VIR_CONNECT_GET_ALL_DOMAINS_STATS_ACTIVE),
+        rc = n < 0 ? OCF_ERR_GENERIC : OCF_SUCCESS;
+
+    for (int i = 0; i < n && rc == OCF_SUCCESS; i++) {
+        char uuid[VIR_UUID_STRING_BUFLEN];
+        int state = VIR_DOMAIN_NOSTATE, reason = 0;
+
+        (void)virTypedParamsGetInt(recs[i]->params, recs[i]->nparams, "state.state", &state);
+        (void)virTypedParamsGetInt(recs[i]->params, recs[i]->nparams, "state.reason", &reason);
+        if (virDomainGetUUIDString(recs[i]->dom, uuid) < 0) {
+            rc = OCF_ERR_GENERIC;
+            continue;
+        }
+        printf("%s %s %s %s\n", uuid,
+               ocf_bool("detail") && virt_is_by_hand(state, reason)
+                   ? virt_is_halted(recs[i]->dom) ? "halted" : "suspended"
+                   : virt_state_word(virt_state_of(recs[i]->dom, state, reason)),
+               ocf_bool("marks") && virt_is_marked(recs[i]->dom) ? "marked" : "-",
+               virDomainGetName(recs[i]->dom));
+    }
+    virDomainStatsRecordListFree(recs);
+    return rc;
+}
+
+/* In a child: a line "UUID STATE marked|- NAME" for each active domain, then what ask_defined() says. */
+static int ask_all(void)
+{
+    struct err e = ERR_INIT;
+    virConnectPtr conn;
+    int rc;
+
+    if (virt_open(ocf_get("hypervisor"), true, &conn, &e) != RC_OK) {
+        return OCF_ERR_GENERIC;
+    }
+    rc = say_active(conn);
+    if (rc == OCF_SUCCESS && ocf_bool("definitions")) {
+        rc = ask_defined(conn, "defined",
+                         VIR_CONNECT_LIST_DOMAINS_PERSISTENT | VIR_CONNECT_LIST_DOMAINS_INACTIVE);
+    }
+    rc = rc == OCF_SUCCESS ? ask_defined(conn, "autostart", VIR_CONNECT_LIST_DOMAINS_AUTOSTART) : rc;
+    (void)virConnectClose(conn); /* else libvirtd complains in its log */
+    return rc;
+}
+
+/* Changes when the file, or what is in the folder, does; 0: it is not there. */
+static uint64_t revision(const char *dir, const char *name, const char *ext)
+{
+    char path[PATH_MAX];
+    struct stat st;
+
+    if (snprintf(path, sizeof path, "%s/%s%s", dir, name, ext) >= PATH_MAX || stat(path, &st) < 0) {
+        return 0;
+    }
+    return (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec + st.st_ino + 1;
+}
+
+/*
+ * libvirt writes the file of a running domain anew when its disks have moved, and seldom else. Where it keeps
+ * none (another version of it), each VM is worth a look once a minute.
+ */
+static void take_revisions(struct inventory *inv)
+{
+    for (size_t i = 0; i < inv->n; i++) {
+        struct inventory_vm *v = &inv->vms[i];
+
+        if (v->seen.said == VIRT_ABSENT) {
+            continue;
+        }
+        v->rev = revision(ocf_get("libvirt_run_dir"), v->name, ".xml");
+        v->rev = v->rev ? v->rev : (uint64_t)ocf_now_ms() / 60000 + 1;
+        v->rev += 3 * revision(SNAPSHOTS, v->name, "") + 5 * revision(CHECKPOINTS, v->name, "");
+    }
+}
+
+/* Locks that somebody holds. A folder that is not there has none. */
+static int take_locks(struct inventory *inv)
+{
+    DIR *d = opendir(ocf_get("lock_dir"));
+    char uuid[QEMU_UUID_SIZE];
+    struct dirent *de;
+    int rc = RC_OK;
+
+    while (d && rc == RC_OK && (de = readdir(d))) {
+        if (strlen(de->d_name) != QEMU_UUID_SIZE - 1 + 5 ||
+            strcmp(de->d_name + QEMU_UUID_SIZE - 1, ".lock") != 0) {
+            continue;
+        }
+        de->d_name[QEMU_UUID_SIZE - 1] = '\0';
+        if (qemu_uuid(de->d_name, uuid) && lock_held(ocf_get("lock_dir"), uuid) != 0) {
+            rc = inventory_add_lock(inv, uuid); /* not readable counts as held */
+        }
+    }
+    if (d) {
+        (void)closedir(d);
+    }
+    return rc;
+}
+
+/* Why those VMs have ended whose end is asked for; `ended` is "UUID NAME UUID NAME …". */
+static int take_endings(struct inventory *inv)
+{
+    const char *at = ocf_get("ended");
+    char word[QEMU_UUID_SIZE], uuid[QEMU_UUID_SIZE], name[256];
+    int rc = RC_OK, n;
+
+    while (rc == RC_OK && sscanf(at, " %36s %255s%n", word, name, &n) == 2) {
+        struct cause c;
+
+        if (qemu_uuid(word, uuid) && cause_find(ocf_get("lock_dir"), uuid, name, &c)) {
+            rc = inventory_add_end(inv, uuid, name, &c);
+        }
+        at += n;
+    }
+    return rc;
+}
+
+/*
+ * The order matters (C3): locks, libvirt, /proc. An agent that outlived its daemon and ends while we look has
+ * either still held its lock, or libvirt already knew what it did. Read the other way round, neither would
+ * show it.
+ */
+static int take(struct inventory *inv)
+{
+    struct buf b = BUF_INIT;
+    struct qemu *list = NULL;
+    int rc = take_locks(inv), n;
+
+    inv->answered = bounded_ask(ask_all, ask_ms(), &b) == OCF_SUCCESS;
+    if (rc == RC_OK && inv->answered) {
+        rc = inventory_add_answer(inv, (const char *)b.data, b.len);
+        inv->answered = rc != RC_IO; /* an answer that makes no sense is none */
+        rc = rc == RC_IO ? RC_OK : rc;
+        take_revisions(inv);
+    }
+    n = qemu_scan(&list);
+    if (n < 0) {
+        rc = n;
+    }
+    for (int i = 0; rc == RC_OK && i < n; i++) {
+        rc = inventory_add_qemu(inv, &list[i]);
+    }
+    if (rc == RC_OK) {
+        rc = take_endings(inv);
+    }
+    free(list);
+    buf_fini(&b);
+    return rc;
+}
+
+int look_inventory(void)
+{
+    struct inventory inv;
+    int rc;
+
+    inventory_init(&inv);
+    rc = take(&inv);
+    if (rc == RC_OK && inventory_doubts(&inv) && inv.answered && ocf_left_ms() > SPARE_MS + AGAIN_MS) {
+        ocf_sleep_ms(AGAIN_MS);
+        inventory_fini(&inv);
+        inventory_init(&inv);
+        rc = take(&inv);
+    }
+    if (rc != RC_OK) {
+        rc = ocf_fail(OCF_ERR_GENERIC, "inventory: %s; nothing can be said of this host's VMs",
+                      rc == RC_NO_MEMORY ? "out of memory" : QEMU_BLIND);
+    } else {
+        inventory_print(&inv, ocf_bool("detail"), stdout);
+        rc = inv.answered ? OCF_SUCCESS
+                          : ocf_fail(OCF_ERR_GENERIC,
+                                     "inventory: libvirtd does not answer at '%s'; look at libvirtd, or "
+                                     "restart it",
+                                     ocf_get("hypervisor"));
+    }
+    inventory_fini(&inv);
+    return rc;
+}

@@ -1,0 +1,309 @@
+#include "vm/places.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include "volume/ceph.h"
+#include "common/rc.h"
+#include "vm/device.h"
+#include "volume/disk_id.h"
+#include "volume/drbd.h"
+#include "base/files.h"
+#include "disk/image.h"
+#include "volume/lvm.h"
+#include "volume/mounts.h"
+#include "base/qemu.h"
+#include "volume/shared.h"
+#include "disk/state.h"
+
+#define CHAIN_MAX 64 /* images below one another */
+#define SUMS_MAX  (1u << 20)
+
+struct look {
+    struct places *out;
+    struct shared mounts;
+    struct buf known, used; /* lines "DEV INODE SIZE MTIME CTIME SUM" */
+    int running;
+    struct err *e;
+};
+
+/* ---- what is missing, and what is this host's own ---- */
+
+static void lack(struct look *l, const struct domain_need *need, const char *path, const char *why)
+{
+    if (l->out->lacks[0] == '\0') {
+        (void)snprintf(l->out->lacks, sizeof l->out->lacks, "%s '%.200s' %.200s", need->what, path, why);
+    }
+}
+
+/* A link may be there that leads to another host's file. */
+static void lack_file(struct look *l, const struct domain_need *need, const char *path)
+{
+    char to[PATH_MAX], why[400] = "is not there";
+    ssize_t n = readlink(path, to, sizeof to - 1);
+
+    if (n > 0) {
+        (void)snprintf(why, sizeof why, "leads to '%.*s', which is not there", n < 300 ? (int)n : 300, to);
+    }
+    lack(l, need, path, why);
+}
+
+static void own(struct look *l, const struct domain_need *need, const char *path, struct hash sum)
+{
+    const struct hash before = {l->out->files, 0};
+
+    if (l->out->own[0] == '\0') {
+        (void)snprintf(l->out->own, sizeof l->out->own, "%s '%.300s'", need->what, path);
+    }
+    l->out->files =
+        hash_bytes(before, &sum, sizeof sum).lo >> 1 | 2; /* the cluster has words for 0, 1 and ~0 */
+}
+
+/* ---- checksums ---- */
+
+/* The sum of a file that has not changed since it was read the last time. */
+static bool is_known(const struct look *l, const char *key, struct hash *sum)
+{
+    const char *line = l->known.len > 0 ? strstr((const char *)l->known.data, key) : NULL;
+
+    return line != NULL && sscanf(line + strlen(key), "%16" SCNx64 "%16" SCNx64, &sum->hi, &sum->lo) == 2;
+}
+
+/* What is in the file. */
+static int sum_content(struct look *l, const char *path, const struct stat *st, struct hash *sum)
+{
+    char key[160], line[200];
+    uint64_t bytes;
+    int rc = RC_OK;
+
+    (void)snprintf(key, sizeof key, "\n%" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 ".%lx %" PRIx64 ".%lx ",
+                   (uint64_t)st->st_dev, (uint64_t)st->st_ino, (uint64_t)st->st_size,
+                   (uint64_t)st->st_mtim.tv_sec, st->st_mtim.tv_nsec, (uint64_t)st->st_ctim.tv_sec,
+                   st->st_ctim.tv_nsec);
+    if (!is_known(l, key, sum)) {
+        rc = state_checksum(path, &bytes, sum, l->e);
+    }
+    (void)snprintf(line, sizeof line, "%s%016" PRIx64 "%016" PRIx64, key, sum->hi, sum->lo);
+    buf_raw(&l->used, line, strlen(line));
+    return rc;
+}
+
+static struct hash sum_host(void)
+{
+    const struct hash zero = {0, 0};
+    struct utsname host;
+
+    memset(&host, 0, sizeof host);
+    (void)uname(&host);
+    return hash_bytes(zero, host.nodename, strlen(host.nodename));
+}
+
+/* What the guest writes to is this host's alone, whatever another host has under that name. */
+static struct hash sum_place(const struct stat *st)
+{
+    uint64_t part[2] = {st->st_dev, st->st_ino};
+
+    return hash_bytes(sum_host(), part, sizeof part);
+}
+
+/* ---- block devices ---- */
+
+/* What the disk is, not what it is called: where another host says the same, it is the same one. False: it is
+ * not there, or nothing about it is known. */
+static bool look_at_device(struct look *l, const struct domain_need *need, const char *path)
+{
+    const struct hash zero = {0, 0};
+    char id[DISK_ID_SIZE];
+    struct err e = ERR_INIT;
+    struct stat st;
+    bool there = stat(path, &st) == 0;
+    int rc = RC_OK;
+
+    if (there && !S_ISBLK(st.st_mode)) {
+        return false;
+    }
+    if (!there || (!drbd_disk(st.st_rdev, id, &rc, &e) && !disk_id("/sys", st.st_rdev, id))) {
+        rc = lvm_disk_id("/sys", path, id, &e); /* which knows its own also where they are not active */
+    }
+    if (rc == RC_REFUSED) {
+        lack(l, need, path, e.msg);
+    } else if (id[0] != '\0') {
+        own(l, need, path, hash_bytes(rc == RC_OK ? zero : sum_host(), id, strlen(id)));
+    }
+    return rc == RC_REFUSED || id[0] != '\0';
+}
+
+/* ---- disks at servers ---- */
+
+/* The same name at the same server is the same disk. Which Ceph cluster is meant may be this host's to say.
+ */
+static void look_at_served(struct look *l, const struct domain_need *need)
+{
+    bool of_host = need->bare && strncmp(need->name, "rbd:", 4) == 0;
+    char id[DISK_ID_SIZE + 256], cluster[256] = "";
+    const struct hash zero = {0, 0};
+
+    if (of_host && !ceph_cluster(CEPH_CONF, cluster, sizeof cluster)) {
+        lack(l, need, need->name, "names no monitors, nor does this host's " CEPH_CONF);
+        return;
+    }
+    (void)snprintf(id, sizeof id, "%s at %s", need->name, cluster);
+    own(l, need, need->name, hash_bytes(zero, id, strlen(id)));
+}
+
+/* ---- images, and what lies below them ---- */
+
+static int look_at_file(struct look *l, const struct domain_need *need, const char *path, const char *format,
+                        bool writable, unsigned depth);
+
+static int look_below(struct look *l, const struct domain_need *need, const char *path, const char *format,
+                      unsigned depth)
+{
+    struct image_below b;
+    int rc = image_read(path, format, &b);
+
+    if (rc != RC_OK || depth >= CHAIN_MAX) {
+        return rc != RC_OK ? err_set(l->e, rc, "cannot read '%s'", path)
+                           : err_set(l->e, RC_REFUSED, "the images below '%s' have no end", need->name);
+    }
+    if (b.data[0] != '\0') {
+        rc = look_at_file(l, need, b.data, "raw", need->writable && depth == 0, depth + 1);
+    }
+    if (rc == RC_OK && b.backing[0] != '\0' && !need->ends) {
+        rc = look_at_file(l, need, b.backing, b.format, false, depth + 1);
+    }
+    return rc;
+}
+
+/* It is on a volume that is not mounted here, say since one node alone mounts it (D5): the cluster knows
+ * that, and what is on it can only be said where it is. */
+static bool is_on_another_node(const struct look *l, const char *path)
+{
+    size_t dir = strlen(l->mounts.volumes);
+    char volume[PATH_MAX];
+
+    if (strncmp(path, l->mounts.volumes, dir) != 0 || path[dir] != '/') {
+        return false;
+    }
+    (void)snprintf(volume, sizeof volume, "%.*s", (int)(dir + 1 + strcspn(path + dir + 1, "/")), path);
+    return mounts_at(volume) == 0;
+}
+
+/* Another host may have made it a moment ago. */
+static bool resolve(const char *path, char real[PATH_MAX])
+{
+    if (realpath(path, real) != NULL) {
+        return true;
+    }
+    if (errno == ENOENT) {
+        files_look_anew(path);
+        return realpath(path, real) != NULL;
+    }
+    return false;
+}
+
+static int look_at_file(struct look *l, const struct domain_need *need, const char *path, const char *format,
+                        bool writable, unsigned depth)
+{
+    char real[PATH_MAX];
+    struct hash sum;
+    struct stat st;
+    int rc = RC_OK;
+
+    if (strncmp(path, "/dev/", 5) == 0 && !need->optional && look_at_device(l, need, path)) {
+        return need->kind == NEED_IMAGE && access(path, F_OK) == 0 ? look_below(l, need, path, format, depth)
+                                                                   : RC_OK;
+    }
+    if (!resolve(path, real) || stat(real, &st) < 0) {
+        if (errno != ENOENT && errno != ENOTDIR) {
+            return err_set(l->e, RC_IO, "cannot look at '%s': %s", path, strerror(errno));
+        }
+        if (!need->optional && !is_on_another_node(l, path)) {
+            lack_file(l, need, path);
+        }
+        return RC_OK;
+    }
+    if (!shared_has(&l->mounts, real, NULL) && !need->optional && !need_is_packaged(real)) {
+        if (writable || !S_ISREG(st.st_mode)) {
+            sum = sum_place(&st);
+        } else {
+            rc = sum_content(l, real, &st, &sum);
+        }
+        if (rc == RC_OK) {
+            own(l, need, real, sum);
+        }
+    }
+    return rc == RC_OK && need->kind == NEED_IMAGE ? look_below(l, need, path, format, depth) : rc;
+}
+
+/*
+ * The VM runs here, and another file has come to the name of its disk, or a mount lies over it: what it has
+ * written is in the one that QEMU has open, and nowhere else.
+ */
+static void look_at_open(struct look *l, const struct domain_need *need)
+{
+    struct stat st;
+
+    if (l->running > 0 && need->writable && stat(need->name, &st) == 0 &&
+        qemu_has_open(l->running, &st) == 0) {
+        l->out->unnamed = true;
+        (void)snprintf(l->out->own, sizeof l->out->own,
+                       "%s: it runs on another file than the one that is at '%.300s' now", need->what,
+                       need->name);
+    }
+}
+
+/* ---- the whole ---- */
+
+static int look_at(struct look *l, const struct domain_need *need)
+{
+    const char *why;
+
+    if (need->kind == NEED_IMAGE) {
+        look_at_open(l, need);
+        return look_at_file(l, need, need->name, need->format, need->writable, 0);
+    }
+    if (need->kind == NEED_SERVED) {
+        look_at_served(l, need);
+        return RC_OK;
+    }
+    if (need->kind == NEED_FILE) {
+        return look_at_file(l, need, need->name, "raw", false, 0);
+    }
+    why = need->optional ? NULL : device_missing(need);
+    if (why != NULL) {
+        lack(l, need, need->name, why);
+    }
+    return RC_OK;
+}
+
+int places_look(const struct domain_needs *needs, const char *volume_dir, const char *sums, int running,
+                struct places *out, struct err *e)
+{
+    struct look l = {.out = out, .running = running, .e = e};
+    int rc = shared_init(&l.mounts, 0, volume_dir);
+
+    memset(out, 0, sizeof *out);
+    if (rc != RC_OK) {
+        (void)err_set(e, rc, "cannot read this host's mounts");
+    }
+    (void)files_read(sums, SUMS_MAX, &l.known, NULL);
+    for (size_t i = 0; i < needs->n && rc == RC_OK; i++, out->looked++) {
+        rc = look_at(&l, &needs->v[i]);
+    }
+    if (rc == RC_OK && l.used.len > 0 && !l.used.failed &&
+        (l.used.len != l.known.len || memcmp(l.used.data, l.known.data, l.used.len) != 0)) {
+        (void)files_replace(sums, l.used.data, l.used.len, 0600, NULL);
+    }
+    buf_fini(&l.known);
+    buf_fini(&l.used);
+    shared_fini(&l.mounts);
+    return rc;
+}

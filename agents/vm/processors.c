@@ -1,0 +1,199 @@
+/*
+ * processors.c - which features this host's QEMU can offer to guests, which CPU models it has for them, and
+ * which features the VMs in `vms` use. It prints lists of words, a few at a time, and then whose they are.
+ */
+#include "vm/cpu.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "vm/vm.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/rc.h"
+
+#define WORDS_MAX 1024
+#define LINE_SIZE 800 /* clusterd cuts longer lines */
+#define SPARE_MS  300
+#define MODELS    "/domainCapabilities/cpu/mode[@name='custom']/model[@usable='yes']"
+
+struct words {
+    char *v[WORDS_MAX]; /* owned */
+    size_t n;
+};
+
+static void add(const char *text, void *ctx)
+{
+    struct words *w = ctx;
+
+    if (w->n < WORDS_MAX && (w->v[w->n] = strdup(text)) != NULL) {
+        w->n++;
+    }
+}
+
+static void clear(struct words *w)
+{
+    while (w->n > 0) {
+        free(w->v[--w->n]);
+    }
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static void print(const char *key, struct words *w)
+{
+    size_t len = 0;
+
+    qsort(w->v, w->n, sizeof *w->v, by_name);
+    for (size_t i = 0; i < w->n; i++) {
+        if (len == 0) {
+            len = (size_t)printf("%s:", key);
+        }
+        len += (size_t)printf(" %s", w->v[i]);
+        if (len > LINE_SIZE || i + 1 == w->n) {
+            (void)putchar('\n');
+            len = 0;
+        }
+    }
+}
+
+/* ---- the host ---- */
+
+static void take(const char *text, void *ctx)
+{
+    (void)snprintf(ctx, 32, "%s", text);
+}
+
+static void print_models(virConnectPtr conn, const char *capabilities)
+{
+    static struct words names, models, features;
+    char type[32] = "", vendor[32] = "", path[256];
+
+    cpu_find(capabilities, "/domainCapabilities/domain", take, type);
+    cpu_find(capabilities, "/domainCapabilities/cpu/mode[@name='host-model']/vendor", take, vendor);
+    /* A guest of one vendor's processor does not go to another's, whatever QEMU could make it believe.
+     * Without KVM QEMU 7.2 loses those of AMD that move. */
+    (void)snprintf(path, sizeof path, MODELS "[not(@vendor='AMD')]");
+    if (strcmp(type, "kvm") == 0) {
+        (void)snprintf(path, sizeof path, MODELS "[not(@vendor) or @vendor='unknown' or @vendor='%s']",
+                       vendor);
+    }
+    cpu_find(capabilities, path, add, &names);
+    for (size_t i = 0; i < names.n; i++) {
+        char cpu[256], model[128];
+
+        (void)snprintf(cpu, sizeof cpu, "<cpu mode='custom' match='exact'><model>%s</model></cpu>",
+                       names.v[i]);
+        cpu_features(conn, NULL, cpu, add, &features);
+        (void)snprintf(model, sizeof model, "%s=%zu", names.v[i], features.n);
+        if (features.n > 0) {
+            add(model, &models);
+        }
+        clear(&features);
+    }
+    print("models", &models);
+    clear(&models);
+    clear(&names);
+}
+
+static void print_host(virConnectPtr conn, const char *capabilities)
+{
+    static struct words features;
+    char *cpu = cpu_of_host(capabilities);
+
+    if (cpu != NULL) {
+        cpu_features(conn, NULL, cpu, add, &features);
+    }
+    if (features.n > 0) { /* else libvirt knows too little of such processors */
+        print("features", &features);
+        print_models(conn, capabilities);
+        (void)puts("host: yes");
+    }
+    (void)puts("end: yes");
+    clear(&features);
+    free(cpu);
+}
+
+/* ---- VMs ---- */
+
+static char *part_of(const char *xml, const char *begin, const char *end)
+{
+    const char *from = strstr(xml, begin), *to = from != NULL ? strstr(from, end) : NULL;
+
+    return to != NULL ? strndup(from, (size_t)(to - from) + strlen(end)) : NULL;
+}
+
+/* One that runs otherwise than this host's VMs do, as without KVM, has nothing to compare. */
+static void print_vm(virConnectPtr conn, const char *uuid, const char *capabilities)
+{
+    static struct words features;
+    virDomainPtr dom = virDomainLookupByUUIDString(conn, uuid);
+    char *xml = dom != NULL ? virDomainGetXMLDesc(dom, 0) : NULL, type[32] = "", own[32] = "", mode[32] = "";
+    char *cpu = NULL;
+
+    if (xml != NULL) {
+        cpu_find(capabilities, "/domainCapabilities/domain", take, type);
+        cpu_find(xml, "/domain/@type", take, own);
+        cpu_find(xml, "/domain/cpu/@mode", take, mode);
+    }
+    if (xml != NULL && strcmp(type, own) == 0) {
+        cpu = strcmp(mode, "custom") == 0 ? part_of(xml, "<cpu ", "</cpu>") : cpu_of_host(capabilities);
+    }
+    if (cpu != NULL && mode[0] != '\0') {
+        cpu_features(conn, NULL, cpu, add, &features);
+    }
+    if (features.n > 0) {
+        print("features", &features);
+        printf("vm: %s\nend: yes\n", uuid);
+    }
+    clear(&features);
+    free(cpu);
+    free(xml);
+    if (dom != NULL) {
+        (void)virDomainFree(dom);
+    }
+}
+
+static int ask(void)
+{
+    const char *at = ocf_get("vms");
+    char word[QEMU_UUID_SIZE], uuid[QEMU_UUID_SIZE], *capabilities;
+    virConnectPtr conn;
+    struct err e = ERR_INIT;
+
+    if (virt_open(ocf_get("hypervisor"), false, &conn, &e) != RC_OK) {
+        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+    }
+    capabilities = virConnectGetDomainCapabilities(conn, NULL, NULL, NULL, NULL, 0);
+    if (capabilities != NULL) {
+        print_host(conn, capabilities);
+    }
+    for (int n = 0; capabilities != NULL && sscanf(at, " %36s%n", word, &n) == 1; at += n) {
+        if (qemu_uuid(word, uuid)) {
+            print_vm(conn, uuid, capabilities);
+        }
+    }
+    (void)virConnectClose(conn);
+    if (capabilities == NULL) {
+        return ocf_fail(OCF_ERR_GENERIC, "processors: libvirt does not say what this host offers: %s",
+                        virt_why());
+    }
+    free(capabilities);
+    return OCF_SUCCESS;
+}
+
+int run_processors(void)
+{
+    struct buf b = BUF_INIT;
+    int rc = bounded_ask(ask, ocf_left_ms() - SPARE_MS, &b);
+
+    (void)fwrite(b.data, 1, b.len, stdout);
+    buf_fini(&b);
+    return rc == OCF_SUCCESS ? OCF_SUCCESS
+                             : ocf_fail(OCF_ERR_GENERIC, "processors: libvirtd does not answer at '%s'",
+                                        ocf_get("hypervisor"));
+}

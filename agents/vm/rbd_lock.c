@@ -1,0 +1,165 @@
+#include "vm/rbd_lock.h"
+
+#include <json-c/json.h>
+#include <libxml/tree.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/buf.h"
+#include "common/json.h"
+#include "common/rc.h"
+#include "base/program.h"
+
+#define XML(text) ((const xmlChar *)(text))
+#define ANSWER_S  "10"   /* Ceph may be away, too */
+#define BLOCKED_S "3600" /* as long as Ceph itself does */
+#define RBD       "rbd:"
+#define AUTO      "auto " /* a lock that QEMU takes by itself; others are their owners' business */
+
+/* The name in the disk's <auth username='…'>; without one Ceph's programs are client.admin. */
+static void name_user(const struct domain_disk *k, char out[128])
+{
+    (void)snprintf(out, 128, "admin");
+    for (xmlNode *n = k->source_node != NULL ? k->source_node->children : NULL; n != NULL; n = n->next) {
+        xmlChar *name = xmlStrEqual(n->name, XML("auth")) ? xmlGetNoNsProp(n, XML("username")) : NULL;
+
+        if (name != NULL && strchr((char *)name, '/') == NULL) {
+            (void)snprintf(out, 128, "%s", (char *)name);
+        }
+        xmlFree(name);
+    }
+}
+
+/* libvirt keeps its key for itself. */
+static bool has_key(const char *user)
+{
+    char path[256];
+
+    (void)snprintf(path, sizeof path, "/etc/ceph/ceph.client.%s.keyring", user);
+    return access(path, R_OK) == 0;
+}
+
+static int block_with(const char *command, const char *user, const char *client, struct err *e)
+{
+    const char *const args[] = {"timeout", "-k1",   ANSWER_S, "ceph", "--id",    user,
+                                "osd",     command, "add",    client, BLOCKED_S, NULL};
+
+    return program_run(args, e);
+}
+
+/* Before Ceph 16 the command is "blacklist"; `ceph` reports an unknown command as EINVAL. */
+static int block(const char *user, const char *client, struct err *e)
+{
+    struct err first = ERR_INIT;
+    int rc = block_with("blocklist", user, client, &first);
+
+    if (rc == RC_FAILED && strstr(first.msg, "EINVAL") != NULL) {
+        return block_with("blacklist", user, client, e);
+    }
+    return rc == RC_OK ? rc : err_set(e, rc, "%s", first.msg);
+}
+
+static const char *text_of(json_object *lock, const char *key)
+{
+    json_object *o = NULL;
+
+    return json_object_is_type(lock, json_type_object) && json_object_object_get_ex(lock, key, &o) &&
+                   json_object_is_type(o, json_type_string)
+               ? json_object_get_string(o)
+               : "";
+}
+
+/* False: this is not a lock as rbd prints it. */
+static bool add_holder(const char *id, json_object *lock, struct buf *clients)
+{
+    const char *client = text_of(lock, "address");
+
+    if (*id == '\0' || *client == '\0') {
+        return false;
+    }
+    if (strncmp(id, AUTO, strlen(AUTO)) == 0) {
+        buf_raw(clients, client, strlen(client) + 1);
+    }
+    return true;
+}
+
+bool rbd_lock_holders(const char *text, struct buf *clients)
+{
+    json_object *list = json_tokener_parse(text);
+    bool good = true;
+
+    if (json_object_is_type(list, json_type_array)) {
+        for (size_t i = 0; i < json_object_array_length(list); i++) {
+            json_object *lock = json_object_array_get_idx(list, i);
+
+            good = good && add_holder(text_of(lock, "id"), lock, clients);
+        }
+    } else if (json_object_is_type(list, json_type_object)) {
+        JSON_EACH(list, it)
+        {
+            good = good &&
+                   add_holder(json_object_iter_peek_name(&it), json_object_iter_peek_value(&it), clients);
+        }
+    } else {
+        good = text[strspn(text, " \n")] == '\0';
+    }
+    (void)json_object_put(list);
+    return good && !clients->failed;
+}
+
+static int break_lock(const struct domain_disk *k, const char *user, struct err *e)
+{
+    const char *image = k->source + strlen(RBD);
+    const char *const args[] = {"timeout", "-k1", ANSWER_S, "rbd",      "--id", user,
+                                "lock",    "ls",  image,    "--format", "json", NULL};
+    struct buf out = BUF_INIT, clients = BUF_INIT;
+    int rc = program_read(args, &out, e);
+
+    buf_u8(&out, 0);
+    if (rc == RC_OK && (out.failed || !rbd_lock_holders((const char *)out.data, &clients))) {
+        rc = err_set(e, RC_BAD_INPUT, "cannot parse the output of 'rbd lock ls %s --format json'", image);
+    }
+    for (size_t at = 0; rc == RC_OK && at < clients.len; at += strlen((const char *)clients.data + at) + 1) {
+        rc = block(user, (const char *)clients.data + at, e);
+    }
+    buf_fini(&clients);
+    buf_fini(&out);
+    return rc;
+}
+
+static void say_remedy(const char *user, int rc, struct err *e)
+{
+    static const char failed[] = "has failed: "; /* says who only watches the time */
+    const char *said = strstr(e->msg, failed);
+    char why[sizeof e->msg];
+
+    (void)snprintf(why, sizeof why, "%s", said != NULL ? said + strlen(failed) : e->msg);
+    if (rc == RC_NOT_FOUND) {
+        (void)err_set(e, rc, "it has no program 'rbd', or no 'ceph'");
+        err_hint(e, "apt install ceph-common");
+    } else {
+        (void)err_set(e, rc, "%s", why);
+        err_hint(e, "it needs /etc/ceph/ceph.client.%s.keyring, with a key for \"mon 'profile rbd'\"", user);
+    }
+}
+
+int rbd_locks_break(const struct domain *d, struct err *e)
+{
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
+        const struct domain_disk *k = &d->disks[i];
+        char user[128];
+
+        if (k->writable && !k->shareable && strncmp(k->source, RBD, strlen(RBD)) == 0) {
+            name_user(k, user);
+            rc = break_lock(k, has_key(user) ? user : "admin", e);
+            if (rc != RC_OK && rc != RC_BAD_INPUT) {
+                say_remedy(user, rc, e);
+            }
+        }
+    }
+    return rc;
+}

@@ -1,0 +1,506 @@
+/* start, stop, resume, reset. */
+#include <libvirt/virterror.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "disk/chain.h"
+#include "vm/clock.h"
+#include "vm/cpu.h"
+#include "common/rc.h"
+#include "disk/disk_keeper.h"
+#include "base/files.h"
+#include "vm/firmware.h"
+#include "vm/io_error.h"
+#include "base/ocf.h"
+#include "vm/snapshots.h"
+#include "disk/state.h"
+#include "vm/tpm.h"
+#include "vm/vm.h"
+
+#define RESEND_MS       5000 /* a guest that boots or is busy misses the first request */
+#define SIGTERM_WAIT_MS 2000 /* for QEMU to close its images in order */
+#define CONFIRM_MS      20
+#define RETRY_MS        200
+#define WRITES_MS       6000 /* a guest's file system writes at least every 5 s */
+
+/*
+ * S7: the VM runs again, so the file that it was restored from, or that was discarded, is spent, and so is
+ * what an interrupted save has left: it would only take up space, with all that the guest had in memory.
+ */
+static void spent(void)
+{
+    static const char *const ends[] = {"", ".meta", ".tmp", ".told"};
+    const char *file = ocf_get("state_file");
+    char path[PATH_MAX];
+
+    for (size_t i = 0; *file == '/' && i < sizeof ends / sizeof *ends; i++) {
+        if (snprintf(path, sizeof path, "%s%s", file, ends[i]) < (int)sizeof path) {
+            (void)unlink(path);
+        }
+    }
+}
+
+static int start_in(virConnectPtr conn)
+{
+    int found, rc = vm_refuse_other_starters(conn);
+    enum virt_state state;
+    virDomainPtr dom;
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    found = vm_find_before_launch(conn, &dom);
+    if (found < 0) {
+        return vm_fail("ask libvirt about it");
+    }
+    if (!found) {
+        tpm_end(vm.uuid); /* that of a start that was given up */
+    }
+    if (!found && qemu_find(vm.uuid) != 0) {
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "VM '%s': a QEMU process of it exists that libvirt does not know (S1); stop it first",
+                        vm.name);
+    }
+    if (!found) {
+        rc = vm_check_needs();
+        rc = rc == OCF_SUCCESS && (chain_name(&vm.domain) != RC_OK || io_error_pauses(&vm.domain) != RC_OK ||
+                                   (*ocf_get("cpu_model") != '\0' &&
+                                    cpu_set_model(&vm.domain, ocf_get("cpu_model")) != RC_OK))
+                 ? ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name)
+                 : rc;
+        rc = rc == OCF_SUCCESS ? vm_lock_disks() : rc;
+        rc = rc == OCF_SUCCESS ? firmware_begin(&vm.domain) : rc;
+        if (rc != OCF_SUCCESS) {
+            disk_keeper_end(vm.uuid);
+            return rc;
+        }
+        dom = virDomainCreateXML(conn, vm.domain.xml, 0);
+        if (!dom) {
+            rc = vm_fail_start("start it");
+            tpm_end(vm.uuid);
+            disk_keeper_end(vm.uuid);
+            return rc;
+        }
+        firmware_began();
+        virt_mark(dom);
+    }
+    if (bounded_cancelled()) {
+        /* Nobody waits for it any more: what comes this late, after a hang of libvirtd, may have been decided
+         * otherwise. */
+        (void)virDomainDestroy(dom);
+        (void)virDomainFree(dom);
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': the start was cancelled and undone", vm.name);
+    }
+    state = virt_state(dom);
+    (void)virDomainFree(dom);
+    ocf_say("state: %s", virt_state_word(state));
+    if (state != VIRT_RUNNING) {
+        /* C5, S7: a paused half or a restored state is resumed by its own decision, never by a start. */
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "VM '%s' is %s on this host, not running; resume it or stop it first", vm.name,
+                        virt_state_word(state));
+    }
+    spent();
+    return OCF_SUCCESS;
+}
+
+static int do_start(void)
+{
+    virConnectPtr conn;
+    int rc = vm_open_first(&conn);
+
+    if (rc == OCF_SUCCESS) {
+        rc = start_in(conn);
+        (void)virConnectClose(conn);
+    }
+    return rc;
+}
+
+int run_start(void)
+{
+    struct err e = ERR_INIT;
+    int rc = vm_configure();
+
+    if (rc == OCF_SUCCESS && domain_safe(&vm.domain, &e) != RC_OK) {
+        rc = ocf_fail_err(OCF_ERR_CONFIGURED, &e);
+    }
+    return rc == OCF_SUCCESS ? vm_change(do_start, NULL) : rc;
+}
+
+/* What ending a QEMU by force may take: libvirt gives it 10 s, then 5 s more after SIGKILL. Of a short time
+ * the guest has most (S2); by half of this QEMU gets its signals from us, should libvirt not be done. */
+static long force_ms(void)
+{
+    long ms = ocf_timeout_ms() / 6;
+
+    return ms > 20000 ? 20000 : ms;
+}
+
+/* How long the guest has to shut down by itself. */
+static long grace_ms(void)
+{
+    long left = ocf_left_ms() - force_ms(), wish = ocf_int("grace_ms");
+
+    left = left > 0 ? left : 0;
+    return wish && wish < left ? wish : left;
+}
+
+/*
+ * Ends QEMU without libvirt: it is down, hangs, or does not know this QEMU. The pid that is still there, 0,
+ * or a negative code when /proc does not tell. Not in a child that was cancelled: libvirt may have kept it
+ * for a minute, and the quorum is back (S2).
+ */
+static int end_by_signal(void)
+{
+    long left = ocf_left_ms() / 2;
+    int pid = qemu_find(vm.uuid);
+
+    if (pid <= 0 || bounded_cancelled()) {
+        return pid;
+    }
+    ocf_say("note: libvirt cannot end it; QEMU process %d gets SIGTERM, then SIGKILL", pid);
+    qemu_signal(vm.uuid, SIGTERM);
+    pid = qemu_wait_end(vm.uuid, left < SIGTERM_WAIT_MS ? left : SIGTERM_WAIT_MS);
+    if (pid > 0) {
+        qemu_signal(vm.uuid, SIGKILL);
+        pid = qemu_wait_end(vm.uuid, ocf_left_ms() / 2);
+    }
+    return pid;
+}
+
+/* pid: what end_by_signal() returned, but 0. */
+static int fail_undead(int pid)
+{
+    if (pid < 0) {
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "VM '%s': not known whether a QEMU process of it is left: " QEMU_BLIND
+                        "; if one does, only fencing this host ends it",
+                        vm.name);
+    }
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "VM '%s': QEMU process %d cannot be ended (C4); does it hang on its storage? "
+                    "If the process stays, only fencing this host ends it",
+                    vm.name, pid);
+}
+
+/* A libvirtd that hangs must not keep the VM alive (S2). That nothing of it comes back only libvirtd can say.
+ */
+static int end_without_libvirt(void)
+{
+    int pid = end_by_signal();
+
+    return pid ? fail_undead(pid) : OCF_SUCCESS;
+}
+
+/*
+ * Asks the guest to shut down, again and again, until QEMU has ended or the grace is over. True when it has
+ * ended. By turns its agent, where it has one, and its power button: an agent may promise it, and nothing
+ * follows.
+ */
+static bool shut_down(virDomainPtr dom, long until)
+{
+    static const unsigned ways[] = {VIR_DOMAIN_SHUTDOWN_DEFAULT, VIR_DOMAIN_SHUTDOWN_ACPI_POWER_BTN};
+    unsigned asked = 0;
+
+    for (long left = until - ocf_now_ms(); left > 0; left = until - ocf_now_ms()) {
+        if (virt_is_held(dom) && !bounded_cancelled()) {
+            ocf_sleep_ms(RETRY_MS); /* somebody takes a snapshot: it hears us a moment later */
+            continue;
+        }
+        if (bounded_cancelled() || virt_state(dom) != VIRT_RUNNING) {
+            break; /* a paused guest hears nothing, and must not be resumed for it (S7) */
+        }
+        vm_note();
+        (void)virDomainShutdownFlags(dom, ways[asked++ % 2]); /* a refusal now (a job in the way) may pass */
+        if (qemu_wait_end(vm.uuid, left < RESEND_MS ? left : RESEND_MS) == 0) {
+            return true;
+        }
+    }
+    return qemu_wait_end(vm.uuid, 0) == 0;
+}
+
+/* libvirt's word and /proc: both must say that the VM is gone (C3, C4). 1 gone, 0 not, negative: libvirt is
+ * silent. */
+static int gone(virConnectPtr conn)
+{
+    virDomainPtr dom;
+    int found = virt_find(conn, vm.uuid, &dom);
+
+    if (found > 0) {
+        (void)virDomainFree(dom);
+    }
+    return found < 0 ? found : found == 0 && qemu_find(vm.uuid) == 0;
+}
+
+static char *last_xml; /* of the VM that is being stopped; owned */
+
+/* One try through libvirt. OCF_SUCCESS: it is gone; OCF_NOT_RUNNING: it is not, or libvirt went away: try
+ * again. */
+static int stop_in(virConnectPtr conn, long until)
+{
+    virDomainPtr dom;
+    int found = virt_find(conn, vm.uuid, &dom);
+
+    if (found > 0) {
+        last_xml = last_xml ? last_xml : virDomainGetXMLDesc(dom, 0);
+        vm_tell_last_changes(dom);
+        if (!ocf_bool("force")) {
+            snapshots_keep_last(dom);
+        }
+        if (!shut_down(dom, until) && !bounded_cancelled() && virDomainDestroy(dom) < 0) {
+            ocf_say("note: libvirt could not destroy it: %s", virt_why());
+        }
+        (void)virDomainFree(dom);
+    }
+    if (found == 0 || ocf_now_ms() >= until) {
+        (void)end_by_signal();
+    }
+    for (long end = ocf_now_ms() + RETRY_MS; ocf_now_ms() < end; ocf_sleep_ms(CONFIRM_MS)) {
+        if (gone(conn) != 0) {
+            break;
+        }
+    }
+    return gone(conn) == 1 ? OCF_SUCCESS : OCF_NOT_RUNNING;
+}
+
+static int fail_stop(const char *libvirt)
+{
+    int pid = qemu_find(vm.uuid);
+
+    if (bounded_cancelled()) {
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': the stop was cancelled; it may still run", vm.name);
+    }
+    if (pid != 0) {
+        return fail_undead(pid);
+    }
+    return ocf_fail(
+        OCF_ERR_GENERIC,
+        "VM '%s': no QEMU process of it is left, but libvirtd does not say that it is gone (C3): %s; look at "
+        "libvirtd, or restart it, then stop the VM again",
+        vm.name, libvirt);
+}
+
+static int do_stop(void)
+{
+    long until = ocf_now_ms() + (ocf_bool("force") ? 0 : grace_ms());
+    struct err e = ERR_INIT;
+    int rc = OCF_NOT_RUNNING;
+
+    while (rc != OCF_SUCCESS && ocf_left_ms() > 0 && !bounded_cancelled()) {
+        virConnectPtr conn;
+
+        (void)err_set(&e, RC_FAILED, "it still lists the VM");
+        if (virt_open(ocf_get("hypervisor"), false, &conn, &e) == RC_OK) {
+            rc = stop_in(conn, until);
+            (void)virConnectClose(conn);
+        } else if (ocf_now_ms() >= until) {
+            (void)end_by_signal();
+        }
+        if (rc != OCF_SUCCESS) {
+            ocf_sleep_ms(RETRY_MS); /* libvirtd may be restarting */
+        }
+    }
+    if (rc == OCF_SUCCESS) {
+        firmware_ended(last_xml);
+    }
+    free(last_xml);
+    last_xml = NULL;
+    return rc == OCF_SUCCESS ? rc : fail_stop(e.msg);
+}
+
+int run_stop(void)
+{
+    /* S2: neither must an agent that hangs, such as a migration towards a host that was cut off. */
+    struct bounded_last last = {end_without_libvirt, 0, ocf_bool("force")};
+    long soon = ocf_timeout_ms() / 2 < 5000 ? ocf_timeout_ms() / 2 : 5000;
+    int rc = vm_identify();
+
+    /* A libvirtd that hangs must not keep the VM alive (S2): QEMU is ended without it, and the stop still
+     * fails. */
+    last.ms = ocf_bool("force") ? ocf_left_ms() - soon : force_ms() / 2;
+    return rc == OCF_SUCCESS ? vm_change(do_stop, &last) : rc;
+}
+
+int vm_with_domain(int (*fn)(virDomainPtr))
+{
+    virConnectPtr conn;
+    virDomainPtr dom;
+    int rc = vm_open(&conn), found;
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    found = virt_find(conn, vm.uuid, &dom);
+    if (found > 0) {
+        rc = fn(dom);
+        (void)virDomainFree(dom);
+    } else if (found == 0) {
+        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot %s it: it does not run on this host", vm.name,
+                      ocf_action());
+    } else {
+        rc = vm_fail("ask libvirt about it");
+    }
+    (void)virConnectClose(conn);
+    return rc;
+}
+
+/* It was paused by an I/O error: only its next writes show whether there is room again. */
+static int watch_writes(virDomainPtr dom)
+{
+    for (long until = ocf_now_ms() + WRITES_MS; ocf_now_ms() < until && !bounded_cancelled();
+         ocf_sleep_ms(CONFIRM_MS)) {
+        if (virt_has_io_error(dom)) {
+            ocf_say("conflict: io-error");
+            if (io_error_is_stale(dom, qemu_find(vm.uuid))) {
+                ocf_say("dead: files");
+                return ocf_fail(OCF_ERR_GENERIC,
+                                "cannot resume VM '%s': its open disk files return I/O errors although the "
+                                "storage works and has free space, as after lost NFS locks",
+                                vm.name);
+            }
+            return ocf_fail(OCF_ERR_GENERIC,
+                            "VM '%s': QEMU has paused it again: a disk cannot be written (I/O error); is its "
+                            "volume full?",
+                            vm.name);
+        }
+    }
+    return OCF_SUCCESS;
+}
+
+/* H1: a VM that comes from another site with its memory goes on; the history says how long it stood still. */
+static void say_moved(void)
+{
+    const char *file = ocf_get("state_file");
+    struct buf b = BUF_INIT;
+    struct timespec now;
+    struct state st;
+    char path[PATH_MAX];
+
+    state_init(&st);
+    (void)snprintf(path, sizeof path, "%.4000s.meta", file);
+    if (*file != '\0' && files_read(path, STATE_META_MAX, &b, NULL) == RC_OK &&
+        state_parse((const char *)b.data, b.len, &st, NULL) == RC_OK && st.moved_ms != 0) {
+        (void)clock_gettime(CLOCK_REALTIME, &now);
+        (void)ocf_fail(OCF_SUCCESS, "it has come from another site, and stood still for %.1f s",
+                       (double)((int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 - st.moved_ms) / 1000);
+    }
+    state_fini(&st);
+    buf_fini(&b);
+}
+
+static int resume(virDomainPtr dom)
+{
+    bool io_error = virt_has_io_error(dom);
+    enum virt_state state = virt_state(dom);
+
+    if (ocf_bool("stay_paused") && state == VIRT_PAUSED) {
+        spent();
+        ocf_say("state: %s", virt_state_word(state));
+        return OCF_SUCCESS;
+    }
+    if (state ==
+        VIRT_CRASHED) { /* its guest panicked, and <on_crash> is preserve: nothing but a new boot helps */
+        if (virDomainReset(dom, 0) < 0) {
+            return vm_fail("reset it after its guest's crash");
+        }
+        ocf_say("note: its guest had crashed, and boots anew");
+        state = VIRT_PAUSED;
+    }
+    /* C5: an incoming half is resumed by its migration alone. */
+    if (state != VIRT_PAUSED && state != VIRT_RUNNING) {
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot resume it: it is %s, not paused", vm.name,
+                        virt_state_word(state));
+    }
+    if (state == VIRT_PAUSED) {
+        bool halted = virt_is_halted(dom);
+
+        vm_take_images(dom);
+        if (virDomainResume(dom) < 0) {
+            return vm_fail_start("resume it"); /* it may take its image locks only now */
+        }
+        if (vm_check_exclusive(dom) != OCF_SUCCESS) {
+            (void)virDomainSuspend(dom);
+            return OCF_ERR_GENERIC;
+        }
+        if (halted) { /* else the next one who suspends it by hand is not heeded */
+            (void)virt_note_halt(dom, false);
+        }
+    }
+    if (*ocf_get("state_file") != '\0') {
+        clock_set(dom);
+    }
+    say_moved();
+    spent();
+    if (io_error && watch_writes(dom) != OCF_SUCCESS) {
+        return OCF_ERR_GENERIC;
+    }
+    ocf_say("state: %s", virt_state_word(virt_state(dom)));
+    return OCF_SUCCESS;
+}
+
+static int do_resume(void)
+{
+    return vm_with_domain(resume);
+}
+
+int run_resume(void)
+{
+    int rc = vm_identify();
+
+    return rc == OCF_SUCCESS ? vm_change(do_resume, NULL) : rc;
+}
+
+/* W5: the note comes first, for a VM that stands paused without it stays so. */
+static int halt(virDomainPtr dom)
+{
+    enum virt_state state = virt_state(dom);
+
+    if (state == VIRT_RUNNING) {
+        if (!virt_note_halt(dom, true)) {
+            return vm_fail("note that it is paused");
+        }
+        if (bounded_cancelled() || virDomainSuspend(dom) < 0) {
+            (void)virt_note_halt(dom, false);
+            return vm_fail("pause it");
+        }
+        state = virt_state(dom);
+    }
+    ocf_say("state: %s", virt_state_word(state));
+    return state == VIRT_PAUSED ? OCF_SUCCESS
+                                : ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot pause it: it is %s", vm.name,
+                                           virt_state_word(state));
+}
+
+static int do_pause(void)
+{
+    return vm_with_domain(halt);
+}
+
+int run_pause(void)
+{
+    int rc = vm_identify();
+
+    return rc == OCF_SUCCESS ? vm_change(do_pause, NULL) : rc;
+}
+
+static int reset(virDomainPtr dom)
+{
+    return virDomainReset(dom, 0) < 0 ? vm_fail("reset it") : OCF_SUCCESS;
+}
+
+static int do_reset(void)
+{
+    return vm_with_domain(reset);
+}
+
+int run_reset(void)
+{
+    int rc = vm_identify();
+
+    return rc == OCF_SUCCESS ? vm_change(do_reset, NULL) : rc;
+}

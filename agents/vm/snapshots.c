@@ -1,0 +1,513 @@
+#include "vm/snapshots.h"
+
+#include <errno.h>
+#include <libvirt/virterror.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/rc.h"
+#include "base/bounded.h"
+#include "domain/firmware.h"
+#include "base/files.h"
+#include "vm/kept.h"
+#include "base/lock.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "vm/vm.h"
+
+#define TAKE_MS 5000 /* somebody who makes both agree needs less */
+#define LAST_MS 3000
+
+/* ---- what libvirt knows ---- */
+
+/* How many it knows; -1: it cannot say. */
+static int count(virDomainPtr dom)
+{
+    int snapshots = virDomainListAllSnapshots(dom, NULL, 0);
+    int checkpoints = snapshots < 0 ? -1 : virDomainListAllCheckpoints(dom, NULL, 0);
+
+    return checkpoints < 0 ? -1 : snapshots + checkpoints;
+}
+
+/* While one is being made, libvirt may not know its name yet. */
+static int no_answer(virDomainPtr dom, struct err *e)
+{
+    (void)err_set(e, RC_FAILED, "libvirt does not tell its snapshots: %s", virt_why());
+    return virt_is_held(dom) ? RC_BUSY : RC_FAILED;
+}
+
+static int add(struct kept *k, enum kept_kind kind, const char *name, char *xml, bool current, struct err *e)
+{
+    struct kept_item *item = kept_add(k, kind, name, xml);
+    int rc = item ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
+
+    if (item) {
+        item->current = current;
+    }
+    free(xml);
+    return rc;
+}
+
+static int read_snapshots(virDomainPtr dom, struct kept *k, struct err *e)
+{
+    virDomainSnapshotPtr *list = NULL;
+    int n = virDomainListAllSnapshots(dom, &list, VIR_DOMAIN_SNAPSHOT_LIST_TOPOLOGICAL);
+    int rc = n < 0 ? no_answer(dom, e) : RC_OK;
+
+    for (int i = 0; i < n; i++) {
+        char *xml = rc == RC_OK ? virDomainSnapshotGetXMLDesc(list[i], VIR_DOMAIN_SNAPSHOT_XML_SECURE) : NULL;
+
+        if (xml) {
+            rc = add(k, KEPT_SNAPSHOT, virDomainSnapshotGetName(list[i]), xml,
+                     virDomainSnapshotIsCurrent(list[i], 0) == 1, e);
+        } else if (rc == RC_OK) {
+            rc = no_answer(dom, e);
+        }
+        (void)virDomainSnapshotFree(list[i]);
+    }
+    free(list);
+    return rc;
+}
+
+static int read_checkpoints(virDomainPtr dom, struct kept *k, struct err *e)
+{
+    virDomainCheckpointPtr *list = NULL;
+    int n = virDomainListAllCheckpoints(dom, &list, VIR_DOMAIN_CHECKPOINT_LIST_TOPOLOGICAL);
+    int rc = n < 0 ? no_answer(dom, e) : RC_OK;
+
+    for (int i = 0; i < n; i++) {
+        char *xml =
+            rc == RC_OK ? virDomainCheckpointGetXMLDesc(list[i], VIR_DOMAIN_CHECKPOINT_XML_SECURE) : NULL;
+
+        if (xml) {
+            rc = add(k, KEPT_CHECKPOINT, virDomainCheckpointGetName(list[i]), xml, false, e);
+        } else if (rc == RC_OK) {
+            rc = no_answer(dom, e);
+        }
+        (void)virDomainCheckpointFree(list[i]);
+    }
+    free(list);
+    return rc;
+}
+
+static int read_libvirt(virDomainPtr dom, struct kept *k, struct err *e)
+{
+    int rc;
+
+    kept_init(k);
+    rc = read_snapshots(dom, k, e);
+    rc = rc == RC_OK ? read_checkpoints(dom, k, e) : rc;
+    if (rc != RC_OK) {
+        kept_fini(k);
+    }
+    return rc;
+}
+
+/* ---- one VM's two sides ---- */
+
+struct sides {
+    virDomainPtr dom;
+    char path[PATH_MAX]; /* the file */
+    char life[64];       /* the QEMU process that runs now */
+    int lock;            /* held while the two are made to agree */
+    struct buf text;     /* the file as it is */
+    struct kept file, libvirt;
+};
+
+static void lock_name(char out[QEMU_UUID_SIZE + 16])
+{
+    (void)snprintf(out, QEMU_UUID_SIZE + 16, "%s.snapshots", vm.uuid);
+}
+
+/* Since this QEMU process has begun, libvirt has got back what the file has. */
+static bool is_given_back(const struct sides *s)
+{
+    char name[QEMU_UUID_SIZE + 16], note[128];
+    time_t when;
+
+    lock_name(name);
+    return lock_last(ocf_get("lock_dir"), name, note, sizeof note, &when) && strstr(note, s->life) != NULL;
+}
+
+static int take_lock(struct sides *s, long ms, struct err *e)
+{
+    char name[QEMU_UUID_SIZE + 16];
+
+    lock_name(name);
+    s->lock = lock_take(ocf_get("lock_dir"), name, ms, e);
+    return s->lock < 0 ? s->lock : RC_OK;
+}
+
+/* The VM's files have been copied: its snapshots name the copies from now on. */
+static int take_moved(struct sides *s, const struct domain *d, struct err *e)
+{
+    int rc = take_lock(s, TAKE_MS, e);
+
+    if (rc == RC_OK) {
+        rc = snapshots_take_moved(s->path, d, e);
+        (void)close(s->lock);
+    }
+    s->lock = -1;
+    return rc;
+}
+
+static int find_file(struct sides *s, struct err *e)
+{
+    struct domain d = {.n_disks = 0};
+    const struct domain *def = vm.domain.n_disks ? &vm.domain : &d;
+    int rc = def == &d ? vm_definition(&d, e) : RC_OK;
+    char folder[FIRMWARE_PATH_SIZE];
+
+    if (rc == RC_OK && !firmware_new_folder(def, def->name, def->uuid, ocf_get("volume_dir"), folder)) {
+        rc = err_set(e, RC_NOT_FOUND, "none of its disks is on a volume of the cluster");
+    }
+    if (rc == RC_OK) {
+        (void)snprintf(s->path, sizeof s->path, "%s/snapshots", folder);
+    }
+    if (rc == RC_OK && snapshots_have_moved(s->path, def)) {
+        rc = take_moved(s, def, e);
+    }
+    domain_fini(&d);
+    return rc;
+}
+
+static int begin(struct sides *s, virDomainPtr dom, struct err *e)
+{
+    int rc;
+
+    memset(s, 0, sizeof *s);
+    s->dom = dom;
+    s->lock = -1;
+    (void)snprintf(s->life, sizeof s->life, "domain %u, QEMU %d;", virDomainGetID(dom), qemu_find(vm.uuid));
+    rc = find_file(s, e);
+    return rc == RC_NOT_FOUND && count(dom) == 0 ? RC_OK : rc; /* without any it needs no place for them */
+}
+
+static void end(struct sides *s)
+{
+    if (s->lock >= 0) {
+        (void)close(s->lock);
+    }
+    buf_fini(&s->text);
+    kept_fini(&s->file);
+    kept_fini(&s->libvirt);
+}
+
+/* Neither side has any: the case of most VMs. */
+static bool is_nothing(const struct sides *s)
+{
+    return access(s->path, F_OK) < 0 && errno == ENOENT && count(s->dom) == 0;
+}
+
+/* A damaged one is put aside: what libvirt has now counts. */
+static int read_file(struct sides *s, struct err *e)
+{
+    char aside[PATH_MAX + 8];
+    int rc = files_read(s->path, KEPT_FILE_MAX, &s->text, e);
+
+    if (rc != RC_OK) {
+        return rc == RC_NOT_FOUND ? RC_OK : rc;
+    }
+    rc = kept_parse(s->text.data, s->text.len, &s->file, e);
+    if (rc == RC_CORRUPT) {
+        (void)snprintf(aside, sizeof aside, "%s.damaged", s->path);
+        ocf_say("event: the descriptions of its snapshots in '%s' cannot be read (%s); they are in '%s' now",
+                s->path, e->msg, aside);
+        buf_reset(&s->text);
+        rc = rename(s->path, aside) < 0 ? err_set(e, RC_IO, "'%s': %s", s->path, strerror(errno)) : RC_OK;
+    }
+    return rc;
+}
+
+/* The file becomes what libvirt has, and what that has refused. */
+static int write_file(struct sides *s, struct err *e)
+{
+    char folder[PATH_MAX];
+    struct buf b = BUF_INIT;
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < s->file.n && rc == RC_OK; i++) {
+        const struct kept_item *old = &s->file.item[i];
+
+        if (old->refused && !kept_find(&s->libvirt, old->kind, old->name)) {
+            struct kept_item *item = kept_add(&s->libvirt, old->kind, old->name, old->xml);
+
+            rc = item ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
+            if (item) {
+                item->refused = true;
+                item->current = old->current;
+            }
+        }
+    }
+    kept_format(&s->libvirt, &b);
+    rc = rc == RC_OK && b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
+    if (rc == RC_OK && s->libvirt.n == 0) {
+        rc = unlink(s->path) < 0 && errno != ENOENT ? err_set(e, RC_IO, "'%s': %s", s->path, strerror(errno))
+                                                    : files_sync_folder(s->path, e);
+    } else if (rc == RC_OK && (b.len != s->text.len || memcmp(b.data, s->text.data, b.len) != 0)) {
+        (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(s->path, '/') - s->path), s->path);
+        rc = files_mkdirs(folder, 0700, e);
+        rc = rc == RC_OK ? files_replace(s->path, b.data, b.len, 0600, e) : rc;
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+/* ---- giving back ---- */
+
+static bool give_snapshot(const struct sides *s, const struct kept_item *item)
+{
+    bool current = item->current && virDomainHasCurrentSnapshot(s->dom, 0) == 0;
+    virDomainSnapshotPtr snapshot = virDomainSnapshotCreateXML(
+        s->dom, item->xml,
+        VIR_DOMAIN_SNAPSHOT_CREATE_REDEFINE | (current ? VIR_DOMAIN_SNAPSHOT_CREATE_CURRENT : 0));
+
+    if (snapshot) {
+        (void)virDomainSnapshotFree(snapshot);
+    }
+    return snapshot != NULL;
+}
+
+static bool give_checkpoint(const struct sides *s, const struct kept_item *item)
+{
+    virDomainCheckpointPtr checkpoint = virDomainCheckpointCreateXML(
+        s->dom, item->xml,
+        VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE | VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE_VALIDATE);
+
+    if (checkpoint) {
+        (void)virDomainCheckpointFree(checkpoint);
+    }
+    return checkpoint != NULL;
+}
+
+/* What is left of its bitmaps would be in the way of a new one of that name, and of every revert. */
+static void clear_checkpoint(const struct sides *s, const struct kept_item *item)
+{
+    virDomainCheckpointPtr checkpoint =
+        virDomainCheckpointCreateXML(s->dom, item->xml, VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE);
+
+    if (checkpoint) {
+        if (virDomainCheckpointDelete(checkpoint, 0) < 0) {
+            ocf_say("note: what is left of checkpoint '%s' stays in its images: %s", item->name, virt_why());
+            (void)virDomainCheckpointDelete(checkpoint, VIR_DOMAIN_CHECKPOINT_DELETE_METADATA_ONLY);
+        }
+        (void)virDomainCheckpointFree(checkpoint);
+    }
+}
+
+/*
+ * A checkpoint without its bitmap is worth nothing: whoever made it needs a full backup next. A snapshot's
+ * data are there all the same, so its description is kept for a libvirt that takes it.
+ */
+static void give(struct sides *s)
+{
+    for (size_t i = 0; i < s->file.n; i++) {
+        struct kept_item *item = &s->file.item[i];
+
+        item->refused = false;
+        if (kept_find(&s->libvirt, item->kind, item->name)) {
+            continue;
+        }
+        if (item->kind == KEPT_SNAPSHOT && !give_snapshot(s, item)) {
+            item->refused = true;
+            ocf_say("event: libvirt does not take back its snapshot '%.80s': %.200s; it stays in the images, "
+                    "and is tried again at the next start",
+                    item->name, virt_why());
+        } else if (item->kind == KEPT_CHECKPOINT && !give_checkpoint(s, item)) {
+            ocf_say("event: its checkpoint '%.80s' is dropped, the next backup has to be a full one: %.200s",
+                    item->name, virt_why());
+            clear_checkpoint(s, item);
+        }
+    }
+}
+
+/* Under the lock. */
+static int agree(struct sides *s, struct err *e)
+{
+    bool known = is_given_back(s);
+    int rc = read_file(s, e);
+
+    rc = rc == RC_OK ? read_libvirt(s->dom, &s->libvirt, e) : rc;
+    if (rc == RC_OK && !known && s->file.n > 0) {
+        give(s);
+        kept_fini(&s->libvirt);
+        rc = read_libvirt(s->dom, &s->libvirt, e);
+    }
+    rc = rc == RC_OK ? write_file(s, e) : rc;
+    if (rc == RC_OK && !known) {
+        lock_note(s->lock, s->life);
+    }
+    return rc;
+}
+
+int snapshots_follow(virDomainPtr dom, struct err *e)
+{
+    struct sides s;
+    int rc = begin(&s, dom, e);
+
+    if (rc == RC_OK && !is_nothing(&s)) {
+        rc = take_lock(&s, 0, e);
+        rc = rc == RC_OK ? agree(&s, e) : rc;
+    }
+    end(&s);
+    return rc == RC_NOT_FOUND ? RC_OK : rc;
+}
+
+void snapshots_tell(virDomainPtr dom)
+{
+    struct err e = ERR_INIT;
+
+    int rc = snapshots_follow(dom, &e);
+
+    if (rc != RC_OK && rc != RC_BUSY) {
+        ocf_say("note: its snapshots are not kept yet, and would be unknown elsewhere: %s", e.msg);
+    }
+    if (rc != RC_OK) {
+        ocf_say("again: %s", e.msg);
+    }
+}
+
+/* Without a look at the volume, which may hang. What a VM that has just begun has not got back yet, is in the
+ * file. */
+static bool may_have_changed(const struct sides *s)
+{
+    return is_given_back(s) || count(s->dom) != 0;
+}
+
+int snapshots_keep(virDomainPtr dom, struct err *e)
+{
+    struct sides s;
+    int rc = begin(&s, dom, e);
+
+    if (rc == RC_OK && may_have_changed(&s)) {
+        rc = take_lock(&s, TAKE_MS, e);
+        rc = rc == RC_OK ? agree(&s, e) : rc;
+    }
+    end(&s);
+    return rc;
+}
+
+int snapshots_move(virDomainPtr dom, const char *folder, struct err *e)
+{
+    char path[PATH_MAX];
+    struct buf b = BUF_INIT;
+    struct sides s;
+    int rc = snapshots_keep(dom, e);
+
+    if (rc != RC_OK) {
+        return rc == RC_NOT_FOUND ? RC_OK : rc; /* it has none */
+    }
+    rc = begin(&s, dom, e);
+    if (rc == RC_OK && s.path[0] != '\0' && (rc = files_read(s.path, KEPT_FILE_MAX, &b, e)) == RC_OK) {
+        (void)snprintf(path, sizeof path, "%s/snapshots", folder);
+        rc = files_mkdirs(folder, 0711, e);
+        rc = rc == RC_OK ? files_replace(path, b.data, b.len, 0600, e) : rc;
+    }
+    end(&s);
+    buf_fini(&b);
+    return rc == RC_NOT_FOUND ? RC_OK : rc;
+}
+
+static int keep_last(void)
+{
+    struct err e = ERR_INIT;
+    virConnectPtr conn;
+    virDomainPtr dom;
+    int rc = vm_open(&conn);
+
+    if (rc == OCF_SUCCESS && virt_find(conn, vm.uuid, &dom) > 0) {
+        rc = snapshots_keep(dom, &e) == RC_OK ? OCF_SUCCESS : OCF_ERR_GENERIC;
+        (void)virDomainFree(dom);
+        (void)virConnectClose(conn);
+    }
+    return rc;
+}
+
+void snapshots_keep_last(virDomainPtr dom)
+{
+    static bool tried;
+    struct err e = ERR_INIT;
+    struct buf said = BUF_INIT;
+    struct sides s;
+
+    if (!tried && begin(&s, dom, &e) == RC_OK && may_have_changed(&s) &&
+        bounded_ask(keep_last, LAST_MS, &said) != OCF_SUCCESS) {
+        ocf_say(
+            "note: if it got a snapshot in its last moment, libvirt does not know that at its next start");
+    }
+    tried = true;
+    buf_fini(&said);
+}
+
+/* ---- live migration ---- */
+
+/* Held to the end of this process: nobody gives back what is to be away. */
+static struct sides moving = {.lock = -1};
+static bool taken;
+
+/* Children first, so that libvirt need not write them anew. */
+static int forget_snapshots(virDomainPtr dom)
+{
+    virDomainSnapshotPtr *list = NULL;
+    int n = virDomainListAllSnapshots(dom, &list, VIR_DOMAIN_SNAPSHOT_LIST_TOPOLOGICAL), rc = n < 0 ? -1 : 0;
+
+    for (int i = n - 1; i >= 0; i--) {
+        rc = rc == 0 ? virDomainSnapshotDelete(list[i], VIR_DOMAIN_SNAPSHOT_DELETE_METADATA_ONLY) : rc;
+        (void)virDomainSnapshotFree(list[i]);
+    }
+    free(list);
+    return rc;
+}
+
+static int forget_checkpoints(virDomainPtr dom)
+{
+    virDomainCheckpointPtr *list = NULL;
+    int n = virDomainListAllCheckpoints(dom, &list, VIR_DOMAIN_CHECKPOINT_LIST_TOPOLOGICAL);
+    int rc = n < 0 ? -1 : 0;
+
+    for (int i = n - 1; i >= 0; i--) {
+        rc = rc == 0 ? virDomainCheckpointDelete(list[i], VIR_DOMAIN_CHECKPOINT_DELETE_METADATA_ONLY) : rc;
+        (void)virDomainCheckpointFree(list[i]);
+    }
+    free(list);
+    return rc;
+}
+
+int snapshots_take(virDomainPtr dom, struct err *e)
+{
+    int rc = begin(&moving, dom, e);
+
+    rc = rc == RC_OK ? take_lock(&moving, TAKE_MS, e) : rc;
+    if (rc == RC_OK && may_have_changed(&moving)) {
+        rc = agree(&moving, e);
+        taken = rc == RC_OK;
+        if (taken) {
+            lock_note(moving.lock, "they are in the file"); /* wherever it runs next, here included */
+        }
+        if (taken && (forget_snapshots(dom) < 0 || forget_checkpoints(dom) < 0)) {
+            rc = err_set(e, RC_FAILED, "libvirt does not let go of its snapshots: %s", virt_why());
+            snapshots_return(dom);
+        }
+    }
+    return rc == RC_NOT_FOUND && count(dom) == 0 ? RC_OK : rc;
+}
+
+void snapshots_return(virDomainPtr dom)
+{
+    struct err e = ERR_INIT;
+
+    moving.dom = dom;
+    if (taken) {
+        kept_fini(&moving.file);
+        kept_fini(&moving.libvirt);
+        if (agree(&moving, &e) != RC_OK) {
+            ocf_say("note: its snapshots are not given back yet: %s", e.msg);
+        }
+    }
+    end(&moving);
+    moving.lock = -1;
+    taken = false;
+}

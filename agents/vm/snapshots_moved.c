@@ -1,0 +1,176 @@
+/* snapshots_moved.c - libvirt's descriptions of a VM's snapshots name its files: those of copied files have a
+ * file of their own, which counts once the VM's definition names a copy. */
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/rc.h"
+#include "domain/firmware.h"
+#include "domain/rename.h"
+#include "base/files.h"
+#include "vm/kept.h"
+#include "base/ocf.h"
+#include "vm/snapshots.h"
+#include "vm/vm.h"
+#include "volume/volume.h"
+
+/* Whether the definition names a disk's image. */
+static bool names(const struct domain *d, const char *path, size_t len)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (strlen(d->disks[i].source) == len && memcmp(d->disks[i].source, path, len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void moved_path(const char *path, char out[PATH_MAX])
+{
+    (void)snprintf(out, PATH_MAX, "%.4000s.moved", path);
+}
+
+/* Its first line is the copy; the rest is as in kept.h. *rest: where that begins; NULL: there is no such
+ * file, or it does not count. */
+static int read_moved(const char *path, const struct domain *d, struct buf *b, const char **rest,
+                      struct err *e)
+{
+    char moved[PATH_MAX];
+    const char *end;
+    int rc;
+
+    moved_path(path, moved);
+    *rest = NULL;
+    rc = access(moved, F_OK) == 0 ? files_read(moved, KEPT_FILE_MAX, b, e) : RC_NOT_FOUND;
+    if (rc == RC_OK && (end = memchr(b->data, '\n', b->len)) != NULL &&
+        names(d, (const char *)b->data, (size_t)(end - (const char *)b->data))) {
+        *rest = end + 1;
+    }
+    return rc == RC_NOT_FOUND ? RC_OK : rc;
+}
+
+bool snapshots_have_moved(const char *path, const struct domain *d)
+{
+    struct buf b = BUF_INIT;
+    const char *rest;
+    bool have = read_moved(path, d, &b, &rest, NULL) == RC_OK && rest != NULL;
+
+    buf_fini(&b);
+    return have;
+}
+
+int snapshots_take_moved(const char *path, const struct domain *d, struct err *e)
+{
+    char moved[PATH_MAX];
+    struct buf b = BUF_INIT;
+    const char *rest;
+    int rc = read_moved(path, d, &b, &rest, e);
+
+    if (rc == RC_OK && rest != NULL) {
+        moved_path(path, moved);
+        rc = files_replace(path, rest, b.len - (size_t)(rest - (const char *)b.data), 0600, e);
+        if (rc == RC_OK && unlink(moved) < 0) {
+            rc = err_set(e, RC_IO, "cannot remove '%s': %s", moved, strerror(errno));
+        }
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+/* ---- copying ---- */
+
+/* What the file of the VM's snapshots has, wherever it stands. */
+static int read_kept(const char *path, const struct domain *d, struct kept *k, struct err *e)
+{
+    struct buf b = BUF_INIT;
+    const char *rest;
+    int rc = read_moved(path, d, &b, &rest, e);
+
+    kept_init(k);
+    if (rc == RC_OK && rest != NULL) {
+        rc = kept_parse(rest, b.len - (size_t)(rest - (const char *)b.data), k, e);
+    } else if (rc == RC_OK && access(path, F_OK) == 0) {
+        rc = files_read(path, KEPT_FILE_MAX, &b, e);
+        rc = rc == RC_OK ? kept_parse(b.data, b.len, k, e) : rc;
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+static int rename_items(struct kept *k, const char *const *pairs, size_t n, struct err *e)
+{
+    for (size_t i = 0; i < k->n; i++) {
+        char *xml = rename_in_xml(k->item[i].xml, pairs, n, e);
+
+        if (xml == NULL) {
+            return RC_NO_MEMORY;
+        }
+        free(k->item[i].xml);
+        k->item[i].xml = xml;
+    }
+    return RC_OK;
+}
+
+/* `copy`: a copied image that only the new definition names. */
+static int write_moved(const char *path, const char *copy, const struct kept *k, struct err *e)
+{
+    struct buf b = BUF_INIT, text = BUF_INIT;
+    char moved[PATH_MAX];
+    int rc = volume_make_folders(path, e);
+
+    moved_path(path, moved);
+    kept_format(k, &text);
+    buf_raw(&b, copy, strlen(copy));
+    buf_u8(&b, '\n');
+    buf_raw(&b, text.data, text.len);
+    if (rc == RC_OK) {
+        rc = b.failed || text.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
+                                     : files_replace(moved, b.data, b.len, 0600, e);
+    }
+    buf_fini(&b);
+    buf_fini(&text);
+    return rc;
+}
+
+static bool place(const struct domain *d, char out[PATH_MAX])
+{
+    char folder[FIRMWARE_PATH_SIZE];
+    bool has = firmware_new_folder(d, d->name, d->uuid, ocf_get("volume_dir"), folder);
+
+    (void)snprintf(out, PATH_MAX, "%s/snapshots", has ? folder : "");
+    return has;
+}
+
+/* The copy of a disk's own image, or NULL: none has moved. */
+static const char *copied_disk(const struct domain *next, const char *const *pairs, size_t n)
+{
+    for (size_t i = 1; i < n; i += 2) {
+        if (names(next, pairs[i], strlen(pairs[i]))) {
+            return pairs[i];
+        }
+    }
+    return NULL;
+}
+
+int snapshots_copy(const struct domain *next, const char *const *pairs, size_t n, struct err *e)
+{
+    const char *copy = copied_disk(next, pairs, n);
+    char from[PATH_MAX], to[PATH_MAX];
+    struct kept k;
+    int rc;
+
+    if (copy == NULL || !place(next, to)) {
+        return RC_OK;
+    }
+    kept_init(&k);
+    rc = place(&vm.domain, from) ? read_kept(from, &vm.domain, &k, e) : RC_OK;
+    rc = rc == RC_OK ? rename_items(&k, pairs, n, e) : rc;
+    if (rc == RC_OK && (k.n > 0 || access(to, F_OK) == 0)) { /* what is there may be from an earlier stay */
+        rc = write_moved(to, copy, &k, e);
+    }
+    kept_fini(&k);
+    return rc;
+}

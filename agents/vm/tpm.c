@@ -1,0 +1,319 @@
+#include "vm/tpm.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <limits.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/rc.h"
+#include "domain/firmware.h"
+#include "domain/xml_read.h"
+#include "base/files.h"
+#include "base/qemu.h"
+
+#define LOG_DIR  "/var/log/swtpm/libvirt/qemu" /* where libvirt has those of its own */
+#define QEMU_DIR "/var/lib/libvirt/qemu"       /* its owner is the user that libvirt runs QEMU as */
+#define ARGS_MAX 24
+#define CTRL_FD  3
+#define LOG_FD   4 /* as QEMU_TPM_LOG says */
+#define EMULATOR "swtpm"
+#define SETUP    "swtpm_setup"
+#define END_MS   2000
+#define COMES_S  30 /* libvirt starts the QEMU of a VM that arrives within a second or two */
+
+void tpm_socket(const char *uuid, char out[TPM_SOCKET_SIZE])
+{
+    (void)snprintf(out, TPM_SOCKET_SIZE, TPM_DIR "/%s.sock", uuid);
+}
+
+/* ---- whose it is ---- */
+
+struct owner {
+    uid_t uid;
+    gid_t gid;
+};
+
+/* libvirt's default is the first one; Debian's package makes no other. */
+static struct owner owner_here(void)
+{
+    static const char *const names[] = {"tss", "swtpm"};
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const struct passwd *p = getpwnam(names[i]);
+
+        if (p != NULL) {
+            return (struct owner){p->pw_uid, p->pw_gid};
+        }
+    }
+    return (struct owner){0, 0};
+}
+
+/* The user may have another number on each host, so each start hands the files over. */
+static int hand_over(const char *state, struct owner to, struct err *e)
+{
+    DIR *d = opendir(state);
+    struct dirent *de;
+    int rc = RC_OK;
+
+    if (d == NULL) {
+        return err_set(e, RC_IO, "'%s': %s", state, strerror(errno));
+    }
+    if (fchown(dirfd(d), to.uid, to.gid) < 0) {
+        rc = err_set(e, RC_IO, "'%s': %s", state, strerror(errno));
+    }
+    while (rc == RC_OK && (de = readdir(d)) != NULL) {
+        if (strcmp(de->d_name, ".") != 0 && strcmp(de->d_name, "..") != 0 &&
+            fchownat(dirfd(d), de->d_name, to.uid, to.gid, AT_SYMLINK_NOFOLLOW) < 0) {
+            rc = err_set(e, RC_IO, "'%s/%s': %s", state, de->d_name, strerror(errno));
+        }
+    }
+    (void)closedir(d);
+    return rc;
+}
+
+/* ---- its programs ---- */
+
+static void add(const char **args, size_t *n, const char *arg)
+{
+    if (*n + 1 < ARGS_MAX) {
+        args[(*n)++] = arg;
+        args[*n] = NULL;
+    }
+}
+
+/* In the child: nothing of ours stays open but the socket and the log. */
+static void become(const char *const *args, struct owner who, int ctrl, int log)
+{
+    int null = open("/dev/null", O_RDWR);
+
+    /* First out of the way of the numbers that they get. */
+    ctrl = ctrl >= 0 ? fcntl(ctrl, F_DUPFD, 10) : -1;
+    log = fcntl(log, F_DUPFD, 10);
+    if (dup2(null, 0) < 0 || dup2(log, 1) < 0 || dup2(log, 2) < 0 || (ctrl >= 0 && dup2(ctrl, CTRL_FD) < 0) ||
+        dup2(log, LOG_FD) < 0 || close_range(LOG_FD + 1, ~0U, 0) < 0 || chdir("/") < 0 ||
+        setgroups(0, NULL) < 0 || setgid(who.gid) < 0 || setuid(who.uid) < 0) {
+        _exit(126);
+    }
+    (void)execvp(args[0], (char *const *)(uintptr_t)args);
+    _exit(127);
+}
+
+static int open_log(const char *name, struct err *e)
+{
+    char path[PATH_MAX];
+    int fd;
+
+    (void)snprintf(path, sizeof path, LOG_DIR "/%.200s-swtpm.log", name);
+    if (files_mkdirs(LOG_DIR, 0711, e) != RC_OK) {
+        return RC_IO;
+    }
+    fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0640);
+    return fd >= 0 ? fd : err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
+}
+
+/* Runs a program to its end. */
+static int run(const char *const *args, struct owner who, const char *name, struct err *e)
+{
+    int log = open_log(name, e), status = 0;
+    pid_t pid = log >= 0 ? fork() : -1;
+
+    if (pid == 0) {
+        become(args, who, -1, log);
+    }
+    if (log >= 0) {
+        (void)close(log);
+    }
+    if (pid < 0) {
+        return log < 0 ? RC_IO : err_set(e, RC_IO, "cannot start '%s': %s", args[0], strerror(errno));
+    }
+    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+    }
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
+        return RC_OK;
+    }
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 127) {
+        (void)err_set(e, RC_NOT_FOUND, "there is no '%s' on this host", args[0]);
+        err_hint(e, "install the packages swtpm and swtpm-tools");
+        return RC_NOT_FOUND;
+    }
+    return err_set(e, RC_FAILED, "'%s' has failed: see " LOG_DIR "/%s-swtpm.log", args[0], name);
+}
+
+/* A program that stays when we have gone: its parent is the host's first process. */
+static int leave(const char *const *args, struct owner who, int ctrl, int log, struct err *e)
+{
+    pid_t pid = fork();
+    int status = 0;
+
+    if (pid == 0) {
+        (void)setsid();
+        pid = fork();
+        if (pid == 0) {
+            become(args, who, ctrl, log);
+        }
+        _exit(pid < 0);
+    }
+    while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+    }
+    return pid > 0 && status == 0 ? RC_OK : err_set(e, RC_IO, "cannot start '%s'", args[0]);
+}
+
+/* ---- the TPM ---- */
+
+int tpm_make(const struct domain *d, const char *state, struct err *e)
+{
+    static const char *const rest[] = {"--createek", "--create-ek-cert", "--create-platform-cert",
+                                       "--lock-nvram", "--not-overwrite"};
+    struct owner who = owner_here();
+    const char *args[ARGS_MAX];
+    char id[300];
+    size_t n = 0;
+    int rc;
+
+    (void)snprintf(id, sizeof id, "%.200s:%s", d->name, d->uuid);
+    add(args, &n, SETUP);
+    if (firmware_is_tpm2(firmware_tpm(d))) {
+        add(args, &n, "--tpm2");
+    }
+    add(args, &n, "--tpm-state");
+    add(args, &n, state);
+    add(args, &n, "--vmid");
+    add(args, &n, id);
+    for (size_t i = 0; i < sizeof rest / sizeof *rest; i++) {
+        add(args, &n, rest[i]);
+    }
+    rc = hand_over(state, who, e);
+    return rc == RC_OK ? run(args, who, d->name, e) : rc;
+}
+
+/* libvirt's QEMU connects, and nobody else. */
+static int listen_at(const char *path, struct err *e)
+{
+    struct sockaddr_un a = {.sun_family = AF_UNIX};
+    struct stat qemu = {.st_uid = 0};
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    (void)snprintf(a.sun_path, sizeof a.sun_path, "%s", path);
+    (void)stat(QEMU_DIR, &qemu);
+    if (files_mkdirs(TPM_DIR, 0711, e) != RC_OK) {
+        (void)close(fd);
+        return RC_IO;
+    }
+    (void)unlink(path);
+    if (fd < 0 || bind(fd, (const struct sockaddr *)&a, sizeof a) < 0 || chmod(path, 0600) < 0 ||
+        chown(path, qemu.st_uid, qemu.st_gid) < 0 || listen(fd, 1) < 0) {
+        (void)err_set(e, RC_IO, "cannot listen at '%s': %s", path, strerror(errno));
+        if (fd >= 0) {
+            (void)close(fd);
+        }
+        return RC_IO;
+    }
+    return fd;
+}
+
+static int launch(const struct domain *d, const char *state, struct owner who, struct err *e)
+{
+    const char *args[ARGS_MAX];
+    char dir[PATH_MAX], socket[TPM_SOCKET_SIZE], name[160];
+    int ctrl, log, rc;
+    size_t n = 0;
+
+    tpm_socket(d->uuid, socket);
+    ctrl = listen_at(socket, e);
+    log = ctrl >= 0 ? open_log(d->name, e) : -1;
+    (void)snprintf(dir, sizeof dir, "dir=%s,mode=0600", state);
+    (void)snprintf(name, sizeof name, QEMU_TPM_LOG "%s", d->uuid);
+    add(args, &n, EMULATOR);
+    add(args, &n, "socket");
+    add(args, &n, "--ctrl");
+    add(args, &n, "type=unixio,fd=3");
+    add(args, &n, "--tpmstate");
+    add(args, &n, dir);
+    add(args, &n, "--log");
+    add(args, &n, name);
+    add(args, &n, "--terminate");
+    if (firmware_is_tpm2(firmware_tpm(d))) {
+        add(args, &n, "--tpm2");
+    }
+    rc = log >= 0 ? leave(args, who, ctrl, log, e) : RC_IO;
+    if (ctrl >= 0) {
+        (void)close(ctrl);
+    }
+    if (log >= 0) {
+        (void)close(log);
+    }
+    return rc;
+}
+
+/* Leaves a process that ends the emulator if no QEMU comes for it: the migration has failed before. */
+static int watch(const char *uuid, struct err *e)
+{
+    pid_t pid = fork();
+    struct qemu q;
+    int status = 0;
+
+    if (pid == 0) {
+        (void)setsid();
+        pid = fork();
+        if (pid != 0) {
+            _exit(pid < 0);
+        }
+        (void)close_range(0, ~0U, 0);
+        for (int s = 0; s < COMES_S && !(qemu_get(uuid, &q) == 1 && !q.emulates_tpm); s++) {
+            (void)sleep(1);
+        }
+        tpm_end(uuid);
+        _exit(0);
+    }
+    while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+    }
+    return pid > 0 && status == 0 ? RC_OK : err_set(e, RC_IO, "cannot start a process");
+}
+
+int tpm_start(const struct domain *d, const char *state, bool comes, struct err *e)
+{
+    struct owner who = owner_here();
+    char lock[PATH_MAX];
+    struct stat st;
+    int rc;
+
+    if (!comes) {
+        rc = hand_over(state, who, e);
+        return rc == RC_OK ? launch(d, state, who, e) : rc;
+    }
+    if (stat(state, &st) < 0) {
+        return err_set(e, RC_NOT_FOUND, "'%s': %s", state, strerror(errno));
+    }
+    /*
+     * C5: until the guest stops there, the state is the source's. Its emulator has locked it, and does not
+     * let go before it ends; ours needs a lock when the VM arrives, so it gets a file of its own.
+     */
+    (void)snprintf(lock, sizeof lock, "%s/.lock", state);
+    (void)unlink(lock);
+    rc = launch(d, state, (struct owner){st.st_uid, st.st_gid}, e);
+    return rc == RC_OK ? watch(d->uuid, e) : rc;
+}
+
+void tpm_end(const char *uuid)
+{
+    char path[TPM_SOCKET_SIZE];
+    struct qemu q;
+
+    if (qemu_get(uuid, &q) == 1 && q.emulates_tpm) {
+        qemu_signal(uuid, SIGTERM);
+        (void)qemu_wait_end(uuid, END_MS);
+        tpm_socket(uuid, path);
+        (void)unlink(path);
+    }
+}

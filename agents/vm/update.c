@@ -1,0 +1,186 @@
+/* update: a running VM becomes what its next definition says, as far as libvirt can do that while it runs. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <libxml/tree.h>
+
+#include "common/rc.h"
+#include "domain/change.h"
+#include "domain/size.h"
+#include "base/files.h"
+#include "base/ocf.h"
+#include "vm/vm.h"
+
+#define GONE_MS    100
+#define SPARE_MS   3000 /* for the others, and to say it */
+#define KIB_OF_MIB 1024
+
+/* The VM as it is to be, and how its definition differs from that. */
+static struct domain next;
+static struct domain_changes changes;
+
+/* One change in one running VM. */
+struct live {
+    virDomainPtr dom;
+    const struct domain_change *c;
+    char why[200]; /* why it waits; empty: it just does */
+};
+
+/* ---- devices ---- */
+
+/* Whether the running VM has the device (source: with that source). Not known: what makes sure of it. */
+static bool is_there(virDomainPtr dom, const xmlNode *device, bool source)
+{
+    char *xml = virDomainGetXMLDesc(dom, 0);
+    struct domain live = {.n_disks = 0};
+    struct err e = ERR_INIT;
+    bool there = !source;
+
+    if (xml != NULL && domain_load(xml, strlen(xml), "the running domain's XML", &live, &e) == RC_OK) {
+        there = domain_has_device(&live, device, source);
+        domain_fini(&live);
+    }
+    free(xml);
+    return there;
+}
+
+static bool do_device(struct live *l, const xmlNode *device, int (*fn)(virDomainPtr, const char *, unsigned))
+{
+    xmlBuffer *b = xmlBufferCreate();
+    bool done = b != NULL && xmlNodeDump(b, device->doc, (xmlNode *)(uintptr_t)device, 0, 0) > 0 &&
+                fn(l->dom, (const char *)xmlBufferContent(b), VIR_DOMAIN_AFFECT_LIVE) == 0;
+
+    if (!done) {
+        (void)snprintf(l->why, sizeof l->why, "%s", b != NULL ? virt_why() : "out of memory");
+    }
+    xmlBufferFree(b);
+    return done;
+}
+
+/* QEMU asks the guest, which may take its time, or never let it go. */
+static bool detach(struct live *l)
+{
+    bool there = is_there(l->dom, l->c->was, false);
+
+    if (there && !do_device(l, l->c->was, virDomainDetachDeviceFlags)) {
+        return false;
+    }
+    while (there && ocf_left_ms() > SPARE_MS && !bounded_cancelled()) {
+        there = is_there(l->dom, l->c->was, false);
+        ocf_sleep_ms(there ? GONE_MS : 0);
+    }
+    if (there) {
+        (void)snprintf(l->why, sizeof l->why, "its guest does not let go of it");
+    }
+    return !there;
+}
+
+static bool change_device(struct live *l)
+{
+    if (l->c->is == NULL) {
+        return detach(l);
+    }
+    if (l->c->was == NULL) {
+        /* S8: QEMU refuses an image that another one has open. */
+        return is_there(l->dom, l->c->is, true) || do_device(l, l->c->is, virDomainAttachDeviceFlags);
+    }
+    /* Another image is another disk: no guest bears that while it runs. */
+    return l->c->part != CHANGE_DISK && do_device(l, l->c->is, virDomainUpdateDeviceFlags);
+}
+
+/* ---- the whole ---- */
+
+static bool said(struct live *l, int rc)
+{
+    if (rc != 0) {
+        (void)snprintf(l->why, sizeof l->why, "%s", virt_why());
+    }
+    return rc == 0;
+}
+
+/* False: it waits for the next start. */
+static bool change(struct live *l)
+{
+    struct domain_size size = domain_size(&next);
+
+    switch (l->c->part) {
+    case CHANGE_MEMORY:
+        return said(l, virDomainSetMemoryFlags(l->dom, (unsigned long)size.current_mib * KIB_OF_MIB,
+                                               VIR_DOMAIN_AFFECT_LIVE));
+    case CHANGE_CPUS:
+        return said(l, virDomainSetVcpusFlags(l->dom, size.current_cpus, VIR_DOMAIN_AFFECT_LIVE));
+    case CHANGE_DISK:
+    case CHANGE_MEDIUM:
+    case CHANGE_CARD:
+        return change_device(l);
+    case CHANGE_MEMORY_MAX:
+    case CHANGE_CPUS_MAX:
+    case CHANGE_REST:
+        break;
+    }
+    return false;
+}
+
+static int update(virDomainPtr dom)
+{
+    struct change_list left = {.more = 0};
+
+    /* What goes makes room for what comes: a target, a slot. */
+    for (int removed = 1; removed >= 0; removed--) {
+        for (unsigned i = 0; i < changes.n; i++) {
+            struct live l = {.dom = dom, .c = &changes.v[i]};
+            bool goes = l.c->was != NULL && l.c->is == NULL;
+
+            if (goes != removed) {
+                continue;
+            }
+            if (change(&l)) {
+                ocf_say("now: %s", l.c->text);
+            } else {
+                change_list_add(&left, l.c->text, l.why);
+            }
+        }
+    }
+    change_list_end(&left, changes.more);
+    if (*left.text) {
+        ocf_say("left: %s", left.text);
+    }
+    ocf_say("state: %s", virt_state_word(virt_state(dom)));
+    return OCF_SUCCESS;
+}
+
+static int do_update(void)
+{
+    return vm_with_domain(update);
+}
+
+static int read_next(void)
+{
+    const char *path = ocf_get("next");
+    struct buf b = BUF_INIT;
+    struct err e = ERR_INIT;
+    int rc = files_read(path, DOMAIN_XML_MAX, &b, &e);
+
+    rc = rc != RC_OK ? rc : domain_parse((const char *)b.data, b.len, "the VM's next definition", &next, &e);
+    buf_fini(&b);
+    if (rc == RC_OK && strcmp(next.uuid, vm.uuid) != 0) {
+        rc = err_set(&e, RC_REFUSED, "the VM's next definition is that of another VM");
+    }
+    /* C4, S8: what is attached now obeys them as what is started does. */
+    rc = rc != RC_OK ? rc : domain_safe(&next, &e);
+    return rc == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_CONFIGURED, &e);
+}
+
+int run_update(void)
+{
+    int rc = vm_configure();
+
+    rc = rc == OCF_SUCCESS ? ocf_need("next") : rc;
+    rc = rc == OCF_SUCCESS ? read_next() : rc;
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    domain_compare(&vm.domain, &next, &changes);
+    return vm_change(do_update, NULL);
+}

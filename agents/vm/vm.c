@@ -1,0 +1,410 @@
+#include "vm/vm.h"
+
+#include <libvirt/virterror.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/rc.h"
+#include "base/files.h"
+#include "volume/imagelock.h"
+#include "base/lock.h"
+#include "volume/netmount.h"
+#include "base/ocf.h"
+#include "vm/owner.h"
+#include "volume/volume_id.h"
+
+#define LOCK_WAIT_MS 5000
+#define ASK_MS       2000
+#define RESTART_MS   40000 /* libvirtd ends within 30 s */
+#define ASKED_S      60    /* what most guests take to shut down */
+#define LOOK_MS      100
+#define HALTED_MS    5000 /* for the end of a QEMU that stands paused */
+
+struct vm vm;
+
+static int lock_fd = -1;
+static int (*change)(void);
+
+int vm_definition(struct domain *d, struct err *e)
+{
+    const char *path = ocf_get("config");
+    struct buf b = BUF_INIT;
+    int rc = files_read(path, DOMAIN_XML_MAX, &b, e);
+    char what[512];
+
+    if (rc == RC_OK) {
+        (void)snprintf(what, sizeof what, "'%s'", path);
+        rc = domain_parse((const char *)b.data, b.len, what, d, e);
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+int vm_configure(void)
+{
+    struct err e = ERR_INIT;
+    int rc = ocf_need("config");
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    rc = vm_definition(&vm.domain, &e);
+    if (rc == RC_NOT_FOUND || rc == RC_DENIED) {
+        err_hint(&e, "is the volume with the VM's definition mounted on this host?");
+        return ocf_fail_err(OCF_ERR_INSTALLED, &e);
+    }
+    if (rc != RC_OK) {
+        return ocf_fail_err(rc == RC_BAD_INPUT ? OCF_ERR_CONFIGURED : OCF_ERR_GENERIC, &e);
+    }
+    if (*ocf_get("uuid") && strcasecmp(ocf_get("uuid"), vm.domain.uuid) != 0) {
+        return ocf_fail(OCF_ERR_CONFIGURED,
+                        "parameter 'uuid' is %.40s, but '%s' is the VM %s; correct one of them",
+                        ocf_get("uuid"), ocf_get("config"), vm.domain.uuid);
+    }
+    vm.domain.host_cache = ocf_bool("host_cache");
+    memcpy(vm.uuid, vm.domain.uuid, sizeof vm.uuid);
+    (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
+    return OCF_SUCCESS;
+}
+
+int vm_identify(void)
+{
+    const char *uuid = ocf_get("uuid");
+    int rc;
+
+    if (!*uuid) {
+        rc = vm_configure();
+        return rc == OCF_ERR_INSTALLED ? OCF_ERR_GENERIC : rc;
+    }
+    if (!qemu_uuid(uuid, vm.uuid)) {
+        return ocf_fail(OCF_ERR_CONFIGURED, "parameter 'uuid' is '%.40s'; give 8-4-4-4-12 hexadecimal digits",
+                        uuid);
+    }
+    (void)snprintf(vm.name, sizeof vm.name, "%s", vm.uuid);
+    return OCF_SUCCESS;
+}
+
+int vm_outlast_stop(void)
+{
+    long until = ocf_now_ms() + ocf_left_ms() / 2;
+    char note[128];
+    struct qemu q;
+    time_t noted;
+
+    while (lock_last(ocf_get("lock_dir"), vm.uuid, note, sizeof note, &noted) && strstr(note, "(stop)") &&
+           labs(time(NULL) - noted) < ASKED_S && ocf_now_ms() < until) {
+        int found = qemu_get(vm.uuid, &q);
+
+        if (found == 0) {
+            ocf_say("begun: no");
+            return ocf_fail(
+                OCF_ERR_GENERIC,
+                "VM '%s': cannot %s it: it does not run on this host, where it was asked to shut down",
+                vm.name, ocf_action());
+        }
+        if (found < 0 || qemu_began(q.pid) >= noted) {
+            break; /* that was an earlier life, and it has come back by a migration */
+        }
+        ocf_sleep_ms(LOOK_MS);
+    }
+    return OCF_SUCCESS;
+}
+
+void vm_note(void)
+{
+    lock_note(lock_fd, ocf_action());
+}
+
+/* D9: the storage may have been replaced since the cluster verified it. A read that fails delays a launch,
+ * but does not hold up a VM that already exists here. */
+static int check_volumes(void)
+{
+    struct err e = ERR_INIT;
+    int rc = volume_id_check_all(ocf_get("volume_dir"), ocf_get("cluster_id"), ocf_get("nonces"), &e);
+    bool absent = rc != RC_OK && qemu_find(vm.uuid) == 0;
+
+    if (rc != RC_REFUSED && !absent) {
+        return OCF_SUCCESS;
+    }
+    if (rc == RC_REFUSED) {
+        ocf_say("different: yes");
+    }
+    if (absent) {
+        ocf_say("begun: no");
+    }
+    return ocf_fail_err(OCF_ERR_GENERIC, &e);
+}
+
+static int locked(void)
+{
+    int rc = check_volumes();
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    vm_note();
+    return change();
+}
+
+int vm_change(int (*fn)(void), const struct bounded_last *last)
+{
+    long wait_ms = ocf_left_ms() / 2 < LOCK_WAIT_MS ? ocf_left_ms() / 2 : LOCK_WAIT_MS;
+    struct err e = ERR_INIT;
+    long launcher = ocf_int("launcher");
+
+    lock_fd = lock_take(ocf_get("lock_dir"), vm.uuid, wait_ms, &e);
+    if (lock_fd < 0) {
+        if (last && last->without_lock) {
+            (void)last->fn();
+        }
+        err_wrap(&e, "%s of VM '%s'", ocf_action(), vm.name);
+        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+    }
+    lock_note(lock_fd, ocf_action());
+    /*
+     * C3: between the daemon's fork and our lock nobody can see us. If the daemon has died in that time, its
+     * successor may have found the lock free and called the VM absent; so only now, with the lock, it counts
+     * that it lives.
+     */
+    if (launcher && getppid() != launcher) {
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "%s of VM '%s': process %ld, which launched it, has ended; nothing was done",
+                        ocf_action(), vm.name, launcher);
+    }
+    change = fn;
+    return bounded_run(locked, BOUNDED_LEAVE, "libvirtd", last);
+}
+
+int vm_open(virConnectPtr *conn)
+{
+    struct err e = ERR_INIT;
+
+    return virt_open(ocf_get("hypervisor"), false, conn, &e) == RC_OK ? OCF_SUCCESS
+                                                                      : ocf_fail_err(OCF_ERR_GENERIC, &e);
+}
+
+int vm_open_first(virConnectPtr *conn)
+{
+    int rc = vm_open(conn);
+
+    if (rc != OCF_SUCCESS && qemu_find(vm.uuid) == 0) {
+        ocf_say("begun: no");
+    }
+    return rc;
+}
+
+static const char *ask_uri;
+
+static int ask(void)
+{
+    struct err e = ERR_INIT;
+    virConnectPtr conn = NULL;
+    virDomainPtr dom = NULL;
+    int found = virt_open(ask_uri, true, &conn, &e) == RC_OK ? virt_find(conn, vm.uuid, &dom) : RC_FAILED;
+
+    printf("%s", found < 0 ? virt_why() : virt_state_word(found ? virt_state(dom) : VIRT_ABSENT));
+    if (dom != NULL) {
+        (void)virDomainFree(dom);
+    }
+    if (conn != NULL) {
+        (void)virConnectClose(conn); /* else libvirtd complains in its log */
+    }
+    return found < 0 ? OCF_ERR_GENERIC : OCF_SUCCESS;
+}
+
+int vm_ask(const char *uri, long ms, enum virt_state *state, struct err *err)
+{
+    struct buf b = BUF_INIT;
+    int code;
+
+    ask_uri = uri;
+    *state = VIRT_UNKNOWN;
+    code = bounded_ask(ask, ms, &b);
+    buf_u8(&b, 0);
+    if (code == OCF_SUCCESS && !b.failed) {
+        *state = virt_state_from((const char *)b.data);
+    } else if (code < 0 || b.failed) {
+        (void)err_set(err, RC_UNREACHABLE, "no answer within %ld ms", ms);
+    } else {
+        (void)err_set(err, RC_UNREACHABLE, "%s", (const char *)b.data);
+    }
+    buf_fini(&b);
+    return code == OCF_SUCCESS ? RC_OK : RC_UNREACHABLE;
+}
+
+void vm_say_gone(virConnectPtr conn)
+{
+    virDomainPtr dom;
+    int found = virt_find(conn, vm.uuid, &dom);
+
+    if (found > 0) {
+        (void)virDomainFree(dom);
+    } else if (found == 0 && qemu_find(vm.uuid) == 0) {
+        ocf_say("state: %s", virt_state_word(VIRT_ABSENT));
+    }
+}
+
+enum virt_state vm_state_at(const char *uri)
+{
+    enum virt_state state;
+
+    (void)vm_ask(uri, ASK_MS, &state, NULL);
+    return state;
+}
+
+enum virt_state vm_state_afterwards(void)
+{
+    long left = ocf_left_ms() / 2 - ASK_MS, until = ocf_now_ms() + (left < RESTART_MS ? left : RESTART_MS);
+    enum virt_state state;
+
+    for (;;) {
+        state = vm_state_at(ocf_get("hypervisor"));
+        if ((state != VIRT_UNKNOWN && state != VIRT_SAVING) || ocf_now_ms() >= until || bounded_cancelled()) {
+            return state;
+        }
+        ocf_sleep_ms(LOOK_MS);
+    }
+}
+
+int vm_fail(const char *what)
+{
+    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot %s: %s", vm.name, what, virt_why());
+}
+
+int vm_refuse_other_starters(virConnectPtr conn)
+{
+    virDomainPtr dom = virDomainLookupByUUIDString(conn, vm.uuid);
+    int autostart = 0, rc = OCF_SUCCESS;
+
+    if (!dom) {
+        return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? OCF_SUCCESS : vm_fail("ask libvirt about it");
+    }
+    if (virDomainGetAutostart(dom, &autostart) < 0) {
+        rc = vm_fail("read its autostart flag");
+    } else if (autostart) {
+        rc = ocf_fail(OCF_ERR_CONFIGURED,
+                      "VM '%s' is also defined in libvirt on this host with autostart on, so a boot could "
+                      "start it behind "
+                      "the cluster's back; run: virsh autostart --disable %s",
+                      vm.name, vm.uuid);
+    } else if (virDomainHasManagedSaveImage(dom, 0) != 0) {
+        rc = ocf_fail(OCF_ERR_CONFIGURED,
+                      "VM '%s' has a managed-save image in libvirt on this host, which a start would restore "
+                      "onto disks "
+                      "that have been written since; run: virsh managedsave-remove %s",
+                      vm.name, vm.uuid);
+    }
+    (void)virDomainFree(dom);
+    return rc;
+}
+
+int vm_fail_locked(const char *image)
+{
+    const char *disk = "a disk";
+    char holder[320] =
+        "no other QEMU of this host has it open: another host, or a dead host's lock that the file "
+        "server still keeps";
+    long lease = netmount_lease(image);
+    struct qemu q;
+
+    if (lease > 0) {
+        (void)snprintf(holder, sizeof holder,
+                       "another host, or one that has crashed, whose locks the NFS server keeps for %ld s",
+                       lease);
+    }
+    if (qemu_with_file(image, &q) == 1 && strcmp(q.uuid, vm.uuid) != 0) {
+        (void)snprintf(holder, sizeof holder, "QEMU process %d of VM '%.200s' on this host", (int)q.pid,
+                       q.name);
+    }
+    for (size_t i = 0; i < vm.domain.n_disks; i++) {
+        if (strcmp(vm.domain.disks[i].source, image) == 0) {
+            disk = vm.domain.disks[i].target;
+        }
+    }
+    ocf_say("conflict: image-lock %s", image);
+    return ocf_fail(
+        OCF_ERR_GENERIC,
+        "VM '%s': image lock conflict (C7): the lock of disk %s (%s) is held by another: %s; after a "
+        "confirmed fence a dead host's lock goes by itself",
+        vm.name, disk, image, holder);
+}
+
+int vm_fail_start(const char *what)
+{
+    const char *why = virt_why(), *path = strstr(why, "using the image [");
+    char image[512] = "";
+
+    if (!strstr(why, "Failed to get ") || !strstr(why, "lock")) {
+        return vm_fail(what);
+    }
+    if (path) {
+        path += strlen("using the image [");
+        (void)snprintf(image, sizeof image, "%.*s", (int)strcspn(path, "]"), path);
+    }
+    return vm_fail_locked(image);
+}
+
+/* All images that its guest writes to; ends with the first that fails. */
+static int each_image(virDomainPtr dom, int (*look)(const char *image, pid_t qemu), pid_t qemu)
+{
+    char *xml = virDomainGetXMLDesc(dom, 0);
+    struct domain live = {.n_disks = 0};
+    struct err e = ERR_INIT;
+    int rc = OCF_SUCCESS;
+
+    if (xml && domain_parse(xml, strlen(xml), "the running domain's XML", &live, &e) == RC_OK) {
+        for (size_t i = 0; i < live.n_disks && rc == OCF_SUCCESS; i++) {
+            const struct domain_disk *d = &live.disks[i];
+
+            if (d->writable && strcmp(d->type, "file") == 0 && *d->source) {
+                rc = look(d->source, qemu);
+            }
+        }
+        domain_fini(&live);
+    }
+    free(xml);
+    return rc;
+}
+
+static int check_exclusive(const char *image, pid_t unused)
+{
+    (void)unused;
+    return imagelock_conflicts(image) ? vm_fail_locked(image) : OCF_SUCCESS;
+}
+
+int vm_check_exclusive(virDomainPtr dom)
+{
+    return each_image(dom, check_exclusive, 0);
+}
+
+static int take_image(const char *image, pid_t qemu)
+{
+    struct err e = ERR_INIT;
+
+    if (owner_give(image, qemu, &e) != RC_OK) {
+        ocf_say("note: %s", e.msg);
+    }
+    return OCF_SUCCESS;
+}
+
+void vm_take_images(virDomainPtr dom)
+{
+    (void)each_image(dom, take_image, qemu_find(vm.uuid));
+}
+
+int vm_find_before_launch(virConnectPtr conn, virDomainPtr *dom)
+{
+    int found = virt_find(conn, vm.uuid, dom);
+
+    if (found <= 0 || !virt_is_halted(*dom)) {
+        return found;
+    }
+    ocf_say("note: what was left of it here, paused for want of a quorum, is ended");
+    if (virDomainDestroy(*dom) < 0) {
+        return found;
+    }
+    (void)virDomainFree(*dom);
+    return qemu_wait_end(vm.uuid, HALTED_MS) < 0 ? RC_FAILED : 0;
+}

@@ -1,0 +1,169 @@
+/*
+ * vm.h - what the actions of VirtualMachine share: which VM is meant, its lock, its connection.
+ */
+#ifndef CLUSTERD_AGENTS_VM_H
+#define CLUSTERD_AGENTS_VM_H
+
+#include <libvirt/libvirt.h>
+
+#include "base/bounded.h"
+#include "domain/domain.h"
+#include "base/qemu.h"
+#include "base/virt.h"
+
+/* The VM that this process is about; vm_identify() or vm_configure() fills it. */
+struct vm {
+    char uuid[QEMU_UUID_SIZE];
+    char name[256];       /* for messages; the UUID when only that is known */
+    struct domain domain; /* empty unless vm_configure() was called */
+};
+extern struct vm vm;
+
+/* Reads the definition that `config` names; d is the caller's after RC_OK. RC_NOT_FOUND, RC_DENIED,
+ * RC_BAD_INPUT (says what and where), RC_IO or RC_NO_MEMORY. */
+int vm_definition(struct domain *d, struct err *e);
+/* Reads and checks `config`. OCF_SUCCESS, OCF_ERR_INSTALLED (no such file here) or OCF_ERR_CONFIGURED. */
+int vm_configure(void);
+/*
+ * Finds out which VM is meant: by `uuid`, or else by `config`. A config that cannot be read is
+ * OCF_ERR_GENERIC: it says nothing of whether the VM runs (S1: unknown is never taken as absent).
+ */
+int vm_identify(void);
+/*
+ * Runs an action that changes the VM: takes its lock (C3), makes sure that whoever launched us still lives,
+ * then runs fn in a child that inherits the lock and is left behind with it when libvirtd hangs.
+ */
+int vm_change(int (*fn)(void), const struct bounded_last *last);
+/*
+ * Before a VM is moved: one that was asked to shut down, by a stop that was called off since (S2), may do so
+ * all the same. Of its end the other host would know only that the guest shut down, as if its owner had
+ * wanted it off. So this waits for that end, a minute at most. OCF_SUCCESS: it runs on; else fails, as it has
+ * ended.
+ */
+int vm_outlast_stop(void);
+/* In the child: notes in the VM's lock that this action is at work now; ending.h reads it. */
+void vm_note(void);
+/* In the child: opens libvirt or fails with the reason. OCF_SUCCESS or OCF_ERR_GENERIC. */
+int vm_open(virConnectPtr *conn);
+/*
+ * The same for a launch. Where it fails nothing has been begun, and it says so ("begun: no"): the cluster
+ * takes back the claim that it entered for this, and tries another node (C1).
+ */
+int vm_open_first(virConnectPtr *conn);
+/* In the child: fn of the VM that runs here; fails where it does not. */
+int vm_with_domain(int (*fn)(virDomainPtr));
+/* In the child, after a VM has left: says "state: absent" if libvirt and /proc both say so (C4); else
+ * nothing, and whoever asked has to look. The caller holds the VM's lock, so no other agent is at work on it.
+ */
+void vm_say_gone(virConnectPtr conn);
+/* Asks the libvirt at `uri`, in a child and within ms, for the VM's state: RC_OK, or RC_UNREACHABLE and
+ * VIRT_UNKNOWN; err (NULL: not interested) has libvirt's reason then, or that it took too long. */
+int vm_ask(const char *uri, long ms, enum virt_state *state, struct err *err);
+/* The same within 2 s, after a failure: what was known before it is worth nothing. */
+enum virt_state vm_state_at(const char *uri);
+/*
+ * What became of the VM after a long call to libvirt has failed. A libvirtd that died is back in a moment;
+ * one that ends in order, as for an upgrade, cuts its callers off at once, and then finishes what they have
+ * asked for. So this waits until there is one that knows, within our time and unless we are cancelled.
+ */
+enum virt_state vm_state_afterwards(void);
+/* Fails with libvirt's last error: "VM 'x': cannot WHAT: …". */
+int vm_fail(const char *what);
+
+/* C3: refuses (OCF_ERR_CONFIGURED) a VM that something else may start: libvirt's autostart, a managed-save
+ * image. */
+int vm_refuse_other_starters(virConnectPtr conn);
+/*
+ * Takes over a VM that libvirt knows without clusterd: marks it if it runs, and takes away what would start
+ * it a second time (S1): libvirt's autostart, at the next boot, and libvirt's definition, by anybody's `virsh
+ * start`. False, with a note: the autostart is still on.
+ */
+bool vm_adopt(virDomainPtr dom);
+/*
+ * vm_fail(), but an image lock conflict gets a reason of its own that names the disk (C7: the claim or the
+ * fence is the barrier, the lock the second wall).
+ */
+int vm_fail_start(const char *what);
+int vm_fail_locked(const char *image);
+/*
+ * S8: after a resumption that QEMU itself does not refuse (see imagelock.h), whether it alone may write its
+ * images. OCF_SUCCESS also where the file system carries no locks; else fails with the conflict.
+ */
+int vm_check_exclusive(virDomainPtr dom);
+/* Before its QEMU opens its images by their names: it may (owner.h). */
+void vm_take_images(virDomainPtr dom);
+
+/*
+ * D1: before a launch, what the VM takes from this host has to be what the cluster knows of (`files`); before
+ * a live move, its disks have to lie where the other host finds the same ones. OCF_SUCCESS also when the
+ * caller does not say what it knows; else fails, and nothing has begun.
+ */
+int vm_check_needs(void);
+int vm_check_moves(const struct domain *live);
+
+/*
+ * C7: its block devices are in use on no other host, and from now on are its own. OCF_SUCCESS, or fails with
+ * who has them. A launch that fails afterwards gives them back: disk_keeper_end().
+ */
+int vm_lock_disks(void);
+/* The same for one that runs, and may have been started before there were such locks. */
+void vm_keep_disks(void);
+
+/*
+ * A running VM may have been changed (a snapshot, an attached device): says "disks: as defined", or the
+ * definition as it has to be from now on. RC_OK, or e says why it is not known.
+ */
+int vm_tell_changes(virDomainPtr dom, struct err *e);
+/* The same after its end, from the XML that it had, with what has moved since. */
+int vm_tell_moved(const char *live, struct err *e);
+/* The same before the VM ends, when nobody can ask any more; a failure holds up nothing. */
+void vm_tell_last_changes(virDomainPtr dom);
+/*
+ * The same of a VM that is off, whose files are copied: names has FROM and TO in turns, n in all. Its
+ * snapshots name the copies, too, once it has that definition.
+ */
+int vm_tell_renamed(const char *const *names, size_t n, struct err *e);
+/* Before a move: a medium that lies on no shared volume is left out where it is missing. */
+void vm_free_media(virDomainPtr dom);
+
+/*
+ * virt_find() before a launch. The cluster launches a VM only where it counts as gone: what this host had
+ * paused for want of a quorum may have run elsewhere since, so it is ended (W5).
+ */
+int vm_find_before_launch(virConnectPtr conn, virDomainPtr *dom);
+
+/* The actions, one file for each group: run.c, look.c, follow.c, save.c, migrate.c, … OCF codes. */
+int run_start(void);
+int run_stop(void);
+int run_resume(void);
+int run_reset(void);
+int run_pause(void);
+int run_adopt(void);
+int run_disks(void);
+int run_update(void);
+int run_needs(void);
+int run_guests(void);
+int run_processors(void);
+int run_lock_disks(void);
+int run_dump(void);
+int run_sync(void);
+int run_take_over(void);
+int run_discard(void);
+int run_copy(void);
+int run_make_disks(void);
+int run_delete(void);
+int save_save(void);
+int save_restore(void);
+int mirror_mirror(void);
+int mirror_settle(void);
+int migrate_to(void);
+int migrate_from(void);
+int run_hand_over(void);
+int run_ask(void);
+int run_release(void);
+int run_receive(void);
+int validate_all(void);
+int look_monitor(void);
+int look_inventory(void);
+
+#endif

@@ -1,0 +1,252 @@
+#include "volume/device_volume.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include <linux/fs.h>
+
+#include "common/rc.h"
+#include "base/files.h"
+#include "volume/luns.h"
+#include "volume/lvm.h"
+#include "base/ocf.h"
+#include "volume/volume_verify.h"
+
+#define GROUPS      "/run/clusterd/groups"
+#define BLOCK       4096
+#define SECTOR      512
+#define DEVICES_MAX 1024
+#define TRIES       10
+#define PAUSE_MS    20
+
+static struct {
+    const char *name, *node, *source;
+    dev_t dev[DEVICES_MAX];
+    unsigned n, answer;
+    uint64_t size_bytes;
+    char silent[PATH_MAX]; /* the last one that does not answer … */
+    int why;               /* … and its errno */
+} v;
+
+static int fail(const char *why)
+{
+    return ocf_fail(OCF_ERR_INSTALLED, "volume '%s' on %s: %s; is its storage connected to this host?",
+                    v.name, v.node, why);
+}
+
+/* DRBD 8.4 lets nobody open the copy that is not written to: the other host's is. */
+static bool is_copy(dev_t dev, uint64_t *size)
+{
+    char path[64];
+    unsigned long long sectors = 0;
+    FILE *f;
+
+    (void)snprintf(path, sizeof path, "/sys/dev/block/%u:%u/size", major(dev), minor(dev));
+    f = errno == EMEDIUMTYPE ? fopen(path, "re") : NULL;
+    if (f == NULL) {
+        return false;
+    }
+    if (fscanf(f, "%llu", &sectors) != 1) {
+        sectors = 0;
+    }
+    (void)fclose(f);
+    *size = sectors * SECTOR;
+    return sectors > 0;
+}
+
+/* Past the page cache: the disk itself answers. */
+static bool answers(int fd)
+{
+    void *block = NULL;
+    bool good = posix_memalign(&block, BLOCK, BLOCK) == 0 && pread(fd, block, BLOCK, 0) == BLOCK;
+
+    free(block);
+    return good;
+}
+
+/* Several names may lead to one. */
+static bool is_new(dev_t dev)
+{
+    for (unsigned i = 0; i < v.n; i++) {
+        if (v.dev[i] == dev) {
+            return false;
+        }
+    }
+    return v.n < DEVICES_MAX;
+}
+
+/* flags: O_EXCL leaves out what the host itself has mounted or made something else of: its own disks are in
+ * /dev/disk as well. */
+static void look_at(const char *path, int flags)
+{
+    struct stat st;
+    uint64_t size = 0;
+    int fd;
+
+    if (stat(path, &st) < 0 || !S_ISBLK(st.st_mode) || !is_new(st.st_rdev)) {
+        return;
+    }
+    fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC | flags);
+    if (fd < 0 && errno == EBUSY) {
+        return;
+    }
+    v.dev[v.n++] = st.st_rdev;
+    if (fd < 0 ? is_copy(st.st_rdev, &size) : ioctl(fd, BLKGETSIZE64, &size) == 0 && answers(fd)) {
+        v.size_bytes += size;
+        v.answer++;
+    } else {
+        v.why = errno;
+        (void)snprintf(v.silent, sizeof v.silent, "%s", path);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+}
+
+/* Which disks fence devices would have to cut off so that nothing of this host reaches the volume (D7). */
+static int say(uint64_t size_bytes, uint64_t free_bytes)
+{
+    char luns[240], why[PATH_MAX + 100];
+
+    if (v.answer == 0) {
+        (void)snprintf(why, sizeof why, "'%s' does not answer: %s", v.silent, strerror(v.why));
+        return v.n == 0 ? fail("there is no block device for VMs in it") : fail(why);
+    }
+    if (luns_below_all("/sys", v.dev, v.n, luns, sizeof luns)) {
+        ocf_say("luns: %s", luns);
+    }
+    ocf_say("free_bytes: %llu", (unsigned long long)free_bytes);
+    ocf_say("size_bytes: %llu", (unsigned long long)size_bytes);
+    return OCF_SUCCESS;
+}
+
+static bool is_drbd(const char *source)
+{
+    return strncmp(source, "/dev/drbd/", 10) == 0;
+}
+
+/* What libvirt's hook looks for: it prepares the disks of these groups for their VMs (qemu.d/clusterd). */
+static void note_group(const char *group)
+{
+    char path[PATH_MAX];
+    int fd;
+
+    (void)snprintf(path, sizeof path, GROUPS "/%s", group);
+    if (access(path, F_OK) == 0) {
+        return;
+    }
+    fd = files_mkdirs(GROUPS, 0755, NULL) == RC_OK ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644) : -1;
+    if (fd < 0) {
+        ocf_say("note: cannot make '%s': %s; its VMs find their disks only where these are active", path,
+                strerror(errno));
+    } else {
+        (void)close(fd);
+    }
+}
+
+void device_volume_forget(const char *source)
+{
+    const char *group = is_drbd(source) ? "drbd" : lvm_group_name(source);
+    char path[PATH_MAX];
+
+    if (group != NULL && snprintf(path, sizeof path, GROUPS "/%s", group) < (int)sizeof path) {
+        (void)unlink(path);
+        (void)rmdir(GROUPS); /* without any, libvirt's hook has nothing to do */
+    }
+}
+
+static int look_at_group(const struct lvm_group *g)
+{
+    const char *end = (const char *)g->disks.data + g->disks.len;
+    char id[sizeof g->uuid + 16];
+
+    (void)snprintf(id, sizeof id, "LVM group %s", g->uuid);
+    if (g->uuid[0] != '\0' && verify_storage_id(id) != OCF_SUCCESS) {
+        return OCF_ERR_INSTALLED;
+    }
+    for (const char *disk = (const char *)g->disks.data; disk < end; disk += strlen(disk) + 1) {
+        look_at(disk, 0);
+    }
+    if (v.answer < v.n) {
+        v.answer = 0; /* a volume may lie on each of them */
+    }
+    if (g->by_itself) {
+        ocf_say("note: volume '%s': each host activates all of LVM group '%s' as it boots, which is for the "
+                "cluster to do: vgchange --setautoactivation n %s",
+                v.name, v.source + 5, v.source + 5);
+    }
+    note_group(v.source + 5);
+    return say(g->size_bytes, g->free_bytes);
+}
+
+/* False, with errno: it cannot be read. deep: DRBD's are at by-res/RESOURCE/VOLUME. */
+static bool look_below(const char *folder, bool deep)
+{
+    struct dirent **entry = NULL;
+    int n = scandir(folder, &entry, NULL, alphasort);
+
+    for (int i = 0; i < n; i++) {
+        char path[PATH_MAX + 300];
+
+        (void)snprintf(path, sizeof path, "%s/%s", folder, entry[i]->d_name);
+        if (deep && entry[i]->d_type == DT_DIR && entry[i]->d_name[0] != '.') {
+            (void)look_below(path, false);
+        } else {
+            look_at(path, O_EXCL);
+        }
+        free(entry[i]);
+    }
+    free(entry);
+    return n >= 0;
+}
+
+/* lvm: why it is none of its groups; "": it cannot be one. */
+static int look_at_folder(const char *lvm)
+{
+    char why[PATH_MAX + 600];
+    bool read = true;
+
+    /* Who looks at the same moment has the devices for itself, too. */
+    for (int i = 0; i < TRIES && read && v.n == 0; i++) {
+        ocf_sleep_ms(i > 0 ? PAUSE_MS : 0);
+        read = look_below(v.source, is_drbd(v.source));
+    }
+    if (!read) {
+        (void)snprintf(why, sizeof why, "cannot read '%s': %s%s%s", v.source, strerror(errno),
+                       *lvm != '\0' ? "; nor is it an LVM group: " : "", lvm);
+        return fail(why);
+    }
+    if (is_drbd(v.source)) {
+        note_group("drbd");
+    }
+    return say(v.size_bytes, 0);
+}
+
+int device_volume_look(const char *name, const char *node, const char *source)
+{
+    const char *group = lvm_group_name(source);
+    struct err e = ERR_INIT;
+    struct lvm_group g;
+    int rc;
+
+    v.name = name;
+    v.node = node;
+    v.source = source;
+    if (group == NULL) {
+        return look_at_folder("");
+    }
+    rc = lvm_group_read(group, &g, &e) == RC_OK ? look_at_group(&g) : look_at_folder(e.msg);
+    lvm_group_fini(&g);
+    return rc;
+}

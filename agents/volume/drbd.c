@@ -1,0 +1,236 @@
+#include "volume/drbd.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include "common/buf.h"
+#include "common/rc.h"
+#include "base/program.h"
+
+#define DRBD_MAJOR    147
+#define ADDRESSES_MAX 32
+#define WORD_SIZE     136 /* the name of a resource has 127 characters */
+
+/* ---- what `drbdsetup show` prints: "resource r0 { … volume 0 { device minor 0; } }" ---- */
+
+struct reader {
+    const char *at;
+    char word[WORD_SIZE]; /* "{", "}" and ";" are words, too */
+};
+
+/* False: there are no more, or one is too long. */
+static bool next(struct reader *r)
+{
+    bool quoted;
+    size_t len;
+
+    r->at += strspn(r->at, " \t\n");
+    while (*r->at == '#') { /* "# bytes/second" */
+        r->at += strcspn(r->at, "\n");
+        r->at += strspn(r->at, " \t\n");
+    }
+    quoted = *r->at == '"';
+    if (quoted) {
+        r->at++;
+        len = strcspn(r->at, "\"");
+    } else {
+        len = strcspn(r->at, " \t\n{};\"");
+        len += len == 0 && *r->at != '\0';
+    }
+    if (*r->at == '\0' || len >= sizeof r->word) {
+        return false;
+    }
+    memcpy(r->word, r->at, len);
+    r->word[len] = '\0';
+    r->at += len + (quoted && r->at[len] == '"');
+    return true;
+}
+
+static bool is(const struct reader *r, const char *word)
+{
+    return strcmp(r->word, word) == 0;
+}
+
+struct resource {
+    char name[WORD_SIZE], volume[WORD_SIZE], address[ADDRESSES_MAX][WORD_SIZE];
+    unsigned n, depth, volume_depth; /* of braces; 0: outside of any volume */
+    bool found, here, fenced;
+};
+
+/* Each connection names both ends, so one may come twice. */
+static bool add_address(struct resource *x, const char *address)
+{
+    for (unsigned i = 0; i < x->n; i++) {
+        if (strcmp(x->address[i], address) == 0) {
+            return true;
+        }
+    }
+    if (x->n == ADDRESSES_MAX) {
+        return false;
+    }
+    (void)snprintf(x->address[x->n++], WORD_SIZE, "%s", address);
+    return true;
+}
+
+/* DRBD 8.4 has the fence policy at each volume, DRBD 9 at each connection. False: it ends in the midst. */
+static bool read_word(struct resource *x, struct reader *r, unsigned minor)
+{
+    if (is(r, "{")) {
+        x->depth++;
+    } else if (is(r, "}")) {
+        x->depth--;
+        if (x->depth < x->volume_depth) {
+            x->volume_depth = 0;
+            x->here = false;
+        }
+    } else if (is(r, "volume") && x->volume_depth == 0) {
+        x->volume_depth = x->depth + 1;
+        if (next(r) && !x->found) {
+            memcpy(x->volume, r->word, sizeof x->volume);
+        }
+    } else if (is(r, "minor")) {
+        x->here = next(r) && strtoul(r->word, NULL, 10) == minor;
+        x->found = x->found || x->here;
+    } else if (is(r, "fencing") && next(r)) {
+        x->fenced = x->fenced || (!is(r, "dont-care") && (x->here || x->volume_depth == 0));
+    } else if (is(r, "ipv4") || is(r, "ipv6") || is(r, "ssocks") || is(r, "sdp")) {
+        return next(r) && add_address(x, r->word);
+    }
+    return true;
+}
+
+static bool name_it(struct resource *x, char id[DISK_ID_SIZE])
+{
+    (void)snprintf(id, DISK_ID_SIZE, "DRBD %s/%s", x->name, x->volume);
+    return disk_id_add(id, x->address, x->n, sizeof x->address[0]) &&
+           x->n > 1; /* without a peer it is this host's alone */
+}
+
+bool drbd_find(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fenced)
+{
+    struct reader r = {.at = show};
+    struct resource *x = calloc(1, sizeof *x);
+    bool good = x != NULL, found = false;
+
+    while (good && !found && next(&r)) {
+        if (x->depth == 0 && is(&r, "resource")) {
+            memset(x, 0, sizeof *x);
+            good = next(&r);
+            memcpy(x->name, r.word, sizeof x->name);
+        } else if (x->depth == 0 && !is(&r, "{")) {
+            good = false;
+        } else {
+            good = read_word(x, &r, minor);
+            found = good && x->depth == 0 && x->found;
+        }
+    }
+    found = found && name_it(x, id);
+    *fenced = found && x->fenced;
+    free(x);
+    return found;
+}
+
+/* ---- this host's copy ---- */
+
+/* "UpToDate/UpToDate": its own state, and its peers'. */
+static int check_state(unsigned minor, struct err *e)
+{
+    char number[16];
+    const char *const args[] = {"drbdsetup", "dstate", number, NULL};
+    struct buf said = BUF_INIT;
+    int rc;
+
+    (void)snprintf(number, sizeof number, "%u", minor);
+    rc = program_read(args, &said, e);
+    buf_u8(&said, 0);
+    if (rc == RC_OK && !said.failed) {
+        const char *state = (const char *)said.data;
+        int len = (int)strcspn(state, "/\n");
+
+        if (len != (int)strlen("UpToDate") || strncmp(state, "UpToDate", (size_t)len) != 0) {
+            rc = err_set(e, RC_REFUSED,
+                         "is %.*s by DRBD's word, and not UpToDate: what was written last may be missing "
+                         "(D6); drbdadm status shows why",
+                         len, state);
+        }
+    }
+    buf_fini(&said);
+    return rc;
+}
+
+bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
+{
+    const char *const args[] = {"drbdsetup", "show", NULL};
+    struct buf show = BUF_INIT; /* it has secrets, and is not for the log */
+    bool fenced = false;
+
+    id[0] = '\0';
+    if (major(dev) != DRBD_MAJOR) {
+        return false;
+    }
+    *rc = program_read(args, &show, e);
+    buf_u8(&show, 0);
+    if (*rc != RC_OK || show.failed || !drbd_find((const char *)show.data, minor(dev), id, &fenced)) {
+        id[0] = '\0';
+    }
+    *rc = *rc == RC_OK ? check_state(minor(dev), e) : *rc;
+    if (*rc == RC_OK && id[0] == '\0') {
+        *rc = err_set(e, RC_REFUSED, "has no peer by DRBD's word: 'drbdsetup show' names none");
+    } else if (*rc == RC_OK && !fenced) {
+        *rc = err_set(e, RC_REFUSED,
+                      "would pass for up to date after it was cut off: its DRBD resource needs 'fencing "
+                      "resource-and-stonith;' (D6)");
+    }
+    buf_fini(&show);
+    return true;
+}
+
+/* ---- the copy that is written to ---- */
+
+int drbd_set_role(unsigned minor, const char *role)
+{
+    char name[WORD_SIZE];
+    const char *const ask[] = {"drbdadm", "sh-resource", name, NULL};
+    const char *const set[] = {"drbdadm", role, name, NULL};
+    struct buf said = BUF_INIT;
+    int rc;
+
+    (void)snprintf(name, sizeof name, "minor-%u", minor);
+    rc = program_read(ask, &said, NULL);
+    buf_u8(&said, 0);
+    if (rc == RC_OK && !said.failed && said.len > 1) {
+        const char *resource = (const char *)said.data;
+
+        (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(resource, "\n"), resource);
+    }
+    buf_fini(&said);
+    return program_run(set, NULL);
+}
+
+static int set_role(const char *path, const char *role)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && major(st.st_rdev) == DRBD_MAJOR ? drbd_set_role(minor(st.st_rdev), role)
+                                                                   : RC_NOT_FOUND;
+}
+
+int drbd_open(const char *path, int flags, bool *raised)
+{
+    int fd = open(path, flags);
+
+    *raised = fd < 0 && errno == EMEDIUMTYPE && set_role(path, "primary") == RC_OK;
+    return *raised ? open(path, flags) : fd;
+}
+
+void drbd_lower(const char *path, bool raised)
+{
+    if (raised) {
+        (void)set_role(path, "secondary");
+    }
+}

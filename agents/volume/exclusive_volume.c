@@ -1,0 +1,256 @@
+#include "volume/exclusive_volume.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/bounded.h"
+#include "common/ocf_agents.h"
+#include "base/files.h"
+#include "volume/mounts.h"
+#include "base/ocf.h"
+#include "base/program.h"
+
+#define OCF_ROOT    "/usr/lib/ocf"
+#define PREFIX      "OCF_RESKEY_"
+#define WORDS_MAX   128
+#define RELEASE_MS  3000 /* udev looks at a device that was let go */
+#define RELEASE_TRY 50
+#define NO_SUCH     127 /* program.c: this host has no such agent */
+
+extern char **environ;
+
+/* One agent of the chain, and its parameters. */
+struct link {
+    const char *name; /* "ocf:heartbeat:Filesystem" */
+    unsigned from, to;
+};
+
+struct links {
+    char text[WORDS_MAX][OCF_AGENTS_SIZE / 4];
+    struct link link[OCF_AGENTS_MAX];
+    unsigned words, n;
+};
+
+/* What the cluster has checked when the volume was added (ocf_agents_check). */
+static int read_links(const struct exclusive_volume *v, struct links *l)
+{
+    const char *at = v->agents;
+    struct err e = ERR_INIT;
+
+    memset(l, 0, sizeof *l);
+    if (ocf_agents_check(at, &e) != 0) {
+        return ocf_fail_err(OCF_ERR_CONFIGURED, &e);
+    }
+    while (l->words < WORDS_MAX && ocf_agents_next(&at, l->text[l->words], sizeof l->text[0])) {
+        const char *line = l->text[l->words++];
+
+        if (ocf_agents_is_name(line)) {
+            l->link[l->n++] = (struct link){line, l->words, l->words};
+        } else {
+            l->link[l->n - 1].to = l->words;
+        }
+    }
+    return *at == '\0'
+               ? OCF_SUCCESS
+               : ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': its agents have too many parameters", v->name);
+}
+
+int exclusive_volume_validate(const struct exclusive_volume *v)
+{
+    struct links l;
+
+    return read_links(v, &l);
+}
+
+/* The parameters of whoever was meant before are none of the next one's. */
+static void forget_parameters(void)
+{
+    for (char **e = environ; e != NULL && *e != NULL;) {
+        char key[256];
+
+        if (strncmp(*e, PREFIX, sizeof PREFIX - 1) != 0) {
+            e++;
+            continue;
+        }
+        (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(*e, "="), *e);
+        if (unsetenv(key) != 0) {
+            return;
+        }
+        e = environ;
+    }
+}
+
+static void set_environment(const struct exclusive_volume *v, const struct links *l, const struct link *one,
+                            long left_ms)
+{
+    char text[OCF_AGENTS_SIZE];
+
+    forget_parameters();
+    (void)setenv("OCF_ROOT", OCF_ROOT, 1);
+    (void)setenv("OCF_RA_VERSION_MAJOR", "1", 1);
+    (void)setenv("OCF_RA_VERSION_MINOR", "1", 1);
+    (void)setenv("OCF_RESOURCE_INSTANCE", v->name, 1);
+    (void)setenv(PREFIX "directory", v->path, 1);
+    (void)snprintf(text, sizeof text, "%ld", left_ms);
+    (void)setenv(PREFIX "CRM_meta_timeout", text, 1);
+    for (unsigned i = one->from; i < one->to; i++) {
+        size_t key = strcspn(l->text[i], "=");
+
+        (void)snprintf(text, sizeof text, PREFIX "%.*s", (int)key, l->text[i]);
+        (void)setenv(text, l->text[i] + key + 1, 1);
+    }
+}
+
+/* Its exit status, an OCF code; -1: it did not end by itself. */
+static int run(const struct exclusive_volume *v, const struct links *l, const struct link *one,
+               const char *action, struct err *e)
+{
+    const char *provider = one->name + 4, *type = strchr(provider, ':') + 1;
+    char program[300];
+    const char *args[] = {program, action, NULL};
+
+    (void)snprintf(program, sizeof program, OCF_ROOT "/resource.d/%.*s/%s", (int)(type - 1 - provider),
+                   provider, type);
+    set_environment(v, l, one, ocf_left_ms());
+    return program_status(args, e);
+}
+
+static int fail(const struct exclusive_volume *v, const struct link *one, const char *action, int code,
+                const struct err *e)
+{
+    static const char reason[] = "ocf-exit-reason:";
+    const char *why = strncmp(e->msg, reason, sizeof reason - 1) == 0 ? e->msg + sizeof reason - 1 : e->msg;
+
+    if (code == NO_SUCH) {
+        return ocf_fail(OCF_ERR_INSTALLED, "volume '%s' on %s: agent %s is not installed on this host",
+                        v->name, v->node, one->name);
+    }
+    return ocf_fail(code > 0 && code != OCF_NOT_RUNNING ? code : OCF_ERR_GENERIC,
+                    "volume '%s' on %s: %s of %s has failed (%d): %s", v->name, v->node, action, one->name,
+                    code, why);
+}
+
+/* Nobody on this host has the device mounted, or anything made of it. */
+static bool is_free(const struct exclusive_volume *v)
+{
+    long until = ocf_now_ms() + RELEASE_MS;
+    int fd;
+
+    while ((fd = open(v->device, O_RDONLY | O_EXCL | O_CLOEXEC)) < 0 && errno == EBUSY &&
+           ocf_now_ms() < until) {
+        ocf_sleep_ms(RELEASE_TRY);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return fd >= 0 || errno == ENOENT || errno == ENXIO || errno == ENODEV; /* this host has no such disk */
+}
+
+static int say_in_use(const struct exclusive_volume *v)
+{
+    return ocf_fail(
+        OCF_ERR_GENERIC,
+        "volume '%s' on %s: its agents have stopped, and '%s' is still in use on this host; lsblk %s shows "
+        "by what",
+        v->name, v->node, v->device, v->device);
+}
+
+int exclusive_volume_monitor(const struct exclusive_volume *v)
+{
+    unsigned running = 0;
+    struct links l;
+    struct err e = ERR_INIT;
+    int rc = read_links(v, &l);
+
+    for (unsigned i = 0; rc == OCF_SUCCESS && i < l.n; i++) {
+        int code = run(v, &l, &l.link[i], "monitor", &e);
+
+        running += code == OCF_SUCCESS;
+        /* Without what it needs nothing of it runs, as Pacemaker has it: the device proves that below. */
+        if (code != OCF_SUCCESS && code != OCF_NOT_RUNNING && code != OCF_ERR_INSTALLED && code != NO_SUCH) {
+            rc = fail(v, &l.link[i], "monitor", code, &e);
+        }
+    }
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    if (running == 0 && mounts_at(v->path) == 0) {
+        return is_free(v) ? OCF_NOT_RUNNING : say_in_use(v);
+    }
+    if (running < l.n || mounts_at(v->path) != 1) {
+        return ocf_fail(OCF_ERR_GENERIC, "volume '%s' on %s: %u of its %u agents run, and '%s' is %smounted",
+                        v->name, v->node, running, l.n, v->path, mounts_at(v->path) == 1 ? "" : "not ");
+    }
+    return OCF_SUCCESS;
+}
+
+int exclusive_volume_start(const struct exclusive_volume *v)
+{
+    struct links l;
+    struct err e = ERR_INIT;
+    int rc = read_links(v, &l);
+
+    if (rc == OCF_SUCCESS && files_mkdirs(v->path, 0755, &e) != 0) {
+        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+    }
+    for (unsigned i = 0; rc == OCF_SUCCESS && i < l.n; i++) {
+        int code = bounded_cancelled() ? -1 : run(v, &l, &l.link[i], "start", &e);
+
+        rc = code == OCF_SUCCESS ? OCF_SUCCESS : fail(v, &l.link[i], "start", code, &e);
+    }
+    if (rc == OCF_SUCCESS && mounts_at(v->path) != 1) {
+        rc = ocf_fail(
+            OCF_ERR_CONFIGURED,
+            "volume '%s' on %s: its agents have started, and nothing is mounted at '%s'; the last one is to "
+            "mount it, e.g. ocf:heartbeat:Filesystem",
+            v->name, v->node, v->path);
+    }
+    return rc;
+}
+
+/* Each in turn, until one fails that has left it mounted. The first that has failed is told: what is below it
+ * may still hold the disk. */
+static int stop_links(const struct exclusive_volume *v, const struct links *l, const struct link **failed,
+                      struct err *e)
+{
+    int code = OCF_SUCCESS;
+
+    for (unsigned i = l->n; i > 0 && (*failed == NULL || mounts_at(v->path) == 0); i--) {
+        struct err why = ERR_INIT;
+        int one = run(v, l, &l->link[i - 1], "stop", &why);
+
+        if (one != OCF_SUCCESS && *failed == NULL) {
+            *failed = &l->link[i - 1];
+            *e = why;
+            code = one;
+        }
+    }
+    return code;
+}
+
+int exclusive_volume_stop(const struct exclusive_volume *v)
+{
+    const struct link *failed = NULL;
+    struct links l;
+    struct err e = ERR_INIT;
+    int rc = read_links(v, &l), code;
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    code = stop_links(v, &l, &failed, &e);
+    if (failed != NULL) { /* one that lacks a program on this host has started nothing, and cannot stop it */
+        return mounts_at(v->path) == 0 && is_free(v) ? OCF_SUCCESS : fail(v, failed, "stop", code, &e);
+    }
+    rc = exclusive_volume_monitor(v); /* their word is not enough: the next node mounts it at once */
+    return rc == OCF_NOT_RUNNING ? OCF_SUCCESS
+           : rc == OCF_SUCCESS   ? ocf_fail(OCF_ERR_GENERIC,
+                                            "volume '%s' on %s: its agents have stopped, and it is still "
+                                              "mounted",
+                                            v->name, v->node)
+                                 : rc;
+}

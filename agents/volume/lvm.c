@@ -1,0 +1,177 @@
+#include "volume/lvm.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "common/rc.h"
+#include "base/program.h"
+
+#define DISKS_MAX 32
+
+const char *lvm_group_name(const char *path)
+{
+    return strncmp(path, "/dev/", 5) == 0 && path[5] != '\0' && strchr(path + 5, '/') == NULL &&
+                   strcmp(path, "/dev/mapper") != 0
+               ? path + 5
+               : NULL;
+}
+
+/* ---- what LVM's programs print: a row for each thing, its fields between bars ---- */
+
+/* Without the blanks around it; "": there are no more. */
+static const char *field(char **row)
+{
+    char *text = *row != NULL ? strsep(row, "|") : NULL;
+    size_t len;
+
+    if (text == NULL) {
+        return "";
+    }
+    text += strspn(text, " ");
+    for (len = strlen(text); len > 0 && text[len - 1] == ' '; len--) {
+        text[len - 1] = '\0';
+    }
+    return text;
+}
+
+/* The next row with something in it; NULL: there are no more. */
+static char *next_row(char **text)
+{
+    char *row;
+
+    do {
+        row = strsep(text, "\n");
+    } while (row != NULL && row[strspn(row, " ")] == '\0');
+    return row;
+}
+
+/* rows gets a string. */
+static int report(const char *program, const char *fields, const char *about, struct buf *rows, struct err *e)
+{
+    const char *const args[] = {program, "--noheadings", "--nosuffix", "--units", "b",   "--separator",
+                                "|",     "-o",           fields,       "--",      about, NULL};
+    int rc = program_read(args, rows, e);
+
+    buf_u8(rows, 0);
+    return rc == RC_OK && rows->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
+}
+
+/* ---- groups ---- */
+
+int lvm_group_read(const char *name, struct lvm_group *out, struct err *e)
+{
+    struct buf rows = BUF_INIT;
+    int rc = report("vgs", "vg_size,vg_free,autoactivation,pv_name,vg_uuid", name, &rows, e);
+    char *text = (char *)rows.data, *row;
+
+    *out = (struct lvm_group){.disks = BUF_INIT};
+    while (rc == RC_OK && (row = next_row(&text)) != NULL) {
+        const char *disk;
+
+        out->size_bytes = strtoull(field(&row), NULL, 10);
+        out->free_bytes = strtoull(field(&row), NULL, 10);
+        out->by_itself = *field(&row) != '\0';
+        disk = field(&row);
+        buf_raw(&out->disks, disk, strlen(disk) + 1);
+        (void)snprintf(out->uuid, sizeof out->uuid, "%s", field(&row));
+    }
+    buf_fini(&rows);
+    if (rc == RC_OK && out->disks.len == 0) {
+        rc = err_set(e, RC_FAILED, "'vgs' has said nothing of group '%s'", name);
+    }
+    return rc;
+}
+
+void lvm_group_fini(struct lvm_group *g)
+{
+    buf_fini(&g->disks);
+}
+
+const char *lvm_group_activation(const char *name)
+{
+    struct buf rows = BUF_INIT;
+    bool shared = false;
+
+    if (report("vgs", "vg_lock_type", name, &rows, NULL) == RC_OK) {
+        char *text = (char *)rows.data, *row = next_row(&text);
+        const char *type = field(&row);
+
+        shared = strcmp(type, "sanlock") == 0 || strcmp(type, "dlm") == 0 || strcmp(type, "idm") == 0;
+    }
+    buf_fini(&rows);
+    return shared ? "sy" : "y";
+}
+
+/* ---- logical volumes ---- */
+
+struct disks {
+    char id[DISKS_MAX][DISK_ID_SIZE];
+    unsigned n;
+};
+
+/* "/dev/sdb(0),/dev/sdc(0)": where its parts begin. False: one has no name that is the same elsewhere. */
+static bool add_disks(struct disks *d, const char *sys, char *parts)
+{
+    char id[DISK_ID_SIZE], *part;
+    struct stat st;
+
+    while ((part = strsep(&parts, ",")) != NULL) {
+        unsigned i = 0;
+
+        part[strcspn(part, "(")] = '\0';
+        if (stat(part, &st) < 0 || !S_ISBLK(st.st_mode) || !disk_id(sys, st.st_rdev, id)) {
+            return false;
+        }
+        while (i < d->n && strcmp(d->id[i], id) != 0) {
+            i++;
+        }
+        if (i == DISKS_MAX) {
+            return false;
+        }
+        memcpy(d->id[i], id, sizeof id);
+        d->n += i == d->n;
+    }
+    return true;
+}
+
+/* Its own number, and the disks: hosts that were installed from one image have groups of one number. */
+static bool name_all(struct disks *d, const char *uuid, char out[DISK_ID_SIZE])
+{
+    (void)snprintf(out, DISK_ID_SIZE, "LVM %s", uuid);
+    return disk_id_add(out, d->id, d->n, sizeof d->id[0]);
+}
+
+int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struct err *e)
+{
+    struct disks *d = calloc(1, sizeof *d);
+    struct buf rows = BUF_INIT;
+    char uuid[64] = "", *text, *row;
+    int rc = d == NULL ? err_set(e, RC_NO_MEMORY, "out of memory")
+                       : report("lvs", "lv_uuid,lv_attr,devices", path, &rows, e);
+
+    out[0] = '\0';
+    text = (char *)rows.data;
+    while (rc == RC_OK && (row = next_row(&text)) != NULL) { /* one for each segment */
+        const char *attributes;
+
+        (void)snprintf(uuid, sizeof uuid, "%s", field(&row));
+        attributes = field(&row);
+        if (attributes[0] != '-') {
+            rc = err_set(
+                e, RC_REFUSED,
+                "is no plain logical volume (lvs shows '%s'), which only one host may use at a time (D6)",
+                attributes);
+        } else if (!add_disks(d, sys, row)) {
+            rc = err_set(e, RC_NOT_FOUND, "lies on disks without a world wide name");
+            (void)snprintf(out, DISK_ID_SIZE, "LVM %s", uuid);
+        }
+    }
+    if (rc == RC_OK && (uuid[0] == '\0' || !name_all(d, uuid, out))) {
+        rc = err_set(e, RC_FAILED, "'lvs' has said too little of '%s', or too much", path);
+    }
+    buf_fini(&rows);
+    free(d);
+    return rc;
+}

@@ -1,0 +1,297 @@
+#include "volume/volume_id.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/buf.h"
+#include "common/hash.h"
+#include "common/rc.h"
+#include "base/files.h"
+
+#define NONCE_MAGIC UINT64_C(0x3165636e6f6e6c63) /* "clnonce1" */
+#define NONCE_FILE  ((size_t)2 * NONCE_NODES_MAX * NONCE_BLOCK)
+#define MOUNTS      "/run/clusterd/volumes"
+#define TEXT_MAX    256
+
+/* ---- nonces ---- */
+
+static uint64_t checksum(const uint8_t *block)
+{
+    return hash_bytes((struct hash){0, 0}, block, 2 * sizeof(uint64_t)).lo;
+}
+
+uint64_t nonce_decode(const uint8_t block[NONCE_BLOCK])
+{
+    uint64_t magic, nonce;
+    struct rd r;
+
+    rd_init(&r, block, NONCE_BLOCK);
+    magic = rd_u64(&r);
+    nonce = rd_u64(&r);
+    return magic == NONCE_MAGIC && rd_u64(&r) == checksum(block) ? nonce : 0;
+}
+
+static void nonce_encode(uint8_t block[NONCE_BLOCK], uint64_t nonce)
+{
+    uint64_t field[3] = {htole64(NONCE_MAGIC), htole64(nonce)};
+
+    field[2] = htole64(checksum((const uint8_t *)field));
+    memset(block, 0, NONCE_BLOCK);
+    memcpy(block, field, sizeof field);
+}
+
+static void nonce_path(const struct volume_id *v, char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%.3800s/.clusterd/%.32s-%.64s.nonce", v->root, v->cluster, v->volume);
+}
+
+/* A file system without O_DIRECT drops the file from its cache instead. */
+static int open_uncached(const char *path, int flags)
+{
+    int fd = files_open(path, flags | O_DIRECT | O_CLOEXEC | O_NOFOLLOW);
+
+    if (fd < 0 && errno == EINVAL) {
+        fd = files_open(path, flags | O_CLOEXEC | O_NOFOLLOW);
+        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    }
+    return fd;
+}
+
+/* Reads up to `size` bytes into memory aligned for O_DIRECT, zero-filled past the end of the file. The caller
+ * frees it. NULL, with errno, on failure. */
+static uint8_t *read_blocks(int fd, off_t offset, size_t size, size_t *got)
+{
+    uint8_t *data = aligned_alloc(NONCE_BLOCK, size);
+    ssize_t n = data != NULL ? pread(fd, data, size, offset) : -1;
+
+    if (n < 0) {
+        free(data);
+        return NULL;
+    }
+    *got = (size_t)n;
+    memset(data + n, 0, size - *got);
+    return data;
+}
+
+int nonce_read(const struct volume_id *v, uint64_t *nonce, struct err *e)
+{
+    char path[PATH_MAX];
+    uint8_t *data = NULL;
+    size_t got = 0;
+    int fd, rc = RC_OK;
+
+    *nonce = 0;
+    nonce_path(v, path);
+    fd = open_uncached(path, O_RDONLY);
+    if (fd < 0 && errno == ENOENT) {
+        return RC_OK;
+    }
+    if (fd < 0 || (data = read_blocks(fd, 0, NONCE_FILE, &got)) == NULL) {
+        rc = err_set(e, RC_IO, "cannot read '%s': %s", path, strerror(errno));
+    }
+    for (size_t at = 0; at < got; at += NONCE_BLOCK) {
+        uint64_t found = nonce_decode(data + at);
+
+        *nonce = found > *nonce ? found : *nonce;
+    }
+    free(data);
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return rc;
+}
+
+/* Returns 0 or errno. */
+static int write_own_block(int fd, unsigned node, uint64_t nonce)
+{
+    off_t offset = (off_t)(node - 1) * 2 * NONCE_BLOCK;
+    size_t got;
+    uint8_t *pair = read_blocks(fd, offset, (size_t)2 * NONCE_BLOCK, &got);
+    ssize_t n;
+    int why;
+
+    if (pair == NULL) {
+        return errno;
+    }
+    /* The file gets its full size at once. Other nodes may cache the size, and would miss a block beyond it.
+     * A file system that cannot extend it this way still takes the write. */
+    if (got < (size_t)2 * NONCE_BLOCK) {
+        (void)!ftruncate(fd, NONCE_FILE);
+    }
+    offset += nonce_decode(pair + NONCE_BLOCK) < nonce_decode(pair) ? NONCE_BLOCK : 0;
+    nonce_encode(pair, nonce);
+    n = pwrite(fd, pair, NONCE_BLOCK, offset);
+    why = n >= 0 && n < NONCE_BLOCK ? ENOSPC : n < 0 || fdatasync(fd) < 0 ? errno : 0;
+    free(pair);
+    return why;
+}
+
+int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *full, struct err *e)
+{
+    char path[PATH_MAX];
+    bool created = false;
+    int fd, why;
+
+    nonce_path(v, path);
+    fd = open_uncached(path, O_RDWR);
+    if (fd < 0 && errno == ENOENT &&
+        (fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)) >= 0) {
+        (void)close(fd);
+        fd = open_uncached(path, O_RDWR);
+        created = true;
+    }
+    why = fd < 0 ? errno : write_own_block(fd, node, nonce);
+    if (fd >= 0 && close(fd) < 0 && why == 0) {
+        why = errno;
+    }
+    *full = why == ENOSPC || why == EDQUOT;
+    if (why != 0 && !*full) {
+        return err_set(e, RC_IO, "cannot write '%s': %s", path, strerror(why));
+    }
+    return created ? files_sync_folder(path, e) : RC_OK;
+}
+
+/* ---- the owner ---- */
+
+static void owner_path(const struct volume_id *v, char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%.4000s/.clusterd/owner", v->root);
+}
+
+bool owner_decode(const char *text, struct volume_owner *out)
+{
+    size_t digits = sizeof out->id - 1, len;
+
+    if (strspn(text, "0123456789abcdef") != digits || text[digits] != ' ') {
+        return false;
+    }
+    (void)snprintf(out->id, sizeof out->id, "%.32s", text);
+    text += digits + 1;
+    for (len = 0; len < sizeof out->name - 1 && text[len] != '\0' && text[len] != '\n'; len++) {
+        out->name[len] = (char)(text[len] >= ' ' && text[len] <= '~' ? text[len] : '?');
+    }
+    out->name[len] = '\0';
+    return true;
+}
+
+int owner_read(const struct volume_id *v, struct volume_owner *out, struct err *e)
+{
+    char path[PATH_MAX];
+    struct buf b = BUF_INIT;
+    int rc;
+
+    owner_path(v, path);
+    files_look_anew(path);
+    rc = files_read(path, TEXT_MAX, &b, e);
+    if (rc == RC_BAD_INPUT || (rc == RC_OK && (b.len == 0 || !owner_decode((const char *)b.data, out)))) {
+        rc = RC_NOT_FOUND;
+    }
+    buf_fini(&b);
+    return rc == RC_OK || rc == RC_NOT_FOUND ? rc : RC_IO;
+}
+
+int owner_write(const struct volume_id *v, const char *cluster_name, struct err *e)
+{
+    char path[PATH_MAX], text[TEXT_MAX];
+    int len = snprintf(text, sizeof text, "%.32s %.64s\n", v->cluster, cluster_name);
+
+    owner_path(v, path);
+    return files_replace(path, text, (size_t)len, 0600, e);
+}
+
+void owner_release(const struct volume_id *v)
+{
+    struct volume_owner owner;
+    char path[PATH_MAX];
+
+    owner_path(v, path);
+    if (owner_read(v, &owner, NULL) == RC_OK && strcmp(owner.id, v->cluster) == 0) {
+        (void)unlink(path);
+    }
+}
+
+/* ---- the mount on this host ---- */
+
+/* Returns the length of the text; 0 if the root cannot be examined. */
+static size_t describe_mount(const struct volume_id *v, char path[PATH_MAX], char text[TEXT_MAX])
+{
+    struct stat st;
+
+    (void)snprintf(path, PATH_MAX, MOUNTS "/%.32s-%.64s.mount", v->cluster, v->volume);
+    return stat(v->root, &st) < 0
+               ? 0
+               : (size_t)snprintf(text, TEXT_MAX, "%llu %llu\n", (unsigned long long)st.st_dev,
+                                  (unsigned long long)st.st_ino);
+}
+
+void mount_remember(const struct volume_id *v)
+{
+    char path[PATH_MAX], text[TEXT_MAX];
+    size_t len = describe_mount(v, path, text);
+
+    if (len == 0 || files_mkdirs(MOUNTS, 0755, NULL) != RC_OK ||
+        files_replace(path, text, len, 0600, NULL) != RC_OK) {
+        (void)unlink(path); /* the nonce still finds a copy, one round later */
+    }
+}
+
+bool mount_has_changed(const struct volume_id *v)
+{
+    char path[PATH_MAX], text[TEXT_MAX];
+    size_t len = describe_mount(v, path, text);
+    struct buf b = BUF_INIT;
+    bool changed = len > 0 && files_read(path, TEXT_MAX, &b, NULL) == RC_OK &&
+                   (b.len != len || memcmp(b.data, text, len) != 0);
+
+    buf_fini(&b);
+    return changed;
+}
+
+/* ---- before a VM uses its disks ---- */
+
+static int check(const struct volume_id *v, uint64_t current, struct err *e)
+{
+    uint64_t nonce;
+    int rc;
+
+    if (mount_has_changed(v)) {
+        return err_set(e, RC_REFUSED, "another file system was mounted at '%s', the path of volume '%s' (D9)",
+                       v->root, v->volume);
+    }
+    rc = nonce_read(v, &nonce, e);
+    if (rc == RC_OK && nonce < current) {
+        return err_set(e, RC_REFUSED, "this node sees different storage at '%s' than volume '%s' (D9)",
+                       v->root, v->volume);
+    }
+    return rc;
+}
+
+int volume_id_check_all(const char *directory, const char *cluster, const char *list, struct err *e)
+{
+    int worst = RC_OK;
+
+    for (const char *at = list; *at != '\0' && worst != RC_REFUSED; at += strspn(at, " ")) {
+        char name[NAME_SIZE], root[PATH_MAX];
+        size_t len = strcspn(at, "= ");
+        struct err failure = ERR_INIT;
+        int rc;
+
+        (void)snprintf(name, sizeof name, "%.*s", (int)len, at);
+        (void)snprintf(root, sizeof root, "%s/%s", directory, name);
+        rc = check(&(struct volume_id){root, cluster, name},
+                   at[len] == '=' ? strtoull(at + len + 1, NULL, 10) : 0, &failure);
+        if (rc != RC_OK) {
+            worst = rc;
+            *e = failure;
+        }
+        at += strcspn(at, " ");
+    }
+    return worst;
+}

@@ -1,0 +1,185 @@
+#include "volume/volume_verify.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "volume/arrivals.h"
+#include "common/rc.h"
+#include "base/ocf.h"
+#include "volume/volume_id.h"
+
+#define AWAIT_MS 3000 /* GlusterFS caches attributes for 1 s in the kernel, and again in its client */
+#define POLL_MS  100
+
+static struct volume_id volume_at(const char *root)
+{
+    return (struct volume_id){root, ocf_get("cluster_id"), ocf_get("name")};
+}
+
+static bool is_enabled(void)
+{
+    return *ocf_get("cluster_id") != '\0';
+}
+
+static bool owner_is(const char *mode)
+{
+    return strcmp(ocf_get("owner"), mode) == 0;
+}
+
+static uint64_t number(const char *name)
+{
+    return strtoull(ocf_get(name), NULL, 10);
+}
+
+static int check_owner(const struct volume_id *v)
+{
+    struct volume_owner owner;
+    struct err e = ERR_INIT;
+    int rc = owner_read(v, &owner, &e);
+
+    if (rc == RC_IO) {
+        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+    }
+    if (rc == RC_NOT_FOUND || strcmp(owner.id, v->cluster) == 0) {
+        return OCF_SUCCESS;
+    }
+    ocf_say("different: yes");
+    ocf_say("owner: %s", owner.name);
+    return ocf_fail(OCF_ERR_INSTALLED, "the storage of volume '%s' belongs to %s cluster '%s'", v->volume,
+                    strcmp(owner.name, ocf_get("cluster")) == 0 ? "another or an earlier" : "the",
+                    owner.name);
+}
+
+int verify_storage(const char *root)
+{
+    const struct volume_id v = volume_at(root);
+    uint64_t nonce;
+
+    if (!is_enabled()) {
+        return OCF_SUCCESS;
+    }
+    if (owner_is("check")) {
+        return check_owner(&v);
+    }
+    /* A read that fails is no evidence. The node stays unverified until `verify` succeeds. */
+    if (nonce_read(&v, &nonce, NULL) != RC_OK || nonce >= number("nonce")) {
+        return OCF_SUCCESS;
+    }
+    ocf_say("different: yes");
+    return ocf_fail(OCF_ERR_INSTALLED, "'%s' is different storage than volume '%s': %s (D9)", root, v.volume,
+                    nonce == 0 ? "the cluster has not written its nonce there" : "it is an older copy");
+}
+
+int verify_storage_id(const char *id)
+{
+    const char *known = ocf_get("storage_id");
+
+    if (!is_enabled()) {
+        return OCF_SUCCESS;
+    }
+    if (*known != '\0' && strcmp(id, known) != 0) {
+        ocf_say("different: yes");
+        return ocf_fail(OCF_ERR_INSTALLED, "this node sees different storage as volume '%s': %s, not %s (D9)",
+                        ocf_get("name"), id, known);
+    }
+    ocf_say("storage_id: %s", id);
+    return OCF_SUCCESS;
+}
+
+void verify_advertise(void)
+{
+    if (is_enabled()) {
+        ocf_say("has_nonce: yes");
+    }
+}
+
+int verify_starting(const char *root)
+{
+    const struct volume_id v = volume_at(root);
+    struct err e = ERR_INIT;
+
+    if (!is_enabled() || !ocf_bool("hold_arrivals")) {
+        arrivals_release(&v);
+        return OCF_SUCCESS;
+    }
+    return arrivals_hold(&v, &e) == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
+}
+
+void verify_started(const char *root, bool bound)
+{
+    const struct volume_id v = volume_at(root);
+    struct err e = ERR_INIT;
+    uint64_t nonce;
+
+    if (is_enabled() && ocf_bool("hold_arrivals") && nonce_read(&v, &nonce, NULL) == RC_OK) {
+        arrivals_note_nonce(&v, nonce);
+    }
+    if (is_enabled() && bound) {
+        mount_remember(&v);
+    }
+    if (is_enabled() && (owner_is("check") || owner_is("take")) &&
+        owner_write(&v, ocf_get("cluster"), &e) != RC_OK) {
+        ocf_say("note: the owner of volume '%s' is not recorded yet: %s", v.volume, e.msg);
+    }
+}
+
+void verify_stopping(const char *root)
+{
+    const struct volume_id v = volume_at(root);
+
+    if (is_enabled() && owner_is("release")) {
+        owner_release(&v);
+    }
+}
+
+/* Writes the next nonce. The owner is missing if an older version has added the volume. */
+static int renew(const struct volume_id *v, bool *full, struct err *e)
+{
+    struct volume_owner owner;
+
+    if (owner_read(v, &owner, NULL) == RC_NOT_FOUND) {
+        (void)owner_write(v, ocf_get("cluster"), NULL);
+    }
+    return nonce_write(v, (unsigned)ocf_int("node_id"), number("write_nonce"), full, e);
+}
+
+int verify_nonce(const char *root)
+{
+    const struct volume_id v = volume_at(root);
+    long until = ocf_now_ms() + AWAIT_MS;
+    struct err e = ERR_INIT;
+    uint64_t nonce;
+    bool full = false;
+    int rc;
+
+    if (!is_enabled() || ocf_int("node_id") < 1 || ocf_int("node_id") > NONCE_NODES_MAX) {
+        return ocf_fail(OCF_ERR_CONFIGURED,
+                        "verify needs the parameters 'cluster_id' and 'node_id' (1 to %d)", NONCE_NODES_MAX);
+    }
+    if (mount_has_changed(&v)) {
+        ocf_say("remounted: yes");
+        return OCF_SUCCESS;
+    }
+    rc = nonce_read(&v, &nonce, &e);
+    /* D9: a new nonce would turn an older copy into the volume. */
+    if (rc == RC_OK && number("write_nonce") != 0 && nonce >= number("nonce")) {
+        rc = renew(&v, &full, &e);
+        rc = rc == RC_OK ? nonce_read(&v, &nonce, &e) : rc;
+        if (rc == RC_OK && !full && nonce < number("write_nonce")) {
+            rc = err_set(&e, RC_IO, "the nonce does not read back as it was written");
+        }
+    }
+    while (rc == RC_OK && nonce < number("await_nonce") && ocf_now_ms() < until) {
+        ocf_sleep_ms(POLL_MS);
+        rc = nonce_read(&v, &nonce, &e);
+    }
+    if (rc != RC_OK) {
+        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+    }
+    arrivals_note_nonce(&v, nonce);
+    if (full) {
+        ocf_say("full: yes");
+    }
+    ocf_say("nonce: %llu", (unsigned long long)nonce);
+    return OCF_SUCCESS;
+}
