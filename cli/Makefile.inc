@@ -12,39 +12,39 @@ libcli_a_SOURCES = \
 	cli/changes.c cli/changes.h \
 	cli/cli.h \
 	cli/client.c cli/client.h \
-	cli/cmd_alert.c \
-	cli/cmd_arm.c \
-	cli/cmd_backup.c \
-	cli/cmd_cluster.c \
-	cli/cmd_config.c \
-	cli/cmd_events.c \
-	cli/cmd_explain.c \
-	cli/cmd_failover.c \
-	cli/cmd_seed.c \
-	cli/cmd_fence.c cli/cmd_fence_agents.c \
-	cli/cmd_metrics.c \
-	cli/cmd_node.c \
-	cli/cmd_ops.c \
-	cli/cmd_option.c \
-	cli/cmd_quorum.c \
-	cli/cmd_replica.c \
-	cli/cmd_rule.c \
-	cli/cmd_network.c \
-	cli/cmd_site.c \
-	cli/cmd_status.c \
-	cli/cmd_trial.c \
-	cli/cmd_validate.c \
-	cli/cmd_vm.c \
-	cli/cmd_vm_add.c \
-	cli/cmd_vm_console.c \
-	cli/cmd_vm_edit.c \
-	cli/cmd_volume.c \
-	cli/cmd_witness.c \
+	cli/cmd/alert.c \
+	cli/cmd/arm.c \
+	cli/cmd/backup.c \
+	cli/cmd/cluster.c \
+	cli/cmd/config.c \
+	cli/cmd/events.c \
+	cli/cmd/explain.c \
+	cli/cmd/failover.c \
+	cli/cmd/seed.c \
+	cli/cmd/fence.c cli/cmd/fence_agents.c \
+	cli/cmd/metrics.c \
+	cli/cmd/node.c \
+	cli/cmd/ops.c \
+	cli/cmd/option.c \
+	cli/cmd/quorum.c \
+	cli/cmd/replica.c \
+	cli/cmd/rule.c \
+	cli/cmd/network.c \
+	cli/cmd/site.c \
+	cli/cmd/status.c \
+	cli/cmd/trial.c \
+	cli/cmd/validate.c \
+	cli/cmd/vm.c \
+	cli/cmd/vm_add.c \
+	cli/cmd/vm_console.c \
+	cli/cmd/vm_edit.c \
+	cli/cmd/volume.c \
+	cli/cmd/witness.c \
 	cli/complete.c \
-	cli/config_diff.c cli/config_diff.h \
-	cli/config_file.c cli/config_model.c cli/config_model.h \
-	cli/config_network.c cli/config_network.h \
-	cli/config_site.c cli/config_site.h \
+	cli/config/diff.c cli/config/diff.h \
+	cli/config/file.c cli/config/model.c cli/config/model.h \
+	cli/config/network.c cli/config/network.h \
+	cli/config/site.c cli/config/site.h \
 	cli/editor.c cli/editor.h \
 	cli/fence_agent.c cli/fence_agent.h \
 	cli/volume_agents.c cli/volume_agents.h \
@@ -71,14 +71,14 @@ libcli_a_SOURCES = \
 	cli/order.c cli/order.h \
 	cli/images.c cli/images.h \
 	cli/outcome.c cli/outcome.h \
-	cli/output.c cli/output.h cli/output_table.c cli/output_text.c cli/output_xml.c \
+	cli/output/output.c cli/output/output.h cli/output/table.c cli/output/text.c cli/output/xml.c \
 	cli/plan_text.c cli/plan_text.h \
 	cli/progress.c cli/progress.h \
 	cli/query.c cli/query.h \
 	cli/parameters.c cli/parameters.h \
 	cli/read_file.c cli/read_file.h \
 	cli/received.c cli/received.h \
-	cli/recoveries.c cli/recoveries.h cli/recoveries_ask.c cli/recoveries_json.c cli/recoveries_text.c \
+	cli/recoveries/recoveries.c cli/recoveries/recoveries.h cli/recoveries/ask.c cli/recoveries/json.c cli/recoveries/text.c \
 	cli/setup/decide.c cli/setup/decide.h \
 	cli/setup/hosts.c \
 	cli/setup/join.c \
@@ -148,7 +148,7 @@ cli/configuration_rng.h: $(top_srcdir)/xml/configuration.rng
 	$(AM_V_GEN)$(EMBED)
 cli/report_xsl.h: $(top_srcdir)/xml/report.xsl
 	$(AM_V_GEN)$(EMBED)
-cli/libcli_a-config_file.$(OBJEXT): cli/configuration_rng.h
+cli/config/libcli_a-file.$(OBJEXT): cli/configuration_rng.h
 cli/validate/page-page.$(OBJEXT): cli/report_xsl.h
 dist_man_MANS += cli/clusterctl.8
 bashcompletiondir = $(datadir)/bash-completion/completions

@@ -5,7 +5,7 @@
 
 #include "client.h"
 #include "common/json.h"
-#include "output.h"
+#include "output/output.h"
 #include "query.h"
 #include "received.h"
 #include "wait.h"

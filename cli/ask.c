@@ -16,7 +16,7 @@
 
 #include "client.h"
 #include "common/buf.h"
-#include "output.h"
+#include "output/output.h"
 #include "read_file.h"
 #include "ssh.h"
 

@@ -1,7 +1,7 @@
 /*
  * cli.h - clusterctl: reads the command line, and runs the command that it names.
  *
- * What a command is, with its arguments, options and help, stands in commands/table.c. Each file cmd_*.c has
+ * What a command is, with its arguments, options and help, stands in commands/table.c. Each file in cmd/ has
  * what is done for one group of them. Such a function gets its arguments checked against the table, talks to
  * clusterd through client.h, and answers with an exit status (rc.h).
  */
@@ -35,7 +35,7 @@ struct cli_handler {
     int (*run)(struct cli *c); /* returns 0 or a code of rc.h, printed already */
 };
 
-/* Of each cmd_*.c; each list ends with a NULL name. */
+/* Of each file in cmd/; each list ends with a NULL name. */
 extern const struct cli_handler cmd_alert[], cmd_arm[], cmd_cluster[], cmd_config[], cmd_events[],
     cmd_explain[], cmd_fence[], cmd_fence_agents[], cmd_metrics[], cmd_node[], cmd_ops[], cmd_option[],
     cmd_quorum[], cmd_rule[], cmd_status[], cmd_validate[], cmd_vm[], cmd_vm_adding[], cmd_vm_console[],

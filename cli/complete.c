@@ -3,7 +3,7 @@
 #include "cli.h"
 #include "client.h"
 #include "core/options.h"
-#include "output.h"
+#include "output/output.h"
 
 #include <stdio.h>
 #include <string.h>

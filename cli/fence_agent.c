@@ -9,7 +9,7 @@
 #include "ask.h"
 #include "client.h"
 #include "common/json.h"
-#include "output.h"
+#include "output/output.h"
 
 #define DEADLINE_MS 30000
 #define KNOWN_MAX   256

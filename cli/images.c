@@ -7,10 +7,10 @@
 
 #include "client.h"
 #include "common/image_list.h"
-#include "config_model.h"
+#include "config/model.h"
 #include "domain/adapt.h"
 #include "libvirt.h"
-#include "output.h"
+#include "output/output.h"
 #include "query.h"
 
 #define KNOWN_MAX 4000 /* bytes: one value of an event */

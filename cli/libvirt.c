@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "client.h"
-#include "output.h"
+#include "output/output.h"
 #include "query.h"
 #include "read_file.h"
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "output.h"
+#include "output/output.h"
 #include "progress.h"
 
 static void head(struct table *t, const char *const *titles)

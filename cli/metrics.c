@@ -1,7 +1,7 @@
 #include "metrics.h"
 
 #include "common/json.h"
-#include "output.h"
+#include "output/output.h"
 
 /* Names and errors are text: what would end it, or the line, is escaped. */
 static void write_text(FILE *out, const char *text, bool quoted)

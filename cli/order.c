@@ -5,7 +5,7 @@
 
 #include "common/json.h"
 #include "core/options.h"
-#include "output.h"
+#include "output/output.h"
 
 struct order {
     struct json_object *left, *after, *out; /* left: those that have no place yet */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/image_list.h"
-#include "output.h"
+#include "output/output.h"
 #include "progress.h"
 
 void outcome_error(struct batch *b, const char *name, const struct err *err)

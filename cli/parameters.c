@@ -7,7 +7,7 @@
 
 #include "common/json.h"
 #include "core/event.h"
-#include "output.h"
+#include "output/output.h"
 #include "query.h"
 #include "read_file.h"
 

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "client.h"
-#include "output.h"
+#include "output/output.h"
 
 #define BAR_WIDTH 30
 #define WAITS_MS  1500 /* a wait that lasts so long is said */

@@ -7,7 +7,7 @@
 
 #include "client.h"
 #include "common/rate.h"
-#include "output.h"
+#include "output/output.h"
 
 #define MS_MAX (INT64_C(1) << 40)
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/json.h"
-#include "output.h"
+#include "output/output.h"
 
 #define LOOK_MS 3000
 

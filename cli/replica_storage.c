@@ -5,7 +5,7 @@
 
 #include "arrival.h"
 #include "client.h"
-#include "output.h"
+#include "output/output.h"
 #include "query.h"
 #include "received.h"
 

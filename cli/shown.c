@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "client.h"
-#include "output.h"
+#include "output/output.h"
 #include "read_file.h"
 
 #define ANSWER_MAX (4u << 20)

@@ -8,7 +8,7 @@
 #include "client.h"
 #include "common/json.h"
 #include "measure.h"
-#include "output.h"
+#include "output/output.h"
 #include "plan_text.h"
 #include "query.h"
 #include "wait.h"

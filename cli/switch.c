@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "client.h"
-#include "output.h"
+#include "output/output.h"
 #include "query.h"
 #include "received.h"
 

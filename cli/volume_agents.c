@@ -5,7 +5,7 @@
 
 #include "common/ocf_agents.h"
 #include "fence_agent.h"
-#include "output.h"
+#include "output/output.h"
 
 /* By what the agent says of itself on this host. */
 static void check_agent(struct cli *c, const char *name, struct json_object *pairs, struct errs *wrong)

@@ -11,7 +11,7 @@
 #include "client.h"
 #include "common/json.h"
 #include "outcome.h"
-#include "output.h"
+#include "output/output.h"
 #include "progress.h"
 
 #define POLL_MIN_MS 5

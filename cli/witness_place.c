@@ -4,8 +4,8 @@
  * as well, which marks its own.
  */
 #include "ask.h"
-#include "config_model.h"
-#include "output.h"
+#include "config/model.h"
+#include "output/output.h"
 #include "query.h"
 #include "witness.h"
 

@@ -68,7 +68,8 @@ int send_hello(struct sender *s, struct err *e);
  */
 int send_delta(struct sender *s, int fd, const struct delta_head *head,
                void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e);
-/* The same with the VM's saved memory, which goes there by this wish. sum: its checksum (agents/disk/state.h). */
+/* The same with the VM's saved memory, which goes there by this wish. sum: its checksum
+ * (agents/disk/state.h). */
 int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct err *e);
 /*
  * H1: an operator here moves the VM there: that site's own command asks for it (come.h). networks:

@@ -140,7 +140,8 @@ struct store_gift {
 /* Its own site gives it away by that wish: it has sent all that the VM has written, and starts it no more.
  * RC_REFUSED: the wish was called off. */
 int store_give(struct store *s, uint64_t wish, const struct store_gift *g, struct err *e);
-/* The VM's memory is offered and taken like a delta (store_offer()). sum: of the whole file (agents/disk/state.h).
+/* The VM's memory is offered and taken like a delta (store_offer()). sum: of the whole file
+ * (agents/disk/state.h).
  */
 int store_memory_offer(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
                        struct err *e);

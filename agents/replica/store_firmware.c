@@ -22,7 +22,8 @@ static void set_aside(const char *folder, const char *name)
     (void)rename(path, old);
 }
 
-/* Where the VM has a kind of firmware whose file has not come, the agents may make it (agents/vm/firmware.h). */
+/* Where the VM has a kind of firmware whose file has not come, the agents may make it (agents/vm/firmware.h).
+ */
 static int allow_new(const char *folder, struct err *e)
 {
     char path[PATH];

@@ -20,7 +20,7 @@
 #include "base/files.h"
 #include "disk/state.h"
 
-#define PLACE "/.clusterd" /* clusterd looks there: core/apply_job.c */
+#define PLACE "/.clusterd" /* clusterd looks there: core/apply/job.c */
 
 static void name_it(const struct store *s, const char *end, char path[STORE_PATH])
 {

@@ -5,8 +5,8 @@
 
 #include "common/json.h"
 #include "common/name.h"
-#include "config_model.h"
-#include "output.h"
+#include "config/model.h"
+#include "output/output.h"
 
 /* Pacemaker's agents work here as they are; of what they tell, the kinds have other names. */
 static struct json_object *alert_kinds(struct json_object *selected)

@@ -8,9 +8,9 @@
 
 #include "common/json.h"
 #include "common/name.h"
-#include "config_model.h"
-#include "core/fence.h"
-#include "output.h"
+#include "config/model.h"
+#include "core/fence/fence.h"
+#include "output/output.h"
 
 #define WORDS " \t\r\n,;" /* what Pacemaker takes between names */
 

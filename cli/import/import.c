@@ -11,8 +11,8 @@
 
 #include "common/json.h"
 #include "common/name.h"
-#include "config_model.h"
-#include "output.h"
+#include "config/model.h"
+#include "output/output.h"
 #include "read_file.h"
 
 #define FACTS_MAX (512u << 20)

@@ -21,7 +21,7 @@ enum remark {
 struct import {
     const char *root;           /* the host's files are below it; "": this host's own */
     struct json_object *facts;  /* borrowed; cib.h */
-    struct json_object *model;  /* config_model.h */
+    struct json_object *model;  /* config/model.h */
     struct json_object *vm_of;  /* {RESOURCE: VM}; null: it is a VM's, or was one, and all is said of it */
     struct json_object *cloned; /* {RESOURCE: null}, of those that run on many nodes */
     struct json_object *remark; /* {"KIND TEXT": {"kind", "names", "text", "remedy"}} */

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "common/json.h"
-#include "config_model.h"
+#include "config/model.h"
 #include "core/options.h"
-#include "output.h"
+#include "output/output.h"
 
 /* ---- nodes ---- */
 

@@ -12,9 +12,9 @@
 #include "ask.h"
 #include "client.h"
 #include "common/json.h"
-#include "config_model.h"
+#include "config/model.h"
 #include "domain/domain.h"
-#include "output.h"
+#include "output/output.h"
 #include "query.h"
 
 #define ASK_MS 30000

@@ -9,9 +9,9 @@
 
 #include "common/json.h"
 #include "common/name.h"
-#include "config_model.h"
+#include "config/model.h"
 #include "core/event.h"
-#include "output.h"
+#include "output/output.h"
 
 static const char *const kinds[REMARKS] = {"to do", "left out", "differs"};
 

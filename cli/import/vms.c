@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "common/json.h"
-#include "config_model.h"
+#include "config/model.h"
 #include "core/options.h"
 #include "domain/admit.h"
 #include "domain/xml_read.h"
-#include "output.h"
+#include "output/output.h"
 #include "read_file.h"
 
 /* A resource that is a VM. */

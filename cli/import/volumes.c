@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 
 #include "common/json.h"
-#include "config_model.h"
-#include "output.h"
+#include "config/model.h"
+#include "output/output.h"
 
 static bool is_below(const char *path, const char *folder)
 {

@@ -2,7 +2,7 @@
 
 #include "common/rc.h"
 #include "links.h"
-#include "output.h"
+#include "output/output.h"
 
 #include <stdarg.h>
 #include <stdio.h>

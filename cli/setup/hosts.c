@@ -4,7 +4,7 @@
 #include "ask.h"
 #include "client.h"
 #include "next.h"
-#include "output.h"
+#include "output/output.h"
 #include "validate/report.h"
 
 #include <inttypes.h>

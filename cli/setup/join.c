@@ -3,7 +3,7 @@
 
 #include "ask.h"
 #include "client.h"
-#include "output.h"
+#include "output/output.h"
 
 #include <stdio.h>
 #include <string.h>

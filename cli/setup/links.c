@@ -1,7 +1,7 @@
 #include "links.h"
 
 #include "common/rc.h"
-#include "output.h"
+#include "output/output.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 
 #include "ask.h"
 #include "common/rc.h"
-#include "output.h"
+#include "output/output.h"
 #include "read_file.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 
 #include "ask.h"
 #include "next.h"
-#include "output.h"
+#include "output/output.h"
 
 #include <inttypes.h>
 #include <stdio.h>

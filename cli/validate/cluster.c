@@ -4,7 +4,7 @@
 
 #include "client.h"
 #include "domain/xml_read.h"
-#include "output.h"
+#include "output/output.h"
 #include "progress.h"
 
 #define FENCES_MS 60000 /* all devices are asked at the same time */

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "output.h"
+#include "output/output.h"
 
 #define NAMES_MAX 8 /* of the hosts with one value; the others are counted */
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "compare.h"
-#include "output.h"
+#include "output/output.h"
 
 #define SOON_DAYS 30
 #define GIVE      "repeat clusterctl cluster setup, with the cluster's name and hosts: each gets a certificate"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/json.h"
-#include "output.h"
+#include "output/output.h"
 
 #define SECOND_US  1000000
 #define WARN_US    SECOND_US        /* the events of several hosts are in a wrong order */

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "output.h"
+#include "output/output.h"
 
 /* A crash of one of two costs the other its majority. */
 static void judge_size(struct findings *f, int64_t votes, const char *of)

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "compare.h"
-#include "output.h"
+#include "output/output.h"
 
 static bool is(struct json_object *o, const char *key, const char *text)
 {

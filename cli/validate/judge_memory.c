@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "output.h"
+#include "output/output.h"
 
 #define MIB           ((int64_t)1 << 20)
 #define GIB           ((int64_t)1 << 30)

@@ -6,7 +6,7 @@
 
 #include "common/name.h"
 #include "listing.h"
-#include "output.h"
+#include "output/output.h"
 
 static const char *name_of(const struct inspected *host)
 {

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "listing.h"
-#include "output.h"
+#include "output/output.h"
 #include "ways.h"
 
 #define SLOW_US   5000 /* of a half of the packets: the members of a cluster stand side by side */

@@ -1,6 +1,6 @@
 /* judge_ports.c - whether each host lets in what a cluster sends. */
 #include "listing.h"
-#include "output.h"
+#include "output/output.h"
 #include "ways.h"
 
 #include <string.h>

@@ -6,7 +6,7 @@
 
 #include "common/json.h"
 #include "compare.h"
-#include "output.h"
+#include "output/output.h"
 
 #define NAMES_MAX 12 /* flags that are named; the others are counted */
 

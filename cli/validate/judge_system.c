@@ -6,7 +6,7 @@
 
 #include "common/json.h"
 #include "compare.h"
-#include "output.h"
+#include "output/output.h"
 
 #define TOKEN_MOST_MS 2500
 

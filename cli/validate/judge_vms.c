@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/json.h"
-#include "output.h"
+#include "output/output.h"
 
 #define NAMES_MAX 6 /* VMs that are named; the others are counted */
 

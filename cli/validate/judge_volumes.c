@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/json.h"
-#include "output.h"
+#include "output/output.h"
 
 #define FOLDER "/var/lib/clusterd/volumes/"
 #define STAMP_OLD_S                                                                                          \

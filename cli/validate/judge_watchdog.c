@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "compare.h"
-#include "output.h"
+#include "output/output.h"
 
 /* The first of its devices; the kernel numbers them by age. */
 static const char *device(const struct inspected *host, const void *x)

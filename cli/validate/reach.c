@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "output.h"
+#include "output/output.h"
 
 #define SECONDS 6
 

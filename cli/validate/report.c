@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "client.h"
-#include "output.h"
+#include "output/output.h"
 
 struct json_object *report_document(const struct validation *v)
 {

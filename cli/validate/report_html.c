@@ -12,7 +12,7 @@
 
 #include <libxml/tree.h>
 
-#include "output.h"
+#include "output/output.h"
 #include "read_file.h"
 
 #define PAGE_MAX (64 << 20)

@@ -10,7 +10,7 @@
 #include "common/watchdog_driver.h"
 #include "core/options.h"
 #include "core/timing.h"
-#include "output.h"
+#include "output/output.h"
 
 #define CLUSTERD "/etc/clusterd/clusterd.conf"
 #define COROSYNC "/etc/corosync/corosync.conf"

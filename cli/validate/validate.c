@@ -9,7 +9,7 @@
 #include "ask.h"
 #include "cluster.h"
 #include "common/json.h"
-#include "output.h"
+#include "output/output.h"
 #include "reach.h"
 
 #define INSPECT_MS 60000

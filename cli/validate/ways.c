@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/json.h"
-#include "output.h"
+#include "output/output.h"
 
 static const struct inspected *find(const struct inspection *in, const char *host)
 {

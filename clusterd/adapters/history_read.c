@@ -10,9 +10,9 @@
 #define HISTORY_SKEW_MS 3600000 /* rows are in the journal's order, their times by several nodes' clocks */
 
 /*
- * The few rows that tell how losses went (cli/recoveries.c reads them) are listed in `told`, in memory: from
- * the opening on as they are entered, and older ones piece by piece when somebody asks for them. `listed` has
- * the id behind which the list is complete.
+ * The few rows that tell how losses went (cli/recoveries/recoveries.c reads them) are listed in `told`, in
+ * memory: from the opening on as they are entered, and older ones piece by piece when somebody asks for them.
+ * `listed` has the id behind which the list is complete.
  */
 #define TELLS(row)                                                                                           \
     "(" row "kind IN ('node-lost', 'node-fence', 'node-up', 'node-confirmed-down', 'vm-ended', 'vm-stop',"   \

@@ -14,7 +14,7 @@
  *                 {.option = "by", .value = "MIB", .type = ARG_NUMBER, .key = "mib", .needed = ALWAYS,
  *                  .help = "by so much"}}},
  *
- * 2. What clusterctl does: a function in cli/cmd_volume.c, and a line in the list at that file's end. It
+ * 2. What clusterctl does: a function in cli/cmd/volume.c, and a line in the list at that file's end. It
  *    sends the request "volume grow" with the members "volume" and "mib", and prints what comes back.
  * 3. What clusterd does: a function in clusterd/service/serve_volume.c, and a line in the list at that
  *    file's end. A query is answered from the state; what changes something becomes an event for the core

@@ -2,57 +2,57 @@
 noinst_LIBRARIES += libcore.a
 libcore_a_SOURCES = \
 	clusterd/core/alert.c clusterd/core/alert.h \
-	clusterd/core/apply.c clusterd/core/apply.h \
-	clusterd/core/apply_alert.c \
-	clusterd/core/apply_command.c \
-	clusterd/core/apply_copy.c \
-	clusterd/core/apply_disk_fence.c \
-	clusterd/core/apply_exclusive.c \
-	clusterd/core/apply_fence.c \
-	clusterd/core/apply_guest.c \
-	clusterd/core/codec_images.c \
+	clusterd/core/apply/apply.c clusterd/core/apply/apply.h \
+	clusterd/core/apply/alert.c \
+	clusterd/core/apply/command.c \
+	clusterd/core/apply/copy.c \
+	clusterd/core/apply/disk_fence.c \
+	clusterd/core/apply/exclusive.c \
+	clusterd/core/apply/fence.c \
+	clusterd/core/apply/guest.c \
+	clusterd/core/codec/images.c \
 	clusterd/core/images.c clusterd/core/images.h \
-	clusterd/core/apply_inventory.c \
-	clusterd/core/apply_job.c clusterd/core/apply_lost_path.c \
-	clusterd/core/apply_member.c \
-	clusterd/core/apply_network.c \
-	clusterd/core/apply_node.c \
-	clusterd/core/apply_op.c \
-	clusterd/core/apply_pace.c \
-	clusterd/core/apply_replica.c \
-	clusterd/core/apply_result.c \
-	clusterd/core/apply_rule.c \
-	clusterd/core/apply_site.c \
-	clusterd/core/apply_switch.c \
-	clusterd/core/apply_vm.c \
-	clusterd/core/apply_volume.c \
-	clusterd/core/apply_volume_add.c \
-	clusterd/core/apply_witness.c \
+	clusterd/core/apply/inventory.c \
+	clusterd/core/apply/job.c clusterd/core/apply/lost_path.c \
+	clusterd/core/apply/member.c \
+	clusterd/core/apply/network.c \
+	clusterd/core/apply/node.c \
+	clusterd/core/apply/op.c \
+	clusterd/core/apply/pace.c \
+	clusterd/core/apply/replica.c \
+	clusterd/core/apply/result.c \
+	clusterd/core/apply/rule.c \
+	clusterd/core/apply/site.c \
+	clusterd/core/apply/switch.c \
+	clusterd/core/apply/vm.c \
+	clusterd/core/apply/volume.c \
+	clusterd/core/apply/volume_add.c \
+	clusterd/core/apply/witness.c \
 	clusterd/core/certificate.c clusterd/core/certificate.h \
 	clusterd/core/check.c \
 	clusterd/core/choose_network.c \
 	clusterd/core/cancel.c clusterd/core/cancel.h \
 	clusterd/core/claim.c \
-	clusterd/core/codec.h clusterd/core/codec_field.c clusterd/core/codec_object.c clusterd/core/codec_vm.c \
+	clusterd/core/codec/codec.h clusterd/core/codec/field.c clusterd/core/codec/object.c clusterd/core/codec/vm.c \
 	clusterd/core/copy.c clusterd/core/copy.h \
 	clusterd/core/copy_group.c \
 	clusterd/core/core.h \
 	clusterd/core/deadline.c \
-	clusterd/core/decide.c clusterd/core/decide.h \
-	clusterd/core/decide_alert.c \
-	clusterd/core/decide_exclusive.c \
-	clusterd/core/decide_fence.c clusterd/core/decide_lost_path.c \
-	clusterd/core/decide_node.c \
-	clusterd/core/decide_volume.c \
+	clusterd/core/decide/decide.c clusterd/core/decide/decide.h \
+	clusterd/core/decide/alert.c \
+	clusterd/core/decide/exclusive.c \
+	clusterd/core/decide/fence.c clusterd/core/decide/lost_path.c \
+	clusterd/core/decide/node.c \
+	clusterd/core/decide/volume.c \
 	clusterd/core/definition.c \
 	clusterd/core/describe.c \
-	clusterd/core/disk_fence.c clusterd/core/disk_fence.h \
+	clusterd/core/fence/disk_fence.c clusterd/core/fence/disk_fence.h \
 	clusterd/core/event.c clusterd/core/event.h \
 	clusterd/core/exclusive.h \
 	clusterd/core/explain.c \
 	clusterd/core/given.c \
-	clusterd/core/fence.c clusterd/core/fence.h \
-	clusterd/core/fence_verify.c clusterd/core/fence_verify.h \
+	clusterd/core/fence/fence.c clusterd/core/fence/fence.h \
+	clusterd/core/fence/verify.c clusterd/core/fence/verify.h \
 	clusterd/core/forecast.c clusterd/core/forecast.h \
 	clusterd/core/kinds.c clusterd/core/kinds.h \
 	clusterd/core/level.c \
@@ -96,16 +96,16 @@ libcore_a_SOURCES = \
 	clusterd/core/notice.c \
 	clusterd/core/order.c \
 	clusterd/core/options.c clusterd/core/options.h \
-	clusterd/core/place_host.c \
-	clusterd/core/placement.c clusterd/core/placement.h clusterd/core/place_impl.h \
-	clusterd/core/place_plan.c clusterd/core/place_rules.c \
+	clusterd/core/placement/host.c \
+	clusterd/core/placement/placement.c clusterd/core/placement/placement.h clusterd/core/placement/impl.h \
+	clusterd/core/placement/plan.c clusterd/core/placement/rules.c \
 	clusterd/core/processor.c clusterd/core/processor.h \
-	clusterd/core/self_fence.c \
+	clusterd/core/fence/self_fence.c \
 	clusterd/core/site.h \
-	clusterd/core/spare.c \
+	clusterd/core/placement/spare.c \
 	clusterd/core/state.c clusterd/core/state.h \
 	clusterd/core/state_account.c \
-	clusterd/core/state_codec.c \
+	clusterd/core/codec/state.c \
 	clusterd/core/state_key.c \
 	clusterd/core/tally.c clusterd/core/tally.h \
 	clusterd/core/timing.c clusterd/core/timing.h \

@@ -11,8 +11,8 @@
 #ifndef CLUSTERD_CORE_ALERT_H
 #define CLUSTERD_CORE_ALERT_H
 
-#include "core/apply.h"
-#include "core/decide.h"
+#include "core/apply/apply.h"
+#include "core/decide/decide.h"
 
 #define ALERTS_MAX  32
 #define NOTICES_MAX 100 /* that wait to be told; the oldest gives way, and is counted */
@@ -54,7 +54,7 @@ const struct job *alert_job(const struct state *s, const struct alert *al);
 /* May the node run an alert's program? What else it runs does not matter. */
 bool alert_may_run(const struct state *s, uint32_t node);
 
-/* ---- apply_alert.c ---- */
+/* ---- apply/alert.c ---- */
 
 int cmd_alert_add(struct apply *a);
 int cmd_alert_remove(struct apply *a);
@@ -87,7 +87,7 @@ int notice_add(struct apply *a, const struct notice *n);
 /* Those that nobody has yet to tell are forgotten. */
 void notices_tidy(struct state *s);
 
-/* ---- decide_alert.c ---- */
+/* ---- decide/alert.c ---- */
 
 void decide_alerts(struct decide *d);
 /* A VM that is wanted running is down, and stays so: alerts tell it, once. */

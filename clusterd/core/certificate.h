@@ -5,7 +5,7 @@
 #ifndef CLUSTERD_CORE_CERTIFICATE_H
 #define CLUSTERD_CORE_CERTIFICATE_H
 
-#include "core/apply.h"
+#include "core/apply/apply.h"
 
 int apply_node_certificate(struct apply *a);
 /* The node is removed: from now on the others refuse what it has. */

@@ -1,5 +1,5 @@
 /* claim.c - where a VM may exist: what evidence of it does to its claims (C1). */
-#include "core/disk_fence.h"
+#include "core/fence/disk_fence.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* deadline.c - the times that the state waits for, and what follows when they are over (N2, L2). */
 #include "core/alert.h"
-#include "core/disk_fence.h"
+#include "core/fence/disk_fence.h"
 #include "core/losses.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"

@@ -1,7 +1,7 @@
 /* describe.c - each event in one line, for the log and the audit trail. */
-#include "core/disk_fence.h"
+#include "core/fence/disk_fence.h"
 #include "core/core.h"
-#include "core/fence.h"
+#include "core/fence/fence.h"
 #include "core/images.h"
 #include "core/state_edit.h"
 #include "core/volume_identity.h"

@@ -9,10 +9,10 @@
 #ifndef CLUSTERD_CORE_EXCLUSIVE_H
 #define CLUSTERD_CORE_EXCLUSIVE_H
 
-#include "core/apply.h"
-#include "core/decide.h"
+#include "core/apply/apply.h"
+#include "core/decide/decide.h"
 
-/* ---- apply_exclusive.c ---- */
+/* ---- apply/exclusive.c ---- */
 
 /* C1, D5: each node that is there may have the new volume mounted already, until it has said that it has not.
  */
@@ -37,7 +37,7 @@ void exclusive_node_up(struct state *s, uint32_t node);
 /* All that ran there is gone: it was fenced, has booted anew, or has left in order. */
 void exclusive_node_down(struct state *s, uint32_t node);
 
-/* ---- decide_exclusive.c ---- */
+/* ---- decide/exclusive.c ---- */
 
 /* The next step to have it mounted on one node, or nowhere. */
 void decide_exclusive(struct decide *d, const struct volume *v);

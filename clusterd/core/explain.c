@@ -1,6 +1,6 @@
 /* explain.c - what decide sees, in words: for `clusterctl explain`. */
 #include "core/losses.h"
-#include "core/fence_verify.h"
+#include "core/fence/verify.h"
 #include "core/op/op.h"
 #include "core/processor.h"
 #include "core/site.h"

@@ -2,8 +2,8 @@
 #ifndef CLUSTERD_CORE_LOSSES_H
 #define CLUSTERD_CORE_LOSSES_H
 
-#include "core/apply.h"
-#include "core/decide.h"
+#include "core/apply/apply.h"
+#include "core/decide/decide.h"
 
 /* The node is lost as of this entry: that is counted. */
 void losses_count(struct apply *a, struct node *n);

@@ -8,10 +8,10 @@
 #ifndef CLUSTERD_CORE_LOST_PATH_H
 #define CLUSTERD_CORE_LOST_PATH_H
 
-#include "core/apply.h"
-#include "core/decide.h"
+#include "core/apply/apply.h"
+#include "core/decide/decide.h"
 
-/* ---- apply_lost_path.c ---- */
+/* ---- apply/lost_path.c ---- */
 
 /* The node has lost the volume, for what runs there uses it; it has it again; all that ran there is gone. */
 void volume_lose(struct apply *a, struct volume *v, uint32_t node);
@@ -45,7 +45,7 @@ void loss_fence_fails(struct state *s, uint32_t node);
  */
 void loss_say(const struct state *s, const struct volume *v, uint32_t node, char out[TEXT_SIZE]);
 
-/* ---- decide_lost_path.c ---- */
+/* ---- decide/lost_path.c ---- */
 
 /* The VM's own next step, while its node has lost a volume of it. False: as ever. */
 bool decide_loss(struct decide *d, const struct vm *vm);

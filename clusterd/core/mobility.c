@@ -6,7 +6,7 @@
  * next step.
  */
 #include "core/alert.h"
-#include "core/disk_fence.h"
+#include "core/fence/disk_fence.h"
 #include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"

@@ -7,8 +7,8 @@
 #ifndef CLUSTERD_CORE_NETWORK_H
 #define CLUSTERD_CORE_NETWORK_H
 
-#include "core/apply.h"
-#include "core/decide.h"
+#include "core/apply/apply.h"
+#include "core/decide/decide.h"
 
 #define NETWORK_LIMIT_MIN (UINT64_C(1) << 20) /* libvirt counts in MiB a second */
 
@@ -29,7 +29,7 @@ enum network_role {
 /* The roles as words, "migration,storage". */
 void network_roles_text(uint32_t roles, char out[TEXT_SIZE]);
 
-/* ---- apply_network.c ---- */
+/* ---- apply/network.c ---- */
 
 int cmd_network_add(struct apply *a);
 int cmd_network_remove(struct apply *a);

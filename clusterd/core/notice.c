@@ -5,7 +5,7 @@
  * entries. So what matters is noted before the entry is applied (notice_begin), and compared afterwards.
  */
 #include "core/alert.h"
-#include "core/fence_verify.h"
+#include "core/fence/verify.h"
 #include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"

@@ -7,7 +7,7 @@
 #ifndef CLUSTERD_CORE_PROCESSOR_H
 #define CLUSTERD_CORE_PROCESSOR_H
 
-#include "core/apply.h"
+#include "core/apply/apply.h"
 
 #define PROCESSORS_MAX 256 /* more kinds: what a VM uses is not known then, and its host's QEMU judges */
 

@@ -13,7 +13,7 @@
 #ifndef CLUSTERD_CORE_SITE_H
 #define CLUSTERD_CORE_SITE_H
 
-#include "core/apply.h"
+#include "core/apply/apply.h"
 
 #define REPLICA_EVERY_MIN_MS 10000
 #define REPLICA_EVERY_MAX_MS 86400000
@@ -27,7 +27,7 @@ bool vm_may_be_at_site(const struct vm *vm);
 /* H1: it is on its way to that site: wanted there, and neither taken over nor called off. */
 bool vm_goes_to_site(const struct vm *vm);
 
-/* ---- apply_site.c ---- */
+/* ---- apply/site.c ---- */
 
 int cmd_site_accept(struct apply *a);
 int cmd_site_add(struct apply *a);
@@ -37,7 +37,7 @@ int cmd_site_report(struct apply *a);
 /* The site that takes its replicas on that volume; NULL: none does. */
 const struct site *site_on_volume(const struct state *s, const char *volume);
 
-/* ---- apply_replica.c ---- */
+/* ---- apply/replica.c ---- */
 
 int cmd_replica_add(struct apply *a);
 int cmd_replica_set(struct apply *a);
@@ -55,7 +55,7 @@ int replica_check_start(struct apply *a, struct vm *vm);
 /* H2: nothing brings it up here now, for this reason. */
 bool vm_waits_for_site(const struct vm *vm, char why[TEXT_SIZE]);
 
-/* ---- apply_switch.c ---- */
+/* ---- apply/switch.c ---- */
 
 int cmd_replica_give(struct apply *a);
 /* The site has called it off: the VM goes on here, if it ran. 0, or rejected: that is to be said again. */

@@ -472,7 +472,7 @@ struct fence_device {
     node_set failed; /* could not, the last time … */
     node_set wait;   /* … and pause before the next (deadline DL_KEY) */
     node_set cut;    /* are cut off, and have not booted since */
-    /* Level 7, N5 (fence_verify.h). */
+    /* Level 7, N5 (fence/verify.h). */
     uint64_t added;       /* the entry that brought these settings; 0: an older level */
     node_set verified;    /* it has reported ON for these nodes while they were up */
     node_set said_off;    /* it has reported OFF while they counted as up, … */
@@ -762,7 +762,7 @@ bool vm_locks_proven(const struct state *s, const struct vm *vm, uint32_t x, uin
 bool volume_is_tried(const struct state *s, const struct volume *v);
 /* A list of disks, of a VM or of its next definition, has that path. */
 bool disks_have(char (*disk)[PATH_SIZE], unsigned disks, const char *path);
-/* ---- what a VM takes from its host (place_host.c) ---- */
+/* ---- what a VM takes from its host (placement/host.c) ---- */
 bool vm_takes_of_host(const struct vm *vm);
 /* D1: the nodes that have it, and the same; all bits are set when it takes nothing. */
 node_set vm_hosts(const struct vm *vm);

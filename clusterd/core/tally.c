@@ -1,6 +1,6 @@
 #include "core/tally.h"
 
-#include "core/apply.h"
+#include "core/apply/apply.h"
 
 _Static_assert(TALLY_OP_STATES == OPS_STATES, "size");
 

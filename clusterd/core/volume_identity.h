@@ -12,7 +12,7 @@
 #ifndef CLUSTERD_CORE_VOLUME_IDENTITY_H
 #define CLUSTERD_CORE_VOLUME_IDENTITY_H
 
-#include "core/apply.h"
+#include "core/apply/apply.h"
 
 #define IDENTITY_LEVEL 7
 

@@ -6,7 +6,7 @@
  * that tell the same of 8,000 VMs would drown whoever stores it. Counters are of what a node did while it was
  * the coordinator, so their sum is the cluster's.
  */
-#include "core/fence_verify.h"
+#include "core/fence/verify.h"
 #include "service/handler.h"
 #include "service/view_impl.h"
 

@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
-#include "core/fence.h"
-#include "core/fence_verify.h"
+#include "core/fence/fence.h"
+#include "core/fence/verify.h"
 #include "service/view_impl.h"
 
 /* Below FENCE_VERIFY_LEVEL both may be empty: nothing is recorded yet. */

@@ -1,6 +1,6 @@
 /* view_problem_node.c - what is wrong with nodes. */
-#include "core/disk_fence.h"
-#include "core/fence_verify.h"
+#include "core/fence/disk_fence.h"
+#include "core/fence/verify.h"
 #include "service/view_impl.h"
 
 #include <stdio.h>

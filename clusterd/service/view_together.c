@@ -2,7 +2,7 @@
  * is. */
 #include "service/view_impl.h"
 
-#include "core/placement.h"
+#include "core/placement/placement.h"
 
 /* Those that wait, and for what; but for the pause after a failure, whose reason their operation has. */
 static struct json_object *blocked(const struct view *v, struct vm *const *group, unsigned n)

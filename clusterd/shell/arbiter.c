@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/disk_fence.h"
-#include "core/fence_verify.h"
+#include "core/fence/disk_fence.h"
+#include "core/fence/verify.h"
 #include "shell/fencing.h"
 
 #define LOOK_MS      200   /* what the others have is known by then, or an election is over */

@@ -1,6 +1,6 @@
 #include "shell/doubt.h"
 
-#include "core/decide.h"
+#include "core/decide/decide.h"
 
 #define QUIET_MS    200 /* by default a coordinator says something twice as often (quiet_after_ms()) */
 #define PROOF_MS    50  /* … and what it said while this daemon was busy has been read by then */

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/disk_fence.h"
-#include "core/fence.h"
-#include "core/fence_verify.h"
+#include "core/fence/disk_fence.h"
+#include "core/fence/fence.h"
+#include "core/fence/verify.h"
 #include "shell/fencing.h"
 
 #define FIRST_MS     1000  /* `fence add` tests a new device itself, and some devices allow one login only */

@@ -1,6 +1,6 @@
 /*
  * fence_probe.h - N5: fence devices are queried until they are verified for all their nodes that are up, and
- * this node refutes a device that has reported it as off (core/fence_verify.h).
+ * this node refutes a device that has reported it as off (core/fence/verify.h).
  *
  * All nodes keep the same schedule, with growing pauses, and take turns: the route to a device may be broken
  * on one of them. Only an answer that changes the state is proposed.

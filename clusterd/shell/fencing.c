@@ -5,8 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "core/disk_fence.h"
-#include "core/fence.h"
+#include "core/fence/disk_fence.h"
+#include "core/fence/fence.h"
 #include "shell/agent_output.h"
 
 /*

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "core/fence_verify.h"
+#include "core/fence/verify.h"
 
 #define ORDERED_MS 10000
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/fence.h"
+#include "core/fence/fence.h"
 
 bool job_is_launch(enum job_kind k)
 {

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "core/copy.h"
-#include "core/disk_fence.h"
+#include "core/fence/disk_fence.h"
 #include "core/site.h"
 #include "core/volume_identity.h"
 #include "shell/agent_output.h"

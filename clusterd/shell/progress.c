@@ -137,7 +137,8 @@ void progress_note_step(struct progress *p, uint64_t op, const char *text)
         memmove(live->step[0], live->step[1], sizeof live->step - sizeof live->step[0]);
     }
     (void)snprintf(live->step[live->steps++], PROGRESS_STEP, "%s", text);
-    live->post_copy = live->post_copy || strstr(text, "(post-copy)") != NULL; /* as agents/move/steer.c words it */
+    live->post_copy =
+        live->post_copy || strstr(text, "(post-copy)") != NULL; /* as agents/move/steer.c words it */
     p->last[slot].ms = p->base->now;
 }
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "core/disk_fence.h"
+#include "core/fence/disk_fence.h"
 #include "core/timing.h"
 #include "shell/agent_output.h"
 

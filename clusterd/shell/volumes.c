@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/disk_fence.h"
+#include "core/fence/disk_fence.h"
 #include "core/volume_identity.h"
 
 #define LOOK_MS      60000 /* on average */

@@ -3,8 +3,8 @@
  *
  *   tell ROWS [cut]   cut: there are older rows, which are not in the file
  */
-#include "output.h"
-#include "recoveries.h"
+#include "output/output.h"
+#include "recoveries/recoveries.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 
 #include "client.h"
 #include "fence_agent.h"
-#include "output.h"
+#include "output/output.h"
 
 static const char metadata[] =
     "<resource-agent name='fence_ilo' shortdesc='Fence agent for  HP "

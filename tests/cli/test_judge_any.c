@@ -13,7 +13,7 @@
 #include <stdlib.h>
 
 #include "common/json.h"
-#include "output.h"
+#include "output/output.h"
 #include "validate/judge.h"
 
 #ifndef FACTS

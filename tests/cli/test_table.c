@@ -16,7 +16,7 @@ static void each_command_has_its_handlers(void **unused)
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
         for (const struct command *m = g->commands; m->name != NULL; m++) {
             if (cli_handler_find(m->name) == NULL) {
-                fail_msg("clusterctl does nothing for '%s': see cli/cmd_*.c", m->name);
+                fail_msg("clusterctl does nothing for '%s': see cli/cmd/", m->name);
             }
             if (!m->local && handler_find(m->name) == NULL) {
                 fail_msg("clusterd does nothing for '%s': see clusterd/service/serve_*.c", m->name);

@@ -78,12 +78,12 @@ tests_fuzz_fuzz_domain_xml_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_domain_xml_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_domain_xml_LDADD = libdomain.a libcommon.a $(XML_LIBS)
 
-fuzz_cli = cli/config_file.c cli/config_model.c cli/config_network.c cli/config_site.c cli/config_diff.c cli/order.c cli/client.c cli/output.c cli/output_text.c cli/output_xml.c cli/query.c cli/read_file.c
+fuzz_cli = cli/config/file.c cli/config/model.c cli/config/network.c cli/config/site.c cli/config/diff.c cli/order.c cli/client.c cli/output/output.c cli/output/text.c cli/output/xml.c cli/query.c cli/read_file.c
 noinst_PROGRAMS += tests/fuzz/fuzz_config_xml
 tests_fuzz_fuzz_config_xml_SOURCES = tests/fuzz/fuzz_config_xml.c tests/fuzz/fuzz_file.h $(fuzz_cli) $(FUZZ_MAIN)
 nodist_tests_fuzz_fuzz_config_xml_SOURCES = cli/configuration_rng.h
 tests_fuzz_fuzz_config_xml_CPPFLAGS = $(clusterctl_CPPFLAGS)
-cli/tests_fuzz_fuzz_config_xml-config_file.$(OBJEXT): cli/configuration_rng.h
+cli/config/tests_fuzz_fuzz_config_xml-file.$(OBJEXT): cli/configuration_rng.h
 tests_fuzz_fuzz_config_xml_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_config_xml_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_config_xml_LDADD = libjson.a libdomain.a libcore.a libcommon.a $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)

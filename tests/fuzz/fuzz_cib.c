@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 
 #include "cli/cli.h"
-#include "cli/config_model.h"
+#include "cli/config/model.h"
 #include "cli/import/import.h"
 #include "tests/fuzz/fuzz_file.h"
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "cli/cli.h"
-#include "cli/config_model.h"
+#include "cli/config/model.h"
 #include "tests/fuzz/fuzz_file.h"
 
 /* There is no command line, and so no option on it. */

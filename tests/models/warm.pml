@@ -13,7 +13,7 @@
  *
  *   decisions()         core/mobility.c, core/op/quick.c, core/op/launch.c
  *   seen(), claim_ends() core/claim.c; MAY_HAVE: claim_may_be_received()
- *   result()            core/apply_result.c
+ *   result()            core/apply/result.c
  *   agent = WRITES      agents/move/warm.c: warm_save(); `file` is PART while libvirt writes it, WHOLE when QEMU has ended
  *   NAMES, TOLD         agents/move/save.c: publish(); NAMED: it is synced, and has its checksum. Only then `told`: warm_tell()
  *   BACK, GOES          agents/move/save.c: fail_ended()

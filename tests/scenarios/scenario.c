@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/disk_fence.h"
-#include "core/fence_verify.h"
+#include "core/fence/disk_fence.h"
+#include "core/fence/verify.h"
 #include "rig.h"
 #include "rows.h"
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/apply.h"
+#include "core/apply/apply.h"
 #include "core/transition.h"
 #include "sim.h"
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "core/lost_path.h"
-#include "core/fence_verify.h"
+#include "core/fence/verify.h"
 #include "sim.h"
 
 #define SEEN_US     (60 * SECOND)   /* a node notices by then that it cannot write either */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/fence_verify.h"
+#include "core/fence/verify.h"
 #include "sim.h"
 #include "sim_network.h"
 

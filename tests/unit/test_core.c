@@ -11,7 +11,7 @@
 #include "core/alert.h"
 #include "core/copy.h"
 #include "core/core.h"
-#include "core/fence.h"
+#include "core/fence/fence.h"
 #include "core/state_edit.h"
 
 #define UUID "00000000-0000-0000-0000-000000000001"

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "core/core.h"
-#include "core/decide.h"
+#include "core/decide/decide.h"
 #include "core/state_edit.h"
 
 /* A state made by hand: nodes that are ready, VMs that want to run. */

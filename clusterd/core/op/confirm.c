@@ -3,8 +3,8 @@
  * refused while anything says that it lives (N3); or asked by the cluster, by its fence devices' word alone
  * (S3).
  */
-#include "core/disk_fence.h"
-#include "core/fence_verify.h"
+#include "core/fence/disk_fence.h"
+#include "core/fence/verify.h"
 #include "core/op/op.h"
 
 static int begin(struct apply *a)

@@ -1,7 +1,7 @@
 /* drain_remedy.c - what would let a VM leave its node that cannot: said to people, it decides nothing. */
 #include "core/images.h"
 #include "core/op/op.h"
-#include "core/place_impl.h"
+#include "core/placement/impl.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* fence.c - an operator has a node switched off, or a lost volume asks for it (D8). It counts as lost from
- * then on, and decide_fence.c does the rest. */
-#include "core/disk_fence.h"
-#include "core/fence_verify.h"
+ * then on, and decide/fence.c does the rest. */
+#include "core/fence/disk_fence.h"
+#include "core/fence/verify.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 

@@ -1,6 +1,6 @@
 /* fence_test.c - a fence device is asked about the power of each of its nodes. */
-#include "core/disk_fence.h"
-#include "core/fence_verify.h"
+#include "core/fence/disk_fence.h"
+#include "core/fence/verify.h"
 #include "core/op/op.h"
 
 static int begin(struct apply *a)

@@ -1,6 +1,6 @@
 /* member.c - what adding and removing a node share: the journal changes its members itself (A9). */
 #include "core/certificate.h"
-#include "core/disk_fence.h"
+#include "core/fence/disk_fence.h"
 #include "core/network.h"
 #include "core/op/op.h"
 

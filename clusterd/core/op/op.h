@@ -6,8 +6,8 @@
 #ifndef CLUSTERD_CORE_OP_OP_H
 #define CLUSTERD_CORE_OP_OP_H
 
-#include "core/apply.h"
-#include "core/decide.h"
+#include "core/apply/apply.h"
+#include "core/decide/decide.h"
 
 enum power { POWER_UNKNOWN, POWER_ON, POWER_OFF };
 

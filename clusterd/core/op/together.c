@@ -4,7 +4,7 @@
  * again, those that have moved come back: so all are on one node in the end.
  */
 #include "core/op/op.h"
-#include "core/place_impl.h"
+#include "core/placement/impl.h"
 
 #include <string.h>
 

@@ -1,0 +1,129 @@
+/* alert.c - alerts: who is told of what happens. */
+#include "cli.h"
+#include "client.h"
+#include "output/output.h"
+#include "parameters.h"
+#include "query.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#define TEST_MS 60000 /* a program may take half a minute */
+#define LOOK_MS 200
+
+static void print_list(struct json_object *document)
+{
+    struct json_object *list = out_get(document, "alerts");
+    struct table *t = table_new(4);
+
+    table_cell(t, "ALERT");
+    table_cell(t, "TELLS");
+    table_cell(t, "KINDS");
+    table_cell(t, "STATE");
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        table_cell(t, "%s", out_text(o, "name"));
+        table_cell(t, "%s", out_is_null(o, "mail") ? out_text(o, "program") : out_text(o, "mail"));
+        table_cell(t, "%s", out_join(out_get(o, "kinds")));
+        table_cell(t, "%s%s%s", out_text(o, "state"), out_is_null(o, "error") ? "" : ": ",
+                   out_is_null(o, "error") ? "" : out_text(o, "error"));
+    }
+    table_print(t, 0);
+}
+
+static int run_list(struct cli *c)
+{
+    return query_print(c, "alert list", NULL, NULL, print_list, "list the alerts");
+}
+
+static int run_add(struct cli *c)
+{
+    static const char *const options[] = {"program", "mail", "recipient"};
+    struct json_object *pairs, *args;
+    char text[160];
+    int rc = parameters_read(c, &pairs);
+
+    if (rc != 0) {
+        return rc;
+    }
+    args = client_args("alert", c->arg[0], NULL);
+    for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
+        if (cli_value(c, options[i]) != NULL) {
+            (void)json_object_object_add(args, options[i], json_object_new_string(cli_value(c, options[i])));
+        }
+    }
+    if (cli_value(c, "kind") != NULL) {
+        (void)json_object_object_add(args, "kinds", json_object_new_string(cli_value(c, "kind")));
+    }
+    (void)json_object_object_add(args, "set", pairs);
+    (void)json_object_object_add(args, "replace", json_object_new_boolean(cli_flag(c, "replace")));
+    (void)snprintf(text, sizeof text, "added; try it: clusterctl alert test %.64s", c->arg[0]);
+    return query_change(c, "alert add", args, "alert", NULL, text);
+}
+
+static int run_remove(struct cli *c)
+{
+    return query_change(c, "alert remove", client_args("alert", c->arg[0], NULL), "removed", NULL, "removed");
+}
+
+/* The alert as the cluster has it (owned by the caller), or NULL with the error printed. */
+static struct json_object *look(struct cli *c)
+{
+    struct json_object *document, *list, *found = NULL;
+
+    if (query_get(c, "alert list", NULL, &document, "look at the alerts") != 0) {
+        return NULL;
+    }
+    list = out_get(document, "alerts");
+    for (size_t i = 0; i < out_length(list) && found == NULL; i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        found = strcmp(out_text(o, "name"), c->arg[0]) == 0 ? json_object_get(o) : NULL;
+    }
+    json_object_put(document);
+    return found;
+}
+
+/* It has got through when nothing waits any more: what waited before the test goes first. */
+static int run_test(struct cli *c)
+{
+    const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
+    int64_t until = client_now_ms() + TEST_MS;
+    struct json_object *result, *o, *document;
+    int rc = query_get(c, "alert test", client_args("alert", c->arg[0], NULL), &result, "test the alert");
+    char what[128];
+
+    json_object_put(result);
+    while (rc == 0 && !c->no_wait) {
+        o = look(c);
+        if (o == NULL) {
+            return RC_FAILED;
+        }
+        if (out_int(o, "waiting") == 0) {
+            json_object_put(o);
+            break;
+        }
+        if (!out_is_null(o, "error") || client_now_ms() > until) {
+            (void)snprintf(what, sizeof what, "alert '%.64s' does not get through", c->arg[0]);
+            rc = cli_refuse(c, RC_FAILED, "it is tried again by itself", "%s: %s", what,
+                            out_is_null(o, "error") ? "it has not ended yet" : out_text(o, "error"));
+        }
+        json_object_put(o);
+        (void)nanosleep(&pause, NULL);
+    }
+    if (rc == 0) {
+        document = client_args("tested", c->arg[0], NULL);
+        if (!output_document(c, document, NULL)) {
+            printf("%s: %s\n", c->arg[0], c->no_wait ? "is being told" : "was told");
+        }
+        json_object_put(document);
+    }
+    return rc;
+}
+
+const struct cli_handler cmd_alert[] = {
+    {"alert list", run_list}, {"alert add", run_add}, {"alert remove", run_remove},
+    {"alert test", run_test}, {NULL, NULL},
+};

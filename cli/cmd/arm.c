@@ -1,0 +1,49 @@
+/* arm.c - high availability paused and resumed (N4). */
+#include "cli.h"
+#include "client.h"
+#include "output/output.h"
+#include "query.h"
+
+#include <inttypes.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+static int run_disarm(struct cli *c)
+{
+    const char *span = cli_value(c, "for");
+    struct json_object *args = json_object_new_object(), *result = NULL;
+    int rc = query_duration(c, "for", "for_ms", args);
+
+    if (rc != 0) {
+        json_object_put(args);
+        return rc;
+    }
+    rc = query_get(c, "disarm", args, &result, "pause high availability");
+    if (rc == 0 && !output_document(c, result, NULL)) {
+        printf("high availability is paused%s%s: nothing is fenced or started again by itself\n",
+               span ? " for " : "", span ? span : "");
+        printf("%s\n",
+               span ? "it goes on by itself then, or at once with clusterctl arm" : "clusterctl arm goes on");
+    }
+    json_object_put(result);
+    return rc;
+}
+
+static int run_arm(struct cli *c)
+{
+    struct json_object *result = NULL;
+    int rc = query_get(c, "arm", NULL, &result, "resume high availability");
+
+    if (rc == 0 && !output_document(c, result, NULL)) {
+        printf("the cluster is armed: what was lost meanwhile is fenced and recovered now\n");
+    }
+    json_object_put(result);
+    return rc;
+}
+
+const struct cli_handler cmd_arm[] = {
+    {"disarm", run_disarm},
+    {"arm", run_arm},
+    {NULL, NULL},
+};

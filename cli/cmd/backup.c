@@ -1,0 +1,438 @@
+/* backup.c - VMs are written to a folder of this host, and come back from there. */
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "arrival.h"
+#include "cli.h"
+#include "client.h"
+#include "output/output.h"
+#include "query.h"
+#include "received.h"
+#include "shown.h"
+
+#define WAIT_MS  600000 /* for others who are at work on the VM, unless --timeout says otherwise */
+#define LOOK_MS  30000
+#define START_MS 120000 /* a VM that starts meanwhile runs by then */
+#define POLL_MS  1000
+#define KEEP_MAX 255 /* as store.h has it */
+
+static void put(struct json_object *o, const char *key, struct json_object *value)
+{
+    (void)json_object_object_add(o, key, value);
+}
+
+/* ---- what both need ---- */
+
+/* The folder that the operator means, wherever he stands. 0, or the printed error's code. */
+static int find_folder(struct cli *c, const char *dir, char out[PATH_MAX])
+{
+    struct stat st;
+
+    if (realpath(dir, out) == NULL || stat(out, &st) < 0 || !S_ISDIR(st.st_mode)) {
+        return cli_refuse(
+            c, RC_NOT_FOUND,
+            "mount what it is on, on the node where you give the command; clusterd does not make "
+            "that folder",
+            "there is no folder '%s' on this host", dir);
+    }
+    return 0;
+}
+
+static void tell_time(int64_t ms, char out[64])
+{
+    time_t seconds = (time_t)(ms / 1000);
+    struct tm tm;
+
+    if (localtime_r(&seconds, &tm) == NULL || strftime(out, 64, "%Y-%m-%d %H:%M:%S", &tm) == 0) {
+        (void)snprintf(out, 64, "?");
+    }
+}
+
+/* The volume that a file is on, as `volume list` has it; borrowed from the list. NULL: none. */
+static struct json_object *volume_of(struct json_object *volumes, const char *path)
+{
+    for (size_t i = 0; i < out_length(volumes); i++) {
+        struct json_object *o = json_object_array_get_idx(volumes, i);
+        size_t len = strlen(out_text(o, "path"));
+
+        if (strncmp(path, out_text(o, "path"), len) == 0 && path[len] == '/') {
+            return o;
+        }
+    }
+    return NULL;
+}
+
+/* ---- vm backup ---- */
+
+static int get_vm(struct cli *c, struct json_object **vm)
+{
+    struct json_object *args = client_args("vm", c->arg[0], NULL);
+
+    put(args, "xml", json_object_new_boolean(true));
+    return query_get(c, "vm show", args, vm, "look at the VM");
+}
+
+/* Nothing is at work on it, and nobody wants it to run. */
+static bool is_off(struct json_object *vm)
+{
+    return out_is_null(vm, "node") && out_is_null(vm, "operation") && out_is_null(vm, "moving_files") &&
+           out_is_null(vm, "abroad") && strcmp(out_text(vm, "wanted"), "running") != 0;
+}
+
+/* The disks of a VM that is to start are let go at once. Where nobody answers, nothing can start it. */
+static bool is_still_off(struct cli *c)
+{
+    struct json_object *vm = NULL;
+    struct err err = ERR_INIT;
+    bool off = client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, &err) != 0 || is_off(vm);
+
+    json_object_put(vm);
+    return off;
+}
+
+/* Runs, or is off for good: *vm is as it is then. */
+static int wait_settled(struct cli *c, struct json_object **vm)
+{
+    int64_t until = client_now_ms() + START_MS;
+    int rc = get_vm(c, vm);
+
+    while (rc == 0 && out_is_null(*vm, "node") && !is_off(*vm)) {
+        if (client_now_ms() > until) {
+            return cli_refuse(c, RC_BUSY, "clusterctl explain vm says what it waits for",
+                              "VM '%s' neither runs nor is it off", c->arg[0]);
+        }
+        client_pause(c, POLL_MS);
+        json_object_put(*vm);
+        *vm = NULL;
+        rc = get_vm(c, vm);
+    }
+    if (rc == 0 && !out_is_null(*vm, "saved_state")) {
+        return cli_refuse(c, RC_REFUSED, "start it: a VM that runs can be backed up",
+                          "the memory of VM '%s' is saved, and its disks are worth little without it",
+                          c->arg[0]);
+    }
+    return rc;
+}
+
+static struct json_object *make_request(struct cli *c, struct json_object *vm, const char *dir,
+                                        const char *volume)
+{
+    const char *xml = out_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml"),
+               *keep = cli_value(c, "keep");
+    struct json_object *o = client_args("name", c->arg[0], "uuid", out_text(vm, "uuid"), "volume", volume,
+                                        "dir", dir, "definition", is_off(vm) ? xml : NULL, NULL);
+
+    put(o, "keep", json_object_new_int64(keep != NULL ? strtol(keep, NULL, 10) : 0));
+    put(o, "wait_ms", json_object_new_int64(c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS));
+    put(o, "quiet", json_object_new_boolean(c->json || c->xml));
+    put(o, "settings", json_object_get(out_get(vm, "settings")));
+    return o;
+}
+
+/* Where the backup lies is for the operator to judge. */
+static void warn_of_place(struct cli *c, const char *dir, const char *volume)
+{
+    struct stat at, other;
+
+    if (stat(dir, &at) == 0 && stat("/", &other) == 0 && at.st_dev == other.st_dev) {
+        cli_note(c, "'%s' is on the system disk of this host, and is lost with it", dir);
+    } else if (stat(volume, &other) == 0 && at.st_dev == other.st_dev) {
+        cli_note(c, "'%s' is on the VM's own volume, and is lost with it", dir);
+    }
+}
+
+static int refuse(struct cli *c, struct json_object *vm, const char *dir, const struct err *err)
+{
+    char hint[PATH_MAX + 400];
+
+    if (err->rc != RC_NOT_FOUND || out_is_null(vm, "node")) {
+        return cli_fail(c, err, "cannot back up VM '%s'", c->arg[0]);
+    }
+    (void)snprintf(hint, sizeof hint,
+                   "mount the folder on %s as well, and there: clusterctl vm backup %s --to '%s'",
+                   out_text(vm, "node"), c->arg[0], dir);
+    return cli_refuse(c, RC_REFUSED, hint, "VM '%s' runs on node '%s', and is read there", c->arg[0],
+                      out_text(vm, "node"));
+}
+
+static void print_backup(struct cli *c, struct json_object *result)
+{
+    char when[64];
+
+    tell_time(out_int(result, "time_ms"), when);
+    printf("%s: as it was at %s%s; '%s' on this host has %lld point%s\n", c->arg[0], when,
+           out_bool(result, "quiesced") ? ", with its file systems at rest" : "", out_text(result, "folder"),
+           (long long)out_int(result, "points"), out_int(result, "points") == 1 ? "" : "s");
+}
+
+/* One try. *again: the VM was started meanwhile. */
+static int back_up(struct cli *c, struct json_object *volumes, const char *dir, bool *again)
+{
+    struct json_object *vm = NULL, *result = NULL, *volume, *request;
+    struct err err = ERR_INIT;
+    int rc = wait_settled(c, &vm);
+
+    volume =
+        rc == 0 && out_length(out_get(vm, "disks")) > 0
+            ? volume_of(volumes, json_object_get_string(json_object_array_get_idx(out_get(vm, "disks"), 0)))
+            : NULL;
+    if (rc == 0 && volume == NULL) {
+        rc = cli_refuse(c, RC_REFUSED, NULL, "VM '%s' has no disk on a volume", c->arg[0]);
+    }
+    if (rc == 0) {
+        if (!*again) {
+            warn_of_place(c, dir, out_text(volume, "path"));
+        }
+        request = make_request(c, vm, dir, out_text(volume, "path"));
+        rc = shown_run(c, "backup", request, is_off(vm) ? is_still_off : NULL, &result, &err);
+        *again = rc == RC_BUSY && is_off(vm) && !is_still_off(c);
+        json_object_put(request);
+        if (rc != 0 && !*again) {
+            rc = refuse(c, vm, dir, &err);
+        } else if (rc == 0 && !output_document(c, result, "backup")) {
+            print_backup(c, result);
+        }
+    } else {
+        *again = false;
+    }
+    json_object_put(result);
+    json_object_put(vm);
+    return rc;
+}
+
+static int check_keep(struct cli *c)
+{
+    const char *keep = cli_value(c, "keep");
+    char *end = NULL;
+    long n = keep != NULL ? strtol(keep, &end, 10) : 1;
+
+    return n >= 1 && n <= KEEP_MAX && (end == NULL || *end == '\0')
+               ? 0
+               : cli_refuse(c, RC_USAGE, NULL, "--keep takes a number of points, 1 to %d", KEEP_MAX);
+}
+
+static int run_backup(struct cli *c)
+{
+    struct json_object *volumes = NULL;
+    char dir[PATH_MAX];
+    bool again = false;
+    int rc = check_keep(c);
+
+    rc = rc != 0 ? rc : find_folder(c, cli_value(c, "to"), dir);
+    rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "look at the volumes");
+    if (rc == 0) {
+        do {
+            rc = back_up(c, out_get(volumes, "volumes"), dir, &again);
+            if (again) {
+                cli_note(c, "%s is started: its backup goes on once it runs", c->arg[0]);
+            }
+        } while (again);
+    }
+    json_object_put(volumes);
+    return rc;
+}
+
+/* ---- vm restore ---- */
+
+/* The only one in the folder: 0 and *found (borrowed), or the printed error's code. */
+static int choose(struct cli *c, struct json_object *backups, const char *dir, struct json_object **found)
+{
+    char hint[PATH_MAX + 100];
+
+    if (out_length(backups) == 0) {
+        return cli_refuse(c, RC_NOT_FOUND,
+                          "it is the folder that vm backup was given with --to, or one in it",
+                          "there is no backup in '%s'", dir);
+    }
+    *found = json_object_array_get_idx(backups, 0);
+    if (out_length(backups) > 1) {
+        (void)snprintf(hint, sizeof hint, "name one: clusterctl vm restore '%s'", out_text(*found, "folder"));
+        return cli_refuse(c, RC_USAGE, hint, "'%s' has backups of %zu VMs", dir, out_length(backups));
+    }
+    return 0;
+}
+
+static void print_list(struct json_object *backups)
+{
+    struct table *t = table_new(4);
+    char when[64];
+
+    table_cell(t, "VM");
+    table_cell(t, "POINT");
+    table_cell(t, "AT REST");
+    table_cell(t, "IMAGES");
+    for (size_t i = 0; i < out_length(backups); i++) {
+        struct json_object *o = json_object_array_get_idx(backups, i), *points = out_get(o, "points");
+
+        for (size_t k = 0; k < out_length(points); k++) {
+            struct json_object *p = json_object_array_get_idx(points, k);
+
+            tell_time(out_int(p, "time_ms"), when);
+            table_cell(t, "%s", out_text(o, "vm"));
+            table_cell(t, "%s", when);
+            table_cell(t, "%s", out_bool(p, "quiesced") ? "yes" : "no");
+            table_cell(t, "%s", out_join(out_get(p, "images")));
+        }
+    }
+    table_print(t, 0);
+}
+
+/* In the cluster there is a VM of that name. */
+static bool has_vm(struct cli *c, const char *name)
+{
+    struct json_object *vm = NULL;
+    struct err err = ERR_INIT;
+    bool has = client_call(c, "vm show", client_args("vm", name, NULL), &vm, &err) != RC_NOT_FOUND;
+
+    json_object_put(vm);
+    return has;
+}
+
+/* Where its disks come: --volume, or the volume that its first disk was on. Borrowed from the list. */
+static int find_volume(struct cli *c, struct json_object *volumes, struct json_object *backup,
+                       struct json_object **volume)
+{
+    const char *name = cli_value(c, "volume");
+
+    *volume = name == NULL ? volume_of(volumes, out_text(backup, "disk")) : NULL;
+    for (size_t i = 0; i < out_length(volumes) && name != NULL && *volume == NULL; i++) {
+        struct json_object *o = json_object_array_get_idx(volumes, i);
+
+        *volume = strcmp(out_text(o, "name"), name) == 0 ? o : NULL;
+    }
+    if (*volume != NULL && strcmp(out_text(*volume, "type"), "directory") == 0) {
+        return 0;
+    }
+    if (*volume != NULL) {
+        return cli_refuse(c, RC_REFUSED, "--volume NAME of one with files: clusterctl volume list",
+                          "volume '%s' has no files, and the disks come back as files",
+                          out_text(*volume, "name"));
+    }
+    return name != NULL ? cli_refuse(c, RC_NOT_FOUND, "clusterctl volume list shows them",
+                                     "there is no volume '%s'", name)
+                        : cli_refuse(c, RC_USAGE, "--volume NAME says where the disks are to come",
+                                     "this cluster does not have the volume that the VM was on");
+}
+
+/* The files of a VM that the cluster does not take are nobody's. */
+static void drop_files(struct json_object *files)
+{
+    for (size_t i = 0; i < out_length(files); i++) {
+        (void)unlink(json_object_get_string(json_object_array_get_idx(files, i)));
+    }
+}
+
+/* With its settings; but those that it waits for at its start may not be here. */
+static int add_vm(struct cli *c, const char *name, bool copy, struct json_object *answer)
+{
+    struct json_object *settings = copy ? NULL : out_get(answer, "settings");
+    int rc;
+
+    if (settings != NULL) {
+        json_object_object_del(settings, "start_after");
+    }
+    rc = arrival_add(c, name, answer, settings);
+    if (rc != 0) {
+        drop_files(out_get(answer, "files"));
+    }
+    return rc;
+}
+
+static void print_restore(const char *name, struct json_object *point, bool copy, struct json_object *answer)
+{
+    struct json_object *said = out_get(answer, "said");
+    char when[64];
+
+    tell_time(out_int(point, "time_ms"), when);
+    for (size_t i = 0; i < out_length(said); i++) {
+        printf("%s: %s\n", name, json_object_get_string(json_object_array_get_idx(said, i)));
+    }
+    if (copy) {
+        printf("%s: it is another VM than the one that is here: its network cards have new addresses, and no "
+               "link before you say so with clusterctl vm edit\n",
+               name);
+    }
+    printf("%s: is back as it was at %s, and off: clusterctl vm start %s\n", name, when, name);
+}
+
+static int restore(struct cli *c, struct json_object *backup, struct json_object *point,
+                   struct json_object *volume)
+{
+    const char *old = out_text(backup, "vm"),
+               *name = cli_value(c, "name") != NULL ? cli_value(c, "name") : old;
+    struct json_object *request, *answer = NULL;
+    struct err err = ERR_INIT;
+    bool copy = has_vm(c, old);
+    int rc;
+
+    if (has_vm(c, name)) {
+        return cli_refuse(c, RC_REFUSED,
+                          "--name NEW brings the backup back beside it; or remove that one first",
+                          "this cluster has a VM '%s'", name);
+    }
+    request = client_args("folder", out_text(backup, "folder"), "name", name, "volume",
+                          out_text(volume, "path"), NULL);
+    put(request, "point", json_object_new_int64(out_int(point, "point")));
+    put(request, "copy", json_object_new_boolean(copy));
+    put(request, "quiet", json_object_new_boolean(c->json || c->xml));
+    rc = shown_run(c, "restore", request, NULL, &answer, &err);
+    rc = rc != 0 ? cli_fail(c, &err, "cannot restore VM '%s'", name) : add_vm(c, name, copy, answer);
+    if (rc == 0) {
+        json_object_object_del(answer, "xml");
+        json_object_object_del(answer, "settings");
+        put(answer, "vm", json_object_new_string(name));
+        put(answer, "time_ms", json_object_new_int64(out_int(point, "time_ms")));
+        put(answer, "copy", json_object_new_boolean(copy));
+    }
+    if (rc == 0 && !output_document(c, answer, "restored")) {
+        print_restore(name, point, copy, answer);
+    }
+    json_object_put(request);
+    json_object_put(answer);
+    return rc;
+}
+
+static int run_restore(struct cli *c)
+{
+    struct json_object *found = NULL, *volumes = NULL, *backup = NULL, *point = NULL, *volume, *request;
+    struct err err = ERR_INIT;
+    char dir[PATH_MAX];
+    int rc = find_folder(c, c->arg[0], dir);
+
+    if (rc != 0) {
+        return rc;
+    }
+    request = client_args("dir", dir, NULL);
+    rc = replicas_call("backups", request, LOOK_MS, &found, &err);
+    rc = rc != 0 ? cli_fail(c, &err, "cannot look for backups") : 0;
+    json_object_put(request);
+    if (rc == 0 && cli_flag(c, "list")) {
+        if (!output_document(c, found, NULL)) {
+            print_list(out_get(found, "backups"));
+        }
+        json_object_put(found);
+        return 0;
+    }
+    rc = rc != 0 ? rc : choose(c, out_get(found, "backups"), dir, &backup);
+    if (rc == 0) {
+        rc = arrival_point(c, backup, "backup", "clusterctl vm restore --list shows all of them", &point);
+    }
+    rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "look at the volumes");
+    rc = rc != 0 ? rc : find_volume(c, out_get(volumes, "volumes"), backup, &volume);
+    rc = rc != 0 ? rc : restore(c, backup, point, volume);
+    json_object_put(volumes);
+    json_object_put(found);
+    return rc;
+}
+
+const struct cli_handler cmd_backup[] = {
+    {"vm backup", run_backup},
+    {"vm restore", run_restore},
+    {NULL, NULL},
+};

@@ -1,0 +1,406 @@
+/* config.c - the whole configuration as one XML document. */
+#include "cli.h"
+#include "client.h"
+#include "config/diff.h"
+#include "config/model.h"
+#include "images.h"
+#include "import/import.h"
+#include "output/output.h"
+#include "query.h"
+#include "validate/listing.h"
+#include "wait.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* ---- export ---- */
+
+static bool write_text(int fd, const char *text)
+{
+    FILE *f = fd < 0 ? NULL : fdopen(fd, "w");
+    bool good = f != NULL && fputs(text, f) >= 0 && fflush(f) == 0 && (fsync(fd) == 0 || errno == EINVAL);
+
+    return f != NULL && fclose(f) == 0 && good;
+}
+
+/* A file is replaced by a new one: the older, perhaps the last good copy, stays until all is written, and
+ * others could have read it. Whatever else has that name (a link, /dev/stdout) is written to. */
+static int write_file(struct cli *c, const char *path, const char *text)
+{
+    struct stat st;
+    bool file = lstat(path, &st) < 0 || S_ISREG(st.st_mode), good;
+    char fresh[PATH_MAX] = "";
+
+    if (!file) {
+        good = write_text(open(path, O_WRONLY | O_TRUNC | O_CLOEXEC), text);
+    } else if ((size_t)snprintf(fresh, sizeof fresh, "%s.XXXXXX", path) < sizeof fresh) {
+        good =
+            write_text(mkostemp(fresh, O_CLOEXEC), text) && rename(fresh, path) == 0; /* its mode is 0600 */
+    } else {
+        fresh[0] = '\0';
+        errno = ENAMETOOLONG;
+        good = false;
+    }
+    if (!good) {
+        (void)cli_refuse(c, RC_IO, NULL, "cannot write '%s': %s", path, strerror(errno));
+        (void)(file && unlink(fresh));
+    }
+    return good ? 0 : RC_IO;
+}
+
+/* A copy of nothing would take the place of the last good one; one of an old state says so. */
+static int check_state(struct cli *c, struct json_object *quorum)
+{
+    if (out_int(quorum, "index") == 0) {
+        return cli_refuse(c, RC_REFUSED, "run it on a node that has it",
+                          "this node does not have the cluster's state");
+    }
+    if (!out_bool(quorum, "quorate")) {
+        cli_note(c, "no quorum: this is what this node knew at %s, and may be out of date",
+                 out_when(out_text(quorum, "time")));
+    }
+    return 0;
+}
+
+/* Passwords of fence devices are in it. */
+static void advise_mode(const struct cli *c)
+{
+    struct stat st;
+
+    if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & 077) != 0) {
+        cli_note(c, "hint: it has the passwords of the fence devices, and others may read that file: chmod "
+                    "600 it, or use "
+                    "--output");
+    }
+}
+
+/* The model as its document: to --output, or to standard output. */
+static int print_model(struct cli *c, struct json_object *model, const char *cluster)
+{
+    char *text = config_to_xml(model, cluster);
+    int rc = 0;
+
+    if (cli_value(c, "output") != NULL) {
+        rc = write_file(c, cli_value(c, "output"), text);
+    } else {
+        (void)fputs(text, stdout);
+        advise_mode(c);
+    }
+    free(text);
+    return rc;
+}
+
+static int run_export(struct cli *c)
+{
+    struct json_object *status, *model = NULL;
+    int rc = query_get(c, "quorum", NULL, &status, "export the configuration");
+
+    rc = rc != 0 ? rc : check_state(c, status);
+    if (rc == 0) {
+        rc = config_from_cluster(c, NULL, &model);
+    }
+    if (rc == 0 && c->json && cli_value(c, "output") == NULL) {
+        printf("%s\n",
+               json_object_to_json_string_ext(model, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED |
+                                                         JSON_C_TO_STRING_NOSLASHESCAPE));
+    } else if (rc == 0) {
+        rc = print_model(c, model, out_text(status, "name"));
+    }
+    json_object_put(model);
+    json_object_put(status);
+    return rc;
+}
+
+/* ---- import ---- */
+
+/* "web1, web2 and 40 more: WHAT", and what to do. */
+static void print_remark(struct json_object *remark)
+{
+    struct json_object *names = out_get(remark, "names");
+    struct listing list = LISTING_INIT;
+
+    for (size_t i = 0; i < out_length(names); i++) {
+        listing_add(&list, "%s", out_clean(json_object_get_string(json_object_array_get_idx(names, i))));
+    }
+    (void)fprintf(stderr, "  %s: %s\n", listing_text(&list), out_text(remark, "text"));
+    if (!out_is_null(remark, "remedy")) {
+        (void)fprintf(stderr, "    %s\n", out_text(remark, "remedy"));
+    }
+}
+
+/* What they mean stands above them; standard output has the document. */
+static void print_remarks(struct json_object *remarks)
+{
+    static const char *const heads[][2] = {{"to do", "to do before it is applied:"},
+                                           {"left out", "not in the document:"},
+                                           {"differs", "in the document, but different from now on:"}};
+
+    for (size_t kind = 0; kind < sizeof heads / sizeof *heads; kind++) {
+        bool begun = false;
+
+        for (size_t i = 0; i < out_length(remarks); i++) {
+            struct json_object *o = json_object_array_get_idx(remarks, i);
+
+            if (strcmp(out_text(o, "kind"), heads[kind][0]) == 0) {
+                (void)(begun || fprintf(stderr, "%s\n", heads[kind][1]) > 0);
+                print_remark(o);
+                begun = true;
+            }
+        }
+    }
+}
+
+static int run_import(struct cli *c)
+{
+    struct json_object *model = NULL, *remarks = NULL, *document;
+    char name[64], *text;
+    int rc = import_pacemaker(c, c->arg[1], cli_value(c, "root"), &model, &remarks, name);
+
+    if (rc == 0 && (c->json || c->xml)) {
+        text = config_to_xml(model, name);
+        document = client_args("configuration", text, NULL);
+        (void)json_object_object_add(document, "remarks", json_object_get(remarks));
+        (void)output_document(c, document, NULL);
+        json_object_put(document);
+        free(text);
+    } else if (rc == 0) {
+        rc = print_model(c, model, name);
+        (void)fflush(stdout);
+        print_remarks(remarks);
+    }
+    json_object_put(model);
+    json_object_put(remarks);
+    return rc;
+}
+
+static int run_check(struct cli *c)
+{
+    struct json_object *model = config_from_file(c, c->arg[0]), *document;
+
+    if (model == NULL) {
+        return RC_BAD_INPUT;
+    }
+    document = client_args("valid", c->arg[0], NULL);
+    if (!output_document(c, document, NULL)) {
+        printf("%s: a right configuration: %d volumes, %d fence devices, %d VMs, %d rules\n", c->arg[0],
+               json_object_object_length(out_get(model, "volumes")),
+               json_object_object_length(out_get(model, "fences")),
+               json_object_object_length(out_get(model, "vms")),
+               json_object_object_length(out_get(model, "rules")));
+    }
+    json_object_put(document);
+    json_object_put(model);
+    return 0;
+}
+
+/* ---- diff ---- */
+
+/* 0 and the difference (diff_fini), or a code with the error printed. apply: it is to be made. */
+static int make_diff(struct cli *c, struct changes *d, bool apply)
+{
+    struct json_object *wanted = config_from_file(c, c->arg[0]), *states = json_object_new_object(),
+                       *now = NULL;
+    int rc = wanted ? 0 : RC_BAD_INPUT;
+
+    memset(d, 0, sizeof *d);
+    if (rc == 0) {
+        rc = config_from_cluster(c, states, &now);
+    }
+    if (rc == 0 && apply) {
+        rc = import_check_released(c, wanted);
+    }
+    if (rc == 0) {
+        diff_make(d, now, wanted, states);
+    }
+    for (unsigned i = 0; i < d->n; i++) {
+        if (d->v[i].command != NULL && strcmp(d->v[i].command, "vm add") == 0) {
+            d->v[i].stale = images_objections(c, d->v[i].args);
+        }
+    }
+    json_object_put(now);
+    json_object_put(wanted);
+    json_object_put(states);
+    return rc;
+}
+
+static const char *sign_word(char sign)
+{
+    return sign == '+' ? "add" : sign == '-' ? "remove" : sign == '~' ? "change" : "run";
+}
+
+static void print_change(const struct change *x)
+{
+    printf("%s%c%s %s %s%s%s\n", sign_word(x->sign)[0] == 'r' && x->sign == '-' ? colour(COLOUR_RED) : "",
+           x->sign, x->sign == '-' ? colour(COLOUR_NONE) : "", x->object, x->name, x->text[0] ? ": " : "",
+           x->text);
+    for (size_t i = 0; i < out_length(x->adapted); i++) {
+        printf("    %s\n", out_clean(json_object_get_string(json_object_array_get_idx(x->adapted, i))));
+    }
+    for (size_t i = 0; i < out_length(x->stale); i++) {
+        printf("    warning: %s\n", json_object_get_string(json_object_array_get_idx(x->stale, i)));
+    }
+    if (x->refusal[0] != '\0') {
+        printf("    cannot be done: %s\n", x->refusal);
+    }
+}
+
+static struct json_object *changes_document(const struct changes *d)
+{
+    struct json_object *document = json_object_new_object(), *list = json_object_new_array();
+
+    for (unsigned i = 0; i < d->n; i++) {
+        struct json_object *o =
+            client_args("change", sign_word(d->v[i].sign), "object", d->v[i].object, "name", d->v[i].name,
+                        "text", d->v[i].text, "refused", d->v[i].refusal[0] ? d->v[i].refusal : NULL, NULL);
+
+        if (d->v[i].adapted != NULL) {
+            (void)json_object_object_add(o, "adapted", json_object_get(d->v[i].adapted));
+        }
+        if (out_length(d->v[i].stale) > 0) {
+            (void)json_object_object_add(o, "warnings", json_object_get(d->v[i].stale));
+        }
+        (void)json_object_array_add(list, o);
+    }
+    (void)json_object_object_add(document, "changes", list);
+    return document;
+}
+
+static void print_diff(const struct cli *c, const struct changes *d)
+{
+    struct json_object *document = changes_document(d);
+
+    if (!output_document(c, document, NULL)) {
+        for (unsigned i = 0; i < d->n; i++) {
+            print_change(&d->v[i]);
+        }
+        if (d->n == 0) {
+            printf("no difference\n");
+        }
+    }
+    json_object_put(document);
+}
+
+static int run_diff(struct cli *c)
+{
+    struct changes d;
+    int rc = make_diff(c, &d, false);
+
+    if (rc == 0) {
+        print_diff(c, &d);
+    }
+    diff_fini(&d);
+    return rc;
+}
+
+/* ---- apply ---- */
+
+/* Before the first change: nothing in it is known to be impossible. */
+static int check_possible(struct cli *c, const struct changes *d)
+{
+    for (unsigned i = 0; i < d->n; i++) {
+        const struct change *x = &d->v[i];
+
+        if (x->refusal[0] != '\0') {
+            return cli_refuse(c, RC_REFUSED, "nothing was changed", "cannot %s %s '%s': %s",
+                              sign_word(x->sign), x->object, x->name, x->refusal);
+        }
+    }
+    return 0;
+}
+
+/* Appends what is removed of that kind (NULL: of any), for good or only to be added anew. */
+static void add_removals(struct json_object *list, const struct changes *d, const char *object, bool anew)
+{
+    for (unsigned i = 0; i < d->n; i++) {
+        const struct change *x = &d->v[i];
+        const char *name = strcmp(x->object, "rule") == 0 ? x->text : x->name; /* a rule's is a number */
+        char what[300];
+
+        if (x->sign == '-' && x->anew == anew && (object == NULL || strcmp(x->object, object) == 0)) {
+            (void)snprintf(what, sizeof what, "%s %s%s", x->object, name, anew ? " (and adds it anew)" : "");
+            (void)json_object_array_add(list, json_object_new_string(what));
+        }
+    }
+}
+
+/* What is lost for good stands first, and of that what hurts most. */
+static int confirm_removals(struct cli *c, const struct changes *d)
+{
+    static const char *const objects[] = {"VM", "replica", "fence device", "volume", "alert", "site", "rule"};
+    struct json_object *list = json_object_new_array();
+    int rc = 0;
+
+    for (size_t i = 0; i < sizeof objects / sizeof objects[0]; i++) {
+        add_removals(list, d, objects[i], false);
+    }
+    add_removals(list, d, NULL, true);
+    if (out_length(list) > 0) {
+        rc = cli_confirm(c, "This removes %s.", out_join(list));
+    }
+    json_object_put(list);
+    return rc;
+}
+
+/* Before the first change, and before the removals: without a terminal only the first question is shown. */
+static int confirm_images(struct cli *c, const struct changes *d)
+{
+    int rc = 0;
+
+    for (unsigned i = 0; i < d->n && rc == 0 && !c->yes; i++) { /* with --yes each change prints them */
+        rc = images_confirm(c, d->v[i].name, d->v[i].stale);
+    }
+    return rc;
+}
+
+static int apply(struct cli *c, struct changes *d)
+{
+    struct batch b;
+    unsigned done = 0;
+    int rc = 0;
+
+    batch_init(&b, c, "apply");
+    for (; done < d->n && rc == 0; done++) {
+        struct change *x = &d->v[done];
+        char what[128];
+
+        (void)snprintf(what, sizeof what, "%s %s %s", sign_word(x->sign), x->object, x->name);
+        rc = batch_send(&b, x->command, what, json_object_get(x->args));
+        if (rc == 0 && !c->json && !c->xml) {
+            print_change(x);
+        }
+    }
+    if (rc != 0) {
+        cli_note(c, "%u of %u changes were made; apply it again to go on", done - 1, d->n);
+    }
+    rc = batch_finish(&b, true, changes_document(d));
+    batch_fini(&b);
+    return rc;
+}
+
+static int run_apply(struct cli *c)
+{
+    struct changes d;
+    int rc = make_diff(c, &d, !cli_flag(c, "dry-run"));
+
+    if (rc == 0 && (cli_flag(c, "dry-run") || d.n == 0)) {
+        print_diff(c, &d);
+    } else if (rc == 0) {
+        rc = check_possible(c, &d);
+        rc = rc != 0 ? rc : confirm_images(c, &d);
+        rc = rc != 0 ? rc : confirm_removals(c, &d);
+        rc = rc != 0 ? rc : apply(c, &d);
+    }
+    diff_fini(&d);
+    return rc;
+}
+
+const struct cli_handler cmd_config[] = {
+    {"config export", run_export}, {"config import", run_import}, {"config check", run_check},
+    {"config diff", run_diff},     {"config apply", run_apply},   {NULL, NULL},
+};

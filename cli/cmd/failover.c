@@ -1,0 +1,430 @@
+/* failover.c - VMs of another site go on here, from their replicas. */
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "arrival.h"
+#include "client.h"
+#include "output/output.h"
+#include "query.h"
+#include "received.h"
+#include "switch.h"
+#include "wait.h"
+
+#define ALIVE_MS 600000 /* a site that has sent something since may be alive */
+
+static int64_t now_ms(void)
+{
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+static void moment(int64_t ms, char *out, size_t size)
+{
+    time_t seconds = (time_t)(ms / 1000);
+    struct tm tm;
+
+    if (localtime_r(&seconds, &tm) == NULL || strftime(out, size, "%Y-%m-%d %H:%M:%S", &tm) == 0) {
+        (void)snprintf(out, size, "?");
+    }
+}
+
+/* It was added from there before. */
+static bool is_from(struct json_object *vm, const char *folder)
+{
+    struct json_object *disks = out_get(vm, "disks");
+    const char *disk =
+        out_length(disks) > 0 ? json_object_get_string(json_object_array_get_idx(disks, 0)) : NULL;
+
+    return disk != NULL && strncmp(disk, folder, strlen(folder)) == 0 && disk[strlen(folder)] == '/';
+}
+
+/* ---- failover ---- */
+
+/* Of one command line: one VM, or a whole site. */
+struct failover {
+    struct cli *c;
+    bool all;
+    bool vouched;                    /* the operator has given his word that the other site is off */
+    struct json_object *back;        /* owned; the replica of one that came: it is to be replicated back */
+    struct json_object *names, *ops; /* of those that start */
+    int64_t still_ms;                /* of the last one, as struct switched has it */
+    int rc;                          /* the first failure */
+};
+
+/* " (12.3 MiB …)": by what the VM's own site has said, as far as it is about the newest point. */
+static void say_lost(struct json_object *replica, int64_t point_ms, int64_t newest_ms, char *out, size_t size)
+{
+    struct json_object *word = out_get(replica, "last_word");
+    int64_t heard = out_int(word, "heard_ms"), since = out_int(word, "since_ms");
+    int64_t pending = out_int(word, "pending_bytes");
+
+    out[0] = '\0';
+    if (word == NULL || out_is_null(word, "pending_bytes") || point_ms != newest_ms) {
+        return;
+    }
+    if (since == point_ms) {
+        (void)snprintf(out, size, " (%s when it was last heard, %lld s ago)", out_bytes(pending),
+                       (long long)(now_ms() - heard) / 1000);
+    } else if (since > 0 && heard > since) { /* that has come since; it will have gone on so */
+        (void)snprintf(
+            out, size, " (about %s, if it has gone on as before)",
+            out_bytes((int64_t)((double)pending / (double)(heard - since) * (double)(now_ms() - point_ms))));
+    }
+}
+
+/* Says what is lost, and has the operator vouch for the other site: --unplanned is his word as well. */
+static int confirm(struct failover *f, struct json_object *replica, struct json_object *point)
+{
+    struct json_object *points = out_get(replica, "points");
+    int64_t newest = out_int(json_object_array_get_idx(points, out_length(points) - 1), "time_ms");
+    int64_t lost = now_ms() - out_int(point, "time_ms");
+    char when[64], bytes[100], alive[80] = "", text[640];
+    int rc;
+
+    if (now_ms() - newest < ALIVE_MS) {
+        (void)snprintf(alive, sizeof alive, "; that site was still there %lld s ago, so look there",
+                       (long long)(now_ms() - newest) / 1000);
+    }
+    moment(out_int(point, "time_ms"), when, sizeof when);
+    say_lost(replica, out_int(point, "time_ms"), newest, bytes, sizeof bytes);
+    (void)snprintf(
+        text, sizeof text,
+        "VM '%s' goes on here as it was at %s: what it has written in the %lld min %lld s since is lost%s. "
+        "It must be off at site '%s', and stay so%s.",
+        out_text(replica, "vm"), when, (long long)(lost / 60000), (long long)(lost / 1000 % 60), bytes,
+        out_text(replica, "site"), alive);
+    if (f->vouched || cli_flag(f->c, "unplanned")) {
+        cli_note(f->c, "%s", text);
+        return 0;
+    }
+    rc = cli_confirm(f->c, "%s%s", text, f->all ? " So do all the others." : "");
+    f->vouched = rc == 0;
+    return rc;
+}
+
+/*
+ * H1: its own site hands the VM over, with all that it has written. Where that site is silent, or an older
+ * point is wanted, it takes the operator's word.
+ */
+static int agree(struct failover *f, struct json_object *replica, struct json_object *point,
+                 struct switched *got)
+{
+    int rc;
+
+    *got = (struct switched){0, true, 0};
+    if (strcmp(out_text(replica, "state"), "taken-over") == 0) {
+        return 0; /* it was asked then */
+    }
+    if (!f->vouched && !cli_flag(f->c, "unplanned") && cli_value(f->c, "point") == NULL) {
+        rc = cli_flag(f->c, "live") ? switch_check(f->c, replica) : 0;
+        if (rc != 0 || cli_flag(f->c, "dry-run")) {
+            return rc;
+        }
+        rc = switch_ask(f->c, replica, got);
+        if (rc != 0 || got->wish != 0) {
+            return rc;
+        }
+        cli_note(f->c, "%s: site '%s' does not answer", out_text(replica, "vm"), out_text(replica, "site"));
+    }
+    return confirm(f, replica, point);
+}
+
+/* What this site had of the VM before another one took it over makes room for it. */
+static int make_room(struct cli *c, const char *name, struct json_object *old)
+{
+    struct json_object *result = NULL;
+    int rc;
+
+    if (old == NULL) {
+        return 0;
+    }
+    rc = query_get(c, "vm remove", client_args("vm", name, NULL), &result, "make room for the VM");
+    json_object_put(result);
+    if (rc == 0) {
+        cli_note(c, "%s: its disks of before stay here, delete them when it is well: %s", name,
+                 out_join(out_get(old, "disks")));
+    }
+    return rc;
+}
+
+/* As it was set when it ran here; else as important as at its own site. Owned by the caller. */
+static struct json_object *settings_of(struct json_object *replica, struct json_object *answer,
+                                       struct json_object *old)
+{
+    struct json_object *known = old != NULL ? out_get(old, "settings") : out_get(answer, "settings");
+    const char *priority = out_text(replica, "priority");
+
+    return known != NULL ? json_object_get(known)
+                         : client_args("priority", priority[0] != '\0' ? priority : NULL, NULL);
+}
+
+/* An interrupt now would leave a VM that is this site's, and runs nowhere. Waiting for its start heeds Ctrl-C
+ * again (wait.c). */
+static void hold_on(bool hold)
+{
+    static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
+
+    for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {
+        (void)signal(signals[i], hold ? SIG_IGN : SIG_DFL);
+    }
+}
+
+/* old: what this cluster has of that name; NULL: nothing. */
+static int take_over(struct cli *c, struct json_object *replica, struct json_object *point,
+                     const struct switched *got, struct json_object *old)
+{
+    struct json_object *args = arrival_request(replica, got->wish != 0 ? NULL : point), *answer = NULL,
+                       *settings;
+    const char *name = out_text(replica, "vm");
+    struct err err = ERR_INIT;
+    int rc = query_option_pairs(c, "network", "networks", "write OLD=NEW: --network br0=lan", args);
+    bool taken;
+
+    hold_on(true);
+    (void)json_object_object_add(args, "wish", json_object_new_int64(got->wish));
+    if (rc == 0 && switch_call(c, "take-over", args, &answer, &err) != 0) {
+        rc = cli_fail(c, &err, "cannot take VM '%s' over", name);
+    }
+    taken = rc == 0;
+    if (got->wish != 0) {
+        switch_end(c, replica, taken);
+    }
+    rc = rc != 0 ? rc : make_room(c, name, old);
+    settings = settings_of(replica, answer, old);
+    rc = rc != 0 ? rc : arrival_add(c, name, answer, settings);
+    json_object_put(settings);
+    json_object_put(args);
+    json_object_put(answer);
+    return rc;
+}
+
+/* Another site has taken it over from this one. */
+static bool is_away(struct json_object *vm)
+{
+    return strcmp(out_text(out_get(vm, "replica"), "state"), "taken-over") == 0;
+}
+
+/* Nothing of this cluster is in the way but what it has handed over itself. */
+static int check_old(struct cli *c, const char *name, struct json_object *old)
+{
+    if (old == NULL || is_away(old)) {
+        return 0;
+    }
+    return cli_refuse(c, RC_REFUSED, "remove that one first, or give it another name there",
+                      "this cluster has a VM '%s' of its own", name);
+}
+
+/* The VM becomes this cluster's. *start: it is to run. */
+static int bring(struct failover *f, const char *name, bool *start)
+{
+    struct json_object *replica, *point, *old = NULL;
+    struct switched got = {0, true, 0};
+    struct cli *c = f->c;
+    int rc = arrival_find(c, name, &replica, &point);
+
+    hold_on(false);
+    old = rc == 0 ? arrival_show(c, name) : NULL;
+    if (rc == 0 && is_from(old, out_text(replica, "folder")) && is_away(old)) {
+        rc = cli_refuse(c, RC_REFUSED, "clusterctl replica list says `receiving` once it is",
+                        "site '%s' has VM '%s', and does not send it here again yet",
+                        out_text(replica, "site"), name);
+    }
+    if (rc == 0 && !is_from(old, out_text(replica, "folder"))) {
+        rc = check_old(c, name, old);
+        rc = rc != 0 ? rc : agree(f, replica, point, &got);
+        if (rc == 0 && cli_flag(c, "dry-run")) {
+            cli_note(c, "%s: nothing here speaks against it", name);
+        } else {
+            rc = rc != 0 ? rc : take_over(c, replica, point, &got, old);
+        }
+        f->still_ms = got.still_ms;
+        f->back = rc == 0 && got.wish != 0 ? json_object_get(replica) : NULL;
+    }
+    *start = rc == 0 && !cli_flag(c, "no-start") && !cli_flag(c, "dry-run") &&
+             (got.ran || (!f->all && !cli_flag(c, "live")));
+    if (rc == 0 && !got.ran && cli_flag(c, "live")) {
+        cli_note(c, "%s: was off, and stays so: clusterctl vm start %s", name, name);
+    }
+    json_object_put(old);
+    json_object_put(replica);
+    return rc;
+}
+
+/* Once it starts: its disks are read as long as it is off. */
+static void reverse(struct failover *f)
+{
+    if (f->back != NULL) {
+        switch_reverse(f->c, f->back);
+        json_object_put(f->back);
+        f->back = NULL;
+    }
+}
+
+/* ---- a whole site ---- */
+
+/* It begins to start, and the next one is asked for. */
+static int begin_start(struct failover *f, const char *name)
+{
+    struct json_object *result = NULL;
+    struct err err = ERR_INIT;
+    int rc = client_call(f->c, "vm start", client_args("vm", name, NULL), &result, &err);
+
+    if (rc != 0) {
+        rc = cli_fail(f->c, &err, "cannot start VM '%s'", name);
+    } else {
+        (void)json_object_array_add(f->names, json_object_new_string(name));
+        (void)json_object_array_add(f->ops, json_object_get(out_get(result, "operation")));
+    }
+    json_object_put(result);
+    return rc;
+}
+
+static int rank(struct json_object *replica)
+{
+    static const char *const words[] = {"none", "low", "medium", "high"};
+    const char *word = out_text(replica, "priority");
+
+    for (int i = 0; i < 4; i++) {
+        if (strcmp(words[i], word) == 0) {
+            return i;
+        }
+    }
+    return 2;
+}
+
+static int by_priority(const void *a, const void *b)
+{
+    struct json_object *x = *(struct json_object *const *)a, *y = *(struct json_object *const *)b;
+    int d = rank(y) - rank(x);
+
+    return d != 0 ? d : strcmp(out_text(x, "vm"), out_text(y, "vm"));
+}
+
+/* Those of one site that it still has: 0 and *list, owned by the caller; or the code of the printed error. */
+static int list_all(struct cli *c, struct json_object **list)
+{
+    struct json_object *sites = NULL, *received;
+    const char *from = cli_value(c, "from"), *site = NULL;
+    int rc = query_get(c, "site list", NULL, &sites, "look at the sites");
+
+    *list = json_object_new_array();
+    received = rc == 0 ? replicas_look(NULL, out_get(sites, "sites")) : NULL;
+    for (size_t i = 0; rc == 0 && i < out_length(received); i++) {
+        struct json_object *o = json_object_array_get_idx(received, i);
+
+        if (strcmp(out_text(o, "state"), "taken-over") == 0 ||
+            (from != NULL && strcmp(out_text(o, "site"), from) != 0)) {
+            continue;
+        }
+        if (site != NULL && strcmp(site, out_text(o, "site")) != 0) {
+            rc = cli_refuse(c, RC_USAGE, "--from SITE says which", "'%s' and '%s' both have VMs here", site,
+                            out_text(o, "site"));
+        }
+        site = out_text(o, "site");
+        (void)json_object_array_add(*list, json_object_get(o));
+    }
+    json_object_array_sort(*list, by_priority);
+    json_object_put(received);
+    json_object_put(sites);
+    return rc;
+}
+
+/* One after the other, the most important first: each is down for its own switch alone. */
+static int bring_all(struct failover *f)
+{
+    struct json_object *list = NULL;
+    struct batch b;
+    int rc = list_all(f->c, &list);
+
+    for (size_t i = 0; rc == 0 && i < out_length(list); i++) {
+        const char *name = out_text(json_object_array_get_idx(list, i), "vm");
+        bool start = false;
+        int one = bring(f, name, &start);
+
+        one = one == 0 && start ? begin_start(f, name) : one;
+        reverse(f);
+        f->rc = f->rc != 0 ? f->rc : one;
+    }
+    if (rc == 0 && out_length(list) == 0) {
+        cli_note(f->c, "there is no replica that could be started here");
+    }
+    json_object_put(list);
+    if (rc != 0) {
+        return rc;
+    }
+    batch_init(&b, f->c, "start VM");
+    for (size_t i = 0; i < out_length(f->names); i++) {
+        batch_add(&b, json_object_get_string(json_object_array_get_idx(f->names, i)),
+                  json_object_array_get_idx(f->ops, i));
+    }
+    rc = batch_finish(&b, true, NULL);
+    batch_fini(&b);
+    return f->rc != 0 ? f->rc : rc;
+}
+
+/* Its memory is of no use here: no node could restore it. (One that only waits for room has met no error.) */
+static bool is_unfit(struct cli *c, const char *name)
+{
+    struct json_object *vm = arrival_show(c, name);
+    bool unfit = !out_is_null(vm, "saved_state") && !out_is_null(vm, "error");
+
+    json_object_put(vm);
+    return unfit;
+}
+
+static int start(struct failover *f, const char *name)
+{
+    struct cli *c = f->c;
+    int rc = arrival_run(c, "vm start", "start VM", name, false);
+
+    if (f->still_ms == 0) {
+        return rc;
+    }
+    if (rc == 0) {
+        cli_note(c, "%s: goes on here with its memory; it stood still for %.1f s", name,
+                 (double)(now_ms() - f->still_ms) / 1e3);
+    } else if (is_unfit(c, name)) {
+        cli_note(c, "%s: its memory cannot be restored here: it boots, as after a power failure", name);
+        rc = arrival_run(c, "vm stop", "discard the memory of VM", name, true);
+        rc = rc != 0 ? rc : arrival_run(c, "vm start", "start VM", name, false);
+    }
+    return rc;
+}
+
+static int run_failover(struct cli *c)
+{
+    struct failover f = {.c = c, .all = cli_flag(c, "all")};
+    bool starts = false;
+    int rc;
+
+    if (cli_flag(c, "dry-run") && !cli_flag(c, "live")) {
+        return cli_refuse(c, RC_USAGE, NULL, "--dry-run goes with --live: it tells whether the memory fits");
+    }
+    if (f.all == (c->args > 0)) {
+        return cli_refuse(c, RC_USAGE, NULL,
+                          f.all ? "'%s' takes a VM or --all, not both" : "'%s' needs a VM, or --all",
+                          c->command->name);
+    }
+    if (!f.all) {
+        rc = bring(&f, c->arg[0], &starts);
+        rc = rc == 0 && starts ? start(&f, c->arg[0]) : rc;
+        reverse(&f);
+        return rc;
+    }
+    f.names = json_object_new_array();
+    f.ops = json_object_new_array();
+    rc = bring_all(&f);
+    json_object_put(f.names);
+    json_object_put(f.ops);
+    return rc;
+}
+
+const struct cli_handler cmd_failover[] = {
+    {"replica failover", run_failover},
+    {"replica failback", run_failover},
+    {NULL, NULL},
+};

@@ -1,0 +1,235 @@
+/* fence.c - fence devices: how a lost node is switched off. */
+#include "cli.h"
+#include "client.h"
+#include "fence_agent.h"
+#include "output/output.h"
+#include "parameters.h"
+#include "query.h"
+#include "wait.h"
+
+#include "common/json.h"
+#include "core/fence/fence.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define SLOW_MS 5000 /* a device that takes longer for its power state is worth a word */
+
+static const char *parameters(struct json_object *pairs, char *out, size_t size)
+{
+    size_t len = 0;
+
+    out[0] = '\0';
+    JSON_EACH(pairs, it)
+    {
+        len += (size_t)snprintf(out + len, size - len, "%s%s=%s", len ? " " : "",
+                                json_object_iter_peek_name(&it),
+                                json_object_get_string(json_object_iter_peek_value(&it)));
+        if (len >= size) {
+            break;
+        }
+    }
+    return out_clean(out);
+}
+
+static void print_list(struct json_object *document)
+{
+    struct json_object *list = out_get(document, "fences");
+    struct table *t = table_new(6);
+    char text[512];
+
+    table_cell(t, "FENCE DEVICE");
+    table_cell(t, "AGENT");
+    table_cell(t, "NODES");
+    table_cell(t, "LEVEL");
+    table_cell(t, "VERIFIED FOR");
+    table_cell(t, "PARAMETERS");
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        table_cell(t, "%s", out_text(o, "name"));
+        table_cell(t, "%s", out_text(o, "agent"));
+        table_cell(t, "%s", out_join(out_get(o, "nodes")));
+        table_cell(t, "%" PRId64, out_int(o, "level"));
+        table_cell(t, "%s", out_length(out_get(o, "verified")) > 0 ? out_join(out_get(o, "verified")) : "-");
+        table_cell(t, "%s", parameters(out_get(o, "parameters"), text, sizeof text));
+    }
+    table_print(t, 0);
+}
+
+static int run_list(struct cli *c)
+{
+    return query_print(c, "fence list", NULL, NULL, print_list, "list the fence devices");
+}
+
+/* By what the agent says of itself on this host. 0, or the printed error's code. */
+static int check(struct cli *c, struct json_object *pairs)
+{
+    const char *name = cli_value(c, "agent");
+    struct err err = ERR_INIT;
+    struct errs wrong = {0}, odd = {0};
+    struct json_object *agent = fence_agent_ask(name, &err);
+    int rc = 0;
+
+    if (agent != NULL) {
+        fence_agent_check(agent, pairs, &wrong, &odd);
+        for (unsigned i = 0; i < odd.n && wrong.n == 0; i++) {
+            const struct err *e = &odd.v[i];
+
+            cli_note(c, "%s%s%s%s", e->msg, e->hint[0] ? " (" : "", e->hint, e->hint[0] ? ")" : "");
+        }
+    } else if (err.rc == RC_NOT_FOUND) { /* the nodes may have it */
+        fence_agent_suggest(name, &err);
+        cli_note(c, "%s, so its parameters are not checked (%s)", err.msg, err.hint);
+    }
+    if (wrong.n > 0) {
+        rc = cli_fail_errs(c, &wrong, "cannot add fence device '%.64s'", c->arg[0]);
+    }
+    json_object_put(agent);
+    return rc;
+}
+
+/* D7: what its word will prove when a node is lost. */
+static void tell_reach(struct cli *c, struct json_object *pairs)
+{
+    enum fence_kind kind = fence_kind(cli_value(c, "agent"));
+    const char *devices = out_text(pairs, "devices");
+    size_t name_len;
+
+    if (kind == FENCE_KEYS) {
+        cli_note(
+            c,
+            "%s takes a lost node's right to write to these disks away, and leaves its power on: only VMs "
+            "with "
+            "all their files there start elsewhere, after no_quorum_timeout_ms. For all others add a device "
+            "that switches the power, with another --level",
+            c->arg[0]);
+    } else if (kind == FENCE_FABRIC) {
+        cli_note(c,
+                 "%s leaves a lost node's power on, and which disks it cuts off is not known: no VM starts "
+                 "elsewhere "
+                 "by that alone. Add a device that switches the power, with another --level",
+                 c->arg[0]);
+    }
+    for (size_t len; kind == FENCE_KEYS && *devices != '\0'; devices += len + (devices[len] == ',')) {
+        len = strcspn(devices, ",");
+        if (fence_disk_name(devices, len, &name_len) == NULL) {
+            cli_note(c,
+                     "'%.*s' may be another disk on each host, so no VM is freed by it: name it "
+                     "/dev/disk/by-id/wwn-0x… (ls -l /dev/disk/by-id)",
+                     (int)len, devices);
+        }
+    }
+}
+
+/* Whether it works, and how fast, is said at once. It is added all the same: the device may come later. */
+static void try_out(struct cli *c)
+{
+    int64_t begin_ms = client_now_ms(), took_ms;
+    struct batch b;
+
+    batch_init(&b, c, "test fence device");
+    (void)batch_send(&b, "fence test", c->arg[0], client_args("fence", c->arg[0], NULL));
+    if (batch_finish(&b, false, NULL) != 0) {
+        cli_note(c,
+                 "%s cannot fence anything yet; add it again with --replace, or mend the device and try: "
+                 "clusterctl fence test %s",
+                 c->arg[0], c->arg[0]);
+    } else if ((took_ms = client_now_ms() - begin_ms) > SLOW_MS) {
+        cli_note(c, "%s took %" PRId64 " s to answer, and the VMs of a lost node wait for several answers%s",
+                 c->arg[0], took_ms / 1000,
+                 strcmp(cli_value(c, "agent"), "fence_ipmilan") == 0
+                     ? "; with cipher=3 many BMCs are faster (--replace)"
+                     : "");
+    }
+    batch_fini(&b);
+}
+
+/* N5: --force does not lift this. 0, or the printed error's code. */
+static int check_agent(struct cli *c)
+{
+    struct err err = ERR_INIT;
+
+    return fence_check_agent(cli_value(c, "agent"), &err) != 0
+               ? cli_fail(c, &err, "cannot add fence device '%.64s'", c->arg[0])
+               : 0;
+}
+
+static int run_add(struct cli *c)
+{
+    struct json_object *pairs, *args, *result;
+    char what[128];
+    int rc = parameters_read(c, &pairs);
+
+    rc = rc != 0 ? rc : check_agent(c);
+    rc = rc != 0 || cli_flag(c, "force") ? rc : check(c, pairs);
+    if (rc != 0) {
+        json_object_put(pairs);
+        return rc;
+    }
+    if (!c->json && !c->xml) {
+        tell_reach(c, pairs);
+    }
+    args =
+        client_args("fence", c->arg[0], "agent", cli_value(c, "agent"), "level", cli_value(c, "level"), NULL);
+    (void)json_object_object_add(args, "nodes", query_split(cli_value(c, "nodes")));
+    (void)json_object_object_add(args, "set", pairs);
+    (void)json_object_object_add(args, "replace", json_object_new_boolean(cli_flag(c, "replace")));
+    (void)snprintf(what, sizeof what, "add fence device '%.64s'", c->arg[0]);
+    rc = query_get(c, "fence add", args, &result, what);
+    json_object_put(result);
+    if (rc == 0) {
+        struct json_object *document = client_args("fence", c->arg[0], NULL);
+
+        if (!output_document(c, document, NULL) && c->no_wait) {
+            printf("%s: added; try it: clusterctl fence test %s\n", c->arg[0], c->arg[0]);
+        } else if (!c->json && !c->xml) {
+            printf("%s: added\n", c->arg[0]);
+            try_out(c);
+        }
+        json_object_put(document);
+    }
+    return rc;
+}
+
+static int run_test(struct cli *c)
+{
+    struct batch b;
+    int rc;
+
+    batch_init(&b, c, "test fence device");
+    (void)batch_send(&b, "fence test", c->arg[0], client_args("fence", c->arg[0], NULL));
+    rc = batch_finish(&b, false, NULL);
+    batch_fini(&b);
+    return rc;
+}
+
+static int run_remove(struct cli *c)
+{
+    int rc = cli_confirm(
+        c, "Fence device '%s' and its parameters are forgotten; a node without one cannot be fenced.",
+        c->arg[0]);
+    struct json_object *result, *document;
+    char what[128];
+
+    if (rc != 0) {
+        return rc;
+    }
+    (void)snprintf(what, sizeof what, "remove fence device '%.64s'", c->arg[0]);
+    rc = query_get(c, "fence remove", client_args("fence", c->arg[0], NULL), &result, what);
+    json_object_put(result);
+    if (rc == 0) {
+        document = client_args("removed", c->arg[0], NULL);
+        if (!output_document(c, document, NULL)) {
+            printf("%s: removed\n", c->arg[0]);
+        }
+        json_object_put(document);
+    }
+    return rc;
+}
+
+const struct cli_handler cmd_fence[] = {
+    {"fence list", run_list},     {"fence add", run_add}, {"fence test", run_test},
+    {"fence remove", run_remove}, {NULL, NULL},
+};

@@ -1,0 +1,102 @@
+/* fence_agents.c - which kinds of fence devices there are, and what each has to be told. */
+#include "cli.h"
+#include "client.h"
+#include "fence_agent.h"
+#include "output/output.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static int run_agents(struct cli *c)
+{
+    struct err err = ERR_INIT;
+    struct json_object *agents = fence_agents_ask(&err), *document;
+
+    if (agents == NULL) {
+        return cli_fail(c, &err, "cannot list the fence agents");
+    }
+    document = json_object_new_object();
+    (void)json_object_object_add(document, "agents", agents);
+    if (!output_document(c, document, NULL)) {
+        for (size_t i = 0; i < out_length(agents); i++) {
+            printf("%s\n", out_clean(json_object_get_string(json_object_array_get_idx(agents, i))));
+        }
+        if (out_length(agents) == 0) {
+            cli_note(c, "this host has no fence agents: install the package fence-agents");
+        }
+    }
+    json_object_put(document);
+    return 0;
+}
+
+/* What clusterd sets by itself, what an older name says as well, and what is about the agent's own output. */
+static bool is_noise(struct json_object *parameter)
+{
+    static const char *const names[] = {"action",  "debug_file",    "help",   "quiet",
+                                        "verbose", "verbose_level", "version"};
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (strcmp(out_text(parameter, "name"), names[i]) == 0) {
+            return true;
+        }
+    }
+    return out_bool(parameter, "deprecated");
+}
+
+static const char *values(struct json_object *parameter)
+{
+    const char *type = out_text(parameter, "type");
+
+    return out_length(out_get(parameter, "choices")) > 0 ? out_join(out_get(parameter, "choices"))
+           : strcmp(type, "boolean") == 0                ? "1 or 0"
+           : strcmp(type, "integer") == 0                ? "a number"
+           : strcmp(type, "second") == 0                 ? "seconds"
+                                                         : "a text";
+}
+
+static void print_agent(struct json_object *agent)
+{
+    struct json_object *list = out_get(agent, "parameters");
+    struct table *t = table_new(4);
+
+    printf("%s: %s\n\n", out_text(agent, "agent"), out_clean(out_text(agent, "summary")));
+    table_cell(t, "PARAMETER");
+    table_cell(t, "VALUE");
+    table_cell(t, "DEFAULT");
+    table_cell(t, "MEANING");
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *p = json_object_array_get_idx(list, i);
+
+        if (!is_noise(p)) {
+            table_cell(t, "%s", out_clean(out_text(p, "name")));
+            table_cell(t, "%s", out_clean(values(p)));
+            table_cell(t, "%s", out_bool(p, "required") ? "(needed)" : out_clean(out_text(p, "default")));
+            table_cell(t, "%s", out_clean(out_text(p, "summary")));
+        }
+    }
+    table_print(t, 0);
+    printf("\nadd a device: clusterctl fence add NAME --agent %s --nodes NODE PARAMETER=VALUE…\n",
+           out_text(agent, "agent"));
+}
+
+static int run_describe(struct cli *c)
+{
+    struct err err = ERR_INIT;
+    struct json_object *agent = fence_agent_ask(c->arg[0], &err);
+
+    if (agent == NULL) {
+        fence_agent_suggest(c->arg[0], &err);
+        return cli_fail(c, &err, "cannot describe it");
+    }
+    if (!output_document(c, agent, "agent")) {
+        print_agent(agent);
+    }
+    json_object_put(agent);
+    return 0;
+}
+
+const struct cli_handler cmd_fence_agents[] = {
+    {"fence agents", run_agents},
+    {"fence describe", run_describe},
+    {NULL, NULL},
+};

@@ -1,0 +1,97 @@
+/* metrics.c - what Prometheus collects of this node. */
+#include "cli.h"
+#include "client.h"
+#include "metrics.h"
+#include "output/output.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Known here alone: whether clusterd answers. It stands first. */
+static struct json_object *up_family(bool up)
+{
+    struct json_object *f =
+        client_args("name", "clusterd_up", "type", "gauge", "help",
+                    "Whether clusterd answers on this node. If not, this is all that the node tells.", NULL);
+    struct json_object *sample = json_object_new_object(), *samples = json_object_new_array();
+
+    (void)json_object_object_add(sample, "labels", json_object_new_object());
+    (void)json_object_object_add(sample, "value", json_object_new_int(up));
+    (void)json_object_array_add(samples, sample);
+    (void)json_object_object_add(f, "samples", samples);
+    return f;
+}
+
+/* {"metrics": […]} of the answer; NULL: there was none. */
+static struct json_object *document(struct json_object *answer)
+{
+    struct json_object *o = json_object_new_object(), *list = json_object_new_array();
+    struct json_object *families = out_get(answer, "metrics");
+
+    (void)json_object_array_add(list, up_family(answer != NULL));
+    for (size_t i = 0; i < out_length(families); i++) {
+        (void)json_object_array_add(list, json_object_get(json_object_array_get_idx(families, i)));
+    }
+    (void)json_object_object_add(o, "metrics", list);
+    return o;
+}
+
+/* In one piece: who reads the file sees the old one or the new one, and may be anybody. */
+static int write_file(struct cli *c, const char *path, struct json_object *families)
+{
+    char *fresh = NULL;
+    FILE *out = NULL;
+    int fd, rc = 0;
+
+    if (asprintf(&fresh, "%s.XXXXXX", path) < 0) {
+        abort();
+    }
+    fd = mkstemp(fresh);
+    out = fd >= 0 ? fdopen(fd, "w") : NULL;
+    if (out != NULL) {
+        metrics_write(out, families);
+    }
+    if (out == NULL || fchmod(fd, 0644) != 0 || ferror(out) || fflush(out) != 0 || rename(fresh, path) != 0) {
+        rc = cli_refuse(c, RC_IO, NULL, "cannot write '%s': %s", path, strerror(errno));
+        if (fd >= 0) {
+            (void)unlink(fresh);
+        }
+    }
+    if (out != NULL) {
+        (void)fclose(out);
+    }
+    free(fresh);
+    return rc;
+}
+
+static int run_metrics(struct cli *c)
+{
+    const char *path = cli_value(c, "output");
+    struct json_object *answer = NULL, *o;
+    struct err err = ERR_INIT;
+    int rc = client_call(c, "metrics", NULL, &answer, &err), written = 0;
+
+    o = document(answer);
+    if (path != NULL) {
+        written = write_file(c, path, out_get(o, "metrics"));
+    } else if (!output_document(c, o, NULL)) {
+        metrics_write(stdout, out_get(o, "metrics"));
+        written = fflush(stdout) == 0 ? 0 : RC_IO;
+    }
+    json_object_put(o);
+    json_object_put(answer);
+    if (rc != 0) { /* said beside the document, which is whole all the same */
+        (void)fprintf(stderr, "clusterctl: %s\n", err.msg);
+        return rc;
+    }
+    return written;
+}
+
+const struct cli_handler cmd_metrics[] = {
+    {"metrics", run_metrics},
+    {NULL, NULL},
+};

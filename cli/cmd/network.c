@@ -1,0 +1,92 @@
+/* network.c - networks with roles. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli.h"
+#include "client.h"
+#include "output/output.h"
+#include "query.h"
+
+/* "node1, node2 (down)": the nodes that have it, or lack it. */
+static const char *names(struct json_object *nodes, bool there, char *out, size_t size)
+{
+    size_t len = 0;
+
+    (void)snprintf(out, size, "-");
+    for (size_t i = 0; i < out_length(nodes) && len < size; i++) {
+        struct json_object *o = json_object_array_get_idx(nodes, i);
+        const char *state = out_text(o, "state");
+        bool has = strcmp(state, "up") == 0 || strcmp(state, "down") == 0;
+
+        if (has == there) {
+            len += (size_t)snprintf(out + len, size - len, "%s%s%s", len > 0 ? ", " : "", out_text(o, "name"),
+                                    strcmp(state, "down") == 0      ? " (down)"
+                                    : strcmp(state, "unknown") == 0 ? " (not known yet)"
+                                                                    : "");
+        }
+    }
+    return out;
+}
+
+static void print_list(struct json_object *document)
+{
+    struct json_object *list = out_get(document, "networks");
+    struct table *t = table_new(7);
+    char text[4096];
+
+    table_cell(t, "NETWORK");
+    table_cell(t, "SUBNET");
+    table_cell(t, "ROLES");
+    table_cell(t, "ORDER");
+    table_cell(t, "LIMIT");
+    table_cell(t, "NODES");
+    table_cell(t, "MISSING ON");
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        table_cell(t, "%s", out_text(o, "name"));
+        table_cell(t, "%s", out_text(o, "subnet"));
+        table_cell(t, "%s", out_join(out_get(o, "roles")));
+        table_cell(t, "%lld", (long long)out_int(o, "order"));
+        if (out_int(o, "limit") > 0) {
+            table_cell(t, "%s/s", out_bytes(out_int(o, "limit")));
+        } else {
+            table_cell(t, "-");
+        }
+        table_cell(t, "%s", names(out_get(o, "nodes"), true, text, sizeof text));
+        table_cell(t, "%s", names(out_get(o, "nodes"), false, text, sizeof text));
+    }
+    table_print(t, 0);
+}
+
+static int run_list(struct cli *c)
+{
+    return query_print(c, "network list", NULL, NULL, print_list, "list the networks");
+}
+
+static int run_add(struct cli *c)
+{
+    struct json_object *args = client_args("network", c->arg[0], "subnet", cli_value(c, "subnet"), "roles",
+                                           cli_value(c, "role"), "order", cli_value(c, "order"), NULL);
+    int rc = query_rate(c, "limit", "limit", args);
+
+    if (rc != 0) {
+        json_object_put(args);
+        return rc;
+    }
+    return query_change(c, "network add", args, "network", NULL,
+                        "is known; which nodes have it: clusterctl network list");
+}
+
+static int run_remove(struct cli *c)
+{
+    return query_change(c, "network remove", client_args("network", c->arg[0], NULL), "removed", NULL,
+                        "removed");
+}
+
+const struct cli_handler cmd_network[] = {
+    {"network list", run_list},
+    {"network add", run_add},
+    {"network remove", run_remove},
+    {NULL, NULL},
+};

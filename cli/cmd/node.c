@@ -1,0 +1,225 @@
+/* node.c - nodes: looking at them, maintenance, fencing. */
+#include "cli.h"
+#include "client.h"
+#include "lists.h"
+#include "output/output.h"
+#include "plan_text.h"
+#include "query.h"
+#include "wait.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+static int run_list(struct cli *c)
+{
+    return query_print(c, "node list", NULL, NULL, list_nodes, "list the nodes");
+}
+
+static void print_node(struct json_object *n)
+{
+    printf("node %s (id %" PRId64 ")\n", out_text(n, "name"), out_int(n, "id"));
+    printf("  state        %s%s%s, %s\n", colour(state_colour(out_text(n, "state"))), out_text(n, "state"),
+           colour(COLOUR_NONE), out_text(n, "mode"));
+    printf("  memory       %" PRId64 " of %" PRId64 " MiB used by VMs\n", out_int(n, "memory_used_mib"),
+           out_int(n, "memory_mib"));
+    printf("  cpus         %" PRId64 "\n", out_int(n, "cpus"));
+    printf("  VMs          %s\n", out_join(out_get(n, "vm_names")));
+    printf("  fenced by    %s\n", out_join(out_get(n, "fences")));
+    if (!out_is_null(n, "operation")) {
+        printf("  operation    %s\n", out_text(n, "operation"));
+    }
+    if (!out_is_null(n, "error")) {
+        printf("  last error   %s\n", out_text(n, "error"));
+    }
+    if (!out_is_null(n, "why")) {
+        printf("\n%s", out_text(n, "why"));
+    }
+}
+
+static int run_show(struct cli *c)
+{
+    char what[128];
+
+    (void)snprintf(what, sizeof what, "show node '%.64s'", c->arg[0]);
+    return query_print(c, "node show", client_args("node", c->arg[0], NULL), "node", print_node, what);
+}
+
+static int exclusive(struct cli *c, const char *a, const char *b)
+{
+    if (cli_flag(c, a) && cli_flag(c, b)) {
+        return cli_refuse(c, RC_USAGE, NULL, "--%s and --%s exclude each other", a, b);
+    }
+    return 0;
+}
+
+static const char *mode(const struct cli *c)
+{
+    return cli_flag(c, "live") ? "live" : cli_flag(c, "quick") ? "quick" : NULL;
+}
+
+static struct json_object *drain_args(struct cli *c, int64_t by_ms)
+{
+    struct json_object *args = client_args("mode", mode(c), "blocked", cli_value(c, "blocked"), NULL);
+
+    if (by_ms != 0) {
+        (void)json_object_object_add(args, "by_ms", json_object_new_int64(by_ms));
+    }
+    return args;
+}
+
+static struct json_object *plan_args(struct cli *c, int64_t by_ms)
+{
+    struct json_object *args = drain_args(c, by_ms);
+
+    (void)json_object_object_add(args, "nodes", plan_names(c));
+    return args;
+}
+
+static int run_drain(struct cli *c)
+{
+    struct json_object *time = json_object_new_object();
+    struct batch b;
+    int rc = exclusive(c, "live", "quick");
+    int64_t by_ms;
+
+    rc = rc != 0 ? rc : query_duration(c, "by", "by_ms", time);
+    by_ms = out_int(time, "by_ms");
+    json_object_put(time);
+    if (rc != 0 || cli_flag(c, "dry-run")) {
+        return rc != 0 ? rc : plan_print(c, "node drain plan", plan_args(c, by_ms), "plan the drain");
+    }
+    if (by_ms != 0 && !c->json && !c->xml) {
+        plan_announce(c, plan_args(c, by_ms));
+    }
+    batch_init(&b, c, "drain node");
+    for (unsigned i = 0; i < c->args; i++) {
+        struct json_object *args = drain_args(c, by_ms);
+
+        (void)json_object_object_add(args, "node", json_object_new_string(c->arg[i]));
+        if (cli_flag(c, "until-boot")) {
+            (void)json_object_object_add(args, "until", json_object_new_string("boot"));
+        }
+        (void)batch_send(&b, "node drain", c->arg[i], args);
+    }
+    rc = batch_finish(&b, c->args > 1, NULL);
+    batch_fini(&b);
+    return rc;
+}
+
+static int run_resume(struct cli *c)
+{
+    struct batch b;
+    int rc;
+
+    batch_init(&b, c, "resume node");
+    for (unsigned i = 0; i < c->args; i++) {
+        rc = batch_send(&b, "node resume", c->arg[i],
+                        client_args("node", c->arg[i], "failback", cli_value(c, "failback"), NULL));
+        if (rc == 0 && !c->json && !c->xml) {
+            printf("%s: active, takes VMs again\n", c->arg[i]);
+        }
+    }
+    rc = batch_finish(&b, c->args > 1, NULL);
+    batch_fini(&b);
+    return rc;
+}
+
+static int run_set(struct cli *c)
+{
+    struct json_object *pairs = query_pairs(c, 1), *args, *result;
+    char what[128];
+    int rc;
+
+    if (pairs == NULL) {
+        return RC_USAGE;
+    }
+    args = client_args("node", c->arg[0], NULL);
+    (void)json_object_object_add(args, "set", pairs);
+    (void)snprintf(what, sizeof what, "change node '%.64s'", c->arg[0]);
+    rc = query_get(c, "node set", args, &result, what);
+    if (rc == 0 && !output_document(c, result, NULL)) {
+        for (unsigned i = 1; i < c->args; i++) {
+            printf("%s: %s\n", c->arg[0], c->arg[i]);
+        }
+    }
+    json_object_put(result);
+    return rc;
+}
+
+static int one(struct cli *c, const char *command, const char *verb, struct json_object *args)
+{
+    struct batch b;
+    int rc;
+
+    batch_init(&b, c, verb);
+    (void)batch_send(&b, command, c->arg[0], args);
+    rc = batch_finish(&b, false, NULL);
+    batch_fini(&b);
+    return rc;
+}
+
+static int run_add(struct cli *c)
+{
+    struct batch b;
+    int rc;
+
+    batch_init(&b, c, "add node");
+    (void)batch_send(
+        &b, "node add", c->arg[0],
+        client_args("node", c->arg[0], "address", cli_value(c, "address"), "id", cli_value(c, "id"), NULL));
+    rc = batch_finish(&b, false, NULL);
+    batch_fini(&b);
+    if (rc == 0) {
+        cli_note(c,
+                 "%s: copy /etc/corosync/corosync.conf and /etc/corosync/authkey from here to it, then "
+                 "restart corosync there, and start clusterd",
+                 c->arg[0]);
+    }
+    return rc;
+}
+
+static int run_remove(struct cli *c)
+{
+    int rc = cli_confirm(c, "Node '%s' leaves the cluster for good.", c->arg[0]);
+
+    return rc != 0 ? rc : one(c, "node remove", "remove node", client_args("node", c->arg[0], NULL));
+}
+
+static int run_fence(struct cli *c)
+{
+    int rc = cli_confirm(c, "Node '%s' is switched off at once; its VMs crash, and start on other nodes.",
+                         c->arg[0]);
+
+    return rc != 0 ? rc : one(c, "node fence", "fence node", client_args("node", c->arg[0], NULL));
+}
+
+static int run_confirm(struct cli *c)
+{
+    struct json_object *args = client_args("node", c->arg[0], NULL);
+    int rc = cli_confirm(
+        c,
+        "You confirm that node '%s' is powered off: its VMs start on other nodes. If it still runs, they "
+        "run twice and their disks are destroyed.",
+        c->arg[0]);
+
+    (void)json_object_object_add(args, "force", json_object_new_boolean(cli_flag(c, "force")));
+    if (rc != 0) {
+        json_object_put(args);
+        return rc;
+    }
+    return one(c, "node confirm-down", "confirm the loss of node", args);
+}
+
+const struct cli_handler cmd_node[] = {
+    {"node list", run_list},
+    {"node show", run_show},
+    {"node drain", run_drain},
+    {"node resume", run_resume},
+    {"node set", run_set},
+    {"node add", run_add},
+    {"node remove", run_remove},
+    {"node fence", run_fence},
+    {"node confirm-down", run_confirm},
+    {NULL, NULL},
+};

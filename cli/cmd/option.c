@@ -1,0 +1,112 @@
+/* option.c - settings of the whole cluster. */
+#include "cli.h"
+#include "client.h"
+#include "common/json.h"
+#include "output/output.h"
+#include "query.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static void print_list(struct json_object *document)
+{
+    struct json_object *list = out_get(document, "options");
+    struct table *t = table_new(4);
+
+    table_cell(t, "OPTION");
+    table_cell(t, "VALUE");
+    table_cell(t, "DEFAULT");
+    table_cell(t, "MEANING");
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+        bool same = strcmp(out_text(o, "value"), out_text(o, "default")) == 0;
+
+        table_cell(t, "%s", out_text(o, "key"));
+        table_cell(t, "%s", out_text(o, "value"));
+        table_cell(t, "%s", same ? "" : out_text(o, "default"));
+        if (out_is_null(o, "choices")) {
+            table_cell(t, "%s", out_text(o, "help"));
+        } else {
+            table_cell(t, "%s (%s)", out_text(o, "help"), out_text(o, "choices"));
+        }
+    }
+    table_print(t, 0);
+}
+
+static int run_list(struct cli *c)
+{
+    return query_print(c, "option list", NULL, NULL, print_list, "list the options");
+}
+
+/* Whether a text names the option: no_quorum is not meant by no_quorum_timeout_ms. */
+static bool is_named(const char *text, const char *option)
+{
+    size_t len = strlen(option);
+
+    for (const char *at = strstr(text, option); at != NULL; at = strstr(at + len, option)) {
+        if (at[len] != '_') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What the status complains of from now on, because of what was set. */
+static void note_problems(struct cli *c, struct json_object *pairs)
+{
+    struct json_object *status = NULL, *problems;
+    struct err err = ERR_INIT;
+
+    if (client_call(c, "status", NULL, &status, &err) != 0) {
+        return;
+    }
+    problems = out_get(status, "problems");
+    for (size_t i = 0; i < out_length(problems); i++) {
+        struct json_object *p = json_object_array_get_idx(problems, i);
+        bool named = false;
+
+        JSON_EACH(pairs, it)
+        {
+            named = named || is_named(out_text(p, "text"), json_object_iter_peek_name(&it)) ||
+                    is_named(out_text(p, "hint"), json_object_iter_peek_name(&it));
+        }
+        if (named) {
+            cli_note(c, "%s", out_text(p, "text"));
+            cli_note(c, "hint: %s", out_text(p, "hint"));
+        }
+    }
+    json_object_put(status);
+}
+
+static int run_set(struct cli *c)
+{
+    struct json_object *pairs = query_pairs(c, 0), *args, *result;
+    int rc;
+
+    if (pairs == NULL) {
+        return RC_USAGE;
+    }
+    args = json_object_new_object();
+    (void)json_object_object_add(args, "set", json_object_get(pairs));
+    if (cli_flag(c, "force")) {
+        (void)json_object_object_add(args, "force", json_object_new_boolean(true));
+    }
+    rc = query_get(c, "option set", args, &result, "change the options");
+    json_object_put(result);
+    if (rc == 0 && (c->json || c->xml)) {
+        rc = run_list(c);
+    } else if (rc == 0) {
+        for (unsigned i = 0; i < c->args; i++) {
+            printf("%s\n", c->arg[i]);
+        }
+        note_problems(c, pairs);
+    }
+    json_object_put(pairs);
+    return rc;
+}
+
+const struct cli_handler cmd_option[] = {
+    {"option list", run_list},
+    {"option set", run_set},
+    {NULL, NULL},
+};

@@ -1,0 +1,328 @@
+/* quorum.c - the votes. */
+#include "cli.h"
+#include "client.h"
+#include "output/output.h"
+#include "query.h"
+#include "witness.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+static void print_members(struct json_object *list)
+{
+    struct table *t = table_new(5);
+
+    table_cell(t, "MEMBER");
+    table_cell(t, "ID");
+    table_cell(t, "VOTES");
+    table_cell(t, "PRESENT");
+    table_cell(t, "%s", "");
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        table_cell(t, "%s", out_text(o, "name"));
+        table_cell(t, "%" PRId64, out_int(o, "id"));
+        table_cell(t, "%" PRId64, out_int(o, "votes"));
+        table_cell(t, "%s", out_bool(o, "present") ? "yes" : "no");
+        table_cell(t, "%s",
+                   out_bool(o, "catching_up") ? "catching up"
+                   : out_bool(o, "cut_off")   ? "cut off, and alive: it writes to the witness"
+                                              : "");
+    }
+    table_print(t, 0);
+}
+
+static void print_quorum(struct json_object *q)
+{
+    if (out_bool(q, "quorate")) {
+        printf("%squorate%s: %" PRId64 " of %" PRId64 " votes are present, %" PRId64 " are needed\n",
+               colour(COLOUR_GREEN), colour(COLOUR_NONE), out_int(q, "votes"), out_int(q, "expected_votes"),
+               out_int(q, "quorum"));
+    } else {
+        printf("%sNO QUORUM%s: %s\n", colour(COLOUR_RED), colour(COLOUR_NONE), out_text(q, "problem"));
+        printf("%" PRId64 " of %" PRId64 " votes are present, %" PRId64 " are needed\n", out_int(q, "votes"),
+               out_int(q, "expected_votes"), out_int(q, "quorum"));
+    }
+    if (!out_is_null(q, "next_loss") && out_bool(q, "armed")) {
+        printf("%s\n", out_text(q, "next_loss"));
+    } else if (!out_is_null(q, "outlook")) { /* a daemon that is not upgraded yet has none */
+        printf("%s\n", out_text(q, "outlook"));
+    }
+    if (!out_is_null(q, "advice")) {
+        printf("%s: %s\n", out_text(q, "advice"), out_text(q, "hint"));
+    }
+    if (!out_is_null(q, "stopped")) {
+        printf("%sthe journal of this node has stopped%s: %s\n", colour(COLOUR_RED), colour(COLOUR_NONE),
+               out_text(q, "stopped"));
+    }
+    printf("coordinator %s, term %" PRId64 "%s\n", out_text(q, "coordinator"), out_int(q, "term"),
+           out_is_null(q, "witness") ? ", no witness" : "");
+    if (!out_is_null(q, "witness")) {
+        witness_print(out_get(q, "witness"));
+    }
+    printf("\n");
+    print_members(out_get(q, "members"));
+}
+
+static int run_quorum(struct cli *c)
+{
+    return query_print(c, "quorum", NULL, NULL, print_quorum, "show the quorum");
+}
+
+/* ---- the way out (A16) ---- */
+
+#define FORCE_WAIT_MS 20000
+#define FORCE_POLL_MS 200
+
+/* The operator's confirmation for one node: its name typed, or --yes for all. */
+static int confirm_down(struct cli *c, const char *name, bool alive)
+{
+    char answer[128] = "";
+
+    if (c->yes) {
+        return 0;
+    }
+    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+        return alive
+                   ? cli_refuse(c, RC_REFUSED, "clusterctl --yes quorum force --force",
+                                "evicting node '%s' needs a confirmation, and there is no terminal to ask on",
+                                name)
+                   : cli_refuse(c, RC_REFUSED, "--yes confirms that all of them are powered off",
+                                "'%s' is given up: this needs your word that it is powered off, and there "
+                                "is no terminal to ask on",
+                                name);
+    }
+    (void)fprintf(stderr,
+                  alive ? "Node '%s' may be alive. To evict it, type its name: "
+                        : "Node '%s' is given up. If it is powered off, type its name: ",
+                  name);
+    if (fgets(answer, sizeof answer, stdin) == NULL || strcspn(answer, "\n") != strlen(name) ||
+        strncmp(answer, name, strlen(name)) != 0) {
+        return cli_refuse(c, RC_REFUSED, NULL, "not confirmed, nothing was done");
+    }
+    return 0;
+}
+
+/* A node that is not there. The witness is no node: it is given up by itself, and enters anew. */
+static bool is_gone(struct json_object *m)
+{
+    return !out_bool(m, "present") && strcmp(out_text(m, "name"), "witness") != 0;
+}
+
+/* All members that are not there: who has no vote by this journal may have got one since, and go on alone. */
+static int find_absent(struct cli *c, struct json_object *q, struct json_object *names)
+{
+    struct json_object *list = out_get(q, "members");
+    bool voter = false;
+
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *m = json_object_array_get_idx(list, i);
+
+        if (is_gone(m)) {
+            voter = voter || out_int(m, "votes") > 0;
+            (void)json_object_array_add(names, json_object_new_string(out_text(m, "name")));
+        }
+    }
+    return voter
+               ? 0
+               : cli_refuse(c, RC_REFUSED,
+                            "where a node has lost its vote: switch it off, force the quorum without it, and "
+                            "start it again",
+                            "no voter is away that could be given up: %s", out_text(q, "problem"));
+}
+
+/* ---- signs of life ---- */
+
+struct life {
+    struct json_object *absent; /* names; borrowed */
+    struct json_object *alive;  /* those of them that may be alive; owned */
+    char said[320];             /* the signs in words, as far as they fit */
+};
+
+/* node NULL: the sign does not say whose it is, so it may be of any absent node. */
+static void add_sign(struct life *l, const char *node, const char *words)
+{
+    size_t at = strlen(l->said);
+    bool news = false;
+
+    for (size_t i = 0; i < out_length(l->absent); i++) {
+        struct json_object *name = json_object_array_get_idx(l->absent, i);
+        const char *text = json_object_get_string(name);
+
+        if ((node == NULL || strcmp(node, text) == 0) && !out_has(l->alive, text)) {
+            (void)json_object_array_add(l->alive, json_object_get(name));
+            news = true;
+        }
+    }
+    if ((news || node == NULL) && (at == 0 || at + 2 + strlen(words) < sizeof l->said)) {
+        (void)snprintf(l->said + at, sizeof l->said - at, "%s%s", at > 0 ? "; " : "", words);
+    }
+}
+
+/* Those of `host life` (agents/host/host.h): the ones that name a node, or the others. */
+static void add_volume_signs(struct life *l, struct json_object *signs, bool named)
+{
+    char words[300];
+
+    for (size_t i = 0; i < out_length(signs); i++) {
+        struct json_object *s = json_object_array_get_idx(signs, i);
+
+        if (named && !out_is_null(s, "node")) {
+            (void)snprintf(words, sizeof words,
+                           strcmp(out_text(s, "kind"), "stamp") == 0
+                               ? "the stamp of %s on volume '%s' advances"
+                               : "%s holds a disk lock on volume '%s'",
+                           out_text(s, "node"), out_text(s, "volume"));
+            add_sign(l, out_text(s, "node"), words);
+        } else if (!named && !out_is_null(s, "image")) {
+            (void)snprintf(words, sizeof words, "image '%s' is locked", out_text(s, "image"));
+            add_sign(l, NULL, words);
+        }
+    }
+}
+
+/* A16. What cannot be checked is said, and stops nothing: the storage may be gone with the majority. */
+static void find_life(struct cli *c, struct json_object *q, struct life *l)
+{
+    struct json_object *members = out_get(q, "members"), *found = NULL;
+    struct err err = ERR_INIT;
+    char words[300];
+
+    for (size_t i = 0; i < out_length(members); i++) {
+        struct json_object *m = json_object_array_get_idx(members, i);
+
+        if (out_bool(m, "cut_off")) {
+            (void)snprintf(words, sizeof words, "%s writes to the witness", out_text(m, "name"));
+            add_sign(l, out_text(m, "name"), words);
+        }
+    }
+    if (isatty(STDERR_FILENO)) { /* it takes some seconds */
+        cli_note(c, "checking the shared volumes for signs of life of %s", out_join(l->absent));
+    }
+    if (client_call(c, "quorum life", NULL, &found, &err) != 0) {
+        cli_note(c, "warning: cannot check the volumes: %s", err.msg);
+    } else if (out_length(out_get(found, "unread")) > 0) {
+        cli_note(c, "warning: cannot check these volumes, because this node cannot read them: %s",
+                 out_join(out_get(found, "unread")));
+    }
+    add_volume_signs(l, out_get(found, "signs"), true);
+    add_volume_signs(l, out_get(found, "signs"), false);
+    json_object_put(found);
+}
+
+static int check_life(struct cli *c, const struct life *l)
+{
+    if (out_length(l->alive) == 0) {
+        return 0;
+    }
+    if (!cli_flag(c, "force")) {
+        return cli_refuse(
+            c, RC_REFUSED,
+            "repair the network, or power these nodes off and repeat the command; to evict them "
+            "anyway: clusterctl quorum force --force",
+            "cannot force the quorum: %s may be alive: %s (A16)", out_join(l->alive), l->said);
+    }
+    cli_note(c, "warning: %s may be alive: %s", out_join(l->alive), l->said);
+    cli_note(
+        c,
+        "no VM starts until each of them is fenced, has rebooted and rejoined, or is confirmed to be off: "
+        "clusterctl node confirm-down %s",
+        json_object_get_string(json_object_array_get_idx(l->alive, 0)));
+    return 0;
+}
+
+/* ---- the command ---- */
+
+static int wait_quorate(struct cli *c, struct json_object **q)
+{
+    int rc = 0;
+
+    for (int ms = 0; rc == 0 && ms < FORCE_WAIT_MS; ms += FORCE_POLL_MS) {
+        if (out_bool(*q, "quorate")) {
+            return 0;
+        }
+        client_pause(c, FORCE_POLL_MS);
+        json_object_put(*q);
+        *q = NULL;
+        rc = query_get(c, "quorum", NULL, q, "force the quorum");
+    }
+    return rc != 0 ? rc
+                   : cli_refuse(c, RC_TIMED_OUT, "see `clusterctl quorum`; try again",
+                                "the survivors have no quorum yet: %s", out_text(*q, "problem"));
+}
+
+/* What is lost, and what must not come back, said before it is done. */
+static void say_what(struct cli *c, struct json_object *q, struct json_object *names)
+{
+    cli_note(c,
+             "this node knows the journal up to entry %" PRId64 " of term %" PRId64
+             " (%s); what the others committed after that is lost",
+             out_int(q, "index"), out_int(q, "term"), out_when(out_text(q, "time")));
+    cli_note(
+        c,
+        "given up: %s. They must stay powered off, or lose their journals, until they have joined again: "
+        "together they could be a majority by their own word",
+        out_join(names));
+}
+
+/* Fills in whom the operator evicts, or prints why nobody is. */
+static int prepare_force(struct cli *c, struct json_object *q, struct json_object *args)
+{
+    struct life l = {.absent = json_object_new_array(), .alive = json_object_new_array()};
+    int rc = find_absent(c, q, l.absent);
+
+    (void)json_object_object_add(args, "nodes", l.absent);
+    if (rc == 0) {
+        find_life(c, q, &l);
+        rc = check_life(c, &l);
+    }
+    for (size_t i = 0; i < out_length(l.absent) && rc == 0; i++) {
+        const char *name = json_object_get_string(json_object_array_get_idx(l.absent, i));
+
+        rc = confirm_down(c, name, out_has(l.alive, name));
+    }
+    if (rc == 0) {
+        say_what(c, q, l.absent);
+    }
+    if (out_length(l.alive) > 0) {
+        (void)json_object_object_add(args, "alive", json_object_get(l.alive));
+    }
+    json_object_put(l.alive);
+    return rc;
+}
+
+static int run_force(struct cli *c)
+{
+    struct json_object *q = NULL, *args;
+    int rc = query_get(c, "quorum", NULL, &q, "force the quorum");
+
+    if (rc != 0) {
+        return rc;
+    }
+    if (out_bool(q, "quorate")) {
+        json_object_put(q);
+        return cli_refuse(c, RC_REFUSED, NULL, "the cluster is quorate: nothing has to be forced");
+    }
+    args = json_object_new_object();
+    rc = prepare_force(c, q, args);
+    if (rc == 0) {
+        json_object_put(q);
+        q = NULL;
+        rc = query_get(c, "quorum force", json_object_get(args), &q, "force the quorum");
+    }
+    json_object_put(args);
+    rc = rc == 0 ? wait_quorate(c, &q) : rc;
+    if (rc == 0 && !output_document(c, q, NULL)) {
+        print_quorum(q);
+    }
+    json_object_put(q);
+    return rc;
+}
+
+const struct cli_handler cmd_quorum[] = {
+    {"quorum", run_quorum},
+    {"quorum force", run_force},
+    {NULL, NULL},
+};

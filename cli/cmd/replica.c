@@ -1,0 +1,442 @@
+/* replica.c - copies of VMs at another site. */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "arrival.h"
+#include "cli.h"
+#include "client.h"
+#include "common/guest_address.h"
+#include "common/rate_hours.h"
+#include "output/output.h"
+#include "query.h"
+#include "received.h"
+
+/* ---- list and show ---- */
+
+/* "42 s", "5 min 3 s". */
+static const char *lasts(int64_t ms)
+{
+    static char text[4][32];
+    static unsigned next;
+    char *out = text[next++ % 4];
+
+    if (ms < 120000) {
+        (void)snprintf(out, sizeof text[0], ms < 10000 ? "%.1f s" : "%.0f s", (double)ms / 1e3);
+    } else if (ms < 7200000) {
+        (void)snprintf(out, sizeof text[0], "%lld min", (long long)(ms / 60000));
+    } else {
+        (void)snprintf(out, sizeof text[0], "%lld h", (long long)(ms / 3600000));
+    }
+    return out;
+}
+
+/* Since a moment in milliseconds since 1970; 0: there was none. */
+static const char *age(int64_t moment_ms)
+{
+    struct timespec now;
+    int64_t ms;
+
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 - moment_ms;
+    return moment_ms > 0 ? lasts(ms > 0 ? ms : 0) : "-";
+}
+
+/* Its first copy is to begin later. */
+static bool is_planned(struct json_object *o)
+{
+    return !out_is_null(o, "begins") && out_time_ms(out_text(o, "begins")) > (int64_t)time(NULL) * 1000;
+}
+
+static void print_sent(struct json_object *list)
+{
+    struct table *t = table_new(8);
+
+    table_cell(t, "VM");
+    table_cell(t, "TO SITE");
+    table_cell(t, "STATE");
+    table_cell(t, "AGE");
+    table_cell(t, "PROVEN");
+    table_cell(t, "EVERY");
+    table_cell(t, "TO SEND");
+    table_cell(t, "WHY");
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i), *figures = out_get(o, "figures");
+        const char *state = out_text(o, "state"); /* a new one has all to send, and has not looked yet */
+        bool sends = figures != NULL && strcmp(state, "taken-over") != 0 && strcmp(state, "new") != 0;
+
+        table_cell(t, "%s", out_text(o, "vm"));
+        table_cell(t, "%s", out_text(o, "site"));
+        table_cell(t, "%s", state);
+        table_cell(t, "%s", age(out_int(figures, "point_ms")));
+        table_cell(t, "%s", age(out_time_ms(out_text(o, "proven"))));
+        table_cell(t, "%s", lasts(out_int(o, "every_ms")));
+        table_cell(t, "%s", sends ? out_bytes(out_int(figures, "pending_bytes")) : "-");
+        if (is_planned(o)) {
+            table_cell(t, "it begins at %s", out_when(out_text(o, "begins")));
+        } else {
+            table_cell(t, "%s", out_text(o, "text"));
+        }
+    }
+    table_print(t, 0);
+}
+
+/* The moment of the newest point. */
+static int64_t newest_ms(struct json_object *points)
+{
+    return out_length(points) == 0
+               ? 0
+               : out_int(json_object_array_get_idx(points, out_length(points) - 1), "time_ms");
+}
+
+/* Why its copy did not come up the last time, or could not be tried. */
+static const char *unproven(struct json_object *replica)
+{
+    struct json_object *proof = out_get(replica, "proof");
+
+    return out_text(proof, "error")[0] != '\0' ? out_text(proof, "error") : out_text(proof, "waits");
+}
+
+static void print_received(struct json_object *list)
+{
+    struct table *t = table_new(7);
+
+    table_cell(t, "VM");
+    table_cell(t, "FROM SITE");
+    table_cell(t, "STATE");
+    table_cell(t, "AGE");
+    table_cell(t, "PROVEN");
+    table_cell(t, "POINTS");
+    table_cell(t, "WHY");
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        table_cell(t, "%s", out_text(o, "vm"));
+        table_cell(t, "%s", out_text(o, "site"));
+        table_cell(t, "%s", out_text(o, "state"));
+        table_cell(t, "%s", age(newest_ms(out_get(o, "points"))));
+        table_cell(t, "%s", age(out_int(out_get(o, "proof"), "proven_ms")));
+        table_cell(t, "%zu", out_length(out_get(o, "points")));
+        table_cell(t, "%s", unproven(o)[0] != '\0' ? unproven(o) : "-");
+    }
+    table_print(t, 0);
+}
+
+static void print_list(struct json_object *document)
+{
+    struct json_object *sent = out_get(document, "replicas"), *received = out_get(document, "received");
+
+    if (out_length(sent) > 0 || out_length(received) == 0) {
+        print_sent(sent);
+    }
+    if (out_length(received) > 0) {
+        printf("%s", out_length(sent) > 0 ? "\n" : "");
+        print_received(received);
+    }
+}
+
+static int run_list(struct cli *c)
+{
+    struct json_object *result = NULL, *sites = NULL;
+    int rc = query_get(c, "replica list", NULL, &result, "list the replicas");
+
+    rc = rc != 0 ? rc : query_get(c, "site list", NULL, &sites, "list the sites");
+    if (rc == 0) {
+        (void)json_object_object_add(result, "received",
+                                     replicas_look(out_get(result, "replicas"), out_get(sites, "sites")));
+        if (!output_document(c, result, NULL)) {
+            print_list(result);
+        }
+    }
+    json_object_put(result);
+    json_object_put(sites);
+    return rc;
+}
+
+static void print_figures(struct json_object *f)
+{
+    if (f == NULL) {
+        printf("  figures      none yet, or its volume does not answer\n");
+        return;
+    }
+    printf("  newest point %s old\n", age(out_int(f, "point_ms")));
+    printf("  cycles       %lld done, %lld missed\n", (long long)out_int(f, "cycles_done"),
+           (long long)out_int(f, "cycles_missed"));
+    printf("  last cycle   %s in %s\n", out_bytes(out_int(f, "last_bytes")), lasts(out_int(f, "last_ms")));
+    printf("  on average   %s in %s\n", out_bytes(out_int(f, "mean_bytes")), lasts(out_int(f, "mean_ms")));
+    printf("  to send      %s\n", out_bytes(out_int(f, "pending_bytes")));
+}
+
+static void print_show(struct json_object *o)
+{
+    const char *hours = out_is_null(o, "hours") ? "" : out_text(o, "hours");
+    bool limited = out_int(o, "limit") > 0 || hours[0] != '\0';
+    char rate[300];
+
+    rate_hours_text((uint64_t)out_int(o, "limit"), hours, rate, sizeof rate);
+    printf("VM '%s' is replicated to site '%s': %s%s%s\n", out_text(o, "vm"), out_text(o, "site"),
+           out_text(o, "state"), out_is_null(o, "text") ? "" : ": ",
+           out_is_null(o, "text") ? "" : out_text(o, "text"));
+    printf("  since        %s\n", out_when(out_text(o, "since")));
+    printf("  every        %s, with %lld recovery points, at most %s\n", lasts(out_int(o, "every_ms")),
+           (long long)out_int(o, "points"), limited ? rate : "what the line bears");
+    printf("  disks        %s\n", out_is_null(o, "disks") ? "all that it writes to" : out_text(o, "disks"));
+    if (is_planned(o)) {
+        printf("  begins       %s\n", out_when(out_text(o, "begins")));
+    }
+    if (!out_is_null(o, "address")) {
+        printf("  address      %s, at that site\n", out_text(o, "address"));
+    }
+    printf("  last proven  %s\n", out_is_null(o, "proven") ? "never" : out_when(out_text(o, "proven")));
+    print_figures(out_get(o, "figures"));
+}
+
+/* Of a VM of another site. */
+static void print_show_received(struct json_object *o)
+{
+    struct json_object *proof = out_get(o, "proof"), *points = out_get(o, "points");
+    const char *address = out_text(out_get(o, "last_word"), "address");
+
+    printf("VM '%s' of site '%s' has a replica here: %s\n", out_text(o, "vm"), out_text(o, "site"),
+           out_text(o, "state"));
+    printf("  newest point %s old, of %zu\n", age(newest_ms(points)), out_length(points));
+    if (out_int(proof, "proven_ms") > 0) {
+        printf("  last proven  %s ago: up after %s, by the word of %s\n", age(out_int(proof, "proven_ms")),
+               lasts(out_int(proof, "took_ms")), out_text(proof, "by"));
+    } else {
+        printf("  last proven  never\n");
+    }
+    if (unproven(o)[0] != '\0') {
+        printf("  last try     %s ago: %s\n", age(out_int(proof, "tried_ms")), unproven(o));
+    }
+    printf("  address here %s\n", address[0] != '\0' && address[0] != '-' ? address : "its own");
+    printf("  folder       %s\n", out_text(o, "folder"));
+}
+
+/* 0 where there is one; RC_NOT_FOUND: nothing was printed. */
+static int show_received(struct cli *c)
+{
+    struct json_object *sites = NULL, *received, *found = NULL;
+    struct err err = ERR_INIT;
+
+    if (client_call(c, "site list", NULL, &sites, &err) != 0) {
+        return RC_NOT_FOUND;
+    }
+    received = replicas_look(NULL, out_get(sites, "sites"));
+    for (size_t i = 0; i < out_length(received) && found == NULL; i++) {
+        struct json_object *o = json_object_array_get_idx(received, i);
+
+        found = strcmp(out_text(o, "vm"), c->arg[0]) == 0 ? o : NULL;
+    }
+    if (found != NULL && !output_document(c, found, "received")) {
+        print_show_received(found);
+    }
+    json_object_put(received);
+    json_object_put(sites);
+    return found != NULL ? 0 : RC_NOT_FOUND;
+}
+
+static int run_show(struct cli *c)
+{
+    struct json_object *result = NULL, *list = json_object_new_array();
+    struct err err = ERR_INIT;
+    int rc = client_call(c, "replica show", client_args("vm", c->arg[0], NULL), &result, &err);
+
+    if (rc == RC_NOT_FOUND && show_received(c) == 0) {
+        json_object_put(list);
+        json_object_put(result);
+        return 0;
+    }
+    rc = rc == 0 ? 0 : cli_fail(c, &err, "cannot show the replica");
+
+    if (rc == 0) {
+        (void)json_object_array_add(list, json_object_get(result));
+        json_object_put(replicas_look(list, NULL));
+        if (!output_document(c, result, "replica")) {
+            print_show(result);
+        }
+    }
+    json_object_put(list);
+    json_object_put(result);
+    return rc;
+}
+
+/* ---- what changes something ---- */
+
+static int change(struct cli *c, const char *command, struct json_object *args, const char *what,
+                  const char *text)
+{
+    struct json_object *result, *document;
+    int rc = query_get(c, command, args, &result, what);
+
+    json_object_put(result);
+    if (rc == 0) {
+        document = client_args("replica", c->arg[0], NULL);
+        if (!output_document(c, document, NULL)) {
+            printf("%s: %s\n", c->arg[0], text);
+        }
+        json_object_put(document);
+    }
+    return rc;
+}
+
+static void put_text(struct json_object *args, const char *key, const char *text)
+{
+    (void)json_object_object_add(args, key, json_object_new_string(text));
+}
+
+/* "10M,22:00-06:00=100M" */
+static int fill_limit(struct cli *c, struct json_object *args)
+{
+    const char *text = cli_value(c, "limit");
+    char hours[RATE_HOURS_SIZE];
+    uint64_t rate;
+
+    if (text == NULL) {
+        return 0;
+    }
+    if (!rate_hours_parse(text, &rate, hours)) {
+        return cli_refuse(c, RC_USAGE, RATE_HOURS_HELP, "'%.200s' is no rate for --limit", text);
+    }
+    (void)json_object_object_add(args, "limit", json_object_new_int64((int64_t)rate));
+    put_text(args, "hours", hours);
+    return 0;
+}
+
+static int fill_address(struct cli *c, struct json_object *args)
+{
+    const char *text = cli_value(c, "address");
+
+    if (text == NULL) {
+        return 0;
+    }
+    if (strcmp(text, "none") != 0 && !guest_address_valid(text)) {
+        return cli_refuse(c, RC_USAGE, GUEST_ADDRESS_HELP, "'%.200s' is no address of a guest", text);
+    }
+    put_text(args, "address", strcmp(text, "none") != 0 ? text : "");
+    return 0;
+}
+
+/* How it is kept, as far as the options say. 0, or the code of the printed error. */
+static int fill_how(struct cli *c, struct json_object *args)
+{
+    int rc = query_duration(c, "every", "every_ms", args);
+
+    if (cli_value(c, "points") != NULL) {
+        (void)json_object_object_add(args, "points", json_object_new_string(cli_value(c, "points")));
+    }
+    rc = rc != 0 ? rc : fill_limit(c, args);
+    return rc != 0 ? rc : fill_address(c, args);
+}
+
+/* "22:00" is the next time that it is so late. */
+static bool read_moment(const char *text, int64_t *ms)
+{
+    time_t now = time(NULL);
+    struct tm tm;
+    const char *end = localtime_r(&now, &tm) != NULL ? strptime(text, "%H:%M", &tm) : NULL;
+
+    if (end == NULL || *end != '\0') {
+        return query_time(text, ms);
+    }
+    tm.tm_sec = 0;
+    tm.tm_isdst = -1;
+    if (mktime(&tm) <= now) {
+        tm.tm_mday++;
+        tm.tm_isdst = -1;
+    }
+    *ms = (int64_t)mktime(&tm) * 1000;
+    return true;
+}
+
+static int fill_begin(struct cli *c, struct json_object *args)
+{
+    const char *text = cli_value(c, "at");
+    int64_t ms;
+
+    if (text == NULL) {
+        return 0;
+    }
+    if (!read_moment(text, &ms) || ms <= (int64_t)time(NULL) * 1000) {
+        return cli_refuse(c, RC_USAGE, "write 22:00, or '2026-01-31 20:00'", "'%.64s' is no time to come",
+                          text);
+    }
+    (void)json_object_object_add(args, "begin_ms", json_object_new_int64(ms));
+    return 0;
+}
+
+static int run_add(struct cli *c)
+{
+    struct json_object *args =
+        client_args("vm", c->arg[0], "site", cli_value(c, "to"), "disks", cli_value(c, "disks"), NULL);
+    int rc = fill_how(c, args);
+
+    rc = rc != 0 ? rc : fill_begin(c, args);
+    if (rc != 0) {
+        json_object_put(args);
+        return rc;
+    }
+    return change(c, "replica add", args, "replicate the VM",
+                  cli_value(c, "at") != NULL
+                      ? "its first copy begins then; clusterctl replica sync begins it at once"
+                      : "its first copy begins; clusterctl replica list shows how it gets on");
+}
+
+static int run_set(struct cli *c)
+{
+    struct json_object *args = client_args("vm", c->arg[0], NULL);
+    int rc = fill_how(c, args);
+
+    if (rc == 0 && json_object_object_length(args) == 1) {
+        rc = cli_refuse(c, RC_USAGE, "--every, --points, --limit or --address", "nothing is to change");
+    }
+    if (rc != 0) {
+        json_object_put(args);
+        return rc;
+    }
+    return change(c, "replica set", args, "change the replica", "changed");
+}
+
+static bool is_paused(struct cli *c)
+{
+    struct json_object *vm = arrival_show(c, c->arg[0]);
+    bool paused = strcmp(out_text(out_get(vm, "replica"), "state"), "paused") == 0;
+
+    json_object_put(vm);
+    return paused;
+}
+
+static int run_sync(struct cli *c)
+{
+    return change(c, "replica sync", client_args("vm", c->arg[0], NULL), "bring the replica up to date",
+                  is_paused(c) ? "it is paused: its next cycle begins with clusterctl replica resume"
+                               : "its next cycle begins now");
+}
+
+static int run_pause(struct cli *c)
+{
+    return change(c, "replica pause", client_args("vm", c->arg[0], NULL), "pause the replica",
+                  "nothing is sent before clusterctl replica resume");
+}
+
+static int run_resume(struct cli *c)
+{
+    return change(c, "replica resume", client_args("vm", c->arg[0], NULL), "resume the replica", "goes on");
+}
+
+static int run_remove(struct cli *c)
+{
+    struct json_object *args = client_args("vm", c->arg[0], NULL);
+
+    if (cli_flag(c, "force")) {
+        (void)json_object_object_add(args, "force", json_object_new_boolean(true));
+    }
+    return change(c, "replica remove", args, "end the replication",
+                  "is replicated no more; what the other site has of it stays there");
+}
+
+const struct cli_handler cmd_replica[] = {
+    {"replica list", run_list},     {"replica show", run_show},     {"replica add", run_add},
+    {"replica set", run_set},       {"replica sync", run_sync},     {"replica pause", run_pause},
+    {"replica resume", run_resume}, {"replica remove", run_remove}, {NULL, NULL},
+};

@@ -1,0 +1,124 @@
+/* seed.c - what this site has of a VM, for the first copy of its replica: disks that were carried here,
+ * or those with which the VM ran here. */
+#include <string.h>
+
+#include "cli.h"
+#include "client.h"
+#include "common/json.h"
+#include "output/output.h"
+#include "query.h"
+#include "received.h"
+
+#define SEED_MS 172800000 /* large disks, from slow ones */
+
+/* Where the only replica of that name is: 0 and *folder, owned by the caller; or the code of the printed
+ * error. */
+static int find_folder(struct cli *c, struct json_object **folder)
+{
+    struct json_object *sites = NULL, *received, *found = NULL;
+    const char *from = cli_value(c, "from");
+    int rc = query_get(c, "site list", NULL, &sites, "look at the sites");
+    unsigned n = 0;
+
+    if (rc != 0) {
+        return rc;
+    }
+    received = replicas_look(NULL, out_get(sites, "sites"));
+    for (size_t i = 0; i < out_length(received); i++) {
+        struct json_object *o = json_object_array_get_idx(received, i);
+
+        if (strcmp(out_text(o, "vm"), c->arg[0]) == 0 &&
+            (from == NULL || strcmp(out_text(o, "site"), from) == 0)) {
+            found = out_get(o, "folder");
+            n++;
+        }
+    }
+    *folder = n == 1 ? json_object_get(found) : NULL;
+    json_object_put(received);
+    json_object_put(sites);
+    if (n == 0) {
+        return cli_refuse(c, RC_NOT_FOUND,
+                          "type clusterctl replica add at its own site first, and wait a minute",
+                          "nothing of a VM '%s' has come here", c->arg[0]);
+    }
+    return n == 1 ? 0
+                  : cli_refuse(c, RC_USAGE, "--from SITE says which", "%u sites have sent a VM '%s'", n,
+                               c->arg[0]);
+}
+
+static int seed_disk(struct cli *c, struct json_object *folder, const char *disk, const char *file)
+{
+    struct json_object *args =
+        client_args("folder", json_object_get_string(folder), "disk", disk, "file", file, NULL);
+    struct json_object *result = NULL;
+    struct err err = ERR_INIT;
+    int rc = 0;
+
+    cli_note(c, "%s: copying disk %s from '%s'; that takes a while", c->arg[0], disk, file);
+    if (replicas_call("seed", args, SEED_MS, &result, &err) != 0) {
+        rc = cli_fail(c, &err, "cannot begin the replica of VM '%s' with that disk", c->arg[0]);
+    }
+    json_object_put(args);
+    json_object_put(result);
+    return rc;
+}
+
+static int run_seed(struct cli *c)
+{
+    struct json_object *folder = NULL, *args = json_object_new_object();
+    int rc = query_option_pairs(c, "disk", "disks", "write DISK=PATH: --disk vda=/mnt/web1.img", args);
+
+    rc = rc == 0 ? find_folder(c, &folder) : rc;
+    JSON_EACH(out_get(args, "disks"), it)
+    {
+        rc = rc == 0 ? seed_disk(c, folder, json_object_iter_peek_name(&it),
+                                 json_object_get_string(json_object_iter_peek_value(&it)))
+                     : rc;
+    }
+    json_object_put(folder);
+    json_object_put(args);
+    return rc;
+}
+
+/* A replica that is written while the VM runs from it would be lost, and the VM with it. */
+static int check_gone(struct cli *c)
+{
+    struct json_object *vm = NULL;
+    struct err err = ERR_INIT;
+    int rc = client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, &err);
+
+    json_object_put(vm);
+    if (rc == 0) {
+        return cli_refuse(c, RC_REFUSED, "when it runs at its own site again: clusterctl vm remove VM",
+                          "this cluster still has the VM '%s'", c->arg[0]);
+    }
+    return err.rc == RC_NOT_FOUND ? 0 : cli_fail(c, &err, "cannot see whether this cluster has the VM");
+}
+
+static int run_receive(struct cli *c)
+{
+    struct json_object *folder = NULL, *args, *result = NULL;
+    struct err err = ERR_INIT;
+    int rc = check_gone(c);
+
+    rc = rc == 0 ? find_folder(c, &folder) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    args = client_args("folder", json_object_get_string(folder), NULL);
+    if (replicas_call("receive", args, SEED_MS, &result, &err) != 0) {
+        rc = cli_fail(c, &err, "cannot receive the VM '%s' again", c->arg[0]);
+    } else {
+        cli_note(c, "%s: is received again; what differs is sent with the next cycle", c->arg[0]);
+    }
+    json_object_put(args);
+    json_object_put(result);
+    json_object_put(folder);
+    return rc;
+}
+
+const struct cli_handler cmd_seed[] = {
+    {"replica seed", run_seed},
+    {"replica receive", run_receive},
+    {NULL, NULL},
+};

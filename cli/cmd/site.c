@@ -1,0 +1,188 @@
+/* site.c - other clusters, to which VMs are replicated. */
+#include <stdio.h>
+#include <string.h>
+
+#include "ask.h"
+#include "cli.h"
+#include "client.h"
+#include "common/rate.h"
+#include "output/output.h"
+#include "query.h"
+
+#define KEY_MS       20000
+#define FINGERPRINT  64 /* digits of a key that are the authority; a '-' and the secret follow */
+#define DEFAULT_PORT 5414
+
+static void print_list(struct json_object *document)
+{
+    struct json_object *list = out_get(document, "sites");
+    struct table *t = table_new(6);
+
+    table_cell(t, "SITE");
+    table_cell(t, "STATE");
+    table_cell(t, "REPLICAS GO TO");
+    table_cell(t, "ITS REPLICAS COME TO");
+    table_cell(t, "SHARE");
+    table_cell(t, "PROVEN DAILY");
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        table_cell(t, "%s", out_text(o, "name"));
+        table_cell(t, "%s", out_bool(o, "paired") ? "known" : "not connected yet");
+        table_cell(t, "%s", out_text(o, "addresses"));
+        table_cell(t, "%s", out_text(o, "volume"));
+        table_cell(t, "%s", out_int(o, "share") > 0 ? out_bytes(out_int(o, "share")) : "-");
+        table_cell(t, "%s", out_bool(o, "prove") ? "yes" : "-");
+    }
+    table_print(t, 0);
+}
+
+static int run_list(struct cli *c)
+{
+    return query_print(c, "site list", NULL, NULL, print_list, "list the sites");
+}
+
+/* ---- accept ---- */
+
+/* What lets the port through, by the firewall that this host has. */
+static void print_firewall(struct json_object *firewalls, int port)
+{
+    if (out_has(firewalls, "firewalld")) {
+        printf("  firewall-cmd --permanent --add-port=%d/tcp; firewall-cmd --reload\n", port);
+    } else if (out_has(firewalls, "ufw")) {
+        printf("  ufw allow %d/tcp comment replicas\n", port);
+    } else if (out_has(firewalls, "nftables")) {
+        printf("  in the input chain of /etc/nftables.conf, before what drops: tcp dport %d accept\n", port);
+    } else if (out_has(firewalls, "iptables")) {
+        printf("  iptables -I INPUT -p tcp --dport %d -j ACCEPT, and keep it for the next start\n", port);
+    } else {
+        printf("  nothing here keeps packets out; a firewall on the way has to let TCP port %d through\n",
+               port);
+    }
+}
+
+/* "10.0.0.1,10.0.0.2", with the port where it is not the usual one. */
+static void join_addresses(struct json_object *here, char *out, size_t size)
+{
+    struct json_object *list = out_get(here, "addresses");
+    int port = (int)out_int(here, "port");
+    size_t len = 0;
+
+    out[0] = '\0';
+    for (size_t i = 0; i < out_length(list) && len < size; i++) {
+        const char *address = json_object_get_string(json_object_array_get_idx(list, i));
+        bool six = strchr(address, ':') != NULL && port != DEFAULT_PORT;
+
+        len += (size_t)snprintf(out + len, size - len, "%s%s%s%s", i > 0 ? "," : "", six ? "[" : "", address,
+                                six ? "]" : "");
+        if (port != DEFAULT_PORT && len < size) {
+            len += (size_t)snprintf(out + len, size - len, ":%d", port);
+        }
+    }
+}
+
+/* key: {"authority", "secret", "firewalls"}; secret: false for a site that is known already. */
+static void print_accepted(struct cli *c, struct json_object *here, struct json_object *key, bool secret)
+{
+    char addresses[1024], text[160] = "";
+    struct json_object *document;
+
+    join_addresses(here, addresses, sizeof addresses);
+    if (secret) {
+        (void)snprintf(text, sizeof text, "%s-%s", out_text(key, "authority"), out_text(key, "secret"));
+    }
+    document = client_args("accepted", c->arg[0], "key", secret ? text : NULL, "addresses", addresses, NULL);
+    if (!output_document(c, document, NULL)) {
+        printf("site '%s' may send its replicas here. On one of its nodes:\n\n", c->arg[0]);
+        printf("  clusterctl site add %s --address %s%s%s\n\n", out_text(here, "name"), addresses,
+               secret ? " --key " : "", text);
+        printf("%sOn each node of this cluster, to let it through:\n\n",
+               secret ? "The key is shown only now, and lets one cluster in.\n\n" : "");
+        print_firewall(out_get(key, "firewalls"), (int)out_int(here, "port"));
+    }
+    json_object_put(document);
+}
+
+/* Whether it has shown its authority already: then it needs no key. */
+static bool is_known(struct json_object *sites, const char *name)
+{
+    for (size_t i = 0; i < out_length(sites); i++) {
+        struct json_object *o = json_object_array_get_idx(sites, i);
+
+        if (strcmp(out_text(o, "name"), name) == 0) {
+            return !out_is_null(o, "authority");
+        }
+    }
+    return false;
+}
+
+static int run_accept(struct cli *c)
+{
+    struct json_object *args = client_args("site", c->arg[0], "volume", cli_value(c, "volume"), NULL);
+    struct json_object *list = NULL, *result = NULL, *request = json_object_new_object();
+    struct asked key = {.host = "this host", .way = ASK_HERE, .request = request};
+    bool known = false;
+    int rc = query_rate(c, "share", "share", args);
+
+    rc = rc != 0 ? rc : query_get(c, "site list", NULL, &list, "look at the sites");
+    if (rc == 0) {
+        ask_hosts("site-key", &key, 1, KEY_MS);
+        rc = key.result != NULL ? 0 : cli_fail(c, &key.err, "cannot make a key");
+        known = is_known(out_get(list, "sites"), c->arg[0]);
+    }
+    if (cli_flag(c, "prove")) {
+        (void)json_object_object_add(args, "prove", json_object_new_boolean(true));
+    }
+    if (cli_flag(c, "moves")) {
+        (void)json_object_object_add(args, "moves", json_object_new_boolean(true));
+    }
+    if (rc == 0 && !known) {
+        (void)json_object_object_add(args, "hash", json_object_new_string(out_text(key.result, "hash")));
+    }
+    if (rc == 0) {
+        rc = query_get(c, "site accept", json_object_get(args), &result, "accept the site");
+    }
+    if (rc == 0) {
+        print_accepted(c, out_get(list, "here"), key.result, !known);
+    }
+    json_object_put(args);
+    json_object_put(request);
+    json_object_put(list);
+    json_object_put(key.result);
+    json_object_put(result);
+    return rc;
+}
+
+/* ---- add, remove ---- */
+
+static int run_add(struct cli *c)
+{
+    struct json_object *args = client_args("site", c->arg[0], "addresses", cli_value(c, "address"), NULL);
+    const char *key = cli_value(c, "key");
+
+    if (key != NULL && (strlen(key) <= FINGERPRINT + 1 || key[FINGERPRINT] != '-')) {
+        json_object_put(args);
+        return cli_refuse(c, RC_USAGE, "there: clusterctl site accept NAME --volume VOLUME prints one",
+                          "this is not a whole key");
+    }
+    if (key != NULL) {
+        (void)json_object_object_add(args, "peer", json_object_new_string_len(key, FINGERPRINT));
+        (void)json_object_object_add(args, "secret", json_object_new_string(key + FINGERPRINT + 1));
+    }
+    return query_change(c, "site add", args, "site", "add the site",
+                        "is known; replicate a VM there: clusterctl replica add VM --to SITE");
+}
+
+static int run_remove(struct cli *c)
+{
+    return query_change(c, "site remove", client_args("site", c->arg[0], NULL), "removed", "remove the site",
+                        "forgotten; replicas of its VMs that are here stay on their volume");
+}
+
+const struct cli_handler cmd_site[] = {
+    {"site list", run_list},
+    {"site accept", run_accept},
+    {"site add", run_add},
+    {"site remove", run_remove},
+    {NULL, NULL},
+};

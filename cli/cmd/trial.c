@@ -1,0 +1,95 @@
+/* trial.c - a replica is tried: a copy of it runs, cut off from all networks (H3). */
+#include <stdio.h>
+#include <string.h>
+
+#include "arrival.h"
+#include "client.h"
+#include "common/name.h"
+#include "output/output.h"
+#include "query.h"
+#include "received.h"
+
+#define COPY_MS 1800000 /* what has come and is not in the images yet is brought there first */
+
+/* Beside the replicas, on their volume. */
+static void copy_folder(struct json_object *replica, const char *name, char *out, size_t size)
+{
+    const char *folder = out_text(replica, "folder"), *end = strstr(folder, "/replicas/");
+
+    (void)snprintf(out, size, "%.*s/replica-tests/%s", end != NULL ? (int)(end - folder) : 0, folder, name);
+}
+
+static int end_test(struct cli *c, const char *name, struct json_object *args)
+{
+    struct json_object *there = arrival_show(c, name), *result = NULL;
+    struct err err = ERR_INIT;
+    bool was = there != NULL;
+    int rc = 0;
+
+    if (was) {
+        rc = strcmp(out_text(there, "state"), "stopped") == 0
+                 ? 0
+                 : arrival_run(c, "vm stop", "stop VM", name, true);
+        rc = rc != 0 ? rc
+                     : query_get(c, "vm remove", client_args("vm", name, NULL), &result, "remove the copy");
+    }
+    (void)json_object_object_add(args, "disks", json_object_get(out_get(there, "disks")));
+    json_object_put(there);
+    json_object_put(result);
+    result = NULL;
+    if (rc == 0 && replicas_call("test-end", args, COPY_MS, &result, &err) != 0) {
+        rc = cli_fail(c, &err, "cannot delete the copy");
+    }
+    if (rc == 0) {
+        cli_note(c, was ? "%s: what it has written is deleted" : "%s: there is none", name);
+    }
+    json_object_put(result);
+    return rc;
+}
+
+static int begin_test(struct cli *c, const char *name, struct json_object *args)
+{
+    struct json_object *answer = NULL, *settings = client_args("priority", "none", NULL);
+    struct err err = ERR_INIT;
+    int rc = 0;
+
+    if (cli_value(c, "network") != NULL) {
+        (void)json_object_object_add(args, "network", json_object_new_string(cli_value(c, "network")));
+    }
+    if (replicas_call("test", args, COPY_MS, &answer, &err) != 0) {
+        rc = cli_fail(c, &err, "cannot make a copy of VM '%s'", c->arg[0]);
+    }
+    rc = rc != 0 ? rc : arrival_add(c, name, answer, settings);
+    json_object_put(answer);
+    json_object_put(settings);
+    rc = rc != 0 ? rc : arrival_run(c, "vm start", "start VM", name, false);
+    if (rc == 0) {
+        cli_note(c, "%s: look at it with clusterctl vm console %s; then: clusterctl replica test --end %s",
+                 name, name, c->arg[0]);
+    }
+    return rc;
+}
+
+static int run_test(struct cli *c)
+{
+    struct json_object *replica, *point, *args;
+    char name[NAME_SIZE], folder[4200];
+    int rc = arrival_find(c, c->arg[0], &replica, &point);
+
+    if (rc != 0) {
+        return rc;
+    }
+    (void)snprintf(name, sizeof name, "%.58s-test", c->arg[0]);
+    copy_folder(replica, name, folder, sizeof folder);
+    args = arrival_request(replica, point);
+    (void)json_object_object_add(args, "copy", json_object_new_string(folder));
+    rc = cli_flag(c, "end") ? end_test(c, name, args) : begin_test(c, name, args);
+    json_object_put(args);
+    json_object_put(replica);
+    return rc;
+}
+
+const struct cli_handler cmd_trial[] = {
+    {"replica test", run_test},
+    {NULL, NULL},
+};

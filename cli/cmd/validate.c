@@ -1,0 +1,61 @@
+/* validate.c - tests of hosts, before they are a cluster and at any time after. */
+#include "cli.h"
+#include "output/output.h"
+#include "validate/report.h"
+#include "validate/timing.h"
+
+#include <stdio.h>
+
+static int report(struct cli *c, const struct validation *v)
+{
+    struct json_object *document = report_document(v);
+    const char *path = cli_value(c, "html");
+    int rc = path != NULL ? report_write(c, document, path) : 0;
+
+    if (!output_document(c, document, "validation")) {
+        report_print(document, cli_flag(c, "all"));
+    }
+    json_object_put(document);
+    return rc != 0 ? rc : findings_verdict(&v->findings) == FAILED ? RC_FAILED : 0;
+}
+
+/* --timing: no network is tried, and one topic judged. */
+static int run_timing(struct cli *c)
+{
+    struct validation v;
+    struct times t = {0};
+    int rc;
+
+    validate_inspect(c, &v, c->arg, c->args);
+    validate_cluster(c, &v);
+    judge_topic(&v.in, &v.findings, "timing");
+    if (!c->json && !c->xml) {
+        timing_look(&v.in, &t);
+        timing_print(&t);
+        printf("\n");
+    }
+    rc = report(c, &v);
+    validate_fini(&v);
+    return rc;
+}
+
+static int run_validate(struct cli *c)
+{
+    struct validation v;
+    int rc;
+
+    if (cli_flag(c, "timing")) {
+        return run_timing(c);
+    }
+    validate_inspect(c, &v, c->arg, c->args);
+    validate_probe(c, &v);
+    validate_judge(&v);
+    rc = report(c, &v);
+    validate_fini(&v);
+    return rc;
+}
+
+const struct cli_handler cmd_validate[] = {
+    {"validate", run_validate},
+    {NULL, NULL},
+};

@@ -1,0 +1,472 @@
+/* vm.c - virtual machines. */
+#include "cli.h"
+#include "client.h"
+#include "lists.h"
+#include "domain/firmware.h"
+#include "order.h"
+#include "output/output.h"
+#include "plan_text.h"
+#include "query.h"
+#include "replica_storage.h"
+#include "storage.h"
+#include "to_site.h"
+#include "wait.h"
+
+#include "common/json.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int run_list(struct cli *c)
+{
+    return query_print(c, "vm list", NULL, NULL, list_vms, "list the VMs");
+}
+
+static void print_pairs(const char *title, struct json_object *pairs)
+{
+    printf("  %s\n", title);
+    JSON_EACH(pairs, it)
+    {
+        printf("    %-22s %s\n", json_object_iter_peek_name(&it),
+               out_text(pairs, json_object_iter_peek_name(&it)));
+    }
+}
+
+static bool is_down(struct json_object *vm)
+{
+    const char *state = out_text(vm, "state");
+
+    return strcmp(state, "stopped") == 0 || strcmp(state, "saved") == 0 || strcmp(state, "failed") == 0;
+}
+
+static bool is_suspended(struct json_object *vm)
+{
+    return json_object_get_boolean(out_get(vm, "suspended"));
+}
+
+/* Why it is off, or was, when the cluster did not order it. */
+static void print_end(struct json_object *vm)
+{
+    struct json_object *end = out_get(vm, "ended");
+
+    if (end != NULL) {
+        printf("  %s %s, on node %s, because %s\n", is_down(vm) ? "off since   " : "last end    ",
+               out_when(out_text(end, "time")), out_text(end, "node"), out_text(end, "text"));
+    }
+}
+
+/* Files that are on their way to another volume, or have stayed behind. */
+static void print_moving(struct json_object *files)
+{
+    for (size_t i = 0; i < out_length(files); i++) {
+        struct json_object *f = json_object_array_get_idx(files, i);
+        const char *state = out_text(f, "state"), *from = out_text(f, "from"), *to = out_text(f, "to");
+
+        if (strcmp(state, "copying") == 0) {
+            printf("  moving       %s to %s\n", from, to);
+        } else if (strcmp(state, "copied") == 0) {
+            printf("  to delete    %s, which is %s now\n", from, to);
+        } else {
+            printf("  still there  %s: it goes to %s when the VM moves live, or is off\n", from, to);
+        }
+    }
+}
+
+static void print_vm(struct json_object *vm)
+{
+    printf("VM %s\n", out_text(vm, "name"));
+    printf("  state        %s%s%s%s, wanted %s\n", colour(state_colour(out_text(vm, "state"))),
+           out_text(vm, "state"), colour(COLOUR_NONE), is_suspended(vm) ? " (suspended by hand)" : "",
+           out_text(vm, "wanted"));
+    print_end(vm);
+    if (!out_is_null(vm, "guest")) {
+        printf("  guest        %s since %s\n", out_text(vm, "guest"), out_when(out_text(vm, "guest_since")));
+    }
+    printf("  node         %s (owner %s%s%s)\n", out_text(vm, "node"), out_text(vm, "owner"),
+           out_is_null(vm, "home") ? "" : ", home ", out_is_null(vm, "home") ? "" : out_text(vm, "home"));
+    printf("  uuid         %s\n", out_text(vm, "uuid"));
+    printf("  size         %" PRId64 " MiB, %" PRId64 " cpus\n", out_int(vm, "memory_mib"),
+           out_int(vm, "cpus"));
+    printf("  disks        %s\n", out_join(out_get(vm, "disks")));
+    print_moving(out_get(vm, "moving_files"));
+    printf("  networks     %s\n", out_join(out_get(vm, "networks")));
+    if (!out_is_null(vm, "saved_state")) {
+        printf("  saved state  %s\n", out_text(vm, "saved_state"));
+    }
+    if (!out_is_null(vm, "operation")) {
+        printf("  operation    %s\n", out_text(vm, "operation"));
+    }
+    if (!out_is_null(vm, "error")) {
+        printf("  last error   %s\n", out_text(vm, "error"));
+    }
+    print_pairs("settings", out_get(vm, "settings"));
+    if (!out_is_null(vm, "why")) {
+        printf("\n%s", out_text(vm, "why"));
+    }
+}
+
+static int run_show(struct cli *c)
+{
+    struct json_object *args = client_args("vm", c->arg[0], NULL);
+    char what[128];
+
+    (void)snprintf(what, sizeof what, "show VM '%.64s'", c->arg[0]);
+    if (cli_flag(c, "domain")) {
+        struct json_object *vm;
+        int rc;
+
+        (void)json_object_object_add(args, "xml", json_object_new_boolean(true));
+        rc = query_get(c, "vm show", args, &vm, what);
+        if (rc == 0 && !output_document(c, vm, "vm")) {
+            printf("%s",
+                   json_object_get_string(out_get(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml")));
+        }
+        json_object_put(vm);
+        return rc;
+    }
+    return query_print(c, "vm show", args, "vm", print_vm, what);
+}
+
+/* ---- changing, removing ---- */
+
+/* A command about one object that begins no operation. */
+static int plain(struct cli *c, const char *command, struct json_object *args, const char *verb)
+{
+    struct json_object *result;
+    char what[128];
+    int rc;
+
+    (void)snprintf(what, sizeof what, "%s VM '%.64s'", verb, c->arg[0]);
+    rc = query_get(c, command, args, &result, what);
+    json_object_put(result);
+    return rc;
+}
+
+/* The folder where the VM's firmware keeps what it does; "": it has none. */
+static void find_firmware(struct json_object *vm, char folder[FIRMWARE_PATH_SIZE])
+{
+    struct json_object *disks = out_get(vm, "disks");
+
+    folder[0] = '\0';
+    for (size_t i = 0; i < out_length(disks) && folder[0] == '\0'; i++) {
+        const char *path = json_object_get_string(json_object_array_get_idx(disks, i));
+
+        if (!firmware_folder(path, folder)) {
+            folder[0] = '\0';
+        }
+    }
+}
+
+static int run_remove(struct cli *c)
+{
+    struct json_object *vm = NULL; /* what the cluster knows of it until then */
+    struct err err = ERR_INIT;
+    char folder[FIRMWARE_PATH_SIZE];
+    int rc = cli_confirm(c, "VM '%s' leaves the cluster, with its domain XML and settings; its disks stay.",
+                         c->arg[0]);
+
+    if (rc == 0) {
+        (void)client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, &err);
+        find_firmware(vm, folder);
+    }
+    rc = rc != 0 ? rc : plain(c, "vm remove", client_args("vm", c->arg[0], NULL), "remove");
+    if (rc == 0) {
+        struct json_object *document = client_args("removed", c->arg[0], NULL);
+
+        if (!output_document(c, document, NULL)) {
+            printf("%s: removed from the cluster; its disks are where they were, with their snapshots\n",
+                   c->arg[0]);
+            if (folder[0] != '\0') {
+                printf("%s: what its firmware has kept (UEFI variables, TPM) is still in '%s'\n", c->arg[0],
+                       out_clean(folder));
+            }
+            storage_print_left(vm, "is an old file of it that could not be deleted, and stays");
+        }
+        json_object_put(document);
+    }
+    json_object_put(vm);
+    return rc;
+}
+
+/* ---- moving ---- */
+
+/* Whether `--all` means a VM, as `vm list` has it. */
+typedef bool (*wants_fn)(struct json_object *vm);
+
+/* One that was suspended by hand is resumed only by its name. */
+static bool to_start(struct json_object *vm)
+{
+    return (is_down(vm) || (strcmp(out_text(vm, "state"), "paused") == 0 && !is_suspended(vm))) &&
+           out_is_null(vm, "operation");
+}
+
+/* Also what is still to be started, or is busy: it would run once the others are off. */
+static bool to_stop(struct json_object *vm)
+{
+    return !is_down(vm) || strcmp(out_text(vm, "wanted"), "running") == 0;
+}
+
+static bool to_stop_first(struct json_object *vm)
+{
+    return to_stop(vm) && is_down(vm);
+}
+
+static bool to_stop_then(struct json_object *vm)
+{
+    return !is_down(vm);
+}
+
+/* Either names or --all; else it is printed. */
+static int check_all(struct cli *c)
+{
+    if (cli_flag(c, "all") != (c->args > 0)) {
+        return 0;
+    }
+    return cli_refuse(c, RC_USAGE, NULL,
+                      c->args > 0 ? "'%s' takes VMs or --all, not both" : "'%s' needs a VM, or --all",
+                      c->command->name);
+}
+
+/* Appends the names of those that --all means. */
+static void add_names(struct json_object *names, struct json_object *vms, wants_fn wants)
+{
+    for (size_t i = 0; i < out_length(vms); i++) {
+        struct json_object *vm = json_object_array_get_idx(vms, i);
+
+        if (wants(vm)) {
+            (void)json_object_array_add(names, json_object_get(out_get(vm, "name")));
+        }
+    }
+}
+
+/* One command for each name (borrowed, as the options are). */
+static void send_each(struct batch *b, const char *command, struct json_object *names,
+                      struct json_object *options)
+{
+    size_t n = out_length(names), sent = 0;
+
+    for (; sent < n && !b->cut; sent++) {
+        const char *name = json_object_get_string(json_object_array_get_idx(names, sent));
+        struct json_object *args = client_args("vm", name, NULL);
+
+        JSON_EACH(options, it)
+        {
+            (void)json_object_object_add(args, json_object_iter_peek_name(&it),
+                                         json_object_get(json_object_iter_peek_value(&it)));
+        }
+        (void)batch_send(b, command, name, args);
+    }
+    if (b->cut) {
+        cli_note(b->c, "%zu of %zu VMs were asked", sent ? sent - 1 : 0, n);
+    }
+}
+
+/* One command for each name, and their end; names and options are taken over. */
+static int for_each(struct cli *c, const char *command, const char *verb, struct json_object *names,
+                    struct json_object *options)
+{
+    size_t n = out_length(names);
+    struct batch b;
+    int rc;
+
+    batch_init(&b, c, verb);
+    send_each(&b, command, names, options);
+    if (n == 0) {
+        cli_note(c, "there is no VM to do that with");
+    }
+    rc = batch_finish(&b, cli_flag(c, "all") || n != 1, NULL);
+    batch_fini(&b);
+    json_object_put(names);
+    json_object_put(options);
+    return rc;
+}
+
+static int run_start(struct cli *c)
+{
+    struct json_object *names, *options, *list = NULL;
+    int rc = check_all(c);
+
+    if (rc == 0 && c->args != 1) {
+        rc = query_get(c, "vm list", NULL, &list, "list the VMs");
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    names = plan_names(c);
+    if (cli_flag(c, "all")) {
+        add_names(names, out_get(list, "vms"), to_start);
+    }
+    names = order_listed(names, out_get(list, "vms"));
+    json_object_put(list);
+    options = client_args("node", cli_value(c, "node"), NULL);
+    if (cli_flag(c, "use-spare")) { /* a clusterd of an older version does not know it */
+        (void)json_object_object_add(options, "use_spare", json_object_new_boolean(true));
+    }
+    if (cli_flag(c, "force")) {
+        (void)json_object_object_add(options, "force", json_object_new_boolean(true));
+    }
+    return for_each(c, "vm start", "start VM", names, options);
+}
+
+static int confirm_force(struct cli *c, struct json_object *names)
+{
+    return cli_confirm(c,
+                       "%s %s switched off at once, like a machine whose cord is pulled; a saved state is "
+                       "discarded.",
+                       out_join(names), out_length(names) == 1 ? "is" : "are");
+}
+
+static struct json_object *stop_options(bool force, bool save)
+{
+    struct json_object *options = json_object_new_object();
+
+    (void)json_object_object_add(options, "force", json_object_new_boolean(force));
+    (void)json_object_object_add(options, "save", json_object_new_boolean(save));
+    return options;
+}
+
+/* First those that are down and wanted running, so that none starts in the room that the others leave. They
+ * have no memory to save. */
+static int stop_all(struct cli *c, bool force, bool save)
+{
+    struct json_object *list, *first = json_object_new_array(), *then = json_object_new_array(),
+                              *all = json_object_new_array(), *plain = stop_options(force, false),
+                              *options = stop_options(force, save);
+    struct batch b;
+    int rc = query_get(c, "vm list", NULL, &list, "list the VMs");
+
+    add_names(first, out_get(list, "vms"), to_stop_first);
+    add_names(then, out_get(list, "vms"), to_stop_then);
+    add_names(all, out_get(list, "vms"), to_stop);
+    if (rc == 0 && out_length(all) == 0) {
+        cli_note(c, "there is no VM to do that with");
+    }
+    if (rc == 0 && force && out_length(all) > 0) {
+        rc = confirm_force(c, all);
+    }
+    if (rc == 0) {
+        batch_init(&b, c, save ? "save VM" : "stop VM");
+        b.wants = to_stop;
+        send_each(&b, "vm stop", first, plain);
+        send_each(&b, "vm stop", then, options);
+        rc = batch_finish(&b, true, NULL);
+        batch_fini(&b);
+    }
+    json_object_put(list);
+    json_object_put(first);
+    json_object_put(then);
+    json_object_put(all);
+    json_object_put(plain);
+    json_object_put(options);
+    return rc;
+}
+
+static int run_stop(struct cli *c)
+{
+    struct json_object *names;
+    bool force = cli_flag(c, "force"), save = cli_flag(c, "save");
+    int rc;
+
+    if (force && save) {
+        return cli_refuse(c, RC_USAGE, NULL, "--force and --save exclude each other");
+    }
+    rc = check_all(c);
+    if (rc != 0 || cli_flag(c, "all")) {
+        return rc != 0 ? rc : stop_all(c, force, save);
+    }
+    names = plan_names(c);
+    rc = force ? confirm_force(c, names) : 0;
+    if (rc != 0) {
+        json_object_put(names);
+        return rc;
+    }
+    return for_each(c, "vm stop", save ? "save VM" : "stop VM", names, stop_options(force, save));
+}
+
+static int run_reset(struct cli *c)
+{
+    int rc = cli_confirm(c, "VM '%s' is reset, like a machine whose reset button is pressed.", c->arg[0]);
+
+    return rc != 0 ? rc : for_each(c, "vm reset", "reset VM", plan_names(c), json_object_new_object());
+}
+
+/* What the options say of how, where and how fast, as members of the request. */
+static int migrate_options(struct cli *c, struct json_object *options)
+{
+    static const char form[] = "write DISK=VOLUME: --disk vda=fast,vdb=slow";
+    bool disks = cli_flag(c, "disk");
+    int rc;
+
+    if (cli_flag(c, "live") && cli_flag(c, "quick")) {
+        return cli_refuse(c, RC_USAGE, NULL, "--live and --quick exclude each other");
+    }
+    if (disks && cli_flag(c, "storage")) {
+        return cli_refuse(c, RC_USAGE, "--storage moves all disks, --disk single ones",
+                          "--storage and --disk exclude each other");
+    }
+    for (unsigned i = 0; disks && i < c->args; i++) {
+        if (strchr(c->arg[i], '=') != NULL) { /* no VM is called so */
+            return cli_refuse(c, RC_USAGE, form, "'%.64s' is no VM", c->arg[i]);
+        }
+    }
+    rc = query_option_pairs(c, "disk", "disks", form, options);
+    rc = rc != 0 ? rc
+                 : query_option_pairs(c, "network", "networks", "write OLD=NEW: --network br0=lan", options);
+    if (cli_flag(c, "keep")) {
+        (void)json_object_object_add(options, "keep", json_object_new_boolean(true));
+    }
+    return rc != 0 ? rc : query_rate(c, "limit", "limit", options);
+}
+
+static int move_vms(struct cli *c)
+{
+    const char *mode = cli_flag(c, "live") ? "live" : cli_flag(c, "quick") ? "quick" : NULL;
+    struct json_object *options = client_args(
+        "to", cli_value(c, "to"), "mode", mode, "method", cli_value(c, "method"), "storage",
+        cli_value(c, "storage"), "to_host", cli_value(c, "to-host"), "pool", cli_value(c, "pool"), NULL);
+    bool disks = cli_flag(c, "storage") || cli_flag(c, "disk");
+    int rc = migrate_options(c, options);
+
+    if (rc != 0) {
+        json_object_put(options);
+        return rc;
+    }
+    if (disks) {
+        return cli_flag(c, "dry-run") ? storage_plan(c, options) : storage_move(c, options);
+    }
+    if (cli_flag(c, "dry-run") && cli_flag(c, "to-host")) { /* only a node can ask that host */
+        (void)json_object_object_add(options, "check", json_object_new_boolean(true));
+        return for_each(c, "vm migrate", "look whether it can go there: VM", plan_names(c), options);
+    }
+    if (cli_flag(c, "dry-run")) {
+        (void)json_object_object_add(options, "vms", plan_names(c));
+        return plan_print(c, "vm migrate plan", options, "plan the migration");
+    }
+    return for_each(c, "vm migrate", "migrate VM", plan_names(c), options);
+}
+
+static int run_migrate(struct cli *c)
+{
+    return cli_flag(c, "to-site")        ? to_site_move(c)
+           : replica_storage_is_meant(c) ? replica_storage_move(c)
+                                         : move_vms(c);
+}
+
+static int run_reclaim(struct cli *c)
+{
+    int rc = cli_confirm(
+        c,
+        "VM '%s' may run at the host to which it was moved. If it does, it runs twice, and what it "
+        "has written there is lost.",
+        c->arg[0]);
+
+    return rc != 0 ? rc : plain(c, "vm reclaim", client_args("vm", c->arg[0], NULL), "reclaim");
+}
+
+const struct cli_handler cmd_vm[] = {
+    {"vm list", run_list},       {"vm show", run_show},       {"vm remove", run_remove},
+    {"vm start", run_start},     {"vm stop", run_stop},       {"vm reset", run_reset},
+    {"vm migrate", run_migrate}, {"vm reclaim", run_reclaim}, {NULL, NULL},
+};

@@ -1,0 +1,334 @@
+/* vm_add.c - a VM becomes highly available: from a file, or from the libvirt that has it. */
+#include "cli.h"
+#include "client.h"
+#include "config/model.h"
+#include "images.h"
+#include "install.h"
+#include "libvirt.h"
+#include "output/output.h"
+#include "query.h"
+#include "read_file.h"
+#include "wait.h"
+
+#include "common/json.h"
+#include "domain/admit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TAKE_OVER_MS 10000
+#define LOOK_MS      20
+
+/* What is to be added. */
+struct addition {
+    char *xml; /* owned */
+    size_t len;
+    char name[NAME_SIZE];    /* once it was looked at */
+    bool runs;               /* it is the XML of a VM that runs */
+    bool install;            /* the first of its two documents is for the first start */
+    char why_not[512];       /* … or why not; empty: there is one document */
+    struct errs seen;        /* what is in the way, as far as this host knows */
+    struct buf old;          /* of one that comes from another host: its disks there, a path a line */
+    char uuid[40], host[40]; /* … its own, and that host's */
+};
+
+/* It comes from a host outside of the cluster. */
+static bool arrives(struct cli *c)
+{
+    return cli_flag(c, "from") && libvirt_is_uri(cli_value(c, "from"));
+}
+
+/* Its own images there; what lies below them may be other VMs', too. */
+static void note_disks(struct addition *a, const struct domain *d)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        const struct domain_disk *k = &d->disks[i];
+
+        if (k->below == 0 && k->writable && !k->shareable && k->source[0] != '\0') {
+            buf_raw(&a->old, k->source, strlen(k->source));
+            buf_raw(&a->old, "\n", 1);
+        }
+    }
+    buf_u8(&a->old, 0);
+}
+
+/* What it is without the cluster. False: it is no XML. */
+static bool look_at(struct cli *c, struct addition *a)
+{
+    const struct admission in = {.name = cli_value(c, "name"),
+                                 .volume_dir = VOLUME_DIR,
+                                 .host_cache = cli_flag(c, "host-cache"),
+                                 .draft = true};
+    struct domain_vm *d = calloc(1, sizeof *d);
+    bool is_xml;
+
+    if (d == NULL) {
+        abort();
+    }
+    if (domain_admit(d, a->xml, a->len, &in, &a->seen) == 0) {
+        (void)domain_check_devices(&d->domain, &a->seen);
+    }
+    is_xml = d->domain.tree != NULL;
+    memcpy(a->name, d->name, NAME_SIZE);
+    a->runs = d->runs;
+    if (arrives(c)) { /* its paths and networks are that host's: the daemon judges what becomes of them */
+        memset(&a->seen, 0, sizeof a->seen);
+        memcpy(a->uuid, d->domain.uuid, sizeof a->uuid);
+        note_disks(a, &d->domain);
+    }
+    a->install = !arrives(c) && install_is_due(a->xml, a->len, a->why_not, sizeof a->why_not);
+    domain_vm_fini(d);
+    free(d);
+    return is_xml;
+}
+
+/* The daemon's word counts, for it knows the volumes and the other VMs. Where it has none, the file's faults
+ * are told all the same. */
+static int refuse_add(struct cli *c, const struct addition *a, const struct err *err,
+                      struct json_object *causes)
+{
+    const struct errs *seen = &a->seen;
+    bool judged = err->rc == RC_BAD_INPUT || err->rc == RC_REFUSED || err->rc == RC_USAGE;
+    char what[512];
+    int rc;
+
+    if (seen->n == 0) {
+        (void)snprintf(what, sizeof what, "cannot add VM '%s'", a->name);
+    } else {
+        (void)snprintf(what, sizeof what, "cannot add the VM of '%.400s'", c->arg[0]);
+    }
+    causes = seen->n == 0 || judged ? json_object_get(causes) : json_errors(seen);
+    rc = cli_fail_all(c, seen->n == 0 || judged ? err : &seen->v[0], causes, what);
+    json_object_put(causes);
+    return rc;
+}
+
+static struct json_object *add_args(struct cli *c, const struct addition *a)
+{
+    struct json_object *args = client_args("name", cli_value(c, "name"), NULL);
+    const char *cache = cli_flag(c, "host-cache") ? "accept" : NULL;
+
+    (void)json_object_object_add(args, "xml", json_object_new_string_len(a->xml, (int)a->len));
+    (void)json_object_object_add(
+        args, "set", client_args("priority", cli_value(c, "priority"), "host_cache", cache, NULL));
+    if (a->install) {
+        (void)json_object_object_add(args, "install", json_object_new_boolean(true));
+    }
+    (void)json_object_object_add(args, "start", json_object_new_boolean(cli_flag(c, "start")));
+    return args;
+}
+
+/* What only counts for one that comes from a host outside of the cluster. */
+static int add_arrival(struct cli *c, struct json_object *args)
+{
+    static const char *const only[] = {"storage", "to", "network", "limit", "keep"};
+    int rc;
+
+    for (size_t i = 0; i < sizeof only / sizeof *only && !arrives(c); i++) {
+        if (cli_flag(c, only[i])) {
+            return cli_refuse(c, RC_USAGE, "--from qemu+ssh://HOST/system names that host's libvirt",
+                              "--%s is for a VM that comes from a host outside of the cluster", only[i]);
+        }
+    }
+    if (!arrives(c)) {
+        return 0;
+    }
+    if (!cli_flag(c, "storage")) {
+        return cli_refuse(c, RC_USAGE, "clusterctl volume list shows them",
+                          "--storage VOLUME is missing: to where are its disks to come?");
+    }
+    (void)json_object_object_del(args, "start");
+    (void)json_object_object_add(args, "from_uri", json_object_new_string(cli_value(c, "from")));
+    (void)json_object_object_add(args, "storage", json_object_new_string(cli_value(c, "storage")));
+    if (cli_flag(c, "to")) {
+        (void)json_object_object_add(args, "to", json_object_new_string(cli_value(c, "to")));
+    }
+    rc = query_option_pairs(c, "network", "networks", "write OLD=NEW: --network br0=lan", args);
+    return rc != 0 ? rc : query_rate(c, "limit", "limit", args);
+}
+
+/*
+ * The VM as it is now, owned by the caller; NULL: the daemon does not say. One that runs is waited for until
+ * the cluster has taken it over, and compared it with its definition.
+ */
+static struct json_object *see(struct cli *c, const struct addition *a)
+{
+    int64_t until = client_now_ms() + (a->runs && !arrives(c) ? TAKE_OVER_MS : 0);
+    struct json_object *vm = NULL;
+    struct err err = ERR_INIT;
+
+    for (;;) {
+        int rc = client_call(c, "vm show", client_args("vm", a->name, NULL), &vm, &err);
+
+        if (rc != 0 || client_now_ms() >= until ||
+            (!out_is_null(vm, "node") && !out_bool(vm, "taking_over"))) {
+            return vm;
+        }
+        json_object_put(vm);
+        client_pause(c, LOOK_MS);
+    }
+}
+
+static void say_added(struct cli *c, const struct addition *a, struct json_object *adapted,
+                      struct json_object *vm)
+{
+    if (arrives(c)) {
+        printf("%s: it comes from '%s'\n", a->name, cli_value(c, "from"));
+    } else {
+        printf("%s: added\n", a->name);
+    }
+    for (size_t i = 0; i < out_length(adapted); i++) {
+        printf("%s: %s\n", a->name, out_clean(json_object_get_string(json_object_array_get_idx(adapted, i))));
+    }
+    if (a->install) {
+        printf("%s: its first start installs it, by the first of the file's documents; once its guest "
+               "reboots or "
+               "shuts down, it starts by the second one\n",
+               a->name);
+    } else if (a->why_not[0] != '\0') {
+        printf("%s: it is not installed: %s\n", a->name, a->why_not);
+    }
+    if (a->runs && !arrives(c) && !out_is_null(vm, "node")) {
+        printf("%s: it runs on node '%s', and is taken over as it is\n", a->name, out_text(vm, "node"));
+    }
+    if (!out_is_null(vm, "restart_needed")) {
+        printf("%s: restart needed: %s; it does not move live before that\n", a->name,
+               out_text(vm, "restart_needed"));
+    }
+}
+
+static void say_stays(struct cli *c, const struct addition *a, const char *disks, const char *why)
+{
+    for (size_t n; *disks != '\0'; disks += n + (disks[n] == '\n')) {
+        char line[1024];
+
+        n = strcspn(disks, "\n");
+        (void)snprintf(line, sizeof line, "%.*s", (int)n, disks);
+        cli_note(c, "%s: its old disk stays at '%s': %s", a->name, cli_value(c, "from"), out_clean(line));
+    }
+    cli_note(c, "%s: %s; to delete it there: virsh -c %s vol-delete PATH, or rm", a->name, out_clean(why),
+             cli_value(c, "from"));
+}
+
+/* D3: that host's copies go only once the daemon has said, from what is committed, that the VM is the
+ * cluster's and runs: that host has forgotten it then, and its disks there grow old. */
+static void end_old_disks(struct cli *c, const struct addition *a)
+{
+    const char *disks = (const char *)a->old.data;
+    struct json_object *vm = NULL;
+    struct err err = ERR_INIT;
+    char *kept = NULL, host[40];
+
+    memcpy(host, a->host, sizeof host);
+    if (a->old.failed || a->old.len <= 1) {
+        return;
+    }
+    if (cli_flag(c, "keep") || c->no_wait) {
+        say_stays(c, a, disks, cli_flag(c, "keep") ? "--keep leaves it" : "nobody waits for the VM to come");
+    } else if (client_call(c, "vm show", client_args("vm", a->name, NULL), &vm, &err) != 0 ||
+               strcmp(out_text(vm, "state"), "running") != 0 || !out_is_null(vm, "abroad")) {
+        say_stays(c, a, disks, "it is deleted only when the VM runs here");
+    } else if (!libvirt_discard(c, cli_value(c, "from"), a->uuid, disks, host, &kept)) {
+        say_stays(c, a, disks, kept != NULL ? kept : "out of memory");
+    } else if (kept != NULL && kept[0] != '\0') {
+        say_stays(c, a, kept, "the others are deleted");
+    } else {
+        cli_note(c, "%s: its old disks at '%s' are deleted", a->name, cli_value(c, "from"));
+    }
+    free(kept);
+    json_object_put(vm);
+}
+
+/* What became of it, and of its start. */
+static int finish_add(struct cli *c, const struct addition *a, struct json_object *answer)
+{
+    struct json_object *extra = json_object_new_object(), *adapted = out_get(answer, "adapted"),
+                       *vm = see(c, a);
+    struct batch b;
+    int rc;
+
+    batch_init(&b, c, arrives(c) ? "take over VM" : "start VM");
+    if (!out_is_null(answer, "operation")) {
+        batch_add(&b, a->name, out_get(answer, "operation"));
+    }
+    if (!b.quiet) {
+        say_added(c, a, adapted, vm);
+    }
+    if (vm != NULL) {
+        (void)json_object_object_add(extra, "vm", vm);
+    }
+    if (adapted != NULL) {
+        (void)json_object_object_add(extra, "adapted", json_object_get(adapted));
+    }
+    rc = batch_finish(&b, false, extra);
+    if (rc == 0 && arrives(c)) {
+        end_old_disks(c, a);
+    }
+    batch_fini(&b);
+    return rc;
+}
+
+/* A file, or what libvirt has on a node. 0, or the error's code, which is printed. */
+static int read_domain(struct cli *c, struct addition *a)
+{
+    const char *node = cli_value(c, "from");
+
+    if (node != NULL) {
+        return libvirt_dump(c, node, c->arg[0], ADMIT_XML_MAX, &a->xml, &a->len);
+    }
+    a->xml = read_xml(c, c->arg[0], ADMIT_XML_MAX, "a domain XML", &a->len);
+    return a->xml != NULL ? 0 : RC_BAD_INPUT;
+}
+
+/* D10: one that runs already, or brings its disks along, has no older image to start from. */
+static int confirm_images(struct cli *c, const struct addition *a, struct json_object *args)
+{
+    struct json_object *reasons = a->runs || arrives(c) || a->seen.n > 0 ? NULL : images_objections(c, args);
+    int rc = images_confirm(c, a->name, reasons);
+
+    json_object_put(reasons);
+    return rc;
+}
+
+static int run_add(struct cli *c)
+{
+    struct addition *a = calloc(1, sizeof *a);
+    struct json_object *answer = NULL, *args;
+    struct err err = ERR_INIT;
+    int rc;
+
+    if (a == NULL) {
+        abort();
+    }
+    rc = read_domain(c, a);
+    if (rc == 0) {
+        bool is_xml = look_at(c, a);
+        char *none = NULL;
+
+        if (arrives(c) && is_xml) {
+            (void)libvirt_discard(c, cli_value(c, "from"), a->uuid, "", a->host, &none);
+            free(none);
+        }
+        args = add_args(c, a);
+        rc = add_arrival(c, args);
+        rc = rc != 0 || !is_xml ? rc : confirm_images(c, a, args);
+        if (rc != 0) {
+            json_object_put(args);
+        } else {
+            rc = is_xml ? client_call(c, "vm add", json_object_get(args), &answer, &err) : a->seen.v[0].rc;
+            json_object_put(args);
+            rc = rc == 0 ? finish_add(c, a, answer) : refuse_add(c, a, &err, answer);
+        }
+    }
+    json_object_put(answer);
+    buf_fini(&a->old);
+    free(a->xml);
+    free(a);
+    return rc;
+}
+
+const struct cli_handler cmd_vm_adding[] = {
+    {"vm add", run_add},
+    {NULL, NULL},
+};

@@ -1,0 +1,148 @@
+/* vm_console.c - a VM's serial console, wherever it runs. */
+#include "cli.h"
+#include "client.h"
+#include "libvirt.h"
+#include "output/output.h"
+#include "query.h"
+
+#include "domain/domain.h"
+#include "domain/xml_read.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define MOVED_MS 10000 /* until the cluster knows where a VM that has just left is */
+#define LOOK_MS  200
+
+extern char **environ;
+
+static int get_vm(struct cli *c, struct json_object **vm)
+{
+    struct json_object *args = client_args("vm", c->arg[0], NULL);
+    char what[128];
+
+    (void)json_object_object_add(args, "xml", json_object_new_boolean(true));
+    (void)snprintf(what, sizeof what, "open the console of VM '%.64s'", c->arg[0]);
+    return query_get(c, "vm show", args, vm, what);
+}
+
+/* virsh can open a console that is a terminal of the VM's host. */
+static bool has_console(const char *xml)
+{
+    static const char *const names[] = {"console", "serial"};
+    struct domain d;
+    bool has = false;
+
+    if (domain_load(xml, strlen(xml), "its definition", &d, NULL) != 0) {
+        return true; /* let virsh say it */
+    }
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const xmlNode *devices = xml_child(xmlDocGetRootElement(d.tree), "devices", true);
+        const xmlNode *n = xml_child(devices, names[i], true);
+        xmlChar *type = n ? xmlGetNoNsProp(n, (const xmlChar *)"type") : NULL;
+
+        has |= type != NULL && strcmp((const char *)type, "pty") == 0;
+        xmlFree(type);
+    }
+    domain_fini(&d);
+    return has;
+}
+
+static int check(struct cli *c, struct json_object *vm)
+{
+    char hint[256];
+
+    if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO)) {
+        return cli_refuse(c, RC_REFUSED, "over SSH, `ssh -t` gives it one",
+                          "the console of VM '%s' needs a terminal, and this is none", c->arg[0]);
+    }
+    if (out_is_null(vm, "node")) {
+        (void)snprintf(hint, sizeof hint, "clusterctl vm start %s starts it", c->arg[0]);
+        return cli_refuse(c, RC_REFUSED, hint, "VM '%s' is %s: it has a console while it runs", c->arg[0],
+                          out_text(vm, "state"));
+    }
+    if (!has_console(out_text(vm, "xml"))) {
+        (void)snprintf(
+            hint, sizeof hint,
+            "add <serial type='pty'/> to its <devices> with clusterctl vm edit %s, and stop and start "
+            "it; its guest has to use ttyS0",
+            c->arg[0]);
+        return cli_refuse(c, RC_REFUSED, hint, "VM '%s' has no serial console", c->arg[0]);
+    }
+    return 0;
+}
+
+/* Ctrl-C is the guest's. 0, or the error printed. */
+static int run_virsh(struct cli *c, const char *uri, const char *uuid)
+{
+    const char *argv[] = {"virsh", "-q", "-c", uri, "console", uuid, cli_flag(c, "force") ? "--force" : NULL,
+                          NULL};
+    const struct sigaction ignore = {.sa_handler = SIG_IGN};
+    struct sigaction old;
+    int status = 0, rc;
+    pid_t pid;
+
+    rc = posix_spawnp(&pid, argv[0], NULL, NULL, (char **)(uintptr_t)argv, environ);
+    if (rc != 0) {
+        return cli_refuse(c, RC_FAILED, "install the package libvirt-clients on this host",
+                          "cannot run virsh: %s", strerror(rc));
+    }
+    (void)sigaction(SIGINT, &ignore, &old);
+    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+    }
+    (void)sigaction(SIGINT, &old, NULL);
+    return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : RC_FAILED; /* it has said why */
+}
+
+/* The connection has ended: did the VM go on elsewhere? */
+static void say_where(struct cli *c, const char *node)
+{
+    struct json_object *vm = NULL;
+    bool moves = true;
+
+    for (int64_t until = client_now_ms() + MOVED_MS; moves && client_now_ms() < until;) {
+        json_object_put(vm);
+        if (get_vm(c, &vm) != 0) {
+            return;
+        }
+        moves = !out_is_null(vm, "operation") && strcmp(out_text(vm, "node"), node) == 0;
+        client_pause(c, moves ? LOOK_MS : 0);
+    }
+    if (out_is_null(vm, "node")) {
+        cli_note(c, "%s is %s now", c->arg[0], out_text(vm, "state"));
+    } else if (strcmp(out_text(vm, "node"), node) != 0) {
+        cli_note(c, "%s runs on %s now: `clusterctl vm console %s` opens its console there", c->arg[0],
+                 out_text(vm, "node"), c->arg[0]);
+    }
+    json_object_put(vm);
+}
+
+static int run_console(struct cli *c)
+{
+    struct json_object *vm, *libvirt = NULL;
+    int rc = get_vm(c, &vm);
+
+    rc = rc != 0 ? rc : check(c, vm);
+    if (rc == 0) {
+        rc = libvirt_find(c, out_text(vm, "node"), &libvirt);
+    }
+    if (rc == 0) {
+        cli_note(c, "the console of %s on %s; Ctrl+] leaves it", c->arg[0], out_text(vm, "node"));
+        rc = run_virsh(c, out_text(libvirt, "uri"), out_text(vm, "uuid"));
+        (void)fprintf(stderr, "\n");
+        say_where(c, out_text(vm, "node"));
+    }
+    json_object_put(libvirt);
+    json_object_put(vm);
+    return rc;
+}
+
+const struct cli_handler cmd_vm_console[] = {
+    {"vm console", run_console},
+    {NULL, NULL},
+};

@@ -1,0 +1,322 @@
+/* vm_edit.c - a VM's settings and its definition are changed, also while it runs. */
+#include "cli.h"
+#include "client.h"
+#include "config/model.h"
+#include "editor.h"
+#include "images.h"
+#include "output/output.h"
+#include "query.h"
+#include "read_file.h"
+#include "wait.h"
+
+#include "common/hash.h"
+#include "domain/admit.h"
+#include "domain/change.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SETTLE_TRIES 20
+#define SETTLE_MS    100
+
+/* ---- what has changed ---- */
+
+/* The VM (owned by the caller) with its definition; an error is printed. */
+static int get_vm(struct cli *c, struct json_object **vm)
+{
+    struct json_object *args = client_args("vm", c->arg[0], NULL);
+    char what[128];
+
+    (void)json_object_object_add(args, "xml", json_object_new_boolean(true));
+    (void)snprintf(what, sizeof what, "change VM '%.64s'", c->arg[0]);
+    return query_get(c, "vm show", args, vm, what);
+}
+
+/* The same once its next definition has followed what was changed in the running VM. */
+static int get_settled(struct cli *c, struct json_object **vm)
+{
+    int rc = get_vm(c, vm);
+
+    for (int i = 0; i < SETTLE_TRIES && rc == 0 && !out_is_null(*vm, "next") && out_is_null(*vm, "next_xml");
+         i++) {
+        client_pause(c, SETTLE_MS);
+        json_object_put(*vm);
+        rc = get_vm(c, vm);
+    }
+    return rc;
+}
+
+/* What it will have at its next start. */
+static const char *newest(struct json_object *vm)
+{
+    return out_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml");
+}
+
+/* all: owned by the caller, as are a and b, from whose trees it has borrowed. False: one is no domain. */
+static bool compare(const char *was, const char *is, struct domain *a, struct domain *b,
+                    struct domain_changes **all)
+{
+    bool read;
+
+    *a = *b = (struct domain){.n_disks = 0};
+    *all = calloc(1, sizeof **all);
+    if (*all == NULL) {
+        abort();
+    }
+    read = domain_load(was, strlen(was), "the definition", a, NULL) == 0 &&
+           domain_load(is, strlen(is), "the definition", b, NULL) == 0;
+    if (read) {
+        domain_compare(a, b, *all);
+    }
+    return read;
+}
+
+/* A line for each change, with when it comes. */
+static void print_changes(const char *name, struct json_object *was, struct json_object *vm, bool runs)
+{
+    const char *next = out_is_null(vm, "next") ? NULL : out_text(vm, "next");
+    char why[CHANGE_LIST_SIZE];
+    struct domain_changes *all;
+    struct domain a, b;
+
+    (void)compare(out_text(was, "xml"), newest(vm), &a, &b, &all);
+    for (unsigned i = 0; i < all->n; i++) {
+        bool waits = change_is_listed(next, all->v[i].text, why);
+
+        printf("%s: %s%s", name, out_clean(all->v[i].text),
+               waits  ? ": at the next start"
+               : runs ? ": now"
+                      : "");
+        printf(*why ? " (%s)\n" : "%s\n", out_clean(why));
+    }
+    if (all->n == 0) {
+        printf("%s: it stays as it is\n", name);
+    }
+    domain_fini(&a);
+    domain_fini(&b);
+    free(all);
+}
+
+/* The VM as `vm show` has it, for programs, after a command that began no operation. */
+static int print_vm(struct cli *c)
+{
+    struct json_object *document = json_object_new_object(), *vm;
+    int rc = query_get(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, "show the VM");
+
+    (void)json_object_object_add(document, "vm", vm);
+    if (rc == 0) {
+        (void)output_document(c, document, NULL);
+    }
+    json_object_put(document);
+    return rc;
+}
+
+/* What the running VM has of it, once its node has done what it can. */
+static int wait_for(struct cli *c, struct json_object *answer)
+{
+    struct json_object *adapted = out_get(answer, "adapted"), *extra = json_object_new_object();
+    struct batch b;
+    int rc;
+
+    if (adapted != NULL) {
+        (void)json_object_object_add(extra, "adapted", json_object_get(adapted));
+    }
+    batch_init(&b, c, "update VM");
+    batch_add(&b, c->arg[0], out_get(answer, "operation"));
+    rc = batch_finish(&b, false, extra);
+    batch_fini(&b);
+    return rc;
+}
+
+/* answer: the command's. was: the VM as it was before. */
+static int finish(struct cli *c, struct json_object *was, struct json_object *answer)
+{
+    struct json_object *adapted = out_get(answer, "adapted"), *vm;
+    bool runs = !out_is_null(answer, "operation"), quiet = c->json || c->xml;
+    int rc;
+
+    for (size_t i = 0; i < out_length(adapted) && !quiet; i++) {
+        printf("%s: %s\n", c->arg[0],
+               out_clean(json_object_get_string(json_object_array_get_idx(adapted, i))));
+    }
+    rc = runs ? wait_for(c, answer) : quiet ? print_vm(c) : 0;
+    if (!quiet && !(runs && c->no_wait) && get_settled(c, &vm) == 0) {
+        print_changes(c->arg[0], was, vm, runs);
+        json_object_put(vm);
+    }
+    return rc;
+}
+
+/* ---- vm set ---- */
+
+static int run_set(struct cli *c)
+{
+    struct json_object *pairs = query_pairs(c, 1), *args, *was = NULL, *answer = NULL;
+    bool resized =
+        json_object_object_get_ex(pairs, "memory", NULL) || json_object_object_get_ex(pairs, "cpus", NULL);
+    char what[128];
+    int rc = pairs == NULL ? RC_USAGE : resized ? get_vm(c, &was) : 0;
+
+    if (rc != 0) {
+        json_object_put(pairs);
+        return rc;
+    }
+    args = client_args("vm", c->arg[0], NULL);
+    (void)json_object_object_add(args, "set", pairs);
+    (void)snprintf(what, sizeof what, "change VM '%.64s'", c->arg[0]);
+    rc = query_get(c, "vm set", args, &answer, what);
+    for (unsigned i = 1; rc == 0 && !c->json && !c->xml && i < c->args; i++) {
+        if (strncmp(c->arg[i], "memory=", 7) != 0 && strncmp(c->arg[i], "cpus=", 5) != 0) {
+            printf("%s: %s\n", c->arg[0], c->arg[i]);
+        }
+    }
+    if (rc == 0 && resized) {
+        rc = finish(c, was, answer);
+    } else if (rc == 0 && (c->json || c->xml)) {
+        rc = print_vm(c);
+    }
+    json_object_put(was);
+    json_object_put(answer);
+    return rc;
+}
+
+/* ---- vm edit ---- */
+
+/* S7: the old image of a disk lacks what was written since; two that were mixed up lack more. */
+static int confirm_images(struct cli *c, const char *was, const char *is)
+{
+    struct domain_changes *all;
+    struct domain a, b;
+    int rc = compare(was, is, &a, &b, &all) && all->n > 0 ? images_name(c, &b) : 0;
+
+    for (unsigned i = 0; i < all->n && rc == 0; i++) {
+        const struct domain_change *v = &all->v[i];
+
+        if (v->part == CHANGE_DISK && v->was != NULL && v->is != NULL &&
+            !domain_has_device(&a, v->is, true)) {
+            rc = cli_confirm(c, "VM '%s': %s: it gets another image, and begins with what that one has.",
+                             c->arg[0], v->text);
+        }
+    }
+    domain_fini(&a);
+    domain_fini(&b);
+    free(all);
+    return rc;
+}
+
+/* *taken: the cluster has it, whatever becomes of the running VM. */
+static int send_edit(struct cli *c, struct json_object *vm, const char *xml, size_t len, bool *taken)
+{
+    const char *was = newest(vm);
+    struct json_object *args, *answer = NULL;
+    struct err err = ERR_INIT;
+    char hash[33], what[128];
+    int rc = confirm_images(c, was, xml);
+
+    *taken = false;
+    if (rc != 0) {
+        return rc;
+    }
+    hash_hex(hash_bytes((struct hash){0, 0}, was, strlen(was)), hash);
+    args = client_args("vm", c->arg[0], "was", hash, NULL);
+    (void)json_object_object_add(args, "xml", json_object_new_string_len(xml, (int)len));
+    rc = client_call(c, "vm edit", args, &answer, &err);
+    *taken = rc == 0;
+    if (rc != 0) {
+        (void)snprintf(what, sizeof what, "cannot change VM '%.64s'", c->arg[0]);
+        rc = cli_fail_all(c, &err, answer, what);
+    } else {
+        rc = finish(c, vm, answer);
+    }
+    json_object_put(answer);
+    return rc;
+}
+
+static int unchanged(struct cli *c, struct json_object *vm)
+{
+    if (!output_document(c, vm, "vm")) {
+        printf("%s: nothing was changed\n", c->arg[0]);
+    }
+    return 0;
+}
+
+/* What is in the file becomes the definition. *taken: nothing is left to do with it. */
+static int edit_file(struct cli *c, struct json_object *vm, const char *path, bool *taken)
+{
+    size_t len;
+    char *xml = read_xml(c, path, ADMIT_XML_MAX, "a domain XML", &len);
+    int rc = RC_BAD_INPUT;
+
+    *taken = xml != NULL && strcmp(xml, newest(vm)) == 0;
+    if (*taken) {
+        rc = unchanged(c, vm);
+    } else if (xml != NULL) {
+        rc = send_edit(c, vm, xml, len, taken);
+    }
+    free(xml);
+    return rc;
+}
+
+/* Whether somebody wants to have another go at what was refused: not where somebody else was faster. */
+static bool again(struct cli *c, struct json_object *vm)
+{
+    struct json_object *now = NULL;
+    char answer[16];
+    bool same;
+
+    if (c->json || c->xml || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+        return false;
+    }
+    same = get_vm(c, &now) == 0 && strcmp(newest(now), newest(vm)) == 0;
+    json_object_put(now);
+    if (same) {
+        (void)fprintf(stderr, "Edit it again? [Y/n] ");
+    }
+    return same && fgets(answer, sizeof answer, stdin) != NULL && answer[0] != 'n' && answer[0] != 'N';
+}
+
+static int edit_text(struct cli *c, struct json_object *vm)
+{
+    struct draft d;
+    bool taken = false;
+    int rc = draft_init(&d, c, c->arg[0], newest(vm));
+
+    if (rc != 0) {
+        return rc;
+    }
+    do {
+        rc = draft_edit(&d, c);
+        if (rc != 0) {
+            return rc;
+        }
+        rc = edit_file(c, vm, d.path, &taken);
+    } while (!taken && again(c, vm));
+    if (taken) {
+        draft_remove(&d);
+    } else {
+        cli_note(c, "your text is kept in '%s'; `clusterctl vm edit %s --file %s` takes it as it is", d.path,
+                 c->arg[0], d.path);
+    }
+    return rc;
+}
+
+static int run_edit(struct cli *c)
+{
+    struct json_object *vm;
+    bool taken;
+    int rc = get_vm(c, &vm);
+
+    if (rc == 0) {
+        rc = cli_flag(c, "file") ? edit_file(c, vm, cli_value(c, "file"), &taken) : edit_text(c, vm);
+    }
+    json_object_put(vm);
+    return rc;
+}
+
+const struct cli_handler cmd_vm_editing[] = {
+    {"vm edit", run_edit},
+    {"vm set", run_set},
+    {NULL, NULL},
+};

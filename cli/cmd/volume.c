@@ -1,0 +1,358 @@
+/* volume.c - shared volumes. */
+#include "cli.h"
+#include "client.h"
+#include "common/rate.h"
+#include "lists.h"
+#include "output/output.h"
+#include "query.h"
+#include "volume_agents.h"
+#include "wait.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define ONLINE_POLL_MS   300
+#define ONLINE_MAX_MS    30000
+#define ACCEPT_OTHERS_MS 5000 /* the other nodes may still see the old storage */
+
+static int run_list(struct cli *c)
+{
+    return query_print(c, "volume list", NULL, NULL, list_volumes, "list the volumes");
+}
+
+/* How fast disks move there, and whether its own move away. */
+static void print_copies(struct json_object *v)
+{
+    char text[32];
+
+    if (out_int(v, "limit") != 0) {
+        rate_text((uint64_t)out_int(v, "limit"), text, sizeof text);
+        printf("  limit        %s for disks that move there\n", text);
+    }
+    if (out_int(v, "copy_rate") != 0) {
+        rate_text((uint64_t)out_int(v, "copy_rate"), text, sizeof text);
+        printf("  last copy    %s\n", text);
+    }
+    if (!out_is_null(v, "drains_to")) {
+        printf("  drained      its disks move to %s, and it takes no new ones\n", out_text(v, "drains_to"));
+    }
+}
+
+static void print_last(struct json_object *v)
+{
+    printf("  VMs          %s\n", out_join(out_get(v, "vm_names")));
+    if (!out_is_null(v, "error")) {
+        printf("  last error   %s\n", out_text(v, "error"));
+    }
+}
+
+static void print_volume(struct json_object *v)
+{
+    printf("volume %s (%s)\n", out_text(v, "name"), out_text(v, "type"));
+    printf("  state        %s%s%s\n", colour(state_colour(out_text(v, "state"))), out_text(v, "state"),
+           colour(COLOUR_NONE));
+    printf("  source       %s\n", out_text(v, "source"));
+    printf("  path         %s\n", out_text(v, "path"));
+    if (!out_is_null(v, "secret")) {
+        printf("  secret       %s\n", out_text(v, "secret"));
+    }
+    if (strcmp(out_text(v, "type"), "network") != 0) { /* there only its server knows */
+        printf("  free         %s of %s\n", out_bytes(out_int(v, "free_bytes")),
+               out_bytes(out_int(v, "size_bytes")));
+    }
+    printf("  online on    %s\n", out_join(out_get(v, "nodes")));
+    if (out_length(out_get(v, "agents")) > 0) {
+        printf("  may be on    %s\n", out_join(out_get(v, "may_be_mounted_on")));
+        printf("  mounted by   %s\n", out_join(out_get(v, "agents")));
+        print_copies(v);
+        print_last(v);
+        return;
+    }
+    printf("  missing on   %s\n", out_join(out_get(v, "missing_on")));
+    if (out_length(out_get(v, "different_on")) > 0) {
+        printf("  different    storage on %s\n", out_join(out_get(v, "different_on")));
+    }
+    printf("  image locks  %s\n",
+           out_length(out_get(v, "nodes")) < 2 ? "not tried: it is on fewer than two nodes"
+           : out_bool(v, "locks_proven")
+               ? "proven to hold between its nodes"
+               : "not proven: live migration arrives paused, and fencing alone protects");
+    if (!out_is_null(v, "disk_locks_proven") && out_length(out_get(v, "nodes")) >= 2) {
+        printf("  disk locks   %s\n",
+               out_bool(v, "disk_locks_proven")
+                   ? "verified: a second start on another node is refused"
+                   : "not verified on any directory volume: a second start with virsh may not be refused");
+    }
+    print_copies(v);
+    print_last(v);
+}
+
+static int run_show(struct cli *c)
+{
+    char what[128];
+
+    (void)snprintf(what, sizeof what, "show volume '%.64s'", c->arg[0]);
+    return query_print(c, "volume show", client_args("volume", c->arg[0], NULL), "volume", print_volume,
+                       what);
+}
+
+/* How many of these nodes take VMs. */
+static size_t count_active(struct cli *c, struct json_object *names)
+{
+    struct json_object *result = NULL;
+    size_t n = 0;
+
+    if (query_get(c, "node list", NULL, &result, "list the nodes") != 0) {
+        return out_length(names);
+    }
+    for (size_t i = 0; i < out_length(out_get(result, "nodes")); i++) {
+        struct json_object *node = json_object_array_get_idx(out_get(result, "nodes"), i);
+
+        n += strcmp(out_text(node, "mode"), "active") == 0 && out_has(names, out_text(node, "name"));
+    }
+    json_object_put(result);
+    return n;
+}
+
+/* D9: a refused volume is not left behind. It was mounted nowhere, so its removal takes a moment. */
+static int refuse_owned(struct cli *c, const char *name, struct json_object *volume)
+{
+    struct json_object *result = NULL;
+    char hint[1024];
+    int rc = query_get(c, "volume remove", client_args("volume", name, NULL), &result, "remove the volume");
+
+    json_object_put(result);
+    (void)snprintf(hint, sizeof hint,
+                   "remove the volume from that cluster first. If that cluster no longer exists, repeat the "
+                   "command with --force: clusterctl volume add %s --force --type %s --source %s%s",
+                   name, out_text(volume, "type"), out_text(volume, "source"),
+                   out_length(out_get(volume, "agents")) > 0 ? " --agent …" : "");
+    return rc != 0 ? rc
+                   : cli_refuse(c, RC_REFUSED, hint, "cannot add volume '%s': '%s' belongs to cluster '%s'",
+                                name, out_text(volume, "source"), out_text(volume, "owner_cluster"));
+}
+
+/* Each node mounts the volume by itself; waits until all have, or one says why it cannot. A drained host may
+ * lack the storage, for it may be off its cables: it does not need it yet. */
+static int wait_online(struct cli *c, const char *name, struct json_object **volume)
+{
+    long max = c->timeout_ms >= 0 ? c->timeout_ms : ONLINE_MAX_MS;
+    size_t missing, active;
+    bool tried;
+
+    for (long waited = 0;; waited += ONLINE_POLL_MS) {
+        int rc = query_get(c, "volume show", client_args("volume", name, NULL), volume, "show the volume");
+
+        if (rc != 0 || c->no_wait || strcmp(out_text(*volume, "state"), "online") == 0) {
+            return rc;
+        }
+        if (!out_is_null(*volume, "owner_cluster")) {
+            return refuse_owned(c, name, *volume);
+        }
+        missing = out_length(out_get(*volume, "missing_on"));
+        active = out_is_null(*volume, "error") ? missing : count_active(c, out_get(*volume, "missing_on"));
+        if (missing > 0 && active == 0) {
+            return RC_OK;
+        }
+        tried = active == missing && out_length(out_get(*volume, "may_be_mounted_on")) == 0; /* D5 */
+        if (!out_is_null(*volume, "error") && (tried || waited >= max)) {
+            return cli_refuse(
+                c, RC_FAILED,
+                "they go on trying, and clusterctl volume show says on which nodes it is; if the "
+                "source is wrong: clusterctl volume remove, then add it again",
+                "volume '%s' was added, but is %s%s: %s", name, missing > 0 ? "not on " : "mounted nowhere",
+                missing > 0 ? out_join(out_get(*volume, "missing_on")) : "", out_text(*volume, "error"));
+        }
+        if (waited >= max) {
+            return cli_refuse(c, RC_TIMED_OUT, "clusterctl volume show says when it is",
+                              "volume '%s' was added, and is not yet %s%s", name,
+                              missing > 0 ? "on " : "mounted",
+                              missing > 0 ? out_join(out_get(*volume, "missing_on")) : "");
+        }
+        json_object_put(*volume);
+        client_pause(c, ONLINE_POLL_MS);
+    }
+}
+
+/* QEMU's own client of GlusterFS takes 10 s to close a disk, and gives one up that it could not flush. */
+static void say_cost(const char *path)
+{
+    if (strncmp(path, "gluster:", 8) == 0) {
+        printf("note: VMs there stand still for ten seconds when they move live, and have to be stopped and "
+               "started once the server was away; mounted (--type directory) GlusterFS has neither\n");
+    }
+}
+
+static void say_missing(struct json_object *volume)
+{
+    if (out_length(out_get(volume, "missing_on")) > 0 && !out_is_null(volume, "error")) {
+        printf("note: it is not on %s yet, which is drained: %s\n", out_join(out_get(volume, "missing_on")),
+               out_text(volume, "error"));
+    }
+}
+
+static int run_add(struct cli *c)
+{
+    struct json_object *volume = NULL, *result, *document, *args, *agents = json_object_new_array();
+    char what[128];
+    int rc;
+
+    (void)snprintf(what, sizeof what, "add volume '%.64s'", c->arg[0]);
+    args = client_args("volume", c->arg[0], "type", cli_value(c, "type"), "source", cli_value(c, "source"),
+                       "secret", cli_value(c, "secret"), NULL);
+    for (unsigned i = 1; i < c->args; i++) {
+        (void)json_object_array_add(agents, json_object_new_string(c->arg[i]));
+    }
+    rc = volume_agents_check(c, agents);
+    if (rc != 0) {
+        json_object_put(agents);
+        json_object_put(args);
+        return rc;
+    }
+    if (c->args > 1) { /* an older daemon knows no agents */
+        (void)json_object_object_add(args, "agents", json_object_get(agents));
+    }
+    json_object_put(agents);
+    if (cli_flag(c, "force")) {
+        (void)json_object_object_add(args, "force", json_object_new_boolean(true));
+    }
+    rc = query_get(c, "volume add", args, &result, what);
+    json_object_put(result);
+    rc = rc != 0 ? rc : wait_online(c, c->arg[0], &volume);
+    if (rc == 0) {
+        document = json_object_new_object();
+        (void)json_object_object_add(document, "volume", json_object_get(volume));
+        if (!output_document(c, document, NULL)) {
+            printf("%s: added, online on %s, path %s\n", c->arg[0], out_join(out_get(volume, "nodes")),
+                   out_text(volume, "path"));
+            say_missing(volume);
+            say_cost(out_text(volume, "path"));
+        }
+        json_object_put(document);
+    }
+    json_object_put(volume);
+    return rc;
+}
+
+/* Waits until the accepted storage is verified on all nodes. */
+static int wait_accepted(struct cli *c, const char *name, struct json_object **volume)
+{
+    long max = c->timeout_ms >= 0 ? c->timeout_ms : ONLINE_MAX_MS;
+
+    for (long waited = 0;; waited += ONLINE_POLL_MS) {
+        int rc = query_get(c, "volume show", client_args("volume", name, NULL), volume, "show the volume");
+
+        if (rc != 0 || c->no_wait || strcmp(out_text(*volume, "state"), "online") == 0) {
+            return rc;
+        }
+        if (waited >= max || (out_length(out_get(*volume, "nodes")) > 0 && waited >= ACCEPT_OTHERS_MS)) {
+            return out_length(out_get(*volume, "nodes")) > 0
+                       ? RC_OK
+                       : cli_refuse(c, RC_TIMED_OUT, "clusterctl status shows the cause",
+                                    "volume '%s' is not online yet: %s", name, out_text(*volume, "error"));
+        }
+        json_object_put(*volume);
+        client_pause(c, ONLINE_POLL_MS);
+    }
+}
+
+static int run_accept(struct cli *c)
+{
+    struct json_object *result = NULL, *volume = NULL;
+    const char *name = c->arg[0];
+    char what[128];
+    int rc =
+        cli_confirm(c,
+                    "VMs on volume '%s' will start from the storage that is mounted now. If it is an older "
+                    "copy, everything that they wrote after the copy was made is lost.",
+                    name);
+
+    (void)snprintf(what, sizeof what, "accept the storage of volume '%.64s'", name);
+    if (rc == 0) {
+        rc = query_get(c, "volume accept", client_args("volume", name, "node", cli_value(c, "node"), NULL),
+                       &result, what);
+    }
+    json_object_put(result);
+    rc = rc != 0 ? rc : wait_accepted(c, name, &volume);
+    if (rc == 0 && (c->json || c->xml)) {
+        rc = run_show(c);
+    } else if (rc == 0) {
+        printf("%s: accepted, online on %s\n", name, out_join(out_get(volume, "nodes")));
+        if (out_length(out_get(volume, "missing_on")) > 0) {
+            printf("note: it is not online on %s; clusterctl status shows why\n",
+                   out_join(out_get(volume, "missing_on")));
+        }
+    }
+    json_object_put(volume);
+    return rc;
+}
+
+static int run_set(struct cli *c)
+{
+    struct json_object *pairs = query_pairs(c, 1), *args, *result;
+    char what[128];
+    int rc;
+
+    if (pairs == NULL) {
+        return RC_USAGE;
+    }
+    args = client_args("volume", c->arg[0], NULL);
+    (void)json_object_object_add(args, "set", pairs);
+    (void)snprintf(what, sizeof what, "change volume '%.64s'", c->arg[0]);
+    rc = query_get(c, "volume set", args, &result, what);
+    json_object_put(result);
+    if (rc != 0) {
+        return rc;
+    }
+    if (c->json || c->xml) {
+        return run_show(c);
+    }
+    for (unsigned i = 1; i < c->args; i++) {
+        printf("%s: %s\n", c->arg[0], c->arg[i]);
+    }
+    return 0;
+}
+
+static int run_drain(struct cli *c)
+{
+    struct json_object *args = client_args("volume", c->arg[0], "to", cli_value(c, "to"), NULL);
+    struct batch b;
+    int rc = query_rate(c, "limit", "limit", args);
+
+    if (rc != 0) {
+        json_object_put(args);
+        return rc;
+    }
+    batch_init(&b, c, "drain volume");
+    (void)batch_send(&b, "volume drain", c->arg[0], args);
+    rc = batch_finish(&b, false, NULL);
+    batch_fini(&b);
+    return rc;
+}
+
+static int run_remove(struct cli *c)
+{
+    int rc = cli_confirm(c, "Volume '%s' is unmounted on all nodes and leaves the cluster; its files stay.",
+                         c->arg[0]);
+    struct batch b;
+
+    if (rc != 0) {
+        return rc;
+    }
+    batch_init(&b, c, "remove volume");
+    rc = batch_send(&b, "volume remove", c->arg[0], client_args("volume", c->arg[0], NULL));
+    if (rc == 0 && out_length(b.ops) == 0 && !c->json && !c->xml) {
+        printf("%s: removed\n", c->arg[0]);
+    }
+    rc = batch_finish(&b, false,
+                      client_args("removed", rc == 0 && out_length(b.ops) == 0 ? c->arg[0] : NULL, NULL));
+    batch_fini(&b);
+    return rc;
+}
+
+const struct cli_handler cmd_volume[] = {
+    {"volume list", run_list},     {"volume show", run_show},
+    {"volume add", run_add},       {"volume accept", run_accept},
+    {"volume set", run_set},       {"volume drain", run_drain},
+    {"volume remove", run_remove}, {NULL, NULL},
+};

@@ -1,0 +1,178 @@
+/* witness.c - the disk witness: where it is, and that it has its vote. */
+#include "cli.h"
+#include "client.h"
+#include "output/output.h"
+#include "query.h"
+#include "witness.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define POLL_MS    250
+#define WAIT_MS    30000
+#define PROBLEM_MS 5000 /* what lasts so long does not pass by itself */
+
+static const char *place(struct json_object *w)
+{
+    static char text[400];
+
+    (void)snprintf(text, sizeof text, "%s%s", out_is_null(w, "volume") ? "" : "volume ",
+                   out_text(w, out_is_null(w, "volume") ? "device" : "volume"));
+    return text;
+}
+
+static bool is_in(struct json_object *w, const char *state)
+{
+    return strcmp(out_text(w, "state"), state) == 0;
+}
+
+void witness_print(struct json_object *w)
+{
+    const char *says = is_in(w, "votes")      ? "it votes"
+                       : is_in(w, "idle")     ? "ready; it votes while an even number of nodes does"
+                       : is_in(w, "joining")  ? "it has no vote yet"
+                       : is_in(w, "removing") ? "it goes once the nodes that are here can do without its vote"
+                       : out_is_null(w, "problem") ? "this node does not reach it"
+                                                   : "this node has to do without it";
+    enum colour c = is_in(w, "votes") || is_in(w, "idle") ? COLOUR_GREEN : COLOUR_YELLOW;
+
+    printf("witness on %s since %s: %s%s%s%s%s\n", place(w), out_when(out_text(w, "since")), colour(c), says,
+           colour(COLOUR_NONE), out_is_null(w, "problem") ? "" : "; ",
+           out_is_null(w, "problem") ? "" : out_text(w, "problem"));
+    if (out_length(out_get(w, "heartbeats")) > 0) {
+        printf("heartbeats there: %s\n", out_join(out_get(w, "heartbeats")));
+    }
+}
+
+static void print_alone(struct json_object *q)
+{
+    struct json_object *w = out_get(q, "witness");
+
+    if (w != NULL) {
+        witness_print(w);
+    } else {
+        printf("no witness\n");
+    }
+    if (!out_is_null(q, "advice")) {
+        printf("%s: %s\n", out_text(q, "advice"), out_text(q, "hint"));
+    }
+}
+
+/* With --json and --xml the whole of `quorum`. */
+static int show(struct cli *c)
+{
+    return query_print(c, "quorum", NULL, NULL, print_alone, "show the witness");
+}
+
+/* ---- add ---- */
+
+/* Why it has no vote: what the journal of this node says, or what is generally so. */
+static int no_vote(struct cli *c, struct json_object *w, int rc)
+{
+    return cli_refuse(c, rc,
+                      "clusterctl quorum shows it; to take another place: clusterctl quorum witness remove",
+                      "the witness on %s was added, and has no vote yet: %s", place(w),
+                      !out_is_null(w, "problem") ? out_text(w, "problem")
+                      : is_in(w, "missing")      ? "this node does not reach it"
+                                                 : "the nodes have not taken it in");
+}
+
+static int wait_for_vote(struct cli *c)
+{
+    long max = c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS, ailing = 0;
+
+    for (long waited = 0;; waited += POLL_MS) {
+        struct json_object *q = NULL, *w;
+        int rc = query_get(c, "quorum", NULL, &q, "show the witness");
+
+        w = out_get(q, "witness");
+        if (rc == 0 && w == NULL) {
+            rc = cli_refuse(c, RC_FAILED, NULL, "the witness was removed meanwhile");
+        }
+        if (rc != 0 || c->no_wait || is_in(w, "votes") || is_in(w, "idle")) {
+            if (rc == 0 && !output_document(c, q, NULL)) {
+                witness_print(w);
+            }
+            json_object_put(q);
+            return rc;
+        }
+        ailing = out_is_null(w, "problem") ? 0 : ailing + POLL_MS;
+        if (ailing >= PROBLEM_MS || waited >= max) {
+            rc = no_vote(c, w, ailing >= PROBLEM_MS ? RC_FAILED : RC_TIMED_OUT);
+            json_object_put(q);
+            return rc;
+        }
+        json_object_put(q);
+        client_pause(c, POLL_MS);
+    }
+}
+
+static int add(struct cli *c, const char *where)
+{
+    bool device = where[0] == '/';
+    struct json_object *result = NULL;
+    int rc = witness_check_place(c, where);
+
+    rc = rc != 0 ? rc
+                 : query_get(c, "quorum witness add", client_args(device ? "path" : "volume", where, NULL),
+                             &result, "add the witness");
+    json_object_put(result);
+    return rc != 0 ? rc : wait_for_vote(c);
+}
+
+/* ---- remove ---- */
+
+static int wait_until_gone(struct cli *c)
+{
+    long max = c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS;
+
+    for (long waited = 0;; waited += POLL_MS) {
+        struct json_object *q = NULL;
+        int rc = query_get(c, "quorum", NULL, &q, "show the votes");
+        bool over = rc != 0 || c->no_wait || out_is_null(q, "witness");
+
+        if (!over && waited >= max) {
+            rc = cli_refuse(c, RC_TIMED_OUT, "clusterctl quorum shows who is away",
+                            "the witness keeps its vote until the nodes that are here can do without it");
+            over = true;
+        } else if (over && rc == 0 && !output_document(c, q, NULL)) {
+            printf("the witness is removed\n");
+        }
+        json_object_put(q);
+        if (over) {
+            return rc;
+        }
+        client_pause(c, POLL_MS);
+    }
+}
+
+static int remove_it(struct cli *c)
+{
+    struct json_object *result = NULL;
+    int rc = query_get(c, "quorum witness remove", NULL, &result, "remove the witness");
+
+    json_object_put(result);
+    return rc != 0 ? rc : wait_until_gone(c);
+}
+
+static int run_witness(struct cli *c)
+{
+    bool adds = c->args > 0 && strcmp(c->arg[0], "add") == 0;
+    bool removes = c->args > 0 && strcmp(c->arg[0], "remove") == 0;
+
+    if (c->args > 0 && !adds && !removes) {
+        return cli_refuse(c, RC_USAGE, "clusterctl quorum witness add VOLUME|DEVICE, or remove",
+                          "'%s' is nothing to do with a witness", c->arg[0]);
+    }
+    if (adds != (c->args == 2)) {
+        return cli_refuse(
+            c, RC_USAGE, "clusterctl quorum witness add VOLUME|DEVICE; clusterctl quorum witness remove",
+            adds ? "where is it to be?" : "a cluster has one witness at most: no place is named here");
+    }
+    return adds ? add(c, c->arg[1]) : removes ? remove_it(c) : show(c);
+}
+
+const struct cli_handler cmd_witness[] = {
+    {"quorum witness", run_witness},
+    {NULL, NULL},
+};

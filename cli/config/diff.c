@@ -1,0 +1,546 @@
+#include "config/diff.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client.h"
+#include "common/json.h"
+#include "config/model.h"
+#include "config/network.h"
+#include "config/site.h"
+#include "core/options.h"
+#include "order.h"
+#include "output/output.h"
+
+struct change *diff_change(struct changes *d, char sign, const char *object, const char *name,
+                           const char *command, struct json_object *args)
+{
+    struct change *c;
+
+    if (d->n == d->cap) {
+        d->cap = d->cap ? 2 * d->cap : 16;
+        d->v = realloc(d->v, d->cap * sizeof *d->v);
+        if (d->v == NULL) {
+            abort();
+        }
+    }
+    c = &d->v[d->n++];
+    memset(c, 0, sizeof *c);
+    c->sign = sign;
+    (void)snprintf(c->object, sizeof c->object, "%s", object);
+    (void)snprintf(c->name, sizeof c->name, "%s", name);
+    c->command = command;
+    c->args = args;
+    return c;
+}
+
+void diff_fini(struct changes *d)
+{
+    for (unsigned i = 0; i < d->n; i++) {
+        json_object_put(d->v[i].args);
+        json_object_put(d->v[i].adapted);
+        json_object_put(d->v[i].stale);
+    }
+    free(d->v);
+    memset(d, 0, sizeof *d);
+}
+
+static void say(struct change *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void say(struct change *c, const char *fmt, ...)
+{
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(c->text, sizeof c->text, fmt, ap);
+    va_end(ap);
+}
+
+static struct json_object *with_pair(struct json_object *args, const char *key, const char *value)
+{
+    (void)json_object_object_add(args, "set", client_args(key, value, NULL));
+    return args;
+}
+
+/* Each option is set by itself, and between two of them times may be out of order. */
+static struct json_object *forced(void)
+{
+    struct json_object *args = json_object_new_object();
+
+    (void)json_object_object_add(args, "force", json_object_new_boolean(true));
+    return args;
+}
+
+/* ---- options and settings ---- */
+
+/* Each row's value in both; a key that a model does not have is at its default. vm NULL: options. */
+static void diff_pairs(struct changes *d, const char *vm, struct json_object *now, struct json_object *wanted)
+{
+    struct options options;
+    struct vm_settings settings;
+    unsigned n;
+    const struct option_row *rows = vm ? vm_setting_rows(&n) : option_rows(&n);
+    char dflt[OPTION_TEXT_SIZE];
+
+    options_init(&options);
+    vm_settings_init(&settings);
+    for (unsigned i = 0; i < n; i++) {
+        const char *key = rows[i].key, *a, *b;
+        struct change *c;
+
+        if (rows[i].list) {
+            continue; /* diff_order() */
+        }
+
+        option_text(&rows[i], vm ? (const void *)&settings : &options, dflt, sizeof dflt);
+        a = out_get(now, key) ? out_text(now, key) : dflt;
+        b = out_get(wanted, key) ? out_text(wanted, key) : dflt;
+        if (strcmp(a, b) == 0) {
+            continue;
+        }
+        if (vm != NULL) {
+            c = diff_change(d, '~', "VM", vm, "vm set", with_pair(client_args("vm", vm, NULL), key, b));
+        } else {
+            c = diff_change(d, '~', "option", key, "option set", with_pair(forced(), key, b));
+        }
+        say(c, vm ? "%s: %s -> %s" : "%.0s%s -> %s", key, a, b);
+    }
+}
+
+/* ---- volumes and fence devices ---- */
+
+static void volume_add(struct changes *d, const char *name, struct json_object *v)
+{
+    struct change *c = diff_change(d, '+', "volume", name, "volume add",
+                                   client_args("volume", name, "type", out_text(v, "type"), "source",
+                                               json_object_get_string(out_get(v, "source")), "secret",
+                                               json_object_get_string(out_get(v, "secret")), NULL));
+
+    if (out_get(v, "agents") != NULL) {
+        (void)json_object_object_add(c->args, "agents", json_object_get(out_get(v, "agents")));
+    }
+    say(c, "%s %s", out_text(v, "type"), out_text(v, "source"));
+}
+
+/* How fast disks may be copied to it; without one it is as the cluster has it. */
+static void diff_limit(struct changes *d, const char *name, struct json_object *now,
+                       struct json_object *wanted)
+{
+    const char *a = out_is_null(now, "limit") ? "0" : out_text(now, "limit");
+    const char *b = out_is_null(wanted, "limit") ? "0" : out_text(wanted, "limit");
+
+    if (strcmp(a, b) != 0) {
+        say(diff_change(d, '~', "volume", name, "volume set",
+                        with_pair(client_args("volume", name, NULL), "limit", b)),
+            "limit: %s -> %s", a, b);
+    }
+}
+
+static void diff_volumes(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    JSON_EACH(wanted, it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+        struct json_object *w = json_object_iter_peek_value(&it), *n = out_get(now, name);
+
+        if (n == NULL) {
+            volume_add(d, name, w);
+        } else if (strcmp(out_text(n, "source"), out_text(w, "source")) != 0 ||
+                   strcmp(out_text(n, "type"), out_text(w, "type")) != 0) {
+            struct change *c = diff_change(d, '~', "volume", name, NULL, NULL);
+
+            say(c, "source %s -> %s", out_text(n, "source"), out_text(w, "source"));
+            (void)snprintf(c->refusal, sizeof c->refusal,
+                           "the source of a volume cannot be changed: add another volume and move the disks");
+        } else if (json_object_equal(out_get(n, "agents"), out_get(w, "agents")) == 0) {
+            struct change *c = diff_change(d, '~', "volume", name, NULL, NULL);
+
+            say(c, "its agents differ");
+            (void)snprintf(c->refusal, sizeof c->refusal,
+                           "what mounts a volume cannot be changed: remove it, and add it anew");
+        }
+        diff_limit(d, name, n, w);
+    }
+}
+
+/* Between the volumes that come and those that go. */
+static void diff_witness(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    const char *a = out_is_null(now, "witness") ? "" : out_text(now, "witness");
+    const char *b = out_is_null(wanted, "witness") ? "" : out_text(wanted, "witness");
+
+    if (strcmp(a, b) != 0 && a[0] != '\0') {
+        (void)diff_change(d, '-', "witness", a, "quorum witness remove", NULL);
+    }
+    if (strcmp(a, b) != 0 && b[0] != '\0') {
+        (void)diff_change(d, '+', "witness", b, "quorum witness add",
+                          client_args(b[0] == '/' ? "path" : "volume", b, NULL));
+    }
+}
+
+/* One that is there is replaced in one step: without it its nodes could not be fenced, or by half (S3). */
+static void fence_add(struct changes *d, const char *name, struct json_object *f, bool replace)
+{
+    struct json_object *args =
+        client_args("fence", name, "agent", out_text(f, "agent"), "level", out_text(f, "level"), NULL);
+    struct change *c;
+
+    (void)json_object_object_add(args, "nodes", json_object_get(out_get(f, "nodes")));
+    (void)json_object_object_add(args, "set", json_object_get(out_get(f, "parameters")));
+    if (replace) {
+        (void)json_object_object_add(args, "replace", json_object_new_boolean(true));
+    }
+    c = diff_change(d, replace ? '~' : '+', "fence device", name, "fence add", args);
+    say(c, "%s for %s", out_text(f, "agent"), out_join(out_get(f, "nodes")));
+}
+
+static void fence_remove(struct changes *d, const char *name)
+{
+    (void)diff_change(d, '-', "fence device", name, "fence remove", client_args("fence", name, NULL));
+}
+
+static void diff_fences(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    JSON_EACH(wanted, it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+        struct json_object *w = json_object_iter_peek_value(&it), *n = out_get(now, name);
+
+        if (n == NULL || !json_object_equal(n, w)) {
+            fence_add(d, name, w, n != NULL);
+        }
+    }
+}
+
+static void alert_add(struct changes *d, const char *name, struct json_object *al, bool replace)
+{
+    static const char *const members[] = {"mail", "program", "recipient"};
+    struct json_object *args = client_args("alert", name, NULL);
+    const char *kinds = out_join(out_get(al, "kinds"));
+    char list[1024];
+    size_t len = 0;
+
+    for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
+        if (!out_is_null(al, members[i])) {
+            (void)json_object_object_add(args, members[i], json_object_new_string(out_text(al, members[i])));
+        }
+    }
+    for (const char *c = kinds; *c != '\0' && len + 1 < sizeof list; c++) {
+        if (*c != ' ') { /* "node, vm" */
+            list[len++] = *c;
+        }
+    }
+    list[len] = '\0';
+    (void)json_object_object_add(args, "kinds", json_object_new_string(list));
+    (void)json_object_object_add(args, "set", json_object_get(out_get(al, "parameters")));
+    (void)json_object_object_add(args, "replace", json_object_new_boolean(replace));
+    say(diff_change(d, replace ? '~' : '+', "alert", name, "alert add", args), "%s for %s",
+        out_is_null(al, "mail") ? out_text(al, "program") : out_text(al, "mail"), list);
+}
+
+/* In one step as well: nothing is missed, and what it has still to tell stays. */
+static void diff_alerts(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    JSON_EACH(wanted, it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+        struct json_object *w = json_object_iter_peek_value(&it), *n = out_get(now, name);
+
+        if (n == NULL || !json_object_equal(n, w)) {
+            alert_add(d, name, w, n != NULL);
+        }
+    }
+    JSON_EACH(now, it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+
+        if (out_get(wanted, name) == NULL) {
+            (void)diff_change(d, '-', "alert", name, "alert remove", client_args("alert", name, NULL));
+        }
+    }
+}
+
+/* ---- VMs ---- */
+
+static bool is_off(struct json_object *states, const char *name)
+{
+    const char *state = out_text(states, name);
+
+    return strcmp(state, "stopped") == 0 || strcmp(state, "failed") == 0;
+}
+
+static void vm_remove(struct changes *d, const char *name, struct json_object *states, const char *what)
+{
+    struct change *c = diff_change(d, '-', "VM", name, "vm remove", client_args("vm", name, NULL));
+
+    if (!is_off(states, name)) {
+        (void)snprintf(c->refusal, sizeof c->refusal,
+                       "it is %s, and can be %s only when it is off: clusterctl vm stop %s",
+                       out_text(states, name), what, name);
+    }
+}
+
+static void vm_add(struct changes *d, const char *name, struct json_object *vm)
+{
+    struct json_object *args = client_args("xml", json_object_get_string(out_get(vm, "xml")), NULL);
+    struct json_object *set = json_object_new_object();
+    struct change *c;
+
+    JSON_EACH(out_get(vm, "settings"), it)
+    {
+        if (strcmp(json_object_iter_peek_name(&it), "start_after") != 0) { /* diff_order() */
+            (void)json_object_object_add(set, json_object_iter_peek_name(&it),
+                                         json_object_get(json_object_iter_peek_value(&it)));
+        }
+    }
+    (void)json_object_object_add(args, "set", set);
+    c = diff_change(d, '+', "VM", name, "vm add", args);
+    c->adapted = json_object_get(out_get(vm, "adapted"));
+    say(c, "wanted %s", out_text(vm, "wanted"));
+    if (out_get(vm, "unfit") != NULL) {
+        (void)snprintf(c->refusal, sizeof c->refusal, "%s", out_text(vm, "unfit"));
+    }
+}
+
+/* What makes a VM as it is wanted. A saved state cannot be made of a VM that is off. */
+static void diff_wanted(struct changes *d, const char *name, const char *now, const char *wanted)
+{
+    struct json_object *args = client_args("vm", name, NULL);
+
+    if (strcmp(now, wanted) == 0 || (strcmp(wanted, "saved") == 0 && strcmp(now, "running") != 0)) {
+        json_object_put(args);
+    } else if (strcmp(wanted, "running") == 0) {
+        say(diff_change(d, '>', "VM", name, "vm start", args), "start");
+    } else if (strcmp(wanted, "saved") == 0) {
+        (void)json_object_object_add(args, "save", json_object_new_boolean(true));
+        say(diff_change(d, '>', "VM", name, "vm stop", args), "save");
+    } else if (strcmp(now, "running") == 0) {
+        say(diff_change(d, '>', "VM", name, "vm stop", args), "stop");
+    } else {
+        struct change *c = diff_change(d, '>', "VM", name, NULL, args);
+
+        say(c, "%s -> %s", now, wanted);
+        (void)snprintf(c->refusal, sizeof c->refusal,
+                       "it has a saved state: start it, or discard that with clusterctl vm stop --force %s",
+                       name);
+    }
+}
+
+/* The cluster has a domain as the file does, or as `vm add` would make it of that. */
+static bool same_domain(struct json_object *now, struct json_object *wanted)
+{
+    const char *xml = json_object_get_string(out_get(now, "xml"));
+
+    return now != NULL && (config_same_domain(xml, json_object_get_string(out_get(wanted, "xml"))) ||
+                           (out_get(wanted, "fitted") != NULL &&
+                            config_same_domain(xml, json_object_get_string(out_get(wanted, "fitted")))));
+}
+
+/* Before any is added: a VM that only gets another name has the disks of one that is there. */
+static void diff_vms_removed(struct changes *d, struct json_object *now, struct json_object *wanted,
+                             struct json_object *states)
+{
+    JSON_EACH(now, it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+        struct json_object *n = json_object_iter_peek_value(&it), *w = out_get(wanted, name);
+
+        if (w == NULL) {
+            vm_remove(d, name, states, "removed");
+        } else if (!same_domain(n, w)) {
+            vm_remove(d, name, states, "given another domain XML");
+            say(&d->v[d->n - 1], "its domain XML differs: it is removed and added anew");
+            d->v[d->n - 1].anew = true;
+        }
+    }
+}
+
+static void diff_vms(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    JSON_EACH(wanted, it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+        struct json_object *w = json_object_iter_peek_value(&it), *n = out_get(now, name);
+
+        if (same_domain(n, w)) {
+            diff_pairs(d, name, out_get(n, "settings"), out_get(w, "settings"));
+        } else {
+            vm_add(d, name, w);
+        }
+    }
+}
+
+/* Of those that it starts after now, a VM that is removed, and maybe added anew, leaves the list by itself.
+ */
+static bool order_stays(const char *list, struct json_object *now, struct json_object *wanted)
+{
+    char name[NAME_SIZE];
+
+    while (list_next(&list, name)) {
+        if (!same_domain(out_get(now, name), out_get(wanted, name))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The wanted VMs in the order in which they start. */
+static struct json_object *in_order(struct json_object *wanted)
+{
+    struct json_object *names = json_object_new_array(), *after = json_object_new_object();
+
+    JSON_EACH(wanted, it)
+    {
+        (void)json_object_array_add(names, json_object_new_string(json_object_iter_peek_name(&it)));
+        config_put_text(after, json_object_iter_peek_name(&it),
+                        order_after(json_object_iter_peek_value(&it)));
+    }
+    return order_names(names, after);
+}
+
+/* After the VMs are there, and before they start. In their order: what each follows has its own place by
+ * then, so the old order makes no circle with the new one. */
+static void diff_order(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    struct json_object *names = in_order(wanted);
+
+    for (size_t i = 0; i < out_length(names); i++) {
+        const char *name = json_object_get_string(json_object_array_get_idx(names, i));
+        struct json_object *w = out_get(wanted, name), *n = out_get(now, name);
+        const char *to = order_after(w), *from = same_domain(n, w) ? order_after(n) : "";
+
+        from = order_stays(from, now, wanted) ? from : "";
+        if (strcmp(from, to) != 0) {
+            struct change *c = diff_change(d, '~', "VM", name, "vm set",
+                                           with_pair(client_args("vm", name, NULL), "start_after", to));
+
+            say(c, "start_after: %s -> %s", from[0] ? from : "none", to[0] ? to : "none");
+        }
+    }
+    json_object_put(names);
+}
+
+static void diff_vms_wanted(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    struct json_object *names = in_order(wanted);
+
+    for (size_t i = 0; i < out_length(names); i++) {
+        const char *name = json_object_get_string(json_object_array_get_idx(names, i));
+        struct json_object *w = out_get(wanted, name), *n = out_get(now, name);
+
+        diff_wanted(d, name, same_domain(n, w) ? out_text(n, "wanted") : "stopped", out_text(w, "wanted"));
+    }
+    json_object_put(names);
+}
+
+/* ---- rules ---- */
+
+/* A rule that is in both, but leaves with a VM that is removed and added anew. */
+static bool rule_leaves(struct json_object *rule, struct json_object *now, struct json_object *wanted)
+{
+    struct json_object *vms = out_get(rule, "vms");
+
+    for (size_t i = 0; i < out_length(vms); i++) {
+        const char *name = json_object_get_string(json_object_array_get_idx(vms, i));
+        struct json_object *n = out_get(out_get(now, "vms"), name),
+                           *w = out_get(out_get(wanted, "vms"), name);
+
+        if (n == NULL || w == NULL || !same_domain(n, w)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Before the VMs, with which rules leave by themselves. */
+static void diff_rules_removed(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    JSON_EACH(out_get(now, "rules"), it)
+    {
+        const char *text = json_object_iter_peek_name(&it);
+        struct json_object *r = json_object_iter_peek_value(&it);
+        bool stays = out_get(out_get(wanted, "rules"), text) != NULL;
+
+        if (!stays || rule_leaves(r, now, wanted)) {
+            struct change *c = diff_change(d, '-', "rule", out_text(r, "id"), "rule remove",
+                                           client_args("rule", out_text(r, "id"), NULL));
+
+            say(c, "%s", text);
+            c->anew = stays;
+        }
+    }
+}
+
+/* After the VMs are there, and before they start. */
+static void diff_rules_added(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    static const char *const lists[] = {"vms", "possible", "preferred"};
+
+    JSON_EACH(out_get(wanted, "rules"), it)
+    {
+        const char *text = json_object_iter_peek_name(&it);
+        struct json_object *r = json_object_iter_peek_value(&it), *args;
+
+        if (out_get(out_get(now, "rules"), text) != NULL && !rule_leaves(r, now, wanted)) {
+            continue;
+        }
+        args = client_args("kind", out_text(r, "kind"), NULL);
+        for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+            if (out_length(out_get(r, lists[i])) > 0) {
+                (void)json_object_object_add(args, lists[i], json_object_get(out_get(r, lists[i])));
+            }
+        }
+        say(diff_change(d, '+', "rule", out_text(r, "kind"), "rule add", args), "%s",
+            text + strlen(out_text(r, "kind")) + 1);
+    }
+}
+
+/* Last: the VMs have left the volumes by then. */
+static void diff_removals(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    JSON_EACH(out_get(now, "fences"), it)
+    {
+        if (out_get(out_get(wanted, "fences"), json_object_iter_peek_name(&it)) == NULL) {
+            fence_remove(d, json_object_iter_peek_name(&it));
+        }
+    }
+    JSON_EACH(out_get(now, "volumes"), it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+
+        if (out_get(out_get(wanted, "volumes"), name) == NULL) {
+            (void)diff_change(d, '-', "volume", name, "volume remove", client_args("volume", name, NULL));
+        }
+    }
+}
+
+static bool vm_leaves(const char *name, struct json_object *now, struct json_object *wanted)
+{
+    struct json_object *w = out_get(out_get(wanted, "vms"), name);
+
+    return w == NULL || !same_domain(out_get(out_get(now, "vms"), name), w);
+}
+
+void diff_make(struct changes *d, struct json_object *now, struct json_object *wanted,
+               struct json_object *states)
+{
+    memset(d, 0, sizeof *d);
+    diff_pairs(d, NULL, out_get(now, "options"), out_get(wanted, "options"));
+    diff_volumes(d, out_get(now, "volumes"), out_get(wanted, "volumes"));
+    diff_witness(d, now, wanted);
+    diff_networks(d, now, wanted);
+    diff_sites(d, now, wanted);
+    diff_fences(d, out_get(now, "fences"), out_get(wanted, "fences"));
+    diff_alerts(d, out_get(now, "alerts"), out_get(wanted, "alerts"));
+    diff_rules_removed(d, now, wanted);
+    diff_replicas_removed(d, now, wanted, vm_leaves);
+    diff_vms_removed(d, out_get(now, "vms"), out_get(wanted, "vms"), states);
+    diff_vms(d, out_get(now, "vms"), out_get(wanted, "vms"));
+    diff_order(d, out_get(now, "vms"), out_get(wanted, "vms"));
+    diff_rules_added(d, now, wanted);
+    diff_replicas(d, now, wanted, vm_leaves);
+    diff_vms_wanted(d, out_get(now, "vms"), out_get(wanted, "vms"));
+    diff_sites_removed(d, now, wanted);
+    diff_removals(d, now, wanted);
+}

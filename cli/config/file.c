@@ -1,0 +1,634 @@
+#include "config/model.h"
+#include "config/network.h"
+#include "config/site.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <libxml/relaxng.h>
+#include <libxml/tree.h>
+
+#include "domain/admit.h"
+#include "domain/xml_read.h"
+#include "common/json.h"
+#include "common/ocf_agents.h"
+#include "configuration_rng.h"
+#include "core/alert.h"
+#include "core/fence/fence.h"
+#include "core/options.h"
+#include "order.h"
+#include "output/output.h"
+#include "read_file.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+struct loader {
+    struct cli *c;
+    const char *path;
+    struct json_object *model, *uuids, *disks; /* of whom a UUID is, and an image that is written to */
+    struct err err;                            /* set: it failed */
+    struct json_object *causes;                /* all of a domain's, as json_errors() lists them, or NULL */
+};
+
+static xmlNode *next_element(xmlNode *n)
+{
+    while (n != NULL && n->type != XML_ELEMENT_NODE) {
+        n = n->next;
+    }
+    return n;
+}
+
+static bool is_element(const xmlNode *n, const char *name)
+{
+    return xmlStrEqual(n->name, X(name));
+}
+
+/* An attribute (owned by the caller, xmlFree); the schema has it that it is there. */
+static char *attribute(const xmlNode *n, const char *name)
+{
+    return (char *)xmlGetNoNsProp(n, X(name));
+}
+
+static void fail_at(struct loader *l, const xmlNode *n, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+static void fail_at(struct loader *l, const xmlNode *n, const char *fmt, ...)
+{
+    char msg[400];
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(msg, sizeof msg, fmt, ap);
+    va_end(ap);
+    (void)err_set(&l->err, RC_BAD_INPUT, "line %ld: %s", xmlGetLineNo(n), msg);
+}
+
+/* A new member of one part of the model, under the element's name. NULL: it is there already. */
+static struct json_object *new_object(struct loader *l, const xmlNode *n, const char *part)
+{
+    struct json_object *objects = out_get(l->model, part), *o = NULL;
+    char *name = attribute(n, "name");
+
+    if (out_get(objects, name) != NULL) {
+        fail_at(l, n, "there are two of the name '%s' in <%s>", name, part);
+    } else {
+        o = json_object_new_object();
+        config_put(objects, name, o);
+    }
+    xmlFree(name);
+    return o;
+}
+
+/* A pair that options.h knows, written as the cluster has it ("03" is 3); what is at its default is left out.
+ */
+static void load_option(struct loader *l, const xmlNode *n, struct json_object *pairs, bool of_vm)
+{
+    char *key = attribute(n, "name"), *value = attribute(n, "value");
+    struct options options;
+    struct vm_settings settings;
+    const void *base = of_vm ? (const void *)&settings : &options;
+    struct err err = ERR_INIT;
+    char dflt[OPTION_TEXT_SIZE] = "", text[OPTION_TEXT_SIZE] = "";
+    unsigned rows, i = 0;
+    const struct option_row *row = of_vm ? vm_setting_rows(&rows) : option_rows(&rows);
+
+    options_init(&options);
+    vm_settings_init(&settings);
+    while (i < rows && strcmp(row[i].key, key) != 0) {
+        i++;
+    }
+    if (i < rows) {
+        option_text(&row[i], base, dflt, sizeof dflt);
+    }
+    if ((of_vm ? vm_settings_set(&settings, FEATURE_LEVEL, key, value, &err)
+               : options_set(&options, FEATURE_LEVEL, key, value, &err)) != 0) {
+        fail_at(l, n, "%s", err.msg);
+        err_hint(&l->err, "%s", err.hint);
+    } else if (out_get(pairs, key) != NULL) {
+        fail_at(l, n, "'%s' is given twice", key);
+    } else {
+        option_text(&row[i], base, text, sizeof text);
+        if (strcmp(text, dflt) != 0) {
+            config_put_text(pairs, key, text);
+        }
+    }
+    xmlFree(key);
+    xmlFree(value);
+}
+
+static void copy_attribute(struct json_object *o, const xmlNode *n, const char *name, const char *otherwise)
+{
+    char *value = attribute(n, name);
+
+    config_put_text(o, name, value ? value : otherwise);
+    xmlFree(value);
+}
+
+/* The names and parameters of a volume's agents, as `volume list` has them. */
+static struct json_object *load_agents(xmlNode *volume)
+{
+    struct json_object *words = json_object_new_array();
+
+    for (xmlNode *n = next_element(volume->children); n != NULL; n = next_element(n->next)) {
+        char *agent = attribute(n, "name");
+
+        (void)json_object_array_add(words, json_object_new_string(agent != NULL ? agent : ""));
+        xmlFree(agent);
+        for (xmlNode *p = next_element(n->children); p != NULL; p = next_element(p->next)) {
+            char *name = attribute(p, "name"), *value = attribute(p, "value"), pair[OCF_AGENTS_SIZE];
+
+            (void)snprintf(pair, sizeof pair, "%s=%s", name != NULL ? name : "", value != NULL ? value : "");
+            (void)json_object_array_add(words, json_object_new_string(pair));
+            xmlFree(name);
+            xmlFree(value);
+        }
+    }
+    return words;
+}
+
+static void load_volume(struct loader *l, xmlNode *n)
+{
+    struct json_object *o = new_object(l, n, "volumes");
+
+    if (o != NULL) {
+        copy_attribute(o, n, "type", "directory");
+        copy_attribute(o, n, "source", "");
+        if (xmlHasProp(n, X("secret")) != NULL) {
+            copy_attribute(o, n, "secret", "");
+        }
+        if (xmlHasProp(n, X("limit")) != NULL) {
+            copy_attribute(o, n, "limit", "0");
+        }
+        if (next_element(n->children) != NULL) {
+            config_put(o, "agents", load_agents(n));
+        }
+    }
+}
+
+/* As `fence add` would take it: refused only there, it would leave nodes without the device that they had. */
+static void check_fence(struct loader *l, const xmlNode *n, const char *agent, struct json_object *nodes,
+                        struct json_object *parameters)
+{
+    const char **node = calloc(out_length(nodes) + 1, sizeof *node);
+    struct err err = ERR_INIT;
+    struct event e; /* for its pairs */
+
+    if (node == NULL) {
+        abort();
+    }
+    for (size_t i = 0; i < out_length(nodes); i++) {
+        node[i] = json_object_get_string(json_object_array_get_idx(nodes, i));
+    }
+    event_init(&e, EV_CMD_FENCE_ADD);
+    JSON_EACH(parameters, it)
+    {
+        (void)event_put(&e, json_object_iter_peek_name(&it),
+                        json_object_get_string(json_object_iter_peek_value(&it)));
+    }
+    if (fence_check(agent, node, (unsigned)out_length(nodes), e.kv, e.kvs, &err) != 0) {
+        fail_at(l, n, "%s", err.msg);
+        err_hint(&l->err, "%s", err.hint);
+    }
+    event_fini(&e);
+    free(node);
+}
+
+static void load_fence(struct loader *l, xmlNode *fence)
+{
+    struct json_object *o = new_object(l, fence, "fences"), *nodes, *parameters;
+    char level[24];
+
+    if (o == NULL) {
+        return;
+    }
+    nodes = json_object_new_array();
+    parameters = json_object_new_object();
+    copy_attribute(o, fence, "agent", "");
+    copy_attribute(o, fence, "level", "1");
+    (void)snprintf(level, sizeof level, "%ld", strtol(out_text(o, "level"), NULL, 10)); /* "01" is 1 */
+    config_put_text(o, "level", level);
+    config_put(o, "nodes", nodes);
+    config_put(o, "parameters", parameters);
+    for (xmlNode *n = next_element(fence->children); n != NULL; n = next_element(n->next)) {
+        char *name = attribute(n, "name"), *value = attribute(n, "value");
+
+        if (is_element(n, "node")) {
+            (void)json_object_array_add(nodes, json_object_new_string(name));
+        } else {
+            config_put_text(parameters, name, value);
+        }
+        xmlFree(name);
+        xmlFree(value);
+    }
+    config_sort(nodes);
+    check_fence(l, fence, out_text(o, "agent"), nodes, parameters);
+}
+
+/* The text of one element, as a document of its own (owned by the caller). */
+static char *element_text(xmlNode *n)
+{
+    xmlDoc *doc = xmlNewDoc(X("1.0"));
+    xmlChar *mem = NULL;
+    int size = 0;
+    char *text = NULL;
+
+    if (doc == NULL) {
+        abort();
+    }
+    (void)xmlDocSetRootElement(doc, xmlDocCopyNode(n, doc, 1));
+    xmlDocDumpMemoryEnc(doc, &mem, &size, "UTF-8");
+    if (mem != NULL) {
+        text = strdup((const char *)mem);
+    }
+    xmlFree(mem);
+    xmlFreeDoc(doc);
+    return text;
+}
+
+/* S8: `vm add` would refuse it, when `config apply` has taken others out to add them anew. */
+static int check_disks(struct loader *l, const struct domain_vm *d, struct err *err)
+{
+    int rc = 0;
+
+    for (unsigned i = 0; i < d->disks; i++) {
+        const char *path = d->disk[i].path;
+
+        if (d->disk[i].writable && rc == 0 && out_get(l->disks, path) != NULL) {
+            rc = err_set(err, RC_BAD_INPUT, "disk '%s' is one of VM '%s'", path, out_text(l->disks, path));
+            err_hint(err, "two VMs must not write to one image: give it a copy of its own");
+        } else if (d->disk[i].writable) {
+            config_put_text(l->disks, path, d->name);
+        }
+    }
+    return rc;
+}
+
+/* What `vm add` would look at in the cluster; the rest is of the file. */
+static void check_place(struct loader *l, const struct admission *in, const struct domain_vm *d,
+                        const char *name, struct errs *all)
+{
+    (void)domain_check_volumes(d, in, all);
+    if (d->name[0] != '\0' && strcmp(d->name, name) != 0) {
+        (void)errs_keep(all, err_set(errs_next(all), RC_BAD_INPUT, "the domain's own name is '%s'", d->name));
+    }
+    if (d->uuid[0] != '\0' && out_get(l->uuids, d->uuid) != NULL) {
+        (void)errs_keep(all, err_set(errs_next(all), RC_BAD_INPUT, "its UUID is that of VM '%s'",
+                                     out_text(l->uuids, d->uuid)));
+    }
+    config_put_text(l->uuids, d->uuid, name);
+    (void)errs_keep(all, check_disks(l, d, errs_next(all)));
+}
+
+/* What `vm add` would make of the domain. */
+static void keep_fitted(const struct domain_vm *d, struct json_object *vm)
+{
+    struct errs unfit = {.n = 0};
+
+    if (domain_check_devices(&d->domain, &unfit) != 0) {
+        config_put_text(vm, "unfit", unfit.v[0].msg);
+    }
+    if (d->adapted.len > 0) {
+        config_put_text(vm, "fitted", d->domain.xml);
+        config_put(vm, "adapted", json_lines(&d->adapted));
+    }
+}
+
+static void fail_domain(struct loader *l, const xmlNode *n, const char *name, struct errs *all)
+{
+    for (unsigned i = 0; i < all->n; i++) {
+        struct err *e = &all->v[i];
+
+        fail_at(l, n, "VM '%s': %s", name, e->msg);
+        err_hint(&l->err, "%s", e->hint);
+        *e = l->err;
+    }
+    l->causes = json_errors(all);
+    l->err = all->v[0];
+}
+
+/* The domain as `vm add` would take it; its text is kept as the file has it (without a uuid, if it has none).
+ */
+static void check_domain(struct loader *l, const xmlNode *n, const char *name, const char *text,
+                         struct json_object *vm)
+{
+    const char *cache = out_text(out_get(vm, "settings"), "host_cache");
+    struct json_object *volumes = out_get(l->model, "volumes");
+    struct domain_volume *volume = calloc((size_t)json_object_object_length(volumes) + 1, sizeof *volume);
+    struct domain_vm *d = calloc(1, sizeof *d);
+    struct admission in = {.volume_dir = VOLUME_DIR,
+                           .volume = volume,
+                           .host_cache = strcmp(cache, "accept") == 0,
+                           .draft = true};
+    struct errs all;
+
+    if (volume == NULL || d == NULL) {
+        abort();
+    }
+    JSON_EACH(volumes, it)
+    {
+        struct json_object *v = json_object_iter_peek_value(&it);
+
+        volume[in.volumes++] = (struct domain_volume){json_object_iter_peek_name(&it),
+                                                      json_object_get_string(out_get(v, "source")),
+                                                      strcmp(out_text(v, "type"), "directory") != 0};
+    }
+    (void)domain_admit(d, text, strlen(text), &in, &all);
+    if (d->domain.tree != NULL) {
+        check_place(l, &in, d, name, &all);
+    }
+    if (all.n == 0) {
+        keep_fitted(d, vm);
+    } else {
+        fail_domain(l, n, name, &all);
+    }
+    domain_vm_fini(d);
+    free(volume);
+    free(d);
+}
+
+static void load_vm(struct loader *l, xmlNode *vm)
+{
+    struct json_object *o = new_object(l, vm, "vms"), *settings = json_object_new_object();
+    char *name = attribute(vm, "name");
+
+    if (o == NULL) {
+        json_object_put(settings);
+        xmlFree(name);
+        return;
+    }
+    copy_attribute(o, vm, "wanted", "stopped");
+    config_put(o, "settings", settings);
+    for (xmlNode *n = next_element(vm->children); n != NULL && l->err.rc == 0; n = next_element(n->next)) {
+        if (is_element(n, "setting")) {
+            load_option(l, n, settings, true);
+        } else {
+            char *text = element_text(n);
+
+            if (text == NULL) {
+                abort();
+            }
+            check_domain(l, n, name, text, o);
+            config_put_text(o, "xml", text);
+            free(text);
+        }
+    }
+    xmlFree(name);
+}
+
+static struct json_object *rule_list(struct json_object *rule, const xmlNode *n)
+{
+    return out_get(rule, is_element(n, "vm") ? "vms" : (const char *)n->name);
+}
+
+static void load_rule(struct loader *l, xmlNode *rule)
+{
+    struct json_object *o = json_object_new_object();
+
+    copy_attribute(o, rule, "kind", "");
+    config_put(o, "vms", json_object_new_array());
+    config_put(o, "possible", json_object_new_array());
+    config_put(o, "preferred", json_object_new_array());
+    for (xmlNode *n = next_element(rule->children); n != NULL; n = next_element(n->next)) {
+        char *name = attribute(n, "name");
+
+        if (is_element(n, "vm") && out_get(out_get(l->model, "vms"), name) == NULL && l->err.rc == 0) {
+            fail_at(l, n, "there is no VM '%s' in <vms>, which stands before <rules>", name);
+        }
+        (void)json_object_array_add(rule_list(o, n), json_object_new_string(name));
+        xmlFree(name);
+    }
+    if (!config_put_rule(out_get(l->model, "rules"), o) && l->err.rc == 0) {
+        fail_at(l, rule, "that rule is there twice");
+    }
+}
+
+static void load_origin(struct loader *l, xmlNode *origin)
+{
+    struct json_object *o = json_object_new_object(), *nodes = json_object_new_array(),
+                       *resources = json_object_new_array();
+
+    copy_attribute(o, origin, "manager", "");
+    for (xmlNode *n = next_element(origin->children); n != NULL; n = next_element(n->next)) {
+        char *name = attribute(n, "name");
+
+        (void)json_object_array_add(is_element(n, "node") ? nodes : resources, json_object_new_string(name));
+        xmlFree(name);
+    }
+    config_put(o, "nodes", nodes);
+    config_put(o, "resources", resources);
+    config_put(l->model, "origin", o);
+}
+
+static void load_alert(struct loader *l, xmlNode *alert)
+{
+    static const char *const members[] = {"mail", "program", "recipient"};
+    struct json_object *o = new_object(l, alert, "alerts"), *kinds, *parameters;
+
+    if (o == NULL) {
+        return;
+    }
+    kinds = json_object_new_array();
+    parameters = json_object_new_object();
+    for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
+        if (xmlHasProp(alert, X(members[i])) != NULL) {
+            copy_attribute(o, alert, members[i], "");
+        }
+    }
+    config_put(o, "kinds", kinds);
+    config_put(o, "parameters", parameters);
+    for (xmlNode *n = next_element(alert->children); n != NULL; n = next_element(n->next)) {
+        char *name = attribute(n, "name"), *value = attribute(n, "value");
+        uint32_t class = 0;
+
+        if (is_element(n, "parameter")) {
+            config_put_text(parameters, name, value);
+        } else if (alert_kind(name, &class) == 0 && class == 0) {
+            fail_at(l, n, "'%s' is no kind of event", name);
+            err_hint(&l->err, "%s", ALERT_KINDS_HINT);
+        } else {
+            (void)json_object_array_add(kinds, json_object_new_string(name));
+        }
+        xmlFree(name);
+        xmlFree(value);
+    }
+    if (json_object_array_length(kinds) == 0) {
+        (void)json_object_array_add(kinds, json_object_new_string("problem"));
+    }
+    config_sort(kinds);
+}
+
+/* A site, or the replica of a VM at one. */
+static void load_site(struct loader *l, xmlNode *n)
+{
+    bool replica = is_element(n, "replica");
+    struct json_object *o = new_object(l, n, replica ? "replicas" : "sites");
+    char *name = attribute(n, "name");
+
+    if (o != NULL) {
+        config_read_site(o, n);
+    }
+    if (o != NULL && replica && out_get(out_get(l->model, "vms"), name) == NULL) {
+        fail_at(l, n, "there is no VM '%s' to replicate", name);
+    } else if (o != NULL && replica && out_get(out_get(l->model, "sites"), out_text(o, "site")) == NULL) {
+        fail_at(l, n, "there is no site '%s'", out_text(o, "site"));
+    } else if (o != NULL && !out_is_null(o, "volume") &&
+               out_get(out_get(l->model, "volumes"), out_text(o, "volume")) == NULL) {
+        fail_at(l, n, "there is no volume '%s' for replicas", out_text(o, "volume"));
+    }
+    xmlFree(name);
+}
+
+static void load_network(struct loader *l, xmlNode *n)
+{
+    struct json_object *o = new_object(l, n, "networks");
+
+    if (o != NULL) {
+        config_read_network(o, n);
+    }
+}
+
+static void check_order(struct loader *l, const xmlNode *vms)
+{
+    char why[256];
+
+    if (l->err.rc == 0 && order_is_wrong(out_get(l->model, "vms"), why, sizeof why)) {
+        fail_at(l, vms, "start_after: %s", why);
+    }
+}
+
+static void load_witness(struct loader *l, xmlNode *witness)
+{
+    char *volume = attribute(witness, "volume"), *device = attribute(witness, "device");
+
+    if (volume != NULL && out_get(out_get(l->model, "volumes"), volume) == NULL) {
+        fail_at(l, witness, "the witness is on volume '%s', which the document lacks", volume);
+    }
+    config_put_text(l->model, "witness", volume != NULL ? volume : device);
+    xmlFree(volume);
+    xmlFree(device);
+}
+
+static void load(struct loader *l, xmlNode *root)
+{
+    for (xmlNode *part = next_element(root->children); part != NULL; part = next_element(part->next)) {
+        if (is_element(part, "origin")) {
+            load_origin(l, part);
+            continue;
+        }
+        if (is_element(part, "witness")) {
+            load_witness(l, part);
+            continue;
+        }
+        for (xmlNode *n = next_element(part->children); n != NULL && l->err.rc == 0;
+             n = next_element(n->next)) {
+            if (is_element(n, "option")) {
+                load_option(l, n, out_get(l->model, "options"), false);
+            } else if (is_element(n, "volume")) {
+                load_volume(l, n);
+            } else if (is_element(n, "fence")) {
+                load_fence(l, n);
+            } else if (is_element(n, "rule")) {
+                load_rule(l, n);
+            } else if (is_element(n, "alert")) {
+                load_alert(l, n);
+            } else if (is_element(n, "network")) {
+                load_network(l, n);
+            } else if (is_element(n, "site") || is_element(n, "replica")) {
+                load_site(l, n);
+            } else {
+                load_vm(l, n);
+            }
+        }
+        if (is_element(part, "vms")) {
+            check_order(l, part);
+        }
+    }
+}
+
+/* libxml2 goes on after the first error; the first is the one that tells most. */
+static void first_error(void *ctx, const xmlError *e)
+{
+    struct err *err = ctx;
+    char msg[300];
+
+    if (err->rc != 0 || e->message == NULL) {
+        return;
+    }
+    (void)snprintf(msg, sizeof msg, "%s", e->message);
+    msg[strcspn(msg, "\n")] = '\0';
+    (void)err_set(err, RC_BAD_INPUT, "line %ld: %s", e->node ? xmlGetLineNo(e->node) : (long)e->line, msg);
+    err_hint(err, "configuration.rng describes the document; `clusterctl config export` prints a right one");
+}
+
+static void on_error(void *ctx, xmlErrorPtr e)
+{
+    first_error(ctx, e);
+}
+
+/* The schema, compiled at its first use and kept; NULL: it cannot be. */
+static xmlRelaxNG *schema(void)
+{
+    static xmlRelaxNG *compiled;
+    xmlRelaxNGParserCtxt *parser;
+
+    if (compiled == NULL) {
+        parser = xmlRelaxNGNewMemParserCtxt((const char *)configuration_rng, sizeof configuration_rng);
+        compiled = parser ? xmlRelaxNGParse(parser) : NULL;
+        xmlRelaxNGFreeParserCtxt(parser);
+    }
+    return compiled;
+}
+
+static void check_schema(xmlDoc *doc, struct err *err)
+{
+    xmlRelaxNG *rules = schema();
+    xmlRelaxNGValidCtxt *valid = rules ? xmlRelaxNGNewValidCtxt(rules) : NULL;
+    int rc;
+
+    if (valid == NULL) {
+        (void)err_set(err, RC_FAILED, "the schema cannot be loaded");
+    } else {
+        xmlRelaxNGSetValidStructuredErrors(valid, on_error, err);
+        rc = xmlRelaxNGValidateDoc(valid, doc);
+        if (rc != 0 && err->rc == 0) {
+            (void)err_set(err, RC_BAD_INPUT, "it does not match configuration.rng");
+        }
+    }
+    xmlRelaxNGFreeValidCtxt(valid);
+}
+
+struct json_object *config_from_file(struct cli *c, const char *path)
+{
+    struct loader l = {.c = c, .path = path};
+    size_t len;
+    char *text = read_xml(c, path, CONFIG_FILE_MAX, "a configuration", &len);
+    char what[512];
+    xmlDoc *doc;
+
+    if (text == NULL) {
+        return NULL;
+    }
+    doc = xml_read(text, len, "configuration", &l.err);
+    free(text);
+    if (doc != NULL) {
+        check_schema(doc, &l.err);
+    }
+    l.model = config_new();
+    l.uuids = json_object_new_object();
+    l.disks = json_object_new_object();
+    if (l.err.rc == 0) {
+        load(&l, xmlDocGetRootElement(doc));
+    }
+    xmlFreeDoc(doc);
+    json_object_put(l.uuids);
+    json_object_put(l.disks);
+    if (l.err.rc != 0) {
+        (void)snprintf(what, sizeof what, "'%.400s' is no configuration", path);
+        (void)cli_fail_all(c, &l.err, l.causes, what);
+        json_object_put(l.causes);
+        json_object_put(l.model);
+        return NULL;
+    }
+    return l.model;
+}

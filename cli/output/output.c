@@ -1,0 +1,220 @@
+/* output.c - errors, questions, and documents in the form that was asked for. */
+#include "output/output.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/json.h"
+
+struct json_object *output_error(const struct err *err, const char *msg)
+{
+    struct json_object *e = json_object_new_object();
+
+    (void)json_object_object_add(e, "code", json_object_new_string(rc_key(err->rc)));
+    (void)json_object_object_add(e, "message", json_object_new_string(msg));
+    (void)json_object_object_add(e, "hint", err->hint[0] ? json_object_new_string(err->hint) : NULL);
+    return e;
+}
+
+static struct json_object *error_document(const struct err *err, const char *msg)
+{
+    struct json_object *document = json_object_new_object();
+
+    (void)json_object_object_add(document, "error", output_error(err, msg));
+    return document;
+}
+
+static int fail(struct cli *c, const struct err *err, const char *msg)
+{
+    if (c->json || c->xml) {
+        struct json_object *document = error_document(err, msg);
+
+        (void)output_document(c, document, NULL);
+        json_object_put(document);
+        return err->rc;
+    }
+    (void)fflush(stdout);
+    (void)fprintf(stderr, "clusterctl: %s\n", out_clean(msg));
+    if (err->hint[0] != '\0') {
+        (void)fprintf(stderr, "hint: %s\n", out_clean(err->hint));
+    }
+    return err->rc;
+}
+
+/* "cannot remove VM 'web1': VM 'web1' is running" reads better as "…: it is running". */
+void cli_reason(char *msg, size_t size, const char *reason)
+{
+    size_t len = strlen(msg), subject = strcspn(reason, "'");
+
+    if (reason[subject] == '\'') {
+        subject += 1 + strcspn(reason + subject + 1, "'") + 1;
+    }
+    if (len > subject && subject < strlen(reason) && memcmp(msg + len - subject, reason, subject) == 0) {
+        (void)snprintf(msg + len, size - len, ": it%s", reason + subject);
+    } else {
+        (void)snprintf(msg + len, size - len, "%s%s", len ? ": " : "", reason);
+    }
+}
+
+int cli_fail(struct cli *c, const struct err *err, const char *what, ...)
+{
+    char msg[1024] = "";
+    va_list ap;
+
+    if (what != NULL) {
+        va_start(ap, what);
+        (void)vsnprintf(msg, sizeof msg, what, ap);
+        va_end(ap);
+    }
+    cli_reason(msg, sizeof msg, err->msg);
+    return fail(c, err, msg);
+}
+
+/* "WHAT: WHY", of any length. */
+static struct json_object *join(const char *what, const char *why)
+{
+    struct json_object *joined;
+    char *text;
+
+    if (asprintf(&text, "%s: %s", what, why) < 0) {
+        abort();
+    }
+    joined = json_object_new_string(text);
+    free(text);
+    return joined;
+}
+
+/* For people each cause has lines of its own, for programs a member. */
+int cli_fail_all(struct cli *c, const struct err *err, struct json_object *causes, const char *what)
+{
+    struct json_object *text, *document, *error;
+    struct err none = {.rc = err->rc};
+    char msg[1024];
+
+    if (out_length(causes) < 2) {
+        return cli_fail(c, err, "%s", what);
+    }
+    if (!c->json && !c->xml) {
+        (void)snprintf(msg, sizeof msg, "%s, for %zu reasons:", what, out_length(causes));
+        (void)fail(c, &none, msg);
+        for (size_t i = 0; i < out_length(causes); i++) {
+            struct json_object *e = json_object_array_get_idx(causes, i);
+
+            (void)fprintf(stderr, "- %s\n", out_text(e, "message"));
+            if (!out_is_null(e, "hint")) {
+                (void)fprintf(stderr, "  hint: %s\n", out_text(e, "hint"));
+            }
+        }
+        return err->rc;
+    }
+    document = error_document(&none, "");
+    error = out_get(document, "error");
+    text = json_errors_text(causes);
+    (void)json_object_object_add(error, "message", join(what, json_object_get_string(text)));
+    (void)json_object_object_add(error, "causes", json_object_get(causes));
+    (void)output_document(c, document, NULL);
+    json_object_put(text);
+    json_object_put(document);
+    return err->rc;
+}
+
+int cli_fail_errs(struct cli *c, const struct errs *all, const char *what, ...)
+{
+    struct json_object *causes = json_errors(all);
+    char text[160];
+    va_list ap;
+    int rc;
+
+    va_start(ap, what);
+    (void)vsnprintf(text, sizeof text, what, ap);
+    va_end(ap);
+    rc = cli_fail_all(c, &all->v[0], causes, text);
+    json_object_put(causes);
+    return rc;
+}
+
+int cli_refuse(struct cli *c, int rc, const char *hint, const char *fmt, ...)
+{
+    struct err err = ERR_INIT;
+    va_list ap;
+
+    err.rc = rc;
+    va_start(ap, fmt);
+    (void)vsnprintf(err.msg, sizeof err.msg, fmt, ap);
+    va_end(ap);
+    err_hint(&err, "%s", hint ? hint : "");
+    return fail(c, &err, err.msg);
+}
+
+void cli_note(const struct cli *c, const char *fmt, ...)
+{
+    va_list ap;
+
+    if (c->json || c->xml) {
+        return;
+    }
+    (void)fflush(stdout);
+    va_start(ap, fmt);
+    (void)vfprintf(stderr, fmt, ap);
+    va_end(ap);
+    (void)fputc('\n', stderr);
+}
+
+/* Programs find what they have to ask by themselves. */
+static int unasked(struct cli *c, const struct err *err, const char *msg, const char *question)
+{
+    struct json_object *document;
+
+    if (!c->json && !c->xml) {
+        return fail(c, err, msg);
+    }
+    document = error_document(err, msg);
+    (void)json_object_object_add(out_get(document, "error"), "question", json_object_new_string(question));
+    (void)output_document(c, document, NULL);
+    json_object_put(document);
+    return err->rc;
+}
+
+/* The question has any length: who confirms has to see all that it names. */
+int cli_confirm(struct cli *c, const char *fmt, ...)
+{
+    struct err err = {.rc = RC_REFUSED, .hint = "--yes does it without asking"};
+    char *question = NULL, *msg = NULL, answer[16] = "";
+    va_list ap;
+    int rc = 0;
+
+    if (c->yes) {
+        return 0;
+    }
+    va_start(ap, fmt);
+    if (vasprintf(&question, fmt, ap) < 0 ||
+        asprintf(&msg, "%s This needs a confirmation, and there is no terminal to ask on", question) < 0) {
+        abort();
+    }
+    va_end(ap);
+    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+        rc = unasked(c, &err, msg, question);
+    } else {
+        (void)fprintf(stderr, "%s Go on? [y/N] ", out_clean(question));
+        if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
+            rc = cli_refuse(c, RC_REFUSED, NULL, "not confirmed, nothing was done");
+        }
+    }
+    free(question);
+    free(msg);
+    return rc;
+}
+bool output_document(const struct cli *c, struct json_object *document, const char *element)
+{
+    if (c->json) {
+        printf("%s\n",
+               json_object_to_json_string_ext(document, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED |
+                                                            JSON_C_TO_STRING_NOSLASHESCAPE));
+    } else if (c->xml) {
+        output_xml(document, element);
+    }
+    return c->json || c->xml;
+}

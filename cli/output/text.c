@@ -1,0 +1,187 @@
+/* text.c - members of documents, as texts for people. */
+#include "output/output.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define RING 32
+
+struct json_object *out_get(struct json_object *o, const char *key)
+{
+    struct json_object *value = NULL;
+
+    (void)json_object_object_get_ex(o, key, &value);
+    return value;
+}
+
+bool out_is_null(struct json_object *o, const char *key)
+{
+    return out_get(o, key) == NULL;
+}
+
+const char *out_text(struct json_object *o, const char *key)
+{
+    struct json_object *value = out_get(o, key);
+
+    return value ? out_clean(json_object_get_string(value)) : "-";
+}
+
+int64_t out_int(struct json_object *o, const char *key)
+{
+    return json_object_get_int64(out_get(o, key));
+}
+
+bool out_bool(struct json_object *o, const char *key)
+{
+    return json_object_get_boolean(out_get(o, key));
+}
+
+size_t out_length(struct json_object *list)
+{
+    return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
+}
+
+bool out_has(struct json_object *list, const char *text)
+{
+    for (size_t i = 0; i < out_length(list); i++) {
+        const char *one = json_object_get_string(json_object_array_get_idx(list, i));
+
+        if (one != NULL && strcmp(one, text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static char *ring(size_t size)
+{
+    static char *slot[RING];
+    static unsigned next;
+    char **s = &slot[next++ % (RING)];
+
+    free(*s);
+    *s = calloc(1, size);
+    if (*s == NULL) {
+        abort();
+    }
+    return *s;
+}
+
+/* Control characters, C1 ones in UTF-8 included, could rewrite what stands on a terminal. */
+static bool is_control(const char *at)
+{
+    unsigned char c = (unsigned char)at[0];
+
+    return (c < 0x20 && c != '\n' && c != '\t') || c == 0x7f || (c == 0xc2 && (unsigned char)at[1] < 0xa0);
+}
+
+const char *out_clean(const char *text)
+{
+    const char *at = text;
+    char *out;
+
+    while (*at != '\0' && !is_control(at)) {
+        at++;
+    }
+    if (*at == '\0') {
+        return text;
+    }
+    out = ring(strlen(text) + 1);
+    memcpy(out, text, strlen(text) + 1);
+    for (char *p = out + (at - text); *p != '\0'; p++) {
+        if (is_control(p)) {
+            bool two = (unsigned char)*p == 0xc2 && p[1] != '\0';
+
+            *p = '?';
+            p += two;
+            *p = '?';
+        }
+    }
+    return out;
+}
+
+const char *out_join(struct json_object *list)
+{
+    size_t n = out_length(list), size = 2;
+    char *out;
+
+    for (size_t i = 0; i < n; i++) {
+        size += strlen(json_object_get_string(json_object_array_get_idx(list, i))) + 2;
+    }
+    out = ring(size);
+    if (n == 0) {
+        return "-";
+    }
+    for (size_t i = 0, at = 0; i < n; i++) {
+        at += (size_t)snprintf(out + at, size - at, "%s%s", i ? ", " : "",
+                               json_object_get_string(json_object_array_get_idx(list, i)));
+    }
+    return out_clean(out);
+}
+
+const char *out_bytes(int64_t bytes)
+{
+    static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB"};
+    double v = (double)bytes;
+    unsigned u = 0;
+    char *out = ring(32);
+
+    while (v >= 1024 && u < 5) {
+        v /= 1024;
+        u++;
+    }
+    (void)snprintf(out, 32, u ? "%.1f %s" : "%.0f %s", v, units[u]);
+    return out;
+}
+
+int64_t out_time_ms(const char *time)
+{
+    struct tm tm = {0};
+    int ms = 0;
+
+    if (sscanf(time, "%4d-%2d-%2dT%2d:%2d:%2d.%3dZ", &tm.tm_year, &tm.tm_mon, &tm.tm_mday, &tm.tm_hour,
+               &tm.tm_min, &tm.tm_sec, &ms) < 6) {
+        return 0;
+    }
+    tm.tm_year -= 1900;
+    tm.tm_mon -= 1;
+    return (int64_t)timegm(&tm) * 1000 + ms;
+}
+
+const char *out_when(const char *text)
+{
+    time_t then = (time_t)(out_time_ms(text) / 1000), now = time(NULL);
+    struct tm a, b;
+    char *out = ring(32);
+
+    if (then == 0 || localtime_r(&then, &a) == NULL || localtime_r(&now, &b) == NULL) {
+        return "-";
+    }
+    (void)strftime(out, 32,
+                   a.tm_yday == b.tm_yday && a.tm_year == b.tm_year ? "%H:%M:%S" : "%Y-%m-%d %H:%M:%S", &a);
+    return out;
+}
+
+const char *out_lasted(const char *from, const char *to)
+{
+    struct timespec now;
+    int64_t ms;
+    char *out = ring(40);
+
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    ms = (to ? out_time_ms(to) : (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000) - out_time_ms(from);
+    if (ms < 0 || out_time_ms(from) == 0) {
+        return "-";
+    }
+    if (ms < 60000) {
+        (void)snprintf(out, 40, "%.1f s", (double)ms / 1000);
+    } else if (ms < 3600000) {
+        (void)snprintf(out, 40, "%" PRId64 " min %" PRId64 " s", ms / 60000, ms / 1000 % 60);
+    } else {
+        (void)snprintf(out, 40, "%" PRId64 " h %" PRId64 " min", ms / 3600000, ms / 60000 % 60);
+    }
+    return out;
+}

@@ -1,0 +1,172 @@
+/* ask.c - what clusterd knows of recoveries: rows of the audit trail, and what waits now. */
+#include "recoveries/recoveries.h"
+
+#include "client.h"
+#include "output/output.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define PAGES_MAX    1000 /* of 500 rows, or of what clusterd has searched at a time */
+#define PAGES_LATELY 8    /* for one line */
+#define SHOWN        10   /* of those before, where no time was asked for */
+#define WAITS_MAX    50   /* VMs whose reason is asked for */
+
+/* The rows that tell of recoveries, newest page first. */
+struct rows {
+    struct json_object *page[PAGES_MAX];
+    unsigned pages;
+    int64_t before; /* where the older ones go on; 0: these are all */
+};
+
+/* What was asked for. */
+struct wish {
+    int64_t since_ms;
+    const char *node, *vm;
+    size_t shown; /* so many are enough, where no time was given */
+    unsigned pages;
+    bool quiet; /* it goes without where that fails */
+};
+
+static int get(struct cli *c, const struct wish *w, const char *command, struct json_object *args,
+               struct json_object **result)
+{
+    struct err err = ERR_INIT;
+    int rc = client_call(c, command, args, result, &err);
+
+    return rc == 0 || w->quiet ? rc : cli_fail(c, &err, "cannot read the events");
+}
+
+static int read_page(struct cli *c, const struct wish *w, struct rows *rows)
+{
+    struct json_object *args = json_object_new_object(), *result = NULL;
+    int rc;
+
+    (void)json_object_object_add(args, "recoveries", json_object_new_boolean(true));
+    if (rows->before != 0) {
+        (void)json_object_object_add(args, "before_index", json_object_new_int64(rows->before));
+    }
+    rc = get(c, w, "events", args, &result);
+    if (rc == 0) {
+        rows->page[rows->pages++] = json_object_get(out_get(result, "events"));
+        rows->before = out_int(result, "more");
+    }
+    json_object_put(result);
+    return rc;
+}
+
+static int64_t oldest_ms(const struct rows *rows)
+{
+    struct json_object *page = rows->page[rows->pages - 1];
+
+    return out_length(page) == 0 ? 0 : out_time_ms(out_text(json_object_array_get_idx(page, 0), "time"));
+}
+
+static struct recoveries *read_rows(const struct rows *rows)
+{
+    struct recoveries *r = recoveries_new(rows->before != 0);
+
+    for (unsigned p = rows->pages; p-- > 0;) {
+        for (size_t i = 0; i < out_length(rows->page[p]); i++) {
+            recoveries_row(r, json_object_array_get_idx(rows->page[p], i));
+        }
+    }
+    return r;
+}
+
+/* "waits: S3: it may still run on node 'node3', which is unclean" */
+static void say_why(struct cli *c, struct recoveries *r, struct json_object *vm)
+{
+    struct json_object *result = NULL;
+    struct err err = ERR_INIT;
+    char why[RECOVERY_TEXT] = "";
+    const char *text;
+
+    if (client_call(c, "explain vm", client_args("vm", out_text(vm, "name"), NULL), &result, &err) == 0) {
+        text = strstr(out_text(result, "text"), "\nwaits: ");
+        if (text != NULL) {
+            (void)snprintf(why, sizeof why, "%.*s", (int)strcspn(text + 8, "\n"), text + 8);
+        }
+    }
+    json_object_put(result);
+    recoveries_waits(r, out_text(vm, "name"), out_text(vm, "owner"), why);
+}
+
+/* What is down now and should not be: only the state has that. */
+static void add_waiting(struct cli *c, const struct wish *w, struct recoveries *r, struct json_object *vms)
+{
+    unsigned n = 0;
+
+    for (size_t i = 0; i < out_length(vms) && n < WAITS_MAX; i++) {
+        struct json_object *vm = json_object_array_get_idx(vms, i);
+        const char *state = out_text(vm, "state");
+
+        if (w->vm != NULL && strcmp(out_text(vm, "name"), w->vm) != 0) {
+            continue;
+        }
+        if (strcmp(out_text(vm, "wanted"), "running") == 0 &&
+            (strcmp(state, "stopped") == 0 || strcmp(state, "failed") == 0 ||
+             strcmp(state, "unknown") == 0)) {
+            say_why(c, r, vm);
+            n++;
+        }
+    }
+}
+
+static bool is_enough(const struct rows *rows, const struct wish *w)
+{
+    return rows->before == 0 || rows->pages >= w->pages ||
+           (w->since_ms != 0 && oldest_ms(rows) < w->since_ms);
+}
+
+static struct json_object *search(struct cli *c, const struct wish *w, int *rc)
+{
+    struct rows rows = {.pages = 0};
+    struct json_object *vms = NULL, *document = NULL;
+    bool enough = false;
+
+    *rc = get(c, w, "vm list", NULL, &vms);
+    while (*rc == 0 && !enough) {
+        struct recoveries *r;
+
+        *rc = read_page(c, w, &rows);
+        enough = *rc != 0 || is_enough(&rows, w);
+        if (*rc != 0 || (!enough && (w->since_ms != 0 || (rows.pages & (rows.pages - 1)) != 0))) {
+            continue; /* reading them all anew for each page would take long */
+        }
+        r = read_rows(&rows);
+        json_object_put(document);
+        document = recoveries_document(r, w->since_ms, w->node, w->vm);
+        enough = enough || out_length(out_get(document, "recoveries")) >= w->shown;
+        if (enough) {
+            add_waiting(c, w, r, out_get(vms, "vms"));
+            json_object_put(document);
+            document = recoveries_document(r, w->since_ms, w->node, w->vm);
+        }
+        recoveries_free(r);
+    }
+    while (rows.pages > 0) {
+        json_object_put(rows.page[--rows.pages]);
+    }
+    json_object_put(vms);
+    if (*rc != 0) {
+        json_object_put(document);
+        document = NULL;
+    }
+    return document;
+}
+
+struct json_object *recoveries_ask(struct cli *c, int64_t since_ms, const char *node, const char *vm, int *rc)
+{
+    return search(c, &(struct wish){since_ms, node, vm, SHOWN, PAGES_MAX, false}, rc);
+}
+
+char *recoveries_last(struct cli *c, const char *node, const char *vm)
+{
+    int rc;
+    struct json_object *document = search(c, &(struct wish){0, node, vm, 1, PAGES_LATELY, true}, &rc);
+    char *line = recoveries_line(document, vm);
+
+    json_object_put(document);
+    return line;
+}

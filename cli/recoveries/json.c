@@ -1,0 +1,220 @@
+/* json.c - recoveries for programs, with what took longest. */
+#include "recoveries/recoveries.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#define WORTH_MS 1000 /* what took less is not worth a remedy */
+
+static const char *how_key(enum recovery_how how)
+{
+    static const char *const keys[] = {
+        [HOW_OPEN] = NULL,           [HOW_FENCED] = "fenced",     [HOW_OFF] = "off",
+        [HOW_OPERATOR] = "operator", [HOW_RETURNED] = "returned", [HOW_ENDED] = "ended"};
+
+    return keys[how];
+}
+
+static const char *state_key(enum recovered_state state)
+{
+    static const char *const keys[] = {[RECOVERED_WAITING] = "waiting",
+                                       [RECOVERED_STARTING] = "starting",
+                                       [RECOVERED_UP] = "up",
+                                       [RECOVERED_FAILED] = "failed"};
+
+    return keys[state];
+}
+
+static void put_text(struct json_object *o, const char *key, const char *text)
+{
+    (void)json_object_object_add(o, key,
+                                 text != NULL && text[0] != '\0' ? json_object_new_string(text) : NULL);
+}
+
+static void put_time(struct json_object *o, const char *key, int64_t ms)
+{
+    time_t s = (time_t)(ms / 1000);
+    char text[40] = "";
+    struct tm tm;
+
+    if (ms != 0 && gmtime_r(&s, &tm) != NULL) {
+        size_t len = strftime(text, 24, "%Y-%m-%dT%H:%M:%S", &tm);
+
+        (void)snprintf(text + len, sizeof text - len, ".%03dZ", (int)(ms % 1000));
+    }
+    put_text(o, key, text);
+}
+
+/* ---- what took longest ---- */
+
+enum part { DETECT, CONFIRM, PLACE, TURN, START, GUEST, PARTS };
+
+/* Who is lost so late was given time to come back, say after a loss of the quorum (restart_grace_ms), or has
+ * a clusterd that hung: corosync had nothing to do with it. */
+#define GIVEN_MS 15000
+
+/* What would shorten that part, where it is plain. */
+static const char *remedy(const struct recovery *v, const struct recovered *last, enum part part)
+{
+    switch (part) {
+    case DETECT:
+        return v->lost_ms - v->heard_ms >= GIVEN_MS
+                   ? NULL
+                   : "a smaller token in corosync.conf, as far as the network bears it: clusterctl validate "
+                     "--timing";
+    case CONFIRM:
+        return v->error[0] != '\0' ? "mend its fence device, and try it: clusterctl fence test"
+               : v->how == HOW_OPERATOR
+                   ? "a fence device switches a lost node off by itself: clusterctl fence add"
+               : v->how == HOW_FENCED && v->confirmed_ms - v->fence_ms > v->fence_ms - v->lost_ms
+                   ? "power_wait=0, where its fence device has that: the agent asks for the power "
+                     "anyway"
+                   : NULL;
+    case TURN:
+        return "more starts at a time on a node: clusterctl option set starts_per_node=N";
+    case START:
+        return last->starts > 1 ? "its first start failed" : NULL;
+    case GUEST:
+        return "systemd-analyze blame in the guest says what its boot waits for";
+    case PLACE:
+    case PARTS:
+        break;
+    }
+    return NULL;
+}
+
+/* When it was of use again, as far as that is known. */
+static int64_t useful_ms(const struct recovered *p)
+{
+    return p->guest_ms != 0 ? p->guest_ms : p->up_ms;
+}
+
+/* On the way of the VM that came up last: all others were waited for no longer. */
+static void put_slowest(struct json_object *o, const struct recovery *v)
+{
+    static const char *const parts[PARTS] = {"detect", "confirm", "place", "turn", "start", "guest"};
+    const struct recovered *last = NULL;
+    struct json_object *slowest = NULL;
+
+    for (unsigned i = 0; i < v->vms; i++) {
+        if (v->of[i].up_ms != 0 && (last == NULL || useful_ms(&v->of[i]) > useful_ms(last))) {
+            last = &v->of[i];
+        }
+    }
+    if (last != NULL && last->started_ms != 0) {
+        int64_t times[PARTS + 1] = {v->heard_ms != 0 ? v->heard_ms : v->lost_ms,
+                                    v->lost_ms,
+                                    v->confirmed_ms,
+                                    last->decided_ms,
+                                    last->started_ms,
+                                    last->up_ms,
+                                    useful_ms(last)};
+        enum part at = CONFIRM;
+
+        for (enum part i = DETECT; i < PARTS; i++) {
+            at = times[i + 1] - times[i] > times[at + 1] - times[at] ? i : at;
+        }
+        slowest = json_object_new_object();
+        put_text(slowest, "part", parts[at]);
+        (void)json_object_object_add(slowest, "ms", json_object_new_int64(times[at + 1] - times[at]));
+        put_text(slowest, "vm", at <= CONFIRM ? NULL : last->vm);
+        put_text(slowest, "hint", times[at + 1] - times[at] < WORTH_MS ? NULL : remedy(v, last, at));
+    }
+    (void)json_object_object_add(o, "slowest", slowest);
+}
+
+/* ---- the document ---- */
+
+static struct json_object *part_json(const struct recovery *v, const struct recovered *p)
+{
+    struct json_object *o = json_object_new_object();
+
+    put_text(o, "vm", p->vm);
+    put_text(o, "from", p->from);
+    put_text(o, "to", p->to);
+    put_time(o, "heard", v->heard_ms);
+    put_time(o, "lost", v->lost_ms);
+    put_time(o, "confirmed", v->confirmed_ms);
+    put_time(o, "decided", p->decided_ms);
+    put_time(o, "started", p->started_ms);
+    put_time(o, "up", p->up_ms);
+    put_time(o, "guest", p->guest_ms);
+    put_text(o, "state", state_key(p->state));
+    put_text(o, "why", p->state == RECOVERED_UP || p->error[0] == '\0' ? p->place : p->error);
+    (void)json_object_object_add(o, "starts", json_object_new_int64(p->starts));
+    put_text(o, "error", p->error);
+    return o;
+}
+
+static int64_t ended_ms(const struct recovery *v)
+{
+    int64_t ms = v->confirmed_ms;
+
+    for (unsigned i = 0; i < v->vms; i++) {
+        if (v->of[i].up_ms == 0 && !v->of[i].closed) {
+            return 0;
+        }
+        ms = v->of[i].up_ms > ms ? v->of[i].up_ms : ms;
+    }
+    return ms;
+}
+
+static struct json_object *recovery_json(const struct recovery *v)
+{
+    struct json_object *o = json_object_new_object(), *vms = json_object_new_array();
+
+    put_text(o, "node", v->node);
+    put_text(o, "vm", v->vm);
+    put_text(o, "why", v->why);
+    put_time(o, "heard", v->heard_ms);
+    put_time(o, "lost", v->lost_ms);
+    (void)json_object_object_add(o, "seen", json_object_new_boolean(!v->unseen));
+    put_time(o, "confirmed", v->confirmed_ms);
+    put_text(o, "how", how_key(v->how));
+    (void)json_object_object_add(o, "fences", json_object_new_int64(v->fences));
+    put_text(o, "error", v->error);
+    put_time(o, "back", v->back_ms);
+    put_time(o, "ended", ended_ms(v));
+    put_slowest(o, v);
+    (void)json_object_object_add(o, "vms", vms);
+    for (unsigned i = 0; i < v->vms; i++) {
+        (void)json_object_array_add(vms, part_json(v, &v->of[i]));
+    }
+    return o;
+}
+
+static bool concerns(const struct recovery *v, const char *node, const char *vm)
+{
+    bool there = vm == NULL, ours = node == NULL || strcmp(v->node, node) == 0;
+
+    for (unsigned i = 0; i < v->vms; i++) {
+        there = there || strcmp(v->of[i].vm, vm) == 0;
+        ours = ours || strcmp(v->of[i].to, node) == 0;
+    }
+    return there && ours;
+}
+
+static int newer_first(const void *a, const void *b)
+{
+    struct json_object *const *x = a, *const *y = b;
+
+    return strcmp(json_object_get_string(json_object_object_get(*y, "lost")),
+                  json_object_get_string(json_object_object_get(*x, "lost")));
+}
+
+struct json_object *recoveries_document(const struct recoveries *r, int64_t since_ms, const char *node,
+                                        const char *vm)
+{
+    struct json_object *document = json_object_new_object(), *list = json_object_new_array();
+    const struct recovery *v;
+
+    (void)json_object_object_add(document, "recoveries", list);
+    for (unsigned i = 0; (v = recoveries_at(r, i)) != NULL; i++) {
+        if (v->lost_ms >= since_ms && concerns(v, node, vm)) {
+            (void)json_object_array_add(list, recovery_json(v));
+        }
+    }
+    json_object_array_sort(list, newer_first);
+    return document;
+}

@@ -1,0 +1,608 @@
+#include "recoveries/recoveries.h"
+
+#include "common/why.h"
+#include "output/output.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LATE_MS     900000                 /* a node that was back for longer has started what was its own */
+#define BEGIN_INDEX 10                     /* nodes announce themselves so early in a trail that has all */
+#define HEARD       "; it was last heard " /* clusterd/shell/decider.c */
+#define UNHEARD     "; it had ended when its node was heard again" /* clusterd/core/apply/apply.h */
+#define TOGETHER_MS 5000 /* VMs that are started so soon after each other were down for one reason */
+
+/* How a VM was last, as far as the rows say it. */
+struct known_vm {
+    char vm[NAME_SIZE], starts_on[NAME_SIZE];
+    struct recovery *in; /* the last recovery that it was part of, as the part-th VM */
+    unsigned part;
+    int64_t up_ms, ended_ms;
+    uint64_t index; /* of the row that says how it ended */
+    char why[RECOVERY_TEXT];
+};
+
+struct known_node {
+    char node[NAME_SIZE];
+    int64_t up_ms, down_ms; /* it joined, after a boot as far as rows say it; it was known to be off */
+    enum recovery_how how;
+};
+
+struct recoveries {
+    struct recovery **all;
+    unsigned n;
+    struct known_vm *vm;
+    unsigned vms;
+    struct known_node *node;
+    unsigned nodes;
+    bool cut;
+    bool begun;
+    int64_t gap_ms; /* rows are missing before the one of this time; 0: none are */
+};
+
+/* A row of the trail; texts are never NULL. */
+struct row {
+    const char *kind, *node, *vm, *text, *why;
+    int64_t ms;
+    uint64_t index, op;
+};
+
+/* ---- small things ---- */
+
+static const char *text_of(struct json_object *e, const char *key)
+{
+    struct json_object *value = out_get(e, key);
+
+    return value != NULL ? json_object_get_string(value) : "";
+}
+
+static void copy(char *out, size_t size, const char *text)
+{
+    (void)snprintf(out, size, "%s", text);
+}
+
+static bool begins(const char *text, const char *with)
+{
+    return strncmp(text, with, strlen(with)) == 0;
+}
+
+/* The n-th name in quotes; empty when there is none. */
+static void quoted(const char *text, unsigned n, char out[NAME_SIZE])
+{
+    const char *end;
+
+    out[0] = '\0';
+    for (text = strchr(text, '\''); text != NULL; text = strchr(end + 1, '\'')) {
+        end = strchr(++text, '\'');
+        if (end == NULL) {
+            return;
+        }
+        if (n-- == 0) {
+            (void)snprintf(out, NAME_SIZE, "%.*s", (int)(end - text), text);
+            return;
+        }
+    }
+}
+
+static void *grown(void *list, unsigned n, size_t size)
+{
+    void *more = (n & (n - 1)) == 0 ? reallocarray(list, n ? 2 * (size_t)n : 1, size) : list;
+
+    if (more == NULL) {
+        abort();
+    }
+    memset((char *)more + n * size, 0, size);
+    return more;
+}
+
+static struct known_vm *known_vm(struct recoveries *r, const char *name)
+{
+    for (unsigned i = 0; i < r->vms; i++) {
+        if (strcmp(r->vm[i].vm, name) == 0) {
+            return &r->vm[i];
+        }
+    }
+    r->vm = grown(r->vm, r->vms, sizeof *r->vm);
+    copy(r->vm[r->vms].vm, NAME_SIZE, name);
+    return &r->vm[r->vms++];
+}
+
+static struct known_node *known_node(struct recoveries *r, const char *name)
+{
+    for (unsigned i = 0; i < r->nodes; i++) {
+        if (strcmp(r->node[i].node, name) == 0) {
+            return &r->node[i];
+        }
+    }
+    r->node = grown(r->node, r->nodes, sizeof *r->node);
+    copy(r->node[r->nodes].node, NAME_SIZE, name);
+    return &r->node[r->nodes++];
+}
+
+static struct recovery *add_recovery(struct recoveries *r, const char *node, const struct row *e)
+{
+    struct recovery *new = calloc(1, sizeof *new);
+
+    if (new == NULL) {
+        abort();
+    }
+    r->all = grown(r->all, r->n, sizeof(struct recovery *));
+    r->all[r->n++] = new;
+    copy(new->node, NAME_SIZE, node);
+    new->index = e->index;
+    new->lost_ms = e->ms;
+    return new;
+}
+
+/* The newest loss of a node. */
+static struct recovery *loss_of(const struct recoveries *r, const char *node)
+{
+    for (unsigned i = r->n; i-- > 0;) {
+        if (r->all[i]->vm[0] == '\0' && strcmp(r->all[i]->node, node) == 0) {
+            return r->all[i];
+        }
+    }
+    return NULL;
+}
+
+static struct recovered *part_of(const struct recovery *v, const char *vm)
+{
+    for (unsigned i = 0; i < v->vms; i++) {
+        if (strcmp(v->of[i].vm, vm) == 0) {
+            return &v->of[i];
+        }
+    }
+    return NULL;
+}
+
+static struct recovered *add_part(struct recoveries *r, struct recovery *v, const char *vm, const char *from)
+{
+    struct recovered *p = part_of(v, vm);
+    struct known_vm *known = known_vm(r, vm);
+
+    if (p == NULL) {
+        v->of = grown(v->of, v->vms, sizeof *v->of);
+        p = &v->of[v->vms++];
+        copy(p->vm, NAME_SIZE, vm);
+        copy(p->from, NAME_SIZE, from);
+    }
+    known->in = v;
+    known->part = (unsigned)(p - v->of);
+    return p;
+}
+
+/* What is under way to bring a VM up, if anything is. */
+static struct recovered *open_part(struct recoveries *r, const char *vm)
+{
+    const struct known_vm *known = known_vm(r, vm);
+    struct recovered *p = known->in != NULL ? &known->in->of[known->part] : NULL;
+
+    return p == NULL || p->state == RECOVERED_UP || p->closed ? NULL : p;
+}
+
+/* ---- a node is lost, and known to be off ---- */
+
+/* VMs that were just being started there: their starts go on, somewhere else. Of others no row says where
+ * they are. */
+static void lose_starts(struct recoveries *r, struct recovery *v)
+{
+    for (unsigned i = 0; i < r->vms; i++) {
+        struct recovered *old = open_part(r, r->vm[i].vm);
+
+        if (strcmp(r->vm[i].starts_on, v->node) != 0) {
+            continue;
+        }
+        if (old != NULL) {
+            old->state = RECOVERED_FAILED;
+            old->closed = true;
+            (void)snprintf(old->error, sizeof old->error,
+                           "node '%s' was lost as well while it was started there", v->node);
+        }
+        r->vm[i].starts_on[0] = '\0';
+        (void)add_part(r, v, r->vm[i].vm, v->node);
+    }
+}
+
+static void node_lost(struct recoveries *r, const struct row *e, const char *why)
+{
+    struct recovery *v = loss_of(r, e->node);
+    const char *heard = strstr(why, HEARD);
+
+    if (v == NULL || v->how != HOW_OPEN) { /* else first its clusterd was gone, and now all of it is */
+        v = add_recovery(r, e->node, e);
+        v->heard_ms = heard != NULL ? e->ms - (int64_t)(1000 * strtod(heard + strlen(HEARD), NULL)) : 0;
+        lose_starts(r, v);
+    }
+    (void)snprintf(v->why, sizeof v->why, "%.*s", (int)(heard != NULL ? heard - why : RECOVERY_TEXT), why);
+}
+
+/* Nothing of it can run from here on. */
+static void node_gone(struct recoveries *r, const struct row *e, const char *node, enum recovery_how how)
+{
+    struct recovery *v = loss_of(r, node);
+    struct known_node *n = known_node(r, node);
+
+    n->down_ms = e->ms;
+    n->how = how;
+    if (v != NULL && v->how == HOW_OPEN) {
+        v->how = how;
+        v->confirmed_ms = e->ms;
+    }
+}
+
+static void node_up(struct recoveries *r, const struct row *e)
+{
+    struct recovery *v = loss_of(r, e->node);
+    struct known_node *n = known_node(r, e->node);
+
+    if (strstr(e->text, " is up again") == NULL) { /* else only its clusterd has begun anew */
+        n->up_ms = e->ms;
+    }
+    if (v != NULL && v->how == HOW_OPEN) {
+        v->how = HOW_RETURNED;
+        v->confirmed_ms = e->ms;
+    }
+    if (v != NULL && v->back_ms == 0) {
+        v->back_ms = e->ms;
+    }
+}
+
+static void fence_begins(struct recoveries *r, const struct row *e)
+{
+    char node[NAME_SIZE];
+    struct recovery *v;
+
+    quoted(e->text, 0, node);
+    v = loss_of(r, node);
+    if (v != NULL && v->how == HOW_OPEN) {
+        v->fences++;
+        v->fence_ms = e->ms;
+        quoted(e->text, 1, v->by);
+        quoted(e->text, 2, v->from);
+    }
+}
+
+/* Which loss that fence is about. Rows of older versions name only the device, and who has asked it: of two
+ * nodes that this one switches off at a time the first is taken to be first. */
+static struct recovery *fenced(const struct recoveries *r, const char *text, const char *by, const char *from)
+{
+    const char *of = strstr(text, " (of node '");
+    char node[NAME_SIZE];
+
+    if (of != NULL) {
+        quoted(of, 0, node);
+        return loss_of(r, node);
+    }
+    for (unsigned i = 0; i < r->n; i++) {
+        if (r->all[i]->how == HOW_OPEN && strcmp(r->all[i]->by, by) == 0 &&
+            strcmp(r->all[i]->from, from) == 0) {
+            return r->all[i];
+        }
+    }
+    return NULL;
+}
+
+static void fence_ends(struct recoveries *r, const struct row *e)
+{
+    char by[NAME_SIZE], from[NAME_SIZE];
+    const char *reason = strstr(e->text, "): ");
+    struct recovery *v;
+
+    quoted(e->text, 0, by);
+    quoted(e->text, 1, from);
+    v = fenced(r, e->text, by, from);
+    if (v == NULL || v->how != HOW_OPEN || strcmp(v->by, by) != 0) { /* it was for a loss that is over */
+        return;
+    }
+    v->by[0] = '\0';
+    if (strstr(e->text, "' failed (") == NULL) {
+        node_gone(r, e, v->node, HOW_FENCED);
+    } else {
+        reason = reason != NULL ? reason + 3 : "no reason given";
+        (void)snprintf(
+            v->error, sizeof v->error, "device '%s' from node '%s': %.*s", by, from,
+            (int)(strstr(reason, " (of node '") != NULL ? strstr(reason, " (of node '") - reason : 200),
+            reason);
+    }
+}
+
+/* ---- its VMs come up ---- */
+
+/* It ended by itself, and its node has said why. */
+static struct recovery *ended_alone(struct recoveries *r, const struct row *e, const struct known_vm *vm)
+{
+    struct recovery *v = add_recovery(r, e->node, e);
+
+    copy(v->vm, NAME_SIZE, vm->vm);
+    copy(v->why, sizeof v->why, vm->why);
+    v->index = vm->index;
+    v->lost_ms = v->confirmed_ms = vm->ended_ms;
+    v->how = HOW_ENDED;
+    return v;
+}
+
+/* The first word of a node that nobody has seen go, as in a blackout. */
+static struct recovery *went_unseen(struct recoveries *r, const struct row *e, const struct known_node *n)
+{
+    struct recovery *v = add_recovery(r, e->node, e);
+
+    copy(v->why, sizeof v->why, "no node saw it go: all were down, or it was back at once");
+    v->unseen = true;
+    v->how = n->down_ms > n->up_ms ? n->how : HOW_RETURNED;
+    v->lost_ms = v->confirmed_ms = n->down_ms > n->up_ms ? n->down_ms : n->up_ms;
+    v->back_ms = n->down_ms > n->up_ms ? 0 : n->up_ms;
+    return v;
+}
+
+/* Nobody has seen how they ended; why stands for all that are started at about that time. */
+static struct recovery *ended_together(struct recoveries *r, const struct row *e, const char *why)
+{
+    struct recovery *v = loss_of(r, e->node);
+
+    if (v == NULL || v->how != HOW_ENDED || e->ms - v->lost_ms > TOGETHER_MS || part_of(v, e->vm) != NULL) {
+        v = add_recovery(r, e->node, e);
+        copy(v->why, sizeof v->why, why);
+        v->unseen = true;
+        v->confirmed_ms = e->ms;
+        v->how = HOW_ENDED;
+    }
+    return v;
+}
+
+/* Why a VM is nowhere that is started now; NULL: it is no loss, say a drain has shut it down, or the rows
+ * that tell of it were not read. */
+static struct recovery *cause_of(struct recoveries *r, const struct row *e, const struct known_vm *vm)
+{
+    const struct known_node *n = known_node(r, e->node);
+    struct recovery *v = loss_of(r, e->node);
+    int64_t word = n->up_ms > n->down_ms ? n->up_ms : n->down_ms;
+
+    if (vm->ended_ms != 0) {
+        return ended_alone(r, e, vm);
+    }
+    if (v != NULL && v->how != HOW_OPEN && v->how != HOW_ENDED && vm->up_ms <= v->lost_ms &&
+        (v->back_ms == 0 || e->ms - v->back_ms < LATE_MS)) {
+        return v;
+    }
+    if (word != 0 && word > vm->up_ms && e->ms - word < LATE_MS) {
+        return went_unseen(r, e, n);
+    }
+    if (strstr(e->why, UNHEARD) != NULL) {
+        return ended_together(
+            r, e, "they had ended when the node was heard again: without a quorum it ends its VMs");
+    }
+    return r->gap_ms != 0 && e->ms - r->gap_ms < LATE_MS
+               ? ended_together(r, e, "the audit trail of this node does not have it; another node's may")
+               : NULL;
+}
+
+static void start_begins(struct recoveries *r, const struct row *e)
+{
+    struct known_vm *vm = known_vm(r, e->vm);
+    struct recovered *p = open_part(r, e->vm);
+
+    if (strstr(e->why, "exists nowhere (") == NULL) {
+        return;
+    }
+    if (p == NULL) {
+        struct recovery *v = cause_of(r, e, vm);
+
+        if (v == NULL) {
+            return;
+        }
+        p = add_part(r, v, e->vm, e->node);
+    }
+    p->op = e->op;
+    p->state = RECOVERED_STARTING;
+    p->decided_ms = p->decided_ms ? p->decided_ms : e->ms;
+    copy(p->place, sizeof p->place, why_plain(e->why));
+    vm->ended_ms = 0;
+}
+
+static void job_begins(struct recoveries *r, const struct row *e)
+{
+    struct recovered *p = open_part(r, e->vm);
+    bool launch = begins(e->text, "start '") || begins(e->text, "restore '");
+
+    if (launch) {
+        copy(known_vm(r, e->vm)->starts_on, NAME_SIZE, e->node);
+    }
+    if (!launch || p == NULL) {
+        return;
+    }
+    p->op = e->op;
+    p->starts++;
+    p->state = RECOVERED_STARTING;
+    p->decided_ms = p->decided_ms ? p->decided_ms : e->ms;
+    p->started_ms = p->started_ms ? p->started_ms : e->ms;
+    copy(p->to, NAME_SIZE, e->node);
+    if (strstr(e->why, "exists nowhere (") == NULL) { /* else it is a new try at the same place */
+        copy(p->place, sizeof p->place, why_plain(e->why));
+    }
+}
+
+static void job_ends(struct recoveries *r, const struct row *e)
+{
+    struct recovered *p = open_part(r, e->vm);
+    struct known_vm *vm = known_vm(r, e->vm);
+    const char *reason = strstr(e->text, "): ");
+
+    reason = reason != NULL ? reason : strstr(e->text, ": ");
+    vm->starts_on[0] = '\0';
+    if (strstr(e->text, ", VM running") != NULL) {
+        vm->up_ms = e->ms;
+        vm->ended_ms = 0;
+    }
+    if (p == NULL) {
+        return;
+    }
+    if (strstr(e->text, ", VM running") != NULL) {
+        copy(p->to, NAME_SIZE, e->node);
+        p->up_ms = e->ms;
+        p->state = RECOVERED_UP;
+    } else if (strstr(e->text, "' failed (") != NULL) {
+        p->state = RECOVERED_FAILED; /* until the next try */
+        (void)snprintf(p->error, sizeof p->error, "node '%s': %.300s", e->node,
+                       reason != NULL ? reason + strcspn(reason, " ") + 1 : "no reason given");
+    }
+}
+
+/* It was seen to run, though the job that started it has not said so. */
+static void op_ends(struct recoveries *r, const struct row *e)
+{
+    struct recovered *p = open_part(r, e->vm);
+
+    if (p != NULL && p->op == e->op && strstr(e->text, " done") != NULL) {
+        p->up_ms = e->ms;
+        p->state = RECOVERED_UP;
+    }
+}
+
+/* An operator has other wishes for it than that it comes up. */
+static void given_up(struct recoveries *r, const struct row *e, const char *why)
+{
+    struct recovered *p = open_part(r, e->vm);
+
+    if (p != NULL) {
+        p->state = RECOVERED_FAILED;
+        p->closed = true;
+        copy(p->error, sizeof p->error, why);
+    }
+}
+
+/* Not every guest has an agent; and one that answers again later has not just come up. */
+static void guest_answers(struct recoveries *r, const struct row *e)
+{
+    const struct known_vm *known = known_vm(r, e->vm);
+    struct recovered *p = known->in != NULL ? &known->in->of[known->part] : NULL;
+
+    if (p != NULL && p->state == RECOVERED_UP && p->guest_ms == 0 && strstr(e->text, "' answers") != NULL &&
+        e->ms - p->up_ms < LATE_MS) {
+        p->guest_ms = e->ms;
+    }
+}
+
+static void vm_ended(struct recoveries *r, const struct row *e)
+{
+    struct known_vm *vm = known_vm(r, e->vm);
+    const char *cause = strstr(e->text, "did not order it: ");
+
+    vm->ended_ms = e->ms;
+    vm->index = e->index;
+    copy(vm->why, sizeof vm->why, cause != NULL ? strchr(cause, ':') + 2 : "it ended by itself");
+}
+
+/* ---- rows ---- */
+
+static void of_node(struct recoveries *r, const struct row *e)
+{
+    if (strcmp(e->kind, "node-lost") == 0) {
+        node_lost(r, e, why_plain(e->why));
+    } else if (strcmp(e->kind, "node-fence") == 0) {
+        node_lost(r, e, "an operator ordered to fence it");
+    } else if (strcmp(e->kind, "node-up") == 0) {
+        node_up(r, e);
+    } else if (strcmp(e->kind, "node-confirmed-down") == 0) {
+        node_gone(r, e, e->node, strstr(e->why, "fence devices") != NULL ? HOW_OFF : HOW_OPERATOR);
+    }
+}
+
+static void of_vm(struct recoveries *r, const struct row *e)
+{
+    if (strcmp(e->kind, "op-begin") == 0 && begins(e->text, "start VM '")) {
+        start_begins(r, e);
+    } else if (strcmp(e->kind, "job") == 0) {
+        job_begins(r, e);
+    } else if (strcmp(e->kind, "job-result") == 0) {
+        job_ends(r, e);
+    } else if (strcmp(e->kind, "op-end") == 0) {
+        op_ends(r, e);
+    } else if (strcmp(e->kind, "vm-ended") == 0) {
+        vm_ended(r, e);
+    } else if (strcmp(e->kind, "vm-guest") == 0) {
+        guest_answers(r, e);
+    } else if (strcmp(e->kind, "vm-stop") == 0) {
+        given_up(r, e, "an operator has stopped it");
+    } else if (strcmp(e->kind, "vm-remove") == 0) {
+        given_up(r, e, "it was taken out of the cluster");
+    }
+}
+
+void recoveries_row(struct recoveries *r, struct json_object *event)
+{
+    struct row e = {.kind = text_of(event, "kind"),
+                    .node = text_of(event, "node"),
+                    .vm = text_of(event, "vm"),
+                    .text = text_of(event, "text"),
+                    .why = text_of(event, "why"),
+                    .ms = out_time_ms(text_of(event, "time")),
+                    .index = (uint64_t)out_int(event, "index"),
+                    .op = strtoull(text_of(event, "op"), NULL, 10)};
+
+    if (strstr(e.text, " - rejected: ") != NULL) {
+        return; /* it has changed nothing */
+    }
+    if ((!r->begun && !r->cut && e.index > BEGIN_INDEX) || strcmp(e.kind, "missing") == 0) {
+        r->gap_ms = e.ms;
+    }
+    r->begun = true;
+    if (strcmp(e.kind, "job") == 0 && begins(e.text, "fence node '")) {
+        fence_begins(r, &e);
+    } else if (strcmp(e.kind, "job-result") == 0 && begins(e.text, "fence '")) {
+        fence_ends(r, &e);
+    } else if (e.vm[0] != '\0') {
+        of_vm(r, &e);
+    } else if (e.node[0] != '\0') {
+        of_node(r, &e);
+    }
+}
+
+void recoveries_waits(struct recoveries *r, const char *vm, const char *owner, const char *why)
+{
+    const struct known_vm *known = known_vm(r, vm);
+    struct recovered *p = open_part(r, vm);
+    struct recovery *v = loss_of(r, owner);
+
+    if (p == NULL && known->ended_ms != 0) { /* it has ended by itself, and nothing starts it again */
+        p = add_part(r, ended_alone(r, &(struct row){.node = owner}, known), vm, owner);
+    }
+    /* Once its node is back, what keeps it down may be another thing. */
+    if (p == NULL && v != NULL && v->how != HOW_ENDED && v->back_ms == 0 && part_of(v, vm) == NULL &&
+        known_vm(r, vm)->up_ms <= v->lost_ms) {
+        p = add_part(r, v, vm, owner);
+    }
+    if (p != NULL) {
+        p->state = p->state == RECOVERED_FAILED ? p->state : RECOVERED_WAITING;
+        p->closed = begins(why, "priority=none"); /* its owner wants it so */
+        copy(p->error, sizeof p->error, why_plain(why));
+    }
+}
+
+struct recoveries *recoveries_new(bool cut)
+{
+    struct recoveries *r = calloc(1, sizeof *r);
+
+    if (r == NULL) {
+        abort();
+    }
+    r->cut = cut;
+    return r;
+}
+
+void recoveries_free(struct recoveries *r)
+{
+    for (unsigned i = 0; i < r->n; i++) {
+        free(r->all[i]->of);
+        free(r->all[i]);
+    }
+    free(r->all);
+    free(r->vm);
+    free(r->node);
+    free(r);
+}
+
+const struct recovery *recoveries_at(const struct recoveries *r, unsigned n)
+{
+    return n < r->n ? r->all[n] : NULL;
+}

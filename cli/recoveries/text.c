@@ -1,0 +1,244 @@
+/* text.c - recoveries for people: a line that says how it went, then each VM. */
+#include "recoveries/recoveries.h"
+
+#include "output/output.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define SHOWN_MS 50 /* "0.0 s" says nothing */
+
+static const char *how_text(struct json_object *v)
+{
+    static const char *const words[][2] = {{"fenced", "fenced"},
+                                           {"off", "known to be off"},
+                                           {"operator", "confirmed off by an operator"},
+                                           {"returned", "back"}};
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (strcmp(out_text(v, "how"), words[i][0]) == 0) {
+            return words[i][1];
+        }
+    }
+    return "";
+}
+
+static unsigned up_of(struct json_object *vms)
+{
+    unsigned up = 0;
+
+    for (size_t i = 0; i < out_length(vms); i++) {
+        up += !out_is_null(json_object_array_get_idx(vms, i), "up");
+    }
+    return up;
+}
+
+/* "node3 lost 02:14:07, fenced after 0.6 s" */
+static void say_lost(FILE *f, struct json_object *v)
+{
+    const char *lost = out_text(v, "lost"), *node = out_text(v, "node");
+
+    if (!out_is_null(v, "vm")) {
+        fprintf(f, "%s ended %s on %s", out_text(v, "vm"), out_when(lost), node);
+    } else if (strcmp(out_text(v, "how"), "ended") == 0) {
+        fprintf(f, "VMs of %s were down %s", node, out_when(lost));
+    } else if (!out_bool(v, "seen")) {
+        fprintf(f, "%s went down unseen, %s at %s", node, how_text(v), out_when(lost));
+    } else {
+        fprintf(f, "%s lost %s", node, out_when(lost));
+        if (!out_is_null(v, "heard")) {
+            fprintf(f, ", %s after its last word", out_lasted(out_text(v, "heard"), lost));
+        }
+        if (out_is_null(v, "confirmed")) {
+            fprintf(f, ", and not known to be off yet");
+        } else {
+            fprintf(f, ", %s after %s", how_text(v), out_lasted(lost, out_text(v, "confirmed")));
+        }
+    }
+}
+
+/* ", 12 of 12 VMs up after 9.4 s" */
+static void say_up(FILE *f, struct json_object *v)
+{
+    struct json_object *vms = out_get(v, "vms");
+    size_t n = out_length(vms);
+
+    if (n > 0) {
+        fprintf(f, ", %u of %zu VM%s up", up_of(vms), n, n == 1 ? "" : "s");
+        if (!out_is_null(v, "ended") && up_of(vms) > 0) {
+            fprintf(f, " after %s", out_lasted(out_text(v, "lost"), out_text(v, "ended")));
+        }
+    } else if (!out_is_null(v, "confirmed")) {
+        fprintf(f, ", no VM had to be started");
+    }
+}
+
+/* What a VM waits for, one after the other, with the times between which it does. */
+static const struct {
+    const char *part, *from, *until, *text;
+} parts[] = {{"detect", "heard", "lost", "to see the loss"},
+             {"confirm", "lost", "confirmed", "to know that it was off"},
+             {"place", "confirmed", "decided", "to find a place"},
+             {"turn", "decided", "started", "to wait for its turn"},
+             {"start", "started", "up", "to start"},
+             {"guest", "up", "guest", "until its guest answered"}};
+
+static void say_slowest(FILE *f, struct json_object *slowest)
+{
+    for (size_t i = 0; out_int(slowest, "ms") >= SHOWN_MS && i < sizeof parts / sizeof parts[0]; i++) {
+        if (strcmp(out_text(slowest, "part"), parts[i].part) == 0) {
+            fprintf(f, "; slowest: %.1f s %s%s%s", (double)out_int(slowest, "ms") / 1000, parts[i].text,
+                    out_is_null(slowest, "vm") ? "" : ", ",
+                    out_is_null(slowest, "vm") ? "" : out_text(slowest, "vm"));
+        }
+    }
+}
+
+/* How long that part took for this VM; less than 0: that is not known. */
+static int64_t part_ms(struct json_object *vm, size_t i)
+{
+    return out_is_null(vm, parts[i].from) || out_is_null(vm, parts[i].until)
+               ? -1
+               : out_time_ms(out_text(vm, parts[i].until)) - out_time_ms(out_text(vm, parts[i].from));
+}
+
+/* ": 0.6 s to know that it was off, 3.4 s to start (the slowest)" */
+static void say_parts(FILE *f, struct json_object *vm)
+{
+    const char *before = ": ";
+    size_t slowest = 0;
+
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        slowest = part_ms(vm, i) > part_ms(vm, slowest) ? i : slowest;
+    }
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        int64_t ms = part_ms(vm, i);
+
+        if (ms >= SHOWN_MS) {
+            fprintf(f, "%s%.1f s %s%s", before, (double)ms / 1000, parts[i].text,
+                    i == slowest ? " (the slowest)" : "");
+            before = ", ";
+        }
+    }
+}
+
+/* "; up on node2 after 4.1 s", and where that time went */
+static void say_vm(FILE *f, struct json_object *o, struct json_object *slowest)
+{
+    if (!out_is_null(o, "up")) {
+        fprintf(f, "; up on %s after %s", out_text(o, "to"),
+                out_lasted(out_text(o, "lost"), out_text(o, "up")));
+        say_parts(f, o);
+        if (!out_is_null(slowest, "hint") &&
+            (out_is_null(slowest, "vm") || strcmp(out_text(slowest, "vm"), out_text(o, "vm")) == 0)) {
+            fprintf(f, "; to shorten it: %s", out_text(slowest, "hint"));
+        }
+    } else {
+        fprintf(f, "; %s%s%s", out_text(o, "state"), out_is_null(o, "why") ? "" : ": ",
+                out_is_null(o, "why") ? "" : out_text(o, "why"));
+    }
+}
+
+char *recoveries_line(struct json_object *document, const char *vm)
+{
+    struct json_object *v = json_object_array_get_idx(out_get(document, "recoveries"), 0),
+                       *vms = out_get(v, "vms");
+    size_t size;
+    char *text = NULL;
+    FILE *f = v != NULL ? open_memstream(&text, &size) : NULL;
+
+    if (f == NULL) {
+        return NULL;
+    }
+    fprintf(f, "last recovery: ");
+    say_lost(f, v);
+    for (size_t i = 0; vm != NULL && i < out_length(vms); i++) {
+        if (strcmp(out_text(json_object_array_get_idx(vms, i), "vm"), vm) == 0) {
+            say_vm(f, json_object_array_get_idx(vms, i), out_get(v, "slowest"));
+        }
+    }
+    if (vm == NULL) {
+        say_up(f, v);
+    }
+    fclose(f);
+    return text;
+}
+
+static const char *after(struct json_object *vm, const char *from, const char *to)
+{
+    return out_is_null(vm, from) || out_is_null(vm, to) ? "-"
+                                                        : out_lasted(out_text(vm, from), out_text(vm, to));
+}
+
+static bool any_guest(struct json_object *vms)
+{
+    for (size_t i = 0; i < out_length(vms); i++) {
+        if (!out_is_null(json_object_array_get_idx(vms, i), "guest")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void print_vms(struct json_object *vms)
+{
+    static const char *const titles[] = {"VM",         "STATE",    "ON",       "DECIDED", "BEGUN",
+                                         "STARTED IN", "UP AFTER", "GUEST IN", "WHY"};
+    bool guests = any_guest(vms); /* their agents have answered */
+    struct table *t = table_new(guests ? 9 : 8);
+
+    for (size_t i = 0; i < 9; i++) {
+        if (guests || i != 7) {
+            table_cell(t, "%s", titles[i]);
+        }
+    }
+    for (size_t i = 0; i < out_length(vms); i++) {
+        struct json_object *o = json_object_array_get_idx(vms, i);
+
+        table_cell(t, "%s", out_text(o, "vm"));
+        table_cell(t, "%s", out_text(o, "state"));
+        table_cell(t, "%s", out_text(o, "to"));
+        table_cell(t, "%s", after(o, "confirmed", "decided"));
+        table_cell(t, "%s", after(o, "decided", "started"));
+        table_cell(t, "%s", after(o, "started", "up"));
+        table_cell(t, "%s", after(o, "lost", "up"));
+        if (guests) {
+            table_cell(t, "%s", after(o, "up", "guest"));
+        }
+        table_cell(t, "%s", out_is_null(o, "why") ? "" : out_text(o, "why"));
+    }
+    table_print(t, 2);
+}
+
+void recoveries_print(struct json_object *document)
+{
+    struct json_object *list = out_get(document, "recoveries");
+
+    if (out_length(list) == 0) {
+        printf("no node was lost\n");
+    }
+    for (size_t i = out_length(list); i-- > 0;) {
+        struct json_object *v = json_object_array_get_idx(list, i);
+
+        printf("%s", colour(COLOUR_BOLD));
+        say_lost(stdout, v);
+        say_up(stdout, v);
+        printf("%s", colour(COLOUR_NONE));
+        say_slowest(stdout, out_get(v, "slowest"));
+        printf("\n");
+        printf("  why: %s\n", out_text(v, "why"));
+        if (!out_is_null(v, "error")) {
+            printf("  fencing it took %" PRId64 " tries; %s\n", out_int(v, "fences"), out_text(v, "error"));
+        }
+        if (!out_is_null(out_get(v, "slowest"), "hint")) {
+            printf("  to shorten it: %s\n", out_text(out_get(v, "slowest"), "hint"));
+        }
+        if (out_length(out_get(v, "vms")) > 0) {
+            print_vms(out_get(v, "vms"));
+        }
+        if (i > 0) {
+            printf("\n");
+        }
+    }
+}

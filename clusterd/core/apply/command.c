@@ -1,0 +1,134 @@
+/* command.c - what an operator asked for: checked, refused with a reason, or begun. */
+#include "core/alert.h"
+#include "core/op/op.h"
+#include "core/network.h"
+#include "core/site.h"
+#include "core/volume_identity.h"
+
+#include <string.h>
+
+struct node *the_node(struct apply *a, uint32_t id)
+{
+    struct node *n = state_node(a->s, id);
+
+    if (n == NULL) {
+        (void)reject(a, RC_NOT_FOUND, "there is no node %u", id);
+        advise(a, "clusterctl node list shows them");
+    }
+    return n;
+}
+
+static int cmd_option_set(struct apply *a)
+{
+    struct options o = a->s->opt;
+
+    for (unsigned i = 0; i < a->e->kvs; i++) {
+        int rc = options_set(&o, a->s->level, a->e->kv[i].key, a->e->kv[i].value, &a->out->err);
+
+        if (rc != 0) {
+            return a->out->rc = rc;
+        }
+    }
+    a->s->opt = o;
+    return 0;
+}
+
+/* ---- high availability pauses (N4) ---- */
+
+static int cmd_disarm(struct apply *a)
+{
+    const struct disarm *p = &a->s->disarm;
+    uint64_t ms = event_get_u64(a->e, "for_ms", 0);
+
+    if (ms > DISARM_MS_MAX) {
+        return reject(a, RC_USAGE, "high availability pauses for %u days at most",
+                      (unsigned)(DISARM_MS_MAX / 86400000));
+    }
+    if (p->index != 0 && ms != 0 && (p->ms == 0 || p->since_ms + p->ms > a->e->time_ms + (int64_t)ms)) {
+        (void)reject(a, RC_REFUSED, "N4: '%s' has paused it for longer than that", p->by);
+        advise(a, "clusterctl arm ends the pause; clusterctl status shows until when it lasts");
+        return RC_REFUSED;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(a->s, id);
+
+        if (n != NULL && n->state == NODE_UNCLEAN &&
+            a->s->disarm.index == 0 /* else it only lasts longer */) {
+            (void)reject(a, RC_REFUSED,
+                         "N4: node '%s' is %s: its VMs would stay down for as long as nothing is fenced",
+                         n->name, node_state_key(a->s, n));
+            advise(a,
+                   "wait for its fence, bring it back, or confirm that its power is off (clusterctl node "
+                   "confirm-down %s)",
+                   n->name);
+            return RC_REFUSED;
+        }
+    }
+    a->s->disarm.index = a->index;
+    a->s->disarm.ms = (uint32_t)ms;
+    a->s->disarm.since_ms = a->e->time_ms;
+    text_copy(a->s->disarm.by, sizeof a->s->disarm.by, a->e->by);
+    node_disarm(a, NULL);
+    return 0;
+}
+
+static int cmd_arm(struct apply *a)
+{
+    if (a->s->disarm.index == 0) {
+        return reject(a, RC_REFUSED, "high availability is not paused: the cluster is armed");
+    }
+    memset(&a->s->disarm, 0, sizeof a->s->disarm);
+    return 0;
+}
+
+int apply_command(struct apply *a)
+{
+    static int (*const commands[EV_COUNT])(struct apply *) = {
+        [EV_CMD_OPTION_SET] = cmd_option_set,
+        [EV_CMD_NODE_SET] = cmd_node_set,
+        [EV_CMD_VM_ADD] = cmd_vm_add,
+        [EV_CMD_VM_REMOVE] = cmd_vm_remove,
+        [EV_CMD_VM_SET] = cmd_vm_set,
+        [EV_CMD_VM_RECLAIM] = cmd_vm_reclaim,
+        [EV_CMD_VM_EDIT] = cmd_vm_edit,
+        [EV_CMD_VOLUME_ADD] = cmd_volume_add,
+        [EV_CMD_FENCE_ADD] = cmd_fence_add,
+        [EV_CMD_FENCE_REMOVE] = cmd_fence_remove,
+        [EV_CMD_OP_CANCEL] = cmd_op_cancel,
+        [EV_CMD_DISARM] = cmd_disarm,
+        [EV_CMD_ARM] = cmd_arm,
+        [EV_CMD_RULE_ADD] = cmd_rule_add,
+        [EV_CMD_RULE_REMOVE] = cmd_rule_remove,
+        [EV_CMD_VOLUME_SET] = cmd_volume_set,
+        [EV_CMD_VOLUME_ACCEPT] = cmd_volume_accept,
+        [EV_CMD_ALERT_ADD] = cmd_alert_add,
+        [EV_CMD_ALERT_REMOVE] = cmd_alert_remove,
+        [EV_CMD_ALERT_TEST] = cmd_alert_test,
+        [EV_CMD_WITNESS_ADD] = cmd_witness_add,
+        [EV_CMD_WITNESS_REMOVE] = cmd_witness_remove,
+        [EV_CMD_SITE_ACCEPT] = cmd_site_accept,
+        [EV_CMD_SITE_ADD] = cmd_site_add,
+        [EV_CMD_SITE_REMOVE] = cmd_site_remove,
+        [EV_CMD_SITE_PAIR] = cmd_site_pair,
+        [EV_CMD_REPLICA_ADD] = cmd_replica_add,
+        [EV_CMD_REPLICA_SET] = cmd_replica_set,
+        [EV_CMD_REPLICA_REMOVE] = cmd_replica_remove,
+        [EV_CMD_REPLICA_REPORT] = cmd_replica_report,
+        [EV_CMD_REPLICA_GIVE] = cmd_replica_give,
+        [EV_CMD_SITE_REPORT] = cmd_site_report,
+        [EV_CMD_NETWORK_ADD] = cmd_network_add,
+        [EV_CMD_NETWORK_REMOVE] = cmd_network_remove,
+    };
+
+    if (commands[a->e->kind] != NULL) {
+        return commands[a->e->kind](a);
+    }
+    for (unsigned k = 0; k < OP_KINDS; k++) {
+        const struct op_driver *driver = op_row(k)->driver;
+
+        if (driver->command == a->e->kind) {
+            return driver->begin(a);
+        }
+    }
+    return reject(a, RC_BAD_INPUT, "an event of unknown kind %d", (int)a->e->kind);
+}

@@ -1,0 +1,70 @@
+/*
+ * apply/guest.c - whether the guest of a VM is up, as its host has seen it; one that hangs is reset where its
+ * owner asks for that.
+ */
+#include "core/op/op.h"
+
+void guest_forget(struct vm *vm)
+{
+    vm->guest = GUEST_UNKNOWN;
+    vm->guest_at = 0;
+    vm->guest_ms = 0;
+}
+
+void guests_lost(struct apply *a, uint32_t node)
+{
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        if (vm_claim(a->s->vm[i], node) != NULL) {
+            guest_forget(a->s->vm[i]);
+        }
+    }
+}
+
+int apply_vm_guest(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct vm *vm = the_vm(a);
+    const struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
+
+    if (vm == NULL) {
+        return a->out->rc;
+    }
+    if (e->node != e->origin || e->num >= GUESTS) {
+        return reject(a, RC_BAD_INPUT, "only node %u can say how the guest of VM '%s' is there", e->node,
+                      vm->name);
+    }
+    if (c == NULL || c->obs != OBS_RUNNING || e->index < c->index) {
+        return reject(a, RC_REFUSED, "VM '%s' does not run there any more", vm->name);
+    }
+    if (e->num == GUEST_HANGS && (vm->op != 0 || vm->job != 0 || e->index < vm->changed)) {
+        return reject(a, RC_REFUSED, "VM '%s' is at work, or was since its guest was looked at", vm->name);
+    }
+    a->s->room += vm->guest != e->num; /* VMs that start after it are placed anew, with their groups */
+    vm->guest_ms = vm->guest == e->num ? vm->guest_ms : e->time_ms;
+    vm->guest = (uint32_t)e->num;
+    vm->has_agent = vm->has_agent || e->num == GUEST_ANSWERS;
+    vm->guest_at = a->index;
+    return 0;
+}
+
+bool guest_hangs(const struct vm *vm)
+{
+    return vm->guest == GUEST_HANGS && vm->guest_at > vm->changed && vm->claims == 1 &&
+           vm->claim[0].obs == OBS_RUNNING;
+}
+
+bool guest_is_reset(const struct vm *vm)
+{
+    return guest_hangs(vm) && vm->set.on_hang == HANG_RESET && vm->wanted == WANT_RUNNING &&
+           vm->restarts < vm->set.restart_limit;
+}
+
+int guest_reset(struct apply *a, struct vm *vm)
+{
+    if (!guest_is_reset(vm) || a->s->disarm.index != 0) {
+        return reject(a, RC_REFUSED, "the guest of VM '%s' is not to be reset, or does not hang any more",
+                      vm->name);
+    }
+    vm_count_restart(a, vm);
+    return 0;
+}

@@ -1,0 +1,275 @@
+/* inventory.c - a node says what it runs (C3). */
+#include "core/fence/disk_fence.h"
+#include "core/lost_path.h"
+#include "core/op/op.h"
+#include "core/site.h"
+
+#include <string.h>
+
+bool vm_shut_down(struct vm *vm, uint64_t op)
+{
+    if (vm->wanted == WANT_RUNNING && vm->op == op && given_ends_install(vm)) {
+        return true;
+    }
+    if (vm->wanted != WANT_RUNNING || vm->op != op || vm->set.on_guest_shutdown != 0) {
+        return false;
+    }
+    vm->wanted = WANT_STOPPED; /* its owner shut it down from inside */
+    return true;
+}
+
+void vm_count_restart(struct apply *a, struct vm *vm)
+{
+    int64_t gone = a->e->time_ms - vm->restart_since_ms; /* since the window began */
+
+    if (gone > (int64_t)vm->set.restart_window_ms ||
+        (gone < 0 && a->s->level >= 2)) { /* the clock was set back: nobody knows how long ago it began */
+        vm->restart_since_ms = a->e->time_ms;
+        vm->restarts = 0;
+    }
+    vm->restarts++;
+}
+
+/*
+ * The VM ended by itself while it was wanted running: counts its restarts within the window. Not so where the
+ * node speaks for the first time in this term, or says so: without quorum it has ended its VMs (S2).
+ */
+static void vm_ended_by_itself(struct apply *a, const struct node *n, struct vm *vm, const char *how)
+{
+    if (vm->wanted != WANT_RUNNING ||
+        (strcmp(how, "shutdown") == 0 && vm_shut_down(vm, vm_move_waits(a->s, vm))) || vm->op != 0) {
+        return;
+    }
+    tally_vm_ended(a, vm);
+    if (a->s->level >= 2) { /* it had started, whatever failed before */
+        vm->tries = vm->conflicts = 0;
+        vm->wait = false;
+    }
+    if (a->s->level >= 2 && (n->inventory_term != a->s->term || (a->e->flags & EVF_FORCE) != 0)) {
+        text_copy(vm->error, sizeof vm->error, ENDED_UNHEARD);
+        return;
+    }
+    vm_count_restart(a, vm);
+    text_copy(vm->error, sizeof vm->error,
+              a->e->kind == EV_VM_ENDED && a->e->text != NULL ? a->e->text : "its QEMU ended by itself");
+}
+
+/*
+ * Somebody has suspended it: it was seen to run here, alone, and nothing of ours was at work on it. Whatever
+ * else stands paused may be a half of a migration (C5), or a state that is being restored (S7).
+ */
+static bool is_suspended(const struct apply *a, const struct vm *vm, const struct claim *c)
+{
+    return a->s->level >= 3 && vm->claims == 1 && c->ran && !c->half && c->from == 0 &&
+           (c->obs == OBS_RUNNING || (c->obs == OBS_UNKNOWN && c->arrived == 0)) && vm->saved.tag == 0 &&
+           vm->op == vm_move_waits(a->s, vm) && (vm->copy == NULL || !vm->copy->unsettled);
+}
+
+/* W5: its node had lost the quorum, and has paused it. */
+static bool is_halted(const char *how)
+{
+    return strcmp(how, "halted") == 0;
+}
+
+/* The word of an inventory for a VM; from level 3 on it tells which paused ones were suspended by hand, from
+ * level 6 on which ones for want of a quorum. */
+static enum obs_state obs_of(const char *how)
+{
+    return strcmp(how, "suspended") == 0 || is_halted(how) ? OBS_PAUSED : obs_from_key(how);
+}
+
+static void inventory_claim(struct apply *a, struct node *n, struct vm *vm, struct claim *c, const char *how)
+{
+    enum obs_state obs;
+    bool ran = c->obs == OBS_RUNNING, outdated = a->s->level >= 6 && a->e->kind == EV_INVENTORY && c->ran;
+
+    if (how == NULL) {
+        if ((a->e->flags & EVF_COMPLETE) == 0) {
+            return;
+        }
+        how = "absent";
+    }
+    obs = strcmp(how, "shutdown") == 0 ? OBS_ABSENT : obs_of(how);
+    obs = loss_hides(a->s, vm, n->id, obs);
+    vm->suspended = vm->suspended || (strcmp(how, "suspended") == 0 && is_suspended(a, vm, c));
+    c->halted = obs == OBS_UNKNOWN ? c->halted : is_halted(how);
+    claim_seen(a, vm, c, obs); /* C1: its own definite inventory with no job in flight */
+    if (obs == OBS_ABSENT) {
+        vm->changed = a->index;
+        if (outdated && vm->claims == 0) {
+            memset(&vm->end, 0, sizeof vm->end); /* it has run since, and nobody knows why it has ended now */
+        }
+        if (ran) {
+            vm_ended_by_itself(a, n, vm, how);
+        } else if (a->s->level >= 2 && strcmp(how, "shutdown") == 0) {
+            (void)vm_shut_down(vm, vm_move_waits(a->s, vm)); /* while nobody looked */
+        }
+    } else if (obs == OBS_RUNNING) {
+        if (a->s->level < 2 || n->mode != MODE_DRAINING) { /* L2: else a drain counts its tries */
+            vm->tries = vm->conflicts = 0;
+            vm->error[0] = '\0';
+        }
+    }
+}
+
+/* D7: where its disks were cut off the cluster knows why it is there, and ends it. */
+static void alarm_surprise(struct apply *a, const struct node *n, const struct vm *vm, const char *how)
+{
+    if (vm_is_cut_off(a->s, vm, n->id)) {
+        return;
+    }
+    if (is_halted(how) && vm->owner != 0) {
+        alarm_raise(a, "VM '%s' stands paused on node '%s', which had counted as off: it is ended there",
+                    vm->name, n->name);
+    } else {
+        alarm_raise(a, "VM '%s' is found %s on node '%s', where the cluster did not start it", vm->name,
+                    obs_key(obs_of(how)), n->name);
+    }
+}
+
+/* A QEMU of ours runs where no claim is: the claim is entered now, so that nothing else starts it. */
+static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, const char *how)
+{
+    enum obs_state obs = obs_of(how);
+    struct claim *c;
+    bool taken;
+
+    if (vm->claims == CLAIMS_MAX) {
+        alarm_raise(a, "VM '%s' is found on node '%s' and on too many others", vm->name, n->name);
+        return;
+    }
+    alarm_surprise(a, n, vm, how);
+    taken = vm->owner == 0 && (obs == OBS_RUNNING || (obs == OBS_PAUSED && a->s->level >= 2));
+    if (taken) {
+        vm->suspended = vm->claims == 0 && strcmp(how, "suspended") == 0;
+        vm->owner = n->id; /* REQ-F7: it ran before it was added, maybe to a full disk: it is taken over */
+        vm->wanted = WANT_RUNNING;
+        vm->found = a->s->level >= 3;
+    }
+    if (a->s->level >= 3 && obs == OBS_RUNNING) {
+        vm->error[0] = '\0'; /* that it had left another node was none */
+    }
+    a->s->room++; /* others may have had their places there */
+    c = &vm->claim[vm->claims++];
+    c->node = n->id;
+    c->index = a->index;
+    c->halted = is_halted(how);
+    c->half = c->halted && !taken; /* W5: it may have run elsewhere since the cluster gave it up there */
+    claim_seen(a, vm, c, obs);
+    vm->changed = a->index;
+}
+
+/* It runs here, as it is known to: that is what most inventories say of most VMs. */
+static bool says_nothing_new(const struct node *n, const struct vm *vm, const char *how)
+{
+    const struct claim *c = &vm->claim[0];
+
+    return how != NULL && obs_from_key(how) == OBS_RUNNING && vm->claims == 1 && c->node == n->id &&
+           c->obs == OBS_RUNNING && c->from == 0 && c->arrived == 0 && (vm->unseen & NODE_BIT(n->id)) == 0 &&
+           vm->owner == n->id && vm->tries == 0 && vm->error[0] == '\0' && vm->saved.tag == 0 &&
+           vm->saved.path[0] == '\0';
+}
+
+/* What the inventory says of one VM; how is NULL when it does not name it. */
+static void inventory_vm(struct apply *a, struct node *n, struct vm *vm, const char *how)
+{
+    const struct event *e = a->e;
+    struct claim *c = vm_claim(vm, n->id);
+
+    vm->inventoried = a->index;
+    /* C1: what was looked at before the VM's last change says nothing of it now, and while a job is in
+     * flight only that job's end does. */
+    if (vm->job != 0 || e->index < vm->changed || says_nothing_new(n, vm, how)) {
+        return;
+    }
+    state_touch(a->s, vm);
+    if ((e->flags & EVF_COMPLETE) != 0 && (how == NULL || obs_of(how) != OBS_UNKNOWN)) {
+        vm->unseen &= ~NODE_BIT(n->id);
+    }
+    if (c != NULL) {
+        inventory_claim(a, n, vm, c, how);
+    } else if (how != NULL && obs_of(how) > OBS_ABSENT) {
+        inventory_surprise(a, n, vm, how);
+    }
+}
+
+void vm_note_end(struct apply *a, struct vm *vm, const char *cause, const char *text)
+{
+    vm->end.time_ms = a->e->time_ms;
+    vm->end.node = a->e->node;
+    text_copy(vm->end.cause, sizeof vm->end.cause, cause);
+    text_copy(vm->end.text, sizeof vm->end.text, text);
+    for (uint32_t id = 1; id <= NODES_MAX && strcmp(cause, "moved") == 0; id++) {
+        const struct node *n = &a->s->node[id];
+
+        if (n->id != 0 && id != a->e->node && n->state != NODE_OFFLINE && vm_claim(vm, id) == NULL) {
+            vm->unseen |= NODE_BIT(id); /* C1: somebody has moved it there past the cluster, so it runs */
+        }
+    }
+}
+
+/* C1: as an inventory that does not list the VM, and that knows why. */
+int apply_vm_ended(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct node *n = state_node(a->s, e->node);
+    struct vm *vm = the_vm(a);
+    struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
+    const char *cause = event_get(e, "cause");
+    bool wished;
+
+    if (vm == NULL) {
+        return a->out->rc;
+    }
+    if (n == NULL || e->origin != n->id || (n->state != NODE_JOINING && n->state != NODE_ONLINE) ||
+        c == NULL || cause == NULL || vm->job != 0 || e->index < vm->changed) {
+        return reject(a, RC_REFUSED, "VM '%s' is not known to have run on node %u since", vm->name, e->node);
+    }
+    /* Its owner has shut it down, or saved it to a file of his own, which a start would make worthless. */
+    wished = strcmp(cause, "shutdown") == 0 || strcmp(cause, "saved") == 0;
+    inventory_claim(a, n, vm, c, wished ? "shutdown" : "absent");
+    vm_note_end(a, vm, cause, e->text);
+    return 0;
+}
+
+int apply_inventory(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct node *n = state_node(a->s, e->node);
+    struct vm *const *on;
+    unsigned count;
+
+    if (n == NULL || e->origin != n->id || (n->state != NODE_JOINING && n->state != NODE_ONLINE)) {
+        return reject(a, RC_REFUSED, "node %u is not there, so its inventory does not count", e->node);
+    }
+    for (unsigned i = 0; i < e->kvs; i++) {
+        struct vm *vm = state_vm_by_uuid(a->s, e->kv[i].key);
+
+        if (vm != NULL && vm->inventoried != a->index) { /* of two words the first counts */
+            inventory_vm(a, n, vm, e->kv[i].value);
+        }
+    }
+    replicas_lived_on(a, n);
+    on = state_on(a->s, n->id, &count);
+    for (unsigned i = 0; i < count; i++) {
+        if (on[i]->inventoried != a->index) {
+            inventory_vm(a, n, on[i], NULL);
+        }
+    }
+    if ((e->flags & EVF_COMPLETE) != 0 && e->num == a->s->term) {
+        if (n->inventory_term != e->num) {
+            state_touch(a->s, NULL);
+        }
+        copy_heard(a, n);
+        n->inventory_term = e->num;
+        n->fence_wait = n->fence_wait && !node_has_come(a->s, n); /* its devices were to be asked again */
+        node_drop_orphans(a, n->id, n->session);
+        node_try_online(a, n);
+        if (a->s->level >= 2) {
+            startup_try_end(a->s); /* in a second term those who came in the first only speak */
+        }
+    } else if (a->s->level >= 2) {
+        node_drop_orphans(a, n->id, n->session);
+    }
+    return 0;
+}

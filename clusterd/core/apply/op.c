@@ -1,0 +1,276 @@
+/* op.c - operations begin, end and are cancelled, as all kinds do; what one does besides: op/op.h. */
+#include "core/op/op.h"
+#include "core/transition.h"
+
+#include <string.h>
+
+struct op *op_new(struct apply *a, enum op_kind kind, const char *subject)
+{
+    const struct op_row *row = op_row(kind);
+    struct op *o;
+
+    if (row->since > a->s->level) {
+        a->out->rc = refuse_level(&a->out->err, row->word, row->since, a->s->level);
+        return NULL;
+    }
+    o = state_add_op(a->s, a->index, kind);
+    if (o == NULL) {
+        (void)reject(a, RC_NO_MEMORY, "out of memory");
+        return NULL;
+    }
+    text_copy(o->subject, sizeof o->subject, subject);
+    text_copy(o->by, sizeof o->by, a->e->by);
+    text_copy(o->why, sizeof o->why, a->e->why);
+    o->started_ms = a->e->time_ms;
+    o->flags = a->e->flags;
+    a->out->op = o->id;
+    return o;
+}
+
+struct op *op_begin_node(struct apply *a, const struct node *n, enum op_kind kind)
+{
+    struct op *o = op_new(a, kind, "");
+
+    if (o != NULL) {
+        o->node = n->id;
+        op_become(a, o, OPS_RUNNING);
+    }
+    return o;
+}
+
+void op_cancel_parts(struct apply *a, uint64_t parent, const char *why)
+{
+    for (unsigned i = 0; i < a->s->ops; i++) {
+        if (a->s->op[i].parent == parent && a->s->op[i].state == OPS_QUEUED) {
+            op_finish(a, &a->s->op[i], OPS_CANCELLED, why);
+        }
+    }
+}
+
+void op_finish(struct apply *a, struct op *o, enum op_state st, const char *error)
+{
+    const struct op_driver *driver = op_row(o->kind)->driver;
+    struct vm *vm = state_vm(a->s, o->subject);
+
+    op_become(a, o, st);
+    o->ended_ms = a->e->time_ms;
+    o->error[0] = '\0';
+    if (st != OPS_DONE) {
+        text_copy(o->error, sizeof o->error, error);
+    }
+    tally_op_ended(a, o);
+    if (vm != NULL && vm->op == o->id) {
+        vm->op = 0;
+        vm->changed = a->index;
+        volume_drain_part_ends(a->s, vm, o, st);
+        together_part_ends(a, o, st, error);
+        if (o->cancel && st == OPS_CANCELLED && driver->undone != NULL) {
+            driver->undone(vm, true);
+        }
+        /* What a drain has shut down is about to start elsewhere, if not at once. */
+        if (vm->home == vm->owner && (vm->claims != 0 || !((o->kind == OP_STOP && o->parent != 0) ||
+                                                           (o->kind == OP_START && st != OPS_DONE)))) {
+            vm->home = 0;
+        }
+    }
+    if (st == OPS_CANCELLED) {
+        op_cancel_parts(a, o->id, "what it was part of was cancelled");
+    }
+    if (vm != NULL && vm->op == 0) {
+        copy_tidy(a->s, vm);
+    }
+    if (driver->ended != NULL) {
+        driver->ended(a, o);
+    }
+    if (state_node(a->s, o->node) != NULL && a->s->node[o->node].op == o->id) {
+        a->s->node[o->node].op = 0;
+    }
+}
+
+void op_end_of_node(struct apply *a, uint32_t node, enum op_kind kind, enum op_state st, const char *error)
+{
+    for (unsigned i = 0; i < a->s->ops; i++) {
+        struct op *o = &a->s->op[i];
+
+        if (o->kind == kind && o->node == node && o->state < OPS_DONE) {
+            op_finish(a, o, st, error);
+        }
+    }
+}
+
+/* REQ-F5: the node that resume brings it back to. Where a drain sent it is no home when that is drained too,
+ * or its host only boots: hosts that are rebooted one after the other do not change where a VM belongs. */
+uint32_t home_of(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    const struct node *home = state_node(s, vm->home);
+
+    return home != NULL && (home->mode != MODE_ACTIVE || s->node[node].until_boot) && s->level >= 2 ? home->id
+                                                                                                    : node;
+}
+
+int apply_op_begin(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct vm *vm = state_vm(a->s, e->subject);
+    const struct op_row *row = op_row(e->num);
+    struct op *o, *parent = e->id ? state_op(a->s, e->id) : NULL;
+
+    if (row->driver->decided != NULL && a->s->level >= 2) {
+        return row->driver->decided(a);
+    }
+    if (vm == NULL || vm->op != 0 || vm->job != 0) {
+        return reject(a, RC_REFUSED, "VM '%s' is gone or busy", e->subject);
+    }
+    if (e->id != 0 && (parent == NULL || parent->state >= OPS_DONE)) {
+        return reject(a, RC_REFUSED, "the operation that this one would serve has ended");
+    }
+    if (row->subject != OF_VM) {
+        return reject(a, RC_BAD_INPUT, "not an operation of a VM");
+    }
+    if (e->id == 0 && e->num == OP_START && a->s->disarm.index != 0 && !vm_is_saved(vm) &&
+        !vm_is_halted(vm)) {
+        return reject(a, RC_REFUSED, "N4: high availability is paused, so VM '%s' is not started by itself",
+                      vm->name);
+    }
+    if (e->num == OP_START && vm->wanted != WANT_RUNNING) { /* L2: it may be another VM of that name, too */
+        return reject(a, RC_REFUSED, "VM '%s' is not wanted running any more", vm->name);
+    }
+    if (e->num == OP_RESET && a->s->level >= 6 && guest_reset(a, vm) != 0) {
+        return a->out->rc;
+    }
+    if (parent != NULL && parent->kind == OP_DRAIN) {
+        vm->home = home_of(a->s, vm, parent->node); /* resume brings it back */
+    }
+    o = op_new(a, (enum op_kind)e->num, vm->name);
+    if (o == NULL) {
+        return a->out->rc;
+    }
+    o->parent = e->id;
+    o->from = e->node;
+    o->to = e->to;
+    o->recovery = e->id == 0;
+    o->ends_ms = (uint32_t)event_get_u64(e, "ends_ms", 0);
+    o->still_ms = (uint32_t)event_get_u64(e, "still_ms", 0);
+    if (op_is_together(a->s, o)) {
+        together_part_begins(state_op(a->s, o->parent), o);
+    }
+    vm->wait = false;
+    vm->op = o->id;
+    vm->changed = a->index;
+    return 0;
+}
+
+/* L1: it was down, and its node is being drained: as long as no other one can start it, it is that node's. */
+static bool leaves_drained(const struct state *s, const struct op *o)
+{
+    const struct node *from = state_node(s, o->from);
+
+    return o->kind == OP_START && (o->recovery || o->parent != 0) && from != NULL &&
+           from->mode == MODE_DRAINING;
+}
+
+/* No other one could: the drain that runs leaves it there, or would shut it down again and again (L2). */
+static bool is_left_there(const struct state *s, const struct vm *vm, const struct op *o)
+{
+    const struct op *drain = leaves_drained(s, o) ? state_op(s, s->node[o->from].op) : NULL;
+
+    return drain != NULL && drain->phase == DRAIN_HOST_STAYS && vm_claim(vm, o->from) != NULL &&
+           (o->tried & ~NODE_BIT(o->from)) != 0;
+}
+
+/* L2: a drain's migration failed although none of its jobs did, so no attempt was counted. The drain would
+ * repeat it at once and without limit. */
+static bool failed_uncounted(const struct state *s, const struct vm *vm, const struct op *o,
+                             enum op_state end)
+{
+    const struct op *parent = state_op(s, o->parent);
+
+    return s->level >= 7 && end == OPS_FAILED && o->tries == 0 &&
+           (o->kind == OP_LIVE || o->kind == OP_QUICK) && parent != NULL && parent->kind == OP_DRAIN &&
+           vm_claim(vm, parent->node) != NULL;
+}
+
+int apply_op_end(struct apply *a)
+{
+    struct op *o = state_op(a->s, a->e->id), *parent;
+    struct vm *vm;
+
+    if (o == NULL || o->state >= OPS_DONE || a->e->num < OPS_DONE || a->e->num >= OPS_STATES) {
+        return reject(a, RC_REFUSED, "that operation has ended");
+    }
+    if (op_move_wrong(o->state, (enum op_state)a->e->num) != NULL) {
+        return reject(a, RC_BAD_INPUT, "an operation does not end like that"); /* nothing decides so */
+    }
+    vm = state_vm(a->s, o->subject);
+    parent = state_op(a->s, o->parent);
+    if (vm != NULL && vm->op == o->id) {
+        if (vm->job != 0) {
+            return reject(a, RC_REFUSED, "that operation has a job in flight");
+        }
+        if (a->e->num != OPS_DONE) {
+            /* that somebody cancelled it is no error of the VM */
+            text_copy(vm->error, sizeof vm->error, o->cancel ? "" : a->e->text);
+            if (op_row(o->kind)->driver->undone != NULL) {
+                op_row(o->kind)->driver->undone(vm, false);
+            }
+            if (parent != NULL && parent->kind == OP_RESUME) {
+                vm->home = 0; /* it could not go home; it stays where it is */
+            }
+            vm->tries += failed_uncounted(a->s, vm, o, (enum op_state)a->e->num);
+            vm->wait = vm->tries > 0; /* a next try of the cluster's own waits a little */
+            vm->owner = leaves_drained(a->s, o) && vm->claims == 0 ? o->from : vm->owner;
+        } else {
+            bool back = is_left_there(a->s, vm, o);
+
+            vm->wait = false;
+            vm->tries = back ? DRAIN_TRIES_MAX : 0;
+            text_copy(vm->error, sizeof vm->error, back ? o->error : ""); /* else of a try before */
+        }
+        if (vm->claims == 1) {
+            vm->owner = vm->claim[0].node;
+        }
+    }
+    op_finish(a, o, (enum op_state)a->e->num, a->e->text);
+    return 0;
+}
+
+/* A drain would begin it anew at once, so that counts as a try; a failback leaves the VM where it is. */
+static void part_is_cancelled(const struct state *s, struct vm *vm, const struct op *o)
+{
+    const struct op *parent = state_op(s, o->parent);
+
+    if (s->level >= 2 && vm != NULL && vm->op == o->id && parent != NULL) {
+        vm->home = parent->kind == OP_RESUME ? 0 : vm->home;
+        vm->tries += parent->kind == OP_DRAIN;
+        vm->wait = parent->kind == OP_DRAIN;
+    }
+}
+
+int cmd_op_cancel(struct apply *a)
+{
+    struct op *o = state_op(a->s, a->e->id);
+    const struct op_driver *driver;
+    struct vm *vm;
+
+    if (o == NULL) {
+        return reject(a, RC_NOT_FOUND, "there is no operation %llu", (unsigned long long)a->e->id);
+    }
+    if (o->state >= OPS_DONE) {
+        return reject(a, RC_REFUSED, "operation %llu has ended", (unsigned long long)o->id);
+    }
+    driver = op_row(o->kind)->driver;
+    if (driver->cancel != NULL && (driver->cancel(a, o) != 0 || o->state >= OPS_DONE)) {
+        return a->out->rc;
+    }
+    a->out->op = o->id;
+    o->cancel = true;
+    vm = state_vm(a->s, o->subject);
+    if (o->kind == OP_TOGETHER) {
+        return 0; /* what has begun of it ends first */
+    }
+    if (vm == NULL || vm->op != o->id || vm->job == 0) {
+        part_is_cancelled(a->s, vm, o);
+        op_finish(a, o, OPS_CANCELLED, "cancelled by the operator");
+    } /* else the job in flight ends first; decide ends the operation then */
+    return 0;
+}

@@ -1,0 +1,62 @@
+/* pace.c - a job that has moved, saved or restored a VM shows how fast that goes: pace.h keeps it. */
+#include "core/apply/apply.h"
+
+/* Others that leave the same node live. */
+static unsigned beside(const struct state *s, const struct job *j)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < s->jobs; i++) {
+        n += s->job[i].kind == JOB_MIGRATE && s->job[i].node == j->node && s->job[i].id != j->id;
+    }
+    return n;
+}
+
+static uint32_t took_ms(const struct apply *a, const struct op *o)
+{
+    int64_t ms = o != NULL && o->job_ms != 0 ? a->e->time_ms - o->job_ms : 0;
+
+    return ms < 0 ? 0 : ms > INT32_MAX ? INT32_MAX : (uint32_t)ms;
+}
+
+void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
+{
+    struct op *o = state_op(a->s, j->op);
+    struct pace *p = &a->s->node[j->node].pace;
+    bool limited = o != NULL && o->limit != 0; /* such a move says nothing of the line */
+
+    if (a->s->level < 6) {
+        return;
+    }
+    if (a->e->num != 0) {
+        if (!limited) {
+            pace_tried(p, event_get(a->e, "tried"), beside(a->s, j));
+        }
+        return;
+    }
+    if (j->kind == JOB_MIGRATE) {
+        const char *said = event_get(a->e, "migrated");
+
+        if (!limited) {
+            pace_migrated(p, &vm->pace, said, took_ms(a, o), beside(a->s, j));
+        }
+        if (o != NULL) {
+            o->stood_ms = (uint32_t)pace_figure(said, "downtime_ms");
+        }
+        return;
+    }
+    if (j->kind == JOB_SAVE) {
+        pace_saved(p, &vm->pace, event_get(a->e, "saved"));
+    } else if (j->kind == JOB_RESTORE) {
+        pace_restored(p, &vm->pace, event_get(a->e, "restored"));
+    } else if (j->kind != JOB_RESUME) {
+        return;
+    }
+    /* It stands still all this time, unless a save says for how long. */
+    if (o != NULL && o->kind == OP_QUICK) {
+        uint64_t still = j->kind == JOB_SAVE ? pace_figure(event_get(a->e, "saved"), "still_ms") : 0;
+        uint32_t took = took_ms(a, o);
+
+        o->stood_ms += still != 0 && still < took ? (uint32_t)still : took;
+    }
+}

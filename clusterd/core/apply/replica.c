@@ -1,0 +1,298 @@
+/* replica.c - an operator's commands about replicas, and what the program that keeps them reports. */
+#include "core/exclusive.h"
+#include "core/op/op.h"
+#include "core/site.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const char *const healths[REPLICA_HEALTHS] = {"new", "copying", "ok", "behind", "failed", "unproven"};
+
+const char *replica_health_key(uint32_t health)
+{
+    return healths[health < REPLICA_HEALTHS ? health : REPLICA_NEW];
+}
+
+bool vm_may_be_at_site(const struct vm *vm)
+{
+    return vm->replica != NULL && (vm->replica->asked != 0 || vm->replica->taken_over);
+}
+
+/* ---- commands ---- */
+
+struct vm_replica *the_replica(struct apply *a, struct vm **vm)
+{
+    *vm = the_vm(a);
+    if (*vm != NULL && (*vm)->replica == NULL) {
+        (void)reject(a, RC_NOT_FOUND, "VM '%s' has no replica", (*vm)->name);
+        advise(a, "clusterctl replica add %s --to SITE makes one", (*vm)->name);
+    }
+    return *vm != NULL ? (*vm)->replica : NULL;
+}
+
+/* "": the guest keeps its own. */
+static bool guest_address_ok(const char *address)
+{
+    return address == NULL || address[0] == '\0' || guest_address_valid(address);
+}
+
+/* How it is kept, as far as the command says. */
+static int take_settings(struct apply *a, struct vm_replica *r)
+{
+    uint64_t every_ms = event_get_u64(a->e, "every_ms", r->every_ms), any;
+    uint64_t points = event_get_u64(a->e, "points", r->points);
+    const char *hours = event_get(a->e, "hours"), *address = event_get(a->e, "address");
+    char read[RATE_HOURS_SIZE];
+
+    if (every_ms < REPLICA_EVERY_MIN_MS || every_ms > REPLICA_EVERY_MAX_MS) {
+        return reject(a, RC_USAGE, "a replica is brought up to date every 10 seconds to every day");
+    }
+    if (points > REPLICA_POINTS_MAX) {
+        return reject(a, RC_USAGE, "a replica has %d recovery points at most", REPLICA_POINTS_MAX);
+    }
+    if (!guest_address_ok(address)) {
+        return reject(a, RC_USAGE, "'%.200s' is no address of a guest", address);
+    }
+    if (hours != NULL && hours[0] != '\0' && !rate_hours_parse(hours, &any, read)) {
+        return reject(a, RC_USAGE, "'%.200s' are no limits by hours of the day", hours);
+    }
+    r->every_ms = (uint32_t)every_ms;
+    r->points = (uint32_t)points;
+    r->limit = event_get_u64(a->e, "limit", r->limit);
+    r->begin_ms = (int64_t)event_get_u64(a->e, "begin_ms", (uint64_t)r->begin_ms);
+    text_copy(r->hours, sizeof r->hours, hours != NULL ? hours : r->hours);
+    text_copy(r->address, sizeof r->address, address != NULL ? address : r->address);
+    return 0;
+}
+
+static int check_add(struct apply *a, const struct vm *vm)
+{
+    const char *name = event_get(a->e, "site"), *disks = event_get(a->e, "disks");
+    const struct site *site = name != NULL ? state_site(a->s, name) : NULL;
+
+    if (vm->replica != NULL) {
+        (void)reject(a, RC_REFUSED, "VM '%s' is replicated to site '%s' already", vm->name,
+                     vm->replica->site);
+        advise(a, "clusterctl replica set %s changes how; replica remove ends it", vm->name);
+        return RC_REFUSED;
+    }
+    if (site == NULL) {
+        (void)reject(a, RC_NOT_FOUND, "there is no site '%.63s'", name ? name : "");
+        advise(a, "clusterctl site list shows them, clusterctl site add makes one known");
+        return RC_NOT_FOUND;
+    }
+    if (site->addresses[0] == '\0') {
+        (void)reject(a, RC_REFUSED, "no address of site '%s' is known: it only sends replicas here",
+                     site->name);
+        advise(a, "clusterctl site add %s --address ADDRESS, once that site accepts this one", site->name);
+        return RC_REFUSED;
+    }
+    if (vm->abroad != ABROAD_NO) {
+        return reject(a, RC_REFUSED, "H1: VM '%s' may be at '%s'", vm->name, vm->abroad_uri);
+    }
+    if (vm_exclusive(a->s, vm) != NULL) {
+        return reject(a, RC_REFUSED,
+                      "VM '%s' is on volume '%s', which one node alone mounts: it is not replicated",
+                      vm->name, vm_exclusive(a->s, vm)->name);
+    }
+    if (vm_device(a->s, vm) != NULL) {
+        return reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is no file: only files are replicated",
+                      vm_device(a->s, vm), vm->name);
+    }
+    return disks != NULL && strlen(disks) >= TARGETS_SIZE
+               ? reject(a, RC_USAGE, "these are too many disks of VM '%s'", vm->name)
+               : 0;
+}
+
+int cmd_replica_add(struct apply *a)
+{
+    struct vm *vm = the_vm(a);
+    struct vm_replica *r;
+
+    if (vm == NULL || check_add(a, vm) != 0) {
+        return a->out->rc;
+    }
+    r = calloc(1, sizeof *r);
+    if (r == NULL) {
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    r->every_ms = REPLICA_EVERY_MS;
+    if (take_settings(a, r) != 0) {
+        free(r);
+        return a->out->rc;
+    }
+    text_copy(r->site, sizeof r->site, event_get(a->e, "site"));
+    text_copy(r->disks, sizeof r->disks, event_get(a->e, "disks"));
+    r->since_ms = a->e->time_ms;
+    vm->replica = r;
+    return 0;
+}
+
+int cmd_replica_set(struct apply *a)
+{
+    struct vm *vm;
+    struct vm_replica *r = the_replica(a, &vm);
+
+    if (r == NULL || take_settings(a, r) != 0) {
+        return a->out->rc;
+    }
+    r->paused = event_get_u64(a->e, "paused", r->paused) != 0;
+    if (event_get(a->e, "sync") != NULL) {
+        r->sync = a->index;
+        r->begin_ms = 0;
+    }
+    return 0;
+}
+
+int cmd_replica_remove(struct apply *a)
+{
+    struct vm *vm;
+    struct vm_replica *r = the_replica(a, &vm);
+
+    if (r == NULL) {
+        return a->out->rc;
+    }
+    if (vm_may_be_at_site(vm) && (a->e->flags & EVF_FORCE) == 0) { /* it would start by itself */
+        (void)reject(a, RC_REFUSED, "H2: VM '%s' may run at site '%s'", vm->name, r->site);
+        advise(a, "if you know that it does not: clusterctl replica remove --force %s", vm->name);
+        return RC_REFUSED;
+    }
+    free(r);
+    vm->replica = NULL;
+    return 0;
+}
+
+/* ---- reports ---- */
+
+/* C6, H1: its memory went along, and was restored there: here it is spent. */
+static void memory_is_gone(struct vm *vm)
+{
+    if (vm->replica->wish != 0) {
+        vm->saved.tag = 0;
+        vm->saved.consumed = false;
+    }
+}
+
+/* H2: the site has taken the VM over, or says that it has not. */
+static int take_word(struct apply *a, struct vm *vm, bool taken_over)
+{
+    struct vm_replica *r = vm->replica;
+
+    if (!taken_over && (r->asked == 0 || a->e->id != r->asked)) {
+        return reject(a, RC_REFUSED, "H2: nobody asks that about VM '%s' any more", vm->name);
+    }
+    if (!taken_over && vm_goes_to_site(vm) && replica_take_back(a, vm) != 0) {
+        return a->out->rc;
+    }
+    if (taken_over && vm->claims == 0) {
+        vm->wanted = WANT_STOPPED;
+        memory_is_gone(vm);
+    }
+    if (taken_over && !r->taken_over) {
+        r->since_ms = a->e->time_ms;
+    }
+    r->taken_over = taken_over;
+    r->asked = 0;
+    return 0;
+}
+
+int cmd_replica_report(struct apply *a)
+{
+    struct vm *vm;
+    struct vm_replica *r = the_replica(a, &vm);
+    const char *state = event_get(a->e, "state"), *taken_over = event_get(a->e, "taken_over");
+    uint64_t proven_ms = event_get_u64(a->e, "proven", 0);
+    uint32_t health = REPLICA_COPYING;
+
+    if (r == NULL) {
+        return a->out->rc;
+    }
+    if (taken_over != NULL) {
+        return take_word(a, vm, strcmp(taken_over, "1") == 0);
+    }
+    if (proven_ms != 0) {
+        r->proven_ms = (int64_t)proven_ms;
+        return 0;
+    }
+    while (health < REPLICA_HEALTHS && (state == NULL || strcmp(healths[health], state) != 0)) {
+        health++;
+    }
+    if (health == REPLICA_HEALTHS) {
+        return reject(a, RC_USAGE, "'%.63s' is no state of a replica", state ? state : "");
+    }
+    if (health != r->health) {
+        r->since_ms = a->e->time_ms;
+    }
+    r->health = health;
+    text_copy(r->text, sizeof r->text, a->e->text);
+    return 0;
+}
+
+/* ---- H2 ---- */
+
+void replicas_ask(struct apply *a)
+{
+    for (unsigned i = 0; i < a->s->vms && a->s->level >= 6; i++) {
+        struct vm_replica *r = a->s->vm[i]->replica;
+
+        if (r != NULL && r->asked == 0 && !r->taken_over) {
+            r->asked = a->index;
+        }
+    }
+}
+
+void replicas_lived_on(struct apply *a, const struct node *n)
+{
+    for (unsigned i = 0; i < a->s->vms && a->s->level >= 6; i++) {
+        struct vm_replica *r = a->s->vm[i]->replica;
+
+        if (r != NULL && r->asked > n->booted && !vm_goes_to_site(a->s->vm[i])) {
+            r->asked = 0;
+            state_touch(a->s, a->s->vm[i]);
+        }
+    }
+}
+
+int replica_check_start(struct apply *a, struct vm *vm)
+{
+    struct vm_replica *r = vm->replica;
+
+    if (!vm_may_be_at_site(vm)) {
+        return 0;
+    }
+    if ((a->e->flags & EVF_FORCE) == 0) {
+        (void)reject(a, RC_REFUSED,
+                     r->taken_over  ? "H2: site '%s' has taken VM '%s' over"
+                     : r->wish != 0 ? "H1: site '%s' is taking VM '%s' over"
+                                    : "H2: site '%s' has not said yet whether it has taken VM '%s' over",
+                     r->site, vm->name);
+        advise(a, "if you know that it does not run there%s: clusterctl vm start --force %s",
+               r->taken_over || r->wish == 0 ? "" : ", and never will", vm->name);
+        return RC_REFUSED;
+    }
+    r->asked = r->wish = 0;
+    r->taken_over = r->ran = false;
+    return 0;
+}
+
+bool vm_waits_for_site(const struct vm *vm, char why[TEXT_SIZE])
+{
+    const struct vm_replica *r = vm->replica;
+    bool failed = r != NULL && r->health == REPLICA_FAILED;
+
+    if (!vm_may_be_at_site(vm)) {
+        return false;
+    }
+    if (r->taken_over) {
+        text_format(why, TEXT_SIZE, "H2: site '%s' has taken it over", r->site);
+    } else if (r->wish != 0) {
+        text_format(why, TEXT_SIZE, "H1: site '%s' is taking it over", r->site);
+    } else {
+        text_format(
+            why, TEXT_SIZE,
+            "H2: all hosts were off, and site '%s' has not said yet whether it has taken it over%s%.80s; "
+            "if you know that it has not: clusterctl vm start --force %s",
+            r->site, failed ? ": " : "", failed ? r->text : "", vm->name);
+    }
+    return true;
+}

@@ -1,0 +1,437 @@
+/* result.c - what came of a job, or that nothing was heard of it in time. */
+#include "core/alert.h"
+#include "core/fence/disk_fence.h"
+#include "core/fence/verify.h"
+#include "core/images.h"
+#include "core/lost_path.h"
+#include "core/network.h"
+#include "core/op/op.h"
+
+#include <string.h>
+
+#define LOCK_CONFLICTS_MAX 10 /* C7: with the pauses between them, six minutes */
+
+/* An operation that brings a VM up tries one node after the other: for the VM that is one try. */
+static void op_failed_try(const struct state *s, struct vm *vm, struct op *o, const struct job *j,
+                          const char *why)
+{
+    bool its = o != NULL && o->id == j->op;
+
+    text_copy(vm->error, sizeof vm->error, why);
+    vm->tries += s->level < 2 || !its || !job_row(j->kind)->brings_up || o->tries == 0;
+    if (its) {
+        o->tries++;
+        o->tried |= NODE_BIT(j->kind == JOB_MIGRATE ? j->to : j->node);
+        /* L2: where it has failed no place is kept for it; two such VMs would bar each other's. */
+        o->to = s->level >= 2 && o->kind == OP_START && o->to == j->node ? 0 : o->to;
+        if (j->kind != JOB_ASK && (o->error[0] == '\0' || j->kind != JOB_STOP || o->kind == OP_STOP)) {
+            text_copy(o->error, sizeof o->error, why); /* clearing up after a failure is not its reason */
+        }
+    }
+}
+
+static bool says_no(const struct apply *a, const char *key)
+{
+    const char *value = a->s->level >= 2 ? event_get(a->e, key) : NULL;
+
+    return value != NULL && strcmp(value, "no") == 0;
+}
+
+/* C5: libvirt's success says where the VM is at both ends. */
+static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
+{
+    struct claim *to = vm_claim(vm, j->to), *from = vm_claim(vm, j->node);
+    const struct node *n = state_node(a->s, j->to);
+
+    if (event_get(a->e, "network") != NULL) { /* another one than was decided on */
+        network_taken(a->s, j->op, event_get(a->e, "network"));
+    }
+    if (event_get(a->e, "transport") != NULL && state_op(a->s, j->op) != NULL) {
+        struct op *o = state_op(a->s, j->op);
+
+        text_copy(o->transport, sizeof o->transport, event_get(a->e, "transport"));
+    }
+    if (a->e->num == 0 && a->e->obs == OBS_ABSENT) {
+        if (to != NULL && n != NULL && n->state != NODE_OFFLINE) {
+            to->obs = (j->flags & EVF_PAUSED) != 0 ? OBS_PAUSED : OBS_RUNNING;
+            to->from = 0;
+            to->half = false;
+            to->arrived = a->s->level >= 2 ? a->index : 0;
+        }
+        vm->owner = j->to;
+    } else if (a->e->num != 0 && says_no(a, "begun") && to != NULL && from != NULL && to->index == j->id) {
+        from->half = false;
+        to->from = 0;
+        claim_seen(a, vm, to,
+                   OBS_ABSENT); /* C1: nothing went there, and the claim was entered for this alone */
+    } else if (a->e->num != 0 && says_no(a, "switched") && from != NULL) {
+        from->half = false; /* the target's half never ran; whether it is gone has yet to be seen */
+    }
+    if (a->s->level >= 2 && a->e->num != 0 && a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL) {
+        (void)vm_shut_down(vm, j->op); /* a move is no reason for a guest to shut down */
+    }
+}
+
+static void result_save(struct apply *a, struct vm *vm, const struct job *j)
+{
+    /* Its success says that QEMU has ended (C4), also where what it left could not be looked at. */
+    if (a->e->num == 0 && (a->e->obs == OBS_ABSENT || a->e->obs == OBS_UNKNOWN)) {
+        vm->saved.tag = j->id;
+        vm->saved.consumed = false;
+    }
+}
+
+/* C6: what stands there is the saved state, whole: its agent has compared the two. */
+static void result_restore(const struct apply *a, struct vm *vm, const struct job *j)
+{
+    bool there = a->e->num == 0 && a->e->obs == OBS_PAUSED;
+
+    if (there && claim_may_be_received(a->s, vm, j->node)) { /* so it was saved */
+        vm->saved.tag = vm->claim[0].index;
+        vm->saved.consumed = false;
+    }
+    if (there && claim_is_received(vm, j->node)) {
+        vm->claim[0].half = false;
+    }
+}
+
+/* It has started, or runs on. Where a move has failed before that, it has not got any further: the tries go
+ * on being counted, for a drain ends with them (L2). */
+static void result_runs(const struct state *s, struct vm *vm)
+{
+    const struct op *o = state_op(s, vm->op);
+    bool failed = s->level >= 2 && o != NULL && o->tries > 0 && op_row(o->kind)->moves;
+
+    vm->tries = failed ? vm->tries : 0;
+    vm->conflicts = 0;
+    vm->error[0] = '\0';
+}
+
+/*
+ * C7: the lock of a host that was fenced may outlive it on a file server for a while. The launch is tried
+ * again, to a bound; it is neither the VM's failure nor this node's, any other would meet the same lock.
+ */
+static bool is_lock_conflict(const struct apply *a, const struct vm *vm, const struct job *j)
+{
+    return a->s->level >= 2 && event_get(a->e, "conflict") != NULL && vm->conflicts < LOCK_CONFLICTS_MAX &&
+           job_row(j->kind)->brings_up;
+}
+
+/*
+ * QEMU has paused it again at its next write: its volume is full, or has failed. That is neither the VM's
+ * failure nor this node's, and goes on for as long as it likes: the operation ends, and the cluster tries
+ * again after a pause that grows.
+ */
+static bool is_io_error(const struct apply *a, const struct job *j)
+{
+    const char *conflict = event_get(a->e, "conflict");
+
+    return a->s->level >= 2 && j->kind == JOB_RESUME && conflict != NULL && strcmp(conflict, "io-error") == 0;
+}
+
+/* Why it counts as failed; NULL: it does not. L2: an agent may say for ever that it did its work. */
+static const char *vm_failure(const struct apply *a, const struct vm *vm, const struct job *j)
+{
+    enum obs_state obs = a->e->obs;
+
+    if (j->kind == JOB_RESTORE && obs == OBS_ABSENT && vm->saved.tag == 0) {
+        return NULL; /* S7: it was not saved after all, and has crashed */
+    }
+    if (a->e->num != 0) {
+        return a->e->text ? a->e->text : "the agent failed without saying why";
+    }
+    if (j->kind == JOB_RESUME && (j->flags & EVF_PAUSED) != 0) {
+        return obs == OBS_PAUSED || obs == OBS_RUNNING ? NULL : "whether the VM is there cannot be seen";
+    }
+    if ((j->kind == JOB_RESUME && obs != OBS_RUNNING) || (j->kind == JOB_START && obs == OBS_ABSENT)) {
+        return "the agent did its work, yet the VM does not run";
+    }
+    if (j->kind == JOB_TAKE_OVER && vm->abroad == ABROAD_COMES) {
+        return "the agent did its work, yet has not said whether the VM has left its host";
+    }
+    if (j->kind == JOB_STOP && obs == OBS_UNKNOWN && vm->unclear_looks != 0) {
+        return "the agent did its work, yet whether the VM is gone cannot be seen";
+    }
+    return NULL;
+}
+
+static void vm_job_failed(struct apply *a, struct vm *vm, const struct job *j, const char *why)
+{
+    struct op *o = state_op(a->s, vm->op);
+    bool io_error = is_io_error(a, j);
+    char text[TEXT_SIZE];
+
+    if (j->kind == JOB_MIGRATE && a->s->level >= 2) {
+        text_format(text, sizeof text, "migrate from node '%s' to node '%s': %s", a->s->node[j->node].name,
+                    a->s->node[j->to].name, why);
+    } else {
+        text_format(text, sizeof text, "%s on node '%s': %s", job_row(j->kind)->word,
+                    a->s->node[j->node].name, why);
+    }
+    if (j->kind == JOB_MIGRATE && busy_goes_quick(a, vm, j, text)) {
+        return;
+    }
+    if (io_error && o != NULL &&
+        (o->id == j->op || a->s->level < 3)) { /* else that one has taken its place */
+        op_finish(a, o, OPS_FAILED, text);
+    }
+    if (io_error || is_lock_conflict(a, vm, j)) {
+        vm->conflicts++;
+        vm->wait = true;
+        text_copy(vm->error, sizeof vm->error, text);
+    } else {
+        vm->wait = j->kind == JOB_STOP || vm->abroad != ABROAD_NO; /* not in a busy loop */
+        op_failed_try(a->s, vm, state_op(a->s, vm->op), j, text);
+    }
+    if (io_error) {
+        loss_resume_failed(a, vm, j->node);
+    }
+}
+
+static void result_probe(struct apply *a, struct vm *vm, enum obs_state seen, bool late)
+{
+    if (a->s->level >= 2 && !late && a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL) {
+        (void)vm_shut_down(vm, 0);
+    }
+    vm->wait = seen == OBS_UNKNOWN; /* look again, but not in a busy loop */
+    vm->unclear_looks += vm->wait && a->s->level >= 2;
+}
+
+/* It had ended before, or while the job was at work, and not by that. Or the cluster has ended it now, and
+ * what has ended it before explains nothing any more. */
+static void result_end(struct apply *a, struct vm *vm, const struct job *j)
+{
+    const char *cause = a->s->level >= 3 && a->e->obs == OBS_ABSENT ? event_get(a->e, "cause") : NULL;
+
+    if (cause != NULL) {
+        vm_note_end(a, vm, cause, event_get(a->e, "why"));
+    } else if (vm->claims == 0 && (j->kind == JOB_STOP || j->kind == JOB_SAVE)) {
+        memset(&vm->end, 0, sizeof vm->end);
+    }
+}
+
+/* What the agent has left on its node. D8: a QEMU that has sent its memory elsewhere has no write in flight.
+ */
+static enum obs_state left_there(const struct apply *a, const struct vm *vm, const struct job *j)
+{
+    return j->kind == JOB_MIGRATE && a->e->num == 0 ? a->e->obs : loss_hides(a->s, vm, j->node, a->e->obs);
+}
+
+static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
+{
+    /* C1: something has changed since this look was decided, say the other end has spoken: it may be older.
+     */
+    bool late = a->s->level >= 2 && j->kind == JOB_PROBE && vm->changed > j->id;
+    enum obs_state seen = left_there(a, vm, j);
+    struct claim *c;
+    const char *why;
+
+    vm->job = 0;
+    vm->changed = a->index;
+    if (j->kind == JOB_MIGRATE) {
+        result_migrate(a, vm, j);
+    } else if (j->kind == JOB_SAVE) {
+        result_save(a, vm, j);
+    } else if (j->kind == JOB_RESTORE) {
+        result_restore(a, vm, j);
+    } else if (j->kind == JOB_TAKE_OVER) {
+        result_take_over(a, vm);
+    } else if (j->kind == JOB_UPDATE && a->e->num == 0) {
+        definition_left(vm, event_get(a->e, "left"));
+    }
+    away_result(a, vm, j);
+    c = vm_claim(vm, j->node); /* another one may have gone */
+    if (c != NULL) {
+        claim_seen(a, vm, c, late ? OBS_UNKNOWN : seen); /* C1: the agent has ended; this is what it left */
+    }
+    result_end(a, vm, j);
+    if (j->kind == JOB_MIRROR && a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL) {
+        (void)vm_shut_down(vm, j->op);
+    }
+    if (j->kind == JOB_PROBE) {
+        result_probe(a, vm, seen, late);
+        return;
+    }
+    if (a->e->obs == OBS_RUNNING && vm->claims == 1) {
+        vm->owner = j->node;
+    }
+    if (copy_result(a, vm, j) || images_job_ended(a, vm, j)) {
+        return;
+    }
+    why = vm_failure(a, vm, j);
+    if (why != NULL) {
+        order_unstarted(a, vm, j);
+        vm_job_failed(a, vm, j, why);
+    } else if (job_row(j->kind)->completes && state_op(a->s, j->op) != NULL) {
+        op_finish(a, state_op(a->s, j->op), OPS_DONE, NULL);
+    } else if (a->e->obs == OBS_RUNNING && (j->kind == JOB_START || j->kind == JOB_RESUME)) {
+        result_runs(a->s, vm);
+    } else if (j->kind == JOB_RESUME) { /* it stays suspended, and its file is gone */
+        memset(&vm->saved, 0, sizeof vm->saved);
+        result_runs(a->s, vm);
+    }
+}
+
+static void result_fence(struct apply *a, const struct job *j)
+{
+    struct node *n = state_node(a->s, j->to);
+    char text[TEXT_SIZE];
+    const char *failure = fence_failure(a, j, text); /* N5 */
+
+    a->s->tally.fences[failure == NULL]++;
+    if (n == NULL) {
+        return;
+    }
+    if (failure == NULL) {
+        fence_note(a, j->subject, "");
+    } else if (event_get(a->e, "keys") != NULL) {
+        disk_fence_keys_lost(a, j->subject);
+    }
+    if (n->state != NODE_UNCLEAN || n->loss != j->loss) {
+        node_try_online(a, n); /* N1: it came back while the agent ran; that loss is over */
+        return;
+    }
+    if (failure == NULL && disk_fence_result(a, n, j)) {
+        return;
+    }
+    if (failure == NULL) {
+        node_down(a, n, true); /* S3, C1: the confirmed fence of that very loss */
+        op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
+        return;
+    }
+    n->fence_tries++;
+    n->fence_wait = true;
+    text_format(n->error, sizeof n->error, "fencing by '%s' from node '%s' failed: %s", j->subject,
+                a->s->node[j->node].name, failure);
+}
+
+/* An operation has asked a fence device whether a node's power is on. */
+static void result_fence_status(struct apply *a, const struct job *j, enum power said, const char *why)
+{
+    struct op *o = state_op(a->s, j->op);
+
+    if (o != NULL && o->state < OPS_DONE && op_row(o->kind)->driver->power != NULL) {
+        op_row(o->kind)->driver->power(a, o, j, said, why);
+    }
+}
+
+/*
+ * S6, S7: its node was out of the ring for a moment, and with it the job went. What became of the VM is
+ * looked at, but where its memory is only this result tells. Saved: if nothing has happened to the VM since
+ * the loss. All of it at the migration's target: if that is still the claim which was entered for this very
+ * job.
+ */
+static bool late_success(struct apply *a)
+{
+    const struct event *e = a->e;
+    const char *memory = a->s->level >= 2 ? event_get(e, "memory") : NULL;
+    const struct node *n = state_node(a->s, e->node);
+    struct vm *vm = state_vm(a->s, e->subject);
+
+    if (memory == NULL || n == NULL || vm == NULL || e->origin != e->node || n->session != e->session) {
+        return false;
+    }
+    if (strcmp(memory, "saved") == 0 && n->loss != 0 && vm->changed == n->loss && e->id < n->loss &&
+        claim_saved_from(vm, n->id, e->id) && vm->saved.tag == 0 && vm->saved.path[0] != '\0') {
+        vm->saved.tag = e->id;
+        vm->saved.consumed = false;
+        return true;
+    }
+    for (unsigned i = 0; i < vm->claims && strcmp(memory, "arrived") == 0; i++) {
+        if (vm->claim[i].from == n->id && vm->claim[i].index == e->id) {
+            vm->claim[i].half = false;
+            return true;
+        }
+    }
+    return false;
+}
+
+int apply_job_result(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct job *j = state_job(a->s, e->id), done;
+    struct vm *vm;
+
+    if (j == NULL && late_success(a)) {
+        return 0;
+    }
+    if (j == NULL || j->node != e->node || e->origin != e->node || j->session != e->session) {
+        return reject(a, RC_REFUSED, "job %llu is not in flight on node %u any more",
+                      (unsigned long long)e->id, e->node);
+    }
+    done = *j;
+    state_remove_job(a->s, j);
+    vm = state_vm(a->s, done.subject);
+    if (done.kind == JOB_FENCE) {
+        result_fence(a, &done);
+    } else if (done.kind == JOB_FENCE_STATUS) {
+        result_fence_status(a, &done,
+                            e->num == 0   ? POWER_ON
+                            : e->num == 2 ? POWER_OFF
+                                          : POWER_UNKNOWN,
+                            e->text ? e->text : "the agent failed without saying why");
+    } else if (done.kind == JOB_KEY) {
+        key_result(a, &done, e->num == 0 ? NULL : e->text ? e->text : "the agent failed without saying why");
+    } else if (job_row(done.kind)->subject == OF_VOLUME) {
+        volume_result(a, &done);
+    } else if (done.kind == JOB_ALERT) {
+        alert_result(a, &done,
+                     e->num == 0 ? NULL
+                     : e->text   ? e->text
+                                 : "the agent failed without saying why");
+    } else if (vm != NULL && vm->job == done.id) {
+        pace_learn(a, vm, &done);
+        result_vm(a, vm, &done);
+    }
+    return 0;
+}
+
+/* L2: the executor's own deadline is long past, and it has said nothing. */
+int apply_job_overdue(struct apply *a)
+{
+    struct job *j = state_job(a->s, a->e->id), gone;
+    struct vm *vm;
+
+    if (j == NULL) {
+        return reject(a, RC_REFUSED, "that job has ended");
+    }
+    if (j->kind == JOB_FENCE) {
+        struct node *n = state_node(a->s, j->to);
+
+        j->orphan = true; /* N1: it may still act; its target waits, another try may begin */
+        if (n != NULL && n->state == NODE_UNCLEAN) {
+            n->fence_tries++;
+            text_format(n->error, sizeof n->error, "node '%s' has not reported the end of the fence agent",
+                        a->s->node[j->node].name);
+        }
+        return 0;
+    }
+    gone = *j;
+    state_remove_job(a->s, j);
+    vm = state_vm(a->s, gone.subject);
+    if (gone.kind == JOB_FENCE_STATUS) {
+        result_fence_status(a, &gone, POWER_UNKNOWN, JOB_SILENT);
+    } else if (gone.kind == JOB_KEY) {
+        key_result(a, &gone, JOB_SILENT);
+    } else if (job_row(gone.kind)->subject == OF_VOLUME) {
+        volume_job_overdue(a, &gone);
+    } else if (gone.kind == JOB_ALERT) {
+        alert_result(a, &gone, JOB_SILENT);
+    } else if (vm != NULL && vm->job == gone.id) {
+        struct claim *c = vm_claim(vm, gone.node);
+
+        vm->job = 0;
+        vm->changed = a->index;
+        if (c != NULL) {
+            claim_seen(a, vm, c, OBS_UNKNOWN);
+        }
+        if (gone.kind == JOB_PROBE && a->s->level >= 2) {
+            vm->unclear_looks++; /* that is no failure of the VM */
+        } else if (copy_result(a, vm, &gone)) {
+            return 0;
+        } else {
+            op_failed_try(a->s, vm, state_op(a->s, vm->op), &gone, JOB_SILENT);
+        }
+    }
+    return 0;
+}

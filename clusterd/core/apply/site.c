@@ -1,0 +1,231 @@
+/* site.c - an operator's commands about other clusters, and how they get to know each other. */
+#include "core/site.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* "ADDRESS[:PORT],…", an IPv6 one with a port in brackets. */
+static bool addresses_ok(const char *text)
+{
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:-_[]";
+    bool begin = true;
+
+    if (strlen(text) >= SITE_ADDRESSES) {
+        return false;
+    }
+    for (; *text != '\0'; text++) {
+        if (*text == ',' || *text == '-' ? begin : strchr(letters, *text) == NULL) {
+            return false;
+        }
+        begin = *text == ',';
+    }
+    return !begin;
+}
+
+/* SHA-256 in hexadecimal digits. */
+static bool is_hash(const char *text)
+{
+    return text != NULL && strlen(text) == SITE_TEXT - 1 && text[strspn(text, "0123456789abcdef")] == '\0';
+}
+
+static struct site *the_site(struct apply *a)
+{
+    struct site *site = state_site(a->s, a->e->subject);
+
+    if (site == NULL) {
+        (void)reject(a, RC_NOT_FOUND, "there is no site '%s'", a->e->subject);
+        advise(a, "clusterctl site list shows them");
+    }
+    return site;
+}
+
+/* The site that the command names, which may be new. NULL: rejected. */
+static struct site *site_make(struct apply *a)
+{
+    struct site *site = state_site(a->s, a->e->subject);
+
+    if (site != NULL) {
+        return site;
+    }
+    if (a->e->subject[0] == '\0' || a->s->sites == SITES_MAX) {
+        (void)reject(a, RC_REFUSED, "a site needs a name, and there are %d sites at most", SITES_MAX);
+        return NULL;
+    }
+    site = calloc(1, sizeof *site);
+    if (site != NULL) {
+        text_copy(site->name, sizeof site->name, a->e->subject);
+    }
+    if (site == NULL || state_add_site(a->s, site) != 0) {
+        free(site);
+        (void)reject(a, RC_NO_MEMORY, "out of memory");
+        return NULL;
+    }
+    return site;
+}
+
+/*
+ * The authority that the command names for the site that has this name (NULL: a new one) is that site's, and
+ * no other's. NULL: it names none, which will do for a site that is known, or is to show it later.
+ */
+static int check_peer(struct apply *a, const struct site *known, const char *peer)
+{
+    if (peer == NULL) {
+        return 0;
+    }
+    if (!is_hash(peer)) {
+        return reject(a, RC_USAGE, "an authority is known by the SHA-256 of its certificate");
+    }
+    if (known != NULL && known->peer[0] != '\0' && strcmp(known->peer, peer) != 0) {
+        (void)reject(a, RC_REFUSED, "site '%s' has another authority: it is another cluster", known->name);
+        advise(a, "if it was set up anew, forget what it was: clusterctl site remove %s", known->name);
+        return RC_REFUSED;
+    }
+    for (unsigned i = 0; i < a->s->sites; i++) {
+        if (a->s->site[i] != known && strcmp(a->s->site[i]->peer, peer) == 0) {
+            return reject(a, RC_REFUSED, "this authority is that of site '%s'", a->s->site[i]->name);
+        }
+    }
+    return 0;
+}
+
+static void take_peer(struct site *site, const char *peer)
+{
+    if (peer != NULL) {
+        text_copy(site->peer, sizeof site->peer, peer);
+    }
+}
+
+static bool is_known(const struct site *site)
+{
+    return site != NULL && site->peer[0] != '\0';
+}
+
+static void take_proofs(struct site *site, uint32_t received, uint32_t unproven, int64_t proven_ms,
+                        const char *text)
+{
+    site->received = received;
+    site->unproven = unproven;
+    site->proven_ms = proven_ms;
+    text_copy(site->unproven_text, sizeof site->unproven_text, text);
+}
+
+int cmd_site_accept(struct apply *a)
+{
+    const char *volume = event_get(a->e, "volume"), *hash = event_get(a->e, "param.hash");
+    const char *peer = event_get(a->e, "peer");
+    const struct volume *v = volume != NULL ? state_volume(a->s, volume) : NULL;
+    struct site *site = state_site(a->s, a->e->subject);
+
+    if (v == NULL || v->removing) {
+        (void)reject(a, RC_NOT_FOUND, "there is no volume '%.63s' for the replicas", volume ? volume : "");
+        advise(a, "clusterctl volume list shows them");
+        return a->out->rc;
+    }
+    if (check_has_files(a, v) != 0 || check_shared(a, v) != 0) {
+        return a->out->rc;
+    }
+    if (peer == NULL && !is_known(site) && !is_hash(hash)) {
+        return reject(a, RC_USAGE, "site '%s' is not known yet, so it needs a key", a->e->subject);
+    }
+    if (check_peer(a, site, peer) != 0 || (site = site_make(a)) == NULL) {
+        return a->out->rc;
+    }
+    take_peer(site, peer);
+    text_copy(site->volume, sizeof site->volume, volume);
+    text_copy(site->secret_hash, sizeof site->secret_hash, is_known(site) ? "" : hash);
+    site->share = event_get_u64(a->e, "share", 0);
+    site->prove = event_get_u64(a->e, "prove", 0) != 0;
+    site->moves = event_get_u64(a->e, "moves", 0) != 0;
+    if (!site->prove) {
+        take_proofs(site, 0, 0, 0, "");
+    }
+    return 0;
+}
+
+int cmd_site_add(struct apply *a)
+{
+    const char *addresses = event_get(a->e, "addresses"), *peer = event_get(a->e, "peer");
+    const char *secret = event_get(a->e, "param.secret");
+    struct site *site = state_site(a->s, a->e->subject);
+
+    if (addresses == NULL || !addresses_ok(addresses)) {
+        return reject(a, RC_USAGE, "'%.200s' is no list of addresses: ADDRESS[:PORT],…",
+                      addresses ? addresses : "");
+    }
+    if ((peer == NULL && !is_known(site)) || (secret != NULL && strlen(secret) >= SITE_TEXT)) {
+        (void)reject(a, RC_USAGE, "site '%s' needs the key that it has printed for this cluster",
+                     a->e->subject);
+        advise(a, "there: clusterctl site accept NAME --volume VOLUME");
+        return RC_USAGE;
+    }
+    if (check_peer(a, site, peer) != 0 || (site = site_make(a)) == NULL) {
+        return a->out->rc;
+    }
+    take_peer(site, peer);
+    text_copy(site->addresses, sizeof site->addresses, addresses);
+    if (secret != NULL) {
+        text_copy(site->secret, sizeof site->secret, secret);
+    }
+    return 0;
+}
+
+int cmd_site_remove(struct apply *a)
+{
+    struct site *site = the_site(a);
+
+    if (site == NULL) {
+        return a->out->rc;
+    }
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        const struct vm *vm = a->s->vm[i];
+
+        if (vm->replica != NULL && strcmp(vm->replica->site, site->name) == 0) {
+            (void)reject(a, RC_REFUSED, "VM '%s' is replicated to site '%s'", vm->name, site->name);
+            advise(a, "clusterctl replica list shows all of them, clusterctl replica remove %s ends that",
+                   vm->name);
+            return RC_REFUSED;
+        }
+    }
+    state_remove_site(a->s, site);
+    return 0;
+}
+
+int cmd_site_pair(struct apply *a)
+{
+    struct site *site = the_site(a);
+    const char *peer = event_get(a->e, "peer");
+
+    if (site == NULL || check_peer(a, site, peer ? peer : "") != 0) {
+        return a->out->rc;
+    }
+    take_peer(site, peer);
+    text_copy(site->secret, sizeof site->secret, "");
+    text_copy(site->secret_hash, sizeof site->secret_hash, "");
+    return 0;
+}
+
+int cmd_site_report(struct apply *a)
+{
+    struct site *site = the_site(a);
+
+    if (site == NULL) {
+        return a->out->rc;
+    }
+    if (!site->prove) {
+        return reject(a, RC_REFUSED, "nobody asks whether the replicas of site '%s' come up", site->name);
+    }
+    take_proofs(site, (uint32_t)event_get_u64(a->e, "replicas", 0),
+                (uint32_t)event_get_u64(a->e, "unproven", 0), (int64_t)event_get_u64(a->e, "proven", 0),
+                a->e->text);
+    return 0;
+}
+
+const struct site *site_on_volume(const struct state *s, const char *volume)
+{
+    for (unsigned i = 0; i < s->sites; i++) {
+        if (strcmp(s->site[i]->volume, volume) == 0) {
+            return s->site[i];
+        }
+    }
+    return NULL;
+}

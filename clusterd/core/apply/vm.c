@@ -1,0 +1,248 @@
+/* vm.c - VMs are added, removed and set. */
+#include "core/copy.h"
+#include "core/images.h"
+#include "core/op/op.h"
+#include "core/site.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int settings_take(struct apply *a, struct vm_settings *set)
+{
+    const struct event *e = a->e;
+
+    for (unsigned i = 0; i < e->kvs; i++) {
+        if (!definition_has_key(e->kv[i].key) && strcmp(e->kv[i].key, "start") != 0 &&
+            (a->s->level < IMAGES_LEVEL || strcmp(e->kv[i].key, "images") != 0) &&
+            strcmp(e->kv[i].key, "wanted") != 0) {
+            int rc = vm_settings_set(set, a->s->level, e->kv[i].key, e->kv[i].value, &a->out->err);
+
+            if (rc != 0) {
+                return a->out->rc = rc;
+            }
+        }
+    }
+    return 0;
+}
+
+/* A new VM from the event; NULL: rejected. */
+static struct vm *vm_read(struct apply *a)
+{
+    struct vm *vm = calloc(1, sizeof *vm);
+    struct vm_next *d = vm != NULL ? definition_read(a) : NULL;
+
+    if (vm == NULL) {
+        (void)reject(a, RC_NO_MEMORY, "out of memory");
+        return NULL;
+    }
+    vm_settings_init(&vm->set);
+    if (d == NULL || settings_take(a, &vm->set) != 0 ||
+        order_check(a, a->e->subject, vm->set.start_after) != 0 || definition_check(a, d) != 0) {
+        next_free(d);
+        vm_free(vm);
+        return NULL;
+    }
+    text_copy(vm->name, sizeof vm->name, a->e->subject);
+    text_copy(vm->uuid, sizeof vm->uuid, event_get(a->e, "uuid"));
+    definition_take(vm, d);
+    if (given_later(a, vm) != 0 || images_added(a, vm) != 0) {
+        vm_free(vm);
+        return NULL;
+    }
+    return vm;
+}
+
+int cmd_vm_add(struct apply *a)
+{
+    const struct event *e = a->e;
+    const char *uuid = event_get(e, "uuid"), *start = event_get(e, "start");
+    const struct vm *other;
+    struct vm *vm;
+
+    if (!definition_is_whole(e)) {
+        return reject(a, RC_BAD_INPUT, "the description of VM '%s' is not whole", e->subject);
+    }
+    if (event_get(e, "from_uri") != NULL && a->s->level < op_row(OP_ARRIVE)->since) {
+        a->out->rc =
+            refuse_level(&a->out->err, op_row(OP_ARRIVE)->word, op_row(OP_ARRIVE)->since, a->s->level);
+        return a->out->rc;
+    }
+    if (state_vm(a->s, e->subject) != NULL) {
+        (void)reject(a, RC_REFUSED, "there is a VM '%s' already", e->subject);
+        advise(a, "give it another name with --name");
+        return RC_REFUSED;
+    }
+    other = state_vm_by_uuid(a->s, uuid);
+    if (other != NULL) {
+        (void)reject(a, RC_REFUSED, "the UUID %s belongs to VM '%s' already", uuid, other->name);
+        advise(a, "remove the <uuid> element to get a new one");
+        return RC_REFUSED;
+    }
+    for (node_set left = state_leaving(a->s); left != 0; left &= left - 1) {
+        const struct node *n = state_node(a->s, (uint32_t)__builtin_ctzll(left) + 1);
+
+        if (n->state != NODE_OFFLINE) { /* C1: it could not be asked any more whether it runs there */
+            (void)reject(a, RC_REFUSED, "node '%s' is being removed", n->name);
+            advise(a, "try again when that is done");
+            return RC_REFUSED;
+        }
+    }
+    vm = vm_read(a);
+    if (vm == NULL) {
+        return a->out->rc;
+    }
+    if (state_add_vm(a->s, vm) != 0) {
+        vm_free(vm);
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    vm->changed = a->index;
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (a->s->node[id].id != 0 && a->s->node[id].state != NODE_OFFLINE) {
+            vm->unseen |= NODE_BIT(id); /* REQ-F7: it may run there already */
+        }
+    }
+    state_touch(a->s, vm);
+    if (event_get(e, "from_uri") != NULL) {
+        return vm_arrive(a, vm);
+    }
+    if (event_get_u64(e, "saved", 0) != 0 && vm->disks > 0) { /* H1: its memory has come along */
+        vm->saved.tag = event_get_u64(e, "saved", 0);
+        vm_saved_path(a->s, vm, vm->saved.path);
+        vm->wanted = WANT_SAVED;
+    }
+    if (start != NULL && strcmp(start, "1") == 0) {
+        return vm_start(a, vm, 0);
+    }
+    return 0;
+}
+
+int cmd_vm_remove(struct apply *a)
+{
+    struct vm *vm = the_vm(a);
+
+    if (vm != NULL && vm_stays_abroad(a, vm)) {
+        return 0;
+    }
+    if (vm != NULL) {
+        away_is_theirs(a, vm);
+    }
+    if (vm == NULL || vm_not_busy(a, vm) != 0) {
+        return a->out->rc;
+    }
+    if (vm->claims == 0 && vm->copy != NULL && !vm->copy->wait &&
+        copy_waste(a->s, vm, NULL) > 0) { /* else nobody would know */
+        (void)reject(a, RC_REFUSED, "old files of VM '%s' are still to be deleted", vm->name);
+        advise(a, "try again in a moment");
+        return RC_REFUSED;
+    }
+    if (vm->claims != 0 || vm->job != 0) {
+        (void)reject(a, RC_REFUSED, "VM '%s' is %s", vm->name, vm_state_key(a->s, vm));
+        advise(a, "stop it first: clusterctl vm stop %s", vm->name);
+        return RC_REFUSED;
+    }
+    if (vm->replica != NULL && !vm->replica->taken_over) {
+        (void)reject(a, RC_REFUSED, "VM '%s' is replicated to site '%s'", vm->name, vm->replica->site);
+        advise(a, "end that first: clusterctl replica remove %s", vm->name);
+        return RC_REFUSED;
+    }
+    if (vm->saved.tag != 0) {
+        (void)reject(a, RC_REFUSED, "VM '%s' has a saved state, which would be lost", vm->name);
+        advise(a, "start it, or discard the state: clusterctl vm stop --force %s", vm->name);
+        return RC_REFUSED;
+    }
+    images_removed(a->s, vm);
+    state_remove_vm(a->s, vm);
+    return 0;
+}
+
+int cmd_vm_set(struct apply *a)
+{
+    struct vm *vm = the_vm(a);
+    struct vm_settings set;
+
+    if (vm == NULL) {
+        return a->out->rc;
+    }
+    set = vm->set;
+    for (unsigned i = 0; i < a->e->kvs; i++) {
+        int rc = vm_settings_set(&set, a->s->level, a->e->kv[i].key, a->e->kv[i].value, &a->out->err);
+
+        if (rc != 0) {
+            return a->out->rc = rc;
+        }
+    }
+    if (set.host_cache == 0 && vm->set.host_cache != 0 && vm->claims != 0) {
+        (void)reject(a, RC_REFUSED, "C4: VM '%s' may write through its host's page cache now", vm->name);
+        advise(a, "set host_cache=refuse when it is off: clusterctl vm stop %s", vm->name);
+        return RC_REFUSED;
+    }
+    if (strcmp(set.start_after, vm->set.start_after) != 0 && order_check(a, vm->name, set.start_after) != 0) {
+        return a->out->rc;
+    }
+    vm->set = set;
+    return 0;
+}
+
+/* ---- decided, without an agent ---- */
+
+int apply_consume(struct apply *a)
+{
+    struct vm *vm = state_vm(a->s, a->e->subject);
+    const struct op *o = vm ? state_op(a->s, vm->op) : NULL;
+
+    /* C6, S7: committed before it may run; from here on the file is never restored again. What is to stop
+     * does not run any more, and stays saved. */
+    if (vm == NULL || !vm_is_saved(vm) || vm->claims != 1 || vm->job != 0 || vm->claim[0].obs != OBS_PAUSED ||
+        vm->claim[0].half || (o != NULL && o->kind == OP_STOP)) {
+        return reject(a, RC_REFUSED, "VM '%s' has no restored state that waits to be consumed",
+                      a->e->subject);
+    }
+    vm->saved.consumed = true;
+    vm->changed = a->index;
+    return 0;
+}
+
+int apply_void(struct apply *a)
+{
+    struct vm *vm = state_vm(a->s, a->e->subject);
+    struct op *o = vm ? state_op(a->s, vm->op) : NULL;
+    bool word = o != NULL && o->kind == OP_STOP && (o->flags & EVF_FORCE) != 0;
+
+    /* S7: a saved state is discarded only when the VM has crashed since it was consumed, or on an operator's
+     * explicit word. */
+    if (vm == NULL || vm->saved.tag == 0 || vm->claims != 0 || vm->job != 0 ||
+        (!vm->saved.consumed && !word)) {
+        return reject(a, RC_REFUSED, "the saved state of VM '%s' may not be discarded", a->e->subject);
+    }
+    vm->saved.tag = 0;
+    vm->saved.consumed = false;
+    if (a->s->level < 2) {
+        vm->saved.path[0] = '\0'; /* else whoever starts it deletes the file */
+    }
+    vm->changed = a->index;
+    return 0;
+}
+
+int apply_assign(struct apply *a)
+{
+    struct vm *vm = state_vm(a->s, a->e->subject);
+    struct op *o, *parent = state_op(a->s, a->e->id);
+
+    if (vm == NULL || vm->claims != 0 || vm->job != 0 || state_node(a->s, a->e->to) == NULL) {
+        return reject(a, RC_REFUSED, "VM '%s' is gone, or is not off", a->e->subject);
+    }
+    if (parent != NULL && (parent->kind == OP_DRAIN || parent->kind == OP_RESUME)) {
+        vm->home = parent->kind == OP_DRAIN ? home_of(a->s, vm, parent->node) : 0;
+    }
+    vm->owner = a->e->to;
+    vm->changed = a->index;
+    if (vm->home == vm->owner) {
+        vm->home = 0;
+    }
+    o = state_op(a->s, vm->op);
+    if (o != NULL && o->kind == OP_MOVE) {
+        o->to = a->e->to;
+        op_finish(a, o, OPS_DONE, NULL);
+    }
+    return 0;
+}

@@ -1,0 +1,244 @@
+/* volume.c - an operator's commands about shared volumes, and what nodes see of them. */
+#include "core/copy.h"
+#include "core/fence/disk_fence.h"
+#include "core/exclusive.h"
+#include "core/lost_path.h"
+#include "core/op/op.h"
+#include "core/volume_identity.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int check_has_files(struct apply *a, const struct volume *v)
+{
+    a->out->rc = volume_takes_files(v, &a->out->err);
+    return a->out->rc;
+}
+
+int check_shared(struct apply *a, const struct volume *v)
+{
+    if (!volume_is_exclusive(v)) {
+        return 0;
+    }
+    (void)reject(a, RC_REFUSED, "one node alone mounts volume '%s'", v->name);
+    advise(a, "take one of type directory: clusterctl volume list");
+    return RC_REFUSED;
+}
+
+int cmd_volume_set(struct apply *a)
+{
+    struct volume *v = state_volume(a->s, a->e->subject);
+    const char *limit = event_get(a->e, "limit");
+
+    if (v == NULL) {
+        return reject(a, RC_NOT_FOUND, "there is no volume '%s'", a->e->subject);
+    }
+    if (limit == NULL || event_get_u64(a->e, "limit", UINT64_MAX) == UINT64_MAX) {
+        return reject(a, RC_USAGE, "limit is how many bytes a second copies to the volume may write, or 0");
+    }
+    v->limit = event_get_u64(a->e, "limit", 0);
+    return 0;
+}
+
+bool volume_may_linger(const struct state *s, const struct volume *v)
+{
+    return s->level >= 2 && v->size_bytes != 0;
+}
+
+void volume_forget(struct volume *v, uint32_t node)
+{
+    node_set others = ~NODE_BIT(node);
+
+    v->online &= others;
+    v->busy &= others;
+    v->wait &= others;
+    v->failed &= others;
+    v->unproven &= others;
+    v->refused &= others;
+    v->granted &= others;
+    v->proven[node] = 0;
+    identity_forget(v, node);
+    for (uint32_t i = 1; i <= NODES_MAX; i++) {
+        v->proven[i] &= others;
+    }
+    if (v->prover == node) {
+        v->prover = 0;
+        v->holding = false;
+    }
+}
+
+/* D7 */
+static void note_luns(struct apply *a, struct volume *v, uint32_t node)
+{
+    const char *luns = event_get(a->e, "luns");
+
+    if (a->s->level >= 6 && volume_luns_differ(v, node, luns)) {
+        volume_note_luns(v, node, luns);
+        state_touch(a->s, NULL);
+    }
+}
+
+/*
+ * It works, with so much room; or what was mounted there has died, and a start is to mend it. VMs that use it
+ * are left alone: it may come back under them.
+ */
+int apply_volume_seen(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct volume *v = state_volume(a->s, e->subject);
+
+    if (v == NULL || v->removing || e->node != e->origin || (v->online & ~v->busy & NODE_BIT(e->node)) == 0) {
+        return reject(a, RC_REFUSED, "volume '%s' is not online on node %u, or busy there", e->subject,
+                      e->node);
+    }
+    if (e->num == 0) {
+        v->size_bytes = event_get_u64(e, "size_bytes", v->size_bytes);
+        v->free_bytes = event_get_u64(e, "free_bytes", v->free_bytes);
+        note_luns(a, v, e->node);
+        identity_learn(a, v);
+        v->written |= v->lost != 0 ? NODE_BIT(e->node) : 0;
+        return 0;
+    }
+    if (a->s->level >= IDENTITY_LEVEL && event_get(e, "different") != NULL) {
+        identity_differs(a, v, e->node);
+        return 0;
+    }
+    state_touch(a->s, NULL);
+    volume_forget(v, e->node);
+    volume_lose(a, v, e->node);
+    text_format(v->error, sizeof v->error, "it has failed on node '%s': %s", a->s->node[e->node].name,
+                e->text ? e->text : "no reason given");
+    return 0;
+}
+
+/* ---- what came of its jobs ---- */
+
+/*
+ * C5: while one node held the lock, another was refused; released, it got it. What only one of the two showed
+ * proves nothing: a file system that refuses always, or never.
+ */
+static void result_lock(struct apply *a, struct volume *v, const struct job *j)
+{
+    const char *lock = event_get(a->e, "lock");
+    node_set bit = NODE_BIT(j->node);
+    bool good = a->e->num == 0 && lock != NULL;
+
+    v->busy &= ~bit;
+    if (j->kind == JOB_LOCK_HOLD) {
+        v->holding = false;
+        if (!good || strcmp(lock, "held") != 0) {
+            v->unproven |= bit;
+            v->prover = 0;
+        }
+    } else if (j->to != v->prover || !good ||
+               strcmp(lock, (j->flags & EVF_HELD) != 0 ? "refused" : "granted") != 0) {
+        v->unproven |= j->to == v->prover ? bit : 0;
+    } else if ((j->flags & EVF_HELD) != 0) {
+        v->refused |= bit;
+    } else {
+        v->granted |= bit;
+        if ((v->refused & bit) != 0) {
+            v->proven[v->prover] |= bit;
+        }
+    }
+}
+
+static bool is_lock(enum job_kind kind)
+{
+    return kind == JOB_LOCK_HOLD || kind == JOB_LOCK_TRY;
+}
+
+/* D8: while its clusterd was away the node has lost a volume that VMs use there. */
+static void start_failed(struct apply *a, struct volume *v, const struct job *j)
+{
+    for (unsigned i = 0; i < a->s->vms && j->kind == JOB_VOLUME_START; i++) {
+        if (vm_claim(a->s->vm[i], j->node) != NULL && vm_is_on(a->s->vm[i], v)) {
+            volume_lose(a, v, j->node);
+            return;
+        }
+    }
+}
+
+static void result_volume(struct apply *a, struct volume *v, const struct job *j)
+{
+    node_set bit = NODE_BIT(j->node);
+
+    if (volume_is_exclusive(v)) {
+        exclusive_result(a, v, j);
+        return;
+    }
+    if (a->e->num != 0 && j->kind == JOB_VOLUME_STOP && !v->removing) {
+        return; /* the removal was cancelled: it is mounted, as it should be */
+    }
+    if (a->e->num != 0) {
+        v->wait |= bit;
+        v->failed |= j->kind == JOB_VOLUME_START && a->s->level >= 2 ? bit : 0;
+        v->online |= v->removing && volume_may_linger(a->s, v) ? bit : 0;
+        text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_row(j->kind)->word,
+                    a->s->node[j->node].name, a->e->text ? a->e->text : "no reason given");
+        if (event_get(a->e, "dead") != NULL && a->s->level >= 6) {
+            volume_dies(a, v, j->node);
+        } else if (a->s->level < IDENTITY_LEVEL || !identity_is_other_storage(a->e)) {
+            start_failed(a, v, j);
+        }
+        if (j->kind == JOB_VOLUME_STOP) {
+            volume_stays_mounted(a, v, j->node);
+        }
+        return;
+    }
+    if ((v->wait & ~bit) == 0) {
+        v->error[0] = '\0'; /* else another node's */
+    }
+    if (v->online == 0 && a->s->level >= 2) {
+        v->wait = v->failed = 0; /* the storage is there again: for the others too */
+    }
+    v->failed &= ~bit;
+    if (j->kind == JOB_VOLUME_START) {
+        note_luns(a, v, j->node);
+    }
+    v->online = j->kind == JOB_VOLUME_START ? v->online | bit : v->online & ~bit;
+    volume_regain(a, v, j->node);
+}
+
+void volume_result(struct apply *a, const struct job *j)
+{
+    struct volume *v = state_volume(a->s, j->subject);
+
+    if (v != NULL && is_lock(j->kind)) {
+        result_lock(a, v, j);
+    } else if (v != NULL) {
+        bool first = v->size_bytes == 0;
+
+        v->busy &= ~NODE_BIT(j->node);
+        v->size_bytes = event_get_u64(a->e, "size_bytes", v->size_bytes);
+        v->free_bytes = event_get_u64(a->e, "free_bytes", v->free_bytes);
+        result_volume(a, v, j);
+        identity_job_ended(a, v, j, first);
+    }
+    volumes_remove(a);
+}
+
+void volume_job_overdue(struct apply *a, const struct job *j)
+{
+    struct volume *v = state_volume(a->s, j->subject);
+
+    if (v != NULL && volume_is_exclusive(v)) {
+        v->busy &= ~NODE_BIT(j->node);
+        exclusive_result(a, v, j);
+    } else if (v != NULL) {
+        v->busy &= ~NODE_BIT(j->node);
+        v->wait |= NODE_BIT(j->node);
+        v->failed |= j->kind == JOB_VOLUME_START && a->s->level >= 2 ? NODE_BIT(j->node) : 0;
+        text_format(v->error, sizeof v->error, "%s on node '%s': " JOB_SILENT, job_row(j->kind)->word,
+                    a->s->node[j->node].name);
+        start_failed(a, v, j);
+        if (j->kind == JOB_VOLUME_STOP) {
+            volume_stays_mounted(a, v, j->node);
+        }
+        if (is_lock(j->kind)) {
+            v->unproven |= NODE_BIT(j->node);
+            v->holding = v->holding && j->kind != JOB_LOCK_HOLD;
+        }
+    }
+    volumes_remove(a);
+}

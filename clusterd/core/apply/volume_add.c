@@ -1,0 +1,180 @@
+/* volume_add.c - an operator adds a volume: what each type may have as its source. */
+#include "core/exclusive.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/net_disk.h"
+#include "core/volume_identity.h"
+
+static int check_path(struct apply *a, const char *source)
+{
+    if (source[0] != '/' || strlen(source) >= PATH_SIZE) {
+        return reject(a, RC_USAGE, "volume '%s' needs an absolute path as its source", a->e->subject);
+    }
+    return 0;
+}
+
+static int check_directory(struct apply *a, const char *source, char out[PATH_SIZE])
+{
+    text_copy(out, PATH_SIZE, source);
+    return check_path(a, source);
+}
+
+/* A path of one below another's would have two volumes. */
+static int check_apart(struct apply *a, const char *source)
+{
+    for (unsigned i = 0; i < a->s->volumes; i++) {
+        const struct volume *v = a->s->volume[i];
+
+        if (path_is_below(v->source, source) || path_is_below(source, v->source)) {
+            return reject(a, RC_REFUSED, "'%.200s' and the source of volume '%s' lie within each other",
+                          source, v->name);
+        }
+    }
+    return 0;
+}
+
+static int check_devices(struct apply *a, const char *source, char out[PATH_SIZE])
+{
+    if (check_path(a, source) != 0) {
+        return a->out->rc;
+    }
+    if (strncmp(source, "/dev/", 5) != 0) {
+        (void)reject(a, RC_USAGE, "'%.200s' is no path of block devices", source);
+        advise(a, "it is below /dev: an LVM group, such as /dev/vg_san, /dev/mapper, /dev/disk/by-id");
+        return RC_USAGE;
+    }
+    text_copy(out, PATH_SIZE, source);
+    return check_apart(a, source);
+}
+
+static int check_server(struct apply *a, const char *source, char out[PATH_SIZE])
+{
+    const char *why = net_source(source, out), *secret = event_get(a->e, "secret");
+
+    if (why != NULL) {
+        (void)reject(a, RC_USAGE, "'%.200s' is no source of a server's disks: %s", source, why);
+        advise(a, NET_DISK_HELP);
+        return RC_USAGE;
+    }
+    if (secret != NULL && (strlen(secret) != 36 || strspn(secret, "0123456789abcdef-") != 36)) {
+        return reject(a, RC_USAGE, "'%.40s' is no UUID of a secret", secret);
+    }
+    return check_apart(a, out);
+}
+
+/* D5: what no two nodes may mount, and what mounts it. */
+static int check_alone(struct apply *a, const char *source, char out[PATH_SIZE])
+{
+    const char *agents = event_get(a->e, "agents");
+
+    if (check_path(a, source) != 0) {
+        return a->out->rc;
+    }
+    if (strncmp(source, "/dev/", 5) != 0) {
+        (void)reject(a, RC_USAGE, "'%.200s' is no block device", source);
+        advise(a, "name the disk that all nodes reach, such as /dev/mapper/lun7 or /dev/disk/by-id/wwn-0x…");
+        return RC_USAGE;
+    }
+    text_copy(out, PATH_SIZE, source);
+    a->out->rc = ocf_agents_check(agents != NULL ? agents : "", &a->out->err);
+    return a->out->rc;
+}
+
+static const struct type {
+    const char *word;
+    unsigned level;    /* that all nodes need to know it */
+    const char *alone; /* a parameter that no other type has */
+    const char *refuse;
+    int (*check)(struct apply *a, const char *source,
+                 char out[PATH_SIZE]); /* out: what is kept of the source */
+} types[] = {
+    {"directory", 0, NULL, NULL, check_directory},
+    {"device", 6, NULL, NULL, check_devices},
+    {"network", 6, "secret", "only a volume of type network has a secret", check_server},
+    {"exclusive", 6, "agents", "OCF agents mount volumes of type exclusive alone", check_alone},
+};
+
+static int check_type(struct apply *a, const char *word, const char *source, char out[PATH_SIZE])
+{
+    const struct type *type = NULL;
+
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+        type = strcmp(types[i].word, word) == 0 ? &types[i] : type;
+    }
+    if (type == NULL) {
+        return reject(a, RC_USAGE, "'%s' is no type of volume: it is directory, device, network or exclusive",
+                      word);
+    }
+    if (a->s->level < type->level) {
+        (void)reject(a, RC_REFUSED, "not all nodes know volumes of type %s yet", word);
+        advise(a, "update clusterd on all nodes: clusterctl node list shows their versions");
+        return RC_REFUSED;
+    }
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+        /* S5: nodes of an earlier version read over it. */
+        if (&types[i] != type && a->s->level >= types[i].level && types[i].alone != NULL &&
+            event_get(a->e, types[i].alone) != NULL) {
+            return reject(a, RC_USAGE, "%s", types[i].refuse);
+        }
+    }
+    return type->check(a, source, out);
+}
+
+/* There is none yet of that name, or at that place. */
+static int check_new(struct apply *a, const char *source)
+{
+    if (state_volume(a->s, a->e->subject) != NULL) {
+        return reject(a, RC_REFUSED, "there is a volume '%s' already", a->e->subject);
+    }
+    for (unsigned i = 0; i < a->s->volumes; i++) {
+        if (strcmp(a->s->volume[i]->source, source) == 0) {
+            return reject(a, RC_REFUSED, "'%.200s' is the source of volume '%s' already", source,
+                          a->s->volume[i]->name);
+        }
+    }
+    return 0;
+}
+
+int cmd_volume_add(struct apply *a)
+{
+    const char *type = event_get(a->e, "type"), *given = event_get(a->e, "path");
+    const char *wanted = event_get(a->e, "source");
+    char path[PATH_SIZE], source[PATH_SIZE];
+    struct volume *v;
+
+    text_format(path, sizeof path, "%s", given ? given : "");
+    if (given == NULL) {
+        text_format(path, sizeof path, "/var/lib/clusterd/volumes/%s", a->e->subject);
+    }
+    if (a->e->subject[0] == '\0' || wanted == NULL || wanted[0] == '\0' || path[0] != '/' ||
+        (given != NULL && strlen(given) >= PATH_SIZE)) {
+        return reject(a, RC_USAGE, "volume '%s' needs an absolute path as its source", a->e->subject);
+    }
+    if (check_type(a, type != NULL ? type : "", wanted, source) != 0 || check_new(a, source) != 0) {
+        return a->out->rc;
+    }
+    v = calloc(1, sizeof *v);
+    if (v == NULL) {
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    text_copy(v->name, sizeof v->name, a->e->subject);
+    text_copy(v->type, sizeof v->type, type);
+    text_copy(v->source, sizeof v->source, source);
+    text_copy(v->path, sizeof v->path, volume_has_files(v) ? path : source);
+    if (strcmp(v->type, "network") == 0) {
+        text_copy(v->secret, sizeof v->secret, event_get(a->e, "secret"));
+    } else if (volume_is_exclusive(v)) {
+        text_copy(v->agents, sizeof v->agents, event_get(a->e, "agents"));
+        exclusive_added(a->s, v);
+    }
+    if ((a->e->flags & EVF_FORCE) != 0 && a->s->level >= IDENTITY_LEVEL) {
+        v->id.accepted = ~(node_set)0; /* D9: even if it belongs to another cluster */
+    }
+    if (state_add_volume(a->s, v) != 0) {
+        free(v);
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    return 0;
+}

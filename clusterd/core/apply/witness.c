@@ -1,0 +1,100 @@
+/* witness.c - where the disk witness is (A12). The journal has it as a member, and shell/witness.c
+ * opens it. */
+#include "core/op/op.h"
+
+#include <string.h>
+
+/* What is on a host itself falls with it, and each host would see its own. */
+static const char *is_of_host(const char *path)
+{
+    static const char *const kinds[][2] = {
+        {"/dev/loop", "a loop device is a file of one host"},
+        {"/dev/ram", "it is one host's memory"},
+        {"/dev/zram", "it is one host's memory"},
+        {"/dev/drbd", "each host has its own half of a mirror, and reads that"},
+        {"/dev/md", "each host puts its own array together"}};
+
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        if (strncmp(path, kinds[i][0], strlen(kinds[i][0])) == 0) {
+            return kinds[i][1];
+        }
+    }
+    return NULL;
+}
+
+static int take_device(struct apply *a, struct witness *w)
+{
+    const char *path = event_get(a->e, "path");
+
+    if (path == NULL || strncmp(path, "/dev/", 5) != 0 || strstr(path, "/../") != NULL ||
+        strlen(path) >= sizeof w->path) {
+        return reject(a, RC_USAGE, "a witness is on a volume, or on a device: a path below /dev");
+    }
+    if (is_of_host(path) != NULL) {
+        (void)reject(a, RC_REFUSED,
+                     "A12: a witness lies outside of the cluster's hosts, and '%.200s' does not: %s", path,
+                     is_of_host(path));
+        advise(a, "take a volume, or a small LUN that all hosts reach");
+        return RC_REFUSED;
+    }
+    text_copy(w->path, sizeof w->path, path);
+    return 0;
+}
+
+/* A volume's path, or a device's. */
+static int take_path(struct apply *a, struct witness *w)
+{
+    const struct volume *v = a->e->subject[0] != '\0' ? state_volume(a->s, a->e->subject) : NULL;
+
+    if (a->e->subject[0] == '\0') {
+        return take_device(a, w);
+    }
+    if (v == NULL || v->removing) {
+        return reject(a, RC_NOT_FOUND, "there is no volume '%s'", a->e->subject);
+    }
+    if (check_has_files(a, v) != 0 || check_shared(a, v) != 0) {
+        return a->out->rc;
+    }
+    text_copy(w->volume, sizeof w->volume, v->name);
+    text_format(w->path, sizeof w->path, "%s/" WITNESS_FILE, v->path);
+    return 0;
+}
+
+int cmd_witness_add(struct apply *a)
+{
+    struct witness w = {.index = a->index, .since_ms = a->e->time_ms};
+
+    if (a->s->witness.removing) {
+        (void)reject(a, RC_REFUSED, "the witness on %s is still being removed", a->s->witness.path);
+        advise(a, "clusterctl quorum shows which nodes are away: it goes once they are back");
+        return a->out->rc;
+    }
+    if (a->s->witness.index != 0) {
+        (void)reject(a, RC_REFUSED, "there is a witness already: %s", a->s->witness.path);
+        advise(a, "clusterctl quorum witness remove");
+        return a->out->rc;
+    }
+    if (take_path(a, &w) != 0) {
+        return a->out->rc;
+    }
+    a->s->witness = w;
+    return 0;
+}
+
+int cmd_witness_remove(struct apply *a)
+{
+    if (a->s->witness.index == 0) {
+        return reject(a, RC_NOT_FOUND, "there is no witness");
+    }
+    a->s->witness.removing = true;
+    return 0;
+}
+
+int apply_witness_removed(struct apply *a)
+{
+    if (!a->s->witness.removing) {
+        return reject(a, RC_REFUSED, "the witness is not being removed");
+    }
+    memset(&a->s->witness, 0, sizeof a->s->witness);
+    return 0;
+}

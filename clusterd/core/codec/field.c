@@ -1,0 +1,97 @@
+/* field.c - single fields of the state, to bytes and back. */
+#include "core/codec/codec.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void c_u64(struct codec *c, uint64_t *v)
+{
+    if (c->w != NULL) {
+        buf_u64(c->w, *v);
+    } else {
+        *v = rd_u64(c->r);
+    }
+}
+
+void c_i64(struct codec *c, int64_t *v)
+{
+    uint64_t u = (uint64_t)*v;
+
+    c_u64(c, &u);
+    *v = (int64_t)u;
+}
+
+void c_u32(struct codec *c, uint32_t *v)
+{
+    if (c->w != NULL) {
+        buf_u32(c->w, *v);
+    } else {
+        *v = rd_u32(c->r);
+    }
+}
+
+void c_bool(struct codec *c, bool *v)
+{
+    if (c->w != NULL) {
+        buf_u8(c->w, *v);
+    } else {
+        unsigned u = rd_u8(c->r);
+        c->r->bad |= u > 1;
+        *v = u == 1;
+    }
+}
+
+unsigned c_range(struct codec *c, unsigned v, unsigned count)
+{
+    if (c->w != NULL) {
+        buf_u32(c->w, v);
+        return v;
+    }
+    v = rd_u32(c->r);
+    if (v >= count) {
+        c->r->bad = true;
+        return 0;
+    }
+    return v;
+}
+
+void c_str(struct codec *c, char *s, size_t size)
+{
+    if (c->w != NULL) {
+        buf_str(c->w, s);
+    } else {
+        memset(s, 0, size);
+        rd_str(c->r, s, size);
+    }
+}
+
+void c_dup(struct codec *c, char **s, size_t max)
+{
+    if (c->w != NULL) {
+        buf_str(c->w, *s);
+    } else {
+        *s = rd_strdup(c->r, max);
+    }
+}
+
+void c_node_id(struct codec *c, uint32_t *id)
+{
+    *id = c_range(c, *id, NODES_MAX + 1);
+}
+
+void c_option(struct codec *c, uint32_t *v, unsigned level)
+{
+    if (c->level >= level) {
+        c_u32(c, v);
+    }
+}
+
+void *c_alloc(struct codec *c, size_t n, size_t size)
+{
+    void *p = calloc(n ? n : 1, size);
+
+    if (p == NULL) {
+        c->r->bad = true;
+    }
+    return p;
+}

@@ -1,0 +1,377 @@
+/*
+ * codec/state.c - the state as bytes, for snapshots and digests.
+ *
+ * A state is written as its feature level has it (A13), and the level is the format's number: what a later
+ * level added stands behind `c->level >= N`. So a node of an older build reads what a newer one writes for as
+ * long as the level is not raised, and the digests of both are the same.
+ */
+#include "core/codec/codec.h"
+#include "core/processor.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define COUNT_MAX 1000000u /* of any kind of object; more is damage */
+
+/* A digest needs the bytes only once: a state with its domain XMLs may be as long as 100 MB. */
+static void digest_piece(struct buf *b, struct hash *digest)
+{
+    if (digest != NULL && !b->failed) { /* once failed it stays so, to the end */
+        *digest = hash_bytes(*digest, b->data, b->len);
+        buf_reset(b);
+    }
+}
+
+/* Appends to b; with a digest b is only scratch space. */
+static void encode(const struct state *s, struct buf *b, struct hash *digest)
+{
+    struct codec c = {b, NULL, s->level, digest != NULL};
+    struct state head = *s; /* the codec's functions take what they may write to */
+
+    buf_u32(b, s->level);
+    c_head(&c, &head);
+    c_removed(&c, &head);
+    buf_u32(b, s->vms);
+    for (unsigned i = 0; i < s->vms; i++) {
+        c_vm(&c, s->vm[i]);
+        digest_piece(b, digest);
+    }
+    buf_u32(b, s->volumes);
+    for (unsigned i = 0; i < s->volumes; i++) {
+        c_volume(&c, s->volume[i]);
+    }
+    buf_u32(b, s->fences);
+    for (unsigned i = 0; i < s->fences; i++) {
+        c_fence(&c, s->fence[i]);
+    }
+    buf_u32(b, s->ops);
+    for (unsigned i = 0; i < s->ops; i++) {
+        c_op(&c, &s->op[i]);
+    }
+    buf_u32(b, s->jobs);
+    for (unsigned i = 0; i < s->jobs; i++) {
+        c_job(&c, &s->job[i]);
+    }
+    if (c.level >= 2) {
+        buf_u32(b, s->rules);
+        for (unsigned i = 0; i < s->rules; i++) {
+            c_rule(&c, s->rule[i]);
+            for (unsigned k = 0; k < s->rule[i]->vms; k++) {
+                buf_str(b, s->rule[i]->vm[k]->name);
+            }
+        }
+    }
+    if (c.level >= 5) {
+        buf_u32(b, s->alerts);
+        for (unsigned i = 0; i < s->alerts; i++) {
+            c_alert(&c, s->alert[i]);
+        }
+        buf_u32(b, s->notices);
+        for (unsigned i = 0; i < s->notices; i++) {
+            c_notice(&c, s->notice[i]);
+        }
+    }
+    if (c.level >= 6) {
+        buf_u32(b, s->sites);
+        for (unsigned i = 0; i < s->sites; i++) {
+            c_site(&c, s->site[i]);
+        }
+        buf_u32(b, s->processors);
+        for (unsigned i = 0; i < s->processors; i++) {
+            c_processor(&c, &s->processor[i]);
+        }
+        buf_u32(b, s->networks);
+        for (unsigned i = 0; i < s->networks; i++) {
+            c_network(&c, s->network[i]);
+        }
+    }
+    digest_piece(b, digest);
+}
+
+void state_encode(const struct state *s, struct buf *b)
+{
+    encode(s, b, NULL);
+}
+
+static unsigned read_count(struct rd *r)
+{
+    unsigned n = rd_u32(r);
+
+    if (n > COUNT_MAX) {
+        r->bad = true;
+        return 0;
+    }
+    return n;
+}
+
+static void read_vms(struct state *s, struct codec *c)
+{
+    unsigned n = read_count(c->r);
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct vm *vm = calloc(1, sizeof *vm);
+
+        if (vm == NULL) {
+            c->r->bad = true;
+            return;
+        }
+        vm_settings_init(&vm->set); /* for what the level does not have */
+        c_vm(c, vm);
+        if (c->r->bad || state_vm(s, vm->name) != NULL || state_vm_by_uuid(s, vm->uuid) != NULL ||
+            state_add_vm(s, vm) != 0) {
+            vm_free(vm);
+            c->r->bad = true;
+        }
+    }
+}
+
+static void read_volumes(struct state *s, struct codec *c)
+{
+    unsigned n = read_count(c->r);
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct volume *v = calloc(1, sizeof *v);
+
+        if (v == NULL) {
+            c->r->bad = true;
+            return;
+        }
+        c_volume(c, v);
+        if (c->r->bad || state_volume(s, v->name) != NULL || state_add_volume(s, v) != 0) {
+            free(v);
+            c->r->bad = true;
+        }
+    }
+}
+
+static void read_fences(struct state *s, struct codec *c)
+{
+    unsigned n = read_count(c->r);
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct fence_device *f = calloc(1, sizeof *f);
+
+        if (f == NULL) {
+            c->r->bad = true;
+            return;
+        }
+        c_fence(c, f);
+        if (c->r->bad || state_fence(s, f->name) != NULL || state_add_fence(s, f) != 0) {
+            fence_free(f);
+            c->r->bad = true;
+        }
+    }
+}
+
+static void read_ops_and_jobs(struct state *s, struct codec *c)
+{
+    unsigned n = read_count(c->r);
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct op read = {0}, *o;
+
+        c_op(c, &read);
+        c->r->bad = c->r->bad || ((read.kind == OP_DRAIN || read.kind == OP_RESUME) && read.node == 0);
+        o = c->r->bad || (s->ops > 0 && s->op[s->ops - 1].id >= read.id)
+                ? NULL
+                : state_append_op(s, read.id, read.kind);
+        if (o == NULL) {
+            c->r->bad = true;
+        } else {
+            *o = read;
+        }
+    }
+    n = read_count(c->r);
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct job read = {0}, *j;
+
+        c_job(c, &read);
+        j = c->r->bad || (s->jobs > 0 && s->job[s->jobs - 1].id >= read.id)
+                ? NULL
+                : state_add_job(s, read.id, read.kind);
+        if (j == NULL) {
+            c->r->bad = true;
+        } else {
+            *j = read;
+        }
+    }
+}
+
+/* The VMs of a rule: known, sorted, none twice. */
+static bool read_rule_vms(struct state *s, struct codec *c, struct rule *r)
+{
+    char name[NAME_SIZE], before[NAME_SIZE] = "";
+
+    r->vm = calloc(r->vms ? r->vms : 1, sizeof(struct vm *));
+    for (unsigned i = 0; i < r->vms && r->vm != NULL; i++) {
+        C_STR(c, name);
+        r->vm[i] = state_vm(s, name);
+        if (c->r->bad || r->vm[i] == NULL || strcmp(before, name) >= 0) {
+            return false;
+        }
+        memcpy(before, name, sizeof before);
+    }
+    return r->vm != NULL && (r->kind == RULE_OWNERS ? r->vms == 1 : r->vms >= 2);
+}
+
+static void read_rules(struct state *s, struct codec *c)
+{
+    unsigned n = c->level >= 2 ? read_count(c->r) : 0;
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct rule *r = calloc(1, sizeof *r);
+
+        if (r == NULL) {
+            c->r->bad = true;
+            return;
+        }
+        c_rule(c, r);
+        if (c->r->bad || (s->rules > 0 && s->rule[s->rules - 1]->id >= r->id) || !read_rule_vms(s, c, r) ||
+            state_add_rule(s, r) != 0) {
+            rule_free(r);
+            c->r->bad = true;
+        }
+    }
+}
+
+static void read_alerts(struct state *s, struct codec *c)
+{
+    unsigned n = c->level >= 5 ? read_count(c->r) : 0;
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct alert *al = calloc(1, sizeof *al);
+
+        if (al == NULL) {
+            c->r->bad = true;
+            return;
+        }
+        c_alert(c, al);
+        if (c->r->bad || state_alert(s, al->name) != NULL || state_add_alert(s, al) != 0) {
+            alert_free(al);
+            c->r->bad = true;
+        }
+    }
+    n = c->level >= 5 ? read_count(c->r) : 0;
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct notice *t = calloc(1, sizeof *t);
+
+        if (t == NULL) {
+            c->r->bad = true;
+            return;
+        }
+        c_notice(c, t);
+        if (c->r->bad || (s->notices > 0 && s->notice[s->notices - 1]->index >= t->index) ||
+            state_add_notice(s, t) != 0) {
+            free(t);
+            c->r->bad = true;
+        }
+    }
+}
+
+static void read_sites(struct state *s, struct codec *c)
+{
+    unsigned n = c->level >= 6 ? read_count(c->r) : 0;
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct site *site = calloc(1, sizeof *site);
+
+        if (site == NULL) {
+            c->r->bad = true;
+            return;
+        }
+        c_site(c, site);
+        if (c->r->bad || state_site(s, site->name) != NULL || state_add_site(s, site) != 0) {
+            free(site);
+            c->r->bad = true;
+        }
+    }
+}
+
+static void read_networks(struct state *s, struct codec *c)
+{
+    unsigned n = c->level >= 6 ? read_count(c->r) : 0;
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct network *net = s->networks < NETWORKS_KEPT ? calloc(1, sizeof *net) : NULL;
+
+        if (net == NULL) {
+            c->r->bad = true;
+            return;
+        }
+        c_network(c, net);
+        if (c->r->bad || state_network(s, net->name) != NULL || state_add_network(s, net) != 0) {
+            free(net);
+            c->r->bad = true;
+        }
+    }
+}
+
+static void read_processors(struct state *s, struct codec *c)
+{
+    unsigned n = c->level >= 6 ? read_count(c->r) : 0;
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct processor read = {0};
+
+        c_processor(c, &read);
+        c->r->bad = c->r->bad || processor_find(s, read.id) != NULL ||
+                    processor_id(read.features, read.models) != read.id ||
+                    processor_keep(s, read.features, read.models) == NULL;
+        free(read.features);
+        free(read.models);
+    }
+}
+
+struct state *state_decode(const void *data, size_t len, struct err *err)
+{
+    struct rd r;
+    struct codec c = {NULL, &r, 0, false};
+    struct state *s = state_new();
+
+    if (s == NULL) {
+        (void)err_set(err, RC_NO_MEMORY, "out of memory");
+        return NULL;
+    }
+    rd_init(&r, data, len);
+    s->level = c.level = rd_u32(&r);
+    if (!r.bad && s->level > FEATURE_LEVEL) {
+        (void)refuse_newer(err, "the state is of feature level %u, and this clusterd knows %u", s->level,
+                           FEATURE_LEVEL);
+        state_free(s);
+        return NULL;
+    }
+    r.bad = r.bad || s->level == 0;
+    if (!r.bad) {
+        c_head(&c, s);
+        c_removed(&c, s);
+        read_vms(s, &c);
+        read_volumes(s, &c);
+        read_fences(s, &c);
+        read_ops_and_jobs(s, &c);
+        read_rules(s, &c);
+        read_alerts(s, &c);
+        read_sites(s, &c);
+        read_processors(s, &c);
+        read_networks(s, &c);
+        state_account(s);
+    }
+    if (!rd_done(&r)) {
+        state_free(s);
+        (void)err_set(err, RC_CORRUPT, "a snapshot of %zu bytes is damaged", len);
+        return NULL;
+    }
+    return s;
+}
+
+struct hash state_digest(const struct state *s)
+{
+    struct hash h = {0, 0};
+    struct buf b = BUF_INIT;
+
+    encode(s, &b, &h);
+    if (b.failed) { /* the digest of a half would be another state's */
+        h = (struct hash){0, 0};
+    }
+    buf_fini(&b);
+    return h;
+}

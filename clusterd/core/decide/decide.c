@@ -1,0 +1,482 @@
+/* decide.c - a round of the coordinator's decisions: who is looked at, and in which order. */
+#include "core/alert.h"
+#include "core/copy.h"
+#include "core/decide/decide.h"
+#include "core/exclusive.h"
+#include "core/lost_path.h"
+#include "core/op/op.h"
+#include "core/site.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void decisions_fini(struct decisions *d)
+{
+    for (unsigned i = 0; i < d->n; i++) {
+        event_fini(&d->e[i]);
+    }
+    free(d->e);
+    memset(d, 0, sizeof *d);
+}
+
+void decide_init(struct decide *d, const struct state *s, const struct world *w, struct decisions *out)
+{
+    memset(d, 0, sizeof *d);
+    d->s = s;
+    d->w = w;
+    d->out = out;
+    d->used = s->used;
+    d->live_closed = live_closed(s);
+    d->placed = malloc((s->vms + 1) * sizeof(struct vm *));
+    if (d->placed == NULL) {
+        d->rc = RC_NO_MEMORY;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = &s->node[id];
+
+        if (n->id != 0 && n->mode == MODE_ACTIVE && decide_ready(d, id) && core_ailment(w, id) == NULL) {
+            d->open |= NODE_BIT(id);
+            d->unsteady |= n->unsteady ? NODE_BIT(id) : 0;
+            d->total.mib[id] = node_memory_mib(s, n);
+            d->total.cpus[id] = node_vcpus(s, n);
+        }
+    }
+    order_count(s);
+    for (unsigned i = 0; i < s->jobs; i++) {
+        const struct job *j = &s->job[i];
+        const struct op *o = j->kind == JOB_START ? NULL : state_op(s, j->op); /* that is no move */
+
+        if (job_row(j->kind)->needs == NEEDS_NOWHERE) {
+            const struct vm *vm = state_vm(s, j->subject);
+
+            d->starts[j->node]++;
+            d->alone |= vm != NULL && vm->nodes_lost_in_start > 0 ? NODE_BIT(j->node) : 0;
+        }
+        if (o != NULL && (op_row(o->kind)->moves || j->kind == JOB_MIGRATE)) {
+            d->leaving[o->from]++;
+            d->arriving[o->to]++;
+        }
+    }
+    drain_look_ahead(d);
+}
+
+void decide_fini(struct decide *d)
+{
+    place_forget(d);
+}
+
+struct event *decide_emit(struct decide *d, enum event_kind kind, const char *why, ...)
+{
+    struct event *e;
+    va_list ap;
+
+    /* A13: an older node could not read it. */
+    if (d->out == NULL || d->rc != 0 || d->out->n >= DECISIONS_MAX ||
+        (event_level(kind) > d->s->level && kind != EV_LEVEL)) {
+        return NULL;
+    }
+    if (d->out->n == d->out->cap) {
+        unsigned cap = d->out->cap ? 2 * d->out->cap : 16;
+
+        e = realloc(d->out->e, cap * sizeof *e);
+        if (e == NULL) {
+            d->rc = RC_NO_MEMORY;
+            return NULL;
+        }
+        d->out->e = e;
+        d->out->cap = cap;
+    }
+    e = &d->out->e[d->out->n++];
+    event_init(e, kind);
+    e->origin = d->w->self;
+    va_start(ap, why);
+    (void)vsnprintf(e->why, sizeof e->why, why, ap);
+    va_end(ap);
+    return e;
+}
+
+void decide_note(struct decide *d, const char *fmt, ...)
+{
+    va_list ap;
+
+    if (d->out != NULL && !d->noting) {
+        return; /* nobody reads it */
+    }
+    va_start(ap, fmt);
+    (void)vsnprintf(d->note, sizeof d->note, fmt, ap);
+    va_end(ap);
+}
+
+void decide_op_end(struct decide *d, const struct op *o, enum op_state st, const char *why)
+{
+    struct event *e = decide_emit(d, EV_OP_END, "%s", why);
+    char text[TEXT_SIZE];
+
+    if (e != NULL) {
+        e->id = o->id;
+        e->num = st;
+        if (event_set_text(e, st == OPS_DONE ? drain_say_part(d->s, o, why, text) : why) != 0) {
+            d->rc = RC_NO_MEMORY;
+        }
+    }
+}
+
+void decide_op_failed(struct decide *d, const struct op *o, const char *otherwise)
+{
+    decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED,
+                  o->cancel     ? "cancelled by the operator"
+                  : o->error[0] ? o->error
+                                : otherwise);
+}
+
+bool op_is_spent(const struct op *o)
+{
+    return o->cancel || o->tries >= op_row(o->kind)->tries;
+}
+
+void decide_vm_op(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    if (op_row(o->kind)->driver->next_of_vm != NULL) {
+        op_row(o->kind)->driver->next_of_vm(d, vm, o);
+    }
+}
+
+bool decide_ready(const struct decide *d, uint32_t node)
+{
+    const struct node *n = state_node(d->s, node);
+
+    return n != NULL && n->state == NODE_ONLINE && n->inventory_term == d->s->term &&
+           (d->w->present & ~d->w->unstored & NODE_BIT(node)) != 0 && !node_is_leaving(d->s, n);
+}
+
+const char *decide_node_name(const struct decide *d, uint32_t node)
+{
+    const struct node *n = state_node(d->s, node);
+
+    return n != NULL ? n->name : "none";
+}
+
+const struct op *decide_node_op(const struct decide *d, uint32_t node, enum op_kind kind)
+{
+    const struct node *n = state_node(d->s, node);
+    const struct op *o = n != NULL ? state_op(d->s, n->op) : NULL;
+
+    return o != NULL && o->kind == kind && o->state < OPS_DONE ? o : NULL;
+}
+
+bool decide_paused(struct decide *d)
+{
+    const struct disarm *p = &d->s->disarm;
+
+    if (p->index == 0) {
+        return false;
+    }
+    decide_note(d, "N4: high availability is paused (by %s, %s): clusterctl arm goes on",
+                p->by[0] ? p->by : "root", p->ms ? "for a time" : "until it is armed");
+    return true;
+}
+
+/* ---- decisions about one VM ---- */
+
+struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_kind kind, uint32_t node,
+                              const char *why)
+{
+    const struct op *o = state_op(d->s, vm->op);
+    char text[TEXT_SIZE];
+    struct event *e;
+
+    /* H1, H2, L2: the job would be rejected until the site answers, and that answer is refused while the VM
+     * has an operation. */
+    if (o != NULL && job_row(kind)->brings_up && vm_waits_for_site(vm, text)) {
+        decide_op_failed(d, o, text);
+        return NULL;
+    }
+    /* H1, L1: a migration pauses or saves the VM, and it could not be resumed before that host has answered.
+     */
+    if (o != NULL && op_row(o->kind)->moves && (kind == JOB_MIGRATE || kind == JOB_SAVE) &&
+        vm->abroad == ABROAD_GOES) {
+        text_format(text, sizeof text, "it cannot be migrated until '%s' confirms that it is not there (H1)",
+                    vm->abroad_uri);
+        decide_op_failed(d, o, text);
+        return NULL;
+    }
+    e = job_row(kind)->since <= d->s->level ? decide_emit(d, EV_JOB, "%s", why) : NULL;
+    if (e != NULL) {
+        e->num = kind;
+        e->node = node;
+        e->id = vm->op;
+        text_copy(e->subject, sizeof e->subject, vm->name);
+    }
+    return e;
+}
+
+struct event *decide_emit_begin(struct decide *d, const struct vm *vm, enum op_kind kind, uint64_t parent,
+                                uint32_t from, uint32_t to, const char *why)
+{
+    bool known = op_row(kind)->since <= d->s->level;
+    struct event *e = known ? decide_emit(d, EV_OP_BEGIN, "%s", why) : NULL;
+
+    if (e != NULL) {
+        e->num = kind;
+        e->id = parent;
+        e->node = from;
+        e->to = to;
+        text_copy(e->subject, sizeof e->subject, vm->name);
+    }
+    return e;
+}
+
+void decide_emit_vm(struct decide *d, const struct vm *vm, enum event_kind kind, const char *why)
+{
+    struct event *e = decide_emit(d, kind, "%s", why);
+
+    if (e != NULL) {
+        text_copy(e->subject, sizeof e->subject, vm->name);
+    }
+}
+
+void decide_emit_assign(struct decide *d, const struct vm *vm, uint32_t to, uint64_t op, const char *why)
+{
+    struct event *e = decide_emit(d, EV_ASSIGN, "%s", why);
+
+    if (e != NULL) {
+        e->to = to;
+        e->id = op;
+        text_copy(e->subject, sizeof e->subject, vm->name);
+    }
+}
+
+/* ---- the cluster itself, and operations that are no VM's ---- */
+
+/* A13: raised only when every member has reported that it can; but who may never come keeps nobody waiting,
+ * and is told what to install if it does. */
+static void decide_level(struct decide *d)
+{
+    node_set members = d->w->members & ~d->w->unborn;
+    unsigned level = d->w->level;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(d->s, id);
+        unsigned known = n != NULL ? n->feature_level : 0;
+
+        if ((members & NODE_BIT(id)) != 0 && known < level) {
+            level = known;
+        }
+    }
+    if (level > d->s->level && members != 0) {
+        struct event *e =
+            decide_emit(d, EV_LEVEL, "A13: all %d members run a version that knows feature level %u",
+                        __builtin_popcountll(members), level);
+
+        if (e != NULL) {
+            e->num = level;
+        }
+    }
+}
+
+static void decide_ops(struct decide *d)
+{
+    for (unsigned i = 0; i < d->s->ops; i++) {
+        const struct op *o = &d->s->op[i];
+
+        if (o->state < OPS_DONE && op_row(o->kind)->driver->next != NULL) {
+            op_row(o->kind)->driver->next(d, o);
+        }
+    }
+}
+
+/* ---- a round ---- */
+
+/* Nothing but a fact about this VM, its node, or the operation of one can make it need anything. */
+static bool is_settled(const struct decide *d, const struct vm *vm)
+{
+    const struct node *n = state_node(d->s, vm->claims ? vm->claim[0].node : vm->owner);
+    const struct node *home = state_node(d->s, vm->home);
+
+    if (vm->job != 0) {
+        return true; /* its end is such a fact */
+    }
+    if (vm->op != 0 || vm->abroad != ABROAD_NO || copy_is_due(d->s, vm) || (n != NULL && n->op != 0) ||
+        (home != NULL && home->op != 0)) {
+        return false;
+    }
+    if (vm->claims == 0) {
+        return vm->wanted != WANT_RUNNING;
+    }
+    return vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->wanted == WANT_RUNNING &&
+           !guest_is_reset(vm) && decide_ready(d, vm->claim[0].node) &&
+           vm_lost_volume(d->s, vm, vm->claim[0].node) == NULL;
+}
+
+bool decide_stuck(const struct decide *d, const struct vm *vm)
+{
+    /* A drain or a failback asks anew what could become of each. */
+    return !d->all && d->s->node_ops == 0 && vm->stuck == d->s->room &&
+           (vm->queued == 0 ? !d->anew : d->starts[vm->queued] >= d->s->opt.starts_per_node);
+}
+
+/* Looks at one VM, and remembers when nothing can be done before there is room or a start is free. */
+static void look_at(struct decide *d, struct vm *vm)
+{
+    unsigned before = d->out->n;
+
+    if (vm->unit == 0 && decide_stuck(d, vm)) {
+        return;
+    }
+    decide_vm(d, vm);
+    if (d->out->n == before && before < DECISIONS_MAX && d->rc == 0 &&
+        (vm->unit != 0 ? vm->plan == 0 : vm->queued != 0)) {
+        vm->stuck = d->s->room;
+    }
+    vm->planned = vm->plan != 0;
+}
+
+/* A9: every corosync.conf goes on naming who was removed until all who may have an old one are here. */
+static void decide_lists(struct decide *d)
+{
+    if (d->s->lingering == 0 || state_absent(d->s) != NULL ||
+        (d->w->members & ~(d->w->present & d->w->ring)) != 0) {
+        return;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        struct event *e = (d->s->lingering & NODE_BIT(id)) != 0
+                              ? decide_emit(d, EV_NODE_FORGOTTEN, "A9: all members are here")
+                              : NULL;
+
+        if (e != NULL) {
+            e->node = id;
+        }
+    }
+}
+
+/* A12: where it is stays known for as long as its vote may be needed. */
+static void decide_witness(struct decide *d)
+{
+    if (d->s->witness.removing && !d->w->witness) {
+        (void)decide_emit(d, EV_WITNESS_REMOVED, "A12: the witness has no vote any more");
+    }
+}
+
+static void look_at_nodes(struct decide *d)
+{
+    decide_level(d);
+    decide_lists(d);
+    decide_witness(d);
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (d->s->node[id].id != 0) {
+            decide_node(d, &d->s->node[id]);
+            failback_decide(d, &d->s->node[id]);
+        }
+    }
+    for (unsigned i = 0; i < d->s->volumes; i++) {
+        decide_volume(d, d->s->volume[i]);
+        decide_locks(d, d->s->volume[i]);
+    }
+}
+
+/* vm: those to look at, by name. */
+static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
+{
+    struct place where;
+
+    for (unsigned i = 0; i < n && !d->anew; i++) {
+        d->anew = vm[i]->planned || (!decide_stuck(d, vm[i]) && decide_needs_place(d, vm[i], &where));
+    }
+    if (place_plan(d, vm, n)) {
+        return;
+    }
+    for (unsigned i = 0; i < d->units; i++) {
+        for (unsigned k = 0; k < d->unit[i].vms; k++) {
+            look_at(d, d->unit[i].vm[k]);
+        }
+    }
+    for (int p = PRIO_HIGH; p >= PRIO_NONE; p--) { /* REQ-F6 */
+        for (unsigned i = 0; i < n; i++) {
+            if ((int)order_priority(vm[i]) == p && vm[i]->unit == 0) {
+                look_at(d, vm[i]);
+            }
+        }
+    }
+    if (d->s->node_ops > 0) {
+        decide_ops(d);
+    }
+}
+
+int core_decide_all(const struct state *s, const struct world *w, struct decisions *out)
+{
+    struct decide d;
+
+    decide_init(&d, s, w, out);
+    d.all = true;
+    look_at_nodes(&d);
+    look_at_vms(&d, s->vm, s->vms);
+    decide_alerts(&d);
+    decide_fini(&d);
+    return d.rc;
+}
+
+/* Padding that differs makes a look too many, never one too few. */
+static bool looks_anew(const struct state *s, const struct world *w)
+{
+    _Static_assert(sizeof *w <= sizeof s->looked, "size");
+    return s->look_all || s->looked_term != s->term || memcmp(s->looked, w, sizeof *w) != 0;
+}
+
+/* What is settled has not to be looked at again before a fact touches it. */
+static void look_less(struct state *s, const struct decide *d)
+{
+    unsigned n = d->all ? s->vms : s->looks, kept = 0;
+
+    if (d->all) {
+        s->looks = 0;
+        for (unsigned i = 0; i < n; i++) {
+            s->vm[i]->looked_at = false;
+            state_look_at(s, s->vm[i], !is_settled(d, s->vm[i]));
+        }
+        return;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        s->look[i]->looked_at = !is_settled(d, s->look[i]);
+        if (s->look[i]->looked_at) {
+            s->look[kept++] = s->look[i];
+        }
+    }
+    s->looks = kept;
+}
+
+/* Whatever happens to a VM may leave such a node empty (decide/node.c). */
+static bool has_failed_drain(const struct state *s)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (s->node[id].mode == MODE_DRAINING && s->node[id].op == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int core_decide(struct state *s, const struct world *w, struct decisions *out)
+{
+    unsigned before = out->n;
+    struct decide d;
+
+    decide_init(&d, s, w, out);
+    d.all = looks_anew(s, w);
+    if (d.all) {
+        s->look_all = false;
+        s->looked_term = s->term;
+        memcpy(s->looked, w, sizeof *w);
+    }
+    look_less(s, &d);
+    if (d.all || s->look_nodes || exclusive_waits(s) || loss_pends(s) || has_failed_drain(s)) {
+        look_at_nodes(&d);
+        s->look_nodes = out->n > before; /* what was decided may come to nothing */
+    }
+    look_at_vms(&d, s->look, s->looks);
+    decide_alerts(&d);
+    decide_fini(&d);
+    s->look_all = s->look_all || d.rc != 0;
+    return d.rc;
+}

@@ -1,0 +1,336 @@
+/* fence.c - a lost node is switched off: by which devices, and who runs their agents (S3, N1, N3). */
+#include "core/fence/disk_fence.h"
+#include "core/fence/verify.h"
+#include "core/losses.h"
+
+#include <stdio.h>
+
+/* ---- the devices ---- */
+
+/* The first device (by name) of the lowest level from this one on that reaches the node, and has not done yet
+ * all that it can. */
+static const struct fence_device *level_from(const struct state *s, uint32_t node, uint64_t level)
+{
+    const struct fence_device *best = NULL;
+
+    for (unsigned i = 0; i < s->fences; i++) {
+        const struct fence_device *f = s->fence[i];
+
+        if ((f->nodes & NODE_BIT(node)) != 0 && f->level >= level &&
+            (best == NULL || f->level < best->level) && !fence_level_is_over(s, node, f->level)) {
+            best = f;
+        }
+    }
+    return best;
+}
+
+/* N5: the same, of the levels whose OFF counts. An unverified plug may also belong to another host. */
+static const struct fence_device *verified_from(const struct state *s, uint32_t node, uint64_t level)
+{
+    const struct fence_device *f = level_from(s, node, level);
+
+    while (f != NULL && fence_level_unverified(s, node, f->level) != NULL) {
+        f = level_from(s, node, (uint64_t)f->level + 1);
+    }
+    return f;
+}
+
+/* The first device of the try-th such level that reaches a node, round and round. */
+static const struct fence_device *fence_pick(const struct state *s, uint32_t node, uint32_t try,
+                                             unsigned *levels)
+{
+    const struct fence_device *f = verified_from(s, node, 0);
+
+    *levels = 0;
+    for (const struct fence_device *l = f; l != NULL; l = verified_from(s, node, (uint64_t)l->level + 1)) {
+        ++*levels;
+    }
+    for (try = *levels == 0 ? 0 : try % *levels; try > 0; try--) {
+        f = verified_from(s, node, (uint64_t)f->level + 1);
+    }
+    return f;
+}
+
+/* 'pdu1' and 'pdu2': the devices of f's level. */
+static const char *fence_names(const struct state *s, uint32_t node, const struct fence_device *f,
+                               char out[TEXT_SIZE])
+{
+    size_t len = 0;
+
+    for (; f != NULL && len < TEXT_SIZE; f = state_fence_next(s, node, f->level, f->name)) {
+        len += (size_t)snprintf(out + len, TEXT_SIZE - len, "%s'%s'", len ? " and " : "", f->name);
+    }
+    return out;
+}
+
+/*
+ * Who runs the agent: the coordinator first, then the others in turn (its way to the BMC may be cut), those
+ * that are still joining last: one may be joining for as long as this very node is not fenced (N1). Who
+ * cannot write its journal would not learn of it, and the target, back again, would have to wait for its
+ * word. Disks are cut off by who has them itself.
+ */
+static uint32_t fence_executor(const struct decide *d, const struct fence_device *f, uint32_t target,
+                               uint32_t round)
+{
+    node_set able = d->w->present & ~d->w->unstored & fence_hands(d->s, f, target);
+    uint32_t online[NODES_MAX], joining[NODES_MAX], n = 0, m = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if ((able & NODE_BIT(id)) == 0 || !node_may_fence(d->s, id, target)) {
+            continue;
+        }
+        if (d->s->node[id].state != NODE_ONLINE) {
+            if (d->s->node[id].inventory_term == d->s->term || core_ailment(d->w, id) != NULL) {
+                joining[m++] = id; /* else it has just come */
+            }
+            continue;
+        }
+        online[n++] = id;
+        if (id == d->w->self) {
+            online[n - 1] = online[0];
+            online[0] = id;
+        }
+    }
+    if (n + m == 0) {
+        return 0;
+    }
+    round = round % (n + m);
+    return round < n ? online[round] : joining[round - n];
+}
+
+bool fence_runs(const struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->jobs; i++) {
+        if (s->job[i].kind == JOB_FENCE && s->job[i].to == node && !s->job[i].orphan) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool fence_is_spent(const struct state *s, const struct node *n)
+{
+    unsigned levels;
+
+    (void)fence_pick(s, n->id, 0, &levels);
+    return n->fence_tries >= op_row(OP_FENCE)->tries * levels;
+}
+
+/* ---- off ---- */
+
+/* W2: nobody has to do anything. */
+static void note_watchdog(struct decide *d, const struct node *n)
+{
+    char parts[TEXT_SIZE / 2];
+
+    core_takeover_parts(d->s, n, parts, sizeof parts);
+    decide_note(
+        d, "it is lost: its own watchdog resets it, and its VMs start elsewhere %.1f s after its loss (%s)",
+        core_takeover_ms(d->s, n) / 1e3, parts);
+}
+
+/* It was lost with the quorum, or with all power, and may come back by itself. */
+static bool may_return(struct decide *d, const struct node *n)
+{
+    if (d->s->startup && n->loss < d->s->cold.index && d->s->level >= 2) {
+        decide_note(d, "it was lost before the cluster was started: it gets startup_grace_ms to come");
+    } else if ((d->w->coming & NODE_BIT(n->id)) != 0) {
+        decide_note(d, "it was lost as the quorum was: it gets restart_grace_ms to come back");
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* No device that switches its power is left to be tried: what its VMs wait for. */
+static void note_unfenced(struct decide *d, const struct node *n)
+{
+    char why[TEXT_SIZE];
+
+    if (n->armed_ms != 0) {
+        note_watchdog(d, n);
+    } else if (fence_node_unverified(d->s, n->id, why) != NULL) {
+        decide_note(d, "%.250s; power the host off, then: clusterctl node confirm-down %s", why, n->name);
+    } else if (node_is_cut_off(d->s, n->id)) {
+        decide_note(
+            d,
+            "D7: its disks are cut off, and no fence device switches its power off: VMs that have files "
+            "elsewhere wait until it has booted, or is confirmed to be off (clusterctl node "
+            "confirm-down %s)",
+            n->name);
+    } else {
+        decide_note(d,
+                    "it is lost and no fence device reaches it: confirm that its power is off "
+                    "(clusterctl node confirm-down %s), or bring it back",
+                    n->name);
+    }
+}
+
+/* It is under way, or has to wait. */
+static bool fence_waits(struct decide *d, const struct node *n)
+{
+    if (fence_runs(d->s, n->id)) {
+        decide_note(d, "it is being fenced");
+        return true;
+    }
+    if (!n->fence_wanted && decide_paused(d)) {
+        return true;
+    }
+    if (n->fence_wait || (n->fence_wanted && fence_is_spent(d->s, n))) { /* the order is about to end */
+        decide_note(d, "%s; the next try comes by itself", n->error);
+        return true;
+    }
+    return losses_wait(d, n);
+}
+
+static void fence_by(struct decide *d, const struct node *n, const struct fence_device *f, uint32_t executor)
+{
+    char names[TEXT_SIZE];
+    struct event *e =
+        decide_emit(d, EV_JOB,
+                    "S3: node '%s' is lost (loss %llu): nothing of it may start elsewhere before it is "
+                    "confirmed off; try %u, device %s from node '%s'",
+                    n->name, (unsigned long long)n->loss, n->fence_tries + 1,
+                    fence_names(d->s, n->id, f, names), decide_node_name(d, executor));
+
+    if (e != NULL) {
+        e->num = JOB_FENCE;
+        e->node = executor;
+        e->to = n->id;
+        e->index = n->loss;
+        text_copy(e->subject, sizeof e->subject, f->name);
+    }
+}
+
+void decide_fence(struct decide *d, const struct node *n)
+{
+    unsigned levels;
+    const struct fence_device *f = fence_pick(d->s, n->id, n->fence_tries, &levels);
+    uint32_t executor;
+
+    if (n->state != NODE_UNCLEAN || (f != NULL && !n->fence_wanted && may_return(d, n))) {
+        return;
+    }
+    if ((d->w->present & ~d->w->late & NODE_BIT(n->id)) != 0 && !n->outcast && !n->fence_wanted) {
+        decide_note(d, "N1: it is there again, and about to say what it runs");
+        return;
+    }
+    if (f == NULL) {
+        note_unfenced(d, n);
+        return;
+    }
+    if (fence_waits(d, n)) {
+        return;
+    }
+    executor = fence_executor(d, f, n->id, n->fence_tries / levels);
+    if (executor == 0) {
+        decide_note(d, "no node is ready to fence it yet");
+        return;
+    }
+    fence_by(d, n, f, executor);
+}
+
+const char *decide_unheard(const struct decide *d, uint32_t node)
+{
+    const struct node *n = state_node(d->s, node);
+    const char *ails = core_ailment(d->w, node);
+
+    if (ails != NULL || n == NULL || n->state != NODE_UNCLEAN || node_may_come(d->s, n) ||
+        (d->w->coming & NODE_BIT(node)) != 0) {
+        return ails;
+    }
+    if (n->armed_ms != 0) {
+        return NULL; /* W2: its watchdog resets it in time */
+    }
+    if (state_fences_of(d->s, node) == 0) {
+        return "it is lost, and no fence device reaches it (clusterctl node confirm-down)";
+    }
+    if (!fence_is_possible(d->s, node)) {
+        return "it is lost, and no verified fence device reaches it (clusterctl node confirm-down)";
+    }
+    if (node_is_cut_off(d->s, node) &&
+        (fences_of_power(d->s, node) == 0 || verified_from(d->s, node, 0) == NULL)) {
+        return n->ended ? "its disks are cut off, and its power may be on (clusterctl node confirm-down)"
+                        : NULL;
+    }
+    if (d->s->disarm.index != 0 && !n->fence_wanted) {
+        return "it is lost, and not fenced while high availability is paused";
+    }
+    return fence_is_spent(d->s, n) ? "it is lost, and could not be fenced (clusterctl node confirm-down)"
+                                   : NULL;
+}
+
+/* ---- on or off? ---- */
+
+bool op_has_job(const struct state *s, uint64_t op)
+{
+    for (unsigned i = 0; i < s->jobs; i++) {
+        if (s->job[i].op == op && !s->job[i].orphan) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void fence_ask_status(struct decide *d, const struct op *o, const struct fence_device *f, uint32_t target)
+{
+    uint32_t executor = fence_executor(d, f, target, o->tries);
+    struct event *e;
+
+    if (executor == 0 && decide_ready(d, target)) {
+        executor = target; /* a test where there is no other */
+    }
+    if (executor == 0) {
+        return; /* nobody is ready yet */
+    }
+    e = decide_emit(d, EV_JOB,
+                    fence_cuts_disks(d->s, f)
+                        ? "ask fence device '%s' whether the node can write to its disks"
+                        : "ask fence device '%s' whether the power is on",
+                    f->name);
+    if (e != NULL) {
+        e->num = JOB_FENCE_STATUS;
+        e->node = executor;
+        e->to = target;
+        e->id = o->id;
+        text_copy(e->subject, sizeof e->subject, f->name);
+    }
+}
+
+const struct fence_device *fence_device_after(const struct state *s, uint32_t node, uint32_t count)
+{
+    const struct fence_device *level = level_from(s, node, 0), *f = NULL;
+
+    while (level != NULL) {
+        f = fence_power_next(s, node, level->level, f != NULL ? f->name : "");
+        if (f == NULL) {
+            level = level_from(s, node, (uint64_t)level->level + 1);
+        } else if (count-- == 0) {
+            return f;
+        }
+    }
+    return NULL;
+}
+
+/* ---- keys ---- */
+
+void decide_keys(struct decide *d, const struct node *n)
+{
+    for (unsigned i = 0; i < d->s->fences && decide_ready(d, n->id); i++) {
+        const struct fence_device *f = d->s->fence[i];
+        struct event *e;
+
+        if (!fence_has_keys(d->s, f) ||
+            (f->nodes & ~(f->keyed | f->busy | f->wait | f->cut) & NODE_BIT(n->id)) == 0) {
+            continue;
+        }
+        e = decide_emit(d, EV_JOB,
+                        "D7: node '%s' cannot write to the disks of '%s' before it has registered its key",
+                        n->name, f->name);
+        if (e != NULL) {
+            e->num = JOB_KEY;
+            e->node = e->to = n->id;
+            text_copy(e->subject, sizeof e->subject, f->name);
+        }
+    }
+}

@@ -1,0 +1,398 @@
+/*
+ * decide/lost_path.c - VMs whose node has lost its way to their volume (D8): they wait, move live, or the
+ * node is emptied of all others and fenced.
+ */
+#include "core/images.h"
+#include "core/lost_path.h"
+#include "core/op/op.h"
+#include "core/placement/impl.h"
+#include "core/site.h"
+
+#include <string.h>
+
+#define LIVE_TRIES 2 /* another target each time */
+
+/* ---- one VM ---- */
+
+/* Of the moves away from there that were begun for this loss, those that have failed. */
+static unsigned live_tries(const struct state *s, const struct vm *vm, uint32_t node, node_set *tried)
+{
+    const struct volume *v = vm_lost_volume(s, vm, node);
+    unsigned tries = 0;
+
+    *tried = 0;
+    for (unsigned i = 0; i < s->ops && v != NULL; i++) {
+        const struct op *o = &s->op[i];
+
+        if (o->kind == OP_LIVE && o->from == node && o->id > v->lost_at[node] && o->tries > 0 &&
+            (o->flags & EVF_LOSS) != 0 && strcmp(o->subject, vm->name) == 0) {
+            *tried |= o->tried;
+            tries++;
+        }
+    }
+    return tries;
+}
+
+/* L2: it is not only that nothing has been tried yet. */
+static bool may_move_live(const struct state *s, const struct vm *vm, uint32_t node, node_set *tried)
+{
+    const struct claim *c = vm_claim(vm, node);
+    unsigned tries = live_tries(s, vm, node, tried);
+
+    if (vm->fixed[0] != '\0' || vm_stuck_live(vm) != NULL || vm->set.migration == MIG_NONE ||
+        vm->set.migration == MIG_QUICK || tries >= LIVE_TRIES) {
+        return false;
+    }
+    return c->obs != OBS_UNKNOWN || (tries == 0 && vm->unclear_looks < UNCLEAR_LOOKS_STOP);
+}
+
+static void note_waits(struct decide *d, const struct vm *vm, const struct volume *v, uint32_t node)
+{
+    const char *name = decide_node_name(d, node);
+
+    if (!vm_moves_on_loss(d->s, vm)) {
+        decide_note(d,
+                    "D8: node '%s' has lost volume '%s': it goes on by itself once the node has that again "
+                    "(storage_loss=wait)",
+                    name, v->name);
+    } else if ((v->lost_long & NODE_BIT(node)) == 0 && loss_fences_failed(d->s, v, node) != 0) {
+        decide_note(
+            d,
+            "D8: node '%s' has lost volume '%s', and could not be fenced for that: the next try comes "
+            "by itself",
+            name, v->name);
+    } else if ((v->lost_long & NODE_BIT(node)) == 0) {
+        decide_note(d,
+                    "D8: node '%s' has lost volume '%s': it leaves the node if that lasts for %u s "
+                    "(storage_loss_ms)",
+                    name, v->name, d->s->opt.storage_loss_ms / 1000);
+    } else {
+        decide_note(d,
+                    "D8: node '%s' has lost volume '%s', and no other node is known to write to it: moving "
+                    "would not help",
+                    name, v->name);
+    }
+}
+
+static void move_live(struct decide *d, const struct vm *vm, const struct volume *v, uint32_t from,
+                      node_set tried)
+{
+    struct place p = {.avoid = NODE_BIT(from), .tried = tried, .need_room = true};
+    char why[TEXT_SIZE], text[TEXT_SIZE];
+    struct event *e;
+    bool soon = false;
+    uint32_t to = place_choose(d, vm, &p, &soon, why);
+
+    if (to == 0 && tried != 0) { /* none is left but those where it has failed */
+        p.tried = 0;
+        to = place_choose(d, vm, &p, &soon, why);
+    }
+    if (to == 0) {
+        decide_note(d, "D8: node '%s' has lost volume '%s', and it cannot leave: %.200s",
+                    decide_node_name(d, from), v->name, why);
+        return;
+    }
+    place_take(d, vm, to);
+    text_format(text, sizeof text,
+                "D8: node '%s' has lost volume '%s', which others can write to (storage_loss=move); %.200s",
+                decide_node_name(d, from), v->name, why);
+    e = decide_emit_begin(d, vm, OP_LIVE, 0, from, to, text);
+    if (e != NULL) {
+        e->flags = EVF_LOSS;
+    }
+}
+
+static const struct vm *empties(struct decide *d, const struct node *n);
+
+bool decide_loss(struct decide *d, const struct vm *vm)
+{
+    uint32_t node = vm->claims == 1 ? vm->claim[0].node : 0;
+    const struct volume *v = node != 0 ? vm_lost_volume(d->s, vm, node) : NULL;
+    node_set tried;
+
+    if (v == NULL || vm->wanted != WANT_RUNNING || vm->suspended) {
+        return false;
+    }
+    if (!vm_leaves_loss(d->s, vm, node)) {
+        note_waits(d, vm, v, node);
+        /* Its disk is tried now and then: what is mounted there may work all the same. But a QEMU that hangs
+         * in its kernel can move no more. */
+        return vm->wait || vm_moves_on_loss(d->s, vm);
+    }
+    if (decide_paused(d)) {
+        return true;
+    }
+    if (!may_move_live(d->s, vm, node, &tried)) {
+        (void)empties(d, &d->s->node[node]);
+    } else if (vm->wait) {
+        decide_note(d, "%s; the next try comes by itself", vm->error);
+    } else {
+        move_live(d, vm, v, node, tried);
+    }
+    return true;
+}
+
+/*
+ * A resume has failed since the volume works again: QEMU cannot go on with the files that it has open, and
+ * nothing reaches the storage by them. That it has them open keeps the volume from being mounted anew.
+ */
+bool decide_dead_mount(struct decide *d, const struct vm *vm)
+{
+    uint32_t node = vm->claim[0].node;
+    char why[TEXT_SIZE];
+    struct event *e;
+
+    if (vm->conflicts == 0 || vm->claim[0].obs != OBS_PAUSED || !vm_comes_back(vm) || decide_paused(d)) {
+        return false;
+    }
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(d->s, vm->disk[i]);
+
+        if (v == NULL || (v->dead & NODE_BIT(node)) == 0) {
+            continue;
+        }
+        text_format(why, sizeof why,
+                    "D8: the mount of volume '%s' on node '%s' has died, and its open files with it: it is "
+                    "ended, and starts anew",
+                    v->name, decide_node_name(d, node));
+        e = decide_emit_begin(d, vm, OP_STOP, 0, node, 0, why);
+        if (e != NULL) {
+            e->flags = EVF_FORCE;
+        }
+        return true;
+    }
+    return false;
+}
+
+/*
+ * D8: after an expired lease the NFS client marks QEMU's locks as lost, and every read or write through its
+ * open files fails from then on. The volume works, so only a new QEMU helps. It starts like any other, once
+ * this one is known to be gone (C1).
+ */
+bool decide_stale_files(struct decide *d, const struct vm *vm)
+{
+    const struct claim *c = &vm->claim[0];
+    char why[TEXT_SIZE];
+    struct event *e;
+
+    if (vm->claims != 1 || c->obs != OBS_PAUSED || c->stale_resumes == 0 || vm->wanted != WANT_RUNNING ||
+        vm->suspended || vm_may_be_at_site(vm) || vm_is_last_copy(d->s, vm, NULL) /* D11 */) {
+        return false;
+    }
+    if (!vm_comes_back(vm) || (!vm_has_stale_files(vm) && vm->restarts >= vm->set.restart_limit)) {
+        if (!vm->wait || decide_node_op(d, c->node, OP_DRAIN) != NULL) {
+            return false; /* the resume is tried again */
+        }
+        decide_note(d,
+                    "its open disk files fail on node '%s' although the storage works, and %s prevents an "
+                    "automatic restart; run: clusterctl vm stop --force %s && clusterctl vm start %s",
+                    decide_node_name(d, c->node),
+                    vm->set.priority == PRIO_NONE ? "priority=none" : "restart_limit", vm->name, vm->name);
+        return true;
+    }
+    if (!vm_has_stale_files(vm) || vm->wait || decide_paused(d)) {
+        return false;
+    }
+    text_format(why, sizeof why,
+                "its open disk files fail on node '%s' although the storage works and has free space, as "
+                "after lost NFS locks: it is stopped and restarted (D8)",
+                decide_node_name(d, c->node));
+    e = decide_emit_begin(d, vm, OP_STOP, 0, c->node, 0, why);
+    if (e != NULL) {
+        e->flags = EVF_FORCE;
+    }
+    return true;
+}
+
+/* ---- its node ---- */
+
+/* The first VM that nothing but a fence of the node brings elsewhere; NULL: none. */
+static const struct vm *stuck_on(const struct state *s, uint32_t node)
+{
+    node_set tried;
+
+    for (unsigned i = 0; i < s->vms && loss_pends(s); i++) {
+        const struct vm *vm = s->vm[i];
+        const struct job *j = state_job(s, vm->job);
+
+        if (vm_claim(vm, node) != NULL && (j == NULL || j->kind == JOB_PROBE) &&
+            vm_leaves_loss(s, vm, node) && !may_move_live(s, vm, node, &tried)) {
+            return vm;
+        }
+    }
+    return NULL;
+}
+
+/* S2: the journal's members that are there without it have a majority. */
+static bool members_suffice(const struct decide *d, uint32_t node)
+{
+    int all = __builtin_popcountll(d->w->members) + d->w->witness;
+    int left = __builtin_popcountll(d->w->members & d->w->present & ~d->w->unstored & ~NODE_BIT(node)) +
+               d->w->witness;
+
+    return 2 * left > all;
+}
+
+/* L2: for this loss an operator has called it off. */
+static bool is_called_off(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    const struct volume *v = vm_lost_volume(s, vm, node);
+
+    for (unsigned i = 0; i < s->ops && v != NULL; i++) {
+        const struct op *o = &s->op[i];
+
+        if (o->kind == OP_DRAIN && o->cancel && o->node == node && (o->flags & EVF_LOSS) != 0 &&
+            o->id >= v->lost_at[node]) {
+            text_format(why, TEXT_SIZE, "an operator has called that off (clusterctl node fence %s does it)",
+                        s->node[node].name);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* L1: those that are to leave all find a place. */
+static bool all_fit(struct decide *d, uint32_t node, char why[TEXT_SIZE])
+{
+    const struct place p = {.avoid = NODE_BIT(node), .need_room = true};
+    struct usage before = d->used;
+    node_set live_closed = d->live_closed;
+    bool fit = true, soon = false;
+    char reason[TEXT_SIZE];
+
+    d->live_closed = 0; /* after the fence they start cold, so a node without live migration can take them */
+    for (unsigned i = 0; i < d->s->vms && fit; i++) {
+        const struct vm *vm = d->s->vm[i];
+        uint32_t to;
+
+        if (vm_claim(vm, node) == NULL || !vm_leaves_loss(d->s, vm, node)) {
+            continue;
+        }
+        to = place_choose(d, vm, &p, &soon, reason);
+        fit = to != 0;
+        if (fit) {
+            d->used.mib[to] += place_need_mib(d->s, vm);
+            d->used.cpus[to] += vm->cpus;
+        } else {
+            text_format(why, TEXT_SIZE, "VM '%s' would start nowhere: %.250s", vm->name, reason);
+        }
+    }
+    d->used = before;
+    d->live_closed = live_closed;
+    return fit;
+}
+
+/* All others can leave it. drain: the one that runs, or would. */
+static bool others_can_leave(struct decide *d, const struct op *drain, bool *rest, char why[TEXT_SIZE])
+{
+    char note[TEXT_SIZE];
+    bool noting = d->noting;
+
+    *rest = false;
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        if (vm_claim(vm, drain->node) == NULL || vm_leaves_loss(d->s, vm, drain->node)) {
+            continue;
+        }
+        *rest = d->noting = true;
+        memcpy(note, d->note, sizeof note);
+        if (drain_blocked(d, vm, drain)) {
+            text_format(why, TEXT_SIZE, "VM '%s' would be lost, too: %.250s", vm->name, d->note);
+            d->noting = noting;
+            return false;
+        }
+        d->noting = noting;
+        memcpy(d->note, note, sizeof note);
+    }
+    return true;
+}
+
+static bool is_possible(struct decide *d, const struct vm *stuck, const struct op *drain, bool *rest,
+                        char why[TEXT_SIZE])
+{
+    const struct node *n = &d->s->node[drain->node];
+
+    if (!members_suffice(d, n->id)) {
+        text_format(why, TEXT_SIZE, "S2: the other nodes would have no quorum");
+        return false;
+    }
+    return !is_called_off(d->s, stuck, n->id, why) && loss_allows(d->s, n, false, why) &&
+           all_fit(d, n->id, why) && others_can_leave(d, drain, rest, why);
+}
+
+static struct event *emit(struct decide *d, enum op_kind kind, uint32_t node, const char *vm,
+                          const char *then)
+{
+    struct event *e =
+        decide_emit(d, EV_OP_BEGIN, "D8: VM '%s' cannot leave node '%s' live, which has lost its volume: %s",
+                    vm, decide_node_name(d, node), then);
+
+    if (e != NULL) {
+        e->num = kind;
+        e->node = node;
+        e->flags = EVF_LOSS;
+    }
+    return e;
+}
+
+/* The VM for whose sake the node is to be emptied now; NULL: none, or the note says what is in the way. */
+static const struct vm *empties(struct decide *d, const struct node *n)
+{
+    const struct op would = {.kind = OP_DRAIN, .node = n->id, .blocked = "wait", .flags = EVF_LOSS};
+    const struct vm *stuck = stuck_on(d->s, n->id);
+    char why[TEXT_SIZE];
+    bool rest;
+
+    if (stuck == NULL || n->state != NODE_ONLINE) {
+        return NULL;
+    }
+    if (n->op != 0) {
+        decide_note(d, "D8: VM '%s' cannot leave the node live: it is fenced once all others have left it",
+                    stuck->name);
+    } else if (!is_possible(d, stuck, &would, &rest, why)) {
+        decide_note(d, "D8: VM '%s' cannot leave the node live, and the node is not fenced: %.250s",
+                    stuck->name, why);
+    } else {
+        return stuck;
+    }
+    return NULL;
+}
+
+void decide_loss_of_node(struct decide *d, const struct node *n)
+{
+    const struct vm *stuck = empties(d, n);
+
+    if (stuck != NULL) {
+        (void)emit(d, OP_DRAIN, n->id, stuck->name, "all others leave the node, then it is fenced");
+    }
+}
+
+void loss_drain_next(struct decide *d, const struct op *drain)
+{
+    const struct node *n = state_node(d->s, drain->node);
+    const struct vm *stuck = n != NULL && n->state == NODE_ONLINE ? stuck_on(d->s, n->id) : NULL;
+    char why[TEXT_SIZE];
+    bool rest;
+
+    if (stuck == NULL) {
+        decide_op_end(d, drain, OPS_FAILED,
+                      n == NULL || n->state != NODE_ONLINE
+                          ? "the node was lost; its VMs are recovered, not drained"
+                          : "D8: no VM needs a fence of the node any more");
+    } else if (!is_possible(d, stuck, drain, &rest, why)) {
+        decide_op_end(d, drain, OPS_FAILED, why);
+    } else if (!rest && loss_allows(d->s, n, true, why)) {
+        (void)emit(d, OP_FENCE, n->id, stuck->name, "no other VM is there any more, so it is fenced");
+    }
+}
+
+bool loss_pends(const struct state *s)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if (s->volume[i]->lost_long != 0) {
+            return true;
+        }
+    }
+    return false;
+}

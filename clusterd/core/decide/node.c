@@ -1,0 +1,194 @@
+/* node.c - nodes that are gone (N1, N2), or do not come after a cold start. */
+#include "core/fence/disk_fence.h"
+#include "core/losses.h"
+#include "core/lost_path.h"
+
+#include <stdio.h>
+
+#define ASKS_MAX 10 /* for each node that is awaited after a cold start: some minutes */
+
+const char *core_ailment(const struct world *w, uint32_t node)
+{
+    node_set bit = NODE_BIT(node);
+
+    return (w->stopped & bit) != 0     ? "its clusterd was stopped"
+           : (w->observing & bit) != 0 ? "its clusterd only observes (its log says why)"
+           : (w->unstored & bit) != 0  ? "it cannot write its journal"
+           : (w->blind & bit) != 0     ? "its libvirt does not answer"
+           : (w->late & bit) != 0      ? "it has not said for a long time what it runs"
+           : (w->barred & bit) != 0    ? "N1: a fence agent of another node may still act against it"
+                                       : NULL;
+}
+
+/* ---- nodes that are gone (N1, N2) ---- */
+
+/* It has not been heard since the cold start. */
+static bool is_booting(const struct state *s, const struct node *n)
+{
+    return n->state == NODE_GRACE ? s->level >= 2 && n->loss < s->cold.index : !node_has_come(s, n);
+}
+
+static void decide_lost(struct decide *d, const struct node *n)
+{
+    bool ring = (d->w->ring & NODE_BIT(n->id)) != 0;
+    struct event *e;
+
+    if (n->outcast && n->state == NODE_OFFLINE && ring) {
+        e = decide_emit(
+            d, EV_NODE_LOST,
+            "A16: node '%s' was given up and is seen again: it joins within restart_grace_ms, or it is "
+            "fenced",
+            n->name);
+        if (e != NULL) {
+            e->node = n->id;
+            e->id = n->session;
+        }
+        return;
+    }
+    if ((d->w->present & NODE_BIT(n->id)) != 0 ||
+        (n->state != NODE_ONLINE && n->state != NODE_JOINING && n->state != NODE_GRACE)) {
+        return;
+    }
+    if (d->s->startup && is_booting(d->s, n)) {
+        decide_note(d, "the cluster has just been started: it gets startup_grace_ms to come");
+        return;
+    }
+    if ((d->w->coming & NODE_BIT(n->id)) != 0) {
+        decide_note(d, "the quorum has just come back: it gets restart_grace_ms to come back as well");
+        return;
+    }
+    if (n->stopped && (d->w->stopped & NODE_BIT(n->id)) != 0) {
+        decide_note(
+            d, ring && n->loss < d->s->cold.index
+                   ? "N2: its clusterd was stopped in order before the cluster was started: if its host "
+                     "has booted since, its VMs are down until clusterd is started there"
+               : ring ? "N2: its clusterd was stopped in order: its VMs run on, and are left alone while "
+                        "its corosync is there"
+                      : "N2: its clusterd was stopped in order, and its corosync has gone, too: it gets "
+                        "restart_grace_ms to come back");
+        return;
+    }
+    if (n->state == NODE_GRACE && (d->w->observing & NODE_BIT(n->id)) != 0) {
+        decide_note(d, "A15: its clusterd only observes: what runs there is left alone");
+        return;
+    }
+    if (n->state == NODE_GRACE && ring) {
+        decide_note(d, "its clusterd is gone, its corosync is there: it gets restart_grace_ms to come back");
+        return;
+    }
+    e = decide_emit(d, EV_NODE_LOST,
+                    ring ? "N2: clusterd of node '%s' is gone, its corosync is there%s"
+                         : "N2: node '%s' is out of the membership and had not left%s",
+                    n->name,
+                    !ring && n->stopped ? ": its clusterd was stopped, and has not come back in time" : "");
+    if (e != NULL) {
+        e->node = n->id;
+        e->num = ring ? 0 : 1;
+        e->id = n->session; /* which daemon of it is lost: it may be back by the time this is committed */
+    }
+}
+
+/* A16: the word that the operator gave with `quorum force`. */
+static void decide_given_up(struct decide *d, const struct node *n)
+{
+    struct event *e;
+
+    if (n->given_up != 0 && n->given_up == n->loss && n->state == NODE_UNCLEAN) {
+        e = decide_emit(d, EV_NODE_GIVEN_UP, "N3: node '%s' was said to be down when the quorum was forced",
+                        n->name);
+        if (e != NULL) {
+            e->node = n->id;
+        }
+    }
+}
+
+/*
+ * L1: a host that stays off after a blackout is known at once where its fence devices say so, and its VMs
+ * need not wait for it. One that is on may be booting, and is not switched off; where a device could not be
+ * asked (its switch boots as well), that is tried again.
+ */
+static void ask_the_power(struct decide *d, const struct node *n)
+{
+    struct event *e;
+
+    if (!node_may_come(d->s, n) || ((d->w->present | d->w->ring) & NODE_BIT(n->id)) != 0 ||
+        fences_of_power(d->s, n->id) == 0 || !decide_ready(d, d->w->self)) {
+        return;
+    }
+    for (unsigned i = 0; i < d->s->ops; i++) {
+        const struct op *o = &d->s->op[i];
+
+        if (o->kind == OP_CONFIRM && o->node == n->id && o->id > d->s->cold.index &&
+            (o->state < OPS_DONE || (o->phase & CONFIRM_ON) != 0 || n->fence_wait || n->fence_tries == 0 ||
+             n->fence_tries >= ASKS_MAX)) {
+            return;
+        }
+    }
+    e = decide_emit(d, EV_OP_BEGIN, "L1: node '%s' has not come since the cluster was started: it may be off",
+                    n->name);
+    if (e != NULL) {
+        e->num = OP_CONFIRM;
+        e->node = n->id;
+    }
+}
+
+/* The VM is on the node, or may have to start there again. */
+static bool is_left_on(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    const struct op *o = state_op(s, vm->op);
+    bool failed = s->level >= 7 && o == NULL && vm->wanted == WANT_RUNNING && !vm_comes_back(vm);
+
+    return vm_claim(vm, node) != NULL || (o != NULL && o->from == node) || (vm->owner == node && !failed);
+}
+
+/* Its drain has failed, and the VMs that were left have gone or failed since. */
+static void decide_emptied(struct decide *d, const struct node *n)
+{
+    struct event *e;
+
+    if (n->mode != MODE_DRAINING || n->op != 0) {
+        return;
+    }
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        if (is_left_on(d->s, d->s->vm[i], n->id)) {
+            return;
+        }
+    }
+    e = decide_emit(d, EV_NODE_DRAINED, "the drain of node '%s' did not finish, but no VM is left on it now",
+                    n->name);
+    if (e != NULL) {
+        e->node = n->id;
+    }
+}
+
+/* Nothing to decide: why it takes so long. */
+static void note_barred(struct decide *d, const struct node *n)
+{
+    const struct node *by = node_barred_by(d->s, n);
+
+    if (by != NULL && by->state == NODE_UNCLEAN) {
+        decide_note(
+            d,
+            "N1: a fence agent of node '%s' may still act against it, and that node is lost: it joins "
+            "once that one is fenced, back, or confirmed to be off (clusterctl node confirm-down %s)",
+            by->name, by->name);
+    } else if (by != NULL) {
+        decide_note(d,
+                    "N1: a fence agent of node '%s' may still act against it: it joins once that has ended",
+                    by->name);
+    }
+}
+
+void decide_node(struct decide *d, const struct node *n)
+{
+    d->note[0] = '\0';
+    note_barred(d, n);
+    decide_lost(d, n);
+    decide_given_up(d, n);
+    losses_judge(d, n);
+    decide_fence(d, n);
+    decide_loss_of_node(d, n);
+    decide_keys(d, n);
+    ask_the_power(d, n);
+    decide_emptied(d, n);
+}

@@ -1,0 +1,243 @@
+/* disk_fence.c - what a fence device that cuts disks off proves, and for which VMs (D7). */
+#include "core/fence/disk_fence.h"
+#include "core/fence/fence.h"
+
+#include <string.h>
+
+/* ---- the devices ---- */
+
+bool fence_cuts_disks(const struct state *s, const struct fence_device *f)
+{
+    return s->level >= 6 && fence_kind(f->agent) != FENCE_POWER;
+}
+
+bool fence_has_keys(const struct state *s, const struct fence_device *f)
+{
+    return s->level >= 6 && fence_kind(f->agent) == FENCE_KEYS;
+}
+
+unsigned fences_of_power(const struct state *s, uint32_t node)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < s->fences; i++) {
+        n += (s->fence[i]->nodes & NODE_BIT(node)) != 0 && !fence_cuts_disks(s, s->fence[i]);
+    }
+    return n;
+}
+
+const struct fence_device *fence_power_next(const struct state *s, uint32_t node, uint32_t level,
+                                            const char *after)
+{
+    const struct fence_device *f = state_fence_next(s, node, level, after);
+
+    while (f != NULL && fence_cuts_disks(s, f)) {
+        f = state_fence_next(s, node, level, f->name);
+    }
+    return f;
+}
+
+node_set fence_hands(const struct state *s, const struct fence_device *f, uint32_t target)
+{
+    node_set hands = ~(node_set)0;
+
+    for (f = state_fence_next(s, target, f->level, ""); f != NULL;
+         f = state_fence_next(s, target, f->level, f->name)) {
+        hands &= fence_has_keys(s, f) ? f->nodes : ~(node_set)0;
+    }
+    return hands;
+}
+
+bool fence_level_is_over(const struct state *s, uint32_t node, uint32_t level)
+{
+    const struct fence_device *f = state_fence_next(s, node, level, "");
+
+    while (f != NULL && (f->cut & NODE_BIT(node)) != 0) {
+        f = state_fence_next(s, node, level, f->name);
+    }
+    return f == NULL;
+}
+
+bool node_is_cut_off(const struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->fences; i++) {
+        if ((s->fence[i]->cut & NODE_BIT(node)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- disks, by their world wide names: hexadecimal digits, the same on all hosts ---- */
+
+/* The device's agent works on that disk when this node is its target. */
+static bool fence_has_lun(const struct state *s, const struct fence_device *f, uint32_t node, const char *lun,
+                          size_t len)
+{
+    const char *list = fence_own(f->param, f->params, "devices", strlen("devices"), s->node[node].name);
+
+    for (unsigned i = 0; i < f->params && list == NULL; i++) {
+        list = strcmp(f->param[i].key, "devices") == 0 ? f->param[i].value : NULL;
+    }
+    while (list != NULL && *list != '\0') {
+        size_t n = strcspn(list, ","), name_len;
+        const char *name = fence_disk_name(list, n, &name_len);
+
+        if (name != NULL && name_len == len && strncmp(name, lun, len) == 0) {
+            return true;
+        }
+        list += n + (list[n] == ',');
+    }
+    return false;
+}
+
+/* The next of a volume's disks; NULL: there are no more. */
+static const char *next_lun(const char **at, size_t *len)
+{
+    const char *lun = *at;
+
+    *len = strcspn(lun, " ");
+    *at = lun + *len + (lun[*len] == ' ');
+    return *len > 0 ? lun : NULL;
+}
+
+bool fence_has_volume(const struct state *s, const struct fence_device *f, const struct volume *v,
+                      uint32_t node)
+{
+    const char *at = v->luns, *lun;
+    size_t len;
+
+    while ((lun = next_lun(&at, &len)) != NULL) {
+        if (fence_has_lun(s, f, node, lun, len)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Some device has cut that disk off from the node; or could, if `could`. */
+static bool lun_is_cut(const struct state *s, uint32_t node, const char *lun, size_t len, bool could)
+{
+    for (unsigned i = 0; i < s->fences; i++) {
+        const struct fence_device *f = s->fence[i];
+        node_set nodes = !could ? f->cut : fence_has_keys(s, f) ? f->nodes : 0;
+
+        if ((nodes & NODE_BIT(node)) != 0 && fence_has_lun(s, f, node, lun, len)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool volume_is_cut_off(const struct state *s, const struct volume *v, uint32_t node, bool could)
+{
+    const char *at = v->luns, *lun;
+    size_t len;
+
+    if (v->luns[0] == '\0' || (v->on_luns & NODE_BIT(node)) == 0) {
+        return false; /* it is on no disk that the node knows by name: NFS, say */
+    }
+    while ((lun = next_lun(&at, &len)) != NULL) {
+        if (!lun_is_cut(s, node, lun, len, could)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool vm_is_cut_off(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    if (!node_is_cut_off(s, node) || vm->copy != NULL || vm->disks == 0) {
+        return false; /* files that move are in two places */
+    }
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        if (v == NULL || !volume_is_cut_off(s, v, node, false)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- what a node says of the disks that a volume lies on ---- */
+
+bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns)
+{
+    bool same = luns != NULL && luns[0] != '\0' && strcmp(luns, v->luns) == 0;
+    bool known = (v->on_luns & NODE_BIT(node)) != 0;
+    bool first = luns != NULL && luns[0] != '\0' && (v->on_luns & ~NODE_BIT(node)) == 0;
+
+    return same != known || (first && !same);
+}
+
+/* The first that knows them says which they are. Who has others, or none, is not cut off with them: it may
+ * reach the same files through another host. */
+void volume_note_luns(struct volume *v, uint32_t node, const char *luns)
+{
+    bool some = luns != NULL && luns[0] != '\0' && strlen(luns) < sizeof v->luns;
+
+    v->on_luns &= ~NODE_BIT(node);
+    if (some && v->on_luns == 0) {
+        text_copy(v->luns, sizeof v->luns, luns);
+    }
+    v->on_luns |= some && strcmp(luns, v->luns) == 0 ? NODE_BIT(node) : 0;
+}
+
+/* ---- keys ---- */
+
+/* The nodes that have not tried to register theirs since they booted. */
+node_set fence_awaits_keys(const struct state *s, const struct fence_device *f)
+{
+    return fence_has_keys(s, f) ? f->nodes & ~(f->keyed | f->failed | f->cut) : 0;
+}
+
+bool node_awaits_keys(const struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->fences; i++) {
+        if ((fence_awaits_keys(s, s->fence[i]) & NODE_BIT(node)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool vm_is_behind(const struct state *s, const struct vm *vm, const struct fence_device *f, uint32_t node)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        if (v != NULL && fence_has_volume(s, f, v, node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const struct fence_device *vm_lacks_key(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < s->fences; i++) {
+        const struct fence_device *f = s->fence[i];
+
+        if (fence_has_keys(s, f) && (f->nodes & ~f->keyed & NODE_BIT(node)) != 0 &&
+            ((fence_awaits_keys(s, f) & NODE_BIT(node)) != 0 || vm_is_behind(s, vm, f, node))) {
+            return f;
+        }
+    }
+    return NULL;
+}
+
+node_set vm_keyless(const struct state *s, const struct vm *vm)
+{
+    node_set open = 0, keyless = 0;
+
+    for (unsigned i = 0; i < s->fences; i++) {
+        open |= fence_has_keys(s, s->fence[i]) ? s->fence[i]->nodes & ~s->fence[i]->keyed : 0;
+    }
+    for (; open != 0; open &= open - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(open) + 1;
+
+        keyless |= s->node[id].id != 0 && vm_lacks_key(s, vm, id) != NULL ? NODE_BIT(id) : 0;
+    }
+    return keyless;
+}

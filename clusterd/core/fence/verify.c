@@ -1,0 +1,246 @@
+/* verify.c - which fence devices are believed when they report OFF (N5). */
+#include "core/fence/verify.h"
+
+#include <string.h>
+
+#include "core/fence/disk_fence.h"
+#include "core/fence/fence.h"
+
+bool fence_is_verified(const struct state *s, const struct fence_device *f, uint32_t node)
+{
+    return s->level < FENCE_VERIFY_LEVEL || (f->verified & NODE_BIT(node)) != 0;
+}
+
+node_set fence_unverified(const struct state *s, const struct fence_device *f)
+{
+    node_set found = 0;
+
+    for (node_set left = f->nodes; left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+        if (state_node(s, id) != NULL && (!fence_is_verified(s, f, id) || fence_is_message(f->agent))) {
+            found |= NODE_BIT(id);
+        }
+    }
+    return found;
+}
+
+/* A host without power writes nothing, so next to power switches the other devices need no verification. */
+const struct fence_device *fence_level_unverified(const struct state *s, uint32_t node, uint32_t level)
+{
+    bool power = fence_power_next(s, node, level, "") != NULL;
+    const struct fence_device *f = state_fence_next(s, node, level, "");
+
+    while (f != NULL && (fence_is_verified(s, f, node) || (power && fence_cuts_disks(s, f)))) {
+        f = state_fence_next(s, node, level, f->name);
+    }
+    return f;
+}
+
+bool fence_is_possible(const struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->fences; i++) {
+        const struct fence_device *f = s->fence[i];
+
+        if ((f->nodes & NODE_BIT(node)) != 0 && fence_level_unverified(s, node, f->level) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *fence_why_unverified(const struct fence_device *f, bool refuted, const char *names,
+                                 char out[TEXT_SIZE])
+{
+    text_format(out, TEXT_SIZE, "fence device '%s' is not verified for %.150s: %s", f->name, names,
+                fence_is_message(f->agent)           ? FENCE_MESSAGE_WHY
+                : refuted                            ? "it reported OFF while the node was running"
+                : fence_kind(f->agent) == FENCE_KEYS ? "the node has not registered its key yet"
+                                                     : "it has not reported ON while the node was up");
+    return out;
+}
+
+static const char *why_for_node(const struct state *s, const struct fence_device *f, uint32_t node,
+                                char out[TEXT_SIZE])
+{
+    return fence_why_unverified(f, (f->refuted & NODE_BIT(node)) != 0, s->node[node].name, out);
+}
+
+const struct fence_device *fence_first_unverified(const struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->fences; i++) {
+        const struct fence_device *f = s->fence[i];
+
+        if ((f->nodes & NODE_BIT(node)) != 0 && fence_level_unverified(s, node, f->level) == f) {
+            return f;
+        }
+    }
+    return NULL;
+}
+
+const char *fence_node_unverified(const struct state *s, uint32_t node, char out[TEXT_SIZE])
+{
+    const struct fence_device *f = fence_first_unverified(s, node);
+
+    return f != NULL ? why_for_node(s, f, node, out) : NULL;
+}
+
+node_set fence_nodes_up(const struct state *s)
+{
+    node_set up = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(s, id);
+
+        if (n != NULL && (n->state == NODE_JOINING || (n->state == NODE_ONLINE && node_has_come(s, n)))) {
+            up |= NODE_BIT(id);
+        }
+    }
+    return up;
+}
+
+/* ---- what a device reports ---- */
+
+/* The answer is about these settings, and about this boot of a node that is up. */
+static bool answer_counts(const struct state *s, const struct fence_device *f, uint32_t node, uint64_t since)
+{
+    return s->level >= FENCE_VERIFY_LEVEL && node != 0 &&
+           (f->nodes & fence_nodes_up(s) & NODE_BIT(node)) != 0 && since >= f->added &&
+           since >= s->node[node].booted && !fence_is_message(f->agent);
+}
+
+void fence_saw(struct apply *a, struct fence_device *f, uint32_t node, uint64_t since, bool on)
+{
+    if (!answer_counts(a->s, f, node, since)) {
+        return;
+    }
+    if (on) {
+        f->verified |= NODE_BIT(node);
+        f->said_off &= ~NODE_BIT(node);
+        f->refuted &= ~NODE_BIT(node);
+    } else if (!fence_has_keys(a->s, f) && ((f->cut | f->refuted) & NODE_BIT(node)) == 0) {
+        /* D7: a node without its key, or behind a closed port, is rightly reported as off while it runs. */
+        f->said_off |= NODE_BIT(node);
+        f->said_off_at = a->index;
+    }
+}
+
+int apply_fence_seen(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct fence_device *f = state_fence(a->s, e->subject);
+    char text[TEXT_SIZE];
+
+    if (f == NULL || !answer_counts(a->s, f, e->to, e->index)) {
+        return reject(a, RC_REFUSED, "the answer of fence device '%s' about node %u is out of date",
+                      e->subject, e->to);
+    }
+    if (e->num != FENCE_SAYS_ON && e->num != FENCE_SAYS_OFF) {
+        text_format(text, sizeof text, "node '%s': %.300s", a->s->node[e->to].name,
+                    e->text != NULL ? e->text : "the agent failed without saying why");
+        fence_note(a, f->name, text);
+        return 0;
+    }
+    fence_saw(a, f, e->to, e->index, e->num == FENCE_SAYS_ON);
+    if ((f->nodes & fence_nodes_up(a->s) & ~f->verified) == 0) {
+        fence_note(a, f->name, "");
+    }
+    return 0;
+}
+
+/* N5: the node has applied the OFF, so it was alive after it. A new boot has cleared said_off before. */
+int apply_fence_refuted(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct fence_device *f = state_fence(a->s, e->subject);
+
+    if (f == NULL || e->node != e->origin || (f->said_off & NODE_BIT(e->node)) == 0 ||
+        e->index < f->said_off_at) {
+        return reject(a, RC_REFUSED, "node %u refutes an outdated report of fence device '%s'", e->node,
+                      e->subject);
+    }
+    f->verified &= ~NODE_BIT(e->node);
+    f->said_off &= ~NODE_BIT(e->node);
+    f->refuted |= NODE_BIT(e->node);
+    return 0;
+}
+
+void fence_distrust(struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->fences; i++) {
+        if (!fence_has_keys(s, s->fence[i])) {
+            s->fence[i]->verified &= ~NODE_BIT(node);
+        }
+    }
+}
+
+/* A registered key is the one ON that older versions have recorded. All other devices are queried. */
+void fence_verify_begins(struct state *s)
+{
+    for (unsigned i = 0; i < s->fences; i++) {
+        s->fence[i]->verified = s->fence[i]->keyed;
+    }
+}
+
+const char *fence_failure(const struct apply *a, const struct job *j, char out[TEXT_SIZE])
+{
+    const struct fence_device *f = state_fence(a->s, j->subject);
+
+    if (a->e->num != 0) {
+        return a->e->text != NULL ? a->e->text : "no reason given";
+    }
+    f = f != NULL ? fence_level_unverified(a->s, j->to, f->level) : NULL;
+    return f != NULL ? why_for_node(a->s, f, j->to, out) : NULL; /* N5, S3 */
+}
+
+/* ---- settings ---- */
+
+/* What the agent gets as KEY (the first len bytes of key) when this node is its target; NULL: nothing. */
+static const char *setting(const struct fence_device *f, const char *key, size_t len, const char *node)
+{
+    const char *value = fence_own(f->param, f->params, key, len, node);
+
+    for (unsigned i = 0; i < f->params && value == NULL; i++) {
+        if (strncmp(f->param[i].key, key, len) == 0 && f->param[i].key[len] == '\0') {
+            value = f->param[i].value;
+        }
+    }
+    return value;
+}
+
+/* Each parameter of f has the same value in `other`, for this node. */
+static bool settings_within(const struct fence_device *f, const struct fence_device *other, const char *node)
+{
+    for (unsigned i = 0; i < f->params; i++) {
+        const char *key = f->param[i].key;
+        size_t len = strcspn(key, ".");
+        const char *x = setting(f, key, len, node), *y = setting(other, key, len, node);
+
+        if (x != NULL && (y == NULL || strcmp(x, y) != 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void fence_inherit(struct apply *a, struct fence_device *f, const struct fence_device *old)
+{
+    if (a->s->level < FENCE_VERIFY_LEVEL) {
+        return;
+    }
+    f->added = a->index;
+    if (old == NULL || strcmp(f->agent, old->agent) != 0) {
+        return;
+    }
+    f->said_off_at = old->said_off_at;
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const char *name = a->s->node[id].name;
+        node_set bit = f->nodes & NODE_BIT(id);
+
+        if (bit != 0 && settings_within(f, old, name) && settings_within(old, f, name)) {
+            f->verified |= old->verified & bit;
+            f->said_off |= old->said_off & bit;
+            f->refuted |= old->refuted & bit;
+        }
+    }
+}

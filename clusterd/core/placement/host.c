@@ -1,0 +1,253 @@
+/*
+ * placement/host.c - what a VM takes from its host, and which nodes have it (D1). Only a node knows where
+ * names lead: it says so by EV_VM_HOST. Two hosts' files of one name count as one only if their checksums
+ * agree.
+ */
+#include "core/op/op.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define NOTHING   1u         /* no file of its own there, said of a node where the VM has run */
+#define NOT_NAMED UINT64_MAX /* it ran on a file that no name leads to any more */
+
+/* ---- which nodes have it ---- */
+
+bool vm_takes_of_host(const struct vm *vm)
+{
+    return vm->files != NULL || vm->files_ran != 0 || vm->lacks != 0 || vm->fixed[0] != '\0';
+}
+
+/* The checksum that counts: of the node where it ran last; before that, the one that all say who have any. 0:
+ * they differ, and nobody knows which is meant. */
+static uint64_t files_meant(const struct vm *vm)
+{
+    uint64_t one = 0;
+
+    if (vm->files_ran != 0) {
+        return vm->files_ran;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX && vm->files != NULL; id++) {
+        if (vm->files[id] != 0 && one != 0 && vm->files[id] != one) {
+            return 0;
+        }
+        one = vm->files[id] != 0 ? vm->files[id] : one;
+    }
+    return one != 0 ? one : NOTHING;
+}
+
+static bool has_files(const struct vm *vm, uint32_t node)
+{
+    uint64_t here = vm->files != NULL ? vm->files[node] : 0;
+
+    return (here != 0 ? here : NOTHING) == files_meant(vm);
+}
+
+node_set vm_hosts(const struct vm *vm)
+{
+    node_set set = ~vm->lacks;
+
+    for (uint32_t id = 1; id <= NODES_MAX && (vm->files != NULL || vm->files_ran != 0); id++) {
+        set &= has_files(vm, id) ? ~(node_set)0 : ~NODE_BIT(id);
+    }
+    return vm->disk_only_on != 0 ? set & NODE_BIT(vm->disk_only_on) : set;
+}
+
+node_set vm_hosts_silent(const struct state *s, const struct vm *vm)
+{
+    node_set silent = vm_device(s, vm) != NULL ? ~vm->lacks : 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX && silent != 0; id++) {
+        silent &= vm->files != NULL && vm->files[id] != 0 ? ~NODE_BIT(id) : ~(node_set)0;
+    }
+    return silent;
+}
+
+/* A block device has no name but its host's, unless storage or LVM gives it one. */
+static bool device_differs(const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    if (vm->files == NULL || vm->files[node] == 0 || has_files(vm, node)) {
+        return false; /* it has not said yet, or the same */
+    }
+    if (files_meant(vm) != 0) {
+        text_format(why, TEXT_SIZE, "D1: %s is another disk there", vm->tied);
+    } else {
+        text_format(why, TEXT_SIZE,
+                    "D1: %s is not the same disk on all hosts; clusterctl vm start %s --node NODE says which "
+                    "is meant",
+                    vm->tied, vm->name);
+    }
+    return true;
+}
+
+bool vm_host_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    if ((vm->lacks & NODE_BIT(node)) != 0) {
+        text_format(why, TEXT_SIZE, "%s", vm->lacks_what);
+        return true;
+    }
+    if (vm_device(s, vm) != NULL && vm->files_ran != NOT_NAMED) {
+        return device_differs(vm, node, why);
+    }
+    if ((vm->files == NULL && vm->files_ran == 0) || has_files(vm, node)) {
+        return false;
+    }
+    if (vm->files_ran == NOT_NAMED) {
+        text_format(why, TEXT_SIZE, "D1: %s", vm->tied);
+    } else if (files_meant(vm) == 0) {
+        text_format(
+            why, TEXT_SIZE,
+            "D1: %s is another file on each host, and nobody knows which is meant: put it on a volume",
+            vm->tied);
+    } else if (vm->files != NULL && vm->files[node] != 0) {
+        text_format(why, TEXT_SIZE, "D1: %s is another file there", vm->tied);
+    } else {
+        text_format(why, TEXT_SIZE, "%s is on no shared volume, and not there", vm->tied);
+    }
+    return true;
+}
+
+bool vm_is_tied(const struct state *s, const struct vm *vm, node_set *to, char why[TEXT_SIZE])
+{
+    const char *disk = vm->disk_only_on != 0 ? vm_missing_disk(s, vm, 0) : NULL;
+    node_set all = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        all |= state_node(s, id) != NULL ? NODE_BIT(id) : 0;
+    }
+    *to = all & (vm_hosts(vm) | vm_hosts_silent(s, vm));
+    if (why != NULL && disk != NULL) {
+        text_format(why, TEXT_SIZE, "disk '%s' is on no shared volume", disk);
+    } else if (why != NULL && vm->lacks != 0) {
+        text_format(why, TEXT_SIZE, "%s%s", *to != 0 ? "elsewhere " : "", vm->lacks_what);
+    } else if (why != NULL) {
+        text_format(why, TEXT_SIZE,
+                    vm->files_ran == NOT_NAMED ? "%s"
+                    : vm_device(s, vm) != NULL ? "%s is another disk elsewhere"
+                                               : "%s is on no shared volume",
+                    vm->tied);
+    }
+    return *to != all && (vm->disk_only_on == 0 || disk != NULL);
+}
+
+/* ---- what a node says ---- */
+
+/* Whole numbers, as all others in events. */
+static uint64_t files_of(const struct event *e)
+{
+    uint64_t v = event_get_u64(e, "files", 0);
+
+    return v == NOTHING || v == NOT_NAMED ? 2 : v;
+}
+
+static const char *text_of(const struct event *e, const char *key)
+{
+    const char *text = event_get(e, key);
+
+    return text != NULL ? text : "";
+}
+
+/* What is known of the VM's files when node has said this. */
+static uint64_t ran_after(const struct vm *vm, const struct event *e)
+{
+    const struct claim *c = vm_claim(vm, e->node);
+    uint64_t files = files_of(e);
+    /* D10: of files on volumes the record says more, and an operator can confirm a replacement. */
+    bool unnamed = event_get(e, "unnamed") != NULL && (files != 0 || !vm->images.learned);
+
+    if (c != NULL && vm->claims == 1 &&
+        (c->obs == OBS_RUNNING ||
+         (c->obs == OBS_PAUSED && c->ran && !c->half))) { /* what it runs on counts */
+        return unnamed                                                 ? NOT_NAMED
+               : files != 0 || vm->files != NULL || vm->files_ran != 0 ? (files != 0 ? files : NOTHING)
+                                                                       : 0;
+    }
+    return vm->claims == 0 && vm->files_ran != 0 && vm->files_ran != NOT_NAMED && vm->owner == e->node
+               ? (files != 0 ? files : NOTHING)
+               : vm->files_ran;
+}
+
+bool vm_host_differs(const struct vm *vm, const struct event *e)
+{
+    uint64_t files = vm->files != NULL ? vm->files[e->node] : 0;
+    bool lacks = (vm->lacks & NODE_BIT(e->node)) != 0;
+
+    return files != files_of(e) || lacks != (e->num != 0) || ran_after(vm, e) != vm->files_ran ||
+           strncmp(vm->fixed, text_of(e, "fixed"), sizeof vm->fixed - 1) != 0;
+}
+
+static int put_files(struct vm *vm, uint32_t node, uint64_t files)
+{
+    bool any = false;
+
+    if (vm->files == NULL && files != 0) {
+        vm->files = calloc(NODES_MAX + 1, sizeof *vm->files);
+        if (vm->files == NULL) {
+            return RC_NO_MEMORY;
+        }
+    }
+    if (vm->files != NULL) {
+        vm->files[node] = files;
+        for (uint32_t id = 1; id <= NODES_MAX; id++) {
+            any = any || vm->files[id] != 0;
+        }
+        if (!any) {
+            free(vm->files);
+            vm->files = NULL;
+        }
+    }
+    return 0;
+}
+
+int apply_vm_host(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct vm *vm = the_vm(a);
+    uint64_t ran;
+
+    if (vm == NULL) {
+        return a->out->rc;
+    }
+    if (e->node != e->origin || state_node(a->s, e->node) == NULL) {
+        return reject(a, RC_REFUSED, "only node %u can say what VM '%s' lacks there", e->node, vm->name);
+    }
+    ran = ran_after(vm, e);
+    if (put_files(vm, e->node, files_of(e)) != 0) {
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    vm->files_ran = ran == NOTHING && vm->files == NULL ? 0 : ran;
+    vm->lacks &= ~NODE_BIT(e->node);
+    vm->lacks |= e->num != 0 ? NODE_BIT(e->node) : 0;
+    if (e->num != 0 || vm->lacks == 0) {
+        text_copy(vm->lacks_what, sizeof vm->lacks_what, e->text);
+    }
+    if (event_get(e, "own") != NULL || (vm->files == NULL && vm->files_ran == 0)) {
+        text_copy(vm->tied, sizeof vm->tied, text_of(e, "own"));
+    }
+    text_copy(vm->fixed, sizeof vm->fixed, text_of(e, "fixed"));
+    return 0;
+}
+
+void vm_host_starts(struct vm *vm, uint32_t node)
+{
+    if (vm->files != NULL) {
+        vm->files_ran = vm->files[node] != 0 ? vm->files[node] : NOTHING;
+    }
+}
+
+void vm_host_renew(struct vm *vm)
+{
+    vm->files_ran = 0;
+}
+
+void vm_host_unknown(struct vm *vm)
+{
+    free(vm->files);
+    vm->files = NULL;
+}
+
+void vm_host_forget(struct vm *vm, uint32_t node)
+{
+    vm->lacks &= ~NODE_BIT(node);
+    (void)put_files(vm, node, 0);
+}

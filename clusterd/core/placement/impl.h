@@ -1,0 +1,36 @@
+/* impl.h - shared by place_rules.c, placement.c (one VM) and place_plan.c (all of a round). */
+#ifndef CLUSTERD_CORE_PLACE_IMPL_H
+#define CLUSTERD_CORE_PLACE_IMPL_H
+
+#include "core/decide/decide.h"
+#include "core/placement/placement.h"
+
+/* ---- placement/rules.c ---- */
+bool place_has_rule(const struct vm *vm, enum rule_kind kind);
+/* Where it is or may come: the plan of this round goes before what was reserved until now. */
+node_set place_occupied(const struct vm *vm);
+/* Where it will be when what is under way has ended; 0: that is open. Two that are placed anew together begin
+ * one after the other: the place that the second has had until then must not bar the first. */
+node_set place_bound_for(const struct state *s, const struct vm *vm);
+/* Nodes where a VM is, or may come, that a rule keeps apart from this one. */
+node_set place_kept_apart(const struct vm *vm);
+/* L1: it has ended though it was to run. A rule that keeps it together with others is no reason to stay down:
+ * it comes back beside them if it can, else without them. */
+bool place_may_go_alone(const struct vm *vm);
+/* The VM that is to be together with this one and is elsewhere, or NULL. */
+const struct vm *place_held_elsewhere(const struct state *s, const struct vm *vm, uint32_t node);
+/* A rule forbids it there; why says which, and may be NULL. alone: those that a rule keeps together with it
+ * do not matter. */
+bool place_rules_bar(const struct state *s, const struct vm *vm, uint32_t node, bool alone, char *why);
+
+/* ---- placement.c ---- */
+uint64_t place_free_mib(const struct decide *d, uint32_t node);
+uint64_t place_need_mib(const struct state *s, const struct vm *vm);
+/* The best of these nodes (not 0), and why it is. */
+uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, const struct vm *vm,
+                    enum place_ground *ground);
+/* Why no node can take it; *soon: that may pass by itself. */
+void place_say_none(const struct decide *d, const struct vm *vm, const struct place *p, bool *soon,
+                    char why[TEXT_SIZE]);
+
+#endif

@@ -1,0 +1,482 @@
+/* placement.c - one VM: what rules a node out, and which of the others is best (REQ-P1: with its reasons). */
+#include "core/fence/disk_fence.h"
+#include "core/exclusive.h"
+#include "core/op/op.h"
+#include "core/placement/impl.h"
+#include "core/processor.h"
+#include "core/volume_identity.h"
+
+#include <string.h>
+
+#define CRASHES_THERE 2 /* of a VM, within its window */
+#define HOST_ENDS_MS  600000
+
+/* ---- room ---- */
+
+uint64_t place_free_mib(const struct decide *d, uint32_t node)
+{
+    return d->used.mib[node] < d->total.mib[node] ? d->total.mib[node] - d->used.mib[node] : 0;
+}
+
+uint64_t place_need_mib(const struct state *s, const struct vm *vm)
+{
+    return vm->memory_mib + s->opt.vm_overhead_mib;
+}
+
+/* What is free for this VM: what is kept for it there is its own. */
+static uint64_t own_free_mib(const struct state *s, const struct usage *u, const struct vm *vm, uint32_t node)
+{
+    uint64_t total = node_memory_mib(s, &s->node[node]), used = u->mib[node];
+
+    used -= (place_occupied(vm) & NODE_BIT(node)) != 0 ? place_need_mib(s, vm) : 0;
+    return used < total ? total - used : 0;
+}
+
+static uint32_t own_free_vcpus(const struct state *s, const struct usage *u, const struct vm *vm,
+                               uint32_t node)
+{
+    uint32_t total = node_vcpus(s, &s->node[node]), used = u->cpus[node];
+
+    used -= (place_occupied(vm) & NODE_BIT(node)) != 0 ? vm->cpus : 0;
+    return total == UINT32_MAX ? total : used < total ? total - used : 0;
+}
+
+static enum place_bar barred(const struct state *s, const struct usage *u, const struct vm *vm, uint32_t node,
+                             bool alone, char why[TEXT_SIZE])
+{
+    const struct node *n = &s->node[node];
+    uint64_t need = place_need_mib(s, vm), mib = own_free_mib(s, u, vm, node);
+    uint32_t cpus = own_free_vcpus(s, u, vm, node);
+
+    if (place_rules_bar(s, vm, node, alone, why)) {
+        return BAR_RULE;
+    }
+    if (vm_claim(vm, node) != NULL) {
+        return BAR_NONE; /* it is there */
+    }
+    if (mib < need) {
+        if (why != NULL) {
+            text_format(why, TEXT_SIZE,
+                        "no room: needs %llu MiB (%llu and %u overhead), %llu of %llu are free",
+                        (unsigned long long)need, (unsigned long long)vm->memory_mib, s->opt.vm_overhead_mib,
+                        (unsigned long long)mib, (unsigned long long)node_memory_mib(s, n));
+        }
+        return BAR_ROOM;
+    }
+    if (cpus < vm->cpus) {
+        if (why != NULL) {
+            text_format(
+                why, TEXT_SIZE,
+                "no CPUs left: needs %u, %u of %u vCPUs are free (%u CPUs, cpu_overcommit_percent=%u)",
+                vm->cpus, cpus, node_vcpus(s, n), n->cpus, s->opt.cpu_overcommit_percent);
+        }
+        return BAR_ROOM;
+    }
+    return BAR_NONE;
+}
+
+enum place_bar place_barred(const struct state *s, const struct usage *u, const struct vm *vm, uint32_t node,
+                            char why[TEXT_SIZE])
+{
+    return barred(s, u, vm, node, false, why);
+}
+
+/* L1: a VM is ended to start elsewhere only where there is room beside those that are being ended for that
+ * already: one of them if there is not, else NULL. Nobody else waits for them: they still run. */
+static const struct vm *ended_for_it(const struct decide *d, const struct vm *vm, uint32_t node)
+{
+    const struct vm *last = NULL;
+    struct usage u = d->used;
+
+    for (unsigned i = 0; i < d->s->ops; i++) {
+        const struct op *o = &d->s->op[i];
+        const struct vm *ended =
+            o->kind == OP_STOP && o->to == node && o->state < OPS_DONE ? state_vm(d->s, o->subject) : NULL;
+
+        if (ended != NULL) {
+            u.mib[node] += place_need_mib(d->s, ended);
+            u.cpus[node] += ended->cpus;
+            last = ended;
+        }
+    }
+    return last != NULL && barred(d->s, &u, vm, node, true, NULL) == BAR_ROOM ? last : NULL;
+}
+
+/* ---- one VM ---- */
+
+/* C6: where it goes on from its saved state; its disks may all be elsewhere, for block devices hold no files.
+ */
+static const struct volume *volume_saved_on(const struct state *s, const struct vm *vm)
+{
+    return vm_is_saved(vm) ? vm_volume(s, vm->saved.path) : NULL;
+}
+
+/* The nodes where the VM finds it. */
+static node_set online_for(const struct decide *d, const struct vm *vm, const struct volume *v)
+{
+    node_set unusable = v->online & ~volume_usable(v); /* D9 */
+
+    return (volume_is_exclusive(v) ? exclusive_offers(d, vm, v) : v->online) & ~unusable;
+}
+
+static bool is_online(const struct decide *d, const struct vm *vm, const struct volume *v, uint32_t node,
+                      bool *soon, char *why)
+{
+    if ((online_for(d, vm, v) & NODE_BIT(node)) != 0) {
+        return true;
+    }
+    if (volume_is_exclusive(v) && (v->online & ~volume_usable(v) & NODE_BIT(node)) == 0) {
+        exclusive_say(d, v, node, soon, why);
+    } else {
+        *soon |= volume_is_missing_briefly(v, node, why);
+    }
+    return false;
+}
+
+/* D1, and its volumes. */
+static bool volumes_fit(const struct decide *d, const struct vm *vm, uint32_t node, bool *soon, char *why)
+{
+    const struct volume *saved = volume_saved_on(d->s, vm);
+    const struct fence_device *f = vm_lacks_key(d->s, vm, node);
+
+    if (vm_host_lacks(d->s, vm, node, why)) {
+        return false;
+    }
+    if (f != NULL) {
+        *soon |= (fence_awaits_keys(d->s, f) & NODE_BIT(node)) != 0;
+        text_format(why, TEXT_SIZE, "D7: it has not registered its key with fence device '%s'%s%s", f->name,
+                    f->error[0] ? ": " : "", f->error);
+        return false;
+    }
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(d->s, vm->disk[i]);
+
+        if (v == NULL && vm->disk_only_on == node) {
+            continue; /* it has come to lie there while the VM ran */
+        }
+        if (v == NULL) {
+            text_format(why, TEXT_SIZE, "disk '%s' is on no shared volume", vm->disk[i]);
+            if (vm->disk_only_on != 0) {
+                text_format(why, TEXT_SIZE, "disk '%s' is on no shared volume: only node '%s' has it",
+                            vm->disk[i], d->s->node[vm->disk_only_on].name);
+            }
+            return false;
+        }
+        if (!is_online(d, vm, v, node, soon, why)) {
+            return false;
+        }
+    }
+    if ((vm_hosts_silent(d->s, vm) & NODE_BIT(node)) != 0) {
+        *soon = true;
+        text_format(why, TEXT_SIZE, "D1: it has not said yet which disk '%s' is there", vm_device(d->s, vm));
+        return false;
+    }
+    return saved == NULL || is_online(d, vm, saved, node, soon, why);
+}
+
+/* A VM is leaving it at the moment, or ends there: what is in the way now may not be then. */
+static bool is_being_left(const struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->jobs; i++) {
+        const struct job *j = &s->job[i];
+
+        if (j->node == node && job_row(j->kind)->leaves) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, const struct place *p, bool *soon,
+                char why[TEXT_SIZE])
+{
+    const struct node *n = &d->s->node[node];
+    const char *ails = core_ailment(d->w, node);
+    const struct vm *ended;
+
+    if ((p->avoid & NODE_BIT(node)) != 0) {
+        text_format(why, TEXT_SIZE, "it is to leave that node");
+        return false;
+    }
+    if (ails != NULL) { /* nothing waits for it */
+        text_format(why, TEXT_SIZE, "%s", ails);
+        return false;
+    }
+    if (n->state != NODE_ONLINE || n->mode != MODE_ACTIVE) {
+        *soon |= n->mode == MODE_ACTIVE &&
+                 (n->state == NODE_JOINING ? (d->w->present & NODE_BIT(node)) != 0
+                                           : n->state == NODE_GRACE && !n->stopped && /* restart_grace_ms */
+                                                 (d->w->ring & NODE_BIT(node)) != 0);
+        text_format(why, TEXT_SIZE, "the node is %s",
+                    n->state != NODE_ONLINE ? node_state_key(d->s, n) : node_mode_key(n->mode));
+        return false;
+    }
+    if (!decide_ready(d, node)) {
+        *soon = true;
+        text_format(why, TEXT_SIZE, "its inventory of this term is not there yet");
+        return false;
+    }
+    if (live_goes_not_to(d, vm, node)) {
+        live_off_say(n, why);
+        return false;
+    }
+    if ((p->tried & NODE_BIT(node)) != 0) {
+        text_format(why, TEXT_SIZE, "it was tried there in this operation and failed");
+        return false;
+    }
+    if (!volumes_fit(d, vm, node, soon, why) ||
+        (!p->alone && vm_processor_lacks(d->s, vm, node, why))) { /* REQ-L9 */
+        return false;
+    }
+    if (p->need_room && barred(d->s, &d->used, vm, node, p->alone, why) != BAR_NONE) {
+        *soon |= is_being_left(d->s, node);
+        return false;
+    }
+    ended = p->alone ? ended_for_it(d, vm, node) : NULL;
+    if (ended != NULL) {
+        *soon = true;
+        text_format(why, TEXT_SIZE, "VM '%s' is being shut down to start there, and needs the room",
+                    ended->name);
+        return false;
+    }
+    text_format(why, TEXT_SIZE, "possible: %llu of %llu MiB are free",
+                (unsigned long long)own_free_mib(d->s, &d->used, vm, node),
+                (unsigned long long)node_memory_mib(d->s, n));
+    return true;
+}
+
+static node_set with_its_disks(const struct decide *d, const struct vm *vm)
+{
+    const struct state *s = d->s;
+    const struct volume *saved = volume_saved_on(s, vm);
+    node_set set = vm_hosts(vm) & ~vm_hosts_silent(s, vm) & ~vm_keyless(s, vm) &
+                   (saved != NULL ? online_for(d, vm, saved) : ~(node_set)0);
+
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        set &= v != NULL ? online_for(d, vm, v) : vm->disk_only_on != 0 ? NODE_BIT(vm->disk_only_on) : 0;
+    }
+    return set;
+}
+
+uint32_t place_awaits(const struct decide *d, const struct vm *vm)
+{
+    node_set silent = vm->claims == 0 && vm->files_ran == 0 ? d->open & vm_hosts_silent(d->s, vm) : 0;
+
+    for (unsigned i = 0; i < vm->disks && silent != 0; i++) {
+        const struct volume *v = vm_volume(d->s, vm->disk[i]);
+
+        silent &= v != NULL ? v->online : 0;
+    }
+    return silent != 0 ? (uint32_t)__builtin_ctzll(silent) + 1 : 0;
+}
+
+/* … and come there by the way that it moves. */
+static node_set ways_to(const struct decide *d, const struct vm *vm)
+{
+    node_set set = ~(node_set)0;
+
+    for (node_set left = d->live_closed; left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+        set &= live_goes_not_to(d, vm, id) ? ~NODE_BIT(id) : ~(node_set)0;
+    }
+    return set;
+}
+
+node_set place_reachable(const struct decide *d, const struct vm *vm)
+{
+    return d->open & with_its_disks(d, vm) & place_possible(vm) & ways_to(d, vm);
+}
+
+/* Its host has ended it there a moment ago: it shuts down, or has no memory left. */
+static bool host_has_ended_it(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    return vm->end.node == node && s->time_ms - vm->end.time_ms <= HOST_ENDS_MS &&
+           (strcmp(vm->end.cause, "host") == 0 || strcmp(vm->end.cause, "memory") == 0);
+}
+
+/* Preferred owners before others; then where it was; then where most memory is free; then the lowest id. But
+ * where it has ended by itself again and again only when there is no other: that host may be sick. So may any
+ * that was lost again and again. */
+uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, const struct vm *vm,
+                    enum place_ground *ground)
+{
+    uint32_t best = 0, was = vm->owner;
+
+    *ground = GROUND_ROOM;
+    nodes &= (nodes & ~d->unsteady) != 0 ? ~d->unsteady : nodes;
+    if (was != 0 &&
+        (host_has_ended_it(d->s, vm, was) ||
+         (vm->restarts >= CRASHES_THERE &&
+          d->s->time_ms - vm->restart_since_ms <= (int64_t)vm->set.restart_window_ms)) &&
+        (nodes & ~NODE_BIT(was)) != 0) {
+        *ground = (nodes & NODE_BIT(was)) == 0       ? GROUND_ROOM
+                  : host_has_ended_it(d->s, vm, was) ? GROUND_HOST
+                                                     : GROUND_ELSEWHERE;
+        nodes &= ~NODE_BIT(was);
+    }
+    if ((nodes & preferred) != 0) {
+        nodes &= preferred;
+        *ground = GROUND_PREFERRED;
+    }
+    if (was != 0 && (nodes & NODE_BIT(was)) != 0) {
+        *ground = *ground == GROUND_PREFERRED ? *ground : GROUND_WAS;
+        return was;
+    }
+    for (node_set left = nodes; left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+        if (best == 0 || place_free_mib(d, id) > place_free_mib(d, best)) {
+            best = id;
+        }
+    }
+    return best;
+}
+
+static void say_choice(const struct decide *d, const struct choice *c, char why[TEXT_SIZE])
+{
+    const char *name = decide_node_name(d, c->node);
+
+    switch (c->ground) {
+    case GROUND_ASKED:
+        text_format(why, TEXT_SIZE, "node '%s' was asked for and can take it", name);
+        return;
+    case GROUND_WAS:
+        text_format(why, TEXT_SIZE, "node '%s' is where it was", name);
+        return;
+    case GROUND_PREFERRED:
+        text_format(why, TEXT_SIZE, "node '%s' is a preferred owner", name);
+        return;
+    case GROUND_ROOM:
+        text_format(why, TEXT_SIZE, "node '%s' has most memory free (%llu MiB) of %u possible", name,
+                    (unsigned long long)c->free_mib, c->possible);
+        return;
+    case GROUND_HOST:
+    case GROUND_ELSEWHERE:
+        text_format(why, TEXT_SIZE, "%s where it was; of %u others node '%s' has most memory free (%llu MiB)",
+                    c->ground == GROUND_HOST ? "its host has ended it" : "it keeps ending", c->possible - 1,
+                    name, (unsigned long long)c->free_mib);
+        return;
+    case GROUND_ASIDE:
+        text_format(why, TEXT_SIZE, "node '%s' can take it when all that need a place are placed together",
+                    name);
+        return;
+    }
+}
+
+/* L1: it comes back without one that a rule keeps together with it. */
+static void say_parted(const struct decide *d, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    const struct vm *other = place_may_go_alone(vm) ? place_held_elsewhere(d->s, vm, node) : NULL;
+
+    if (other != NULL) {
+        text_format(why, TEXT_SIZE,
+                    "node '%s' can take it; VM '%s', which a rule keeps together with it, is elsewhere",
+                    decide_node_name(d, node), other->name);
+    }
+}
+
+void place_say_none(const struct decide *d, const struct vm *vm, const struct place *p, bool *soon,
+                    char why[TEXT_SIZE])
+{
+    char reason[TEXT_SIZE], last[TEXT_SIZE] = "";
+    bool open = false;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        bool is_open = (d->open & NODE_BIT(id)) != 0; /* why not there says more than that others are off */
+
+        if (d->s->node[id].id == 0) {
+            continue;
+        }
+        if (place_fits(d, vm, id, p, soon, reason) && vm->unit != 0) { /* for itself, but it is not alone */
+            const struct unit *u = &d->unit[vm->unit - 1];
+
+            text_format(reason, sizeof reason,
+                        "no room: it and what rules keep with it need %llu MiB and %u vCPUs",
+                        (unsigned long long)u->mib, u->cpus);
+        }
+        if (is_open >= open && (last[0] == '\0' || (p->avoid & NODE_BIT(id)) == 0)) {
+            open = is_open;
+            text_format(last, sizeof last, "node '%s': %s", d->s->node[id].name, reason);
+        }
+    }
+    text_format(why, TEXT_SIZE, "no node can take it; %s", last);
+}
+
+uint32_t place_choose(const struct decide *d, const struct vm *vm, const struct place *p, bool *soon,
+                      char why[TEXT_SIZE])
+{
+    struct choice c = {.ground = GROUND_ASKED};
+    node_set nodes = d->open & with_its_disks(d, vm) & ways_to(d, vm) & ~p->avoid & ~p->tried, fit = 0;
+
+    nodes &= p->alone ? ~(node_set)0 : vm_processor_nodes(d->s, vm);
+    for (node_set left = nodes; left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+        fit |= p->need_room && barred(d->s, &d->used, vm, id, p->alone, NULL) == BAR_NONE &&
+                       (!p->alone || ended_for_it(d, vm, id) == NULL)
+                   ? NODE_BIT(id)
+                   : 0;
+    }
+    if (!p->need_room) { /* it is off: where it will start is seen then */
+        fit = (nodes & place_possible(vm)) != 0 ? nodes & place_possible(vm) : nodes;
+    }
+    if (fit == 0) {
+        place_say_none(d, vm, p, soon, why);
+        return 0;
+    }
+    c.node = p->prefer;
+    if (p->prefer == 0 || (fit & NODE_BIT(p->prefer)) == 0) {
+        c.node = place_best(d, fit, place_preferred(vm), vm, &c.ground);
+    }
+    c.free_mib = place_free_mib(d, c.node);
+    c.possible = (unsigned)__builtin_popcountll(fit);
+    say_choice(d, &c, why);
+    say_parted(d, vm, c.node, why);
+    return c.node;
+}
+
+uint32_t place_back(const struct decide *d, const struct vm *vm, uint32_t node, node_set tried)
+{
+    const struct node *n = state_node(d->s, node);
+    const struct op *drain = decide_node_op(d, node, OP_DRAIN);
+
+    return n != NULL && n->mode == MODE_DRAINING && (drain == NULL || drain->phase == DRAIN_HOST_STAYS) &&
+                   (n->state == NODE_ONLINE || n->state == NODE_JOINING) &&
+                   core_ailment(d->w, node) == NULL &&
+                   (d->w->present & with_its_disks(d, vm) & ~tried & NODE_BIT(node)) != 0 &&
+                   place_barred(d->s, &d->used, vm, node, NULL) == BAR_NONE
+               ? node
+               : 0;
+}
+
+void place_take(struct decide *d, const struct vm *vm, uint32_t node)
+{
+    struct vm *mine = (struct vm *)(uintptr_t)vm; /* its scratch is the round's */
+
+    if ((place_occupied(vm) & NODE_BIT(node)) == 0 && d->placed != NULL) {
+        d->used.mib[node] += place_need_mib(d->s, vm);
+        d->used.cpus[node] += vm->cpus;
+        if (vm->unit == 0 && vm->plan == 0) {
+            d->placed[d->placed_n++] = mine;
+        }
+        mine->plan = node;
+    }
+}
+
+uint32_t place_of(const struct decide *d, const struct vm *vm, const struct place *p, bool *soon,
+                  char why[TEXT_SIZE])
+{
+    if (vm->unit == 0 || vm->unit > d->units) {
+        return place_choose(d, vm, p, soon, why);
+    }
+    if (vm->plan == 0) {
+        place_say_none(d, vm, p, soon, why);
+        return 0;
+    }
+    say_choice(d, &d->unit[vm->unit - 1].choice, why);
+    say_parted(d, vm, vm->plan, why);
+    return vm->plan;
+}

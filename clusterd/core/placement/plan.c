@@ -1,0 +1,580 @@
+/*
+ * placement/plan.c - all VMs that need a place in a round of decisions are placed together: first those that
+ * are down, by priority, then the largest first, each where it is best (preferred owner, where it was, most
+ * memory free, lowest id). VMs that rules keep together are one unit; one that has ended goes without the
+ * others if need be (L1). A unit that fits nowhere makes those placed before it in this round move aside,
+ * within bounds: chains of up to CHAIN_MAX, each unit one step further; and where the round has at most
+ * EXACT_UNITS units, every assignment of them. So who stays without a place is the last in that order; and
+ * before a VM stays down, moves that have not begun give way.
+ */
+#include "core/op/op.h"
+#include "core/placement/impl.h"
+#include "core/processor.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define CHAIN_MAX   3
+#define EXACT_UNITS 12
+#define STEPS_UNIT  30000u  /* tries of a unit on a node, to make room for one unit: about 2 ms */
+#define STEPS_ROUND 100000u /* and in one round */
+
+/* Nodes where another VM is in the unit's way by a rule. */
+static node_set in_its_way(const struct unit *u)
+{
+    node_set set = 0;
+
+    for (unsigned i = 0; u->ruled && i < u->vms; i++) {
+        set |= place_kept_apart(u->vm[i]);
+    }
+    return set;
+}
+
+static bool has_room(const struct decide *d, const struct unit *u, uint32_t node)
+{
+    return d->used.mib[node] + u->mib <= d->total.mib[node] &&
+           (uint64_t)d->used.cpus[node] + u->cpus <= d->total.cpus[node];
+}
+
+static bool unit_fits(struct decide *d, const struct unit *u, uint32_t node)
+{
+    d->steps++;
+    return (u->nodes & NODE_BIT(node)) != 0 && has_room(d, u, node) && (in_its_way(u) & NODE_BIT(node)) == 0;
+}
+
+static void unit_put(struct decide *d, struct unit *u, uint32_t node)
+{
+    d->used.mib[node] += u->mib;
+    d->used.cpus[node] += u->cpus;
+    u->choice.node = node;
+    for (unsigned i = 0; i < u->vms; i++) {
+        u->vm[i]->plan = node;
+    }
+}
+
+static void unit_lift(struct decide *d, struct unit *u)
+{
+    d->used.mib[u->choice.node] -= u->mib;
+    d->used.cpus[u->choice.node] -= u->cpus;
+    u->choice.node = 0;
+    for (unsigned i = 0; i < u->vms; i++) {
+        u->vm[i]->plan = 0;
+    }
+}
+
+/* Where those that rules keep it together with are, or are bound for; not those whose place is still open. */
+static node_set with_the_others(const struct decide *d, struct vm *vm)
+{
+    struct vm *group[RULE_VMS_MAX];
+    unsigned n = place_group(vm, group);
+    node_set set = ~(node_set)0;
+
+    for (unsigned i = 1; i < n; i++) {
+        const struct op *o = state_op(d->s, group[i]->op);
+        node_set bound = group[i]->unit == 0 || group[i]->plan != 0 ? place_bound_for(d->s, group[i]) : 0;
+
+        bound = group[i]->unit == 0 && bound == 0 && (o == NULL || o->kind != OP_STOP) ? group[i]->reserved_on
+                                                                                       : bound;
+        set &= bound != 0 ? bound : ~(node_set)0;
+    }
+    return set;
+}
+
+static bool unit_choose(struct decide *d, struct unit *u)
+{
+    node_set fit = 0;
+    uint32_t node;
+
+    for (node_set left = u->nodes & ~in_its_way(u); left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+        fit |= has_room(d, u, id) ? NODE_BIT(id) : 0;
+    }
+    if (fit == 0) {
+        return false;
+    }
+    if (u->split && (fit & with_the_others(d, u->vm[0])) != 0) {
+        fit &= with_the_others(d, u->vm[0]);
+    }
+    if (u->asked != 0 && (fit & NODE_BIT(u->asked)) != 0) {
+        node = u->asked;
+        u->choice.ground = GROUND_ASKED;
+    } else {
+        node = place_best(d, fit, u->preferred, u->vm[0], &u->choice.ground);
+    }
+    u->choice.free_mib = place_free_mib(d, node);
+    u->choice.possible = (unsigned)__builtin_popcountll(fit);
+    unit_put(d, u, node);
+    return true;
+}
+
+/* Moves a unit that this round put on a node aside, and what it displaces, up to `depth` of them. */
+static bool make_room(struct decide *d, struct unit *u, unsigned before, unsigned depth)
+{
+    for (node_set left = u->nodes; left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+        if (unit_fits(d, u, id)) {
+            unit_put(d, u, id);
+            return true;
+        }
+    }
+    for (unsigned i = 0; i < before && depth > 0 && d->steps < d->steps_max; i++) {
+        struct unit *v = &d->unit[i];
+        uint32_t node = v->choice.node;
+
+        if (v == u || v->locked || node == 0 || (u->nodes & NODE_BIT(node)) == 0) {
+            continue;
+        }
+        unit_lift(d, v);
+        if (unit_fits(d, u, node)) {
+            unit_put(d, u, node);
+            u->locked = true;
+            if (make_room(d, v, before, depth - 1)) {
+                v->choice.ground = GROUND_ASIDE;
+                u->locked = false;
+                return true;
+            }
+            u->locked = false;
+            unit_lift(d, u);
+        }
+        unit_put(d, v, node);
+    }
+    return false;
+}
+
+/* Every assignment of the first n units of which `u` is the last; those without a place stay without. */
+static bool assign_all(struct decide *d, unsigned at, unsigned n)
+{
+    struct unit *u = &d->unit[at];
+
+    if (at == n) {
+        return true;
+    }
+    if (u->left_out) {
+        return assign_all(d, at + 1, n);
+    }
+    for (node_set left = u->nodes; left != 0 && d->steps < d->steps_max; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+        if (unit_fits(d, u, id)) {
+            unit_put(d, u, id);
+            if (assign_all(d, at + 1, n)) {
+                u->choice.ground = GROUND_ASIDE;
+                return true;
+            }
+            unit_lift(d, u);
+        }
+    }
+    return false;
+}
+
+static bool try_all(struct decide *d, unsigned n)
+{
+    uint32_t before[EXACT_UNITS];
+
+    for (unsigned i = 0; i + 1 < n; i++) {
+        before[i] = d->unit[i].choice.node;
+        if (before[i] != 0) {
+            unit_lift(d, &d->unit[i]);
+        }
+    }
+    if (assign_all(d, 0, n)) {
+        return true;
+    }
+    for (unsigned i = 0; i + 1 < n; i++) {
+        if (before[i] != 0) {
+            unit_put(d, &d->unit[i], before[i]);
+        }
+    }
+    return false;
+}
+
+static void look_back(struct decide *d, unsigned at)
+{
+    struct unit *u = &d->unit[at];
+
+    u->left_out = true;
+    if (d->steps >= STEPS_ROUND || u->nodes == 0) {
+        return;
+    }
+    d->steps_max = d->steps + STEPS_UNIT;
+    if (make_room(d, u, at, CHAIN_MAX)) {
+        u->choice.ground = GROUND_ASIDE;
+        u->left_out = false;
+        return;
+    }
+    d->steps_max = d->steps + STEPS_UNIT;
+    u->left_out = false;
+    u->left_out = at >= EXACT_UNITS || !try_all(d, at + 1);
+}
+
+static int unit_cmp(const void *a, const void *b)
+{
+    const struct unit *x = a, *y = b;
+
+    if (x->down != y->down) {
+        return x->down ? -1 : 1;
+    }
+    if (x->priority != y->priority) {
+        return x->priority > y->priority ? -1 : 1;
+    }
+    if (x->mib != y->mib) {
+        return x->mib > y->mib ? -1 : 1;
+    }
+    if (x->cpus != y->cpus) {
+        return x->cpus > y->cpus ? -1 : 1;
+    }
+    return strcmp(x->vm[0]->name, y->vm[0]->name);
+}
+
+/* L1: it runs nowhere, or will not for long. What only moves can wait, and goes on where it is. */
+static bool is_down(const struct decide *d, const struct vm *vm)
+{
+    const struct op *drain = vm->claims != 0 ? decide_node_op(d, vm->claim[0].node, OP_DRAIN) : NULL;
+
+    return vm->claims == 0 || (drain != NULL && drain->phase != DRAIN_HOST_STAYS);
+}
+
+static int vm_cmp(const void *a, const void *b)
+{
+    const struct vm *x = *(struct vm *const *)a, *y = *(struct vm *const *)b;
+
+    return order_priority(x) != order_priority(y) ? (order_priority(x) > order_priority(y) ? -1 : 1)
+           : x->memory_mib != y->memory_mib       ? (x->memory_mib > y->memory_mib ? -1 : 1)
+                                                  : strcmp(x->name, y->name);
+}
+
+static void unit_join(struct decide *d, struct unit *u, struct vm *vm)
+{
+    struct place p;
+
+    (void)decide_needs_place(d, vm, &p);
+    u->vm[u->vms++] = vm;
+    u->priority = order_priority(vm) > u->priority ? order_priority(vm) : u->priority;
+    u->mib += place_need_mib(d->s, vm);
+    u->cpus += vm->cpus;
+    u->nodes &= place_reachable(d, vm) & ~p.avoid & ~p.tried & (p.only != 0 ? p.only : ~(node_set)0);
+    u->nodes &= p.alone ? ~(node_set)0 : vm_processor_nodes(d->s, vm);
+    u->preferred |= place_preferred(vm);
+    u->asked = p.prefer != 0 ? p.prefer : u->asked;
+    u->ruled |= vm->rules > 0;
+    u->down |= is_down(d, vm);
+}
+
+static void unit_begin(struct unit *u, struct vm **member)
+{
+    memset(u, 0, sizeof *u);
+    u->vm = member;
+    u->nodes = ~(node_set)0;
+}
+
+/* What was reserved for it until now is free: it is placed anew. */
+static void give_back(struct decide *d, const struct vm *vm)
+{
+    for (node_set left = vm->reserved_on & ~vm_claim_set(vm); left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+        d->used.mib[id] -= vm->reserved_mib;
+        d->used.cpus[id] -= vm->reserved_cpus;
+    }
+}
+
+/* Units out of d->placed, whose VMs have unit != 0. */
+static void units_make(struct decide *d)
+{
+    struct vm *group[RULE_VMS_MAX];
+    unsigned at = 0;
+
+    for (unsigned i = 0; i < d->placed_n; i++) {
+        struct vm *vm = d->placed[i];
+        struct unit *u;
+        unsigned n;
+
+        if (vm->unit != UNIT_NONE) {
+            continue; /* with one before it */
+        }
+        u = &d->unit[d->units++];
+        unit_begin(u, &d->member[at]);
+        group[0] = vm;
+        n = place_has_rule(vm, RULE_TOGETHER) ? place_group(vm, group) : 1;
+        for (unsigned k = 0; k < n; k++) {
+            if (group[k]->unit == UNIT_NONE) {
+                group[k]->unit = d->units;
+                unit_join(d, u, group[k]);
+                give_back(d, group[k]);
+            }
+        }
+        at += u->vms;
+        if (n > 1) {
+            u->together = true;
+            u->nodes &= with_the_others(d, vm);
+        }
+    }
+}
+
+/* L1: those that rules keep together have no place as one, and none is about to come. Who may go alone is
+ * placed by itself, the most important first, beside the others where that can be. */
+static void unit_split(struct decide *d, unsigned at)
+{
+    const struct unit whole = d->unit[at];
+    bool soon = false, alone = false;
+    char why[TEXT_SIZE];
+    struct place p;
+
+    for (unsigned i = 0; i < whole.vms; i++) {
+        (void)decide_needs_place(d, whole.vm[i], &p);
+        alone = alone || place_may_go_alone(whole.vm[i]);
+        place_say_none(d, whole.vm[i], &p, &soon, why);
+    }
+    if (!alone || soon) {
+        return;
+    }
+    qsort(whole.vm, whole.vms, sizeof *whole.vm, vm_cmp);
+    for (unsigned i = 0; i < whole.vms; i++) {
+        struct vm *vm = whole.vm[i];
+        struct unit *u = &d->unit[i == 0 ? at : d->units++];
+
+        unit_begin(u, &whole.vm[i]);
+        unit_join(d, u, vm);
+        vm->unit = (uint32_t)(u - d->unit) + 1;
+        u->split = place_may_go_alone(vm);
+        u->nodes &= u->split ? ~(node_set)0 : with_the_others(d, vm);
+        u->left_out = !unit_choose(d, u);
+    }
+}
+
+/* ---- who has a place already, and gives way to what is down ---- */
+
+/* The operation of a VM that gives up its place on *node to one of that priority: a start of the cluster's
+ * own that waits for its turn, of a lower one; any move of the cluster's own that has not begun, for the VM
+ * runs on where it is. Not where a rule ties it to others. NULL: it does not. */
+static const struct op *gives_way(const struct decide *d, const struct vm *vm, uint32_t priority,
+                                  uint32_t *node)
+{
+    const struct op *o = vm->op != 0 && vm->job == 0 && vm->unit == 0 ? state_op(d->s, vm->op) : NULL;
+    bool start = o != NULL && vm->queued != 0 && o->recovery && order_priority(vm) < priority;
+    bool move = o != NULL && op_row(o->kind)->moves && o->state == OPS_QUEUED && op_own_choice(o) &&
+                o->to != 0 && !is_down(d, vm);
+
+    if ((!start && !move) || place_has_rule(vm, RULE_TOGETHER)) {
+        return NULL;
+    }
+    *node = o->to;
+    return o;
+}
+
+/* What gives way on each node to a VM of each priority, so far. */
+static void sum_ways(const struct decide *d, struct usage ways[PRIO_HIGH + 1])
+{
+    uint32_t node;
+
+    memset(ways, 0, (PRIO_HIGH + 1) * sizeof *ways);
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        for (uint32_t p = PRIO_NONE; vm->op != 0 && p <= PRIO_HIGH; p++) {
+            if (gives_way(d, vm, p, &node) != NULL) {
+                ways[p].mib[node] += vm->reserved_mib;
+                ways[p].cpus[node] += vm->reserved_cpus;
+            }
+        }
+    }
+}
+
+/* A rule keeps the VM apart from one of the unit's. */
+static bool is_apart(const struct unit *u, const struct vm *vm)
+{
+    for (unsigned i = 0; i < vm->rules; i++) {
+        for (unsigned k = 0; k < u->vms && vm->rule[i]->kind == RULE_APART; k++) {
+            for (unsigned r = 0; r < u->vm[k]->rules; r++) {
+                if (u->vm[k]->rule[r] == vm->rule[i] && u->vm[k] != vm) {
+                    return true;
+                }
+            }
+        }
+    }
+    return false;
+}
+
+/* Nodes where a VM that does not give way is in the unit's way by a rule. */
+static node_set firmly_in_its_way(const struct decide *d, const struct unit *u)
+{
+    node_set set = 0;
+
+    for (unsigned i = 0; i < u->vms; i++) {
+        const struct vm *vm = u->vm[i];
+
+        for (unsigned r = 0; r < vm->rules; r++) {
+            for (unsigned k = 0; vm->rule[r]->kind == RULE_APART && k < vm->rule[r]->vms; k++) {
+                const struct vm *other = vm->rule[r]->vm[k];
+                uint32_t node;
+
+                set |= other == vm ? 0
+                       : gives_way(d, other, u->priority, &node) != NULL
+                           ? place_occupied(other) & ~NODE_BIT(node)
+                           : place_occupied(other);
+            }
+        }
+    }
+    return set;
+}
+
+/* For whom others give way. */
+static const struct vm *first_down(const struct decide *d, const struct unit *u)
+{
+    unsigned i = 0;
+
+    while (i + 1 < u->vms && !is_down(d, u->vm[i])) {
+        i++;
+    }
+    return u->vm[i];
+}
+
+/* Those that a rule keeps apart from it, then moves, then starts of the lowest priority: as many as are
+ * needed. */
+static void clear_way(struct decide *d, const struct unit *u, uint32_t node)
+{
+    const struct vm *down = first_down(d, u);
+
+    for (uint32_t pass = 0; pass < 2 + u->priority; pass++) {
+        for (unsigned i = 0; i < d->s->vms && (pass == 0 || !has_room(d, u, node)); i++) {
+            struct vm *vm = d->s->vm[i];
+            uint32_t its = 0;
+            const struct op *o = vm->op != 0 ? gives_way(d, vm, u->priority, &its) : NULL;
+            char why[TEXT_SIZE];
+
+            if (o == NULL || its != node ||
+                !(pass == 0   ? u->ruled && is_apart(u, vm)
+                  : pass == 1 ? vm->queued == 0
+                              : vm->queued != 0 && order_priority(vm) == pass - 2)) {
+                continue;
+            }
+            text_format(why, sizeof why,
+                        vm->queued != 0     ? "VM '%s' has a higher priority, and needs the room"
+                        : down->claims == 0 ? "VM '%s' is down, and needs the place"
+                                            : "the host of VM '%s' goes down, and it needs the place",
+                        vm->queued != 0 ? u->vm[0]->name : down->name);
+            decide_op_end(d, o, OPS_CANCELLED, why);
+            d->used.mib[node] -= vm->reserved_mib;
+            d->used.cpus[node] -= vm->reserved_cpus;
+            vm->unit = UNIT_NONE;
+            d->placed[d->placed_n++] = vm;
+        }
+    }
+}
+
+/* For the first n units, which are down. */
+static bool make_way(struct decide *d, unsigned n)
+{
+    struct usage ways[PRIO_HIGH + 1];
+    bool made = false, summed = false;
+
+    for (unsigned i = 0; i < n; i++) {
+        struct unit *u = &d->unit[i];
+        node_set left = u->choice.node == 0 ? u->nodes & ~firmly_in_its_way(d, u) : 0;
+
+        if (left != 0 && !summed) {
+            sum_ways(d, ways);
+            summed = true;
+        }
+        for (; left != 0 && u->choice.node == 0; left &= left - 1) {
+            uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+            struct usage *w = &ways[u->priority];
+
+            if (w->mib[id] > 0 && d->used.mib[id] - w->mib[id] + u->mib <= d->total.mib[id] &&
+                (uint64_t)d->used.cpus[id] - w->cpus[id] + u->cpus <= d->total.cpus[id]) {
+                clear_way(d, u, id);
+                unit_put(d, u, id);
+                sum_ways(d, ways);
+                made = true;
+            }
+        }
+    }
+    return made;
+}
+
+/* ---- the whole round ---- */
+
+/* With it those that rules keep together with it, if they need a place too. */
+static void to_be_placed(struct decide *d, struct vm *vm)
+{
+    struct vm *group[RULE_VMS_MAX] = {vm};
+    unsigned n = place_has_rule(vm, RULE_TOGETHER) ? place_group(vm, group) : 1;
+    struct place p;
+
+    for (unsigned i = 0; i < n; i++) {
+        if (i == 0 || (group[i]->unit == 0 && decide_needs_place(d, group[i], &p))) {
+            group[i]->unit = UNIT_NONE;
+            d->placed[d->placed_n++] = group[i];
+        }
+    }
+}
+
+static void place_unit(struct decide *d, unsigned at)
+{
+    if (!unit_choose(d, &d->unit[at])) {
+        look_back(d, at);
+    }
+    if (d->unit[at].choice.node == 0 && d->unit[at].together) {
+        unit_split(d, at);
+    }
+}
+
+bool place_plan(struct decide *d, struct vm *const *vm, unsigned n)
+{
+    unsigned first = d->placed_n, units, at = 0;
+    struct place p;
+
+    if (d->planned || d->rc != 0 || d->placed == NULL) {
+        return false;
+    }
+    d->planned = true;
+    d->round = vm;
+    d->round_n = n;
+    order_lift(d->s, vm, n);
+    for (unsigned i = 0; i < n; i++) {
+        if (vm[i]->unit == 0 && !decide_stuck(d, vm[i]) && decide_needs_place(d, vm[i], &p)) {
+            to_be_placed(d, vm[i]);
+        }
+    }
+    if (d->placed_n == first) {
+        return false;
+    }
+    d->member = malloc((d->placed_n - first) * sizeof(struct vm *));
+    d->unit = malloc((d->placed_n - first) * sizeof *d->unit);
+    if (d->member == NULL || d->unit == NULL) {
+        d->rc = RC_NO_MEMORY;
+        return false;
+    }
+    units_make(d);
+    qsort(d->unit, d->units, sizeof *d->unit, unit_cmp);
+    for (unsigned i = 0; i < d->units; i++) {
+        for (unsigned k = 0; k < d->unit[i].vms; k++) {
+            d->unit[i].vm[k]->unit = i + 1;
+        }
+    }
+    units = d->units;
+    for (; at < units && d->unit[at].down; at++) {
+        place_unit(d, at);
+    }
+    if (d->out != NULL && make_way(d, at)) {
+        return true;
+    }
+    for (; at < units; at++) {
+        place_unit(d, at);
+    }
+    return false;
+}
+
+void place_forget(struct decide *d)
+{
+    for (unsigned i = 0; i < d->placed_n; i++) {
+        d->placed[i]->plan = d->placed[i]->unit = 0;
+    }
+    order_lift_end(d->s, d->round, d->round_n);
+    free(d->placed);
+    free(d->member);
+    free(d->unit);
+    d->placed = NULL;
+}

@@ -1,0 +1,313 @@
+/*
+ * spare.c - how many nodes may be lost so that all their VMs still find a place on the others.
+ *
+ * For each node, and in small clusters for each set of nodes, the placement of its VMs is played as a
+ * recovery would do it: by priority, then by size, each to the best node that has room and that its rules and
+ * volumes allow. A recovery moves VMs aside besides, so it finds places for no fewer. It differs in two ways:
+ * VMs that a rule keeps together come as one, and one that is down already may push others aside.
+ *
+ * Large clusters have too many sets. There a bound stands in for them, which promises less than there is: a
+ * VM finds no place only once no node has as much left as the largest VM needs. Rules and volumes do not
+ * count in it.
+ */
+#include "core/op/op.h"
+#include "core/placement/impl.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define LOOKS_MAX 200000 /* VMs that are looked at in all sets of so many nodes: about a millisecond … */
+#define SET_COST  64     /* … a set itself being as much as so many, … */
+#define DOWN_COST 16     /* … and a VM that is down already, which is placed in each */
+
+/* A VM that would have to start elsewhere. What is asked of it again and again stands here: thousands of VMs
+ * are far apart in memory. */
+struct item {
+    struct vm *vm;
+    uint64_t mib;
+    uint32_t cpus, priority;
+    unsigned at;    /* in the order of their names */
+    node_set nodes; /* that could take it */
+    uint32_t on;    /* 0: it is down already, and takes a place where there is one again */
+};
+
+/* What each node takes for certain while some VM finds no place anywhere: in MiB, a vCPU counting as so many.
+ */
+struct bound {
+    uint64_t takes[NODES_MAX + 1], needs[NODES_MAX + 1], vcpu_mib;
+};
+
+struct round {
+    struct decide d;
+    struct item *item;    /* owned; in the order in which they are placed */
+    unsigned items, down; /* down: those of them that are so already */
+    node_set alive, lost; /* nodes that may be lost, and those that are: their VMs need a place in any case */
+    struct bound bound;   /* made at the first need of it */
+    bool bounded;
+    struct spare *out;
+};
+
+static int item_cmp(const void *a, const void *b)
+{
+    const struct item *x = a, *y = b;
+
+    return x->priority != y->priority ? (x->priority > y->priority ? -1 : 1)
+           : x->mib != y->mib         ? (x->mib > y->mib ? -1 : 1)
+                                      : (x->at > y->at) - (x->at < y->at);
+}
+
+/* What is left on the node beside it; -1: it has no room there. */
+static int64_t room_left(const struct decide *d, const struct item *it, uint32_t node)
+{
+    uint64_t mib = d->used.mib[node] + it->mib;
+
+    return mib <= d->total.mib[node] && (uint64_t)d->used.cpus[node] + it->cpus <= d->total.cpus[node]
+               ? (int64_t)(d->total.mib[node] - mib)
+               : -1;
+}
+
+/* 0: there is none. */
+static uint32_t put(struct decide *d, const struct item *it, node_set lost)
+{
+    enum place_ground ground;
+    int64_t most = -1;
+    node_set fit = 0;
+    uint32_t node = 0;
+
+    for (node_set left = it->nodes & ~lost & ~place_kept_apart(it->vm); left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+        int64_t mib = room_left(d, it, id);
+
+        fit |= mib >= 0 ? NODE_BIT(id) : 0;
+        node = mib > most ? id : node;
+        most = mib > most ? mib : most;
+    }
+    if (fit == 0) {
+        return 0;
+    }
+    if ((fit & (place_preferred(it->vm) | (it->on == 0 ? ~(node_set)0 : 0))) != 0) {
+        node = place_best(d, fit, place_preferred(it->vm), it->vm, &ground);
+    }
+    d->used.mib[node] += it->mib;
+    d->used.cpus[node] += it->cpus;
+    it->vm->plan = node;
+    return node;
+}
+
+/* These nodes are lost. Returns how many VMs find no place; the worst set so far is kept. */
+static unsigned play(struct round *r, node_set lost)
+{
+    const struct usage before = r->d.used;
+    struct spare now = {.lost = lost};
+
+    lost |= r->lost;
+    for (unsigned i = 0; i < r->items; i++) {
+        const struct item *it = &r->item[i];
+
+        if ((it->on == 0 || (lost & NODE_BIT(it->on)) != 0) && put(&r->d, it, lost) == 0 && it->on != 0) {
+            if (now.without < SPARE_NAMED) {
+                now.vm[now.without] = it->vm;
+            }
+            now.without++;
+        }
+    }
+    for (unsigned i = 0; i < r->items; i++) { /* all others are left alone: they are far apart in memory */
+        if (r->item[i].on == 0 || (lost & NODE_BIT(r->item[i].on)) != 0) {
+            r->item[i].vm->plan = 0;
+        }
+    }
+    r->d.used = before;
+    if (now.without > r->out->without) {
+        now.nodes = r->out->nodes;
+        *r->out = now;
+    }
+    return now.without;
+}
+
+/* All sets of n of these nodes, together with `lost`. */
+static void play_all(struct round *r, node_set of, unsigned n, node_set lost)
+{
+    if (n == 0) {
+        (void)play(r, lost);
+        return;
+    }
+    for (; (unsigned)__builtin_popcountll(of) >= n; of &= of - 1) {
+        play_all(r, of & (of - 1), n - 1, lost | (of & -of));
+    }
+}
+
+static bool too_many(const struct round *r, unsigned n)
+{
+    unsigned nodes = (unsigned)__builtin_popcountll(r->alive);
+    uint64_t sets = 1;
+
+    for (unsigned i = 0; i < n && sets <= LOOKS_MAX; i++) {
+        sets = sets * (nodes - i) / (i + 1);
+    }
+    return n == 1 ? sets * DOWN_COST * r->down > LOOKS_MAX
+                  : sets * (SET_COST + r->items + DOWN_COST * r->down) > LOOKS_MAX;
+}
+
+static void bound_make(struct round *r)
+{
+    const struct decide *d = &r->d;
+    struct bound *b = &r->bound;
+    uint64_t mib = 0;
+    uint32_t cpus = 0;
+
+    r->bounded = true;
+    for (unsigned i = 0; i < r->items; i++) {
+        mib = r->item[i].mib > mib ? r->item[i].mib : mib;
+        cpus = r->item[i].cpus > cpus ? r->item[i].cpus : cpus;
+    }
+    for (node_set left = d->open; left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+        uint64_t vcpus = d->total.cpus[id] > d->used.cpus[id] ? d->total.cpus[id] - d->used.cpus[id] : 0;
+
+        if (place_free_mib(d, id) > mib && vcpus > cpus) {
+            uint64_t share = (place_free_mib(d, id) - mib) / (vcpus - cpus) + 1;
+
+            b->takes[id] = place_free_mib(d, id) - mib;
+            b->vcpu_mib = d->total.cpus[id] != UINT32_MAX && share > b->vcpu_mib ? share : b->vcpu_mib;
+        }
+    }
+    for (unsigned i = 0; i < r->items; i++) {
+        b->needs[r->item[i].on] += r->item[i].mib + r->item[i].cpus * b->vcpu_mib;
+    }
+}
+
+/* The n nodes whose loss costs most, and whether the others have room for certain. */
+static bool bound_holds(struct round *r, unsigned n, node_set *worst)
+{
+    const struct bound *b = &r->bound;
+    uint64_t takes = 0, needs;
+
+    if (!r->bounded) {
+        bound_make(r);
+    }
+    needs = b->needs[0];
+    *worst = 0;
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        takes += b->takes[id];
+        needs += (r->lost & NODE_BIT(id)) != 0 ? b->needs[id] : 0;
+    }
+    for (; n > 0; n--) {
+        uint32_t most = 0;
+
+        for (node_set left = r->alive & ~*worst; left != 0; left &= left - 1) {
+            uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+            most = most == 0 || b->needs[id] + b->takes[id] > b->needs[most] + b->takes[most] ? id : most;
+        }
+        *worst |= NODE_BIT(most);
+        needs += b->needs[most] + b->takes[most];
+    }
+    return needs <= takes;
+}
+
+static bool bears(struct round *r, unsigned n)
+{
+    node_set worst;
+
+    if (!too_many(r, n)) {
+        play_all(r, r->alive, n, 0);
+        return r->out->without == 0;
+    }
+    if (bound_holds(r, n, &worst)) {
+        return true;
+    }
+    (void)play(r, worst); /* whom it would hit */
+    return false;
+}
+
+/* Where it is, or has its place; 0: nowhere. */
+static uint32_t place_to_lose(const struct state *s, const struct vm *vm)
+{
+    uint32_t where = vm_where(s, vm);
+
+    return where != 0 ? where : vm->claims > 0 ? vm->claim[0].node : vm->queued;
+}
+
+static struct item item_of(const struct round *r, struct vm *vm, uint32_t on)
+{
+    return (struct item){.vm = vm,
+                         .mib = place_need_mib(r->d.s, vm),
+                         .cpus = vm->cpus,
+                         .priority = vm->set.priority,
+                         .at = r->items,
+                         .nodes = place_reachable(&r->d, vm),
+                         .on = on};
+}
+
+static void item_add(struct round *r, struct vm *vm, uint32_t on)
+{
+    const struct item it = item_of(r, vm, on);
+
+    if (on != 0 || it.nodes != 0) {
+        r->item[r->items++] = it;
+        r->down += on == 0;
+    }
+}
+
+/* A VM that is to start takes its room first. False: there is none. */
+static bool start(struct round *r, struct vm *more, uint32_t to)
+{
+    struct item it = item_of(r, more, 0);
+    uint32_t node;
+
+    it.nodes &= to != 0 ? NODE_BIT(to) : ~(node_set)0;
+    node = put(&r->d, &it, 0);
+    more->plan = 0;
+    if (more->set.priority != PRIO_NONE) {
+        item_add(r, more, node);
+    }
+    return node != 0;
+}
+
+static void find(struct round *r)
+{
+    unsigned nodes = (unsigned)__builtin_popcountll(r->alive);
+
+    qsort(r->item, r->items, sizeof *r->item, item_cmp);
+    while (r->items > 0 && r->out->nodes + 1 < nodes && bears(r, r->out->nodes + 1)) {
+        r->out->nodes++;
+    }
+    r->out->vms = r->items;
+}
+
+int core_spare(const struct state *s, const struct world *w, const struct vm *more, uint32_t to,
+               struct spare *out)
+{
+    struct round r = {.out = out};
+    bool room = true;
+
+    memset(out, 0, sizeof *out);
+    decide_init(&r.d, s, w, NULL);
+    r.item = malloc((s->vms + 1) * sizeof *r.item);
+    if (r.item == NULL || r.d.rc != 0) {
+        decide_fini(&r.d);
+        free(r.item);
+        return RC_NO_MEMORY;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = &s->node[id];
+        bool lost = n->id != 0 && (n->state == NODE_UNCLEAN || node_may_come(s, n));
+
+        r.alive |= n->id != 0 && n->state != NODE_OFFLINE && !lost ? NODE_BIT(id) : 0;
+        r.lost |= lost ? NODE_BIT(id) : 0;
+    }
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i] != more && vm_comes_back(s->vm[i])) {
+            item_add(&r, s->vm[i], place_to_lose(s, s->vm[i]));
+        }
+    }
+    if (more != NULL) {
+        room = start(&r, (struct vm *)(uintptr_t)more, to);
+    }
+    if (room) {
+        find(&r);
+    }
+    decide_fini(&r.d);
+    free(r.item);
+    return room ? 0 : RC_REFUSED;
+}
