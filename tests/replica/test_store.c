@@ -287,7 +287,7 @@ static void a_vm_that_went_home_is_received_again(void **unused)
 /* The volume is a mount, as it is for the agents: here any folder counts that is one. */
 static void a_replica_goes_to_another_volume(void **unused)
 {
-    char remove[STORE_PATH], home[STORE_PATH], volume[STORE_PATH] = "/dev/shm", other[STORE_PATH];
+    char remove[2 * STORE_PATH], home[STORE_PATH], volume[STORE_PATH] = "/dev/shm", other[2 * STORE_PATH];
 
     (void)unused;
     step(30, 0);

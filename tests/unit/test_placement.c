@@ -216,7 +216,7 @@ static struct state *draw_cluster(void)
 {
     struct state *s = cluster(2 + draw(BRUTE_NODES - 1), 8 + draw(8));
     unsigned n = 2 + draw(BRUTE_VMS - 1);
-    char name[8];
+    char name[16];
 
     for (unsigned i = 0; i < n; i++) {
         snprintf(name, sizeof name, "v%u", i);
