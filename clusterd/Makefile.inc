@@ -1,6 +1,7 @@
 noinst_LIBRARIES += libcommon.a
 libcommon_a_SOURCES = \
 	clusterd/common/buf.c clusterd/common/buf.h \
+	clusterd/common/cleanup.h \
 	clusterd/common/err.c clusterd/common/err.h \
 	clusterd/common/hash.c clusterd/common/hash.h \
 	clusterd/common/ipc.h \

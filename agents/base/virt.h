@@ -9,7 +9,11 @@
 #include <libvirt/libvirt.h>
 #include <stdbool.h>
 
+#include "common/cleanup.h"
 #include "common/err.h"
+
+DEFINE_CLEANUP(cleanup_domain, virDomainPtr, virDomainFree)
+#define AUTO_DOMAIN CLEANUP(cleanup_domain)
 
 /* X(name, word, rc of monitor): states of a VM on this host; the words are in `state:` lines and in the
  * inventory. */

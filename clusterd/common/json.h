@@ -9,9 +9,13 @@
 #define CLUSTERD_COMMON_JSON_H
 
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/err.h"
 
 #include <json-c/json.h>
+
+DEFINE_CLEANUP(cleanup_json, struct json_object *, json_object_put)
+#define AUTO_JSON CLEANUP(cleanup_json)
 
 #define JSON_EACH(object, it)                                                                                \
     for (struct json_object_iterator it = json_begin(object), it##_end = json_end(object);                   \
