@@ -13,9 +13,10 @@
 #define LOOK_MS   100
 #define SWITCH_MS 5
 #define SAY_MS    500
-#define EMPTY     16           /* so much faster than data are empty parts passed */
-#define FAIR_MS   1000         /* QEMU writes in steps */
-#define SMALL     (8ull << 20) /* left to copy when the guest is suspended: a part of its stop */
+#define EMPTY     16            /* so much faster than data are empty parts passed */
+#define FAIR_MS   1000          /* QEMU writes in steps */
+#define BUFFER    (16ull << 20) /* QEMU copies this much of a disk at a time */
+#define SMALL     (8ull << 20)  /* left to copy when the guest is suspended: a part of its stop */
 
 /* How the copies get on, in bytes and ms. */
 static struct {
@@ -80,8 +81,15 @@ static void steer(const struct mirrors *m)
     }
     written = mirrors_written(m);
     fair = limit * (unsigned long long)(ocf_now_ms() - p.began_ms + FAIR_MS) / 1000;
-    if (done >= p.first || written - p.written > (done - p.steered) / 4) {
-        set_speed(m, written > fair ? limit / 2 : limit);
+    /*
+     * Each increase wakes a throttled job for one more buffer, and QEMU charges that to its next pause. If
+     * the buffer put the copy ahead again, the limit would flap, and that pause would grow without bound. So
+     * a lowered limit stays until there is capacity for those buffers.
+     */
+    if (written + (p.speed < limit ? BUFFER * m->n : 0) > fair) {
+        set_speed(m, limit / 2);
+    } else if (done >= p.first || written - p.written > (done - p.steered) / 4) {
+        set_speed(m, limit);
     } else {
         set_speed(m, p.speed < limit * EMPTY ? p.speed * 2 : p.speed);
     }
