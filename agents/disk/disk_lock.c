@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "volume/ceph.h"
+#include "volume/server.h"
 #include "common/hash.h"
 #include "common/net_disk.h"
 #include "common/rc.h"

@@ -12,7 +12,7 @@
 #include "domain/xml_read.h"
 #include "base/files.h"
 #include "disk/image.h"
-#include "volume/shared.h"
+#include "volume/volume.h"
 
 #define CHAIN_MAX      64
 #define NEIGHBOURS_MAX 20000 /* entries of one directory */

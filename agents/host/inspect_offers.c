@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "common/rc.h"
-#include "volume/netmount.h"
+#include "volume/mounts.h"
 #include "read.h"
 #include "base/virt.h"
 

@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "volume/netmount.h"
+#include "volume/mounts.h"
 #include "read.h"
 
 #define VOLUMES     "/var/lib/clusterd/volumes/"

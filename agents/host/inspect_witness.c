@@ -17,7 +17,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "volume/netmount.h"
+#include "volume/mounts.h"
 #include "read.h"
 
 /* ---- a device ---- */

@@ -9,7 +9,7 @@
 #include "base/bounded.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
-#include "volume/lvm_make.h"
+#include "volume/lvm.h"
 #include "base/ocf.h"
 #include "base/program.h"
 #include "disk/qcow2.h"

@@ -14,7 +14,7 @@
 #include "vm/firmware_folder.h"
 #include "disk/image.h"
 #include "volume/imagelock.h"
-#include "volume/lvm_make.h"
+#include "volume/lvm.h"
 #include "base/ocf.h"
 #include "base/qemu.h"
 #include "volume/volume.h"

@@ -6,7 +6,7 @@
 #include "common/rc.h"
 #include "move/copy_disk.h"
 #include "base/files.h"
-#include "volume/lvm_make.h"
+#include "volume/lvm.h"
 #include "base/ocf.h"
 #include "base/paths.h"
 #include "vm/vm.h"

@@ -9,7 +9,7 @@
 #include "domain/xml_read.h"
 #include "base/files.h"
 #include "vm/firmware_folder.h"
-#include "volume/lvm_make.h"
+#include "volume/lvm.h"
 #include "base/ocf.h"
 #include "base/virt.h"
 #include "vm/vm.h"

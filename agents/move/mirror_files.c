@@ -14,7 +14,7 @@
 #include "common/rc.h"
 #include "base/files.h"
 #include "volume/imagelock.h"
-#include "volume/lvm_make.h"
+#include "volume/lvm.h"
 #include "base/ocf.h"
 #include "disk/qcow2.h"
 #include "base/virt.h"

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "volume/arrivals.h"
+#include "volume/volume_id.h"
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "base/files.h"

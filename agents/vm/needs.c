@@ -12,7 +12,7 @@
 #include "base/ocf.h"
 #include "vm/places.h"
 #include "vm/secrets.h"
-#include "volume/shared.h"
+#include "volume/volume.h"
 #include "vm/virtual_networks.h"
 #include "vm/vm.h"
 

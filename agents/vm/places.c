@@ -10,7 +10,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "volume/ceph.h"
+#include "volume/server.h"
 #include "common/rc.h"
 #include "vm/device.h"
 #include "volume/disk_id.h"
@@ -20,7 +20,7 @@
 #include "volume/lvm.h"
 #include "volume/mounts.h"
 #include "base/qemu.h"
-#include "volume/shared.h"
+#include "volume/volume.h"
 #include "disk/state.h"
 
 #define CHAIN_MAX 64 /* images below one another */

@@ -10,7 +10,7 @@
 #include "base/files.h"
 #include "volume/imagelock.h"
 #include "base/lock.h"
-#include "volume/netmount.h"
+#include "volume/mounts.h"
 #include "base/ocf.h"
 #include "vm/owner.h"
 #include "volume/volume_id.h"

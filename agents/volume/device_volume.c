@@ -16,11 +16,11 @@
 
 #include <linux/fs.h>
 
-#include "common/rc.h"
 #include "base/files.h"
-#include "volume/luns.h"
-#include "volume/lvm.h"
 #include "base/ocf.h"
+#include "common/rc.h"
+#include "volume/disk_id.h"
+#include "volume/lvm.h"
 #include "volume/volume_verify.h"
 
 #define GROUPS      "/run/clusterd/groups"

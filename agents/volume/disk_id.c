@@ -7,7 +7,169 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 
-#include "volume/luns.h"
+/* ---- the LUNs below a block device ---- */
+
+#define LUNS_MAX  32
+#define LUN_SIZE  64 /* 128 bits, and what kind of name it is */
+#define DEPTH_MAX 8  /* a partition of a volume of a mirror of paths … */
+
+struct luns {
+    char name[LUNS_MAX][LUN_SIZE];
+    unsigned n;
+    bool any; /* names of all kinds, not only those that fence devices know */
+};
+
+/* One that a vendor has made up is not the only one of its kind in the world. */
+static bool is_world_wide(const char *text)
+{
+    return strncmp(text, "naa.", 4) == 0 || strncmp(text, "eui.", 4) == 0 || strncmp(text, "uuid.", 5) == 0;
+}
+
+/* "naa.600140…": what SCSI disks and their paths have; udev calls them wwn-0x600140…. */
+static bool read_name(const char *dir, bool any, char name[LUN_SIZE])
+{
+    static const char *const files[] = {"device/wwid", "wwid"};
+    char path[PATH_MAX + 16], text[128] = "";
+
+    for (size_t i = 0; i < sizeof files / sizeof files[0] && text[0] == '\0'; i++) {
+        FILE *f;
+
+        (void)snprintf(path, sizeof path, "%s/%s", dir, files[i]);
+        f = fopen(path, "re");
+        if (f != NULL) {
+            if (fgets(text, sizeof text, f) == NULL) {
+                text[0] = '\0';
+            }
+            (void)fclose(f);
+        }
+    }
+    text[strcspn(text, "\n")] = '\0';
+    if (any) {
+        return is_world_wide(text) && snprintf(name, LUN_SIZE, "%s", text) < LUN_SIZE;
+    }
+    if (strncmp(text, "naa.", 4) != 0 || strlen(text + 4) >= LUN_SIZE ||
+        strspn(text + 4, "0123456789abcdef") != strlen(text + 4) || text[4] == '\0') {
+        return false;
+    }
+    (void)snprintf(name, LUN_SIZE, "%s", text + 4);
+    return true;
+}
+
+/* Two paths lead to one disk. */
+static bool add_lun(struct luns *l, const char *name)
+{
+    for (unsigned i = 0; i < l->n; i++) {
+        if (strcmp(l->name[i], name) == 0) {
+            return true;
+        }
+    }
+    if (l->n == LUNS_MAX) {
+        return false;
+    }
+    (void)snprintf(l->name[l->n++], LUN_SIZE, "%s", name);
+    return true;
+}
+
+static bool collect(const char *dir, unsigned depth, struct luns *l);
+
+/* What a device of the device mapper, or a mirror, lies on. False: not all of it has a name. */
+static bool collect_slaves(const char *dir, unsigned depth, struct luns *l, bool *any)
+{
+    char path[PATH_MAX + 300];
+    struct dirent *e;
+    bool good = true;
+    DIR *d;
+
+    (void)snprintf(path, sizeof path, "%s/slaves", dir);
+    d = opendir(path);
+    while (d != NULL && good && (e = readdir(d)) != NULL) {
+        char real[PATH_MAX];
+
+        if (e->d_name[0] != '.') {
+            *any = true;
+            (void)snprintf(path, sizeof path, "%s/slaves/%s", dir, e->d_name);
+            good = realpath(path, real) != NULL && collect(real, depth + 1, l);
+        }
+    }
+    if (d != NULL) {
+        (void)closedir(d);
+    }
+    return good;
+}
+
+static bool collect(const char *dir, unsigned depth, struct luns *l)
+{
+    char path[PATH_MAX + 16], whole[PATH_MAX], name[LUN_SIZE];
+    bool any = false;
+    FILE *f;
+
+    if (depth > DEPTH_MAX || !collect_slaves(dir, depth, l, &any)) {
+        return false;
+    }
+    if (any) {
+        return true;
+    }
+    (void)snprintf(path, sizeof path, "%s/partition", dir);
+    f = fopen(path, "re");
+    if (f != NULL) { /* its disk is the folder above */
+        (void)fclose(f);
+        (void)snprintf(path, sizeof path, "%s/..", dir);
+        return realpath(path, whole) != NULL && collect(whole, depth + 1, l);
+    }
+    return read_name(dir, l->any, name) && add_lun(l, name);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* The names of all that these devices lie on. */
+static bool name_all(const char *sys, const dev_t *dev, size_t n, struct luns *l, char *out, size_t size)
+{
+    char path[PATH_MAX], real[PATH_MAX];
+    size_t len = 0;
+
+    out[0] = '\0';
+    for (size_t i = 0; i < n; i++) {
+        (void)snprintf(path, sizeof path, "%s/dev/block/%u:%u", sys, major(dev[i]), minor(dev[i]));
+        if (realpath(path, real) == NULL || !collect(real, 0, l)) {
+            return false;
+        }
+    }
+    qsort(l->name, l->n, sizeof l->name[0], by_name);
+    for (unsigned i = 0; i < l->n; i++) {
+        len += (size_t)snprintf(out + len, size - len, "%s%s", i > 0 ? " " : "", l->name[i]);
+        if (len >= size) {
+            out[0] = '\0';
+            return false;
+        }
+    }
+    return l->n > 0;
+}
+
+bool luns_below(const char *sys, dev_t dev, char *out, size_t size)
+{
+    return luns_below_all(sys, &dev, 1, out, size);
+}
+
+bool luns_below_all(const char *sys, const dev_t *dev, size_t n, char *out, size_t size)
+{
+    struct luns l = {.n = 0};
+
+    return name_all(sys, dev, n, &l, out, size);
+}
+
+/* Names of every kind that only one disk in the world has, such as "eui.…" of an NVMe one, each with its
+ * kind. */
+static bool luns_named(const char *sys, dev_t dev, char *out, size_t size)
+{
+    struct luns l = {.any = true};
+
+    return name_all(sys, &dev, 1, &l, out, size);
+}
+
+/* ---- disk identity ---- */
 
 /* The first line of a file of sysfs; "": there is none. */
 static void read_line(const char *dir, const char *name, char out[256])
@@ -57,11 +219,6 @@ bool disk_id(const char *sys, dev_t dev, char out[DISK_ID_SIZE])
     }
     (void)snprintf(out, DISK_ID_SIZE, "%s%s%.31s", names, part[0] != '\0' ? " part " : "", part);
     return true;
-}
-
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(a, b);
 }
 
 bool disk_id_add(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size)

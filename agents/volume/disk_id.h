@@ -21,4 +21,15 @@ bool disk_id(const char *sys, dev_t dev, char out[DISK_ID_SIZE]);
 /* Adds n names of `size` bytes each, sorted: hosts may have them in any order. False: there is no room. */
 bool disk_id_add(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size);
 
+/* ---- the LUNs below a block device ---- */
+
+/*
+ * The world wide names (hexadecimal digits) of the disks below a block device, in order, a blank between
+ * them. sys: where sysfs is mounted. False, and out is empty: it is no block device, as with NFS; or not all
+ * of its disks have such a name, or they are too many.
+ */
+bool luns_below(const char *sys, dev_t dev, char *out, size_t size);
+/* … of all of these devices. */
+bool luns_below_all(const char *sys, const dev_t *dev, size_t n, char *out, size_t size);
+
 #endif

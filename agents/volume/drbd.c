@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "base/program.h"
 #include "common/buf.h"
 #include "common/rc.h"
-#include "base/program.h"
 
 #define DRBD_MAJOR    147
 #define ADDRESSES_MAX 32

@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "base/bounded.h"
-#include "common/ocf_agents.h"
 #include "base/files.h"
-#include "volume/mounts.h"
 #include "base/ocf.h"
 #include "base/program.h"
+#include "common/ocf_agents.h"
+#include "volume/mounts.h"
 
 #define OCF_ROOT    "/usr/lib/ocf"
 #define PREFIX      "OCF_RESKEY_"

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/magic.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,9 +10,11 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 
+#include <linux/magic.h>
+
 #include "base/bounded.h"
-#include "volume/imagelock.h"
 #include "base/ocf.h"
+#include "volume/imagelock.h"
 
 #define TAKE_MS 500
 

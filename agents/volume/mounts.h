@@ -1,6 +1,6 @@
 /*
- * mounts.h - what is mounted, and who uses it, from /proc alone: the mounted file system may hang and is not
- * touched.
+ * mounts.h - the mounts of this host and their users. Queries read /proc only, because a mounted file system
+ * may hang.
  */
 #ifndef CLUSTERD_AGENTS_MOUNTS_H
 #define CLUSTERD_AGENTS_MOUNTS_H
@@ -27,5 +27,22 @@ void mounts_unescape(char *s);
  * They are those of this mount namespace's paths.
  */
 size_t mounts_users(const char *path, char *out, size_t size);
+
+/* ---- network file systems: /etc/fstab and NFS leases ---- */
+
+/* A file system that is reached over the network, and that several hosts may write to at once. */
+bool netmount_is(const char *type);
+/*
+ * Mounts what /etc/fstab has at path or above it: a boot gives up after a while where the server boots later
+ * than this host. RC_OK: it has, or there is nothing to be done: it is mounted, or not for us to mount
+ * (noauto, automount), or still tried by the boot itself (bg). It may hang for as long as MOUNT_S says, and a
+ * little longer.
+ */
+int netmount_try(const char *path, struct err *e);
+/* The line of an fstab that has to be mounted for path; false: there is none. nfs: it is of that kind. */
+bool netmount_due(const char *fstab, const char *path, char *point, size_t size, bool *nfs);
+/* For how many seconds the NFS server of what lies at path keeps the locks of a client that has died; 0: it
+ * is no NFS 4, or not known. The storage is not touched. */
+long netmount_lease(const char *path);
 
 #endif

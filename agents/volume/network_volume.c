@@ -4,12 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "volume/ceph.h"
+#include "base/ocf.h"
+#include "base/program.h"
 #include "common/name.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
-#include "base/ocf.h"
-#include "base/program.h"
 #include "volume/server.h"
 #include "volume/volume_verify.h"
 

@@ -88,3 +88,83 @@ bool server_answers(const char *host, const char *port, const char *greeting, lo
     (void)close(fd);
     return good;
 }
+
+/* ---- Ceph's configuration file ---- */
+
+#define BLANKS " \t\r\n"
+
+/* Ceph takes blanks, '_' and '-' in the names of its options as the same. */
+static bool is_option(const char *line, size_t len, const char *name)
+{
+    size_t n = strlen(name);
+
+    while (len > 0 && strchr(BLANKS, line[len - 1]) != NULL) {
+        len--;
+    }
+    for (size_t i = 0; i < len && i < n; i++) {
+        if (line[i] != name[i] && (name[i] != '_' || strchr(" -", line[i]) == NULL)) {
+            return false;
+        }
+    }
+    return len == n;
+}
+
+static bool read_option(const char *conf, const char *name, char *out, size_t size)
+{
+    char line[4096];
+    FILE *f = fopen(conf, "re");
+    size_t len;
+
+    *out = '\0';
+    while (f != NULL && *out == '\0' && fgets(line, sizeof line, f) != NULL) {
+        const char *from = line + strspn(line, BLANKS), *equals = strchr(from, '=');
+
+        if (equals != NULL && is_option(from, (size_t)(equals - from), name)) {
+            equals += 1 + strspn(equals + 1, BLANKS);
+            (void)snprintf(out, size, "%.*s", (int)strcspn(equals, "\r\n#;"), equals);
+        }
+    }
+    if (f != NULL) {
+        (void)fclose(f);
+    }
+    for (len = strlen(out); len > 0 && strchr(BLANKS, out[len - 1]) != NULL; len--) {
+        out[len - 1] = '\0';
+    }
+    return *out != '\0';
+}
+
+bool ceph_fsid(const char *conf, char *out, size_t size)
+{
+    return read_option(conf, "fsid", out, size);
+}
+
+bool ceph_cluster(const char *conf, char *out, size_t size)
+{
+    return ceph_fsid(conf, out, size) || ceph_monitors(conf, out, size);
+}
+
+bool ceph_monitors(const char *conf, char *out, size_t size)
+{
+    return read_option(conf, "mon_host", out, size);
+}
+
+/* "[v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0] 10.0.0.2, mon3:6789 [2001:db8::1]:6789" */
+bool ceph_monitor_next(const char **at, char host[256], char port[8])
+{
+    const char *from = *at + strspn(*at, " \t,;"), *end;
+    size_t len;
+
+    from += *from == '[' && (from[1] == 'v' || from[1] == ' '); /* all addresses of one monitor */
+    from += strncmp(from, "v1:", 3) == 0 || strncmp(from, "v2:", 3) == 0 ? 3 : 0;
+    end = *from == '[' ? strchr(from, ']') : NULL; /* an address with colons */
+    from += end != NULL;
+    len = end != NULL ? (size_t)(end - from) : strcspn(from, ":/,; \t]");
+    (void)snprintf(host, 256, "%.*s", (int)len, from);
+    end = from + len + (end != NULL);
+    port[0] = '\0';
+    if (*end == ':') {
+        (void)snprintf(port, 8, "%.*s", (int)strspn(end + 1, "0123456789"), end + 1);
+    }
+    *at = end + strcspn(end, " \t,;");
+    return host[0] != '\0';
+}

@@ -3,9 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "volume/arrivals.h"
-#include "common/rc.h"
 #include "base/ocf.h"
+#include "common/rc.h"
 #include "volume/volume_id.h"
 
 #define AWAIT_MS 3000 /* GlusterFS caches attributes for 1 s in the kernel, and again in its client */

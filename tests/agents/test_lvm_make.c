@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agents/volume/lvm_make.h"
+#include "agents/volume/lvm.h"
 #include "common/rc.h"
 #include "shell.h"
 

@@ -14,7 +14,7 @@
 #include "common/rc.h"
 #include "agents/disk/image.h"
 #include "agents/vm/places.h"
-#include "agents/volume/shared.h"
+#include "agents/volume/volume.h"
 #include "shell.h"
 
 static char vol[] = "/dev/shm/places.XXXXXX", host[] = "/tmp/places.XXXXXX";

@@ -14,9 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agents/volume/ceph.h"
-#include "agents/disk/disk_mark.h"
 #include "agents/volume/server.h"
+#include "agents/disk/disk_mark.h"
 #include "shell.h"
 
 static char dir[] = "/tmp/served.XXXXXX", conf[64];

@@ -113,10 +113,10 @@ tests_fuzz_fuzz_image_list_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_image_list_LDADD = libcommon.a
 
 noinst_PROGRAMS += tests/fuzz/fuzz_served
-tests_fuzz_fuzz_served_SOURCES = tests/fuzz/fuzz_served.c tests/fuzz/fuzz_file.h agents/volume/ceph.c agents/volume/ceph.h $(FUZZ_MAIN)
+tests_fuzz_fuzz_served_SOURCES = tests/fuzz/fuzz_served.c tests/fuzz/fuzz_file.h agents/volume/server.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_served_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_served_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_served_LDADD = libcommon.a
+tests_fuzz_fuzz_served_LDADD = libagents.a libcommon.a
 
 noinst_PROGRAMS += tests/fuzz/fuzz_nodelist
 tests_fuzz_fuzz_nodelist_SOURCES = tests/fuzz/fuzz_nodelist.c $(FUZZ_MAIN)

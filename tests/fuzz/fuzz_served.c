@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "agents/volume/ceph.h"
+#include "agents/volume/server.h"
 #include "common/net_disk.h"
 #include "tests/fuzz/fuzz_file.h"
 
