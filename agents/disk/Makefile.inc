@@ -1,11 +1,7 @@
 libagents_a_SOURCES += \
-	agents/disk/carriers.c agents/disk/carriers.h \
-	agents/disk/chain.c agents/disk/chain.h \
 	agents/disk/copy_data.c agents/disk/copy_data.h \
 	agents/disk/disk_keeper.c agents/disk/disk_keeper.h \
 	agents/disk/disk_lock.c agents/disk/disk_lock.h \
-	agents/disk/disk_mark.c agents/disk/disk_mark.h \
 	agents/disk/image.c agents/disk/image.h \
 	agents/disk/image_set.c agents/disk/image_set.h \
-	agents/disk/qcow2.c agents/disk/qcow2.h \
 	agents/disk/state.c agents/disk/state.h

@@ -10,10 +10,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "volume/server.h"
 #include "common/hash.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
+#include "volume/ceph.h"
 #include "volume/disk_id.h"
 #include "volume/drbd.h"
 #include "volume/lvm.h"
@@ -108,7 +110,8 @@ static int take_own(const struct disk_locks *l, int fd, struct err *e)
 /* Whether one of the disks is in use at the node that has the stamp. */
 static int look_at(const struct disk_locks *l, int folder, const char *stamp, struct err *e)
 {
-    int fd = openat(folder, stamp, O_RDONLY | O_CLOEXEC | O_NOFOLLOW), rc = RC_OK;
+    AUTO_CLOSE int fd = openat(folder, stamp, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    int rc = RC_OK;
     struct flock f;
 
     for (unsigned i = 0; fd >= 0 && i < l->n && rc == RC_OK; i++) {
@@ -116,9 +119,6 @@ static int look_at(const struct disk_locks *l, int folder, const char *stamp, st
             rc = err_set(e, RC_BUSY, "disk '%s' is in use on node '%.*s'", l->disk[i].path,
                          (int)(strlen(stamp) - strlen(STAMP)), stamp);
         }
-    }
-    if (fd >= 0) {
-        (void)close(fd);
     }
     return rc;
 }

@@ -2,29 +2,46 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
+#include "base/program.h"
 
 #define HEADER_MAX     65536 /* QEMU's smallest cluster has 512 bytes, and the header fits into one */
 #define NAME_LEN_MAX   1023  /* of a backing file, by the format */
 #define EXT_FORMAT     0xe2792acau
 #define EXT_DATA_FILE  0x44415441u
 #define EXT_ENDS       0u
-#define V2_HEADER_SIZE 72u
+#define V2_HEADER_SIZE 72
 
-static uint32_t be32(const uint8_t *p)
+static const uint8_t magic[] = {'Q', 'F', 'I', 0xfb};
+
+/* Reads the start of an image and drops it from the page cache, because another host may write there next.
+ * Returns the number of bytes, or -1 with errno set. */
+static ssize_t read_start(const char *path, int flags, uint8_t *out, size_t size)
 {
-    return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
+    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
+    ssize_t n = fd >= 0 ? pread(fd, out, size, 0) : -1;
+
+    if (fd >= 0) {
+        (void)posix_fadvise(fd, 0, (off_t)size, POSIX_FADV_DONTNEED); /* does not set errno */
+    }
+    return n;
 }
 
-static uint64_t be64(const uint8_t *p)
+static uint64_t be(const uint8_t *p, unsigned bytes)
 {
-    return (uint64_t)be32(p) << 32 | be32(p + 4);
+    uint64_t v = 0;
+
+    while (bytes-- > 0) {
+        v = v << 8 | *p++;
+    }
+    return v;
 }
 
 /* The file's name in a "json:{…}" that QEMU was given, or "". */
@@ -67,7 +84,7 @@ static void read_extensions(const char *path, const uint8_t *h, size_t len, size
                             struct image_below *out)
 {
     while (at + 8 <= len) {
-        uint32_t kind = be32(h + at), size = be32(h + at + 4);
+        uint32_t kind = (uint32_t)be(h + at, 4), size = (uint32_t)be(h + at + 4, 4);
         char text[NAME_LEN_MAX + 1];
 
         at += 8;
@@ -87,9 +104,9 @@ static void read_extensions(const char *path, const uint8_t *h, size_t len, size
 
 static void read_header(const char *path, const uint8_t *h, size_t len, struct image_below *out)
 {
-    uint64_t at = be64(h + 8);
-    uint32_t size = be32(h + 16), version = be32(h + 4),
-             header = version >= 3 ? be32(h + 100) : V2_HEADER_SIZE;
+    uint64_t at = be(h + 8, 8);
+    uint32_t size = (uint32_t)be(h + 16, 4), version = (uint32_t)be(h + 4, 4),
+             header = version >= 3 ? (uint32_t)be(h + 100, 4) : V2_HEADER_SIZE;
     char name[NAME_LEN_MAX + 1];
 
     out->whole = at == 0;
@@ -118,8 +135,8 @@ static int new_word(const char *word, const char *was, const char *below, char o
 static int write_word(int fd, const char *path, const uint8_t *h, const char *was, const char *below,
                       struct err *e)
 {
-    uint64_t at = be64(h + 8);
-    uint32_t bits = be32(h + 20), size = be32(h + 16);
+    uint64_t at = be(h + 8, 8);
+    uint32_t bits = (uint32_t)be(h + 20, 4), size = (uint32_t)be(h + 16, 4);
     char word[NAME_LEN_MAX + 1], new[NAME_LEN_MAX + 1];
     int len;
 
@@ -139,41 +156,29 @@ int image_put_below(const char *path, const char *below, struct err *e)
 {
     struct image_below now;
     uint8_t h[HEADER_MAX + 1] = {0};
-    int fd, rc = image_read(path, "qcow2", &now);
+    AUTO_CLOSE int fd = -1;
+    int rc = image_read(path, "qcow2", &now);
 
     if (rc != RC_OK || now.backing[0] == '\0' || strcmp(now.backing, below) == 0) {
         return rc == RC_OK ? RC_OK : err_set(e, rc, "cannot read '%s': %s", path, strerror(errno));
     }
     fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0 || pread(fd, h, HEADER_MAX, 0) < 0) {
-        rc = err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
-    } else {
-        rc = write_word(fd, path, h, now.backing, below, e);
+        return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return rc;
+    return write_word(fd, path, h, now.backing, below, e);
 }
 
 int image_read(const char *path, const char *format, struct image_below *out)
 {
-    static const uint8_t magic[] = {'Q', 'F', 'I', 0xfb};
     uint8_t h[HEADER_MAX + 1];
     ssize_t n;
-    int fd;
 
     memset(out, 0, sizeof *out);
     if (*format != '\0' && strcmp(format, "qcow2") != 0) {
         return RC_OK;
     }
-    fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0) {
-        return RC_IO;
-    }
-    n = pread(fd, h, HEADER_MAX, 0);
-    (void)posix_fadvise(fd, 0, HEADER_MAX, POSIX_FADV_DONTNEED); /* another host may write there next */
-    (void)close(fd);
+    n = read_start(path, O_NONBLOCK, h, HEADER_MAX);
     if (n < 0) {
         return RC_IO;
     }
@@ -181,4 +186,76 @@ int image_read(const char *path, const char *format, struct image_below *out)
         read_header(path, h, (size_t)n, out);
     }
     return RC_OK;
+}
+
+/* ---- qcow2 options ---- */
+
+/* See QEMU's docs/interop/qcow2.txt. */
+#define OPTIONS_SIZE 112
+#define DATA_FILE    (1u << 2)
+#define COMPRESSION  (1u << 3)
+#define EXTENDED_L2  (1u << 4)
+#define LAZY         (1u << 0)
+#define V2_REFCOUNTS 16
+#define TYPE_ZSTD    1
+#define ARGS         16
+
+static void parse_options(const uint8_t *h, struct qcow2 *out)
+{
+    uint64_t incompatible;
+
+    out->version = (unsigned)be(h + 4, 4);
+    out->cluster_bits = (unsigned)be(h + 20, 4);
+    out->size = be(h + 24, 8);
+    out->encrypted = be(h + 32, 4) != 0;
+    out->snapshots = (unsigned)be(h + 60, 4);
+    out->refcount_bits = V2_REFCOUNTS;
+    if (out->version >= 3) {
+        incompatible = be(h + V2_HEADER_SIZE, 8);
+        out->data_file = (incompatible & DATA_FILE) != 0;
+        out->extended_l2 = (incompatible & EXTENDED_L2) != 0;
+        out->zstd = (incompatible & COMPRESSION) != 0 && be(h + 100, 4) > 104 && h[104] == TYPE_ZSTD;
+        out->lazy_refcounts = (be(h + 80, 8) & LAZY) != 0;
+        out->refcount_bits = 1u << (be(h + 96, 4) & 7);
+    }
+}
+
+int qcow2_read(const char *path, struct qcow2 *out, struct err *e)
+{
+    uint8_t h[OPTIONS_SIZE] = {0};
+    ssize_t n = read_start(path, 0, h, sizeof h);
+
+    memset(out, 0, sizeof *out);
+    if (n < 0) {
+        return err_set(e, RC_IO, "cannot read '%s': %s", path, strerror(errno));
+    }
+    if (n < V2_HEADER_SIZE || memcmp(h, magic, sizeof magic) != 0) {
+        return err_set(e, RC_BAD_INPUT, "'%s' is no qcow2 image", path);
+    }
+    parse_options(h, out);
+    return RC_OK;
+}
+
+int qcow2_make(const char *path, const struct qcow2 *like, const char *backing, const char *format,
+               struct err *e)
+{
+    const char *args[ARGS] = {"qemu-img", "create", "-q", "-f", "qcow2", "-o"};
+    char options[200], size[32];
+    size_t n = 6;
+
+    (void)snprintf(options, sizeof options, "compat=%s,cluster_size=%u,refcount_bits=%u%s%s%s",
+                   like->version >= 3 ? "1.1" : "0.10", 1u << like->cluster_bits, like->refcount_bits,
+                   like->lazy_refcounts ? ",lazy_refcounts=on" : "",
+                   like->extended_l2 ? ",extended_l2=on" : "", like->zstd ? ",compression_type=zstd" : "");
+    (void)snprintf(size, sizeof size, "%" PRIu64, like->size);
+    args[n++] = options;
+    if (backing != NULL) {
+        const char *const below[] = {"-u", "-b", backing, "-F", format};
+
+        memcpy(args + n, below, sizeof below);
+        n += sizeof below / sizeof *below;
+    }
+    args[n++] = path;
+    args[n] = size;
+    return program_run(args, e);
 }

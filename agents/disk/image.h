@@ -1,11 +1,13 @@
 /*
- * image.h - what an image's own header says lies below it: QEMU opens that, too.
+ * image.h - the header of a disk image: the backing and data files that it names, which QEMU also opens, and
+ * its qcow2 options.
  */
 #ifndef CLUSTERD_AGENTS_IMAGE_H
 #define CLUSTERD_AGENTS_IMAGE_H
 
 #include <limits.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "common/err.h"
 
@@ -29,5 +31,25 @@ int image_read(const char *path, const char *format, struct image_below *out);
  * room), or RC_IO.
  */
 int image_put_below(const char *path, const char *below, struct err *e);
+
+/* ---- the options of a qcow2 image, which a copy of it keeps ---- */
+
+struct qcow2 {
+    uint64_t size;    /* of the disk that the guest sees, in bytes */
+    unsigned version; /* 2: "compat 0.10"; 3: "compat 1.1" */
+    unsigned cluster_bits, refcount_bits;
+    unsigned snapshots; /* internal ones */
+    bool lazy_refcounts, extended_l2, zstd;
+    bool encrypted, data_file;
+};
+
+/* Reads the header of an image, which may be in use. RC_OK, RC_BAD_INPUT (it is no qcow2) or RC_IO. */
+int qcow2_read(const char *path, struct qcow2 *out, struct err *e);
+/*
+ * Makes a new, empty image with these options over the file at path, which must exist. backing: the image
+ * below it, with its format, or NULL. RC_OK, or what program_run() says.
+ */
+int qcow2_make(const char *path, const struct qcow2 *like, const char *backing, const char *format,
+               struct err *e);
 
 #endif

@@ -3,15 +3,20 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "domain/xml_read.h"
 #include "base/files.h"
 #include "disk/image.h"
+#include "volume/mounts.h"
 #include "volume/volume.h"
 
 #define CHAIN_MAX      64
@@ -62,13 +67,10 @@ const struct image_entry *image_set_find(const struct image_set *set, const char
 
 int image_probe(struct image_file *file)
 {
-    int fd = files_open(file->entry.path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    AUTO_CLOSE int fd = files_open(file->entry.path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     struct stat st;
     int error = (fd >= 0 ? fstat(fd, &st) : stat(file->entry.path, &st)) == 0 ? 0 : errno;
 
-    if (fd >= 0) {
-        (void)close(fd);
-    }
     file->entry.inode = error == 0 ? st.st_ino : 0;
     file->entry.mtime_ns =
         error == 0 ? (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec : 0;
@@ -252,4 +254,159 @@ int image_set_overlays(const struct image_set *files, const struct image_set *gi
         }
     }
     return rc;
+}
+
+/* ---- overlays on any volume ---- */
+
+#define FDS 16
+
+/* nftw() has no argument for its function. */
+static struct {
+    struct base_image *v;
+    size_t n;
+    char unread[PATH_MAX];
+} scan;
+
+static struct base_image *find_base(dev_t dev, ino_t ino)
+{
+    for (size_t i = 0; i < scan.n; i++) {
+        if (scan.v[i].dev == dev && scan.v[i].ino == ino) {
+            return &scan.v[i];
+        }
+    }
+    return NULL;
+}
+
+static void note_overlay(const char *path, const struct stat *image, const char *below)
+{
+    struct stat st;
+    struct base_image *c = *below && stat(below, &st) == 0 ? find_base(st.st_dev, st.st_ino) : NULL;
+    const struct base_image *above = c != NULL ? find_base(image->st_dev, image->st_ino) : NULL;
+
+    if (above != NULL && above != c) {
+        c->on = (size_t)(above - scan.v) + 1;
+    } else if (c != NULL && above == NULL) {
+        (void)snprintf(c->above, sizeof c->above, "%s", path);
+    }
+}
+
+static int scan_file(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+    struct image_below b;
+
+    (void)at;
+    if (kind == FTW_DNR || kind == FTW_NS) {
+        (void)snprintf(scan.unread, sizeof scan.unread, "%s", path);
+    }
+    if (kind != FTW_F || !S_ISREG(st->st_mode) || st->st_size < 512) {
+        return 0;
+    }
+    if (image_read(path, "qcow2", &b) != RC_OK) {
+        if (errno != ENOENT) {
+            (void)snprintf(scan.unread, sizeof scan.unread, "%s", path);
+        }
+        return 0;
+    }
+    note_overlay(path, st, b.backing);
+    note_overlay(path, st, b.data);
+    return 0;
+}
+
+int image_scan_volumes(struct base_image *v, size_t n, const char *volume_dir, struct err *e)
+{
+    DIR *dir = opendir(volume_dir);
+    char volume[PATH_MAX];
+
+    scan.v = v;
+    scan.n = n;
+    scan.unread[0] = '\0';
+    if (dir == NULL) {
+        return err_set(e, RC_IO, "cannot read '%s': %s", volume_dir, strerror(errno));
+    }
+    for (const struct dirent *d = readdir(dir); d != NULL; d = readdir(dir)) {
+        if (d->d_name[0] != '.' &&
+            snprintf(volume, sizeof volume, "%s/%s", volume_dir, d->d_name) < (int)sizeof volume &&
+            mounts_at(volume) == 1 && nftw(volume, scan_file, FDS, FTW_PHYS | FTW_MOUNT) != 0) {
+            (void)snprintf(scan.unread, sizeof scan.unread, "%s", volume);
+        }
+    }
+    (void)closedir(dir);
+    return scan.unread[0] == '\0' ? RC_OK : err_set(e, RC_IO, "cannot read '%s'", scan.unread);
+}
+
+/* ---- backing chains in the domain XML ---- */
+
+#define X(text) ((const xmlChar *)(text))
+
+/* <backingStore type='file'><format type='qcow2'/><source file='…'/></backingStore>; NULL: it is no such
+ * file, or there is no memory. */
+static xmlNode *name_image(xmlNode *above, const char *path, const char *format)
+{
+    bool device, file;
+    struct stat st;
+    xmlNode *n;
+
+    if (stat(path, &st) != 0) {
+        return NULL;
+    }
+    device = S_ISBLK(st.st_mode);
+    file = S_ISREG(st.st_mode);
+    n = device || file ? xmlNewChild(above, NULL, X("backingStore"), NULL) : NULL;
+    if (n != NULL) {
+        (void)xmlSetProp(n, X("type"), X(device ? "block" : "file"));
+        (void)xmlSetProp(xmlNewChild(n, NULL, X("format"), NULL), X("type"), X(format));
+        (void)xmlSetProp(xmlNewChild(n, NULL, X("source"), NULL), X(device ? "dev" : "file"), X(path));
+    }
+    return n;
+}
+
+/* Follows the images down from this one, each named inside the one above it, to the empty <backingStore/>
+ * that says that nothing lies below. False: not all of them are known, and what has been added is to go. */
+static bool name_all(xmlNode *disk, const char *path, const char *format)
+{
+    struct image_below b;
+    char image[PATH_MAX], kind[32];
+
+    (void)snprintf(image, sizeof image, "%s", path);
+    (void)snprintf(kind, sizeof kind, "%s", format);
+    for (unsigned depth = 0; depth < CHAIN_MAX && disk != NULL; depth++) {
+        if (strcmp(kind, "raw") == 0) {
+            return xmlNewChild(disk, NULL, X("backingStore"), NULL) != NULL;
+        }
+        if (strcmp(kind, "qcow2") != 0 || image_read(image, kind, &b) != RC_OK || b.data[0] != '\0') {
+            return false;
+        }
+        if (b.whole) {
+            return depth == 0 || xmlNewChild(disk, NULL, X("backingStore"), NULL) != NULL;
+        }
+        if (!b.by_path || b.backing[0] == '\0' || b.format[0] == '\0') {
+            return false;
+        }
+        (void)snprintf(image, sizeof image, "%s", b.backing);
+        (void)snprintf(kind, sizeof kind, "%s", b.format);
+        disk = name_image(disk, image, kind);
+    }
+    return false;
+}
+
+int chain_name(struct domain *d)
+{
+    bool changed = false;
+
+    for (size_t i = 0; i < d->n_disks; i++) {
+        const struct domain_disk *k = &d->disks[i];
+        xmlNode *added;
+
+        if (k->below > 0 || strcmp(k->format, "qcow2") != 0 || k->source[0] != '/' ||
+            xml_child(k->node, "backingStore", false) != NULL) {
+            continue;
+        }
+        if (!name_all(k->node, k->source, k->format)) {
+            added = xml_child(k->node, "backingStore", false);
+            xmlUnlinkNode(added);
+            xmlFreeNode(added);
+        }
+        changed = changed || xml_child(k->node, "backingStore", false) != NULL;
+    }
+    return changed ? domain_renew(d) : RC_OK;
 }

@@ -1,14 +1,18 @@
 /*
- * image_set.h - the image files that a VM's definition leads to on this host, and the overlays of them.
+ * image_set.h - backing chains: the image files that a VM's definition leads to on this host, and their
+ * overlays.
  *
- * Only files on volumes count. Files of a single host, block devices and network disks are identified by
- * places.h.
+ * Only files on volumes are in a set. Files of a single host, block devices and network disks are identified
+ * by places.h.
  */
 #ifndef CLUSTERD_AGENTS_IMAGE_SET_H
 #define CLUSTERD_AGENTS_IMAGE_SET_H
 
+#include <stdbool.h>
+#include <stddef.h>
 #include <sys/stat.h>
 
+#include "common/err.h"
 #include "common/image_list.h"
 #include "domain/domain.h"
 
@@ -41,5 +45,25 @@ int image_set_of(const struct domain *d, const char *volume_dir, struct image_se
  */
 int image_set_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
                        struct image_set *out, struct err *e);
+
+/* A file that may be the backing file or the data file of other images. */
+struct base_image {
+    dev_t dev;
+    ino_t ino;
+    char above[512]; /* the first found that lies on it, and is none of the n; "": there is none */
+    size_t on;       /* … that is one of them, by its place from 1 on; 0: there is none */
+};
+
+/* Looks through all volumes that are mounted below volume_dir. RC_OK, or RC_IO: not all could be read. */
+int image_scan_volumes(struct base_image *v, size_t n, const char *volume_dir, struct err *e);
+
+/*
+ * Adds a <backingStore> to each qcow2 disk that has none and lies on other images, if all of them are files
+ * or devices of this host whose formats are known; any other disk stays as it is. RC_OK, or RC_NO_MEMORY.
+ *
+ * libvirt would find them in the images itself. But what confines QEMU (AppArmor) gets its rules before that,
+ * from a helper that may not read every image; it takes what the domain names.
+ */
+int chain_name(struct domain *d);
 
 #endif

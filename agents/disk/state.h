@@ -78,4 +78,17 @@ bool state_hash(const char *hex, struct hash *h);
  */
 int state_checksum(const char *path, uint64_t *bytes, struct hash *sum, struct err *e);
 
+/* ---- fingerprints of disks that are not files, and so have no modification time ---- */
+
+/*
+ * Its size, and a checksum of its beginning and of some blocks all over it: whoever mounts a file system
+ * there, or partitions it, changes one of them. 0, or an errno.
+ */
+int disk_mark(const char *path, uint64_t *bytes, uint64_t *mark);
+/*
+ * The same of a disk at a server (net_disk.h), by QEMU's own programs. RC_OK; RC_IO: it cannot be read, as
+ * where the server wants a secret.
+ */
+int disk_mark_served(const char *disk, uint64_t *bytes, uint64_t *mark, struct err *e);
+
 #endif

@@ -12,7 +12,7 @@
 #include "volume/lvm.h"
 #include "base/ocf.h"
 #include "base/program.h"
-#include "disk/qcow2.h"
+#include "disk/image.h"
 #include "volume/volume.h"
 
 static struct {

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "disk/carriers.h"
+#include "disk/image_set.h"
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "base/files.h"
@@ -32,7 +32,7 @@ struct waste {
 
 static struct paths paths;
 static struct waste waste[PATHS_MAX];
-static struct carrier carriers[PATHS_MAX];
+static struct base_image bases[PATHS_MAX];
 
 static void keep(struct waste *w, int rc, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
@@ -162,15 +162,15 @@ static void check(struct waste *w)
 }
 
 /* What lies on an image that stays needs it, and so on. */
-static void keep_carriers(void)
+static void keep_backing_files(void)
 {
     struct err e = ERR_INIT;
-    int rc = carriers_look(carriers, paths.n, ocf_get("volume_dir"), &e);
+    int rc = image_scan_volumes(bases, paths.n, ocf_get("volume_dir"), &e);
     bool more = true;
 
     for (size_t i = 0; i < paths.n; i++) {
-        if (waste[i].there && S_ISREG(waste[i].st.st_mode) && carriers[i].above[0] != '\0') {
-            keep(&waste[i], RC_REFUSED, "the image '%s' lies on it", carriers[i].above);
+        if (waste[i].there && S_ISREG(waste[i].st.st_mode) && bases[i].above[0] != '\0') {
+            keep(&waste[i], RC_REFUSED, "the image '%s' lies on it", bases[i].above);
         } else if (waste[i].there && S_ISREG(waste[i].st.st_mode) && rc != RC_OK) {
             keep(&waste[i], RC_IO, "whether an image lies on it cannot be told: %s", e.msg);
         }
@@ -178,7 +178,7 @@ static void keep_carriers(void)
     while (more) {
         more = false;
         for (size_t i = 0; i < paths.n; i++) {
-            size_t on = carriers[i].on;
+            size_t on = bases[i].on;
 
             if (waste[i].why.rc == RC_OK && on > 0 && waste[on - 1].why.rc != RC_OK) {
                 keep(&waste[i], waste[on - 1].why.rc, "the image '%s', which stays, lies on it",
@@ -223,10 +223,10 @@ static int do_delete(void)
     for (size_t i = 0; i < paths.n; i++) {
         waste[i].path = paths.v[i];
         check(&waste[i]);
-        carriers[i] = (struct carrier){.dev = waste[i].st.st_dev, .ino = waste[i].st.st_ino};
+        bases[i] = (struct base_image){.dev = waste[i].st.st_dev, .ino = waste[i].st.st_ino};
     }
     keep_what_it_has(&vm.domain);
-    keep_carriers();
+    keep_backing_files();
     for (size_t i = 0; i < paths.n; i++) {
         struct waste *w = &waste[i];
 

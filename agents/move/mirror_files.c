@@ -16,7 +16,7 @@
 #include "volume/imagelock.h"
 #include "volume/lvm.h"
 #include "base/ocf.h"
-#include "disk/qcow2.h"
+#include "disk/image.h"
 #include "base/virt.h"
 #include "volume/volume.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "disk/chain.h"
+#include "disk/image_set.h"
 #include "common/rc.h"
 #include "disk/disk_keeper.h"
 #include "domain/rename.h"

@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "disk/chain.h"
+#include "disk/image_set.h"
 #include "common/rc.h"
 #include "base/ending.h"
 #include "base/files.h"

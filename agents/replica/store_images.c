@@ -10,7 +10,7 @@
 
 #include "common/rc.h"
 #include "base/program.h"
-#include "disk/qcow2.h"
+#include "disk/image.h"
 
 #define CLUSTER_BITS  16 /* as large as a delta's blocks: nothing is read to be written */
 #define REFCOUNT_BITS 16

@@ -10,7 +10,6 @@
 #include "common/rc.h"
 #include "disk/image.h"
 #include "base/program.h"
-#include "disk/qcow2.h"
 
 /* What lies below an image, or beside it, may be any file of this host (H3). */
 static int find_format(const char *file, const char **format, struct err *e)

@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "disk/chain.h"
+#include "disk/image_set.h"
 #include "vm/clock.h"
 #include "vm/cpu.h"
 #include "common/rc.h"

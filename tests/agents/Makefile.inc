@@ -105,8 +105,8 @@ EXTRA_DIST += tests/agents/drbd
 
 check_PROGRAMS += tests/agents/test_served
 tests_agents_test_served_SOURCES = tests/agents/test_served.c tests/agents/shell.h
-tests_agents_test_served_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_agents_test_served_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(XXHASH_LIBS)
+tests_agents_test_served_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
+tests_agents_test_served_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS) $(XXHASH_LIBS)
 
 check_PROGRAMS += tests/agents/test_places
 tests_agents_test_places_SOURCES = tests/agents/test_places.c

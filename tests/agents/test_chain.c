@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agents/disk/chain.h"
+#include "agents/disk/image_set.h"
 #include "shell.h"
 
 static char dir[] = "/tmp/chain.XXXXXX";

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agents/disk/carriers.h"
+#include "agents/disk/image_set.h"
 #include "agents/disk/copy_data.h"
 #include "agents/disk/image.h"
 #include "agents/volume/imagelock.h"
@@ -234,26 +234,26 @@ static void a_saved_state_moves_again_and_again(void **unused)
 
 /* ---- D3 ---- */
 
-static struct carrier carrier(const char *name)
+static struct base_image base_image(const char *name)
 {
     struct stat st = status(in(vol, name));
 
-    return (struct carrier){.dev = st.st_dev, .ino = st.st_ino};
+    return (struct base_image){.dev = st.st_dev, .ino = st.st_ino};
 }
 
 static void what_carries_an_image_is_known(void **unused)
 {
-    struct carrier v[4];
+    struct base_image v[4];
     struct err e = ERR_INIT;
 
     (void)unused;
     make("mkdir $V/deep; qemu-img create -q -f qcow2 $V/c0 1M; qemu-img create -q -f qcow2 -b c0 -F qcow2 "
          "$V/c1;"
          "qemu-img create -q -f qcow2 -b ../c1 -F qcow2 $V/deep/c2; qemu-img create -q -f qcow2 $V/c3 1M");
-    v[0] = carrier("c0");
-    v[1] = carrier("c1");
-    v[2] = carrier("c3");
-    assert_int_equal(carriers_look(v, 3, "/dev", &e), RC_OK);
+    v[0] = base_image("c0");
+    v[1] = base_image("c1");
+    v[2] = base_image("c3");
+    assert_int_equal(image_scan_volumes(v, 3, "/dev", &e), RC_OK);
     assert_int_equal(v[0].on, 2);
     assert_string_equal(v[0].above, "");
     assert_string_equal(v[1].above, in(vol, "deep/c2"));

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "agents/base/program.h"
-#include "agents/disk/qcow2.h"
+#include "agents/disk/image.h"
 #include "common/rc.h"
 
 static char path[] = "/tmp/mirror.XXXXXX";

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "agents/disk/state.h"
 #include "agents/volume/server.h"
 #include "agents/disk/disk_mark.h"
 #include "shell.h"
