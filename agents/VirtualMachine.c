@@ -3,7 +3,7 @@
 #include "vm/firmware.h"
 #include "vm/images.h"
 #include "base/ocf.h"
-#include "move/reach.h"
+#include "move/route.h"
 #include "vm/vm.h"
 
 static const struct ocf_param params[] = {

@@ -15,7 +15,6 @@
 #include "common/hash.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
-#include "volume/ceph.h"
 #include "volume/disk_id.h"
 #include "volume/drbd.h"
 #include "volume/lvm.h"

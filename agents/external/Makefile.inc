@@ -1,13 +1,8 @@
 libagents_a_SOURCES += \
 	agents/external/remote.c agents/external/remote.h \
-	agents/external/remote_check.c \
 	agents/external/remote_pool.c agents/external/remote_pool.h
 
 agents_VirtualMachine_SOURCES += \
 	agents/external/arrival.c agents/external/arrival.h \
-	agents/external/arrival_xml.c \
-	agents/external/discard.c \
-	agents/external/hand_over.c agents/external/hand_over.h \
-	agents/external/hand_over_files.c \
-	agents/external/release.c \
+	agents/external/hand_over.c \
 	agents/external/take_over.c

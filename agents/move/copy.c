@@ -1,16 +1,617 @@
 /* copy: the files of a VM that is off are copied to other volumes (D2), and its definition follows. */
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 
+#include "common/err.h"
+#include "common/net_disk.h"
 #include "common/rc.h"
-#include "move/copy_files.h"
-#include "move/copy_state.h"
+#include "domain/domain.h"
+#include "base/bounded.h"
+#include "base/files.h"
 #include "base/ocf.h"
 #include "base/paths.h"
+#include "base/program.h"
+#include "base/qemu.h"
+#include "volume/imagelock.h"
+#include "volume/lvm.h"
+#include "volume/volume.h"
+#include "disk/copy_data.h"
+#include "disk/image.h"
+#include "disk/state.h"
+#include "vm/firmware_folder.h"
 #include "vm/vm.h"
+
+#define CHAIN_MAX 64 /* images below one another */
+
+/* ---- disks that are not files ---- */
+
+/*
+ * A disk of a VM that is off, which is no file, or is to become none: a block device, a logical
+ * volume, a server's disk. QEMU's own program copies it, and the copy is raw.
+ *
+ * Of a VM that is off no logical volume is active: those that are needed are, for as long as it takes.
+ */
+
+static struct {
+    struct copy_pace *pace;
+    uint64_t bytes; /* of the one that is being copied */
+} now;
+
+/* One of the two is no file of a volume. */
+static bool copy_disk_is_bare(const char *from, const char *to)
+{
+    return disk_is_bare(from) || disk_is_bare(to);
+}
+
+/* *activated: it was active nowhere here, and is to be so again. */
+static int activate(const char *path, bool *activated, struct err *e)
+{
+    *activated = lvm_volume_is(path) && access(path, F_OK) != 0;
+    return *activated ? lvm_volume_activate(path, true, e) : RC_OK;
+}
+
+static void deactivate(const char *path, bool activated)
+{
+    struct err e = ERR_INIT;
+
+    if (activated && lvm_volume_activate(path, false, &e) != RC_OK) {
+        ocf_say("note: '%s' stays active on this host: %s", path, e.msg);
+    }
+}
+
+/* What a raw copy has no place for. */
+static int check_image(const char *path, const char *format, struct err *e)
+{
+    struct qcow2 q = {0};
+    int rc = strcmp(format, "qcow2") == 0 && path[0] == '/' ? qcow2_read(path, &q, e) : RC_OK;
+
+    if (rc == RC_OK && strcmp(format, "qcow2") == 0 && path[0] == '/' && (q.snapshots > 0 || q.encrypted)) {
+        (void)err_set(e, RC_REFUSED, "'%s' has %s, which a raw copy would lose", path,
+                      q.snapshots > 0 ? "internal snapshots" : "encrypted contents");
+        err_hint(e, q.snapshots > 0 ? "delete them first: virsh snapshot-delete" : "decrypt it first");
+        return RC_REFUSED;
+    }
+    return rc;
+}
+
+static int ask_size(const char *path, const char *format, uint64_t *bytes, struct err *e)
+{
+    static const char key[] = "\"virtual-size\": ";
+    char url[NET_DISK_SIZE + 8];
+    const char *const args[] = {"qemu-img",
+                                "info",
+                                "--force-share",
+                                "--output=json",
+                                "-f",
+                                format,
+                                net_disk_url(path, url) ? url : path,
+                                NULL};
+    struct buf said = BUF_INIT;
+    int rc = program_read(args, &said, e);
+    const char *at;
+
+    buf_u8(&said, 0);
+    at = rc == RC_OK && !said.failed ? strstr((const char *)said.data, key) : NULL;
+    if (rc == RC_OK && (at == NULL || sscanf(at + sizeof key - 1, "%" SCNu64, bytes) != 1)) {
+        rc = err_set(e, RC_FAILED, "qemu-img does not say how large '%s' is", path);
+    }
+    buf_fini(&said);
+    return rc;
+}
+
+/* What its guest sees, in bytes. RC_REFUSED: a copy would lose something of it, such as its snapshots. */
+static int copy_disk_size(const char *path, const char *format, uint64_t *bytes, struct err *e)
+{
+    bool activated;
+    int rc = activate(path, &activated, e);
+
+    rc = rc == RC_OK ? check_image(path, format, e) : rc;
+    rc = rc == RC_OK ? ask_size(path, format, bytes, e) : rc;
+    deactivate(path, activated);
+    return rc;
+}
+
+/* "    (24.00/100%)" */
+static bool heard(const char *said)
+{
+    struct copy_pace *p = now.pace;
+    const char *at = strrchr(said, '(');
+    double percent;
+
+    if (at != NULL && sscanf(at, "(%lf/100%%)", &percent) == 1 && p->total > 0) {
+        uint64_t done = p->done + (uint64_t)(percent / 100 * (double)now.bytes);
+
+        done = done < p->total ? done : p->total;
+        ocf_say("progress: %.2f remaining=%" PRIu64 " total=%" PRIu64, (double)done / (double)p->total,
+                p->total - done, p->total);
+    }
+    return !bounded_cancelled();
+}
+
+/* All of it may be data, and a full volume pauses the VMs that write there. */
+static int check_room(const char *to, uint64_t bytes, struct err *e)
+{
+    struct statvfs fs;
+    uint64_t room;
+
+    if (disk_is_bare(to) || statvfs(to, &fs) < 0) {
+        return RC_OK;
+    }
+    room = (uint64_t)fs.f_bavail * fs.f_frsize;
+    return room >= bytes + VOLUME_RESERVE
+               ? RC_OK
+               : err_set(e, RC_REFUSED,
+                         "the volume of '%s' has %" PRIu64 " MiB free, of which %llu stay for the VMs there, "
+                         "and the disk has %" PRIu64 " MiB; make room first",
+                         to, room >> 20, VOLUME_RESERVE >> 20, bytes >> 20);
+}
+
+static int convert(const char *from, const char *format, const char *to, struct err *e)
+{
+    char url[NET_DISK_SIZE + 8], rate[32];
+    const char *args[24] = {"qemu-img", "convert", "-f", format, "-O", "raw", "-T", "none", "-t", "none"};
+    size_t n = 10;
+    int rc;
+
+    if (disk_is_bare(to)) {
+        args[n++] = "-n"; /* it is there, and what was in it before is written over */
+    }
+    if (now.pace->limit > 0) {
+        (void)snprintf(rate, sizeof rate, "%" PRIu64, now.pace->limit);
+        args[n++] = "-r";
+        args[n++] = rate;
+    }
+    args[n++] = net_disk_url(from, url) ? url : from;
+    args[n] = to;
+    rc = program_ask(args, heard, e);
+    return bounded_cancelled() ? err_set(e, RC_FAILED, "it was cancelled") : rc;
+}
+
+/*
+ * Copies all of it. `to` is a logical volume that is there, or a file that is new and empty. The program
+ * itself takes QEMU's image locks. RC_OK, or as program_run(); RC_REFUSED: there is too little room.
+ */
+static int copy_disk(struct copy_pace *p, const char *from, const char *format, const char *to, struct err *e)
+{
+    bool from_activated = false, to_activated = false;
+    int rc = activate(from, &from_activated, e);
+
+    now.pace = p;
+    rc = rc == RC_OK ? activate(to, &to_activated, e) : rc;
+    rc = rc == RC_OK ? copy_disk_size(from, format, &now.bytes, e) : rc;
+    rc = rc == RC_OK ? check_room(to, now.bytes, e) : rc;
+    rc = rc == RC_OK ? convert(from, format, to, e) : rc;
+    if (rc == RC_OK) {
+        p->done += now.bytes;
+        p->copied += now.bytes;
+    }
+    deactivate(from, from_activated);
+    deactivate(to, to_activated);
+    return rc;
+}
+
+/* ---- files ---- */
+
+/*
+ * The files of a VM that is off, and their copies: opened and locked, copied, or taken back.
+ *
+ * While they are copied the originals are locked as QEMU locks images, so that nobody starts the VM from them
+ * unseen; what lies below an image may be in use by other VMs, which read it. So are the copies, so that
+ * nobody deletes or opens half of one. The locks are a second wall (C7): the VM has no claim anywhere.
+ */
+
+struct copy_file {
+    const char *from, *to; /* borrowed */
+    int in, out;           /* open files; -1 */
+    struct stat st;        /* of the original */
+    bool folder;           /* it is that of the VM's firmware */
+    bool below;            /* it lies below an image: others may read it, too */
+    bool made;             /* the copy is ours */
+    bool bare;             /* it is no file, or becomes none: see copy_disk() */
+    char format[32];       /* … then its own; "": it lies below a disk, whose copy has it in it */
+    char leads_to[4096];   /* a qcow2 image's: what is to lie below the copy; "": nothing */
+};
+
+struct copy_files {
+    struct copy_file *v; /* owned */
+    size_t n;
+    struct copy_pace pace;
+};
+
+/* The file of that name, or the same one by another name. */
+static struct copy_file *find(struct copy_files *c, const char *path)
+{
+    struct stat st;
+
+    for (size_t i = 0; i < c->n; i++) {
+        if (strcmp(c->v[i].from, path) == 0) {
+            return &c->v[i];
+        }
+    }
+    for (size_t i = 0; stat(path, &st) == 0 && i < c->n; i++) {
+        if (c->v[i].in >= 0 && c->v[i].st.st_dev == st.st_dev && c->v[i].st.st_ino == st.st_ino) {
+            return &c->v[i];
+        }
+    }
+    return NULL;
+}
+
+static int open_original(struct copy_file *f, struct err *e)
+{
+    if (f->bare) {
+        return RC_OK;
+    }
+    f->in = open(f->from, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (f->in < 0 && errno == ENOENT && firmware_folder_is(f->from)) {
+        f->folder = true; /* it has none, and needs none */
+        return RC_OK;
+    }
+    if (f->in < 0 || fstat(f->in, &f->st) < 0) {
+        return err_set(e, errno == ENOENT ? RC_NOT_FOUND : RC_IO, "cannot open '%s': %s", f->from,
+                       strerror(errno));
+    }
+    f->folder = S_ISDIR(f->st.st_mode) && firmware_folder_is(f->from);
+    return f->folder || S_ISREG(f->st.st_mode)
+               ? RC_OK
+               : err_set(e, RC_REFUSED, "'%s' is neither a file nor the folder of its firmware", f->from);
+}
+
+/* D3: the name was never used before; and below that of a volume that is not mounted is the host's own disk.
+ */
+static int check_place(const struct copy_file *f, struct err *e)
+{
+    char volume[PATH_MAX];
+
+    if (f->bare && lvm_volume_is(f->to)) {
+        return RC_OK;
+    }
+    if (!volume_of(f->to, volume)) {
+        return err_set(e, RC_REFUSED, "'%s' is on no volume", f->to);
+    }
+    if (!volume_is_mounted(volume)) {
+        return err_set(e, RC_NOT_FOUND, "the volume of '%s' is not mounted on this host", f->to);
+    }
+    return f->folder || (access(f->to, F_OK) < 0 && errno == ENOENT)
+               ? RC_OK
+               : err_set(e, RC_REFUSED, "'%s' is there already", f->to);
+}
+
+static int refuse_format(const char *path, const char *format, struct err *e)
+{
+    (void)err_set(e, RC_REFUSED, "'%s' is an image of the format %s", path, format);
+    err_hint(e, "only raw and qcow2 images move; qemu-img convert -O qcow2 makes one of it");
+    return RC_REFUSED;
+}
+
+static int refuse_data_file(const char *path, const char *data, struct err *e)
+{
+    (void)err_set(e, RC_REFUSED, "the image '%s' has its data in another file, '%s'", path, data);
+    err_hint(e, "qemu-img convert -O qcow2 makes one file of them");
+    return RC_REFUSED;
+}
+
+/* Follows a disk's images down, and notes what is to lie below each copy. */
+static int look_below(struct copy_files *c, const char *path, const char *format, struct err *e)
+{
+    char image[PATH_MAX], kind[32];
+    struct image_below b;
+
+    (void)snprintf(image, sizeof image, "%s", path);
+    (void)snprintf(kind, sizeof kind, "%s", format);
+    for (unsigned depth = 0; image[0] != '\0'; depth++) {
+        struct copy_file *f = find(c, image), *below;
+
+        if (f != NULL && *kind && strcmp(kind, "raw") != 0 && strcmp(kind, "qcow2") != 0) {
+            return refuse_format(image, kind, e);
+        }
+        if (depth == CHAIN_MAX || image_read(image, kind, &b) != RC_OK) {
+            return err_set(e, RC_IO,
+                           depth < CHAIN_MAX ? "cannot read '%s'" : "the images below '%s' have no end",
+                           depth < CHAIN_MAX ? image : path);
+        }
+        if (f != NULL && b.data[0] != '\0') {
+            return refuse_data_file(image, b.data, e);
+        }
+        below = b.backing[0] != '\0' ? find(c, b.backing) : NULL;
+        if (f != NULL) {
+            f->below = depth > 0;
+            (void)snprintf(f->leads_to, sizeof f->leads_to, "%s", below != NULL ? below->to : b.backing);
+        }
+        (void)snprintf(image, sizeof image, "%s", b.backing);
+        (void)snprintf(kind, sizeof kind, "%s", b.format);
+    }
+    return RC_OK;
+}
+
+static int look_at_images(struct copy_files *c, const struct domain *d, struct err *e)
+{
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
+        const struct domain_disk *k = &d->disks[i];
+        struct copy_file *f = k->below == 0 ? find(c, k->source) : NULL;
+        const char *format = k->format[0] != '\0' ? k->format : "raw";
+        uint64_t bytes = 0;
+
+        if (f != NULL && f->bare) {
+            (void)snprintf(f->format, sizeof f->format, "%s", format);
+            rc = copy_disk_size(f->from, format, &bytes, e);
+            c->pace.total += bytes;
+        } else if (f != NULL) {
+            rc = look_below(c, k->source, format, e);
+        }
+    }
+    return rc;
+}
+
+/* ---- locks ---- */
+
+static int fail_locked(const char *path, struct err *e)
+{
+    struct qemu q;
+
+    (void)err_set(e, RC_BUSY, "'%s' is in use", path);
+    if (qemu_with_file(path, &q) == 1) {
+        err_hint(e, "QEMU process %d of VM '%.100s' on this host has it open", (int)q.pid, q.name);
+    } else {
+        err_hint(
+            e, "no QEMU of this host has it open: another host has, or a dead host's lock has not gone yet");
+    }
+    return RC_BUSY;
+}
+
+/* A disk of its own may be another VM's template: that one reads it. Where no locks can be asked for, the
+ * claims stand alone. */
+static int lock_original(const struct copy_file *f, struct err *e)
+{
+    int got = f->below ? 0 : imagelock_take(f->in);
+
+    got = got == 0 ? imagelock_take_to_read(f->in) : got;
+    return got != 0 ? RC_OK : fail_locked(f->from, e);
+}
+
+/*
+ * names: FROM and TO in turns, n in all; d: the VM's definition, which says what kind of image each is. All
+ * originals are there and locked, no copy is, and the volumes are mounted: RC_OK. Else RC_NOT_FOUND,
+ * RC_REFUSED, RC_BUSY, RC_IO, RC_NO_MEMORY. copy_files_fini() in any case.
+ */
+static int copy_files_open(struct copy_files *c, const char *const *names, size_t n, const struct domain *d,
+                           struct err *e)
+{
+    int rc = RC_OK;
+
+    *c = (struct copy_files){.v = calloc(n / 2 + 1, sizeof *c->v)};
+    if (c->v == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    for (size_t i = 0; i < n / 2 && rc == RC_OK; i++) {
+        struct copy_file *f = &c->v[c->n++];
+
+        *f = (struct copy_file){.from = names[2 * i], .to = names[2 * i + 1], .in = -1, .out = -1};
+        f->bare = copy_disk_is_bare(f->from, f->to);
+        rc = open_original(f, e);
+        rc = rc == RC_OK ? check_place(f, e) : rc;
+        c->pace.total += f->folder || f->bare ? 0 : copy_data_size(&f->st);
+    }
+    rc = rc == RC_OK ? look_at_images(c, d, e) : rc;
+    for (size_t i = 0; i < c->n && rc == RC_OK; i++) {
+        rc = c->v[i].folder || c->v[i].bare ? RC_OK : lock_original(&c->v[i], e);
+    }
+    return rc;
+}
+
+/* ---- copying ---- */
+
+/* As the original: who may read it, and when it was written. */
+static int take_after(const struct copy_file *f, struct err *e)
+{
+    const struct timespec times[2] = {f->st.st_atim, f->st.st_mtim};
+
+    if (fchown(f->out, f->st.st_uid, f->st.st_gid) < 0 && errno != EPERM) {
+        return err_set(e, RC_IO, "cannot give '%s' its owner: %s", f->to, strerror(errno));
+    }
+    (void)fchmod(f->out, f->st.st_mode & 07777);
+    (void)futimens(f->out, times);
+    return fsync(f->out) == 0 ? RC_OK : err_set(e, RC_IO, "cannot write '%s': %s", f->to, strerror(errno));
+}
+
+static int make_copy(struct copy_file *f, struct err *e)
+{
+    int rc = volume_make_folders(f->to, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    f->out = open(f->to, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (f->out < 0) {
+        return err_set(e, RC_IO, "cannot make '%s': %s", f->to, strerror(errno));
+    }
+    f->made = true;
+    return RC_OK;
+}
+
+static int copy_bare(struct copy_files *c, struct copy_file *f, struct err *e)
+{
+    bool file = !lvm_volume_is(f->to);
+    int rc = f->format[0] != '\0' && file ? make_copy(f, e) : RC_OK;
+
+    rc = rc == RC_OK && f->format[0] != '\0' ? copy_disk(&c->pace, f->from, f->format, f->to, e) : rc;
+    return rc == RC_OK && f->made ? files_sync_folder(f->to, e) : rc;
+}
+
+static int copy_image(struct copy_files *c, struct copy_file *f, struct err *e)
+{
+    int rc = make_copy(f, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    (void)imagelock_take(f->out);
+    rc = copy_data(&c->pace, f->in, f->from, f->out, f->to, e);
+    rc = rc == RC_OK && f->leads_to[0] != '\0' ? image_put_below(f->to, f->leads_to, e) : rc;
+    rc = rc == RC_OK ? take_after(f, e) : rc;
+    return rc == RC_OK ? files_sync_folder(f->to, e) : rc;
+}
+
+/* Makes the copies, whole and synced. On error those that it has made are left to copy_files_drop(). */
+static int copy_files_run(struct copy_files *c, struct err *e)
+{
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < c->n && rc == RC_OK; i++) {
+        struct copy_file *f = &c->v[i];
+
+        if (f->bare) {
+            rc = copy_bare(c, f, e);
+        } else if (!f->folder) {
+            rc = copy_image(c, f, e);
+        } else if (f->in >= 0) {
+            f->made = true;
+            rc = firmware_folder_copy(f->from, f->to, e);
+        }
+    }
+    return rc;
+}
+
+/* Removes the copies that it has made, and the folders that it has made for them. */
+static void copy_files_drop(struct copy_files *c)
+{
+    for (size_t i = 0; i < c->n; i++) {
+        struct copy_file *f = &c->v[i];
+
+        if (f->made && f->folder) {
+            (void)firmware_folder_delete(f->to, NULL);
+        } else if (f->made) {
+            (void)unlink(f->to);
+        }
+        if (f->made) {
+            volume_drop_folders(f->to);
+        }
+        f->made = false;
+    }
+}
+
+/* Closes all, which ends the locks. */
+static void copy_files_fini(struct copy_files *c)
+{
+    for (size_t i = 0; i < c->n; i++) {
+        if (c->v[i].in >= 0) {
+            (void)close(c->v[i].in);
+        }
+        if (c->v[i].out >= 0) {
+            (void)close(c->v[i].out);
+        }
+    }
+    free(c->v);
+    *c = (struct copy_files){.v = NULL};
+}
+
+/* ---- the saved state ---- */
+
+/*
+ * The saved state of a VM whose files are copied: it can still be restored, with the copies
+ * (C6, S7).
+ *
+ * The state itself is copied like a disk, byte for byte, so its checksum holds. What it belongs to stands in
+ * the file beside it: that one is written anew, with the copies' fingerprints, and with the names that the
+ * domain in the state has for them.
+ */
+
+struct copy_state {
+    struct state state;
+    char to[PATH_MAX]; /* the new file beside the state's copy; "": the VM has no saved state */
+};
+
+/* The file beside `path` says that it is a saved state of our VM. */
+static int read_beside(struct copy_state *s, const char *path, bool *is, struct err *e)
+{
+    struct buf b = BUF_INIT;
+    char beside[PATH_MAX];
+    int rc;
+
+    *is = snprintf(beside, sizeof beside, "%s.meta", path) < PATH_MAX && access(beside, F_OK) == 0;
+    if (!*is) {
+        return RC_OK;
+    }
+    rc = files_read(beside, STATE_META_MAX, &b, e);
+    if (rc == RC_OK && state_parse((const char *)b.data, b.len, &s->state, e) != RC_OK) {
+        err_wrap(e, "'%s' is damaged", beside);
+        rc = RC_CORRUPT;
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+/* names: FROM and TO in turns, n in all. Finds the saved state among them, and looks whether it still fits
+ * the disks. RC_REFUSED: it does not. copy_state_fini() in any case. */
+static int copy_state_read(struct copy_state *s, const char *const *names, size_t n, struct err *e)
+{
+    bool is = false;
+    int rc = RC_OK;
+
+    memset(s, 0, sizeof *s);
+    state_init(&s->state);
+    for (size_t i = 0; i + 1 < n && rc == RC_OK && !is; i += 2) {
+        rc = read_beside(s, names[i], &is, e);
+        if (is) {
+            (void)snprintf(s->to, sizeof s->to, "%s.meta", names[i + 1]);
+        }
+    }
+    if (rc == RC_OK && is) {
+        rc = strcmp(s->state.uuid, vm.uuid) == 0 ? state_check_disks(&s->state, e)
+                                                 : err_set(e, RC_REFUSED, "it is of VM %s", s->state.uuid);
+    }
+    if (rc != RC_OK) {
+        err_wrap(e, "its saved state cannot be restored any more");
+        err_hint(e, "start the VM, which begins it cold, and move it then");
+    }
+    return rc;
+}
+
+/* After all is copied. */
+static int copy_state_write(struct copy_state *s, const char *const *names, size_t n, struct err *e)
+{
+    struct buf b = BUF_INIT;
+    int rc;
+
+    if (s->to[0] == '\0') {
+        return RC_OK;
+    }
+    rc = state_rename(&s->state, names, n, e);
+    if (rc == RC_OK) {
+        state_format(&s->state, &b);
+        rc = b.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
+                      : files_replace(s->to, b.data, b.len, 0600, e);
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+/* Takes back what copy_state_write() has written. */
+static void copy_state_drop(const struct copy_state *s)
+{
+    if (s->to[0] != '\0') {
+        (void)unlink(s->to);
+    }
+}
+
+static void copy_state_fini(struct copy_state *s)
+{
+    state_fini(&s->state);
+}
+
+/* ---- the action copy ---- */
 
 static struct paths names; /* FROM and TO in turns */
 
@@ -81,6 +682,112 @@ int run_copy(void)
     }
     bounded_by_silence(ocf_int("stall_ms"), "a volume that it is copied from or to");
     rc = vm_change(do_copy, NULL);
+    paths_fini(&names);
+    return rc;
+}
+
+/* ---- the action make_disks ---- */
+
+/* make_disks: logical volumes for disks that move to an LVM group (D6). Nothing is copied to them yet. */
+
+/* Of a running VM QEMU knows it; its image may be another one than its definition says (D1). */
+static int size_of(virDomainPtr dom, const struct domain_disk *k, uint64_t *bytes, struct err *e)
+{
+    virDomainBlockInfo info;
+
+    if (dom == NULL) {
+        return copy_disk_size(k->source, k->format[0] != '\0' ? k->format : "raw", bytes, e);
+    }
+    if (virDomainGetBlockInfo(dom, k->target, &info, 0) < 0) {
+        return err_set(e, RC_FAILED, "libvirt does not tell the size of disk %s: %s", k->target, virt_why());
+    }
+    *bytes = info.capacity;
+    return RC_OK;
+}
+
+/* The logical volume that the image moves to; NULL: to none. */
+static const char *new_place(const char *image)
+{
+    for (size_t i = 0; i + 1 < names.n; i += 2) {
+        if ((strcmp(names.v[i], image) == 0 || files_same(names.v[i], image)) &&
+            lvm_volume_is(names.v[i + 1])) {
+            return names.v[i + 1];
+        }
+    }
+    return NULL;
+}
+
+/* What lies below a disk's own image gets none: the copy has it in it. */
+static int make_all(virDomainPtr dom, const struct domain *d, struct err *e)
+{
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
+        const struct domain_disk *k = &d->disks[i];
+        const char *to = k->below == 0 ? new_place(k->source) : NULL;
+        uint64_t bytes = 0;
+
+        if (to != NULL) {
+            rc = size_of(dom, k, &bytes, e);
+            rc = rc == RC_OK ? lvm_volume_make(to, vm.uuid, bytes, e) : rc;
+        }
+        if (to != NULL && rc == RC_OK) {
+            ocf_say("made: %s: %llu bytes for disk %s", to, (unsigned long long)bytes, k->target);
+        }
+    }
+    return rc;
+}
+
+static int make_of_running(virDomainPtr dom, struct err *e)
+{
+    char *xml = virDomainGetXMLDesc(dom, 0);
+    struct domain live = {.n_disks = 0};
+    int rc = xml != NULL ? domain_load(xml, strlen(xml), "the running domain's XML", &live, e)
+                         : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
+
+    rc = rc == RC_OK ? make_all(dom, &live, e) : rc;
+    ocf_say("state: %s", virt_state_word(virt_state(dom)));
+    domain_fini(&live);
+    free(xml);
+    return rc;
+}
+
+static int do_make(void)
+{
+    struct err e = ERR_INIT;
+    virConnectPtr conn;
+    virDomainPtr dom;
+    int rc = vm_open(&conn), found;
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    found = virt_find(conn, vm.uuid, &dom);
+    if (found > 0) {
+        rc = make_of_running(dom, &e);
+        (void)virDomainFree(dom);
+    } else {
+        rc = found == 0 ? make_all(NULL, &vm.domain, &e)
+                        : err_set(&e, RC_FAILED, "libvirt does not tell whether it runs: %s", virt_why());
+    }
+    (void)virConnectClose(conn);
+    return rc == RC_OK ? OCF_SUCCESS
+                       : ocf_fail(OCF_ERR_GENERIC, "VM '%s': its disks get no logical volumes: %s%s%s",
+                                  vm.name, e.msg, e.hint[0] ? "; " : "", e.hint);
+}
+
+int run_make_disks(void)
+{
+    struct err e = ERR_INIT;
+    int rc = vm_configure();
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    if (paths_read(&names, true, &e) != RC_OK) {
+        return ocf_fail_err(OCF_ERR_CONFIGURED, &e);
+    }
+    rc = vm_change(do_make, NULL);
     paths_fini(&names);
     return rc;
 }

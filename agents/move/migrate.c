@@ -2,6 +2,7 @@
  * peer). */
 #include <ctype.h>
 #include <libvirt/virterror.h>
+#include <libxml/tree.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,15 +11,407 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "vm/firmware_move.h"
-#include "move/copying.h"
 #include "base/ending.h"
+#include "base/job.h"
 #include "base/ocf.h"
-#include "move/reach.h"
+#include "vm/firmware_move.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
+#include "move/route.h"
+#include "move/steer.h"
+#include "move/transport.h"
 
+#define X(text)        ((const xmlChar *)(text))
+#define STOP_MS        300   /* QEMU's own default */
+#define STALLED_MS     15000 /* without a byte; then another network is tried, if there is one */
+#define FIGURES_MS     500   /* for the last ones to come, once the VM has left */
+#define BUSY_PERCENT   40
 #define ARRIVE_LOOK_MS 50
+
+/* ---- removable media ---- */
+
+/* A medium that only this host has, such as an ISO image that virt-manager inserted, holds up no move. */
+
+static bool is_hosts_medium(const struct domain_disk *k)
+{
+    const char *volumes = ocf_get("volume_dir");
+    size_t n = strlen(volumes);
+
+    return k->below == 0 && k->source[0] == '/' &&
+           (strcmp(k->device, "cdrom") == 0 || strcmp(k->device, "floppy") == 0) &&
+           (strncmp(k->source, volumes, n) != 0 || k->source[n] != '/') &&
+           xmlHasProp(k->source_node, X("startupPolicy")) == NULL;
+}
+
+/* libvirt leaves it out where it is missing, and the drive is empty there. The guest notices nothing here. */
+static void make_optional(virDomainPtr dom, const struct domain_disk *k)
+{
+    xmlBuffer *b = xmlBufferCreate();
+
+    (void)xmlSetProp(k->source_node, X("startupPolicy"), X("optional"));
+    if (b == NULL || xmlNodeDump(b, k->node->doc, k->node, 0, 0) <= 0 ||
+        virDomainUpdateDeviceFlags(dom, (const char *)xmlBufferContent(b), VIR_DOMAIN_AFFECT_LIVE) < 0) {
+        ocf_say("note: '%s' in drive %s may hold up the move: %s", k->source, k->target, virt_why());
+    }
+    xmlBufferFree(b);
+}
+
+void vm_free_media(virDomainPtr dom)
+{
+    char *live = virDomainGetXMLDesc(dom, 0);
+    struct domain d = {.n_disks = 0};
+    struct err e = ERR_INIT;
+
+    if (live != NULL && domain_load(live, strlen(live), "the running domain's XML", &d, &e) == RC_OK) {
+        for (size_t i = 0; i < d.n_disks; i++) {
+            if (is_hosts_medium(&d.disks[i])) {
+                make_optional(dom, &d.disks[i]);
+            }
+        }
+        domain_fini(&d);
+    }
+    free(live);
+}
+
+/* ---- copying the memory: libvirt's call and its parameters ---- */
+
+struct copying {
+    enum channel channel;
+    struct route route; /* to the target's libvirt */
+    char data_uri[512]; /* the operator's, for the memory; "": the route's */
+    const char *xml;    /* what the target makes of it; NULL: the same */
+    bool stands_still;  /* an I/O error has paused it */
+    /* What has come of it. */
+    struct steer steer;
+    char why[512]; /* libvirt's reason, kept by the thread that got it */
+    /* Its own. */
+    struct lanes lanes;
+    unsigned long limit_mib; /* a second, as it begins; 0: any */
+    virDomainPtr dom;
+    const char *target;
+    enum transport transport;
+    bool may_pack, packed;   /* on a slow line all memory is packed */
+    bool resumes;            /* after a failure in post-copy */
+    bool no_post_copy;       /* the other host's kernel does not let QEMU */
+    unsigned long long line; /* bytes a second that it carried of what was not; 0: not known */
+};
+
+/* QEMU has to know from the beginning that it may slow the guest. So it begins with one percent, until
+ * steer.h wants more. */
+static int add_slow(virTypedParameterPtr *params, int *n, int *max)
+{
+    int rc = virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_AUTO_CONVERGE_INITIAL, 1);
+
+    return rc == 0 ? virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_AUTO_CONVERGE_INCREMENT, 1) : rc;
+}
+
+static int add_limit(const struct copying *c, unsigned long long mib_s, virTypedParameterPtr *params, int *n,
+                     int *max)
+{
+    int rc = virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_BANDWIDTH, mib_s);
+
+    return rc == 0 && c->steer.may_post_copy
+               ? virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_BANDWIDTH_POSTCOPY, mib_s)
+               : rc;
+}
+
+static unsigned flags_of(const struct copying *c)
+{
+    unsigned flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER;
+
+    flags |= c->stands_still ? 0 : VIR_MIGRATE_ABORT_ON_ERROR;
+    flags |= ocf_bool("migrate_paused") ? VIR_MIGRATE_PAUSED
+                                        : 0; /* C5: it resumes after "source ended" is committed */
+    flags |=
+        ocf_bool("migrate_unsafe") ? VIR_MIGRATE_UNSAFE : 0; /* only where the cluster itself knows: shared */
+    flags |= c->steer.may_slow ? VIR_MIGRATE_AUTO_CONVERGE : 0;
+    flags |= c->steer.may_post_copy ? VIR_MIGRATE_POSTCOPY : 0;
+    flags |= c->resumes ? post_copy_resume_flag() : 0;
+    flags |= c->route.tls && c->transport != TRANSPORT_RDMA ? VIR_MIGRATE_TLS : 0;
+    flags |= c->route.tunnelled ? VIR_MIGRATE_TUNNELLED : 0;
+    return flags;
+}
+
+/* Where the memory is sent; "": libvirt decides. */
+static void find_data_uri(const struct copying *c, char out[600])
+{
+    char lane[80];
+    const char *uri = lanes_uri(&c->lanes, lane, sizeof lane) ? lane
+                      : c->data_uri[0] != '\0'                ? c->data_uri
+                                                              : c->route.data_uri;
+
+    if (c->transport == TRANSPORT_RDMA) {
+        const char *host = strstr(uri, "://");
+
+        (void)snprintf(out, 600, "rdma://%s", host != NULL ? host + 3 : c->target);
+    } else {
+        (void)snprintf(out, 600, "%s", uri);
+    }
+}
+
+static int perform(void *arg)
+{
+    struct copying *c = arg;
+    unsigned flags = flags_of(c);
+    virTypedParameterPtr params = NULL;
+    int n = 0, max = 0, rc = 0;
+    char uri[600];
+
+    find_data_uri(c, uri);
+    if (uri[0] != '\0' && !c->route.tunnelled) {
+        rc = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_URI, uri);
+    }
+    rc = rc == 0 ? lanes_put_host(&c->lanes, &c->route, &params, &n, &max) : rc;
+    if (rc == 0 && c->xml != NULL) {
+        rc = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_DEST_XML, c->xml);
+    }
+    if (rc == 0 && c->limit_mib != 0) {
+        rc = add_limit(c, c->limit_mib, &params, &n, &max);
+    }
+    if (rc == 0 && c->steer.may_slow) {
+        rc = add_slow(&params, &n, &max);
+    }
+    if (rc == 0) {
+        rc = transport_add(c->transport, c->packed, &flags, &params, &n, &max);
+    }
+    if (rc == 0 && !c->resumes) { /* else it is what the last migration has left */
+        rc = virDomainMigrateSetMaxDowntime(c->dom, c->steer.stop_ms, 0);
+    }
+    if (rc == 0) {
+        rc = virDomainMigrateToURI3(c->dom, c->route.uri, params, (unsigned)n, flags);
+    }
+    if (rc < 0) {
+        (void)snprintf(c->why, sizeof c->why, "%s", virt_why());
+    }
+    virTypedParamsFree(params, n);
+    return rc;
+}
+
+/* C5: what arrives paused cannot go on there before all of its memory has come. Nor does QEMU survive
+ * post-copy with several streams. */
+static void steer_begin(struct copying *c, virDomainPtr dom, long until)
+{
+    c->steer = (struct steer){.dom = dom, .until = until};
+    c->steer.stop_ms = (uint32_t)ocf_int("migrate_max_downtime_ms");
+    c->steer.stop_ms = c->steer.stop_ms != 0 ? c->steer.stop_ms : STOP_MS;
+    c->steer.stop_max_ms = (uint32_t)ocf_int("migrate_stop_max_ms");
+    c->steer.may_slow = ocf_bool("migrate_auto_converge");
+    c->steer.may_post_copy = ocf_bool("migrate_post_copy") && !c->no_post_copy &&
+                             !ocf_bool("migrate_paused") &&
+                             !c->route.tunnelled && /* nor does libvirt do it then */
+                             c->transport != TRANSPORT_PARALLEL && c->transport != TRANSPORT_RDMA;
+    c->steer.may_pack = c->may_pack && !c->packed;
+    c->steer.compresses = c->transport == TRANSPORT_COMPRESSED;
+    share_begin(&c->steer.share, &c->lanes, dom);
+    c->limit_mib = c->steer.share.mib;
+}
+
+/* Whether it can go the way that `migrate_method` says; before copying_run(). RC_OK, or err says why not. */
+static int copying_check(struct copying *c, virDomainPtr dom, struct err *e)
+{
+    c->transport = transport_from(ocf_get("migrate_method"));
+    if (c->transport == TRANSPORT_COUNT) {
+        return err_set(e, RC_USAGE, "parameter 'migrate_method' is '%.100s'; give %s",
+                       ocf_get("migrate_method"), TRANSPORT_WORDS);
+    }
+    if (channel_check(c->channel, c->transport == TRANSPORT_RDMA, c->transport == TRANSPORT_PARALLEL, e) !=
+        RC_OK) {
+        return RC_REFUSED;
+    }
+    return c->transport == TRANSPORT_RDMA ? transport_check_rdma(dom, c->route.uri, e) : RC_OK;
+}
+
+/* What the guest has touched of its memory, in KiB; 0: not known. */
+static unsigned long long used_kib(virDomainPtr dom)
+{
+    virDomainMemoryStatStruct stats[VIR_DOMAIN_MEMORY_STAT_NR];
+    int n = virDomainMemoryStats(dom, stats, VIR_DOMAIN_MEMORY_STAT_NR, 0);
+
+    for (int i = 0; i < n; i++) {
+        if (stats[i].tag == VIR_DOMAIN_MEMORY_STAT_RSS) {
+            return stats[i].val;
+        }
+    }
+    return 0;
+}
+
+/* Memory that is packed waits for them, with its guest: the last stop would be many times as long. Linux says
+ * for how much of the last ten seconds something had to wait for a CPU. */
+static bool cpus_are_busy(void)
+{
+    FILE *f = fopen("/proc/pressure/cpu", "re");
+    char line[120] = "";
+    double percent = 0, load;
+
+    if (f == NULL) {
+        return getloadavg(&load, 1) == 1 && load > (double)sysconf(_SC_NPROCESSORS_ONLN);
+    }
+    if (fgets(line, sizeof line, f) != NULL && strncmp(line, "some avg10=", 11) == 0) {
+        percent = strtod(line + 11, NULL);
+    }
+    (void)fclose(f);
+    return percent > BUSY_PERCENT;
+}
+
+/* Earlier migrations have shown that the line is slow; else steer.h sees it when something has crossed it. */
+static void pack_from_the_beginning(struct copying *c, virDomainPtr dom)
+{
+    unsigned long long kib_s = (unsigned long long)ocf_int("migrate_line_kib_s");
+
+    if (kib_s != 0 && transport_should_pack(kib_s * 1024, used_kib(dom) * 1000 / kib_s)) {
+        c->transport = TRANSPORT_COMPRESSED;
+        c->packed = true;
+        ocf_say("progress: step: its memory is compressed: the line carries %.1f MiB/s",
+                (double)kib_s / 1024);
+    }
+}
+
+static void choose_transport(struct copying *c, virDomainPtr dom)
+{
+    struct transport_facts facts = {.memory = virDomainGetMaxMemory(dom) * 1024ull,
+                                    .tls = c->route.tls,
+                                    .post_copy = ocf_bool("migrate_post_copy")};
+
+    c->may_pack =
+        c->transport == TRANSPORT_COMPRESSED || (c->transport == TRANSPORT_AUTO && !cpus_are_busy());
+    if (c->transport == TRANSPORT_AUTO) {
+        c->transport = transport_choose(&facts);
+    }
+    if (c->may_pack) {
+        pack_from_the_beginning(c, dom);
+    }
+}
+
+/* Linux lets only root wait for memory that is still to come, unless it is told otherwise. */
+static bool goes_without_post_copy(struct copying *c)
+{
+    if (!c->steer.may_post_copy || strstr(c->why, "Postcopy is not supported") == NULL) {
+        return false;
+    }
+    c->no_post_copy = true;
+    ocf_say(
+        "progress: step: it goes without post-copy: Linux does not let QEMU do that at %s; allow it there: "
+        "sysctl vm.unprivileged_userfaultfd=1",
+        c->target);
+    return true;
+}
+
+/* Before anything has switched another try may do: without post-copy, or by another network. C5: the VM runs
+ * here, and is certainly not there. */
+static bool tries_again(struct copying *c, enum job_end end, long until)
+{
+    bool stalled = end == JOB_TIMED_OUT && c->steer.why[0] == '\0' && !c->steer.slow_line;
+
+    return (end == JOB_FAILED || stalled) && !c->steer.switched && ocf_now_ms() < until &&
+           vm_state_afterwards() == VIRT_RUNNING && vm_state_at(c->route.uri) == VIRT_ABSENT &&
+           (goes_without_post_copy(c) ||
+            lanes_next(&c->lanes, stalled ? "carries nothing any more" : c->why));
+}
+
+/* C5: the link has failed after the switch to post-copy. Each failed attempt moves on to the next network. */
+static enum job_end resume(struct copying *c, const struct job_watch *watch, enum job_end end,
+                           long long *remaining)
+{
+    char given_up[100] = "", last[sizeof c->why];
+
+    while (end != JOB_DONE && c->steer.switched &&
+           post_copy_await(&c->steer, c->route.uri, given_up, sizeof given_up)) {
+        if (!c->resumes) {
+            ocf_say("progress: step: the link has failed during post-copy; the guest may freeze until the "
+                    "migration is resumed, for at most %d s",
+                    POST_COPY_STALL_MS / 1000);
+        }
+        c->resumes = true;
+        end = job_run_watched(c->steer.dom, perform, c, watch, remaining);
+        if (end == JOB_DONE) {
+            ocf_say("progress: step: the migration was resumed, and all memory has arrived");
+        } else if (lanes_next(&c->lanes, c->why)) {
+            share_begin(&c->steer.share, &c->lanes, c->steer.dom);
+            c->limit_mib = c->steer.share.mib;
+        }
+    }
+    if (given_up[0] != '\0') {
+        (void)snprintf(last, sizeof last, "%s", c->why);
+        (void)snprintf(c->why, sizeof c->why, "%s; libvirt reported: %.380s", given_up, last);
+    }
+    return end;
+}
+
+/* As job_run_watched(): until that time. */
+static enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target, long until,
+                                long long *remaining)
+{
+    struct job_watch watch = {.until = until,
+                              .lost = post_copy_stalled,
+                              .free = post_copy_pause,
+                              .gets_on = steer,
+                              .arg = &c->steer};
+    virDomainPtr beside;
+
+    enum job_end end;
+
+    c->dom = dom;
+    c->target = target;
+    (void)snprintf(c->why, sizeof c->why, "cannot start a thread");
+    (void)virt_run_events();
+    beside = virt_beside(dom);
+    pace_await_last(beside);
+    choose_transport(c, dom);
+    lanes_read(&c->lanes, c->data_uri[0] != '\0' || c->route.tunnelled ? "" : ocf_get("migration_networks"));
+    lanes_try(&c->lanes);
+    do {
+        watch.stalled_ms = lanes_are_left(&c->lanes) ? STALLED_MS : 0;
+        steer_begin(c, beside, until);
+        end = job_run_watched(beside, perform, c, &watch, remaining);
+    } while (tries_again(c, end, until));
+    c->line = c->packed ? 0 : c->steer.rate_max;
+    if (end == JOB_TIMED_OUT && c->steer.slow_line) { /* QEMU cannot change that on its way */
+        c->transport = TRANSPORT_COMPRESSED;
+        c->packed = true;
+        steer_begin(c, beside, until);
+        end = job_run_watched(beside, perform, c, &watch, remaining);
+    }
+    return resume(c, &watch, end, remaining);
+}
+
+static void end_half(virConnectPtr conn)
+{
+    virDomainPtr dom = virDomainLookupByUUIDString(conn, vm.uuid);
+
+    if (dom != NULL && virt_state(dom) == VIRT_CRASHED) {
+        (void)virDomainDestroy(dom);
+    }
+    if (dom != NULL) {
+        (void)virDomainFree(dom);
+    }
+}
+
+/*
+ * C5: it has failed after the switch to post-copy, and could not be resumed. What is at either end lacks a
+ * part of its memory, or is older than the disks: both are ended, so that the VM starts anew. The other one
+ * only if its host answers; else its claim waits for the fence.
+ */
+static void copying_end_halves(struct copying *c)
+{
+    virConnectPtr there = NULL;
+
+    end_half(virDomainGetConnect(c->dom));
+    if (virt_open(c->route.uri, false, &there, NULL) == RC_OK) {
+        end_half(there);
+        (void)virConnectClose(there);
+    }
+}
+
+/* Prints what the cluster learns of a move from: "migrated: total_ms=…"; it has begun then. */
+static void copying_say_moved(struct copying *c, long began)
+{
+    ocf_say("transport: %s", channel_taken(&c->route, c->transport == TRANSPORT_RDMA));
+    lanes_say(&c->lanes);
+    pace_take_last(&c->steer.pace, FIGURES_MS);
+    pace_say_moved(&c->steer.pace, ocf_now_ms() - began, c->line, c->packed);
+}
+
+/* ---- the actions ---- */
 
 /*
  * Peer to peer: the source's libvirtd drives the migration and holds a connection to the target's, so the
@@ -26,7 +419,7 @@
  */
 static struct {
     virDomainPtr dom;
-    char uri[512];    /* where there is no better way */
+    char uri[512];    /* where there is no better route */
     char *xml;        /* owned: what the target makes of it; NULL: the same */
     struct copying c; /* of its memory */
 } m;
@@ -122,7 +515,7 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
                         "is its volume full, or its storage gone?",
                         vm.name, source, target, what, source, virt_state_word(here));
     }
-    there = vm_state_at(m.c.way.uri);
+    there = vm_state_at(m.c.route.uri);
     if (m.c.stands_still && here == VIRT_PAUSED && there == VIRT_ABSENT) {
         return ocf_fail(
             OCF_ERR_GENERIC,
@@ -166,7 +559,7 @@ static int check_target(const char *source, const char *target)
         return ocf_fail(OCF_ERR_CONFIGURED, "parameter 'migrate_transport' is '%.100s'; give %s",
                         ocf_get("migrate_transport"), CHANNEL_WORDS);
     }
-    if (reach(m.c.channel, ocf_get("node_addresses"), m.uri, ocf_left_ms() / 3, &m.c.way, &there, &e) !=
+    if (reach(m.c.channel, ocf_get("node_addresses"), m.uri, ocf_left_ms() / 3, &m.c.route, &there, &e) !=
         RC_OK) {
         ocf_say("begun: no");
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot migrate it: %s; it runs on at %s; %s", vm.name,

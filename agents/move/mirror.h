@@ -72,7 +72,7 @@ int mirrors_watch(struct mirrors *m, bool still, struct err *e);
 /* The limit ends: the guest stands still. */
 void mirrors_hurry(const struct mirrors *m);
 
-/* ---- mirror_files.c ---- */
+/* ---- the new files ---- */
 
 /* Makes the new files, as empty and with the same options as the old ones. On failure none is left. */
 int mirrors_make_files(struct mirrors *m, struct err *e);

@@ -1,25 +1,402 @@
 /* restore.c - the second half of a quick migration (C6, S7): what save.c has left comes up paused. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
-#include "disk/image_set.h"
 #include "common/rc.h"
-#include "disk/disk_keeper.h"
 #include "domain/rename.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
-#include "vm/firmware.h"
-#include "volume/imagelock.h"
+#include "base/files.h"
 #include "base/ocf.h"
 #include "base/qemu.h"
-#include "move/receive.h"
-#include "move/save_files.h"
+#include "volume/imagelock.h"
+#include "disk/disk_keeper.h"
+#include "disk/image_set.h"
 #include "disk/state.h"
+#include "vm/firmware.h"
 #include "vm/tpm.h"
 #include "vm/vm.h"
+#include "move/growing.h"
+#include "move/save.h"
+
+#define LOOK_MS   10
+#define WAIT_MS   100
+#define SILENT_MS 30000 /* its source may sync for long */
+#define READ_MS   2000  /* what is on the storage can be read there, if not at once */
+#define STALL_MS  60000 /* libvirt reads nothing from the pipe; it starts QEMU in this time */
+#define PIPE_SIZE (1 << 20)
+#define FAILED    "failed: "
+
+/* ---- receive ---- */
+
+/*
+ * The other half of warm.h: the VM comes into being at its target while its memory is still being
+ * written, and stands paused there.
+ *
+ * It gets the end of its memory only once all of it is known to be good, and its source has ended (C4): so it
+ * cannot open its disks before. It never runs on its own: `restore` takes it as the saved state that it is
+ * (C6), or it is ended (C5).
+ */
 
 static struct save_files f;
+
+static struct {
+    virConnectPtr conn;
+    char pipe[PATH_MAX]; /* from which libvirt reads */
+    int data, out;
+    struct growing_sum *sum;
+    uint8_t *chunk;
+    uint64_t at; /* so much of it was read */
+    pthread_t restorer;
+    bool begun;
+    atomic_int restored; /* 0: at work; 1: it has; -1: it has failed */
+    char why[512];
+} r = {.data = -1, .out = -1};
+
+/* ---- the note that ties what stands here to its state ---- */
+
+static void note_path(char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%s/%s.received", ocf_get("lock_dir"), vm.uuid);
+}
+
+static void note_text(const struct state *st, int pid, char out[512])
+{
+    char sum[33];
+
+    hash_hex(st->checksum, sum);
+    (void)snprintf(out, 512, "%s %s %d\n", st->tag, sum, pid);
+}
+
+/* Whether the QEMU that the VM has here got all of that state, and has not run. Else says why nothing was
+ * received, if that is known. The caller knows that it stands paused. */
+static bool receive_took(const struct state *st)
+{
+    struct buf b = BUF_INIT;
+    char path[PATH_MAX], text[512];
+    int pid = qemu_find(vm.uuid);
+    bool is;
+
+    note_path(path);
+    note_text(st, pid, text);
+    is = files_read(path, sizeof text, &b, NULL) == RC_OK && b.len == strlen(text) &&
+         memcmp(b.data, text, b.len) == 0 && pid > 0;
+    if (!is && b.len > 0 && b.len < sizeof text &&
+        strncmp((const char *)b.data, FAILED, strlen(FAILED)) == 0) {
+        ocf_say("cold: %s", (const char *)b.data + strlen(FAILED));
+    }
+    buf_fini(&b);
+    return is;
+}
+
+/* ---- libvirt's part ---- */
+
+static void *restore_from_pipe(void *unused)
+{
+    bool done = virDomainRestoreFlags(r.conn, r.pipe, NULL, VIR_DOMAIN_SAVE_PAUSED) == 0;
+
+    if (!done) {
+        (void)snprintf(r.why, sizeof r.why, "%s", virt_why());
+    }
+    r.restored = done ? 1 : -1;
+    return unused;
+}
+
+/*
+ * Whoever opens a pipe to read waits for a writer. This one is open before libvirt is asked, and its end is
+ * the pipe's; what an agent that was killed has left is freed by the next one.
+ */
+static int open_pipe(struct err *e)
+{
+    int old = open(r.pipe, O_RDWR | O_NONBLOCK | O_CLOEXEC);
+
+    if (old >= 0) {
+        (void)close(old);
+    }
+    (void)unlink(r.pipe);
+    r.out = mkfifo(r.pipe, 0600) == 0 ? open(r.pipe, O_RDWR | O_NONBLOCK | O_CLOEXEC) : -1;
+    if (r.out < 0) {
+        return err_set(e, RC_IO, "cannot make '%s': %s", r.pipe, strerror(errno));
+    }
+    (void)fcntl(r.out, F_SETPIPE_SZ, PIPE_SIZE);
+    return RC_OK;
+}
+
+static int stopped(struct err *e)
+{
+    return bounded_cancelled() ? err_set(e, RC_FAILED, "nobody waits for it any more")
+           : r.restored < 0    ? err_set(e, RC_FAILED, "%s", r.why)
+           : ocf_left_ms() < 0 ? err_set(e, RC_FAILED, "it was not done in its time")
+                               : RC_OK;
+}
+
+static int stalled(long read_at, struct err *e)
+{
+    return ocf_now_ms() - read_at > STALL_MS
+               ? err_set(e, RC_TIMED_OUT, "libvirt has read none of its memory for %d s", STALL_MS / 1000)
+               : stopped(e);
+}
+
+static int feed(const uint8_t *data, size_t len, struct err *e)
+{
+    long read_at = ocf_now_ms();
+    int rc = RC_OK;
+
+    if (!r.begun) {
+        r.begun = pthread_create(&r.restorer, NULL, restore_from_pipe, NULL) == 0;
+        rc = r.begun ? RC_OK : err_set(e, RC_NO_MEMORY, "cannot start a thread");
+    }
+    while (len > 0 && rc == RC_OK) {
+        struct pollfd p = {r.out, POLLOUT, 0};
+        ssize_t n = poll(&p, 1, WAIT_MS) > 0 ? write(r.out, data, len) : 0;
+
+        data += n > 0 ? n : 0;
+        len -= n > 0 ? (size_t)n : 0;
+        read_at = n > 0 ? ocf_now_ms() : read_at;
+        rc = stalled(read_at, e);
+    }
+    return rc;
+}
+
+/*
+ * A small state fits into the pipe before libvirt has opened it. Closing the pipe then would discard the
+ * state, and libvirt would wait for a writer forever.
+ */
+static int await_empty_pipe(struct err *e)
+{
+    long began = ocf_now_ms();
+    int unread = 0, rc = RC_OK;
+
+    while (rc == RC_OK && r.restored == 0 && ioctl(r.out, FIONREAD, &unread) == 0 && unread > 0) {
+        ocf_sleep_ms(1); /* the guest is paused meanwhile */
+        rc = stalled(began, e);
+    }
+    return rc;
+}
+
+/* ---- the file ---- */
+
+static int open_data(struct err *e)
+{
+    if (r.data < 0) {
+        r.data = files_open(f.tmp, O_RDONLY | O_DIRECT | O_CLOEXEC);
+    }
+    if (r.data < 0) { /* it has its name already */
+        r.data = files_open(f.file, O_RDONLY | O_DIRECT | O_CLOEXEC);
+    }
+    return r.data >= 0 ? RC_OK : err_set(e, RC_IO, "cannot read '%s': %s", f.tmp, strerror(errno));
+}
+
+/* The next chunk up to there, into the checksum; its length, or a negative code. */
+static ssize_t take(uint64_t upto, struct err *e)
+{
+    uint64_t left = upto - r.at;
+    size_t want = left < GROWING_CHUNK ? (size_t)left : GROWING_CHUNK;
+    size_t whole = (want + GROWING_BLOCK - 1) / GROWING_BLOCK * GROWING_BLOCK;
+    long until = ocf_now_ms() + READ_MS;
+    ssize_t n;
+
+    while ((n = pread(r.data, r.chunk, whole, (off_t)r.at)) < (ssize_t)want) {
+        if (n < 0 || ocf_now_ms() > until) {
+            return err_set(e, RC_IO, "cannot read its memory: %s",
+                           n < 0 ? strerror(errno) : "it is shorter here than at its source");
+        }
+        ocf_sleep_ms(LOOK_MS);
+    }
+    if (r.at == 0 && !growing_finish_head(r.chunk, want)) {
+        return err_set(e, RC_CORRUPT, "it does not begin as libvirt's files do");
+    }
+    growing_sum_add(r.sum, r.chunk, want);
+    r.at += want;
+    return (ssize_t)want;
+}
+
+static int compare(const struct growing *g, struct err *e)
+{
+    return hash_eq(growing_sum_now(r.sum), g->sum)
+               ? RC_OK
+               : err_set(e, RC_CORRUPT, "what is read here is not what its source has written");
+}
+
+/* Reads and passes on what there is up to there, but for the last chunk of the whole file: *last. */
+static int follow(const struct growing *g, ssize_t *last, struct err *e)
+{
+    int rc = r.at < g->bytes ? open_data(e) : RC_OK;
+
+    *last = 0;
+    while (rc == RC_OK && r.at < g->bytes) {
+        ssize_t n = take(g->bytes, e);
+
+        if (n < 0) {
+            rc = (int)n;
+        } else if (g->is == GROWING_WHOLE && r.at == g->bytes) {
+            *last = n;
+        } else {
+            rc = feed(r.chunk, (size_t)n, e);
+        }
+    }
+    return rc == RC_OK && g->bytes > 0 ? compare(g, e) : rc;
+}
+
+/* S7: it is this very state, whole, and the disks are as they were; then QEMU gets the rest. */
+static int finish(const struct growing *g, ssize_t last, struct state *st, struct err *e)
+{
+    int rc = save_files_read_meta(&f, st, e);
+
+    if (rc == RC_OK && (strcmp(st->tag, g->tag) != 0 || strcmp(st->uuid, vm.uuid) != 0 ||
+                        st->bytes != g->bytes || !hash_eq(st->checksum, g->sum) || last == 0)) {
+        rc = err_set(e, RC_CORRUPT, "'%s' is not about what was read", f.meta);
+    }
+    rc = rc == RC_OK ? state_check_disks(st, e) : rc;
+    rc = rc == RC_OK ? feed(r.chunk, (size_t)last, e) : rc;
+    rc = rc == RC_OK ? await_empty_pipe(e) : rc;
+    (void)close(r.out);
+    r.out = -1;
+    while (rc == RC_OK && r.restored == 0) {
+        ocf_sleep_ms(LOOK_MS);
+        rc = stopped(e);
+    }
+    return rc == RC_OK ? stopped(e) : rc;
+}
+
+/* ---- the action receive ---- */
+
+static int receive(struct state *st, struct err *e)
+{
+    long heard = ocf_now_ms();
+    uint64_t beat = 0;
+    struct growing g;
+    ssize_t last = 0;
+    int rc = open_pipe(e);
+
+    while (rc == RC_OK) {
+        int known = growing_ask(f.told, &g, e);
+        uint64_t before = r.at;
+
+        if (known == RC_OK && strcmp(g.tag, f.tag) == 0) {
+            heard = g.beat != beat ? ocf_now_ms() : heard;
+            beat = g.beat;
+            rc = g.is == GROWING_GIVEN_UP ? err_set(e, RC_REFUSED, "its source saves it as ever")
+                                          : follow(&g, &last, e);
+            if (rc == RC_OK && g.is == GROWING_WHOLE) {
+                return finish(&g, last, st, e);
+            }
+        }
+        if (rc == RC_OK && r.at == before) {
+            rc = ocf_now_ms() - heard > SILENT_MS ? err_set(e, RC_UNREACHABLE, "its source is silent")
+                                                  : stopped(e);
+            ocf_sleep_ms(LOOK_MS);
+        }
+    }
+    return rc;
+}
+
+/* What has come is ended. libvirt does so itself where the pipe ends early, but it may have yet to open it.
+ */
+static void undo(void)
+{
+    virDomainPtr dom;
+
+    if (r.out >= 0) {
+        (void)close(r.out);
+    }
+    while (r.begun && r.restored == 0) {
+        int again = open(r.pipe, O_RDWR | O_NONBLOCK | O_CLOEXEC);
+
+        if (again >= 0) {
+            (void)close(again);
+        }
+        ocf_sleep_ms(LOOK_MS);
+    }
+    if (r.restored > 0 && virt_find(r.conn, vm.uuid, &dom) > 0) {
+        (void)virDomainDestroy(dom);
+        (void)virDomainFree(dom);
+    }
+}
+
+/* Or why nothing was, which only `restore` can tell people. */
+static int leave_note(const struct state *st, const char *why, struct err *e)
+{
+    char path[PATH_MAX], text[512];
+
+    note_path(path);
+    if (why != NULL) {
+        (void)snprintf(text, sizeof text, FAILED "%.400s", why);
+    } else {
+        note_text(st, qemu_find(vm.uuid), text);
+    }
+    return files_replace(path, text, strlen(text), 0600, e);
+}
+
+static int nothing_here(void)
+{
+    virDomainPtr dom;
+    int found = vm_find_before_launch(r.conn, &dom);
+
+    if (found > 0) {
+        (void)virDomainFree(dom);
+    }
+    return found == 0 && qemu_find(vm.uuid) == 0
+               ? vm_refuse_other_starters(r.conn)
+               : ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot receive it: it may exist on this host already",
+                          vm.name);
+}
+
+static int do_receive(void)
+{
+    struct err e = ERR_INIT;
+    struct state st;
+    int rc = vm_open(&r.conn);
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    state_init(&st);
+    rc = nothing_here();
+    r.sum = growing_sum_new();
+    r.chunk = aligned_alloc(GROWING_BLOCK, GROWING_CHUNK);
+    if (rc == OCF_SUCCESS && (r.sum == NULL || r.chunk == NULL)) {
+        rc = ocf_fail(OCF_ERR_GENERIC, "out of memory");
+    }
+    if (rc == OCF_SUCCESS && (receive(&st, &e) != RC_OK || leave_note(&st, NULL, &e) != RC_OK)) {
+        undo();
+        (void)leave_note(&st, e.msg, NULL);
+        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': it does not come while it runs: %s", vm.name, e.msg);
+    }
+    (void)unlink(r.pipe);
+    state_fini(&st);
+    (void)virConnectClose(r.conn);
+    return rc;
+}
+
+int run_receive(void)
+{
+    int rc = save_files_find(&f);
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    if (snprintf(r.pipe, sizeof r.pipe, "%s/%s.memory", ocf_get("lock_dir"), vm.uuid) >= PATH_MAX) {
+        return ocf_fail(OCF_ERR_CONFIGURED, "parameter 'lock_dir' is too long");
+    }
+    (void)prctl(PR_SET_PDEATHSIG, SIGTERM); /* without its daemon nobody takes what it receives */
+    return vm_change(do_receive, NULL);
+}
+
+/* ---- restore ---- */
 
 static int refuse(const char *what)
 {

@@ -1,6 +1,10 @@
 /* save.c - the first half of a quick migration (C6, S7); restore.c has the other one. */
+#include "move/save.h"
+
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <json-c/json.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -11,27 +15,194 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "disk/image_set.h"
+#include "common/buf.h"
 #include "common/rc.h"
+#include "base/bounded.h"
 #include "base/ending.h"
 #include "base/files.h"
-#include "move/growing.h"
 #include "base/job.h"
-#include "move/last_cycle.h"
 #include "base/ocf.h"
 #include "base/qemu.h"
-#include "move/save_files.h"
-#include "vm/snapshots.h"
-#include "disk/state.h"
-#include "vm/vm.h"
+#include "base/virt.h"
 #include "volume/volume.h"
+#include "disk/image_set.h"
+#include "disk/state.h"
+#include "vm/snapshots.h"
+#include "vm/vm.h"
+#include "move/growing.h"
 #include "move/warm.h"
 
-#define ABORTED_MS  200 /* libvirt goes back to what was before */
-#define CALL_OFF_MS 5000
-#define LOOK_MS     10
+#define FIGURES       "state.json"
+#define FIGURES_MAX   65536
+#define CYCLE_POLL_MS 50
+#define SHORT_MS      2000  /* a cycle of so long is worth the VM's standing still */
+#define CYCLES_MAX    8     /* … or the last of so many: it will not get shorter */
+#define STILL_MS      60000 /* no VM stands still for longer than that for its last changes */
+#define ABORTED_MS    200   /* libvirt goes back to what was before */
+#define CALL_OFF_MS   5000
+#define LOOK_MS       10
 
-static struct save_files f;
+/* ---- the files of a save ---- */
+
+static bool name_all(struct save_files *f, const char *file)
+{
+    return *file == '/' && snprintf(f->file, sizeof f->file, "%s", file) < PATH_MAX &&
+           snprintf(f->tmp, sizeof f->tmp, "%s.tmp", file) < PATH_MAX &&
+           snprintf(f->meta, sizeof f->meta, "%s.meta", file) < PATH_MAX &&
+           snprintf(f->told, sizeof f->told, "%s.told", file) < PATH_MAX;
+}
+
+int save_files_find(struct save_files *f)
+{
+    int rc = vm_identify();
+
+    rc = rc == OCF_SUCCESS ? ocf_need("state_file") : rc;
+    rc = rc == OCF_SUCCESS ? ocf_need("tag") : rc;
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    f->tag = ocf_get("tag");
+    if (!state_tag_ok(f->tag)) {
+        return ocf_fail(OCF_ERR_CONFIGURED,
+                        "parameter 'tag' is '%.100s'; give 1 to %d printable characters without spaces",
+                        f->tag, STATE_TAG_MAX - 1);
+    }
+    if (!name_all(f, ocf_get("state_file"))) {
+        return ocf_fail(OCF_ERR_CONFIGURED, "parameter 'state_file' is '%.100s'; give an absolute path",
+                        ocf_get("state_file"));
+    }
+    files_look_anew(f->file); /* libvirt opens it by its name */
+    return OCF_SUCCESS;
+}
+
+int save_files_read_meta(const struct save_files *f, struct state *st, struct err *e)
+{
+    struct buf b = BUF_INIT;
+    int rc = files_read(f->meta, STATE_META_MAX, &b, e);
+
+    if (rc == RC_OK) {
+        rc = state_parse((const char *)b.data, b.len, st, e);
+        if (rc != RC_OK) {
+            err_wrap(e, "'%s' is damaged", f->meta);
+        }
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+/* ---- the last replication cycle ---- */
+
+struct figures {
+    uint64_t done, last_ms, still;
+};
+
+static uint64_t number(struct json_object *o, const char *key)
+{
+    struct json_object *n = NULL;
+
+    return json_object_is_type(o, json_type_object) && json_object_object_get_ex(o, key, &n)
+               ? json_object_get_uint64(n)
+               : 0;
+}
+
+/* What the replicator says of its cycles (docs/formats.md). */
+static void read_figures(const char *folder, struct figures *figures)
+{
+    struct json_object *o = NULL;
+    struct buf b = BUF_INIT;
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%.4000s/" FIGURES, folder);
+    if (files_read(path, FIGURES_MAX, &b, NULL) == RC_OK) {
+        o = json_tokener_parse((const char *)b.data);
+    }
+    *figures = (struct figures){number(o, "cycles_done"), number(o, "last_ms"), number(o, LAST_CYCLE_STILL)};
+    json_object_put(o);
+    buf_fini(&b);
+}
+
+static bool may_wait(long until)
+{
+    return !bounded_cancelled() && ocf_now_ms() < until;
+}
+
+/* The VM runs. */
+static int bring_up_to_date(const char *folder, long until, struct err *e)
+{
+    struct figures first, figures;
+
+    read_figures(folder, &first);
+    figures = first;
+    while (may_wait(until) && (figures.done == first.done || figures.last_ms > SHORT_MS) &&
+           figures.done < first.done + CYCLES_MAX) {
+        ocf_sleep_ms(CYCLE_POLL_MS);
+        read_figures(folder, &figures);
+    }
+    return figures.done > first.done
+               ? RC_OK
+               : err_set(e, RC_TIMED_OUT, "its replica was not brought up to date in time");
+}
+
+static int await_last(const char *folder, uint64_t tag, long until, struct err *e)
+{
+    struct figures figures;
+
+    for (read_figures(folder, &figures); figures.still != tag && may_wait(until);
+         read_figures(folder, &figures)) {
+        ocf_sleep_ms(CYCLE_POLL_MS);
+    }
+    return figures.still == tag
+               ? RC_OK
+               : err_set(e, RC_TIMED_OUT,
+                         "what it had written last was not at the other site in %d s: it writes "
+                         "faster than the line bears",
+                         STILL_MS / 1000);
+}
+
+static int stand_still(virDomainPtr dom, struct err *e)
+{
+    /* Whoever finds it so, should this process die, lets it go on (W5). */
+    if (virt_state(dom) == VIRT_RUNNING && (!virt_note_halt(dom, true) || virDomainSuspend(dom) < 0)) {
+        return err_set(e, RC_FAILED, "it cannot be suspended: %s", virt_why());
+    }
+    return RC_OK;
+}
+
+/* A VM that was suspended for it goes on. */
+static void last_cycle_undo(virDomainPtr dom)
+{
+    if (virt_is_halted(dom) && !bounded_cancelled()) {
+        (void)virDomainResume(dom);
+        (void)virt_note_halt(dom, false);
+    }
+}
+
+/* RC_OK: the VM stands still, and the other site has all of it; else it runs as before, and e says why. */
+static int last_cycle(virDomainPtr dom, const char *folder, const char *tag, struct err *e)
+{
+    char path[PATH_MAX];
+    long now = ocf_now_ms(), third = ocf_left_ms() / 3;
+    int rc = bring_up_to_date(folder, now + third, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    (void)snprintf(path, sizeof path, "%.4000s/" LAST_CYCLE_STILL, folder);
+    rc = files_replace(path, tag, strlen(tag), 0600, e);
+    rc = rc == RC_OK ? stand_still(dom, e) : rc; /* a cycle that finds both has all */
+    now = ocf_now_ms();
+    rc = rc == RC_OK
+             ? await_last(folder, strtoull(tag, NULL, 10), now + (third < STILL_MS ? third : STILL_MS), e)
+             : rc;
+    if (rc != RC_OK) {
+        last_cycle_undo(dom);
+    }
+    return rc;
+}
+
+/* ---- saving ---- */
+
+static struct save_files files;
 
 static struct {
     virConnectPtr conn;
@@ -59,7 +230,7 @@ static int read_live_xml(struct err *e)
 
 static int save_call(void *unused)
 {
-    int rc = virDomainSaveFlags(s.dom, f.tmp, NULL, 0);
+    int rc = virDomainSaveFlags(s.dom, files.tmp, NULL, 0);
 
     (void)unused;
     if (rc < 0) {
@@ -71,7 +242,7 @@ static int save_call(void *unused)
 static void tell_target(bool whole)
 {
     if (s.followed) {
-        warm_tell(f.told, whole ? GROWING_WHOLE : GROWING_GIVEN_UP, whole ? &s.state : NULL);
+        warm_tell(files.told, whole ? GROWING_WHOLE : GROWING_GIVEN_UP, whole ? &s.state : NULL);
     }
     s.followed = false;
 }
@@ -80,7 +251,7 @@ static void tell_target(bool whole)
 static int fail_running(enum job_end end, enum virt_state state)
 {
     if (state == VIRT_RUNNING || state == VIRT_PAUSED) {
-        (void)unlink(f.tmp); /* else it may be all that is left of its memory */
+        (void)unlink(files.tmp); /* else it may be all that is left of its memory */
     }
     tell_target(false);
     return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: %s; on this host it is now %s", vm.name,
@@ -108,8 +279,8 @@ static bool take_name_away(void)
 {
     struct err e = ERR_INIT;
 
-    return (unlink(f.meta) == 0 || errno == ENOENT || errno == EISDIR) &&
-           files_sync_folder(f.meta, &e) == RC_OK;
+    return (unlink(files.meta) == 0 || errno == ENOENT || errno == EISDIR) &&
+           files_sync_folder(files.meta, &e) == RC_OK;
 }
 
 /*
@@ -158,7 +329,7 @@ static int not_cancelled(struct err *e)
 static int harden(struct err *e)
 {
     long t = ocf_now_ms();
-    int rc = sync_file(f.tmp, e);
+    int rc = sync_file(files.tmp, e);
 
     s.fsync_ms = ocf_now_ms() - t;
     t = ocf_now_ms();
@@ -166,7 +337,7 @@ static int harden(struct err *e)
         s.state.bytes = s.warm.bytes;
         s.state.checksum = s.warm.sum;
     } else if (rc == RC_OK) {
-        rc = state_checksum(f.tmp, &s.state.bytes, &s.state.checksum, e);
+        rc = state_checksum(files.tmp, &s.state.bytes, &s.state.checksum, e);
     }
     s.checksum_ms = ocf_now_ms() - t;
     if (rc == RC_OK && qemu_wait_end(vm.uuid, ocf_left_ms()) != 0) {
@@ -187,10 +358,11 @@ static int write_meta(struct err *e)
     int rc;
 
     (void)strftime(s.state.time, sizeof s.state.time, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &tm));
-    (void)snprintf(s.state.tag, sizeof s.state.tag, "%s", f.tag);
+    (void)snprintf(s.state.tag, sizeof s.state.tag, "%s", files.tag);
     memcpy(s.state.uuid, vm.uuid, sizeof s.state.uuid);
     state_format(&s.state, &b);
-    rc = b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : files_replace(f.meta, b.data, b.len, 0600, e);
+    rc = b.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
+                  : files_replace(files.meta, b.data, b.len, 0600, e);
     buf_fini(&b);
     return rc;
 }
@@ -206,16 +378,16 @@ static int publish(void)
     long t;
 
     if (harden(&e) != RC_OK) {
-        return fail_ended(&e, f.tmp);
+        return fail_ended(&e, files.tmp);
     }
     t = ocf_now_ms();
-    if (rename(f.tmp, f.file) < 0) {
-        (void)err_set(&e, RC_IO, "cannot rename '%s': %s", f.tmp, strerror(errno));
-        return fail_ended(&e, f.tmp);
+    if (rename(files.tmp, files.file) < 0) {
+        (void)err_set(&e, RC_IO, "cannot rename '%s': %s", files.tmp, strerror(errno));
+        return fail_ended(&e, files.tmp);
     }
     /* The storage may have stalled for long: who was to hear of this state may be gone since (S7). */
     if (write_meta(&e) != RC_OK || not_cancelled(&e) != RC_OK) {
-        return fail_ended(&e, f.file);
+        return fail_ended(&e, files.file);
     }
     tell_target(true);
     s.fsync_ms += ocf_now_ms() - t;
@@ -256,13 +428,13 @@ static bool was_begun(void)
 {
     struct growing g;
 
-    return growing_ask(f.told, &g, NULL) == RC_OK && strcmp(g.tag, f.tag) == 0;
+    return growing_ask(files.told, &g, NULL) == RC_OK && strcmp(g.tag, files.tag) == 0;
 }
 
 /* Its state has its name already. */
 static bool was_published(void)
 {
-    return save_files_read_meta(&f, &s.state, NULL) == RC_OK && strcmp(s.state.tag, f.tag) == 0 &&
+    return save_files_read_meta(&files, &s.state, NULL) == RC_OK && strcmp(s.state.tag, files.tag) == 0 &&
            strcmp(s.state.uuid, vm.uuid) == 0;
 }
 
@@ -272,10 +444,10 @@ static int read_saved_xml(struct err *e)
     char *xml;
     int rc;
 
-    if (access(f.tmp, F_OK) < 0) {
-        (void)rename(f.file, f.tmp); /* it was about to get its name */
+    if (access(files.tmp, F_OK) < 0) {
+        (void)rename(files.file, files.tmp); /* it was about to get its name */
     }
-    xml = virDomainSaveImageGetXMLDesc(s.conn, f.tmp, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
+    xml = virDomainSaveImageGetXMLDesc(s.conn, files.tmp, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
     if (xml == NULL) {
         return err_set(e, RC_FAILED, "%s", virt_why());
     }
@@ -324,8 +496,8 @@ static int take_up_running(enum virt_state state)
     bool runs =
         take_name_away() && (state == VIRT_RUNNING || (ocf_bool("warm") && !bounded_cancelled() && resume()));
 
-    (void)unlink(f.tmp);
-    (void)unlink(f.file);
+    (void)unlink(files.tmp);
+    (void)unlink(files.file);
     tell_target(false);
     return ocf_fail(OCF_ERR_GENERIC,
                     "VM '%s': cannot save it: its agent was killed; on this host it is now %s", vm.name,
@@ -372,7 +544,8 @@ static bool has_room(unsigned long long need, unsigned long long *room)
     char folder[PATH_MAX];
     struct statvfs fs;
 
-    (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(f.file, '/') - f.file) + 1, f.file);
+    (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(files.file, '/') - files.file) + 1,
+                   files.file);
     if (statvfs(folder, &fs) < 0) {
         return true;
     }
@@ -390,8 +563,8 @@ static int check_room(void)
                      OCF_ERR_GENERIC,
                      "VM '%s': cannot save it: its memory takes %llu MiB, and in '%.*s' %llu MiB are free, "
                      "of which %llu stay for the VMs there; make room, or move it live",
-                     vm.name, need >> 20, (int)(strrchr(f.file, '/') - f.file) + 1, f.file, room >> 20,
-                     VOLUME_RESERVE >> 20);
+                     vm.name, need >> 20, (int)(strrchr(files.file, '/') - files.file) + 1, files.file,
+                     room >> 20, VOLUME_RESERVE >> 20);
 }
 
 /*
@@ -403,7 +576,7 @@ static bool save_warm(enum job_end *end)
     struct err e = ERR_INIT;
     int rc = warm_check(&s.live, &e);
 
-    s.warm = (struct warm){.file = f.tmp, .most = used + used / 2};
+    s.warm = (struct warm){.file = files.tmp, .most = used + used / 2};
     s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* the rest is for the other way */
     if (rc == RC_OK && !has_room(s.warm.most, &room)) {
         rc = err_set(&e, RC_REFUSED, "its volume has no room for what it may change meanwhile");
@@ -418,7 +591,7 @@ static bool save_warm(enum job_end *end)
     }
     ocf_say("cold: %s", e.msg);
     tell_target(false);
-    (void)unlink(f.tmp);
+    (void)unlink(files.tmp);
     return false;
 }
 
@@ -426,10 +599,10 @@ static bool save_warm(enum job_end *end)
  * are. */
 static void begin_files(void)
 {
-    (void)unlink(f.tmp); /* left by a save whose host died */
-    (void)unlink(f.file);
-    (void)unlink(f.meta);
-    warm_tell(f.told, GROWING_ON, NULL);
+    (void)unlink(files.tmp); /* left by a save whose host died */
+    (void)unlink(files.file);
+    (void)unlink(files.meta);
+    warm_tell(files.told, GROWING_ON, NULL);
     s.followed = ocf_bool("warm");
 }
 
@@ -459,7 +632,7 @@ static int save_domain(void)
         return rc;
     }
     begin_files();
-    if (*ocf_get("last_cycle") && last_cycle(s.dom, ocf_get("last_cycle"), f.tag, &e) != RC_OK) {
+    if (*ocf_get("last_cycle") && last_cycle(s.dom, ocf_get("last_cycle"), files.tag, &e) != RC_OK) {
         err_wrap(&e, "VM '%s': it stays", vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
@@ -504,7 +677,7 @@ static int do_save(void)
     if (rc == OCF_SUCCESS) {
         vm_say_gone(s.conn);
     } else if (!ocf_bool("warm")) {
-        (void)unlink(f.told); /* nobody else reads it */
+        (void)unlink(files.told); /* nobody else reads it */
     }
     (void)virConnectClose(s.conn);
     domain_fini(&s.live);
@@ -549,7 +722,7 @@ static int change(void)
 
 int save_save(void)
 {
-    int rc = save_files_find(&f);
+    int rc = save_files_find(&files);
 
     /* S7: a state whose end nobody hears of would never be restored: without its daemon the save is
      * cancelled, and the VM goes on. */

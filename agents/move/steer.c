@@ -1,19 +1,86 @@
 #include "move/steer.h"
 
+#include <fcntl.h>
 #include <json-c/json.h>
 #include <libvirt/libvirt-qemu.h>
 #include <stdarg.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
-#include "move/converge.h"
+#include "common/rc.h"
+#include "base/bounded.h"
 #include "base/ocf.h"
+#include "vm/vm.h"
+#include "move/converge.h"
 #include "move/transport.h"
 
+#define ANY_MIB          (INT64_MAX >> 20) /* libvirt's own word for it */
 #define MIB              (1024ull * 1024)
 #define SHORT_MS         1000 /* a migration that takes no longer needs no steering */
 #define STOP_TOLD_MAX_MS 1000000
 #define RATE_MS          10000 /* after that the first pass tells how long it takes */
+#define RETRY_MS         1000
+#define ASK_MS           10000
+
+/* ---- the bandwidth limit ---- */
+
+/* False: it has just ended, say. */
+static bool set_speed(virDomainPtr dom, unsigned long mib)
+{
+    unsigned long most = mib != 0 ? mib : (unsigned long)ANY_MIB;
+
+    if (virDomainMigrateSetMaxSpeed(dom, most, 0) < 0) {
+        return false;
+    }
+    (void)virDomainMigrateSetMaxSpeed(dom, most, VIR_DOMAIN_MIGRATE_MAX_SPEED_POSTCOPY);
+    return true;
+}
+
+/* What clusterd has said last of the network that is taken now; before it has said anything: what it said at
+ * the beginning. */
+static unsigned long read_limit(const struct lanes *l)
+{
+    const struct lane *lane = lanes_now(l);
+    int fd = lane->name[0] != '\0' ? open(ocf_get("told"), O_RDONLY | O_CLOEXEC) : -1;
+    struct lanes now;
+    char text[8192];
+    ssize_t n;
+
+    if (fd < 0) {
+        return lane->mib;
+    }
+    n = read(fd, text, sizeof text - 1);
+    (void)close(fd);
+    text[n > 0 ? n : 0] = '\0';
+    lanes_read(&now, text);
+    for (unsigned i = 0; i + 1 < now.n; i++) {
+        if (strcmp(now.lane[i].name, lane->name) == 0) {
+            return now.lane[i].mib;
+        }
+    }
+    return lane->mib;
+}
+
+void share_begin(struct share *s, const struct lanes *l, virDomainPtr dom)
+{
+    *s = (struct share){.lanes = l, .mib = read_limit(l)};
+    (void)set_speed(dom, s->mib);
+}
+
+/* Passes on what was told since. */
+static void share_follow(struct share *s, virDomainPtr dom)
+{
+    unsigned long mib = read_limit(s->lanes);
+
+    if (mib != s->mib && set_speed(dom, mib)) { /* else the next look tries again */
+        s->mib = mib;
+    }
+}
+
+/* ---- reports ---- */
 
 static void say_step(const struct converge_next *next, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
@@ -257,4 +324,110 @@ bool steer(void *arg, const struct pace *p)
         s->pass_began = now;
     }
     return gets_on;
+}
+
+/* ---- post-copy ---- */
+
+#if LIBVIR_CHECK_VERSION(8, 5, 0)
+#define RESUME_FLAG VIR_MIGRATE_POSTCOPY_RESUME
+#else
+#define RESUME_FLAG 0
+#endif
+
+unsigned post_copy_resume_flag(void)
+{
+    return RESUME_FLAG;
+}
+
+/* It asks libvirt itself: QEMU may go on sending after libvirt's call has failed, or was cancelled. */
+bool post_copy_stalled(void *steer)
+{
+    struct steer *s = steer;
+    virDomainJobInfo job;
+
+    if (!s->switched) {
+        return false;
+    }
+    if (virDomainGetJobInfo(s->dom, &job) == 0 && job.memProcessed > s->post_copy_sent) {
+        s->post_copy_sent = job.memProcessed;
+        s->post_copy_moved = ocf_now_ms();
+    }
+    return ocf_now_ms() - s->post_copy_moved > POST_COPY_STALL_MS;
+}
+
+void post_copy_pause(void *steer)
+{
+    if (post_copy_stalled(steer)) {
+#if LIBVIR_CHECK_VERSION(8, 5, 0)
+        (void)virDomainAbortJobFlags(((struct steer *)steer)->dom, VIR_DOMAIN_ABORT_JOB_POSTCOPY);
+#endif
+    }
+}
+
+static const char *asked_uri;
+
+enum { RESUMES, SILENT, CANNOT_RESUME };
+
+static int ask_version(void)
+{
+    unsigned long version = 0;
+    virConnectPtr conn;
+    int rc;
+
+    if (virt_open(asked_uri, true, &conn, NULL) != RC_OK) {
+        return SILENT;
+    }
+    rc = virConnectGetLibVersion(conn, &version);
+    (void)virConnectClose(conn);
+    return rc < 0 ? SILENT : post_copy_version_resumes(version) ? RESUMES : CANNOT_RESUME;
+}
+
+/* In a child, because the link to that host may be the one that has failed. */
+static int version_at(const char *uri)
+{
+    struct buf unused = BUF_INIT;
+    int answer;
+
+    asked_uri = uri;
+    answer = bounded_ask(ask_version, ASK_MS, &unused);
+    buf_fini(&unused);
+    return answer < 0 ? SILENT : answer;
+}
+
+static bool give_up(char *why, size_t size, const char *reason)
+{
+    (void)snprintf(why, size, "%s", reason);
+    return false;
+}
+
+/*
+ * C5: a resumed migration sends only the pages that the target lacks, and the source never runs again. The
+ * agent keeps the VM's lock meanwhile, so both claims stay. The daemon terminates it when the target is lost.
+ */
+bool post_copy_await(struct steer *s, const char *uri, char *why, size_t size)
+{
+    for (;;) {
+        enum virt_state here;
+        int local, remote;
+
+        ocf_sleep_ms(RETRY_MS);
+        here = vm_state_at(ocf_get("hypervisor"));
+        if (here != VIRT_CRASHED && here != VIRT_UNKNOWN) {
+            return false; /* it had not switched yet, or QEMU has finished the migration without libvirt */
+        }
+        if (bounded_cancelled() || ocf_now_ms() >= s->until || post_copy_stalled(s)) {
+            return give_up(why, size, "the migration could not be resumed in time");
+        }
+        if (vm_state_at(uri) == VIRT_ABSENT) {
+            return give_up(why, size, "its QEMU on the target has exited");
+        }
+        local = version_at(ocf_get("hypervisor"));
+        remote = version_at(uri);
+        if (RESUME_FLAG == 0 || local == CANNOT_RESUME || remote == CANNOT_RESUME) {
+            return give_up(why, size, "libvirt before 8.5, 11.2 and 11.3 cannot resume a migration");
+        }
+        if (here == VIRT_CRASHED && local == RESUMES && remote == RESUMES) {
+            return true;
+        }
+    }
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "base/virt.h"
 
 #define MIB         (1024ull * 1024)
 #define SLOW_LINE   (40 * MIB)   /* a CPU packs about as much a second */
@@ -14,7 +15,96 @@
 #define PACK_LEVEL  1
 #define PACK_THREAD 4
 
-static const char *const words[] = {
+/* ---- encryption ---- */
+
+static const char *const channel_words[] = {
+#define X(name, word) word,
+    CHANNELS(X)
+#undef X
+};
+
+/* The index of the word, or n. */
+static int find_word(const char *const *words, int n, const char *word)
+{
+    int i = 0;
+
+    while (i < n && strcmp(words[i], word) != 0) {
+        i++;
+    }
+    return i;
+}
+
+enum channel channel_from(const char *word)
+{
+    return (enum channel)find_word(channel_words, CHANNEL_COUNT, word);
+}
+
+static bool is_by(const char *uri, const char *protocol)
+{
+    const char *plus = strchr(uri, '+');
+
+    return plus != NULL && strncmp(plus + 1, protocol, strlen(protocol)) == 0 &&
+           strncmp(plus + 1 + strlen(protocol), "://", 3) == 0;
+}
+
+static int refuse_uri(const char *uri, const char *word, struct err *e)
+{
+    (void)err_set(e, RC_REFUSED, "migration_transport=%s, and this host's migration_uri is '%.200s'", word,
+                  uri);
+    err_hint(e, "take migration_uri out of /etc/clusterd/clusterd.conf there and restart clusterd, "
+                "or: " CHANNEL_ANY);
+    return RC_REFUSED;
+}
+
+int channel_routes(enum channel c, bool has_certificate, bool has_addresses, const char *uri, bool *tls,
+                   bool *other, struct err *e)
+{
+    *tls = c != CHANNEL_SSH && has_certificate && has_addresses;
+    *other = c != CHANNEL_TLS || is_by(uri, "tls");
+    if (c == CHANNEL_SSH && !is_by(uri, "ssh")) {
+        return refuse_uri(uri, "ssh", e);
+    }
+    if (*tls || *other) {
+        return RC_OK;
+    }
+    if (!has_addresses) {
+        return refuse_uri(uri, "tls", e);
+    }
+    (void)err_set(e, RC_REFUSED, "migration_transport=tls, and this host has no certificate of the cluster");
+    err_hint(e, "repeat clusterctl cluster setup, with the cluster's name and hosts: each gets one; "
+                "or: " CHANNEL_ANY);
+    return RC_REFUSED;
+}
+
+void channel_set(enum channel c, struct route *route)
+{
+    route->tls = c != CHANNEL_PLAIN && (route->tls || (c == CHANNEL_TLS && is_by(route->uri, "tls")));
+    route->tunnelled = c == CHANNEL_SSH;
+}
+
+int channel_check(enum channel c, bool rdma, bool parallel, struct err *e)
+{
+    if (rdma && (c == CHANNEL_TLS || c == CHANNEL_SSH)) {
+        (void)err_set(e, RC_REFUSED, "RDMA encrypts nothing, and migration_transport=%s", channel_words[c]);
+        err_hint(e, "choose another method: migration_method=auto; or migration_transport=plain");
+        return RC_REFUSED;
+    }
+    if (parallel && c == CHANNEL_SSH) {
+        (void)err_set(e, RC_REFUSED, "several streams do not go through SSH, and migration_transport=ssh");
+        err_hint(e, "choose another method: migration_method=auto; or migration_transport=tls");
+        return RC_REFUSED;
+    }
+    return RC_OK;
+}
+
+const char *channel_taken(const struct route *route, bool rdma)
+{
+    return route->tunnelled ? "ssh" : route->tls && !rdma ? "tls" : "plain";
+}
+
+/* ---- the method ---- */
+
+static const char *const transport_words[] = {
 #define X(name, word) word,
     TRANSPORTS(X)
 #undef X
@@ -22,12 +112,7 @@ static const char *const words[] = {
 
 enum transport transport_from(const char *word)
 {
-    int t = 0;
-
-    while (t < TRANSPORT_COUNT && strcmp(words[t], word) != 0) {
-        t++;
-    }
-    return (enum transport)t;
+    return (enum transport)find_word(transport_words, TRANSPORT_COUNT, word);
 }
 
 bool transport_should_pack(unsigned long long line, unsigned long long left_ms)

@@ -1,6 +1,6 @@
 /*
  * warm.h - a VM's memory is written to its volume while the guest runs, and read at the target at the same
- * time (receive.c): the guest stands still only for the rest.
+ * time (restore.c): the guest stands still only for the rest.
  *
  * libvirt does that as a snapshot of the memory that ends the VM. For this it wants a definition of its own,
  * which the VM has for no longer than that: with it anybody could start the VM here (S1).

@@ -10,7 +10,7 @@
 #include "common/buf.h"
 #include "common/rc.h"
 #include "base/files.h"
-#include "move/last_cycle.h"
+#include "move/save.h"
 #include "replica/freeze.h"
 #include "base/virt.h"
 

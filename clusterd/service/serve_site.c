@@ -247,7 +247,7 @@ static bool is_at_rest(const struct vm *vm)
            vm->wanted != WANT_RUNNING;
 }
 
-/* H1: its agent saves it, and waits for the last changes to be at the other site (agents/move/last_cycle.h).
+/* H1: its agent saves it, and waits for the last changes to be at the other site (agents/move/save.h).
  */
 static bool is_leaving(const struct view *v, const struct vm *vm)
 {

@@ -38,7 +38,7 @@ tests_agents_test_converge_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 check_PROGRAMS += tests/agents/test_channel
 tests_agents_test_channel_SOURCES = tests/agents/test_channel.c
 tests_agents_test_channel_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(VIRT_CFLAGS)
-tests_agents_test_channel_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
+tests_agents_test_channel_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
 
 agent_fuzzers = tests/agents/fuzz_state tests/agents/fuzz_kept tests/agents/fuzz_qemu tests/agents/fuzz_drbd \
 	tests/agents/fuzz_growing tests/agents/fuzz_volume_id tests/agents/fuzz_rbd_lock

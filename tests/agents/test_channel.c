@@ -6,9 +6,9 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "agents/move/channel.h"
-#include "agents/move/post_copy.h"
-#include "agents/move/reach.h"
+#include "agents/move/transport.h"
+#include "agents/move/steer.h"
+#include "agents/move/route.h"
 #include "common/rc.h"
 
 #define SSH "qemu+ssh://node2/system"
@@ -20,7 +20,7 @@ static void goes(enum channel c, bool certificate, bool addresses, const char *u
     struct err e = ERR_INIT;
     bool by_tls, by_uri;
 
-    assert_int_equal(channel_ways(c, certificate, addresses, uri, &by_tls, &by_uri, &e), RC_OK);
+    assert_int_equal(channel_routes(c, certificate, addresses, uri, &by_tls, &by_uri, &e), RC_OK);
     assert_int_equal(by_tls, tls);
     assert_int_equal(by_uri, other);
 }
@@ -31,7 +31,7 @@ static void does_not_go(enum channel c, bool certificate, bool addresses, const 
     struct err e = ERR_INIT;
     bool by_tls, by_uri;
 
-    assert_int_equal(channel_ways(c, certificate, addresses, uri, &by_tls, &by_uri, &e), RC_REFUSED);
+    assert_int_equal(channel_routes(c, certificate, addresses, uri, &by_tls, &by_uri, &e), RC_REFUSED);
     assert_non_null(strstr(e.msg, why));
     assert_non_null(strstr(e.hint, remedy));
 }
@@ -56,15 +56,15 @@ static void what_a_host_cannot_do_is_refused_with_the_remedy(void **unused)
     does_not_go(CHANNEL_SSH, true, false, TLS, TLS, "take migration_uri out");
 }
 
-static const char *taken(enum channel c, struct way way, bool rdma)
+static const char *taken(enum channel c, struct route route, bool rdma)
 {
-    channel_set(c, &way);
-    return channel_taken(&way, rdma);
+    channel_set(c, &route);
+    return channel_taken(&route, rdma);
 }
 
 static void memory_goes_as_the_channel_says(void **unused)
 {
-    const struct way ours = {.uri = TLS, .tls = true}, own = {.uri = TLS}, ssh = {.uri = SSH};
+    const struct route ours = {.uri = TLS, .tls = true}, own = {.uri = TLS}, ssh = {.uri = SSH};
 
     (void)unused;
     assert_string_equal(taken(CHANNEL_AUTO, ours, false), "tls");

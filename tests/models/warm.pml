@@ -18,7 +18,7 @@
  *   NAMES, TOLD         agents/move/save.c: publish(); NAMED: it is synced, and has its checksum. Only then `told`: warm_tell()
  *   BACK, GOES          agents/move/save.c: fail_ended()
  *   again, AGAIN        shell/jobs.c: save_again(); agents/move/save.c: take_up()
- *   INCOMING, told      agents/move/receive.c: follow(), finish()
+ *   INCOMING, told      agents/move/restore.c: follow(), finish()
  *   restore()           agents/move/restore.c: absent(), restore_in()
  *
  * Budgets: OFFS power-offs, KILLS of an agent, RESTARTS of a daemon, LOSSES of a node that lives.

@@ -1,7 +1,7 @@
 /*
  * A libvirt host outside of the cluster (H1): VMs come from there and go there, it knows nothing of the
  * journal, and whoever looks after it may boot it at any time. What the agents do there is as
- * agents/external/hand_over.c, release.c and take_over.c have it.
+ * agents/external/hand_over.c and take_over.c have it.
  */
 #include <stdio.h>
 #include <stdlib.h>

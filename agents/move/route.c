@@ -1,4 +1,4 @@
-#include "move/lanes.h"
+#include "move/route.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -10,10 +10,132 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/rc.h"
+#include "pki/pki.h"
 #include "base/ocf.h"
+#include "vm/vm.h"
 
-#define ANSWER_MS 2000
-#define ANY_PORT  16514 /* libvirt's for TLS. That nobody listens there is an answer, too */
+#define ROUTES_MAX 8
+#define ROUTE_MS   15000L
+#define ANSWER_MS  2000
+#define ANY_PORT   16514 /* libvirt's for TLS. That nobody listens there is an answer, too */
+
+/* ---- libvirt: TLS to an IP address, so that no name has to resolve, or SSH ---- */
+
+/* A host that boots, or swaps, may need seconds to answer; the VM's lock is held for as long. */
+
+/* Adds the routes by TLS. */
+static unsigned list_tls(const char *addresses, struct route *routes, unsigned max)
+{
+    unsigned n = 0;
+
+    for (const char *at = addresses; *at != '\0' && n < max; at += strspn(at, ",")) {
+        unsigned char bytes[sizeof(struct in6_addr)];
+        char one[INET6_ADDRSTRLEN] = "";
+        size_t len = strcspn(at, ",");
+        bool v6;
+
+        (void)snprintf(one, sizeof one, "%.*s", (int)len, at);
+        at += len;
+        v6 = inet_pton(AF_INET6, one, bytes) == 1;
+        if (v6 ||
+            inet_pton(AF_INET, one, bytes) == 1) { /* corosync takes names, too; certificates have none */
+            struct route *w = &routes[n++];
+
+            (void)snprintf(w->uri, sizeof w->uri, v6 ? "qemu+tls://[%s]/system" : "qemu+tls://%s/system",
+                           one);
+            (void)snprintf(w->data_uri, sizeof w->data_uri, v6 ? "tcp://[%s]" : "tcp://%s", one);
+            w->tls = true;
+        }
+    }
+    return n;
+}
+
+/* libvirt tells its log alone what is wrong with a certificate; the other end just hangs up. */
+static const char *plain(const char *why)
+{
+    return strstr(why, "verify peer's certificate") != NULL || strstr(why, "TLS confirmation") != NULL
+               ? "the certificate of one of the two hosts has expired, was revoked or is another cluster's: "
+                 "clusterctl validate says which"
+               : why;
+}
+
+/* All that may be tried, the best first. 0: there is none, and err says why. */
+static unsigned list_routes(enum channel channel, const char *addresses, const char *uri,
+                            struct route routes[ROUTES_MAX], struct err *err)
+{
+    bool tls, other;
+    unsigned n = 0;
+
+    if (channel_routes(channel, access(PKI_DIR "/host.pem", F_OK) == 0, *addresses != '\0', uri, &tls, &other,
+                       err) != RC_OK) {
+        return 0;
+    }
+    n = tls ? list_tls(addresses, routes, ROUTES_MAX - 1) : 0;
+    if (other) {
+        routes[n] = (struct route){.data_uri = "", .tls = false};
+        (void)snprintf(routes[n++].uri, sizeof routes->uri, "%s", uri);
+    } else if (n == 0) {
+        (void)err_set(err, RC_REFUSED,
+                      "migration_transport=tls, and corosync.conf has no IP address of that host: '%.200s'",
+                      addresses);
+        err_hint(err, "certificates need one: write ring0_addr there as an IP address, on all hosts");
+    }
+    return n;
+}
+
+int reach(enum channel channel, const char *addresses, const char *uri, long ms, struct route *route,
+          enum virt_state *state, struct err *err)
+{
+    struct route routes[ROUTES_MAX];
+    unsigned n = list_routes(channel, addresses, uri, routes, err);
+    long until = ocf_now_ms() + ms;
+    char why[sizeof err->msg] = "";
+    size_t len = 0;
+
+    if (n == 0) {
+        return RC_REFUSED;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        long share = (until - ocf_now_ms()) / (long)(n - i);
+        struct err e = ERR_INIT;
+
+        *route = routes[i];
+        if (vm_ask(route->uri, share < ROUTE_MS ? share : ROUTE_MS, state, &e) == RC_OK) {
+            channel_set(channel, route);
+            return RC_OK;
+        }
+        len += (size_t)snprintf(why + len, sizeof why - len, "%s'%s' (%s)", i > 0 ? ", nor at " : "",
+                                route->uri, plain(e.msg));
+        len = len < sizeof why ? len : sizeof why - 1;
+    }
+    if (channel == CHANNEL_TLS) {
+        (void)err_set(err, RC_UNREACHABLE, "migration_transport=tls, and libvirt cannot be reached at %.440s",
+                      why);
+        err_hint(err, "clusterctl validate says which host lacks a good certificate; or: " CHANNEL_ANY);
+    } else {
+        (void)err_set(err, RC_UNREACHABLE, "libvirt cannot be reached at %.480s", why);
+        err_hint(err, "try: virsh -c %s list", routes[0].uri);
+    }
+    return RC_UNREACHABLE;
+}
+
+int run_reach(void)
+{
+    struct err e = ERR_INIT;
+    enum virt_state state;
+    struct route route;
+
+    (void)snprintf(vm.uuid, sizeof vm.uuid, "00000000-0000-0000-0000-000000000000"); /* no VM has it */
+    if (reach(CHANNEL_AUTO, ocf_get("node_addresses"), ocf_get("hypervisor"), ocf_left_ms(), &route, &state,
+              &e) != RC_OK) {
+        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+    }
+    ocf_say("%s", route.uri);
+    return OCF_SUCCESS;
+}
+
+/* ---- migration networks ---- */
 
 /* "NAME=ADDRESS/MIB" */
 static bool read_one(const char *text, size_t len, struct lane *out)
@@ -154,13 +276,13 @@ bool lanes_uri(const struct lanes *l, char *out, size_t size)
     return true;
 }
 
-int lanes_put_host(const struct lanes *l, const struct way *way, virTypedParameterPtr *params, int *n,
+int lanes_put_host(const struct lanes *l, const struct route *route, virTypedParameterPtr *params, int *n,
                    int *max)
 {
-    const char *at = strstr(way->data_uri, "://");
-    char host[sizeof way->data_uri];
+    const char *at = strstr(route->data_uri, "://");
+    char host[sizeof route->data_uri];
 
-    if (lanes_now(l)->name[0] == '\0' || !way->tls || at == NULL) {
+    if (lanes_now(l)->name[0] == '\0' || !route->tls || at == NULL) {
         return 0;
     }
     at += 3 + (at[3] == '[');
