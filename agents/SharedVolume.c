@@ -1,49 +1,35 @@
 /*
  * SharedVolume: a folder of the host (a mounted NFS, GlusterFS, OCFS2, … or a part of one) at the volume's
  * path, the same on each node; whether this node can really write there; and whether QEMU's image locks hold
- * between two nodes. Or block devices, or disks at a server, which are only looked at (device_volume.h,
- * network_volume.h).
+ * between two nodes. Or block devices, or disks at a server, which are only looked at.
+ * Each type has a driver (volume/driver.h).
  *
  * Everything that touches the storage runs in a child (bounded.h), because a storage path that went away
  * hangs whoever touches it. Actions on one volume take turns by a lock, so one that hangs is named by the
  * next.
  */
-#include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/mount.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/bounded.h"
-#include "common/rc.h"
-#include "volume/device_volume.h"
-#include "disk/disk_keeper.h"
-#include "volume/exclusive_volume.h"
-#include "base/files.h"
 #include "base/lock.h"
-#include "volume/lock_proof.h"
-#include "volume/disk_id.h"
-#include "volume/mounts.h"
-#include "volume/network_volume.h"
 #include "base/ocf.h"
 #include "base/program.h"
-#include "volume/volume_verify.h"
+#include "disk/disk_keeper.h"
+#include "volume/driver.h"
+#include "volume/mounts.h"
 
 #define STORAGE      "the volume's storage"
 #define LOCK_WAIT_MS 2000
-#define LET_GO_MS    500
 
-static struct {
-    const char *name, *source;
-    char path[PATH_MAX], node[256], stamp[PATH_MAX + 300];
-} v;
+static const struct volume_driver *const drivers[] = {&directory_driver, &device_driver, &network_driver,
+                                                      &exclusive_driver};
+
+static struct volume v = {.join_locks = disk_keeper_join, .leave_locks = disk_keeper_leave};
+static const struct volume_driver *driver;
+static volume_operation *child_operation;
 
 static bool is_word(const char *s)
 {
@@ -61,9 +47,15 @@ static bool is_path(const char *s)
            !strstr(s, "/../") && !strstr(s, "/./");
 }
 
-static bool is_type(const char *type)
+/* NULL if the parameter `type` names no driver. */
+static const struct volume_driver *find_driver(void)
 {
-    return strcmp(ocf_get("type"), type) == 0;
+    for (size_t i = 0; i < sizeof drivers / sizeof drivers[0]; i++) {
+        if (strcmp(ocf_get("type"), drivers[i]->type) == 0) {
+            return drivers[i];
+        }
+    }
+    return NULL;
 }
 
 /* Reads the parameters. */
@@ -76,7 +68,9 @@ static int identify(void)
         return rc;
     }
     v.name = ocf_get("name");
+    driver = find_driver();
     v.source = ocf_get("source");
+    v.location = *v.source != '\0' ? v.source : ocf_get("path");
     if (gethostname(v.node, sizeof v.node - 1) < 0 || *ocf_get("node")) {
         (void)snprintf(v.node, sizeof v.node, "%s", ocf_get("node"));
     }
@@ -87,7 +81,7 @@ static int identify(void)
                         "of '.'",
                         v.name, v.node);
     }
-    if (is_type("network")) {
+    if (driver != NULL && driver->remote) {
         return OCF_SUCCESS; /* it is at no path */
     }
     (void)snprintf(path, sizeof path, "/var/lib/clusterd/volumes/%s", v.name);
@@ -108,7 +102,7 @@ static int need_source(void)
 {
     int rc = ocf_need("source");
 
-    if (rc == OCF_SUCCESS && !is_type("network") && !is_path(v.source)) {
+    if (rc == OCF_SUCCESS && !driver->remote && !is_path(v.source)) {
         rc = ocf_fail(OCF_ERR_CONFIGURED,
                       "volume '%s': parameter 'source' is '%.200s'; give an absolute path without '..'",
                       v.name, v.source);
@@ -116,15 +110,33 @@ static int need_source(void)
     return rc;
 }
 
-static int fail_errno(int rc, const char *what, const char *path)
+/* Reads the parameters of an action that needs a driver. */
+static int prepare(bool needs_source)
 {
-    return ocf_fail(
-        rc, "volume '%s' on %s: cannot %s '%s': %s; is the storage mounted there and writable for this node?",
-        v.name, v.node, what, path, strerror(errno));
+    int rc;
+
+    if (find_driver() == NULL) {
+        return ocf_fail(OCF_ERR_CONFIGURED,
+                        "parameter 'type' is '%.64s'; it is directory, device, network or exclusive",
+                        ocf_get("type"));
+    }
+    rc = identify();
+    return rc == OCF_SUCCESS && (needs_source || driver->needs_source) ? need_source() : rc;
+}
+
+static int child_main(void)
+{
+    return child_operation(&v);
+}
+
+static int run_in_child(volume_operation *operation, enum bounded_late late)
+{
+    child_operation = operation;
+    return bounded_run(child_main, late, STORAGE, NULL);
 }
 
 /* One action on the volume at a time; the lock goes on for as long as a child of ours hangs. */
-static int locked(int (*fn)(void), enum bounded_late late)
+static int locked(volume_operation *operation, enum bounded_late late)
 {
     long wait_ms = ocf_left_ms() / 2 < LOCK_WAIT_MS ? ocf_left_ms() / 2 : LOCK_WAIT_MS;
     struct err e = ERR_INIT;
@@ -143,510 +155,53 @@ static int locked(int (*fn)(void), enum bounded_late late)
                         ocf_action(), v.name, ocf_int("launcher"));
     }
     program_hold(fd);
-    return bounded_run(fn, late, STORAGE, NULL);
-}
-
-/*
- * Over what stands there, so that a full volume has room for it: VMs whose images have all their blocks run
- * on such a one. Returns 0 or errno.
- */
-static int write_in_place(const char *text, size_t len)
-{
-    int fd = open(v.stamp, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600), why = 0;
-    ssize_t n = fd < 0 ? -1 : pwrite(fd, text, len, 0);
-
-    if (n >= 0 && (size_t)n < len) {
-        why = ENOSPC;
-    } else if (n < 0 || ftruncate(fd, (off_t)len) < 0 || fsync(fd) < 0) {
-        why = errno;
-    }
-    if (fd >= 0 && close(fd) < 0 && why == 0) { /* NFS may say it as late as here */
-        why = errno;
-    }
-    return why;
-}
-
-/* Writes this node's stamp durably and reads it again: "mounted" says little, "written" says that it works.
- */
-static int write_stamp(void)
-{
-    char folder[PATH_MAX + 16], text[400];
-    struct err e = ERR_INIT;
-    struct timespec now;
-    struct buf b = BUF_INIT;
-    int n, why, rc = RC_OK;
-
-    (void)snprintf(folder, sizeof folder, "%s/.clusterd", v.path);
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    n = snprintf(text, sizeof text, "%s %lld.%09ld\n", v.node, (long long)now.tv_sec, now.tv_nsec);
-    if (mkdir(folder, 0700) < 0 && errno != EEXIST) {
-        rc = err_set(&e, RC_IO, "cannot make '%s': %s", folder, strerror(errno));
-    } else if ((why = write_in_place(text, (size_t)n)) == ENOSPC || why == EDQUOT) {
-        ocf_say("note: volume '%s' is full: its VMs pause at the next write that needs room; make some",
-                v.name);
-        return OCF_SUCCESS; /* the storage has answered, and what lies there can be used */
-    } else if (why != 0) {
-        rc = err_set(&e, RC_IO, "cannot write '%s': %s", v.stamp, strerror(why));
-    } else {
-        rc = files_read(v.stamp, sizeof text, &b, &e);
-    }
-    if (rc == RC_OK && (b.len != (size_t)n || memcmp(b.data, text, b.len) != 0)) {
-        rc = err_set(&e, RC_IO, "'%s' does not read as it was written", v.stamp);
-    }
-    buf_fini(&b);
-    if (rc != RC_OK) {
-        err_wrap(&e, "volume '%s' on %s", v.name, v.node);
-        err_hint(&e, "is the storage there, and writable for this node?");
-        return ocf_fail_err(OCF_ERR_GENERIC, &e);
-    }
-    return OCF_SUCCESS;
-}
-
-static int say_space(void)
-{
-    struct statvfs s;
-
-    if (statvfs(v.path, &s) < 0) {
-        return fail_errno(OCF_ERR_GENERIC, "ask for the space of", v.path);
-    }
-    ocf_say("free_bytes: %llu", (unsigned long long)s.f_bavail * s.f_frsize);
-    ocf_say("size_bytes: %llu", (unsigned long long)s.f_blocks * s.f_frsize);
-    return OCF_SUCCESS;
-}
-
-/* Which disks fence devices would have to cut off so that nothing of this host reaches the volume (D7). */
-static void say_disks(void)
-{
-    char luns[240];
-    struct stat st;
-
-    if (stat(v.path, &st) == 0 && luns_below("/sys", st.st_dev, luns, sizeof luns)) {
-        ocf_say("luns: %s", luns);
-    }
-}
-
-static int works(void)
-{
-    int rc = write_stamp();
-
-    if (rc == OCF_SUCCESS) {
-        say_disks();
-        verify_advertise();
-        rc = say_space();
-    }
-    return rc;
-}
-
-/* Whether what is mounted at the path is the source. */
-static int look_at_both(bool *same)
-{
-    struct stat a, b;
-
-    if (stat(v.source, &a) < 0) {
-        return fail_errno(OCF_ERR_INSTALLED, "find the folder", v.source);
-    }
-    if (stat(v.path, &b) < 0) {
-        return fail_errno(OCF_ERR_GENERIC, "look at", v.path);
-    }
-    *same = a.st_dev == b.st_dev && a.st_ino == b.st_ino;
-    return OCF_SUCCESS;
-}
-
-static int fail_other(void)
-{
-    return ocf_fail(OCF_ERR_GENERIC,
-                    "volume '%s' on %s: something other than '%s' is mounted at '%s'; unmount it, or choose "
-                    "another path",
-                    v.name, v.node, v.source, v.path);
-}
-
-/* Who is to end, for a mount that is in use is never taken away lazily: what still writes would go on unseen
- * (S8). `what`: is mounted there. */
-static int fail_in_use(const char *what)
-{
-    char who[1024];
-
-    return ocf_fail(OCF_ERR_GENERIC,
-                    "volume '%s' on %s: %s'%s' is in use%s%s; stop or move what uses it first", v.name,
-                    v.node, what, v.path,
-                    mounts_users(v.path, who, sizeof who) ? " by " : " by somebody outside of /proc", who);
-}
-
-static int fail_mounts(void)
-{
-    return ocf_fail(OCF_ERR_GENERIC, "volume '%s' on %s: cannot read /proc/self/mountinfo; is /proc mounted?",
-                    v.name, v.node);
-}
-
-/*
- * A mount point whose storage is not mounted (yet) is a writable folder too. Only the storage has the folder
- * that the volume's first start has made there.
- */
-static int check_known(void)
-{
-    char folder[PATH_MAX + 16];
-    struct stat st;
-
-    (void)snprintf(folder, sizeof folder, "%s/.clusterd", v.source);
-    if (!ocf_bool("known") || stat(folder, &st) == 0) {
-        return verify_storage(v.source);
-    }
-    if (errno != ENOENT) {
-        return fail_errno(OCF_ERR_GENERIC, "look at", folder);
-    }
-    ocf_say("different: empty");
-    return ocf_fail(
-        OCF_ERR_INSTALLED,
-        "volume '%s' on %s: '%s' is not the volume: it has no folder '.clusterd'; is the storage mounted on "
-        "this host? If it is and lost that folder, make it again",
-        v.name, v.node, v.source);
-}
-
-/*
- * True, with errno: this host may not write there, or cannot. Only a real write tells: an NFS client that was
- * refused once says so for minutes after the server has changed its mind. A full volume is not meant.
- */
-static bool is_refused(void)
-{
-    char path[PATH_MAX + 300];
-    int fd, why;
-
-    (void)snprintf(path, sizeof path, "%s/.clusterd-%s.try", v.source, v.node);
-    fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    why = fd < 0 || pwrite(fd, "\n", 1, 0) < 0 || fsync(fd) < 0 ? errno : 0;
-    if (fd >= 0) {
-        (void)close(fd);
-        (void)unlink(path);
-    }
-    errno = why;
-    return why == EACCES || why == EPERM || why == EROFS || why == EIO;
-}
-
-static int check_source(void)
-{
-    struct stat st;
-
-    if (stat(v.source, &st) < 0) {
-        return fail_errno(OCF_ERR_INSTALLED, "find the folder", v.source);
-    }
-    if (!S_ISDIR(st.st_mode)) {
-        return ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': source '%s' is not a folder; name one", v.name,
-                        v.source);
-    }
-    return is_refused() ? fail_errno(OCF_ERR_PERM, "write to", v.source) : check_known();
-}
-
-/* The same, once it is mounted: the storage may come later than this host. */
-static int find_source(void)
-{
-    struct err e = ERR_INIT;
-
-    if (netmount_try(v.source, &e) != RC_OK) {
-        err_wrap(&e, "volume '%s' on %s", v.name, v.node);
-        return ocf_fail_err(OCF_ERR_INSTALLED, &e);
-    }
-    return check_source();
-}
-
-static int bind_source(void)
-{
-    struct err e = ERR_INIT;
-    int rc = find_source();
-
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    if (files_mkdirs(v.path, 0755, &e) != RC_OK) {
-        return ocf_fail_err(OCF_ERR_GENERIC, &e);
-    }
-    return mount(v.source, v.path, NULL, MS_BIND, NULL) < 0
-               ? fail_errno(OCF_ERR_GENERIC, "bind its folder at", v.path)
-               : OCF_SUCCESS;
-}
-
-/* As umount2(). VMs' locks on block devices (disk_keeper.h) do not keep it. */
-static int unmount(void)
-{
-    long until = ocf_now_ms() + LET_GO_MS;
-    int rc = umount2(v.path, UMOUNT_NOFOLLOW);
-
-    if (rc < 0 && errno == EBUSY) {
-        disk_keeper_leave(v.name);
-        while ((rc = umount2(v.path, UMOUNT_NOFOLLOW)) < 0 && errno == EBUSY && ocf_now_ms() < until) {
-            (void)poll(NULL, 0, 10);
-        }
-    }
-    return rc;
-}
-
-/* Its client has crashed (GlusterFS) or its server forgot it (NFS): nothing but mounting anew helps. */
-static bool is_dead(void)
-{
-    struct stat st;
-
-    return stat(v.path, &st) < 0 && (errno == ENOTCONN || errno == ESTALE);
-}
-
-/*
- * What is mounted at the path stays if it is the source. Else it goes if it is dead, or an earlier start's
- * (it has this node's stamp): the source was mounted anew since.
- */
-static int keep_or_unmount(int *mounted)
-{
-    bool dead = is_dead(), same = false;
-    int rc = dead ? OCF_SUCCESS : look_at_both(&same);
-
-    if (rc != OCF_SUCCESS || same) {
-        return rc != OCF_SUCCESS ? rc : verify_storage(v.source);
-    }
-    rc = find_source();
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    if (!dead && access(v.stamp, F_OK) < 0) {
-        return fail_other();
-    }
-    if (unmount() < 0) {
-        bool busy = errno == EBUSY;
-
-        if (busy && dead) {
-            ocf_say("dead: yes"); /* D8: nothing of those who use it reaches the storage any more */
-        }
-        return busy ? fail_in_use("its storage was mounted anew, but the old mount at ")
-                    : fail_errno(OCF_ERR_GENERIC, "unmount", v.path);
-    }
-    *mounted = mounts_at(v.path);
-    return *mounted == 0 ? OCF_SUCCESS : fail_other();
-}
-
-/* It is mounted and works: VMs on block devices have locks there. */
-static int works_for_all(void)
-{
-    int rc = works();
-
-    if (rc == OCF_SUCCESS) {
-        disk_keeper_join(v.name, v.stamp);
-    }
-    return rc;
-}
-
-static int do_start(void)
-{
-    int mounted = mounts_at(v.path), rc;
-
-    if (mounted < 0) {
-        return fail_mounts();
-    }
-    rc = verify_starting(v.path);
-    rc = rc == OCF_SUCCESS && mounted ? keep_or_unmount(&mounted) : rc;
-    if (rc == OCF_SUCCESS && !mounted) {
-        rc = bind_source();
-    }
-    if (rc == OCF_SUCCESS) {
-        rc = works_for_all();
-        if (rc != OCF_SUCCESS && !mounted) {
-            (void)umount2(v.path, UMOUNT_NOFOLLOW); /* a failed start leaves nothing */
-        }
-    }
-    if (rc == OCF_SUCCESS) {
-        verify_started(v.path, true);
-    }
-    return rc;
-}
-
-/* ---- directories ---- */
-
-static int do_monitor(void)
-{
-    bool same = true;
-    int rc = *v.source ? look_at_both(&same) : OCF_SUCCESS;
-
-    if (rc == OCF_SUCCESS && !same) {
-        return fail_other();
-    }
-    return rc == OCF_SUCCESS ? works_for_all() : rc;
-}
-
-static int do_stop(void)
-{
-    int mounted;
-
-    while ((mounted = mounts_at(v.path)) == 1) {
-        verify_stopping(v.path);
-        if (unmount() == 0) {
-            continue;
-        }
-        return errno == EBUSY ? fail_in_use("") : fail_errno(OCF_ERR_GENERIC, "unmount", v.path);
-    }
-    return mounted < 0 ? fail_mounts() : OCF_SUCCESS;
-}
-
-/* ---- what keeps its place: its path is its source ---- */
-
-static const char *bare_path(void)
-{
-    return *v.source != '\0' ? v.source : ocf_get("path");
-}
-
-static int look_at_devices(void)
-{
-    return device_volume_look(v.name, v.node, bare_path());
-}
-
-static int forget_devices(void)
-{
-    device_volume_forget(bare_path());
-    return OCF_SUCCESS;
-}
-
-static int look_at_server(void)
-{
-    return network_volume_look(v.name, v.node, bare_path());
-}
-
-static int start_server(void)
-{
-    int rc = look_at_server();
-
-    return rc == OCF_SUCCESS ? network_volume_secret(v.name, v.node, ocf_get("secret")) : rc;
-}
-
-static int nothing(void)
-{
-    return OCF_SUCCESS;
-}
-
-/* ---- what one node mounts at a time (D5) ---- */
-
-static struct exclusive_volume exclusive(void)
-{
-    return (struct exclusive_volume){v.name, v.node, v.path, v.source, ocf_get("agents")};
-}
-
-/* What a failed start leaves is stopped before another node begins. */
-static int start_exclusive(void)
-{
-    struct exclusive_volume e = exclusive();
-    int rc = exclusive_volume_start(&e);
-
-    rc = rc == OCF_SUCCESS ? verify_storage(v.path) : rc;
-    rc = rc == OCF_SUCCESS ? works() : rc;
-    if (rc == OCF_SUCCESS) {
-        verify_started(v.path, false);
-    }
-    return rc;
-}
-
-static int stop_exclusive(void)
-{
-    struct exclusive_volume e = exclusive();
-
-    verify_stopping(v.path);
-    return exclusive_volume_stop(&e);
-}
-
-static int monitor_exclusive(void)
-{
-    struct exclusive_volume e = exclusive();
-    int rc = exclusive_volume_monitor(&e);
-
-    return rc == OCF_SUCCESS ? works() : rc;
-}
-
-static int validate_exclusive(void)
-{
-    struct exclusive_volume e = exclusive();
-
-    return exclusive_volume_validate(&e);
+    return run_in_child(operation, late);
 }
 
 /* ---- actions ---- */
 
-static const struct kind {
-    const char *type;
-    int (*start)(void);
-    int (*monitor)(void);
-    int (*stop)(void);
-    int (*validate)(void);
-    int (*mount)(void);
-    bool bare; /* nothing is mounted */
-    /* An OCF agent that is killed in the middle leaves nobody knows what: it goes on, and the lock tells of
-     * it (C3). */
-    enum bounded_late late;
-} kinds[] = {
-    {"directory", do_start, do_monitor, do_stop, check_source, find_source, false, BOUNDED_KILL},
-    {"device", look_at_devices, look_at_devices, forget_devices, look_at_devices, look_at_devices, true,
-     BOUNDED_KILL},
-    {"network", start_server, look_at_server, nothing, start_server, start_server, true, BOUNDED_KILL},
-    {"exclusive", start_exclusive, monitor_exclusive, stop_exclusive, validate_exclusive, validate_exclusive,
-     false, BOUNDED_LEAVE},
-};
-
-/* Reads the parameters; NULL, and *rc says why. */
-static const struct kind *kind_of(bool sourced, int *rc)
-{
-    const struct kind *k = NULL;
-
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        k = is_type(kinds[i].type) ? &kinds[i] : k;
-    }
-    *rc = k == NULL ? ocf_fail(OCF_ERR_CONFIGURED,
-                               "parameter 'type' is '%.64s'; it is directory, device, network or exclusive",
-                               ocf_get("type"))
-                    : identify();
-    if (*rc == OCF_SUCCESS && (sourced || is_type("exclusive"))) {
-        *rc = need_source();
-    }
-    return *rc == OCF_SUCCESS ? k : NULL;
-}
-
 static int start(void)
 {
-    int rc;
-    const struct kind *k = kind_of(true, &rc);
+    int rc = prepare(true);
 
-    return k != NULL ? locked(k->start, k->late) : rc;
+    return rc == OCF_SUCCESS ? locked(driver->start, driver->late) : rc;
 }
 
 static int monitor(void)
 {
-    int rc, mounted;
-    const struct kind *k = kind_of(false, &rc);
+    int rc = prepare(false);
 
-    if (k != NULL && k->start == do_start) {
-        mounted = mounts_at(v.path);
-        if (mounted <= 0) {
-            return mounted < 0 ? fail_mounts() : OCF_NOT_RUNNING;
-        }
+    if (rc == OCF_SUCCESS && driver->before_monitor != NULL) {
+        rc = driver->before_monitor(&v);
     }
-    return k != NULL ? locked(k->monitor, k->late) : rc;
+    return rc == OCF_SUCCESS ? locked(driver->monitor, driver->late) : rc;
 }
 
 static int stop(void)
 {
-    int rc;
-    const struct kind *k = kind_of(false, &rc);
+    int rc = prepare(false);
 
-    if (k == NULL) {
+    if (rc != OCF_SUCCESS) {
         return rc;
     }
-    return k->bare ? k->stop() : locked(k->stop, k->late);
+    if (driver->stop != NULL) {
+        return locked(driver->stop, driver->late);
+    }
+    return driver->detach != NULL ? driver->detach(&v) : OCF_SUCCESS;
 }
 
 static int validate(void)
 {
-    int rc;
-    const struct kind *k = kind_of(true, &rc);
+    int rc = prepare(true);
 
-    return k != NULL ? bounded_run(k->validate, BOUNDED_KILL, STORAGE, NULL) : rc;
+    return rc == OCF_SUCCESS ? run_in_child(driver->validate, BOUNDED_KILL) : rc;
 }
 
 static int mount_source(void)
 {
-    int rc;
-    const struct kind *k = kind_of(true, &rc);
+    int rc = prepare(true);
 
-    return k != NULL ? locked(k->mount, BOUNDED_KILL) : rc;
+    return rc == OCF_SUCCESS ? locked(driver->mount, BOUNDED_KILL) : rc;
 }
 
 /* ---- the nonce (D9) ---- */
@@ -677,17 +232,7 @@ static int verify(void)
 
 /* ---- proofs of image locks (C5) ---- */
 
-static int do_hold(void)
-{
-    return lock_proof_hold(v.name, v.node, v.path);
-}
-
-static int do_try(void)
-{
-    return lock_proof_try(v.name, v.node, v.path);
-}
-
-static int proof(int (*fn)(void))
+static int proof(volume_operation *operation)
 {
     int rc = identify(), mounted;
 
@@ -701,21 +246,21 @@ static int proof(int (*fn)(void))
     }
     mounted = mounts_at(v.path);
     if (mounted != 1) {
-        return mounted < 0 ? fail_mounts()
+        return mounted < 0 ? filesystem_fail_mountinfo(&v)
                            : ocf_fail(OCF_ERR_GENERIC, "volume '%s' is not mounted on %s; start it first",
                                       v.name, v.node);
     }
-    return bounded_run(fn, BOUNDED_KILL, STORAGE, NULL); /* no turns: holding and trying overlap on purpose */
+    return run_in_child(operation, BOUNDED_KILL); /* no turns: holding and trying overlap on purpose */
 }
 
 static int lock_hold(void)
 {
-    return proof(do_hold);
+    return proof(filesystem_lock_hold);
 }
 
 static int lock_try(void)
 {
-    return proof(do_try);
+    return proof(filesystem_lock_try);
 }
 
 static const struct ocf_param params[] = {

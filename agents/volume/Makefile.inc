@@ -9,8 +9,10 @@ libagents_a_SOURCES += \
 	agents/volume/volume_id.c agents/volume/volume_id.h
 
 agents_SharedVolume_SOURCES += \
-	agents/volume/device_volume.c agents/volume/device_volume.h \
-	agents/volume/exclusive_volume.c agents/volume/exclusive_volume.h \
-	agents/volume/lock_proof.c agents/volume/lock_proof.h \
-	agents/volume/network_volume.c agents/volume/network_volume.h \
-	agents/volume/volume_verify.c agents/volume/volume_verify.h
+	agents/volume/driver.h \
+	agents/volume/driver_device.c \
+	agents/volume/driver_directory.c \
+	agents/volume/driver_exclusive.c \
+	agents/volume/driver_network.c \
+	agents/volume/filesystem.c \
+	agents/volume/volume_verify.c

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 
+#include "common/cleanup.h"
+
 /* ---- the LUNs below a block device ---- */
 
 #define LUNS_MAX  32
@@ -19,6 +21,20 @@ struct luns {
     bool any; /* names of all kinds, not only those that fence devices know */
 };
 
+/* The first line of a file of sysfs; "": there is none. */
+static void read_line(const char *dir, const char *name, char out[256])
+{
+    char path[PATH_MAX + 32];
+    AUTO_FCLOSE FILE *f = NULL;
+
+    (void)snprintf(path, sizeof path, "%s/%s", dir, name);
+    f = fopen(path, "re");
+    if (f == NULL || fgets(out, 256, f) == NULL) {
+        out[0] = '\0';
+    }
+    out[strcspn(out, "\n")] = '\0';
+}
+
 /* One that a vendor has made up is not the only one of its kind in the world. */
 static bool is_world_wide(const char *text)
 {
@@ -28,22 +44,12 @@ static bool is_world_wide(const char *text)
 /* "naa.600140…": what SCSI disks and their paths have; udev calls them wwn-0x600140…. */
 static bool read_name(const char *dir, bool any, char name[LUN_SIZE])
 {
-    static const char *const files[] = {"device/wwid", "wwid"};
-    char path[PATH_MAX + 16], text[128] = "";
+    char text[256];
 
-    for (size_t i = 0; i < sizeof files / sizeof files[0] && text[0] == '\0'; i++) {
-        FILE *f;
-
-        (void)snprintf(path, sizeof path, "%s/%s", dir, files[i]);
-        f = fopen(path, "re");
-        if (f != NULL) {
-            if (fgets(text, sizeof text, f) == NULL) {
-                text[0] = '\0';
-            }
-            (void)fclose(f);
-        }
+    read_line(dir, "device/wwid", text);
+    if (text[0] == '\0') {
+        read_line(dir, "wwid", text);
     }
-    text[strcspn(text, "\n")] = '\0';
     if (any) {
         return is_world_wide(text) && snprintf(name, LUN_SIZE, "%s", text) < LUN_SIZE;
     }
@@ -78,7 +84,7 @@ static bool collect_slaves(const char *dir, unsigned depth, struct luns *l, bool
     char path[PATH_MAX + 300];
     struct dirent *e;
     bool good = true;
-    DIR *d;
+    AUTO_CLOSEDIR DIR *d = NULL;
 
     (void)snprintf(path, sizeof path, "%s/slaves", dir);
     d = opendir(path);
@@ -90,9 +96,6 @@ static bool collect_slaves(const char *dir, unsigned depth, struct luns *l, bool
             (void)snprintf(path, sizeof path, "%s/slaves/%s", dir, e->d_name);
             good = realpath(path, real) != NULL && collect(real, depth + 1, l);
         }
-    }
-    if (d != NULL) {
-        (void)closedir(d);
     }
     return good;
 }
@@ -171,36 +174,16 @@ static bool luns_named(const char *sys, dev_t dev, char *out, size_t size)
 
 /* ---- disk identity ---- */
 
-/* The first line of a file of sysfs; "": there is none. */
-static void read_line(const char *dir, const char *name, char out[256])
-{
-    char path[PATH_MAX + 32];
-    FILE *f;
-
-    (void)snprintf(path, sizeof path, "%s/%s", dir, name);
-    f = fopen(path, "re");
-    if (f == NULL || fgets(out, 256, f) == NULL) {
-        out[0] = '\0';
-    }
-    out[strcspn(out, "\n")] = '\0';
-    if (f != NULL) {
-        (void)fclose(f);
-    }
-}
-
 /* It is made of others, as a mirror is, or what LVM and multipath give. */
 static bool has_parts(const char *dir)
 {
     char path[PATH_MAX + 32];
     struct dirent *e = NULL;
-    DIR *d;
+    AUTO_CLOSEDIR DIR *d = NULL;
 
     (void)snprintf(path, sizeof path, "%s/slaves", dir);
     d = opendir(path);
     while (d != NULL && (e = readdir(d)) != NULL && e->d_name[0] == '.') {
-    }
-    if (d != NULL) {
-        (void)closedir(d);
     }
     return e != NULL;
 }

@@ -10,6 +10,7 @@
 
 #include "base/program.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 
 #define DRBD_MAJOR    147
@@ -142,7 +143,7 @@ static int check_state(unsigned minor, struct err *e)
 {
     char number[16];
     const char *const args[] = {"drbdsetup", "dstate", number, NULL};
-    struct buf said = BUF_INIT;
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
     int rc;
 
     (void)snprintf(number, sizeof number, "%u", minor);
@@ -159,14 +160,13 @@ static int check_state(unsigned minor, struct err *e)
                          len, state);
         }
     }
-    buf_fini(&said);
     return rc;
 }
 
 bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
 {
     const char *const args[] = {"drbdsetup", "show", NULL};
-    struct buf show = BUF_INIT; /* it has secrets, and is not for the log */
+    CLEANUP(buf_fini) struct buf show = BUF_INIT; /* it has secrets, and is not for the log */
     bool fenced = false;
 
     id[0] = '\0';
@@ -186,7 +186,6 @@ bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
                       "would pass for up to date after it was cut off: its DRBD resource needs 'fencing "
                       "resource-and-stonith;' (D6)");
     }
-    buf_fini(&show);
     return true;
 }
 
@@ -197,7 +196,7 @@ int drbd_set_role(unsigned minor, const char *role)
     char name[WORD_SIZE];
     const char *const ask[] = {"drbdadm", "sh-resource", name, NULL};
     const char *const set[] = {"drbdadm", role, name, NULL};
-    struct buf said = BUF_INIT;
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
     int rc;
 
     (void)snprintf(name, sizeof name, "minor-%u", minor);
@@ -208,7 +207,6 @@ int drbd_set_role(unsigned minor, const char *role)
 
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(resource, "\n"), resource);
     }
-    buf_fini(&said);
     return program_run(set, NULL);
 }
 

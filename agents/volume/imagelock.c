@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
+
 #define USED     100
 #define UNSHARED 200
 /* Of QEMU's permissions "write" matters here: a writer uses it and shares it with nobody. */
@@ -76,29 +78,23 @@ int imagelock_is_used(const char *path)
     struct flock l = {.l_type = F_WRLCK, .l_whence = SEEK_SET}; /* whatever byte is locked */
     /* D3: an NFS 4 client that only reads may get a delegation, and then does not ask the server for the
      * locks of other readers. Opening for writing ends all read delegations. */
-    int fd = open(path, O_RDWR | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW), rc, why;
+    AUTO_CLOSE int fd = open(path, O_RDWR | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
 
     if (fd < 0) {
         return errno == ENOENT ? 0 : -1;
     }
-    rc = fcntl(fd, F_OFD_GETLK, &l) < 0 ? -1 : l.l_type != F_UNLCK;
-    why = errno;
-    (void)close(fd);
-    errno = why;
-    return rc;
+    return fcntl(fd, F_OFD_GETLK, &l) < 0 ? -1 : l.l_type != F_UNLCK;
 }
 
 /* Read-only is enough to find writers: NFS grants no read delegation while the file is open for writing. */
 static int probe(const char *path, off_t at)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), rc;
+    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
     if (fd < 0) {
         return -1;
     }
-    rc = held(fd, at);
-    (void)close(fd);
-    return rc;
+    return held(fd, at);
 }
 
 int imagelock_is_written(const char *path)

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/program.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 
 #define DISKS_MAX 32
@@ -64,7 +65,7 @@ static int report(const char *program, const char *fields, const char *about, st
 
 int lvm_group_read(const char *name, struct lvm_group *out, struct err *e)
 {
-    struct buf rows = BUF_INIT;
+    CLEANUP(buf_fini) struct buf rows = BUF_INIT;
     int rc = report("vgs", "vg_size,vg_free,autoactivation,pv_name,vg_uuid", name, &rows, e);
     char *text = (char *)rows.data, *row;
 
@@ -79,7 +80,6 @@ int lvm_group_read(const char *name, struct lvm_group *out, struct err *e)
         buf_raw(&out->disks, disk, strlen(disk) + 1);
         (void)snprintf(out->uuid, sizeof out->uuid, "%s", field(&row));
     }
-    buf_fini(&rows);
     if (rc == RC_OK && out->disks.len == 0) {
         rc = err_set(e, RC_FAILED, "'vgs' has said nothing of group '%s'", name);
     }
@@ -93,7 +93,7 @@ void lvm_group_fini(struct lvm_group *g)
 
 const char *lvm_group_activation(const char *name)
 {
-    struct buf rows = BUF_INIT;
+    CLEANUP(buf_fini) struct buf rows = BUF_INIT;
     bool shared = false;
 
     if (report("vgs", "vg_lock_type", name, &rows, NULL) == RC_OK) {
@@ -102,7 +102,6 @@ const char *lvm_group_activation(const char *name)
 
         shared = strcmp(type, "sanlock") == 0 || strcmp(type, "dlm") == 0 || strcmp(type, "idm") == 0;
     }
-    buf_fini(&rows);
     return shared ? "sy" : "y";
 }
 
@@ -148,7 +147,7 @@ static bool name_all(struct disks *d, const char *uuid, char out[DISK_ID_SIZE])
 int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struct err *e)
 {
     struct disks *d = calloc(1, sizeof *d);
-    struct buf rows = BUF_INIT;
+    CLEANUP(buf_fini) struct buf rows = BUF_INIT;
     char uuid[64] = "", *text, *row;
     int rc = d == NULL ? err_set(e, RC_NO_MEMORY, "out of memory")
                        : report("lvs", "lv_uuid,lv_attr,devices", path, &rows, e);
@@ -173,7 +172,6 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
     if (rc == RC_OK && (uuid[0] == '\0' || !name_all(d, uuid, out))) {
         rc = err_set(e, RC_FAILED, "'lvs' has said too little of '%s', or too much", path);
     }
-    buf_fini(&rows);
     free(d);
     return rc;
 }
@@ -211,7 +209,7 @@ static void split(const char *path, char group[256], const char **name)
 
 static int check_room(const char *group, uint64_t bytes, struct err *e)
 {
-    struct lvm_group g;
+    CLEANUP(lvm_group_fini) struct lvm_group g = {0};
     int rc = lvm_group_read(group, &g, e);
 
     if (rc == RC_OK && g.free_bytes < bytes) {
@@ -219,7 +217,6 @@ static int check_room(const char *group, uint64_t bytes, struct err *e)
                      group, g.free_bytes >> 20, (bytes + (1 << 20) - 1) >> 20);
         err_hint(e, "make room there (lvremove, vgextend), or choose another volume");
     }
-    lvm_group_fini(&g);
     return rc;
 }
 
@@ -266,7 +263,7 @@ int lvm_volume_make(const char *path, const char *vm_uuid, uint64_t bytes, struc
 static int look(const char *path, const char *vm_uuid, bool *there, bool *ours, bool *open, struct err *e)
 {
     char group[256], select[300], tag[80];
-    struct buf said = BUF_INIT;
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
     const char *name, *text;
     int rc;
 
@@ -285,9 +282,7 @@ static int look(const char *path, const char *vm_uuid, bool *there, bool *ours, 
     *there = strstr(text, name) != NULL;
     *ours = strstr(text, tag) != NULL;
     *open = strstr(text, " open") != NULL;
-    rc = rc == RC_OK && said.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
-    buf_fini(&said);
-    return rc;
+    return rc == RC_OK && said.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
 }
 
 int lvm_volume_activate(const char *path, bool active, struct err *e)

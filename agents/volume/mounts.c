@@ -12,6 +12,7 @@
 
 #include "base/program.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 
 #define MOUNTINFO_MAX (16u << 20)
@@ -82,25 +83,27 @@ void mounts_resolve(const char *path, char *out, size_t size)
     }
 }
 
-int mounts_at(const char *path)
+int mounts_read(const char *mountinfo, struct buf *out)
 {
-    int fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC), rc = RC_IO;
-    struct buf b = BUF_INIT;
+    AUTO_CLOSE int fd = open(mountinfo, O_RDONLY | O_CLOEXEC);
     char chunk[8192];
     ssize_t n = -1;
 
-    while (fd >= 0 && b.len < MOUNTINFO_MAX && (n = read(fd, chunk, sizeof chunk)) > 0) {
-        buf_raw(&b, chunk, (size_t)n);
+    while (fd >= 0 && out->len < MOUNTINFO_MAX && (n = read(fd, chunk, sizeof chunk)) > 0) {
+        buf_raw(out, chunk, (size_t)n);
     }
-    buf_u8(&b, 0);
-    if (n == 0 && !b.failed) {
-        rc = mounts_find((const char *)b.data, path);
+    buf_u8(out, 0);
+    if (n != 0) {
+        return RC_IO;
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    buf_fini(&b);
-    return rc;
+    return out->failed ? RC_NO_MEMORY : RC_OK;
+}
+
+int mounts_at(const char *path)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+
+    return mounts_read("/proc/self/mountinfo", &b) == RC_OK ? mounts_find((const char *)b.data, path) : RC_IO;
 }
 
 static bool below(const char *file, const char *path)
@@ -122,15 +125,12 @@ static bool link_below(int dir, const char *name, const char *path)
 static bool any_link_below(int dir, const char *folder, const char *path)
 {
     int fd = openat(dir, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
+    AUTO_CLOSEDIR DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
     struct dirent *de;
     bool hit = false;
 
     while (d && !hit && (de = readdir(d))) {
         hit = de->d_name[0] != '.' && link_below(fd, de->d_name, path);
-    }
-    if (d) {
-        (void)closedir(d);
     }
     return hit;
 }
@@ -143,39 +143,30 @@ static bool uses(int dir, const char *path)
 
 static void process_name(int dir, char *out, size_t size)
 {
-    int fd = openat(dir, "comm", O_RDONLY | O_CLOEXEC);
+    AUTO_CLOSE int fd = openat(dir, "comm", O_RDONLY | O_CLOEXEC);
     ssize_t n = fd >= 0 ? read(fd, out, size - 1) : 0;
 
     out[n > 0 ? n : 0] = '\0';
     out[strcspn(out, "\n")] = '\0';
-    if (fd >= 0) {
-        (void)close(fd);
-    }
 }
 
 size_t mounts_users(const char *path, char *out, size_t size)
 {
-    DIR *proc = opendir("/proc");
+    AUTO_CLOSEDIR DIR *proc = opendir("/proc");
     size_t n = 0, at = 0;
     struct dirent *de;
     char name[64];
 
     *out = '\0';
     while (proc && (de = readdir(proc))) {
-        int dir = isdigit((unsigned char)de->d_name[0])
-                      ? openat(dirfd(proc), de->d_name, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-                      : -1;
+        AUTO_CLOSE int dir = isdigit((unsigned char)de->d_name[0])
+                                 ? openat(dirfd(proc), de->d_name, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+                                 : -1;
 
         if (dir >= 0 && uses(dir, path) && n++ < NAMED_MAX && at < size) {
             process_name(dir, name, sizeof name);
             at += (size_t)snprintf(out + at, size - at, "%s%s (%s)", at ? ", " : "", name, de->d_name);
         }
-        if (dir >= 0) {
-            (void)close(dir);
-        }
-    }
-    if (proc) {
-        (void)closedir(proc);
     }
     if (n > NAMED_MAX && at < size) {
         (void)snprintf(out + at, size - at, ", and %zu more", n - NAMED_MAX);
@@ -268,7 +259,7 @@ int netmount_try(const char *path, struct err *e)
 
 long netmount_lease(const char *path)
 {
-    FILE *in = fopen("/proc/self/mountstats", "re");
+    AUTO_FCLOSE FILE *in = fopen("/proc/self/mountstats", "re");
     char line[8192], at[PATH_MAX];
     size_t most = 0, n = 0;
     const char *word;
@@ -285,9 +276,6 @@ long netmount_lease(const char *path)
         } else if (n > 0 && n == most && (word = strstr(line, "lease_time=")) != NULL) {
             lease = strtol(word + strlen("lease_time="), NULL, 10);
         }
-    }
-    if (in != NULL) {
-        (void)fclose(in);
     }
     return lease;
 }

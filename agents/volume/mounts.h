@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "common/buf.h"
 #include "common/err.h"
 
 /*
@@ -16,6 +17,8 @@
  * too small.
  */
 void mounts_resolve(const char *path, char *out, size_t size);
+/* Appends the text of a mountinfo file and a NUL. RC_OK, RC_IO or RC_NO_MEMORY. */
+int mounts_read(const char *mountinfo, struct buf *out);
 /* Whether something is mounted at that very path, as mounts_resolve() writes it: 1, 0, or RC_IO. */
 int mounts_at(const char *path);
 /* The same for the text of a mountinfo file. */

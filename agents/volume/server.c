@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/ocf.h"
+#include "common/cleanup.h"
 
 static bool await(int fd, short events, long until)
 {
@@ -69,8 +70,8 @@ bool server_answers(const char *host, const char *port, const char *greeting, lo
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG}, *all = NULL;
     long until = ocf_now_ms() + ms;
-    int rc = getaddrinfo(host, port, &hints, &all), fd = -1;
-    bool good;
+    int rc = getaddrinfo(host, port, &hints, &all);
+    AUTO_CLOSE int fd = -1;
 
     if (rc != 0) {
         (void)snprintf(why, 256, "%s", gai_strerror(rc));
@@ -84,9 +85,7 @@ bool server_answers(const char *host, const char *port, const char *greeting, lo
     if (fd < 0) {
         return false;
     }
-    good = greeting == NULL || greets(fd, greeting, until, why);
-    (void)close(fd);
-    return good;
+    return greeting == NULL || greets(fd, greeting, until, why);
 }
 
 /* ---- Ceph's configuration file ---- */
@@ -112,7 +111,7 @@ static bool is_option(const char *line, size_t len, const char *name)
 static bool read_option(const char *conf, const char *name, char *out, size_t size)
 {
     char line[4096];
-    FILE *f = fopen(conf, "re");
+    AUTO_FCLOSE FILE *f = fopen(conf, "re");
     size_t len;
 
     *out = '\0';
@@ -123,9 +122,6 @@ static bool read_option(const char *conf, const char *name, char *out, size_t si
             equals += 1 + strspn(equals + 1, BLANKS);
             (void)snprintf(out, size, "%.*s", (int)strcspn(equals, "\r\n#;"), equals);
         }
-    }
-    if (f != NULL) {
-        (void)fclose(f);
     }
     for (len = strlen(out); len > 0 && strchr(BLANKS, out[len - 1]) != NULL; len--) {
         out[len - 1] = '\0';

@@ -1,6 +1,5 @@
 #include "volume/volume.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +8,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "volume/mounts.h"
 
@@ -80,8 +80,6 @@ void volume_drop_folders(const char *path)
 
 /* ---- files that are reached by other paths ---- */
 
-#define MOUNTINFO_MAX (16u << 20)
-
 /* The next field of a line, which becomes a string of its own; NULL: there is none. */
 static char *field(char **at)
 {
@@ -132,26 +130,14 @@ int shared_parse(struct shared *s, const char *mountinfo, const char *volume_dir
 
 int shared_init(struct shared *s, int pid, const char *volume_dir)
 {
-    struct buf b = BUF_INIT;
-    char path[64], chunk[8192];
-    ssize_t n = -1;
-    int fd, rc = RC_IO;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    char path[64];
+    int rc;
 
     *s = (struct shared){.n = 0};
     (void)snprintf(path, sizeof path, pid > 0 ? "/proc/%d/mountinfo" : "/proc/self/mountinfo", pid);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    while (fd >= 0 && b.len < MOUNTINFO_MAX && (n = read(fd, chunk, sizeof chunk)) > 0) {
-        buf_raw(&b, chunk, (size_t)n);
-    }
-    buf_u8(&b, 0);
-    if (n == 0) {
-        rc = b.failed ? RC_NO_MEMORY : shared_parse(s, (const char *)b.data, volume_dir);
-    }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    buf_fini(&b);
-    return rc;
+    rc = mounts_read(path, &b);
+    return rc == RC_OK ? shared_parse(s, (const char *)b.data, volume_dir) : rc;
 }
 
 void shared_fini(struct shared *s)

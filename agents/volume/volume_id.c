@@ -13,6 +13,7 @@
 
 #include "base/files.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/hash.h"
 #include "common/rc.h"
 
@@ -86,7 +87,8 @@ int nonce_read(const struct volume_id *v, uint64_t *nonce, struct err *e)
     char path[PATH_MAX];
     uint8_t *data = NULL;
     size_t got = 0;
-    int fd, rc = RC_OK;
+    int rc = RC_OK;
+    AUTO_CLOSE int fd = -1;
 
     *nonce = 0;
     nonce_path(v, path);
@@ -103,9 +105,6 @@ int nonce_read(const struct volume_id *v, uint64_t *nonce, struct err *e)
         *nonce = found > *nonce ? found : *nonce;
     }
     free(data);
-    if (fd >= 0) {
-        (void)close(fd);
-    }
     return rc;
 }
 
@@ -185,7 +184,7 @@ bool owner_decode(const char *text, struct volume_owner *out)
 int owner_read(const struct volume_id *v, struct volume_owner *out, struct err *e)
 {
     char path[PATH_MAX];
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc;
 
     owner_path(v, path);
@@ -194,7 +193,6 @@ int owner_read(const struct volume_id *v, struct volume_owner *out, struct err *
     if (rc == RC_BAD_INPUT || (rc == RC_OK && (b.len == 0 || !owner_decode((const char *)b.data, out)))) {
         rc = RC_NOT_FOUND;
     }
-    buf_fini(&b);
     return rc == RC_OK || rc == RC_NOT_FOUND ? rc : RC_IO;
 }
 
@@ -247,12 +245,10 @@ bool mount_has_changed(const struct volume_id *v)
 {
     char path[PATH_MAX], text[TEXT_MAX];
     size_t len = describe_mount(v, path, text);
-    struct buf b = BUF_INIT;
-    bool changed = len > 0 && files_read(path, TEXT_MAX, &b, NULL) == RC_OK &&
-                   (b.len != len || memcmp(b.data, text, len) != 0);
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
-    buf_fini(&b);
-    return changed;
+    return len > 0 && files_read(path, TEXT_MAX, &b, NULL) == RC_OK &&
+           (b.len != len || memcmp(b.data, text, len) != 0);
 }
 
 /* ---- before a VM uses its disks ---- */
@@ -327,7 +323,7 @@ static int hold_write(const struct volume_id *v, uint64_t nonce, struct err *e)
 static int hold_read(const char *volume, struct hold *h, struct err *e)
 {
     char path[PATH_MAX];
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc;
 
     hold_path(volume, path);
@@ -340,7 +336,6 @@ static int hold_read(const char *volume, struct hold *h, struct err *e)
             rc = err_set(e, RC_IO, "'%s' is damaged", path);
         }
     }
-    buf_fini(&b);
     return rc;
 }
 
@@ -391,7 +386,7 @@ static int check_hold(const char *volume, const char *xml, struct err *e)
 
 int arrivals_check(const char *xml, struct err *e)
 {
-    DIR *dir = opendir(HOLDS);
+    AUTO_CLOSEDIR DIR *dir = opendir(HOLDS);
     int rc = RC_OK;
 
     if (dir == NULL) {
@@ -406,6 +401,5 @@ int arrivals_check(const char *xml, struct err *e)
             rc = check_hold(volume, xml, e);
         }
     }
-    (void)closedir(dir);
     return rc;
 }

@@ -1,10 +1,10 @@
-#include "volume/volume_verify.h"
-
+/* volume_verify.c - the checks of the SharedVolume agent that recognise a volume's storage (D9). */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/ocf.h"
 #include "common/rc.h"
+#include "volume/driver.h"
 #include "volume/volume_id.h"
 
 #define AWAIT_MS 3000 /* GlusterFS caches attributes for 1 s in the kernel, and again in its client */

@@ -9,6 +9,7 @@
 #ifndef CLUSTERD_COMMON_CLEANUP_H
 #define CLUSTERD_COMMON_CLEANUP_H
 
+#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,8 +54,10 @@ static inline void cleanup_close(const int *fd)
 }
 
 DEFINE_CLEANUP(cleanup_fclose, FILE *, fclose)
+DEFINE_CLEANUP(cleanup_closedir, DIR *, closedir)
 
-#define AUTO_FREE CLEANUP(cleanup_free)
+#define AUTO_FREE     CLEANUP(cleanup_free)
+#define AUTO_CLOSEDIR CLEANUP(cleanup_closedir)
 /* These ignore errors. Close a file explicitly if the result of a write depends on it. */
 #define AUTO_CLOSE  CLEANUP(cleanup_close)
 #define AUTO_FCLOSE CLEANUP(cleanup_fclose)

@@ -1,5 +1,8 @@
-#include "volume/network_volume.h"
-
+/*
+ * driver_network.c - a volume of type network: disks at a server, which QEMU opens itself.
+ *
+ * Nothing is mounted, and no disk is opened: whether the server answers this host is all that is asked.
+ */
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,8 +12,8 @@
 #include "common/name.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
+#include "volume/driver.h"
 #include "volume/server.h"
-#include "volume/volume_verify.h"
 
 #define LOOK_MS 5000
 
@@ -51,16 +54,16 @@ static int verify_ceph(void)
     return verify_storage_id(id);
 }
 
-int network_volume_look(const char *name, const char *node, const char *source)
+static int monitor(const struct volume *v)
 {
     long ms = ocf_left_ms() / 2 < LOOK_MS ? ocf_left_ms() / 2 : LOOK_MS;
     struct net_disk d;
     char why[256] = "";
     bool good;
 
-    if (!net_disk_read(source, &d)) {
+    if (!net_disk_read(v->location, &d)) {
         return ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': parameter 'source' is '%.200s'; " NET_DISK_HELP,
-                        name, source);
+                        v->name, v->location);
     }
     if (d.host[0] == '\0' && verify_ceph() != OCF_SUCCESS) {
         return OCF_ERR_INSTALLED;
@@ -69,11 +72,13 @@ int network_volume_look(const char *name, const char *node, const char *source)
                ? any_monitor(ms, why)
                : server_answers(d.host, d.port, strcmp(d.protocol, "nbd") == 0 ? "NBDMAGIC" : NULL, ms, why);
     return good ? OCF_SUCCESS
-                : ocf_fail(OCF_ERR_INSTALLED, "volume '%s' on %s: '%s' does not answer this host: %s", name,
-                           node, source, why);
+                : ocf_fail(OCF_ERR_INSTALLED, "volume '%s' on %s: '%s' does not answer this host: %s",
+                           v->name, v->node, v->location, why);
 }
 
-int network_volume_secret(const char *name, const char *node, const char *uuid)
+/* Whether this host's libvirt has the secret of that UUID ("": none is needed). Its value is not asked for.
+ */
+static int check_secret(const struct volume *v, const char *uuid)
 {
     const char *const args[] = {"virsh", "--connect", "qemu:///system", "secret-dumpxml", uuid, NULL};
     struct err e = ERR_INIT;
@@ -84,5 +89,22 @@ int network_volume_secret(const char *name, const char *node, const char *uuid)
     return ocf_fail(OCF_ERR_INSTALLED,
                     "volume '%s' on %s: libvirt does not have its secret %s there: virsh secret-define, then "
                     "secret-set-value (%s)",
-                    name, node, uuid, e.msg);
+                    v->name, v->node, uuid, e.msg);
 }
+
+static int start(const struct volume *v)
+{
+    int rc = monitor(v);
+
+    return rc == OCF_SUCCESS ? check_secret(v, ocf_get("secret")) : rc;
+}
+
+const struct volume_driver network_driver = {
+    .type = "network",
+    .remote = true,
+    .late = BOUNDED_KILL,
+    .start = start,
+    .monitor = monitor,
+    .validate = start,
+    .mount = start,
+};

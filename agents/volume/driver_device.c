@@ -1,5 +1,9 @@
-#include "volume/device_volume.h"
-
+/*
+ * driver_device.c - a volume of type device: block devices below one path on all nodes, or an LVM group
+ * there.
+ *
+ * Nothing is mounted, and nothing is written: what lies on the devices is the VMs'.
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,10 +22,11 @@
 
 #include "base/files.h"
 #include "base/ocf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "volume/disk_id.h"
+#include "volume/driver.h"
 #include "volume/lvm.h"
-#include "volume/volume_verify.h"
 
 #define GROUPS      "/run/clusterd/groups"
 #define BLOCK       4096
@@ -50,7 +55,7 @@ static bool is_copy(dev_t dev, uint64_t *size)
 {
     char path[64];
     unsigned long long sectors = 0;
-    FILE *f;
+    AUTO_FCLOSE FILE *f = NULL;
 
     (void)snprintf(path, sizeof path, "/sys/dev/block/%u:%u/size", major(dev), minor(dev));
     f = errno == EMEDIUMTYPE ? fopen(path, "re") : NULL;
@@ -60,7 +65,6 @@ static bool is_copy(dev_t dev, uint64_t *size)
     if (fscanf(f, "%llu", &sectors) != 1) {
         sectors = 0;
     }
-    (void)fclose(f);
     *size = sectors * SECTOR;
     return sectors > 0;
 }
@@ -92,7 +96,7 @@ static void look_at(const char *path, int flags)
 {
     struct stat st;
     uint64_t size = 0;
-    int fd;
+    AUTO_CLOSE int fd = -1;
 
     if (stat(path, &st) < 0 || !S_ISBLK(st.st_mode) || !is_new(st.st_rdev)) {
         return;
@@ -108,9 +112,6 @@ static void look_at(const char *path, int flags)
     } else {
         v.why = errno;
         (void)snprintf(v.silent, sizeof v.silent, "%s", path);
-    }
-    if (fd >= 0) {
-        (void)close(fd);
     }
 }
 
@@ -155,15 +156,17 @@ static void note_group(const char *group)
     }
 }
 
-void device_volume_forget(const char *source)
+/* From now on the group is none of the cluster's. */
+static int detach(const struct volume *volume)
 {
-    const char *group = is_drbd(source) ? "drbd" : lvm_group_name(source);
+    const char *group = is_drbd(volume->location) ? "drbd" : lvm_group_name(volume->location);
     char path[PATH_MAX];
 
     if (group != NULL && snprintf(path, sizeof path, GROUPS "/%s", group) < (int)sizeof path) {
         (void)unlink(path);
         (void)rmdir(GROUPS); /* without any, libvirt's hook has nothing to do */
     }
+    return OCF_SUCCESS;
 }
 
 static int look_at_group(const struct lvm_group *g)
@@ -233,20 +236,28 @@ static int look_at_folder(const char *lvm)
     return say(v.size_bytes, 0);
 }
 
-int device_volume_look(const char *name, const char *node, const char *source)
+/* Checks that the devices are present and respond; prints their size and their LUNs. */
+static int check(const struct volume *volume)
 {
-    const char *group = lvm_group_name(source);
+    const char *group = lvm_group_name(volume->location);
     struct err e = ERR_INIT;
-    struct lvm_group g;
-    int rc;
+    CLEANUP(lvm_group_fini) struct lvm_group g = {0};
 
-    v.name = name;
-    v.node = node;
-    v.source = source;
+    v.name = volume->name;
+    v.node = volume->node;
+    v.source = volume->location;
     if (group == NULL) {
         return look_at_folder("");
     }
-    rc = lvm_group_read(group, &g, &e) == RC_OK ? look_at_group(&g) : look_at_folder(e.msg);
-    lvm_group_fini(&g);
-    return rc;
+    return lvm_group_read(group, &g, &e) == RC_OK ? look_at_group(&g) : look_at_folder(e.msg);
 }
+
+const struct volume_driver device_driver = {
+    .type = "device",
+    .late = BOUNDED_KILL,
+    .start = check,
+    .monitor = check,
+    .validate = check,
+    .mount = check,
+    .detach = detach,
+};

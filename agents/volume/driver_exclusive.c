@@ -1,5 +1,8 @@
-#include "volume/exclusive_volume.h"
-
+/*
+ * driver_exclusive.c - a file system that one node mounts at a time (D5), by the field's own OCF agents:
+ * started in the order given, stopped in reverse. Its device proves that nothing of it is left: while anybody
+ * on this host has it mounted, or made something of it, the kernel lets nobody have it for himself.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,6 +15,7 @@
 #include "base/ocf.h"
 #include "base/program.h"
 #include "common/ocf_agents.h"
+#include "volume/driver.h"
 #include "volume/mounts.h"
 
 #define OCF_ROOT    "/usr/lib/ocf"
@@ -36,9 +40,9 @@ struct links {
 };
 
 /* What the cluster has checked when the volume was added (ocf_agents_check). */
-static int read_links(const struct exclusive_volume *v, struct links *l)
+static int read_links(const struct volume *v, struct links *l)
 {
-    const char *at = v->agents;
+    const char *at = ocf_get("agents");
     struct err e = ERR_INIT;
 
     memset(l, 0, sizeof *l);
@@ -59,7 +63,7 @@ static int read_links(const struct exclusive_volume *v, struct links *l)
                : ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': its agents have too many parameters", v->name);
 }
 
-int exclusive_volume_validate(const struct exclusive_volume *v)
+static int validate(const struct volume *v)
 {
     struct links l;
 
@@ -84,7 +88,7 @@ static void forget_parameters(void)
     }
 }
 
-static void set_environment(const struct exclusive_volume *v, const struct links *l, const struct link *one,
+static void set_environment(const struct volume *v, const struct links *l, const struct link *one,
                             long left_ms)
 {
     char text[OCF_AGENTS_SIZE];
@@ -106,8 +110,8 @@ static void set_environment(const struct exclusive_volume *v, const struct links
 }
 
 /* Its exit status, an OCF code; -1: it did not end by itself. */
-static int run(const struct exclusive_volume *v, const struct links *l, const struct link *one,
-               const char *action, struct err *e)
+static int run(const struct volume *v, const struct links *l, const struct link *one, const char *action,
+               struct err *e)
 {
     const char *provider = one->name + 4, *type = strchr(provider, ':') + 1;
     char program[300];
@@ -119,7 +123,7 @@ static int run(const struct exclusive_volume *v, const struct links *l, const st
     return program_status(args, e);
 }
 
-static int fail(const struct exclusive_volume *v, const struct link *one, const char *action, int code,
+static int fail(const struct volume *v, const struct link *one, const char *action, int code,
                 const struct err *e)
 {
     static const char reason[] = "ocf-exit-reason:";
@@ -135,12 +139,12 @@ static int fail(const struct exclusive_volume *v, const struct link *one, const 
 }
 
 /* Nobody on this host has the device mounted, or anything made of it. */
-static bool is_free(const struct exclusive_volume *v)
+static bool is_free(const struct volume *v)
 {
     long until = ocf_now_ms() + RELEASE_MS;
     int fd;
 
-    while ((fd = open(v->device, O_RDONLY | O_EXCL | O_CLOEXEC)) < 0 && errno == EBUSY &&
+    while ((fd = open(v->source, O_RDONLY | O_EXCL | O_CLOEXEC)) < 0 && errno == EBUSY &&
            ocf_now_ms() < until) {
         ocf_sleep_ms(RELEASE_TRY);
     }
@@ -150,16 +154,17 @@ static bool is_free(const struct exclusive_volume *v)
     return fd >= 0 || errno == ENOENT || errno == ENXIO || errno == ENODEV; /* this host has no such disk */
 }
 
-static int say_in_use(const struct exclusive_volume *v)
+static int say_in_use(const struct volume *v)
 {
     return ocf_fail(
         OCF_ERR_GENERIC,
         "volume '%s' on %s: its agents have stopped, and '%s' is still in use on this host; lsblk %s shows "
         "by what",
-        v->name, v->node, v->device, v->device);
+        v->name, v->node, v->source, v->source);
 }
 
-int exclusive_volume_monitor(const struct exclusive_volume *v)
+/* OCF_NOT_RUNNING only if nothing of the volume is left on this host. */
+static int monitor_agents(const struct volume *v)
 {
     unsigned running = 0;
     struct links l;
@@ -188,7 +193,7 @@ int exclusive_volume_monitor(const struct exclusive_volume *v)
     return OCF_SUCCESS;
 }
 
-int exclusive_volume_start(const struct exclusive_volume *v)
+static int start_agents(const struct volume *v)
 {
     struct links l;
     struct err e = ERR_INIT;
@@ -214,7 +219,7 @@ int exclusive_volume_start(const struct exclusive_volume *v)
 
 /* Each in turn, until one fails that has left it mounted. The first that has failed is told: what is below it
  * may still hold the disk. */
-static int stop_links(const struct exclusive_volume *v, const struct links *l, const struct link **failed,
+static int stop_links(const struct volume *v, const struct links *l, const struct link **failed,
                       struct err *e)
 {
     int code = OCF_SUCCESS;
@@ -232,7 +237,7 @@ static int stop_links(const struct exclusive_volume *v, const struct links *l, c
     return code;
 }
 
-int exclusive_volume_stop(const struct exclusive_volume *v)
+static int stop_agents(const struct volume *v)
 {
     const struct link *failed = NULL;
     struct links l;
@@ -246,7 +251,7 @@ int exclusive_volume_stop(const struct exclusive_volume *v)
     if (failed != NULL) { /* one that lacks a program on this host has started nothing, and cannot stop it */
         return mounts_at(v->path) == 0 && is_free(v) ? OCF_SUCCESS : fail(v, failed, "stop", code, &e);
     }
-    rc = exclusive_volume_monitor(v); /* their word is not enough: the next node mounts it at once */
+    rc = monitor_agents(v); /* their word is not enough: the next node mounts it at once */
     return rc == OCF_NOT_RUNNING ? OCF_SUCCESS
            : rc == OCF_SUCCESS   ? ocf_fail(OCF_ERR_GENERIC,
                                             "volume '%s' on %s: its agents have stopped, and it is still "
@@ -254,3 +259,41 @@ int exclusive_volume_stop(const struct exclusive_volume *v)
                                             v->name, v->node)
                                  : rc;
 }
+
+/* What a failed start leaves is stopped before another node begins. */
+static int start(const struct volume *v)
+{
+    int rc = start_agents(v);
+
+    rc = rc == OCF_SUCCESS ? verify_storage(v->path) : rc;
+    rc = rc == OCF_SUCCESS ? filesystem_check(v) : rc;
+    if (rc == OCF_SUCCESS) {
+        verify_started(v->path, false);
+    }
+    return rc;
+}
+
+static int monitor(const struct volume *v)
+{
+    int rc = monitor_agents(v);
+
+    return rc == OCF_SUCCESS ? filesystem_check(v) : rc;
+}
+
+static int stop(const struct volume *v)
+{
+    verify_stopping(v->path);
+    return stop_agents(v);
+}
+
+const struct volume_driver exclusive_driver = {
+    .type = "exclusive",
+    .needs_source = true,
+    /* C3: killing an OCF agent leaves an unknown state. It continues, and the volume's lock shows that. */
+    .late = BOUNDED_LEAVE,
+    .start = start,
+    .monitor = monitor,
+    .stop = stop,
+    .validate = validate,
+    .mount = validate,
+};

@@ -1,0 +1,229 @@
+/* filesystem.c - checks of a mounted volume: whether it can be written, and whether its image locks hold. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <linux/magic.h>
+
+#include "base/bounded.h"
+#include "base/files.h"
+#include "base/ocf.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "volume/disk_id.h"
+#include "volume/driver.h"
+#include "volume/imagelock.h"
+
+#define TAKE_MS 500
+
+int filesystem_fail(const struct volume *v, int rc, const char *what, const char *path)
+{
+    return ocf_fail(
+        rc, "volume '%s' on %s: cannot %s '%s': %s; is the storage mounted there and writable for this node?",
+        v->name, v->node, what, path, strerror(errno));
+}
+
+int filesystem_fail_mountinfo(const struct volume *v)
+{
+    return ocf_fail(OCF_ERR_GENERIC, "volume '%s' on %s: cannot read /proc/self/mountinfo; is /proc mounted?",
+                    v->name, v->node);
+}
+
+/*
+ * Over what stands there, so that a full volume has room for it: VMs whose images have all their blocks run
+ * on such a one. Returns 0 or errno.
+ */
+static int write_in_place(const struct volume *v, const char *text, size_t len)
+{
+    int fd = open(v->stamp, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600), why = 0;
+    ssize_t n = fd < 0 ? -1 : pwrite(fd, text, len, 0);
+
+    if (n >= 0 && (size_t)n < len) {
+        why = ENOSPC;
+    } else if (n < 0 || ftruncate(fd, (off_t)len) < 0 || fsync(fd) < 0) {
+        why = errno;
+    }
+    if (fd >= 0 && close(fd) < 0 && why == 0) { /* NFS may say it as late as here */
+        why = errno;
+    }
+    return why;
+}
+
+/* Writes this node's stamp durably and reads it again: "mounted" says little, "written" says that it works.
+ */
+static int write_stamp(const struct volume *v)
+{
+    char folder[PATH_MAX + 16], text[400];
+    struct err e = ERR_INIT;
+    struct timespec now;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    int n, why, rc = RC_OK;
+
+    (void)snprintf(folder, sizeof folder, "%s/.clusterd", v->path);
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    n = snprintf(text, sizeof text, "%s %lld.%09ld\n", v->node, (long long)now.tv_sec, now.tv_nsec);
+    if (mkdir(folder, 0700) < 0 && errno != EEXIST) {
+        rc = err_set(&e, RC_IO, "cannot make '%s': %s", folder, strerror(errno));
+    } else if ((why = write_in_place(v, text, (size_t)n)) == ENOSPC || why == EDQUOT) {
+        ocf_say("note: volume '%s' is full: its VMs pause at the next write that needs room; make some",
+                v->name);
+        return OCF_SUCCESS; /* the storage has answered, and what lies there can be used */
+    } else if (why != 0) {
+        rc = err_set(&e, RC_IO, "cannot write '%s': %s", v->stamp, strerror(why));
+    } else {
+        rc = files_read(v->stamp, sizeof text, &b, &e);
+    }
+    if (rc == RC_OK && (b.len != (size_t)n || memcmp(b.data, text, b.len) != 0)) {
+        rc = err_set(&e, RC_IO, "'%s' does not read as it was written", v->stamp);
+    }
+    if (rc != RC_OK) {
+        err_wrap(&e, "volume '%s' on %s", v->name, v->node);
+        err_hint(&e, "is the storage there, and writable for this node?");
+        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+    }
+    return OCF_SUCCESS;
+}
+
+static int say_space(const struct volume *v)
+{
+    struct statvfs s;
+
+    if (statvfs(v->path, &s) < 0) {
+        return filesystem_fail(v, OCF_ERR_GENERIC, "ask for the space of", v->path);
+    }
+    ocf_say("free_bytes: %llu", (unsigned long long)s.f_bavail * s.f_frsize);
+    ocf_say("size_bytes: %llu", (unsigned long long)s.f_blocks * s.f_frsize);
+    return OCF_SUCCESS;
+}
+
+/* Which disks fence devices would have to cut off so that nothing of this host reaches the volume (D7). */
+static void say_disks(const struct volume *v)
+{
+    char luns[240];
+    struct stat st;
+
+    if (stat(v->path, &st) == 0 && luns_below("/sys", st.st_dev, luns, sizeof luns)) {
+        ocf_say("luns: %s", luns);
+    }
+}
+
+int filesystem_check(const struct volume *v)
+{
+    int rc = write_stamp(v);
+
+    if (rc == OCF_SUCCESS) {
+        say_disks(v);
+        verify_advertise();
+        rc = say_space(v);
+    }
+    return rc;
+}
+
+/* ---- image locks ---- */
+
+/*
+ * Do QEMU's image locks hold between two nodes of a volume?
+ *
+ * C5: live migration without a pause needs image locks that are proven to hold between its two nodes. One
+ * node holds the lock of a file on the volume (lock-hold), the other is refused (lock-try); released, the
+ * other gets it; both ways. Which file, and for how long, the agent's parameters say.
+ */
+
+static int open_proof(const struct volume *v, int *fd)
+{
+    char path[PATH_MAX + 128];
+    struct statfs fs;
+
+    if (statfs(v->path, &fs) < 0) {
+        return filesystem_fail(v, OCF_ERR_GENERIC, "look at", v->path);
+    }
+    if (fs.f_type == FUSE_SUPER_MAGIC) {
+        /* GlusterFS is one: when its bricks restart, all locks are gone, and nobody is told. */
+        return ocf_fail(
+            OCF_ERR_GENERIC,
+            "volume '%s' on %s: it is a FUSE file system, whose server can lose image locks unnoticed (C5), "
+            "so they are not relied upon",
+            v->name, v->node);
+    }
+    (void)snprintf(path, sizeof path, "%s/.clusterd/%s.lock", v->path, ocf_get("proof"));
+    *fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    return *fd < 0 ? filesystem_fail(v, OCF_ERR_GENERIC, "open", path) : OCF_SUCCESS;
+}
+
+/* Until standard input closes, if it is a pipe or socket whose other end is somebody's, or the time is over,
+ * or a SIGTERM. */
+static void hold(long ms)
+{
+    long until = ocf_now_ms() + ms;
+    struct pollfd in = {STDIN_FILENO, POLLIN, 0};
+    struct stat st;
+    char c;
+
+    if (fstat(STDIN_FILENO, &st) < 0 || (!S_ISFIFO(st.st_mode) && !S_ISSOCK(st.st_mode))) {
+        in.fd = -1;
+    }
+    for (long left = ms; left > 0 && !bounded_cancelled(); left = until - ocf_now_ms()) {
+        if (poll(&in, 1, left > 100 ? 100 : (int)left) > 0 && read(STDIN_FILENO, &c, 1) <= 0) {
+            return;
+        }
+    }
+}
+
+int filesystem_lock_hold(const struct volume *v)
+{
+    int fd = -1, rc = open_proof(v, &fd), got;
+    long until = ocf_now_ms() + TAKE_MS;
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    while ((got = imagelock_take(fd)) == 0 && ocf_now_ms() < until) {
+        (void)poll(NULL, 0, 5); /* another node that tries has it for a moment at a time */
+    }
+    if (got < 0) {
+        return filesystem_fail(v, OCF_ERR_GENERIC, "lock a file of", v->path);
+    }
+    ocf_say("lock: %s", got ? "held" : "refused");
+    if (got) {
+        long wish = ocf_int("hold_ms"), most = ocf_left_ms() - 200;
+
+        hold(wish && wish < most ? wish : most);
+        return imagelock_drop(fd) < 0 ? filesystem_fail(v, OCF_ERR_GENERIC, "unlock a file of", v->path)
+                                      : OCF_SUCCESS;
+    }
+    return OCF_SUCCESS;
+}
+
+int filesystem_lock_try(const struct volume *v)
+{
+    int fd = -1, rc = open_proof(v, &fd), got;
+    const char *want = ocf_get("want");
+    long until = ocf_now_ms() + (*want != '\0' ? ocf_int("hold_ms") : 0);
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    for (;;) {
+        got = imagelock_take(fd);
+        if (got < 0) {
+            return filesystem_fail(v, OCF_ERR_GENERIC, "lock a file of", v->path);
+        }
+        if (*want == '\0' || strcmp(want, got ? "granted" : "refused") == 0 || ocf_now_ms() > until) {
+            break;
+        }
+        if (got && imagelock_drop(fd) < 0) {
+            return filesystem_fail(v, OCF_ERR_GENERIC, "unlock a file of", v->path);
+        }
+        (void)poll(NULL, 0, 20);
+    }
+    ocf_say("lock: %s", got ? "granted" : "refused"); /* its end gives the lock back */
+    return OCF_SUCCESS;
+}
