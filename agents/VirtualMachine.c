@@ -1,10 +1,5 @@
-/* VirtualMachine: one libvirt domain as an OCF resource. The tables; the actions are in run, look, save,
- * migrate, … */
-#include "vm/firmware.h"
-#include "vm/images.h"
-#include "base/ocf.h"
-#include "move/route.h"
-#include "vm/vm.h"
+/* VirtualMachine: one libvirt domain as an OCF resource. */
+#include "vm/action.h"
 
 static const struct ocf_param params[] = {
     {"config", OCF_STRING, NULL, true, true, "path of the VM's libvirt domain XML",
@@ -167,95 +162,53 @@ static const struct ocf_param params[] = {
     {NULL, OCF_STRING, NULL, false, false, NULL, NULL},
 };
 
-static const struct ocf_action actions[] = {
-    {"start", 60, 0, run_start, NULL},
-    {"stop", 120, 0, images_stop, NULL},
-    {"monitor", 30, 10, look_monitor, NULL},
-    {"migrate_to", 600, 0, migrate_to, NULL},
-    {"migrate_from", 60, 0, migrate_from, NULL},
-    {"validate-all", 30, 0, validate_all, NULL},
-    {"save", 600, 0, images_save,
-     "writes the memory to state_file and ends the VM; a failure leaves it running. Refused where the memory "
-     "would fill the volume, which would pause all VMs there."},
-    {"restore", 600, 0, save_restore,
-     "reads it back, paused; refused when the tag, the file or a disk is not as it was at the save."},
-    {"receive", 600, 0, run_receive,
-     "reads a VM's memory here while another host saves it with warm=1, into a domain that stands paused; "
-     "restore with warm=1 takes it."},
-    {"inventory", 5, 0, look_inventory,
-     "one line for each VM on this host, whoever knows of it: libvirt, /proc or a lock that is held."},
-    {"guests", 90, 0, run_guests,
-     "says of each of `guests` whether its guest agent answers; of one that is silent, checksums of what the "
-     "guest has read, written and sent, and of its display."},
-    {"processors", 60, 0, run_processors,
-     "lists the features and CPU models that this host can offer to guests, and the features that each of "
-     "`vms` "
-     "uses."},
-    {"resume", 30, 0, run_resume,
-     "resumes a paused VM (never the incoming half of a migration); given a state_file, deletes it then "
-     "(S7)."},
-    {"adopt", 30, 0, run_adopt,
-     "takes over a VM that libvirt knows without clusterd: marks it as clusterd's if it runs, and switches "
-     "libvirt's autostart off."},
-    {"disks", 10, 0, run_disks,
-     "tells whether a running VM is as config says; if it was changed, as by a snapshot or an attached "
-     "device, "
-     "the domain XML that it has from now on."},
-    {"update", 30, 0, run_update,
-     "changes a running VM from config to next: disks, media, network cards, and memory and processors up to "
-     "its maximum; says what is left for its next start."},
-    {"mirror", 604800, 0, mirror_mirror,
-     "copies a running VM's disks to new files, which it has from then on; leaves it paused, and says its "
-     "new definition. "
-     "A failure before that moment leaves all as it was."},
-    {"settle", 60, 0, mirror_settle,
-     "ends what is left of a mirror whose agent has died, and says which files the VM has."},
-    {"needs", 600, 0, run_needs,
-     "tells what the VM takes from this host: files on no shared volume, with a checksum, and what is "
-     "missing."},
-    {"images", 20, 0, images_run,
-     "compares the VM's image files with the record in `images`, and prints the new record."},
-    {"sync", 20, 0, run_sync,
-     "after a VM's end: has what it wrote through this host's page cache written to its volumes."},
-    {"dump", 10, 0, run_dump,
-     "prints the XML of any domain of the libvirt at hypervisor, with its consoles' passwords: the running "
-     "one's, or that which it would start with."},
-    {"reach", 30, 0, run_reach,
-     "prints the URI by which this host reaches the libvirt at node_addresses or else at hypervisor."},
-    {"take_over", 600, 0, run_take_over,
-     "brings a VM here from the libvirt host at remote_uri, live and with its disks: it arrives paused, and "
-     "is "
-     "not defined there any more. Asked again after an unknown end, it first finds out where the VM is."},
-    {"discard", 60, 0, run_discard,
-     "deletes disks that a VM has left at the libvirt host at remote_uri, but for those that a VM or an "
-     "image "
-     "there may use; says of each that stays why."},
-    {"firmware", 60, 0, firmware_gather,
-     "copies the UEFI variables and the TPM's state that this host has of a new VM to the VM's volume."},
-    {"expect", 20, 0, firmware_expect,
-     "prepares for a VM that is about to arrive by live migration: refuses it if a volume is not verified, "
-     "and starts the emulator of its TPM. libvirt's hook calls it."},
-    {"lock-disks", 20, 0, run_lock_disks,
-     "locks the block devices of the domain in config, as long as its QEMU lives; refused where another host "
-     "has one in use. libvirt's hook calls it before each start."},
-    {"copy", 600, 0, run_copy,
-     "copies files of a VM that is off, as `paths` says, and tells the definition that names the copies."},
-    {"make_disks", 120, 0, run_make_disks,
-     "makes a logical volume for each disk that moves to an LVM group, as `paths` says; they are active "
-     "nowhere."},
-    {"delete", 600, 0, run_delete,
-     "deletes the files of `paths` if nothing needs them any more; says of each that stays why."},
-    {"hand_over", 600, 0, run_hand_over,
-     "moves the running VM to the libvirt host at remote_uri, outside of the cluster, with its disks; it "
-     "arrives paused."},
-    {"ask", 60, 0, run_ask,
-     "asks that host whether it has the VM; with force=1 it ends there what has never run."},
-    {"release", 60, 0, run_release, "lets the VM run there, and makes it persistent."},
-    {"reset", 30, 0, run_reset, "resets a running VM as by its reset button."},
-    {"pause", 30, 0, run_pause,
-     "pauses a running VM for want of a quorum, and notes that in its domain; one that stands paused already "
-     "stays as it is."},
-    {NULL, 0, 0, NULL, NULL},
+/* The order is that of the meta-data. Each row is defined next to its function (vm/action.h). */
+#define ACTIONS(X)                                                                                           \
+    X(start)                                                                                                 \
+    X(stop)                                                                                                  \
+    X(monitor)                                                                                               \
+    X(migrate_to)                                                                                            \
+    X(migrate_from)                                                                                          \
+    X(validate_all)                                                                                          \
+    X(save)                                                                                                  \
+    X(restore)                                                                                               \
+    X(receive)                                                                                               \
+    X(inventory)                                                                                             \
+    X(guests)                                                                                                \
+    X(processors)                                                                                            \
+    X(resume)                                                                                                \
+    X(adopt)                                                                                                 \
+    X(disks)                                                                                                 \
+    X(update)                                                                                                \
+    X(mirror)                                                                                                \
+    X(settle)                                                                                                \
+    X(needs)                                                                                                 \
+    X(images)                                                                                                \
+    X(sync)                                                                                                  \
+    X(dump)                                                                                                  \
+    X(reach)                                                                                                 \
+    X(take_over)                                                                                             \
+    X(discard)                                                                                               \
+    X(firmware)                                                                                              \
+    X(expect)                                                                                                \
+    X(lock_disks)                                                                                            \
+    X(copy)                                                                                                  \
+    X(make_disks)                                                                                            \
+    X(delete)                                                                                                \
+    X(hand_over)                                                                                             \
+    X(ask)                                                                                                   \
+    X(release)                                                                                               \
+    X(reset)                                                                                                 \
+    X(pause)
+
+#define X(name) extern const struct action_row action_##name;
+ACTIONS(X)
+#undef X
+
+static const struct action_row *const actions[] = {
+#define X(name) &action_##name,
+    ACTIONS(X)
+#undef X
 };
 
 static const struct ocf_agent agent = {
@@ -267,10 +220,10 @@ static const struct ocf_agent agent = {
     "is taken for "
     "its death.",
     params,
-    actions,
+    NULL,
 };
 
 int main(int argc, char **argv)
 {
-    return ocf_main(&agent, argc, argv);
+    return action_main(&agent, actions, sizeof actions / sizeof actions[0], argc, argv);
 }

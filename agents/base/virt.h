@@ -13,7 +13,10 @@
 #include "common/err.h"
 
 DEFINE_CLEANUP(cleanup_domain, virDomainPtr, virDomainFree)
+DEFINE_CLEANUP(cleanup_connection, virConnectPtr, virConnectClose)
 #define AUTO_DOMAIN CLEANUP(cleanup_domain)
+/* libvirtd logs an error for each connection that is not closed. */
+#define AUTO_CONNECTION CLEANUP(cleanup_connection)
 
 /* X(name, word, rc of monitor): states of a VM on this host; the words are in `state:` lines and in the
  * inventory. */

@@ -11,6 +11,7 @@ libagents_a_SOURCES += \
 	agents/vm/tpm.c agents/vm/tpm.h
 
 agents_VirtualMachine_SOURCES += \
+	agents/vm/action.c agents/vm/action.h \
 	agents/vm/adopt.c \
 	agents/vm/clock.c agents/vm/clock.h \
 	agents/vm/dump.c \

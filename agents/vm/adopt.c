@@ -3,9 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/rc.h"
-#include "base/ocf.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 #if LIBVIR_CHECK_VERSION(8, 9, 0)
 #define KEEP (VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM)
@@ -87,29 +85,21 @@ bool vm_adopt(virDomainPtr dom)
 }
 
 /* It need not run: a definition that libvirt starts at the next boot is enough to run the VM twice (S1). */
-static int do_adopt(void)
+static int adopt(struct action *a)
 {
-    virConnectPtr conn;
-    virDomainPtr dom;
-    int rc = vm_open(&conn);
+    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(a->conn, vm.uuid); /* also an inactive one */
 
-    if (rc != OCF_SUCCESS) {
-        return rc;
+    if (dom == NULL) {
+        return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? OCF_SUCCESS : vm_fail("ask libvirt about it");
     }
-    dom = virDomainLookupByUUIDString(conn, vm.uuid);
-    if (dom != NULL) {
-        rc = vm_adopt(dom) ? OCF_SUCCESS : vm_fail("switch off libvirt's autostart of it");
-        (void)virDomainFree(dom);
-    } else if (virGetLastErrorCode() != VIR_ERR_NO_DOMAIN) {
-        rc = vm_fail("ask libvirt about it");
-    }
-    (void)virConnectClose(conn);
-    return rc;
+    return vm_adopt(dom) ? OCF_SUCCESS : vm_fail("switch off libvirt's autostart of it");
 }
 
-int run_adopt(void)
-{
-    int rc = vm_identify();
-
-    return rc == OCF_SUCCESS ? vm_change(do_adopt, NULL) : rc;
-}
+const struct action_row action_adopt = {
+    .name = "adopt",
+    .timeout_s = 30,
+    .description = "takes over a VM that libvirt knows without clusterd: marks it as clusterd's if it runs, "
+                   "and switches libvirt's autostart off.",
+    .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_LIBVIRT,
+    .run = adopt,
+};

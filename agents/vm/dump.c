@@ -5,9 +5,7 @@
 #include <string.h>
 
 #include "common/buf.h"
-#include "common/rc.h"
-#include "base/ocf.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 #define NAMES_MAX 20
 
@@ -70,33 +68,27 @@ static int print_xml(virDomainPtr dom)
     return rc;
 }
 
-static int do_dump(void)
+static int dump(struct action *a)
 {
     const char *domain = ocf_get("domain");
-    virConnectPtr conn;
-    virDomainPtr dom;
-    int rc = vm_open(&conn);
+    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByName(a->conn, domain);
+    int rc;
 
-    if (rc != OCF_SUCCESS) {
-        return rc;
+    dom = dom != NULL ? dom : virDomainLookupByUUIDString(a->conn, domain);
+    if (dom == NULL) {
+        return fail_unknown(a->conn);
     }
-    dom = virDomainLookupByName(conn, domain);
-    dom = dom != NULL ? dom : virDomainLookupByUUIDString(conn, domain);
-    if (dom != NULL) {
-        rc = check_saved(dom);
-        rc = rc == OCF_SUCCESS ? print_xml(dom) : rc;
-        (void)virDomainFree(dom);
-    } else {
-        rc = fail_unknown(conn);
-    }
-    (void)virConnectClose(conn);
-    return rc;
+    rc = check_saved(dom);
+    return rc == OCF_SUCCESS ? print_xml(dom) : rc;
 }
 
-int run_dump(void)
-{
-    int rc = ocf_need("domain");
-
-    /* It only looks: killed when libvirtd, or the way to it, hangs. */
-    return rc == OCF_SUCCESS ? bounded_run(do_dump, BOUNDED_KILL, "libvirtd", NULL) : rc;
-}
+const struct action_row action_dump = {
+    .name = "dump",
+    .timeout_s = 10,
+    .description = "prints the XML of any domain of the libvirt at hypervisor, with its consoles' passwords: "
+                   "the running one's, or that which it would start with.",
+    .needs = NEEDS_LIBVIRT,
+    .params = {"domain"},
+    .hangs = "libvirtd",
+    .run = dump,
+};

@@ -13,13 +13,11 @@
 #include <unistd.h>
 
 #include "volume/volume_id.h"
-#include "common/rc.h"
 #include "domain/firmware.h"
 #include "base/files.h"
 #include "volume/mounts.h"
-#include "base/ocf.h"
 #include "vm/tpm.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 #define FILE_MAX  (64u << 20) /* variables have half a MiB, a TPM some KiB */
 #define SWTPM_DIR "/var/lib/libvirt/swtpm"
@@ -208,10 +206,9 @@ static int gather_into(const char *folder, const struct found *f, struct err *e)
     return unlink(word) == 0 ? RC_OK : err_set(e, RC_IO, "cannot remove '%s': %s", word, strerror(errno));
 }
 
-static int do_gather(void)
+static int gather_firmware(struct action *a)
 {
     char folder[FIRMWARE_PATH_SIZE];
-    struct err e = ERR_INIT;
     int rc = RC_OK, fd = -1;
     struct found f;
 
@@ -220,25 +217,30 @@ static int do_gather(void)
     }
     look(&vm.domain, &f);
     if (is_mounted(folder)) {
-        rc = make_folder(folder, &e);
-        rc = rc == RC_OK ? lock_new(folder, &fd, &e) : rc;
+        rc = make_folder(folder, &a->error);
+        rc = rc == RC_OK ? lock_new(folder, &fd, &a->error) : rc;
     } else if (f.pid != 0 || f.variables || f.tpm) {
-        rc = err_set(&e, RC_NOT_FOUND, "this host has %s of it, and the volume of '%s' is not mounted here",
+        rc = err_set(&a->error, RC_NOT_FOUND,
+                     "this host has %s of it, and the volume of '%s' is not mounted here",
                      f.tpm ? "the TPM" : "the UEFI variables", folder);
     }
     if (rc == RC_OK && fd >= 0) {
-        rc = gather_into(folder, &f, &e);
+        rc = gather_into(folder, &f, &a->error);
         (void)close(fd);
     }
-    return rc == RC_OK ? OCF_SUCCESS : fail(&e);
+    return rc == RC_OK ? OCF_SUCCESS : fail(&a->error);
 }
 
-int firmware_gather(void)
-{
-    int rc = vm_configure();
-
-    return rc == OCF_SUCCESS ? vm_change(do_gather, NULL) : rc;
-}
+/* The VM has never been started by the cluster. If this host has variables or a TPM of it, they
+ * come to the volume; of several hosts' the newest count. */
+const struct action_row action_firmware = {
+    .name = "firmware",
+    .timeout_s = 60,
+    .description =
+        "copies the UEFI variables and the TPM's state that this host has of a new VM to the VM's volume.",
+    .needs = NEEDS_DEFINITION | NEEDS_LOCK,
+    .run = gather_firmware,
+};
 
 /* ---- before a start ---- */
 
@@ -433,20 +435,29 @@ void firmware_ended(const char *live)
     domain_fini(&was);
 }
 
-int firmware_expect(void)
+static int expect(struct action *a)
 {
     char state[FIRMWARE_PATH_SIZE];
-    struct err e = ERR_INIT;
-    int rc = vm_definition(&vm.domain, &e);
+    int rc = vm_definition(&vm.domain, &a->error);
 
-    rc = rc == RC_OK ? arrivals_check(vm.domain.xml, &e) : rc; /* D9 */
+    rc = rc == RC_OK ? arrivals_check(vm.domain.xml, &a->error) : rc; /* D9 */
     if (rc == RC_OK && firmware_disconnect(&vm.domain)) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
-        rc = domain_renew(&vm.domain) == RC_OK ? RC_OK : err_set(&e, RC_NO_MEMORY, "out of memory");
-        rc = rc == RC_OK && firmware_state(&vm.domain, state) ? tpm_start(&vm.domain, state, true, &e) : rc;
+        rc = domain_renew(&vm.domain) == RC_OK ? RC_OK : err_set(&a->error, RC_NO_MEMORY, "out of memory");
+        rc = rc == RC_OK && firmware_state(&vm.domain, state) ? tpm_start(&vm.domain, state, true, &a->error)
+                                                              : rc;
     }
-    return rc == RC_OK ? OCF_SUCCESS : fail(&e);
+    return rc == RC_OK ? OCF_SUCCESS : fail(&a->error);
 }
+
+/* The VM is about to arrive by live migration, and config is its XML at its source. */
+const struct action_row action_expect = {
+    .name = "expect",
+    .timeout_s = 20,
+    .description = "prepares for a VM that is about to arrive by live migration: refuses it if a volume is "
+                   "not verified, and starts the emulator of its TPM. libvirt's hook calls it.",
+    .run = expect,
+};
 
 /* QEMU writes them through the page cache, and libvirt has no setting for that. */
 void firmware_write_at_once(const char *path)

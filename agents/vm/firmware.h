@@ -12,10 +12,6 @@
 
 #include "domain/domain.h"
 
-/* The action: the VM has never been started by the cluster. If this host has variables or a TPM of it, they
- * come to the volume; of several hosts' the newest count. */
-int firmware_gather(void);
-
 /*
  * Under the VM's lock, before it is started: all that its firmware keeps is there, the TPM's emulator runs,
  * and d becomes what libvirt gets. What the VM had on this host while it ran here from outside of the cluster
@@ -33,8 +29,6 @@ bool firmware_is_here(const struct domain *d);
  * to its volume now, and its definition is told. A failure holds up nothing: its next start here tries again.
  */
 void firmware_ended(const char *live);
-/* The action: the VM is about to arrive by live migration, and config is its XML at its source. */
-int firmware_expect(void);
 /* A crash of the host would take the variables of its last half minute along: the file system is told to
  * write them at once, if it can. */
 void firmware_write_at_once(const char *path);

@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "common/rc.h"
 #include "domain/change.h"
 #include "domain/follow.h"
 #include "domain/rename.h"
@@ -16,9 +15,8 @@
 #include "base/files.h"
 #include "vm/firmware.h"
 #include "disk/image.h"
-#include "base/ocf.h"
 #include "vm/snapshots.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 #define LEFT_SIZE 380 /* of what the cluster keeps of it */
 #define CHUNK     900 /* clusterd cuts lines at 1 KiB */
@@ -327,32 +325,24 @@ int vm_tell_renamed(const char *const *names, size_t n, struct err *e)
 
 /* ---- the action ---- */
 
-static int do_disks(void)
+static int disks(struct action *a)
 {
-    struct err e = ERR_INIT;
-    virConnectPtr conn;
-    virDomainPtr dom;
-    int rc = vm_open(&conn), found;
+    int rc;
 
-    if (rc != OCF_SUCCESS) {
-        return rc;
+    if (a->dom == NULL) {
+        return OCF_NOT_RUNNING;
     }
-    found = virt_find(conn, vm.uuid, &dom);
-    if (found > 0) {
-        rc = vm_tell_changes(dom, &e) == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
-        snapshots_tell(dom);
-        (void)virDomainFree(dom);
-    } else {
-        rc = found == 0 ? OCF_NOT_RUNNING : vm_fail("ask libvirt about it");
-    }
-    (void)virConnectClose(conn);
+    rc = vm_tell_changes(a->dom, &a->error) == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &a->error);
+    snapshots_tell(a->dom);
     return rc;
 }
 
-int run_disks(void)
-{
-    int rc = vm_configure();
-
-    /* It only looks: no lock, and killed when libvirtd hangs. */
-    return rc == OCF_SUCCESS ? bounded_run(do_disks, BOUNDED_KILL, "libvirtd", NULL) : rc;
-}
+const struct action_row action_disks = {
+    .name = "disks",
+    .timeout_s = 10,
+    .description = "tells whether a running VM is as config says; if it was changed, as by a snapshot or an "
+                   "attached device, the domain XML that it has from now on.",
+    .needs = NEEDS_DEFINITION | NEEDS_DOMAIN,
+    .hangs = "libvirtd",
+    .run = disks,
+};

@@ -3,9 +3,8 @@
  * guest that hangs costs five seconds, so several are asked at the same time.
  */
 #include "base/guest_agent.h"
-#include "base/ocf.h"
 #include "base/qemu.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 #include <inttypes.h>
 #include <libvirt/libvirt-qemu.h>
@@ -15,7 +14,6 @@
 #include <string.h>
 
 #include "common/hash.h"
-#include "common/rc.h"
 
 #define AT_ONCE  5
 #define ANSWER_S 5
@@ -171,14 +169,23 @@ static int ask_all(void)
     return reached ? OCF_SUCCESS : OCF_ERR_GENERIC;
 }
 
-int run_guests(void)
+static int run_guests(struct action *a)
 {
     struct buf b = BUF_INIT;
     int rc = bounded_ask(ask_all, ocf_left_ms() - SPARE_MS, &b);
 
+    (void)a;
     (void)fwrite(b.data, 1, b.len, stdout);
     buf_fini(&b);
     return rc == OCF_SUCCESS || rc < 0
                ? OCF_SUCCESS
                : ocf_fail(OCF_ERR_GENERIC, "guests: libvirtd does not answer at '%s'", ocf_get("hypervisor"));
 }
+
+const struct action_row action_guests = {
+    .name = "guests",
+    .timeout_s = 90,
+    .description = "says of each of `guests` whether its guest agent answers; of one that is silent, "
+                   "checksums of what the guest has read, written and sent, and of its display.",
+    .run = run_guests,
+};

@@ -10,11 +10,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/rc.h"
 #include "base/files.h"
 #include "disk/image_set.h"
-#include "base/ocf.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 #define LIST_MAX    (16u << 20)
 #define SKEW_NS     UINT64_C(5000000000) /* on a cluster file system each host sets times by its own clock */
@@ -444,23 +442,31 @@ static int seal(struct check *c)
 
 /* ---- the actions ---- */
 
-static int do_images(void)
+static int check_images(struct action *a)
 {
     struct check c = {.e = ERR_INIT};
 
+    (void)a;
     return check_fini(&c, mode_is("watch")     ? watch(&c)
                           : mode_is("running") ? check_running(&c, false)
                           : mode_is("stopped") ? seal(&c)
                                                : check_start(&c));
 }
 
-int images_run(void)
+static int prepare_images(struct action *a)
 {
-    int rc = mode_is("watch") ? OCF_SUCCESS : vm_configure();
-
-    /* It changes no VM: no lock, and killed when the storage hangs. */
-    return rc == OCF_SUCCESS ? bounded_run(do_images, BOUNDED_KILL, "its storage", NULL) : rc;
+    (void)a;
+    return mode_is("watch") ? OCF_SUCCESS : vm_configure();
 }
+
+const struct action_row action_images = {
+    .name = "images",
+    .timeout_s = 20,
+    .description = "compares the VM's image files with the record in `images`, and prints the new record.",
+    .hangs = "its storage",
+    .prepare = prepare_images,
+    .run = check_images,
+};
 
 static int do_guard(void)
 {
@@ -497,7 +503,7 @@ static int ask(int (*fn)(void))
 }
 
 /* D11: the image may have been deleted a moment ago, and the cluster does not know yet. */
-static int guard(void)
+int images_guard(void)
 {
     return mode_is("guard") && ask(do_guard) == OCF_ERR_GENERIC
                ? ocf_fail(OCF_ERR_GENERIC,
@@ -506,20 +512,9 @@ static int guard(void)
                : OCF_SUCCESS;
 }
 
-int images_stop(void)
+void images_seal(void)
 {
-    int rc = guard();
-
-    rc = rc == OCF_SUCCESS ? run_stop() : rc;
-    if (rc == OCF_SUCCESS && *ocf_get("images") != '\0') {
+    if (*ocf_get("images") != '\0') {
         (void)ask(do_seal);
     }
-    return rc;
-}
-
-int images_save(void)
-{
-    int rc = guard();
-
-    return rc == OCF_SUCCESS ? save_save() : rc;
 }

@@ -11,9 +11,9 @@
 /* D10, before a launch: OCF_SUCCESS, or fails because a disk is not the VM's newest state. */
 int images_check_start(void);
 
-/* The actions. Stop and save leave a VM running that has the last copy of a disk (D11). */
-int images_run(void);
-int images_stop(void);
-int images_save(void);
+/* D11, before a stop or save: OCF_SUCCESS, or fails because the running VM has the last copy of a disk. */
+int images_guard(void);
+/* After a stop: prints the record with the final times of the files. */
+void images_seal(void);
 
 #endif

@@ -1,11 +1,9 @@
 /* lock-disks: a VM's block devices and servers' disks are its own, on all hosts (C7): disk_keeper.h. */
 #include <stdio.h>
 
-#include "common/rc.h"
 #include "disk/disk_keeper.h"
-#include "base/ocf.h"
 #include "vm/rbd_lock.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 static int lock_disks(enum disk_use use)
 {
@@ -54,12 +52,10 @@ void vm_keep_disks(void)
 }
 
 /* Whatever else may be wrong with a domain is for libvirt to say. */
-static int lock_any(void)
+static int lock_any(struct action *a)
 {
-    struct err e = ERR_INIT;
-
-    if (vm_definition(&vm.domain, &e) != RC_OK) {
-        ocf_say("note: %s", e.msg);
+    if (vm_definition(&vm.domain, &a->error) != RC_OK) {
+        ocf_say("note: %s", a->error.msg);
         return OCF_SUCCESS;
     }
     (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
@@ -67,7 +63,11 @@ static int lock_any(void)
                                                                                        : OCF_ERR_PERM;
 }
 
-int run_lock_disks(void)
-{
-    return bounded_run(lock_any, BOUNDED_KILL, "its storage", NULL);
-}
+const struct action_row action_lock_disks = {
+    .name = "lock-disks",
+    .timeout_s = 20,
+    .description = "locks the block devices of the domain in config, as long as its QEMU lives; refused "
+                   "where another host has one in use. libvirt's hook calls it before each start.",
+    .hangs = "its storage",
+    .run = lock_any,
+};

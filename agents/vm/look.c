@@ -1,8 +1,7 @@
 #include "vm/cause.h"
 #include "vm/inventory.h"
 #include "base/lock.h"
-#include "base/ocf.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 #include <dirent.h>
 #include <limits.h>
@@ -10,8 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#include "common/rc.h"
 
 /* What is left for libvirt to answer in; the rest is for /proc and for saying so. */
 #define SPARE_MS 300
@@ -72,17 +69,12 @@ static int answer(struct inventory_seen s, enum virt_state state)
     return virt_state_rc(state);
 }
 
-int look_monitor(void)
+static int monitor(struct action *a)
 {
-    struct inventory_seen s;
-    enum virt_state state;
-    int rc = vm_identify();
+    struct inventory_seen s = look();
+    enum virt_state state = inventory_settle(&s);
 
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    s = look();
-    state = inventory_settle(&s);
+    (void)a;
     if (s.answered && state == VIRT_UNKNOWN) {
         ocf_sleep_ms(AGAIN_MS);
         s = look();
@@ -90,6 +82,14 @@ int look_monitor(void)
     }
     return answer(s, state);
 }
+
+const struct action_row action_monitor = {
+    .name = "monitor",
+    .timeout_s = 30,
+    .interval_s = 10,
+    .needs = NEEDS_UUID,
+    .run = monitor,
+};
 
 /* S1: what libvirt would start by itself at this host's boot, also if it does not run now; or what anybody
  * could start here. */
@@ -263,11 +263,12 @@ static int take(struct inventory *inv)
     return rc;
 }
 
-int look_inventory(void)
+static int list_inventory(struct action *a)
 {
     struct inventory inv;
     int rc;
 
+    (void)a;
     inventory_init(&inv);
     rc = take(&inv);
     if (rc == RC_OK && inventory_doubts(&inv) && inv.answered && ocf_left_ms() > SPARE_MS + AGAIN_MS) {
@@ -290,3 +291,11 @@ int look_inventory(void)
     inventory_fini(&inv);
     return rc;
 }
+
+const struct action_row action_inventory = {
+    .name = "inventory",
+    .timeout_s = 5,
+    .description =
+        "one line for each VM on this host, whoever knows of it: libvirt, /proc or a lock that is held.",
+    .run = list_inventory,
+};

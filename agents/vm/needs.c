@@ -7,14 +7,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "common/rc.h"
 #include "vm/images.h"
-#include "base/ocf.h"
 #include "vm/places.h"
 #include "vm/secrets.h"
 #include "volume/volume.h"
 #include "vm/virtual_networks.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 static int look(const struct domain_needs *needs, int running, struct places *out, struct err *e)
 {
@@ -31,14 +29,14 @@ static int look(const struct domain_needs *needs, int running, struct places *ou
     return rc;
 }
 
-static int do_needs(void)
+static int report_needs(struct action *a)
 {
-    struct err e = ERR_INIT;
     struct domain_needs needs;
     struct places p = {.looked = 0};
     int pid = qemu_find(vm.uuid), rc = domain_needs(&vm.domain, &needs);
 
-    rc = rc != RC_OK ? err_set(&e, rc, "out of memory") : look(&needs, pid > 0 ? pid : 0, &p, &e);
+    rc = rc != RC_OK ? err_set(&a->error, rc, "out of memory")
+                     : look(&needs, pid > 0 ? pid : 0, &p, &a->error);
     if (pid > 0) {
         vm_keep_disks();
     }
@@ -61,7 +59,7 @@ static int do_needs(void)
         ocf_say("needs: %zu", p.looked); /* that is all */
     }
     domain_needs_fini(&needs);
-    return rc == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
+    return rc;
 }
 
 /* What it takes from this host is what the cluster knows of: `files` is the sum of the last look that counts.
@@ -152,10 +150,12 @@ int vm_check_moves(const struct domain *live)
     return rc;
 }
 
-int run_needs(void)
-{
-    int rc = vm_configure();
-
-    /* It only looks: no lock, and killed when the storage hangs. */
-    return rc == OCF_SUCCESS ? bounded_run(do_needs, BOUNDED_KILL, "its storage", NULL) : rc;
-}
+const struct action_row action_needs = {
+    .name = "needs",
+    .timeout_s = 600,
+    .description = "tells what the VM takes from this host: files on no shared volume, with a checksum, and "
+                   "what is missing.",
+    .needs = NEEDS_DEFINITION,
+    .hangs = "its storage",
+    .run = report_needs,
+};

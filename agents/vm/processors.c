@@ -3,15 +3,12 @@
  * which features the VMs in `vms` use. It prints lists of words, a few at a time, and then whose they are.
  */
 #include "vm/cpu.h"
-#include "base/ocf.h"
 #include "base/qemu.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "common/rc.h"
 
 #define WORDS_MAX 1024
 #define LINE_SIZE 800 /* clusterd cuts longer lines */
@@ -186,14 +183,23 @@ static int ask(void)
     return OCF_SUCCESS;
 }
 
-int run_processors(void)
+static int run_processors(struct action *a)
 {
     struct buf b = BUF_INIT;
     int rc = bounded_ask(ask, ocf_left_ms() - SPARE_MS, &b);
 
+    (void)a;
     (void)fwrite(b.data, 1, b.len, stdout);
     buf_fini(&b);
     return rc == OCF_SUCCESS ? OCF_SUCCESS
                              : ocf_fail(OCF_ERR_GENERIC, "processors: libvirtd does not answer at '%s'",
                                         ocf_get("hypervisor"));
 }
+
+const struct action_row action_processors = {
+    .name = "processors",
+    .timeout_s = 60,
+    .description = "lists the features and CPU models that this host can offer to guests, and the features "
+                   "that each of `vms` uses.",
+    .run = run_processors,
+};

@@ -11,16 +11,15 @@
 #include "disk/image_set.h"
 #include "vm/clock.h"
 #include "vm/cpu.h"
-#include "common/rc.h"
 #include "disk/disk_keeper.h"
 #include "base/files.h"
 #include "vm/firmware.h"
+#include "vm/images.h"
 #include "vm/io_error.h"
-#include "base/ocf.h"
 #include "vm/snapshots.h"
 #include "disk/state.h"
 #include "vm/tpm.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 #define RESEND_MS       5000 /* a guest that boots or is busy misses the first request */
 #define SIGTERM_WAIT_MS 2000 /* for QEMU to close its images in order */
@@ -45,16 +44,16 @@ static void spent(void)
     }
 }
 
-static int start_in(virConnectPtr conn)
+static int start(struct action *a)
 {
-    int found, rc = vm_refuse_other_starters(conn);
+    int found, rc = vm_refuse_other_starters(a->conn);
     enum virt_state state;
     virDomainPtr dom;
 
     if (rc != OCF_SUCCESS) {
         return rc;
     }
-    found = vm_find_before_launch(conn, &dom);
+    found = vm_find_before_launch(a->conn, &dom);
     if (found < 0) {
         return vm_fail("ask libvirt about it");
     }
@@ -79,7 +78,7 @@ static int start_in(virConnectPtr conn)
             disk_keeper_end(vm.uuid);
             return rc;
         }
-        dom = virDomainCreateXML(conn, vm.domain.xml, 0);
+        dom = virDomainCreateXML(a->conn, vm.domain.xml, 0);
         if (!dom) {
             rc = vm_fail_start("start it");
             tpm_end(vm.uuid);
@@ -109,28 +108,13 @@ static int start_in(virConnectPtr conn)
     return OCF_SUCCESS;
 }
 
-static int do_start(void)
-{
-    virConnectPtr conn;
-    int rc = vm_open_first(&conn);
-
-    if (rc == OCF_SUCCESS) {
-        rc = start_in(conn);
-        (void)virConnectClose(conn);
-    }
-    return rc;
-}
-
-int run_start(void)
-{
-    struct err e = ERR_INIT;
-    int rc = vm_configure();
-
-    if (rc == OCF_SUCCESS && domain_safe(&vm.domain, &e) != RC_OK) {
-        rc = ocf_fail_err(OCF_ERR_CONFIGURED, &e);
-    }
-    return rc == OCF_SUCCESS ? vm_change(do_start, NULL) : rc;
-}
+const struct action_row action_start = {
+    .name = "start",
+    .timeout_s = 60,
+    .needs = NEEDS_SAFE_DEFINITION | NEEDS_LOCK | NEEDS_LIBVIRT,
+    .unmet = action_unmet_launch,
+    .run = start,
+};
 
 /* What ending a QEMU by force may take: libvirt gives it 10 s, then 5 s more after SIGKILL. Of a short time
  * the guest has most (S2); by half of this QEMU gets its signals from us, should libvirt not be done. */
@@ -215,7 +199,7 @@ static bool shut_down(virDomainPtr dom, long until)
         if (bounded_cancelled() || virt_state(dom) != VIRT_RUNNING) {
             break; /* a paused guest hears nothing, and must not be resumed for it (S7) */
         }
-        vm_note();
+        action_note_lock();
         (void)virDomainShutdownFlags(dom, ways[asked++ % 2]); /* a refusal now (a job in the way) may pass */
         if (qemu_wait_end(vm.uuid, left < RESEND_MS ? left : RESEND_MS) == 0) {
             return true;
@@ -285,17 +269,16 @@ static int fail_stop(const char *libvirt)
         vm.name, libvirt);
 }
 
-static int do_stop(void)
+static int stop(struct action *a)
 {
     long until = ocf_now_ms() + (ocf_bool("force") ? 0 : grace_ms());
-    struct err e = ERR_INIT;
     int rc = OCF_NOT_RUNNING;
 
     while (rc != OCF_SUCCESS && ocf_left_ms() > 0 && !bounded_cancelled()) {
         virConnectPtr conn;
 
-        (void)err_set(&e, RC_FAILED, "it still lists the VM");
-        if (virt_open(ocf_get("hypervisor"), false, &conn, &e) == RC_OK) {
+        (void)err_set(&a->error, RC_FAILED, "it still lists the VM");
+        if (virt_open(ocf_get("hypervisor"), false, &conn, &a->error) == RC_OK) {
             rc = stop_in(conn, until);
             (void)virConnectClose(conn);
         } else if (ocf_now_ms() >= until) {
@@ -310,44 +293,39 @@ static int do_stop(void)
     }
     free(last_xml);
     last_xml = NULL;
-    return rc == OCF_SUCCESS ? rc : fail_stop(e.msg);
+    return rc == OCF_SUCCESS ? rc : fail_stop(a->error.msg);
 }
 
-int run_stop(void)
+static int prepare_stop(struct action *a)
 {
-    /* S2: neither must an agent that hangs, such as a migration towards a host that was cut off. */
-    struct bounded_last last = {end_without_libvirt, 0, ocf_bool("force")};
     long soon = ocf_timeout_ms() / 2 < 5000 ? ocf_timeout_ms() / 2 : 5000;
-    int rc = vm_identify();
 
     /* A libvirtd that hangs must not keep the VM alive (S2): QEMU is ended without it, and the stop still
      * fails. */
-    last.ms = ocf_bool("force") ? ocf_left_ms() - soon : force_ms() / 2;
-    return rc == OCF_SUCCESS ? vm_change(do_stop, &last) : rc;
+    a->row.last_resort.ms = ocf_bool("force") ? ocf_left_ms() - soon : force_ms() / 2;
+    /* S2: neither must an agent that hangs, such as a migration towards a host that was cut off. */
+    a->row.last_resort.without_lock = ocf_bool("force");
+    return OCF_SUCCESS;
 }
 
-int vm_with_domain(int (*fn)(virDomainPtr))
+static void finish_stop(struct action *a, int rc)
 {
-    virConnectPtr conn;
-    virDomainPtr dom;
-    int rc = vm_open(&conn), found;
-
-    if (rc != OCF_SUCCESS) {
-        return rc;
+    (void)a;
+    if (rc == OCF_SUCCESS) {
+        images_seal();
     }
-    found = virt_find(conn, vm.uuid, &dom);
-    if (found > 0) {
-        rc = fn(dom);
-        (void)virDomainFree(dom);
-    } else if (found == 0) {
-        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot %s it: it does not run on this host", vm.name,
-                      ocf_action());
-    } else {
-        rc = vm_fail("ask libvirt about it");
-    }
-    (void)virConnectClose(conn);
-    return rc;
 }
+
+/* It connects to libvirt itself, because it retries while libvirtd restarts. */
+const struct action_row action_stop = {
+    .name = "stop",
+    .timeout_s = 120,
+    .needs = NEEDS_IMAGE_GUARD | NEEDS_UUID | NEEDS_LOCK,
+    .last_resort = {.fn = end_without_libvirt},
+    .prepare = prepare_stop,
+    .run = stop,
+    .finish = finish_stop,
+};
 
 /* It was paused by an I/O error: only its next writes show whether there is room again. */
 static int watch_writes(virDomainPtr dom)
@@ -393,10 +371,10 @@ static void say_moved(void)
     buf_fini(&b);
 }
 
-static int resume(virDomainPtr dom)
+static int resume(struct action *a)
 {
-    bool io_error = virt_has_io_error(dom);
-    enum virt_state state = virt_state(dom);
+    bool io_error = virt_has_io_error(a->dom);
+    enum virt_state state = virt_state(a->dom);
 
     if (ocf_bool("stay_paused") && state == VIRT_PAUSED) {
         spent();
@@ -405,7 +383,7 @@ static int resume(virDomainPtr dom)
     }
     if (state ==
         VIRT_CRASHED) { /* its guest panicked, and <on_crash> is preserve: nothing but a new boot helps */
-        if (virDomainReset(dom, 0) < 0) {
+        if (virDomainReset(a->dom, 0) < 0) {
             return vm_fail("reset it after its guest's crash");
         }
         ocf_say("note: its guest had crashed, and boots anew");
@@ -417,58 +395,55 @@ static int resume(virDomainPtr dom)
                         virt_state_word(state));
     }
     if (state == VIRT_PAUSED) {
-        bool halted = virt_is_halted(dom);
+        bool halted = virt_is_halted(a->dom);
 
-        vm_take_images(dom);
-        if (virDomainResume(dom) < 0) {
+        vm_take_images(a->dom);
+        if (virDomainResume(a->dom) < 0) {
             return vm_fail_start("resume it"); /* it may take its image locks only now */
         }
-        if (vm_check_exclusive(dom) != OCF_SUCCESS) {
-            (void)virDomainSuspend(dom);
+        if (vm_check_exclusive(a->dom) != OCF_SUCCESS) {
+            (void)virDomainSuspend(a->dom);
             return OCF_ERR_GENERIC;
         }
         if (halted) { /* else the next one who suspends it by hand is not heeded */
-            (void)virt_note_halt(dom, false);
+            (void)virt_note_halt(a->dom, false);
         }
     }
     if (*ocf_get("state_file") != '\0') {
-        clock_set(dom);
+        clock_set(a->dom);
     }
     say_moved();
     spent();
-    if (io_error && watch_writes(dom) != OCF_SUCCESS) {
+    if (io_error && watch_writes(a->dom) != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
     }
-    ocf_say("state: %s", virt_state_word(virt_state(dom)));
+    ocf_say("state: %s", virt_state_word(virt_state(a->dom)));
     return OCF_SUCCESS;
 }
 
-static int do_resume(void)
-{
-    return vm_with_domain(resume);
-}
-
-int run_resume(void)
-{
-    int rc = vm_identify();
-
-    return rc == OCF_SUCCESS ? vm_change(do_resume, NULL) : rc;
-}
+const struct action_row action_resume = {
+    .name = "resume",
+    .timeout_s = 30,
+    .description = "resumes a paused VM (never the incoming half of a migration); given a state_file, "
+                   "deletes it then (S7).",
+    .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
+    .run = resume,
+};
 
 /* W5: the note comes first, for a VM that stands paused without it stays so. */
-static int halt(virDomainPtr dom)
+static int halt(struct action *a)
 {
-    enum virt_state state = virt_state(dom);
+    enum virt_state state = virt_state(a->dom);
 
     if (state == VIRT_RUNNING) {
-        if (!virt_note_halt(dom, true)) {
+        if (!virt_note_halt(a->dom, true)) {
             return vm_fail("note that it is paused");
         }
-        if (bounded_cancelled() || virDomainSuspend(dom) < 0) {
-            (void)virt_note_halt(dom, false);
+        if (bounded_cancelled() || virDomainSuspend(a->dom) < 0) {
+            (void)virt_note_halt(a->dom, false);
             return vm_fail("pause it");
         }
-        state = virt_state(dom);
+        state = virt_state(a->dom);
     }
     ocf_say("state: %s", virt_state_word(state));
     return state == VIRT_PAUSED ? OCF_SUCCESS
@@ -476,31 +451,24 @@ static int halt(virDomainPtr dom)
                                            virt_state_word(state));
 }
 
-static int do_pause(void)
+const struct action_row action_pause = {
+    .name = "pause",
+    .timeout_s = 30,
+    .description = "pauses a running VM for want of a quorum, and notes that in its domain; one that stands "
+                   "paused already stays as it is.",
+    .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
+    .run = halt,
+};
+
+static int reset(struct action *a)
 {
-    return vm_with_domain(halt);
+    return virDomainReset(a->dom, 0) < 0 ? vm_fail("reset it") : OCF_SUCCESS;
 }
 
-int run_pause(void)
-{
-    int rc = vm_identify();
-
-    return rc == OCF_SUCCESS ? vm_change(do_pause, NULL) : rc;
-}
-
-static int reset(virDomainPtr dom)
-{
-    return virDomainReset(dom, 0) < 0 ? vm_fail("reset it") : OCF_SUCCESS;
-}
-
-static int do_reset(void)
-{
-    return vm_with_domain(reset);
-}
-
-int run_reset(void)
-{
-    int rc = vm_identify();
-
-    return rc == OCF_SUCCESS ? vm_change(do_reset, NULL) : rc;
-}
+const struct action_row action_reset = {
+    .name = "reset",
+    .timeout_s = 30,
+    .description = "resets a running VM as by its reset button.",
+    .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
+    .run = reset,
+};

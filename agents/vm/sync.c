@@ -4,9 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/rc.h"
-#include "base/ocf.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 static int sync_image(const char *path)
 {
@@ -23,12 +21,13 @@ static int sync_image(const char *path)
     return rc;
 }
 
-static int do_sync(void)
+static int sync_images(struct action *a)
 {
     const struct domain *d = &vm.domain;
     const char *nvram = *d->nvram.source ? d->nvram.source : d->nvram_text;
     int rc = OCF_SUCCESS;
 
+    (void)a;
     if (qemu_find(vm.uuid) != 0) {
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s': a QEMU process of it may still write", vm.name);
     }
@@ -40,9 +39,12 @@ static int do_sync(void)
     return rc == OCF_SUCCESS && *nvram == '/' && access(nvram, F_OK) == 0 ? sync_image(nvram) : rc;
 }
 
-int run_sync(void)
-{
-    int rc = vm_configure();
-
-    return rc == OCF_SUCCESS ? bounded_run(do_sync, BOUNDED_KILL, "a volume of the VM", NULL) : rc;
-}
+const struct action_row action_sync = {
+    .name = "sync",
+    .timeout_s = 20,
+    .description =
+        "after a VM's end: has what it wrote through this host's page cache written to its volumes.",
+    .needs = NEEDS_DEFINITION,
+    .hangs = "a volume of the VM",
+    .run = sync_images,
+};

@@ -5,12 +5,10 @@
 
 #include <libxml/tree.h>
 
-#include "common/rc.h"
 #include "domain/change.h"
 #include "domain/size.h"
 #include "base/files.h"
-#include "base/ocf.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 #define GONE_MS    100
 #define SPARE_MS   3000 /* for the others, and to say it */
@@ -122,14 +120,14 @@ static bool change(struct live *l)
     return false;
 }
 
-static int update(virDomainPtr dom)
+static int update(struct action *a)
 {
     struct change_list left = {.more = 0};
 
     /* What goes makes room for what comes: a target, a slot. */
     for (int removed = 1; removed >= 0; removed--) {
         for (unsigned i = 0; i < changes.n; i++) {
-            struct live l = {.dom = dom, .c = &changes.v[i]};
+            struct live l = {.dom = a->dom, .c = &changes.v[i]};
             bool goes = l.c->was != NULL && l.c->is == NULL;
 
             if (goes != removed) {
@@ -146,41 +144,35 @@ static int update(virDomainPtr dom)
     if (*left.text) {
         ocf_say("left: %s", left.text);
     }
-    ocf_say("state: %s", virt_state_word(virt_state(dom)));
+    ocf_say("state: %s", virt_state_word(virt_state(a->dom)));
     return OCF_SUCCESS;
 }
 
-static int do_update(void)
+static int read_next(struct action *a)
 {
-    return vm_with_domain(update);
-}
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    struct err *e = &a->error;
+    int rc = files_read(ocf_get("next"), DOMAIN_XML_MAX, &b, e);
 
-static int read_next(void)
-{
-    const char *path = ocf_get("next");
-    struct buf b = BUF_INIT;
-    struct err e = ERR_INIT;
-    int rc = files_read(path, DOMAIN_XML_MAX, &b, &e);
-
-    rc = rc != RC_OK ? rc : domain_parse((const char *)b.data, b.len, "the VM's next definition", &next, &e);
-    buf_fini(&b);
+    rc = rc != RC_OK ? rc : domain_parse((const char *)b.data, b.len, "the VM's next definition", &next, e);
     if (rc == RC_OK && strcmp(next.uuid, vm.uuid) != 0) {
-        rc = err_set(&e, RC_REFUSED, "the VM's next definition is that of another VM");
+        rc = err_set(e, RC_REFUSED, "the VM's next definition is that of another VM");
     }
     /* C4, S8: what is attached now obeys them as what is started does. */
-    rc = rc != RC_OK ? rc : domain_safe(&next, &e);
-    return rc == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_CONFIGURED, &e);
-}
-
-int run_update(void)
-{
-    int rc = vm_configure();
-
-    rc = rc == OCF_SUCCESS ? ocf_need("next") : rc;
-    rc = rc == OCF_SUCCESS ? read_next() : rc;
-    if (rc != OCF_SUCCESS) {
-        return rc;
+    rc = rc != RC_OK ? rc : domain_safe(&next, e);
+    if (rc == RC_OK) {
+        domain_compare(&vm.domain, &next, &changes);
     }
-    domain_compare(&vm.domain, &next, &changes);
-    return vm_change(do_update, NULL);
+    return rc;
 }
+
+const struct action_row action_update = {
+    .name = "update",
+    .timeout_s = 30,
+    .description = "changes a running VM from config to next: disks, media, network cards, and memory and "
+                   "processors up to its maximum; says what is left for its next start.",
+    .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING,
+    .params = {"next"},
+    .prepare = read_next,
+    .run = update,
+};

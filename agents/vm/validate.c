@@ -7,9 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/rc.h"
-#include "base/ocf.h"
-#include "vm/vm.h"
+#include "vm/action.h"
 
 static int check_disk(const struct domain_disk *d)
 {
@@ -128,10 +126,11 @@ static int check_libvirt(void)
     return rc;
 }
 
-static int check(void)
+static int validate(struct action *a)
 {
     int rc = OCF_SUCCESS;
 
+    (void)a;
     if (*vm.domain.emulator && access(vm.domain.emulator, X_OK) < 0) {
         return ocf_fail(OCF_ERR_INSTALLED, "VM '%s': emulator '%s': %s; install QEMU, or correct <emulator>",
                         vm.name, vm.domain.emulator, strerror(errno));
@@ -142,13 +141,11 @@ static int check(void)
     return rc == OCF_SUCCESS ? check_libvirt() : rc;
 }
 
-int validate_all(void)
-{
-    struct err e = ERR_INIT;
-    int rc = vm_configure();
-
-    if (rc == OCF_SUCCESS && domain_safe(&vm.domain, &e) != RC_OK) {
-        rc = ocf_fail_err(OCF_ERR_CONFIGURED, &e);
-    }
-    return rc == OCF_SUCCESS ? bounded_run(check, BOUNDED_KILL, "libvirtd or the disks' storage", NULL) : rc;
-}
+/* It connects to libvirt itself, because a missing emulator or disk is reported first. */
+const struct action_row action_validate_all = {
+    .name = "validate-all",
+    .timeout_s = 30,
+    .needs = NEEDS_SAFE_DEFINITION,
+    .hangs = "libvirtd or the disks' storage",
+    .run = validate,
+};

@@ -9,23 +9,16 @@
 #include "common/rc.h"
 #include "base/files.h"
 #include "volume/imagelock.h"
-#include "base/lock.h"
 #include "volume/mounts.h"
 #include "base/ocf.h"
 #include "vm/owner.h"
-#include "volume/volume_id.h"
 
-#define LOCK_WAIT_MS 5000
-#define ASK_MS       2000
-#define RESTART_MS   40000 /* libvirtd ends within 30 s */
-#define ASKED_S      60    /* what most guests take to shut down */
-#define LOOK_MS      100
-#define HALTED_MS    5000 /* for the end of a QEMU that stands paused */
+#define ASK_MS     2000
+#define RESTART_MS 40000 /* libvirtd ends within 30 s */
+#define LOOK_MS    100
+#define HALTED_MS  5000 /* for the end of a QEMU that stands paused */
 
 struct vm vm;
-
-static int lock_fd = -1;
-static int (*change)(void);
 
 int vm_definition(struct domain *d, struct err *e)
 {
@@ -84,97 +77,6 @@ int vm_identify(void)
     }
     (void)snprintf(vm.name, sizeof vm.name, "%s", vm.uuid);
     return OCF_SUCCESS;
-}
-
-int vm_outlast_stop(void)
-{
-    long until = ocf_now_ms() + ocf_left_ms() / 2;
-    char note[128];
-    struct qemu q;
-    time_t noted;
-
-    while (lock_last(ocf_get("lock_dir"), vm.uuid, note, sizeof note, &noted) && strstr(note, "(stop)") &&
-           labs(time(NULL) - noted) < ASKED_S && ocf_now_ms() < until) {
-        int found = qemu_get(vm.uuid, &q);
-
-        if (found == 0) {
-            ocf_say("begun: no");
-            return ocf_fail(
-                OCF_ERR_GENERIC,
-                "VM '%s': cannot %s it: it does not run on this host, where it was asked to shut down",
-                vm.name, ocf_action());
-        }
-        if (found < 0 || qemu_began(q.pid) >= noted) {
-            break; /* that was an earlier life, and it has come back by a migration */
-        }
-        ocf_sleep_ms(LOOK_MS);
-    }
-    return OCF_SUCCESS;
-}
-
-void vm_note(void)
-{
-    lock_note(lock_fd, ocf_action());
-}
-
-/* D9: the storage may have been replaced since the cluster verified it. A read that fails delays a launch,
- * but does not hold up a VM that already exists here. */
-static int check_volumes(void)
-{
-    struct err e = ERR_INIT;
-    int rc = volume_id_check_all(ocf_get("volume_dir"), ocf_get("cluster_id"), ocf_get("nonces"), &e);
-    bool absent = rc != RC_OK && qemu_find(vm.uuid) == 0;
-
-    if (rc != RC_REFUSED && !absent) {
-        return OCF_SUCCESS;
-    }
-    if (rc == RC_REFUSED) {
-        ocf_say("different: yes");
-    }
-    if (absent) {
-        ocf_say("begun: no");
-    }
-    return ocf_fail_err(OCF_ERR_GENERIC, &e);
-}
-
-static int locked(void)
-{
-    int rc = check_volumes();
-
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    vm_note();
-    return change();
-}
-
-int vm_change(int (*fn)(void), const struct bounded_last *last)
-{
-    long wait_ms = ocf_left_ms() / 2 < LOCK_WAIT_MS ? ocf_left_ms() / 2 : LOCK_WAIT_MS;
-    struct err e = ERR_INIT;
-    long launcher = ocf_int("launcher");
-
-    lock_fd = lock_take(ocf_get("lock_dir"), vm.uuid, wait_ms, &e);
-    if (lock_fd < 0) {
-        if (last && last->without_lock) {
-            (void)last->fn();
-        }
-        err_wrap(&e, "%s of VM '%s'", ocf_action(), vm.name);
-        return ocf_fail_err(OCF_ERR_GENERIC, &e);
-    }
-    lock_note(lock_fd, ocf_action());
-    /*
-     * C3: between the daemon's fork and our lock nobody can see us. If the daemon has died in that time, its
-     * successor may have found the lock free and called the VM absent; so only now, with the lock, it counts
-     * that it lives.
-     */
-    if (launcher && getppid() != launcher) {
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "%s of VM '%s': process %ld, which launched it, has ended; nothing was done",
-                        ocf_action(), vm.name, launcher);
-    }
-    change = fn;
-    return bounded_run(locked, BOUNDED_LEAVE, "libvirtd", last);
 }
 
 int vm_open(virConnectPtr *conn)
@@ -266,6 +168,22 @@ enum virt_state vm_state_afterwards(void)
         }
         ocf_sleep_ms(LOOK_MS);
     }
+}
+
+int vm_load_live(virDomainPtr dom, struct domain *d, struct err *e)
+{
+    AUTO_FREE char *xml = virDomainGetXMLDesc(dom, 0);
+
+    return xml != NULL ? domain_load(xml, strlen(xml), "the running domain's XML", d, e)
+                       : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
+}
+
+int vm_parse_live(virDomainPtr dom, struct domain *d, struct err *e)
+{
+    AUTO_FREE char *xml = virDomainGetXMLDesc(dom, 0);
+
+    return xml != NULL ? domain_parse(xml, strlen(xml), "the running domain's XML", d, e)
+                       : err_set(e, RC_FAILED, "cannot read its XML: %s", virt_why());
 }
 
 int vm_fail(const char *what)

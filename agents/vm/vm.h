@@ -29,29 +29,8 @@ int vm_configure(void);
  * OCF_ERR_GENERIC: it says nothing of whether the VM runs (S1: unknown is never taken as absent).
  */
 int vm_identify(void);
-/*
- * Runs an action that changes the VM: takes its lock (C3), makes sure that whoever launched us still lives,
- * then runs fn in a child that inherits the lock and is left behind with it when libvirtd hangs.
- */
-int vm_change(int (*fn)(void), const struct bounded_last *last);
-/*
- * Before a VM is moved: one that was asked to shut down, by a stop that was called off since (S2), may do so
- * all the same. Of its end the other host would know only that the guest shut down, as if its owner had
- * wanted it off. So this waits for that end, a minute at most. OCF_SUCCESS: it runs on; else fails, as it has
- * ended.
- */
-int vm_outlast_stop(void);
-/* In the child: notes in the VM's lock that this action is at work now; ending.h reads it. */
-void vm_note(void);
 /* In the child: opens libvirt or fails with the reason. OCF_SUCCESS or OCF_ERR_GENERIC. */
 int vm_open(virConnectPtr *conn);
-/*
- * The same for a launch. Where it fails nothing has been begun, and it says so ("begun: no"): the cluster
- * takes back the claim that it entered for this, and tries another node (C1).
- */
-int vm_open_first(virConnectPtr *conn);
-/* In the child: fn of the VM that runs here; fails where it does not. */
-int vm_with_domain(int (*fn)(virDomainPtr));
 /* In the child, after a VM has left: says "state: absent" if libvirt and /proc both say so (C4); else
  * nothing, and whoever asked has to look. The caller holds the VM's lock, so no other agent is at work on it.
  */
@@ -67,6 +46,12 @@ enum virt_state vm_state_at(const char *uri);
  * asked for. So this waits until there is one that knows, within our time and unless we are cancelled.
  */
 enum virt_state vm_state_afterwards(void);
+/*
+ * Read the XML of an active domain into d, by domain_load() or domain_parse(). d must be zeroed, and is still
+ * empty after a failure.
+ */
+int vm_load_live(virDomainPtr dom, struct domain *d, struct err *e);
+int vm_parse_live(virDomainPtr dom, struct domain *d, struct err *e);
 /* Fails with libvirt's last error: "VM 'x': cannot WHAT: …". */
 int vm_fail(const char *what);
 
@@ -132,21 +117,25 @@ void vm_free_media(virDomainPtr dom);
  */
 int vm_find_before_launch(virConnectPtr conn, virDomainPtr *dom);
 
-/* The actions, one file for each group: run.c, look.c, follow.c, save.c, migrate.c, … OCF codes. */
-int run_start(void);
-int run_stop(void);
-int run_resume(void);
-int run_reset(void);
-int run_pause(void);
-int run_adopt(void);
-int run_disks(void);
-int run_update(void);
-int run_needs(void);
-int run_guests(void);
-int run_processors(void);
-int run_lock_disks(void);
-int run_dump(void);
-int run_sync(void);
+/* ---- only for the actions in move/actions.c and external/actions.c; new code uses action.h ---- */
+
+/*
+ * Runs an action that changes the VM: takes its lock (C3), makes sure that whoever launched us still lives,
+ * then runs fn in a child that inherits the lock and is left behind with it when libvirtd hangs.
+ */
+int vm_change(int (*fn)(void), const struct bounded_last *last);
+/*
+ * Before a VM is moved: one that was asked to shut down, by a stop that was called off since (S2), may do so
+ * all the same. Of its end the other host would know only that the guest shut down, as if its owner had
+ * wanted it off. So this waits for that end, a minute at most. OCF_SUCCESS: it runs on; else fails, as it has
+ * ended.
+ */
+int vm_outlast_stop(void);
+/*
+ * The same for a launch. Where it fails nothing has been begun, and it says so ("begun: no"): the cluster
+ * takes back the claim that it entered for this, and tries another node (C1).
+ */
+int vm_open_first(virConnectPtr *conn);
 int run_take_over(void);
 int run_discard(void);
 int run_copy(void);
@@ -162,8 +151,5 @@ int run_hand_over(void);
 int run_ask(void);
 int run_release(void);
 int run_receive(void);
-int validate_all(void);
-int look_monitor(void);
-int look_inventory(void);
 
 #endif

@@ -16,7 +16,6 @@
 
 #include "agents/disk/state.h"
 #include "agents/volume/server.h"
-#include "agents/disk/disk_mark.h"
 #include "shell.h"
 
 static char dir[] = "/tmp/served.XXXXXX", conf[64];

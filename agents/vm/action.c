@@ -1,0 +1,315 @@
+#include "vm/action.h"
+
+#include <assert.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "base/lock.h"
+#include "vm/images.h"
+#include "volume/volume_id.h"
+
+#define ROWS_MAX     64
+#define LOCK_WAIT_MS 5000
+#define ASKED_S      60 /* what most guests take to shut down */
+#define LOOK_MS      100
+
+/* One process runs one action, and the callbacks of ocf.h and bounded.h take no argument. */
+static const struct action_row *const *all_rows;
+static struct action current;
+static int lock_fd = -1;
+static int (*change)(void);
+
+static bool needs(const struct action *a, unsigned need)
+{
+    return (a->row.needs & need) == need;
+}
+
+/* ---- the lock ---- */
+
+void action_note_lock(void)
+{
+    lock_note(lock_fd, ocf_action());
+}
+
+int vm_outlast_stop(void)
+{
+    long until = ocf_now_ms() + ocf_left_ms() / 2;
+    char note[128];
+    struct qemu q;
+    time_t noted;
+
+    while (lock_last(ocf_get("lock_dir"), vm.uuid, note, sizeof note, &noted) && strstr(note, "(stop)") &&
+           labs(time(NULL) - noted) < ASKED_S && ocf_now_ms() < until) {
+        int found = qemu_get(vm.uuid, &q);
+
+        if (found == 0) {
+            ocf_say("begun: no");
+            return ocf_fail(
+                OCF_ERR_GENERIC,
+                "VM '%s': cannot %s it: it does not run on this host, where it was asked to shut down",
+                vm.name, ocf_action());
+        }
+        if (found < 0 || qemu_began(q.pid) >= noted) {
+            break; /* that was an earlier life, and it has come back by a migration */
+        }
+        ocf_sleep_ms(LOOK_MS);
+    }
+    return OCF_SUCCESS;
+}
+
+/* D9: the storage may have been replaced since the cluster verified it. A read that fails delays a launch,
+ * but does not hold up a VM that already exists here. */
+static int check_volumes(void)
+{
+    struct err e = ERR_INIT;
+    int rc = volume_id_check_all(ocf_get("volume_dir"), ocf_get("cluster_id"), ocf_get("nonces"), &e);
+    bool absent = rc != RC_OK && qemu_find(vm.uuid) == 0;
+
+    if (rc != RC_REFUSED && !absent) {
+        return OCF_SUCCESS;
+    }
+    if (rc == RC_REFUSED) {
+        ocf_say("different: yes");
+    }
+    if (absent) {
+        ocf_say("begun: no");
+    }
+    return ocf_fail_err(OCF_ERR_GENERIC, &e);
+}
+
+static int locked(void)
+{
+    int rc = check_volumes();
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    action_note_lock();
+    return change();
+}
+
+int vm_change(int (*fn)(void), const struct bounded_last *last)
+{
+    long wait_ms = ocf_left_ms() / 2 < LOCK_WAIT_MS ? ocf_left_ms() / 2 : LOCK_WAIT_MS;
+    struct err e = ERR_INIT;
+    long launcher = ocf_int("launcher");
+
+    lock_fd = lock_take(ocf_get("lock_dir"), vm.uuid, wait_ms, &e);
+    if (lock_fd < 0) {
+        if (last && last->without_lock) {
+            (void)last->fn();
+        }
+        err_wrap(&e, "%s of VM '%s'", ocf_action(), vm.name);
+        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+    }
+    lock_note(lock_fd, ocf_action());
+    /*
+     * C3: between the daemon's fork and our lock nobody can see us. If the daemon has died in that time, its
+     * successor may have found the lock free and called the VM absent; so only now, with the lock, it counts
+     * that it lives.
+     */
+    if (launcher && getppid() != launcher) {
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "%s of VM '%s': process %ld, which launched it, has ended; nothing was done",
+                        ocf_action(), vm.name, launcher);
+    }
+    change = fn;
+    return bounded_run(locked, BOUNDED_LEAVE, "libvirtd", last);
+}
+
+/* ---- in the child ---- */
+
+int action_unmet(struct action *a, enum action_unmet what)
+{
+    switch (what) {
+    case UNMET_LIBVIRT:
+        return ocf_fail_err(OCF_ERR_GENERIC, &a->error);
+    case UNMET_LOOKUP:
+        return vm_fail("ask libvirt about it");
+    case UNMET_RUNNING:
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot %s it: it does not run on this host", vm.name,
+                        ocf_action());
+    case UNMET_LIVE_XML:
+        return RC_FAILED;
+    case UNMET_REMOTE:
+        break;
+    }
+    return OCF_ERR_GENERIC;
+}
+
+int action_unmet_launch(struct action *a, enum action_unmet what)
+{
+    int rc = action_unmet(a, what);
+
+    if (what == UNMET_LIBVIRT && qemu_find(vm.uuid) == 0) {
+        ocf_say("begun: no");
+    }
+    return rc;
+}
+
+static int unmet(struct action *a, enum action_unmet what)
+{
+    int rc = a->row.unmet != NULL ? a->row.unmet(a, what) : action_unmet(a, what);
+
+    assert(rc != OCF_SUCCESS);
+    return rc;
+}
+
+static int open_local(struct action *a)
+{
+    if (needs(a, NEEDS_LIBVIRT) && virt_open(ocf_get("hypervisor"), false, &a->conn, &a->error) != RC_OK) {
+        return unmet(a, UNMET_LIBVIRT);
+    }
+    if (needs(a, NEEDS_DOMAIN) && virt_find(a->conn, vm.uuid, &a->dom) < 0) {
+        return unmet(a, UNMET_LOOKUP);
+    }
+    if (a->dom == NULL) {
+        return needs(a, NEEDS_RUNNING) ? unmet(a, UNMET_RUNNING) : OCF_SUCCESS;
+    }
+    if (needs(a, NEEDS_LIVE_NAME)) {
+        (void)snprintf(vm.name, sizeof vm.name, "%s", virDomainGetName(a->dom));
+    }
+    if (needs(a, NEEDS_LIVE_XML) && vm_load_live(a->dom, &a->live, &a->error) != RC_OK) {
+        return unmet(a, UNMET_LIVE_XML);
+    }
+    return OCF_SUCCESS;
+}
+
+static void close_local(struct action *a)
+{
+    domain_fini(&a->live);
+    cleanup_domain(&a->dom);
+    cleanup_connection(&a->conn);
+}
+
+static int run_with_remote(struct action *a)
+{
+    int rc = a->row.remote->open(a) == OCF_SUCCESS ? a->row.run(a) : unmet(a, UNMET_REMOTE);
+
+    a->row.remote->close(a);
+    return rc;
+}
+
+static int report_error(const struct action *a)
+{
+    const struct err *e = &a->error;
+
+    if (a->row.failure == NULL) {
+        return ocf_fail_err(OCF_ERR_GENERIC, e);
+    }
+    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': %s: %s%s%s", vm.name, a->row.failure, e->msg,
+                    e->hint[0] != '\0' ? "; " : "", e->hint);
+}
+
+static int execute(void)
+{
+    struct action *a = &current;
+    int rc = open_local(a);
+
+    if (rc == OCF_SUCCESS) {
+        rc = a->row.remote != NULL ? run_with_remote(a) : a->row.run(a);
+    }
+    if (rc < 0) {
+        rc = report_error(a);
+    }
+    close_local(a);
+    return rc;
+}
+
+/* ---- in the agent ---- */
+
+/* Returns like a row's prepare(). */
+static int read_input(struct action *a)
+{
+    int rc = needs(a, NEEDS_IMAGE_GUARD) ? images_guard() : OCF_SUCCESS;
+
+    if (rc == OCF_SUCCESS && needs(a, NEEDS_DEFINITION)) {
+        rc = vm_configure();
+    } else if (rc == OCF_SUCCESS && needs(a, NEEDS_UUID)) {
+        rc = vm_identify();
+    }
+    for (size_t i = 0; rc == OCF_SUCCESS && i < ACTION_PARAMS_MAX && a->row.params[i] != NULL; i++) {
+        rc = ocf_need(a->row.params[i]);
+    }
+    if (rc == OCF_SUCCESS && needs(a, NEEDS_SAFE_DEFINITION)) {
+        rc = domain_safe(&vm.domain, &a->error);
+    }
+    if (rc == OCF_SUCCESS && needs(a, NEEDS_PATHS)) {
+        rc = paths_read(&a->paths, needs(a, NEEDS_PATH_PAIRS), &a->error);
+    }
+    return rc == OCF_SUCCESS && a->row.prepare != NULL ? a->row.prepare(a) : rc;
+}
+
+static int supervise(struct action *a)
+{
+    const struct action_row *row = &a->row;
+
+    if (row->silence_ms != 0) {
+        bounded_by_silence_if_long(row->silence_ms, row->hangs);
+    }
+    if (needs(a, NEEDS_LOCK)) {
+        return vm_change(execute, row->last_resort.fn != NULL ? &row->last_resort : NULL);
+    }
+    if (row->hangs != NULL) {
+        return bounded_run(execute, BOUNDED_KILL, row->hangs, NULL);
+    }
+    assert(!needs(a, NEEDS_LIBVIRT) && row->remote == NULL); /* they could hang the agent */
+    return execute();
+}
+
+static int perform(struct action *a)
+{
+    int rc = read_input(a);
+
+    if (rc != OCF_SUCCESS) {
+        return rc < 0 ? ocf_fail_err(OCF_ERR_CONFIGURED, &a->error) : rc;
+    }
+    if (needs(a, NEEDS_LAUNCHER)) {
+        (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+    }
+    if (needs(a, NEEDS_NO_PENDING_STOP) && vm_outlast_stop() != OCF_SUCCESS) {
+        return OCF_ERR_GENERIC;
+    }
+    rc = supervise(a);
+    if (a->row.finish != NULL) {
+        a->row.finish(a, rc);
+    }
+    return rc;
+}
+
+static int dispatch(void)
+{
+    const struct action_row *const *row = all_rows;
+    int rc;
+
+    while (strcmp((*row)->name, ocf_action()) != 0) { /* ocf_main() has found the name among them */
+        row++;
+    }
+    current.row = **row;
+    rc = perform(&current);
+    paths_fini(&current.paths);
+    return rc;
+}
+
+int action_main(const struct ocf_agent *agent, const struct action_row *const *rows, size_t n, int argc,
+                char **argv)
+{
+    static struct ocf_action table[ROWS_MAX + 1];
+    static struct ocf_agent complete;
+
+    assert(n <= ROWS_MAX);
+    for (size_t i = 0; i < n; i++) {
+        const struct action_row *row = rows[i];
+
+        table[i] =
+            (struct ocf_action){row->name, row->timeout_s, row->interval_s, dispatch, row->description};
+    }
+    all_rows = rows;
+    complete = *agent;
+    complete.actions = table;
+    return ocf_main(&complete, argc, argv);
+}

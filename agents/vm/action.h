@@ -1,0 +1,138 @@
+/*
+ * action.h - the framework that runs the actions of the VirtualMachine agent.
+ *
+ * An action is a row (struct action_row) and a function. Define the row next to its function, as
+ * `const struct action_row action_NAME`, and add NAME to the list in VirtualMachine.c.
+ *
+ * The framework takes these steps, as far as the row asks for them, and stops at the first failure:
+ *
+ *   in the agent   1. the needs up to NEEDS_DEFINITION, `params`, NEEDS_SAFE_DEFINITION and the paths
+ *                  2. prepare()
+ *                  3. NEEDS_LAUNCHER, NEEDS_NO_PENDING_STOP and NEEDS_LOCK
+ *   in a child     4. the libvirt connection, the domain and its XML, and the remote host; or unmet()
+ *                  5. run(); then everything from step 4 is released
+ *   in the agent   6. finish()
+ *
+ * The child (bounded.h) keeps a hung libvirtd or storage path from hanging the agent. A row with neither
+ * NEEDS_LOCK nor `hangs` gets no child, and must bound its own calls.
+ *
+ * prepare(), unmet() and run() return either an OCF code, after printing any exit reason themselves, or a
+ * negative code of rc.h with a->error set. In that case the framework prints the exit reason.
+ *
+ * "begun: no" and "there: absent" let the cluster withdraw a claim (C1, H1). What proves them differs between
+ * actions, so a failure in step 4 prints neither unless the row's unmet() does.
+ */
+#ifndef CLUSTERD_AGENTS_ACTION_H
+#define CLUSTERD_AGENTS_ACTION_H
+
+#include "base/ocf.h"
+#include "base/paths.h"
+#include "common/rc.h"
+#include "vm/vm.h"
+
+/* In the order in which they are met. Some include an earlier one. */
+enum action_needs {
+    /* D11: fail if only the running VM still has one of its images. */
+    NEEDS_IMAGE_GUARD = 1 << 0,
+    /* vm_identify() */
+    NEEDS_UUID = 1 << 1,
+    /* vm_configure() */
+    NEEDS_DEFINITION = 1 << 2,
+    /* The definition passes domain_safe() (C4, S8). */
+    NEEDS_SAFE_DEFINITION = 1 << 3 | NEEDS_DEFINITION,
+    /* a->paths; with NEEDS_PATH_PAIRS, sources and destinations alternate. */
+    NEEDS_PATHS = 1 << 4,
+    NEEDS_PATH_PAIRS = 1 << 5 | NEEDS_PATHS,
+    /* The action is cancelled if the process that launched the agent exits. */
+    NEEDS_LAUNCHER = 1 << 6,
+    /* Wait for the outcome of a recent shutdown request, and fail if the VM stops (S2). */
+    NEEDS_NO_PENDING_STOP = 1 << 7,
+    /*
+     * For every action that changes a VM: take its lock (C3) and check its volumes (D9). A child that misses
+     * the deadline keeps running and holds the lock. Without this need it is killed.
+     */
+    NEEDS_LOCK = 1 << 8,
+    /* a->conn */
+    NEEDS_LIBVIRT = 1 << 9,
+    /* a->dom, which is NULL if the VM is not active on this host. */
+    NEEDS_DOMAIN = 1 << 10 | NEEDS_LIBVIRT,
+    /* a->dom is not NULL. The VM may be paused. */
+    NEEDS_RUNNING = 1 << 11 | NEEDS_DOMAIN,
+    /* vm.name becomes the name of a->dom, if there is one. */
+    NEEDS_LIVE_NAME = 1 << 12 | NEEDS_DOMAIN,
+    /* a->live, by vm_load_live(), if there is an a->dom. */
+    NEEDS_LIVE_XML = 1 << 13 | NEEDS_DOMAIN,
+};
+
+/* Why run() cannot be called, and what action_unmet() reports. */
+enum action_unmet {
+    UNMET_LIBVIRT,  /* no connection: a->error */
+    UNMET_LOOKUP,   /* unknown whether the VM is active: "cannot ask libvirt about it" */
+    UNMET_RUNNING,  /* "cannot ACTION it: it does not run on this host" */
+    UNMET_LIVE_XML, /* a->error, as if run() had failed */
+    UNMET_REMOTE,   /* nothing: open() has printed the reason */
+};
+
+struct action;
+
+/* Connects to a host outside the cluster. agents/external/ implements it. */
+struct action_remote {
+    int (*open)(struct action *a);   /* sets a->remote; OCF_SUCCESS, or prints the exit reason */
+    void (*close)(struct action *a); /* also called after open() has failed */
+};
+
+#define ACTION_PARAMS_MAX 2
+
+struct action_row {
+    const char *name;
+    int timeout_s, interval_s; /* see struct ocf_action */
+    const char *description;   /* for the meta-data; NULL for the actions that OCF defines */
+
+    unsigned needs;                        /* enum action_needs */
+    const char *params[ACTION_PARAMS_MAX]; /* parameters that must be set */
+    const struct action_remote *remote;
+
+    const char *hangs;               /* what to blame for a timeout; with NEEDS_LOCK, only after silence */
+    long silence_ms;                 /* if not 0: for bounded_by_silence_if_long() */
+    struct bounded_last last_resort; /* optional, with NEEDS_LOCK */
+    const char *failure;             /* if set, a->error is printed as "VM 'NAME': FAILURE: ERROR" */
+
+    /* Optional. Checks parameters, and may adjust a->row. A negative code is OCF_ERR_CONFIGURED, without
+     * `failure`. */
+    int (*prepare)(struct action *a);
+    /* Optional. Called instead of run() and must fail. The default is action_unmet(). */
+    int (*unmet)(struct action *a, enum action_unmet what);
+    /* A negative code is OCF_ERR_GENERIC. */
+    int (*run)(struct action *a);
+    /* Optional. Gets the exit code, also if the lock was not available. It sees nothing that the child set.
+     */
+    void (*finish)(struct action *a, int rc);
+};
+
+/* The running action. The framework owns all members. */
+struct action {
+    struct action_row row;
+    struct paths paths;
+    virConnectPtr conn;
+    virDomainPtr dom;
+    struct domain live;
+    struct remote *remote;
+    struct err error;
+};
+
+/* ocf_main() for an agent whose actions are these rows; agent->actions is ignored. */
+int action_main(const struct ocf_agent *agent, const struct action_row *const *rows, size_t n, int argc,
+                char **argv);
+
+/* Reports the standard failure. An unmet() calls it for the cases that it does not word itself. */
+int action_unmet(struct action *a, enum action_unmet what);
+/*
+ * The unmet() of an action that launches a VM. Without libvirt and without a QEMU process it prints
+ * "begun: no": the cluster withdraws its claim and tries another node (C1).
+ */
+int action_unmet_launch(struct action *a, enum action_unmet what);
+
+/* Records in the VM's lock that this action is working now, for vm_outlast_stop() and ending.h. */
+void action_note_lock(void);
+
+#endif
