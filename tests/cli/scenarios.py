@@ -19,6 +19,11 @@ import tempfile
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.dirname(HERE))
+sys.dont_write_bytecode = True
+
+import hints  # noqa: E402
+
 BUILD = os.environ.get("top_builddir", os.getcwd())
 AT_ONCE = 4  # they mostly wait
 PATIENCE_S = 10
@@ -129,8 +134,7 @@ def play(lines, folder, update):
 
 
 def scenario(path, update):
-    with open(path, encoding="utf-8") as f:
-        wanted = f.read()
+    wanted = hints.read(path)
     folder = tempfile.mkdtemp(prefix="cli.")
     try:
         got = play(wanted.splitlines(), folder, update)
@@ -139,8 +143,7 @@ def scenario(path, update):
     if got == wanted:
         return True
     if update:
-        with open(path, "w", encoding="utf-8") as f:
-            f.write(got)
+        hints.write(path, got)
         return True
     import difflib
     sys.stdout.writelines(difflib.unified_diff(wanted.splitlines(True), got.splitlines(True), path, "now"))
