@@ -108,6 +108,17 @@ static bool copied_on_a_sick_host(const struct vm *vm)
     return vm->copy != NULL && vm->copy->agent_on != 0 && sim.hosts[vm->copy->agent_on - 1].sick != SICK_NOT;
 }
 
+/* Leftover files stay until a healthy node can delete them. */
+static bool has_healthy_node(const struct state *st)
+{
+    for (int k = 0; k < sim.n; k++) {
+        if (sim.hosts[k].sick == SICK_NOT && state_node(st, (uint32_t)k + 1) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* It may exist on a host that cannot say so, and which nobody may fence for that (S3), or that cannot join.
  */
 static bool on_a_sick_host(const struct state *st, const struct vm *vm)
@@ -225,7 +236,8 @@ static bool vm_settled(const struct state *st, int i, char *why, size_t size)
             return false;
         }
     }
-    if (!sim.forced && !sim.vm[i].lied && !copied_on_a_sick_host(vm) && !images_tidy(&sim.vm[i], why, size)) {
+    if (!sim.forced && !sim.vm[i].lied && !copied_on_a_sick_host(vm) && has_healthy_node(st) &&
+        !images_tidy(&sim.vm[i], why, size)) {
         return false;
     }
     if (sim.vm[i].lied && runs != 1) {
