@@ -1,17 +1,26 @@
 /* configure.c - makes this host one of a cluster. */
-#include "configure.h"
+#include "host/configure.h"
 
+#include <arpa/inet.h>
+#include <gnutls/gnutls.h>
+#include <ifaddrs.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-#include "common/rc.h"
+#include "base/files.h"
 #include "base/program.h"
+#include "common/buf.h"
+#include "common/json.h"
+#include "common/rc.h"
+#include "host/corosync_conf.h"
 
 #define ARGS_MAX 24
 
 static void __attribute__((format(printf, 3, 0)))
-add(struct json_object *result, const char *list, const char *fmt, va_list ap)
+add_message(struct json_object *result, const char *list, const char *fmt, va_list ap)
 {
     char text[512];
 
@@ -24,7 +33,7 @@ void configure_done(struct json_object *result, const char *fmt, ...)
     va_list ap;
 
     va_start(ap, fmt);
-    add(result, "done", fmt, ap);
+    add_message(result, "done", fmt, ap);
     va_end(ap);
 }
 
@@ -33,7 +42,7 @@ void configure_note(struct json_object *result, const char *fmt, ...)
     va_list ap;
 
     va_start(ap, fmt);
-    add(result, "notes", fmt, ap);
+    add_message(result, "notes", fmt, ap);
     va_end(ap);
 }
 
@@ -61,6 +70,413 @@ bool configure_is(const char *program, const char *verb, const char *what)
 {
     return configure_run((const char *const[]){program, verb, "--quiet", what, NULL}, NULL) == RC_OK;
 }
+
+/* ---- AppArmor: the rules that libvirt's profiles lack ---- */
+
+#define FOLDER    "/etc/apparmor.d/"
+#define RULES_MAX (1 << 20)
+
+const struct apparmor_rule apparmor_rules[] = {
+    /* libvirt builds a VM's profile before it knows what its images are called */
+    {FOLDER "usr.lib.libvirt.virt-aa-helper", FOLDER "local/usr.lib.libvirt.virt-aa-helper",
+     "/var/lib/clusterd/volumes/** r,"},
+    {FOLDER "usr.sbin.libvirtd", FOLDER "local/abstractions/libvirt-qemu", "/run/clusterd/tpm/*.sock rw,"},
+    /* what QEMU puts aside while a VM is replicated, and the socket through which it is read */
+    {FOLDER "usr.sbin.libvirtd", FOLDER "local/abstractions/libvirt-qemu",
+     "/var/lib/clusterd/volumes/*/.clusterd/replica/** rwk,"},
+    {FOLDER "usr.sbin.libvirtd", FOLDER "local/abstractions/libvirt-qemu", "/run/clusterd/replica/** rw,"},
+    {FOLDER "usr.sbin.libvirtd", FOLDER "local/usr.sbin.libvirtd", CLUSTERD_OCF_DIR "/VirtualMachine PUx,"},
+    {NULL, NULL, NULL},
+};
+
+bool apparmor_lacks(const struct apparmor_rule *r)
+{
+    struct buf b = BUF_INIT;
+    bool lacks = access(r->profile, F_OK) == 0 && (files_read(r->file, RULES_MAX, &b, NULL) != RC_OK ||
+                                                   strstr((const char *)b.data, r->rule) == NULL);
+
+    buf_fini(&b);
+    return lacks;
+}
+
+bool apparmor_is_on(void)
+{
+    return access("/sys/kernel/security/apparmor/profiles", F_OK) == 0;
+}
+
+static int add_rule(const struct apparmor_rule *r, struct err *err)
+{
+    struct buf b = BUF_INIT;
+    int rc = files_read(r->file, RULES_MAX, &b, err);
+
+    if (rc == RC_OK || rc == RC_NOT_FOUND) {
+        if (b.len > 0 && b.data[b.len - 1] != '\n') {
+            buf_u8(&b, '\n');
+        }
+        buf_raw(&b, r->rule, strlen(r->rule));
+        buf_u8(&b, '\n');
+        rc = b.failed ? err_set(err, RC_NO_MEMORY, "there is no memory left")
+                      : files_replace(r->file, b.data, b.len, 0644, err);
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+/* AppArmor lets libvirt read the images of VMs, and QEMU reach their TPMs. */
+static int configure_apparmor(struct json_object *result, struct err *err)
+{
+    int rc = RC_OK;
+
+    for (const struct apparmor_rule *r = apparmor_rules; r->rule != NULL && rc == RC_OK; r++) {
+        struct err why = ERR_INIT;
+
+        if (!apparmor_lacks(r)) {
+            continue;
+        }
+        rc = files_mkdirs("/etc/apparmor.d/local/abstractions", 0755, err);
+        rc = rc != RC_OK ? rc : add_rule(r, err);
+        if (rc != RC_OK) {
+            return rc;
+        }
+        configure_done(result, "AppArmor: %s has '%s'", r->file, r->rule);
+        if (apparmor_is_on() &&
+            configure_run((const char *const[]){"apparmor_parser", "-r", r->profile, NULL}, &why) != RC_OK) {
+            configure_note(result, "AppArmor does not use its new rule yet: %s", why.msg);
+        }
+    }
+    return rc;
+}
+
+/* ---- firewalls ---- */
+
+/* Ufw and firewalld let in what the other hosts of the cluster send. */
+
+static const struct {
+    const char *protocol, *from, *to, *what; /* to "": it is one port */
+} openings[] = {
+    {"udp", "5405", "5412", "corosync"},
+    {"tcp", "16514", "", "libvirt"},
+    {"tcp", "49152", "49215", "live migration"},
+};
+
+static int open_ufw(const char *address, unsigned i, struct err *err)
+{
+    char ports[32];
+
+    (void)snprintf(ports, sizeof ports, "%s%s%s", openings[i].from, openings[i].to[0] != '\0' ? ":" : "",
+                   openings[i].to);
+    return configure_run((const char *const[]){"ufw", "allow", "proto", openings[i].protocol, "from", address,
+                                               "to", "any", "port", ports, "comment", openings[i].what, NULL},
+                         err);
+}
+
+/* Now, and after the next start. */
+static int open_firewalld(const char *address, unsigned i, struct err *err)
+{
+    char rule[256];
+    int rc;
+
+    (void)snprintf(
+        rule, sizeof rule,
+        "--add-rich-rule=rule family=\"%s\" source address=\"%s\" port port=\"%s%s%s\" protocol=\"%s\" "
+        "accept",
+        strchr(address, ':') != NULL ? "ipv6" : "ipv4", address, openings[i].from,
+        openings[i].to[0] != '\0' ? "-" : "", openings[i].to, openings[i].protocol);
+    rc = configure_run((const char *const[]){"firewall-cmd", "--quiet", "--permanent", rule, NULL}, err);
+    return rc != RC_OK ? rc
+                       : configure_run((const char *const[]){"firewall-cmd", "--quiet", rule, NULL}, err);
+}
+
+/* Its unit is active wherever it is installed; whether it filters, its own file says. */
+static bool runs_ufw(void)
+{
+    struct buf b = BUF_INIT;
+    bool runs = files_read("/etc/ufw/ufw.conf", 65536, &b, NULL) == RC_OK &&
+                strstr((const char *)b.data, "\nENABLED=yes") != NULL;
+
+    buf_fini(&b);
+    return runs;
+}
+
+static bool runs_firewalld(void)
+{
+    return configure_is("systemctl", "is-active", "firewalld.service");
+}
+
+static const struct firewall {
+    const char *name;
+    bool (*runs)(void);
+    int (*open)(const char *address, unsigned i, struct err *err);
+} firewalls[] = {{"ufw", runs_ufw, open_ufw}, {"firewalld", runs_firewalld, open_firewalld}};
+
+static const uint8_t *bytes_of(const struct sockaddr *a, int family)
+{
+    if (a == NULL || a->sa_family != family) {
+        return NULL;
+    }
+    return family == AF_INET ? (const uint8_t *)&((const struct sockaddr_in *)(const void *)a)->sin_addr
+                             : (const uint8_t *)&((const struct sockaddr_in6 *)(const void *)a)->sin6_addr;
+}
+
+/* The network that this host shares with the address, so that hosts that come later get in as well: all three
+ * ask for a proof. Without any it is the address itself. */
+static bool network_of(const char *address, char *out, size_t size)
+{
+    int family = strchr(address, ':') != NULL ? AF_INET6 : AF_INET;
+    unsigned bytes = family == AF_INET ? 4 : 16, prefix = 0;
+    struct ifaddrs *all = NULL;
+    uint8_t peer[16], base[16];
+
+    if (inet_pton(family, address, peer) != 1) {
+        return false;
+    }
+    (void)snprintf(out, size, "%s", address);
+    (void)getifaddrs(&all);
+    for (const struct ifaddrs *a = all; a != NULL; a = a->ifa_next) {
+        const uint8_t *own = bytes_of(a->ifa_addr, family), *mask = bytes_of(a->ifa_netmask, family);
+        unsigned same = 0, bits = 0;
+
+        for (unsigned i = 0; own != NULL && mask != NULL && i < bytes; i++) {
+            same += ((own[i] ^ peer[i]) & mask[i]) == 0;
+            bits += (unsigned)__builtin_popcount(mask[i]);
+        }
+        if (same == bytes && bits > prefix) {
+            prefix = bits;
+            for (unsigned i = 0; i < bytes; i++) {
+                base[i] = own[i] & mask[i];
+            }
+            (void)inet_ntop(family, base, out, (socklen_t)size);
+            (void)snprintf(out + strlen(out), size - strlen(out), "/%u", bits);
+        }
+    }
+    freeifaddrs(all);
+    return true;
+}
+
+/* All networks of the peers, each once. */
+static int read_peers(struct json_object *peers, struct json_object *networks, struct err *err)
+{
+    for (size_t i = 0; i < json_object_array_length(peers); i++) {
+        struct json_object *list = json_object_object_get(json_object_array_get_idx(peers, i), "addresses");
+
+        for (size_t k = 0; k < json_object_array_length(list); k++) {
+            const char *address = json_object_get_string(json_object_array_get_idx(list, k));
+            char network[INET6_ADDRSTRLEN + 8];
+
+            if (!network_of(address, network, sizeof network)) {
+                return err_set(err, RC_BAD_INPUT, "'%.60s' is no address", address);
+            }
+            put_bool(networks, network, true);
+        }
+    }
+    return RC_OK;
+}
+
+static int open_for(const struct firewall *f, struct json_object *networks, struct err *err)
+{
+    int rc = RC_OK;
+
+    JSON_EACH(networks, it)
+    {
+        for (unsigned i = 0; i < sizeof openings / sizeof *openings && rc == RC_OK; i++) {
+            rc = f->open(json_object_iter_peek_name(&it), i, err);
+        }
+    }
+    return rc;
+}
+
+/* Lets the peers in, where ufw or firewalld runs. */
+static int configure_firewall(struct json_object *request, struct json_object *result, struct err *err)
+{
+    struct json_object *peers = json_object_object_get(request, "peers"),
+                       *networks = json_object_new_object();
+    int rc = json_object_is_type(peers, json_type_array) ? read_peers(peers, networks, err) : RC_OK;
+
+    for (size_t f = 0; f < sizeof firewalls / sizeof *firewalls && rc == RC_OK; f++) {
+        if (json_object_object_length(networks) == 0 || !firewalls[f].runs()) {
+            continue;
+        }
+        rc = open_for(&firewalls[f], networks, err);
+        if (rc == RC_OK) {
+            configure_done(result,
+                           "%s lets in corosync, libvirt and live migrations of the cluster's network",
+                           firewalls[f].name);
+        }
+    }
+    json_object_put(networks);
+    return rc;
+}
+
+/* ---- corosync's configuration and key ---- */
+
+static const char *text_of(struct json_object *o, const char *key)
+{
+    return json_object_get_string(json_object_object_get(o, key));
+}
+
+/* Whether the host has a cluster's configuration; one of another cluster is refused. */
+static int check_membership(const char *cluster, bool *member, struct err *err)
+{
+    struct corosync_conf *conf = calloc(1, sizeof *conf);
+    struct buf text = BUF_INIT;
+    int rc = files_read(COROSYNC_CONF, COROSYNC_MAX, &text, err);
+
+    if (conf == NULL) {
+        abort();
+    }
+    *member = false;
+    if (rc == RC_OK) {
+        corosync_conf_read((const char *)text.data, conf);
+        *member = !corosync_conf_is_free(conf);
+        if (*member && strcmp(conf->cluster, cluster) != 0) {
+            rc = err_set(err, RC_REFUSED, "this host belongs to cluster '%s'", conf->cluster);
+            err_hint(err, "take it out there first: clusterctl node remove");
+        }
+    }
+    buf_fini(&text);
+    free(conf);
+    return rc == RC_NOT_FOUND ? RC_OK : rc;
+}
+
+/* The host's own key; a member that has another one belongs to another cluster of the same name. */
+static int put_key(const char *base64, bool member, bool *changed, struct err *err)
+{
+    gnutls_datum_t in = {(unsigned char *)(uintptr_t)base64, (unsigned)strlen(base64)}, key = {NULL, 0};
+    struct buf old = BUF_INIT;
+    int rc = files_read(COROSYNC_KEY, COROSYNC_MAX, &old, err);
+
+    if (rc != RC_OK && rc != RC_NOT_FOUND) {
+        return rc;
+    }
+    if (gnutls_base64_decode2(&in, &key) != 0 || key.size < 128) {
+        rc = err_set(err, RC_BAD_INPUT, "the key for corosync is none");
+    } else if (rc == RC_OK && old.len == key.size && memcmp(old.data, key.data, key.size) == 0) {
+        rc = RC_OK;
+    } else if (rc == RC_OK && member) {
+        rc = err_set(err, RC_REFUSED, "this host has the key of another cluster of the same name");
+    } else {
+        rc = files_replace(COROSYNC_KEY, key.data, key.size, 0400, err);
+        *changed = rc == RC_OK;
+    }
+    buf_fini(&old);
+    gnutls_free(key.data);
+    return rc;
+}
+
+/* Refuses a host that belongs to another cluster, before anything of it is changed. */
+static int configure_allowed(struct json_object *request, struct err *err)
+{
+    const char *cluster = text_of(request, "cluster");
+    bool member;
+
+    return cluster == NULL ? err_set(err, RC_BAD_INPUT, "the request names no cluster")
+                           : check_membership(cluster, &member, err);
+}
+
+/* Gives this cluster's configuration and key to a host that is no member yet;
+ * *changed: corosync has to read them. */
+static int configure_corosync(struct json_object *request, struct json_object *result, bool *changed,
+                              struct err *err)
+{
+    const char *cluster = text_of(request, "cluster"), *conf = text_of(request, "corosync_conf"),
+               *key = text_of(request, "authkey");
+    bool member = false;
+    int rc = check_membership(cluster, &member, err);
+
+    rc = rc != RC_OK || key == NULL ? rc : files_mkdirs(COROSYNC_DIR, 0755, err);
+    rc = rc != RC_OK || key == NULL ? rc : put_key(key, member, changed, err);
+    if (rc == RC_OK && *changed) {
+        configure_done(result, "the cluster's key is in " COROSYNC_KEY);
+    }
+    if (rc == RC_OK && conf != NULL && !member) { /* a member's own is clusterd's, and the operator's */
+        rc = files_replace(COROSYNC_CONF, conf, strlen(conf), 0644, err);
+        *changed = true;
+        if (rc == RC_OK) {
+            configure_done(result, COROSYNC_CONF " has cluster '%s'", cluster);
+        }
+    }
+    return rc;
+}
+
+/* ---- services that must run, and one that must not ---- */
+
+static int systemctl(const char *verb, const char *unit, struct err *err)
+{
+    return configure_run((const char *const[]){"systemctl", verb, unit, NULL}, err);
+}
+
+/* Enabled, and running now. */
+static int start_unit(const char *unit, struct json_object *result, struct err *err)
+{
+    bool enabled = configure_is("systemctl", "is-enabled", unit),
+         active = configure_is("systemctl", "is-active", unit);
+    int rc = enabled ? RC_OK : systemctl("enable", unit, err);
+
+    rc = rc != RC_OK || active ? rc : systemctl("start", unit, err);
+    if (rc == RC_OK && (!enabled || !active)) {
+        configure_done(result, "%s runs, also after a boot", unit);
+    } else if (rc != RC_OK) {
+        err_hint(err, "see there: journalctl -b -u %s", unit);
+    }
+    return rc;
+}
+
+/* At a shutdown it would end the VMs that are to leave. Stopped now, it would end them now. */
+static int disable_guests(struct json_object *result, struct err *err)
+{
+    int rc = RC_OK;
+
+    if (configure_is("systemctl", "is-enabled", "libvirt-guests.service")) {
+        rc = systemctl("disable", "libvirt-guests.service", err);
+        if (rc == RC_OK) {
+            configure_done(result, "libvirt-guests.service no longer starts and ends VMs: the cluster does");
+        }
+    }
+    return rc;
+}
+
+static int start_corosync(bool changed, struct json_object *result, struct err *err)
+{
+    int rc = start_unit("corosync.service", result, err);
+
+    if (changed) { /* it may run with its distribution's sample, or have failed for lack of a key */
+        rc = systemctl("restart", "corosync.service", err);
+        err_hint(err, rc == RC_OK ? "" : "see there: journalctl -b -u corosync");
+    }
+    return rc;
+}
+
+/* It looks for hooks, such as clusterd's, only when it starts; its VMs run on. */
+static int restart_libvirt(struct err *err)
+{
+    return systemctl("try-restart",
+                     configure_is("systemctl", "is-active", "virtqemud.service") ? "virtqemud.service"
+                                                                                 : "libvirtd.service",
+                     err);
+}
+
+/* libvirt, corosync and clusterd run, now and after a boot, and nothing else stops VMs. */
+static int configure_services(struct json_object *result, bool changed, struct err *err)
+{
+    const char *libvirt =
+        configure_is("systemctl", "is-enabled", "virtqemud.socket") ? "virtqemud.socket" : "libvirtd.service";
+    int rc;
+
+    if (access("/run/systemd/system", F_OK) != 0) {
+        configure_note(result,
+                       "there is no systemd: start libvirtd, corosync and clusterd, also after a boot");
+        return RC_OK;
+    }
+    rc = disable_guests(result, err);
+    rc = rc != RC_OK || !changed ? rc : restart_libvirt(err);
+    rc = rc != RC_OK ? rc : start_unit(libvirt, result, err);
+    rc = rc != RC_OK ? rc : start_corosync(changed, result, err);
+    rc = rc != RC_OK ? rc : start_unit("clusterd.service", result, err);
+    rc = rc != RC_OK ? rc : start_unit("clusterd-replica.service", result, err);
+    return rc != RC_OK ? rc : start_unit("clusterd-drain.service", result, err);
+}
+
+/* ---- the action ---- */
 
 /* Whoever has no certificate yet migrates over SSH; so the cluster's own configuration comes last but for
  * what starts it, and a host that has it has all the rest. */

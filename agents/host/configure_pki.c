@@ -1,6 +1,5 @@
 /* configure_pki.c - the host's certificates, where clusterd, libvirt and QEMU look for them. */
-#include "configure.h"
-
+#include <arpa/inet.h>
 #include <errno.h>
 #include <grp.h>
 #include <stdio.h>
@@ -9,16 +8,138 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/rc.h"
-#include "configure_pki.h"
+#include "base/bounded.h"
 #include "base/files.h"
+#include "base/virt.h"
+#include "common/rc.h"
+#include "host/configure.h"
+#include "host/read.h"
 #include "pki/revoke.h"
-#include "read.h"
 
 #define QEMU_DIR      "/etc/pki/qemu"
 #define PEM_MAX       (1 << 20) /* a list of revoked ones may be long */
 #define OTHER         PKI_OTHER_CA
 #define RENEW_PERCENT 50 /* of its time is left: years for whoever has to help */
+
+/* ---- libvirt's TLS listener ---- */
+
+/* Libvirtd, or virtproxyd where its distribution has split it, takes TLS. */
+
+#define TRY_MS 20000
+
+static int systemctl(const char *const *words, struct err *err)
+{
+    const char *args[8] = {"systemctl"};
+
+    for (unsigned i = 0; words[i] != NULL && i + 2 < sizeof args / sizeof *args; i++) {
+        args[i + 1] = words[i];
+    }
+    return configure_run(args, err);
+}
+
+#define SYSTEMCTL(err, ...) systemctl((const char *const[]){__VA_ARGS__, NULL}, err)
+
+/*
+ * systemd gives a running service no further socket, and any client would start the service again at once: so
+ * its sockets rest for that moment, too. VMs do not notice.
+ */
+static int listen_tls(const char *daemon, struct err *err)
+{
+    char service[40], local[40], ro[40], admin[40], tls[40];
+    int rc;
+
+    (void)snprintf(service, sizeof service, "%s.service", daemon);
+    (void)snprintf(local, sizeof local, "%s.socket", daemon);
+    (void)snprintf(ro, sizeof ro, "%s-ro.socket", daemon);
+    (void)snprintf(admin, sizeof admin, "%s-admin.socket", daemon);
+    (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
+    rc = SYSTEMCTL(err, "enable", tls);
+    if (rc != RC_OK || configure_is("systemctl", "is-active", tls)) {
+        return rc;
+    }
+    rc = SYSTEMCTL(err, "stop", local, service);
+    (void)SYSTEMCTL(rc == RC_OK ? err : NULL, "start", local, ro, admin, tls);
+    return SYSTEMCTL(rc == RC_OK ? err : NULL, "start", service) != RC_OK && rc == RC_OK ? err->rc : rc;
+}
+
+static char tls_uri[300];
+
+static int try_uri(void)
+{
+    struct err e = ERR_INIT;
+    virConnectPtr conn = NULL;
+    int rc = virt_open(tls_uri, true, &conn, &e);
+
+    printf("%s", rc == RC_OK ? "" : virt_why());
+    if (conn != NULL) {
+        (void)virConnectClose(conn);
+    }
+    return rc == RC_OK ? 0 : 1;
+}
+
+/* As the other hosts will: by TLS, at the first IP address that the certificate is for. */
+static int try_address(const char *cert, struct err *err)
+{
+    unsigned char bytes[sizeof(struct in6_addr)];
+    struct buf said = BUF_INIT;
+    char name[256];
+    int code;
+
+    for (unsigned i = 0; pki_name(cert, i, name); i++) {
+        if (inet_pton(AF_INET, name, bytes) == 1 || inet_pton(AF_INET6, name, bytes) == 1) {
+            break;
+        }
+    }
+    if (name[0] == '\0') {
+        return RC_OK;
+    }
+    (void)snprintf(tls_uri, sizeof tls_uri,
+                   strchr(name, ':') ? "qemu+tls://[%s]/system" : "qemu+tls://%s/system", name);
+    code = bounded_ask(try_uri, TRY_MS, &said);
+    buf_u8(&said, 0);
+    if (code != 0) {
+        (void)err_set(err, RC_FAILED, "libvirt does not answer at '%s': %s", tls_uri,
+                      code < 0 || said.failed ? "it takes too long" : (const char *)said.data);
+        err_hint(err, "see there: journalctl -b -u libvirtd");
+    }
+    buf_fini(&said);
+    return code == 0 ? RC_OK : RC_FAILED;
+}
+
+/*
+ * Has libvirt listen for TLS, now and after a boot, and read its files again if they have changed; VMs run
+ * on. Then it is tried at an address of the certificate. Where there is no systemd, whoever starts libvirtd
+ * sees to the first.
+ */
+static int tls_serve(const char *cert, bool changed, struct json_object *result, struct err *err)
+{
+    bool systemd = access("/run/systemd/system", F_OK) == 0;
+    const char *daemon =
+        systemd && configure_is("systemctl", "is-enabled", "virtproxyd.socket") ? "virtproxyd" : "libvirtd";
+    char admin[40], tls[40];
+    int rc = RC_OK;
+
+    (void)snprintf(admin, sizeof admin, "%s:///system", daemon);
+    (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
+    if (systemd && !configure_is("systemctl", "is-active", tls)) {
+        rc = listen_tls(daemon, err);
+        if (rc == RC_OK) {
+            configure_done(result, "%s lets the other hosts in by TLS", daemon);
+        }
+    } else if (changed) {
+        rc = configure_run(
+            (const char *const[]){"virt-admin", "-c", admin, "server-update-tls", daemon, NULL}, err);
+    }
+    rc = rc == RC_OK ? try_address(cert, err) : rc;
+    if (rc != RC_OK && !systemd) {
+        configure_note(result, "libvirtd takes no TLS yet: set listen_tls = 1 in /etc/libvirt/libvirtd.conf, "
+                               "and start it again with --listen");
+        rc = RC_OK;
+    }
+    return rc;
+}
+
+/* ---- the files ---- */
 
 enum kind { CA, CERT, KEY };
 
@@ -328,8 +449,13 @@ static bool is_enough(const char *ca, const struct pki_pair *own, const struct p
     return is;
 }
 
-int pki_install(const struct pki_pair *ca, const struct pki_pair *offered, struct json_object *result,
-                struct err *err)
+/*
+ * Puts the host's certificate into its places, and has libvirt use it. One that the host has from the same
+ * authority stays if it is for the same names and no more than half its time is over. Somebody else's files
+ * stay as they are, with a note. ca->key may be NULL.
+ */
+static int pki_install(const struct pki_pair *ca, const struct pki_pair *offered, struct json_object *result,
+                       struct err *err)
 {
     struct pki_pair own;
     char path[256];

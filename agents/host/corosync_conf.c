@@ -1,4 +1,4 @@
-#include "corosync_conf.h"
+#include "host/corosync_conf.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>

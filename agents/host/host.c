@@ -1,5 +1,5 @@
 /* host.c - the program's frame: a request in, one action, an answer out. */
-#include "host.h"
+#include "host/host.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,17 +8,17 @@
  * are (docs/formats.md). clusterctl runs it here, over SSH as `clusterctl _host ACTION`, and through clusterd
  * on the nodes of its own cluster (cli/ask.h).
  *
- * To add a topic to what is looked at: its function in a file inspect_TOPIC.c here, its row in inspect.c, and
+ * To add a topic to what is looked at: its function in one of the files inspect*.c, its row in inspect.c, and
  * what is made of it in cli/validate/judge_TOPIC.c.
  */
 #ifndef CLUSTERD_AGENTS_HOST_H
 #define CLUSTERD_AGENTS_HOST_H
 
-#include "common/err.h"
-
 #include <json-c/json.h>
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "common/err.h"
 
 /* The actions. Each fills result, or returns a code of rc.h with err set. */
 int inspect(struct json_object *request, struct json_object *result, struct err *err);
@@ -59,20 +59,15 @@ int keep_certificates(void);
  * volume would notice. It runs in a child with a deadline, so it may hang. All topics are
  * looked at at the same time.
  */
-void inspect_system(struct json_object *request, struct json_object *facts);
 void inspect_processors(struct json_object *request, struct json_object *facts);
 void inspect_memory(struct json_object *request, struct json_object *facts);
 void inspect_libvirt(struct json_object *request, struct json_object *facts);
-void inspect_watchdog(struct json_object *request, struct json_object *facts);
 void inspect_certificates(struct json_object *request, struct json_object *facts);
-void inspect_names(struct json_object *request, struct json_object *facts);
-void inspect_clocks(struct json_object *request, struct json_object *facts);
 void inspect_network(struct json_object *request, struct json_object *facts);
 void inspect_membership(struct json_object *request, struct json_object *facts);
 void inspect_volumes(struct json_object *request, struct json_object *facts);
 void inspect_pacemaker(struct json_object *request, struct json_object *facts);
 void inspect_witness(struct json_object *request, struct json_object *facts);
-void inspect_offers(struct json_object *request, struct json_object *facts);
 void inspect_timing(struct json_object *request, struct json_object *facts);
 
 /* A member of an object; text NULL: left out. */
@@ -81,5 +76,8 @@ void put_int(struct json_object *o, const char *key, int64_t n);
 void put_bool(struct json_object *o, const char *key, bool b);
 /* All members of another object. */
 void put_all(struct json_object *o, struct json_object *from);
+
+/* Who keeps packets out here: names of "firewalld", "ufw", "nftables", "iptables". */
+struct json_object *network_firewalls(void);
 
 #endif

@@ -1,14 +1,314 @@
-/* inspect.c - what this host is, topic by topic. */
-#include "host.h"
-
+/* inspect.c - the action `inspect`: its table of topics, and the topics about the operating system. */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libvirt/libvirt.h>
+#include <mntent.h>
+#include <netdb.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/timex.h>
+#include <sys/utsname.h>
+#include <time.h>
 #include <unistd.h>
 
+#include "base/virt.h"
 #include "common/rc.h"
-#include "read.h"
+#include "common/watchdog_driver.h"
+#include "config.h"
+#include "host/host.h"
+#include "host/read.h"
+#include "pki/pki.h"
+#include "volume/mounts.h"
+
+/* ---- name and versions ---- */
+
+/* The first thing in a program's line that looks like a version. */
+static void put_version(struct json_object *facts, const char *key, const char *line)
+{
+    size_t at = strcspn(line, "0123456789");
+    char version[64];
+
+    (void)snprintf(version, sizeof version, "%.*s", (int)strspn(line + at, "0123456789."), line + at);
+    put_text(facts, key, version[0] != '\0' ? version : NULL);
+}
+
+static bool is_installed(const char *program)
+{
+    static const char *const folders[] = {"", "/usr/bin/", "/usr/sbin/"};
+    char path[256];
+
+    for (size_t i = program[0] == '/' ? 0 : 1; i < sizeof folders / sizeof *folders; i++) {
+        (void)snprintf(path, sizeof path, "%s%s", folders[i], program);
+        if (access(path, X_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Of the first of these programs that is there; "": it is, and says nothing in time. */
+static void put_program(struct json_object *facts, const char *key, const char *const *programs,
+                        const char *option)
+{
+    char line[256];
+
+    for (size_t i = 0; programs[i] != NULL; i++) {
+        if (read_output((const char *const[]){programs[i], option, NULL}, line, sizeof line)) {
+            put_version(facts, key, line);
+            return;
+        }
+        if (is_installed(programs[i])) {
+            put_text(facts, key, "");
+            return;
+        }
+    }
+}
+
+static void put_qemu(struct json_object *facts, const char *architecture)
+{
+    char name[128];
+
+    (void)snprintf(name, sizeof name, "qemu-system-%s", architecture);
+    put_program(facts, "qemu", (const char *const[]){name, "/usr/libexec/qemu-kvm", NULL}, "--version");
+}
+
+/* Whether something that was installed waits for a reboot. /vmlinuz leads to the newest kernel. */
+static bool is_reboot_due(const char *kernel)
+{
+    char to[512];
+    ssize_t n = readlink("/vmlinuz", to, sizeof to - 1);
+    const char *newest;
+
+    if (access("/run/reboot-required", F_OK) == 0) {
+        return true;
+    }
+    to[n > 0 ? n : 0] = '\0';
+    newest = strstr(to, "vmlinuz-");
+    return newest != NULL && strverscmp(newest + strlen("vmlinuz-"), kernel) > 0;
+}
+
+static void inspect_system(struct json_object *request, struct json_object *facts)
+{
+    static const char *const release[] = {"PRETTY_NAME", NULL};
+    static const char *const managers[] = {"pacemaker.service", "sbd.service", "pve-ha-lrm.service",
+                                           "ovirt-ha-agent.service", NULL};
+    struct json_object *distribution = json_object_new_object(), *others = json_object_new_object();
+    struct utsname u = {.release = ""};
+    char line[256];
+
+    (void)request;
+    if (uname(&u) == 0) {
+        put_text(facts, "name", u.nodename);
+        put_text(facts, "kernel", u.release);
+        put_text(facts, "architecture", u.machine);
+        put_qemu(facts, u.machine);
+    }
+    put_text(facts, "clusterd", PACKAGE_VERSION);
+    put_bool(facts, "root", geteuid() == 0);
+    read_settings("/etc/os-release", release, distribution);
+    (void)json_object_object_add(facts, "distribution",
+                                 json_object_get(json_object_object_get(distribution, release[0])));
+    json_object_put(distribution);
+    put_program(facts, "corosync", (const char *const[]){"corosync", NULL}, "-v");
+    put_program(facts, "libvirt", (const char *const[]){"libvirtd", "virtqemud", NULL}, "--version");
+    put_text(facts, "machine_id", read_line("/etc/machine-id", line, sizeof line) ? line : NULL);
+    read_units(managers, others);
+    (void)json_object_object_add(facts, "managers", others);
+    put_bool(facts, "reboot_due", is_reboot_due(u.release));
+}
+
+/* ---- the host's name, as the host and libvirt see it ---- */
+
+#define NAME_BYTES 256
+
+/* As the source of a migration by name is told it: virGetHostname() of libvirt. */
+static const char *libvirt_name(const char *name, const struct addrinfo *found)
+{
+    bool whole = strncmp(name, "localhost", strlen("localhost")) == 0 || strchr(name, '.') != NULL;
+    const char *canonical = found != NULL && found->ai_canonname != NULL ? found->ai_canonname : name;
+
+    return whole || strncmp(canonical, "localhost", strlen("localhost")) == 0 ? name : canonical;
+}
+
+static void inspect_names(struct json_object *request, struct json_object *facts)
+{
+    const struct addrinfo how = {.ai_flags = AI_CANONNAME, .ai_socktype = SOCK_STREAM};
+    struct json_object *addresses = json_object_new_array();
+    char name[NAME_BYTES] = "", text[NAME_BYTES];
+    struct addrinfo *found = NULL;
+    int rc;
+
+    (void)request;
+    (void)gethostname(name, sizeof name - 1);
+    rc = getaddrinfo(name, NULL, &how, &found);
+    put_text(facts, "name", name);
+    put_text(facts, "libvirt", libvirt_name(name, found));
+    put_text(facts, "unknown", rc != 0 ? gai_strerror(rc) : NULL);
+    for (struct addrinfo *a = found; a != NULL; a = a->ai_next) {
+        if (getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof text, NULL, 0, NI_NUMERICHOST) == 0) {
+            (void)json_object_array_add(addresses, json_object_new_string(text));
+        }
+    }
+    (void)json_object_object_add(facts, "addresses", addresses);
+    /* with one, migrations go by address */
+    put_bool(facts, "certificate", access(PKI_DIR "/host.pem", F_OK) == 0);
+    if (found != NULL) {
+        freeaddrinfo(found);
+    }
+}
+
+/* ---- time synchronization ---- */
+
+static void inspect_clocks(struct json_object *request, struct json_object *facts)
+{
+    static const char *const services[] = {"chrony.service",   "chronyd.service", "systemd-timesyncd.service",
+                                           "ntpsec.service",   "ntp.service",     "ntpd.service",
+                                           "openntpd.service", "ptp4l.service",   NULL};
+    struct json_object *units = json_object_new_object();
+    struct timex t = {0};
+    struct timespec now;
+    int state = adjtimex(&t);
+
+    (void)request;
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    put_int(facts, "now_ms", (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
+    put_bool(facts, "synchronized", state >= 0 && state != TIME_ERROR && (t.status & STA_UNSYNC) == 0);
+    read_units(services, units);
+    (void)json_object_object_add(facts, "services", units);
+}
+
+/* ---- watchdog devices ---- */
+
+/*
+ * Hardware that resets a host that hangs. Only what sysfs says: to open such a device
+ * arms it.
+ */
+
+#define CLASS "/sys/class/watchdog"
+
+static void put_line(struct json_object *o, const char *directory, const char *key)
+{
+    char path[600], line[128];
+
+    (void)snprintf(path, sizeof path, "%s/%s", directory, key);
+    put_text(o, key, read_line(path, line, sizeof line) ? line : NULL);
+}
+
+/* /dev/watchdog is a second name of watchdog0, unless a driver outside the class took the name first. */
+static void add_legacy(struct json_object *devices)
+{
+    struct json_object *o;
+
+    if (access("/sys/class/misc/watchdog", F_OK) != 0 || access(CLASS "/watchdog0", F_OK) == 0) {
+        return;
+    }
+    o = json_object_new_object();
+    put_text(o, "device", "watchdog");
+    if (access(WATCHDOG_IPMI_PARAMETERS, F_OK) == 0) {
+        put_text(o, "identity", WATCHDOG_IPMI);
+        put_line(o, WATCHDOG_IPMI_PARAMETERS, "timeout");
+        put_line(o, WATCHDOG_IPMI_PARAMETERS, "nowayout");
+        put_line(o, WATCHDOG_IPMI_PARAMETERS, "action");
+    }
+    (void)json_object_array_add(devices, o);
+}
+
+static void add_member(struct json_object *devices, const char *name)
+{
+    struct json_object *o = json_object_new_object();
+    char directory[512];
+
+    (void)snprintf(directory, sizeof directory, CLASS "/%s", name);
+    put_text(o, "device", name);
+    put_line(o, directory, "identity");
+    put_line(o, directory, "state"); /* "active": somebody pets it */
+    put_line(o, directory, "timeout");
+    put_line(o, directory, "nowayout");
+    (void)json_object_array_add(devices, o);
+}
+
+/* The first device in the list is /dev/watchdog. */
+static void inspect_watchdog(struct json_object *request, struct json_object *facts)
+{
+    struct json_object *devices = json_object_new_array();
+    struct dirent **names = NULL;
+    int n = scandir(CLASS, &names, NULL, alphasort);
+
+    (void)request;
+    add_legacy(devices);
+    for (int i = 0; i < n; i++) {
+        if (names[i]->d_name[0] != '.') {
+            add_member(devices, names[i]->d_name);
+        }
+        free(names[i]);
+    }
+    free((void *)names);
+    (void)json_object_object_add(facts, "devices", devices);
+}
+
+/* ---- resources for a new cluster ---- */
+
+/* What the host has that a new cluster can use: for what `cluster setup` says at its end. */
+
+static void put_folders(struct json_object *facts)
+{
+    struct json_object *list = json_object_new_array();
+    FILE *f = setmntent("/proc/self/mounts", "r");
+    const struct mntent *m;
+
+    while (f != NULL && (m = getmntent(f)) != NULL) {
+        if (netmount_is(m->mnt_type)) {
+            (void)json_object_array_add(list, json_object_new_string(m->mnt_dir));
+        }
+    }
+    if (f != NULL) {
+        (void)endmntent(f);
+    }
+    (void)json_object_object_add(facts, "folders", list);
+}
+
+/* Where its BMC is in the network, as that says itself. */
+static void put_bmc(struct json_object *facts)
+{
+    static const char *const ask[] = {
+        "sh", "-c", "[ -e /dev/ipmi0 ] && ipmitool lan print | sed -n 's/^IP Address  *: *//p'", NULL};
+    char address[64];
+
+    if (read_output(ask, address, sizeof address) && strspn(address, "0.") < strlen(address)) {
+        put_text(facts, "bmc", address);
+    }
+}
+
+static void put_vms(struct json_object *facts)
+{
+    struct json_object *list = json_object_new_array();
+    virConnectPtr conn;
+    virDomainPtr *domain = NULL;
+    bool answers = virt_open("qemu:///system", true, &conn, NULL) == RC_OK;
+    int n = answers ? virConnectListAllDomains(conn, &domain, 0) : 0;
+
+    for (int i = 0; i < n; i++) {
+        (void)json_object_array_add(list, json_object_new_string(virDomainGetName(domain[i])));
+        (void)virDomainFree(domain[i]);
+    }
+    free(domain);
+    if (answers) {
+        (void)virConnectClose(conn);
+    }
+    (void)json_object_object_add(facts, "vms", list);
+}
+
+static void inspect_offers(struct json_object *request, struct json_object *facts)
+{
+    (void)request;
+    put_folders(facts);
+    put_bmc(facts);
+    put_vms(facts);
+}
+
+/* ---- all topics ---- */
 
 #define TOPIC_MS    15000 /* a libvirtd or a storage that hangs costs no more; clusterd waits for 20 s */
 #define PROGRAMS_MS 12000 /* what one topic asks programs for: the rest of its facts still come in time */
@@ -34,7 +334,7 @@ static const struct topic {
 static const struct topic *topic;
 static struct json_object *asked;
 
-static int look(void)
+static int run_topic(void)
 {
     struct json_object *facts = json_object_new_object();
 
@@ -80,7 +380,7 @@ int inspect(struct json_object *request, struct json_object *result, struct err 
     asked = request;
     for (size_t i = 0; i < TOPICS; i++) {
         topic = &topics[i];
-        if (is_asked(request, topic->name) && !bounded_begin(&child[i], look, TOPIC_MS)) {
+        if (is_asked(request, topic->name) && !bounded_begin(&child[i], run_topic, TOPIC_MS)) {
             return err_set(err, RC_FAILED, "cannot start a process that looks at %s: %s", topic->name,
                            strerror(errno));
         }

@@ -1,16 +1,20 @@
 /* inspect_network.c - the networks that this host is on, its bridges, firewalls, and corosync's links. */
-#include "host.h"
-
 #include <arpa/inet.h>
+#include <corosync/cmap.h>
 #include <dirent.h>
 #include <ifaddrs.h>
 #include <net/if.h>
+#include <stdarg.h>
+#include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
-#include "network.h"
-#include "read.h"
+#include "host/corosync_conf.h"
+#include "host/host.h"
+#include "host/read.h"
 
 #define COROSYNC_PORT 5405
 #define LOOPBACK      "0100007F" /* 127.0.0.1, as /proc/net/udp writes it */
@@ -133,6 +137,257 @@ static bool port_in_use(const char *path)
     }
     return used;
 }
+
+/* ---- firewalls ---- */
+
+static struct json_object *get(struct json_object *o, const char *key)
+{
+    struct json_object *v = NULL;
+
+    (void)json_object_object_get_ex(o, key, &v);
+    return v;
+}
+
+static const char *text(struct json_object *o, const char *key)
+{
+    const char *s = json_object_get_string(get(o, key));
+
+    return s != NULL ? s : "";
+}
+
+static bool in_table(struct json_object *o, struct json_object *table)
+{
+    return o != NULL && strcmp(text(o, "table"), text(table, "name")) == 0 &&
+           strcmp(text(o, "family"), text(table, "family")) == 0;
+}
+
+/* What passes by this host, as libvirt's and Docker's own rules are about: it keeps nothing out of it. */
+static bool is_for_guests(const char *chain)
+{
+    static const char *const chains[] = {"forward", "LIBVIRT_", "DOCKER"};
+
+    for (size_t i = 0; i < sizeof chains / sizeof *chains; i++) {
+        if (strncasecmp(chain, chains[i], strlen(chains[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool refuses(struct json_object *rule)
+{
+    struct json_object *all = is_for_guests(text(rule, "chain")) ? NULL : get(rule, "expr");
+
+    for (size_t i = 0; json_object_is_type(all, json_type_array) && i < json_object_array_length(all); i++) {
+        struct json_object *e = json_object_array_get_idx(all, i);
+
+        if (json_object_object_get_ex(e, "drop", NULL) || json_object_object_get_ex(e, "reject", NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The firewall that has made this table; NULL: nothing is kept out by it. */
+static const char *owner(struct json_object *ruleset, struct json_object *table)
+{
+    bool input = false, refused = false, ufw = false, old = false;
+
+    for (size_t i = 0; i < json_object_array_length(ruleset); i++) {
+        struct json_object *o = json_object_array_get_idx(ruleset, i), *chain = get(o, "chain");
+
+        if (in_table(chain, table)) {
+            bool here = strcmp(text(chain, "hook"), "input") == 0;
+
+            input = input || here;
+            refused = refused || (here && strcmp(text(chain, "policy"), "drop") == 0);
+            ufw = ufw || strncmp(text(chain, "name"), "ufw-", 4) == 0 ||
+                  strncmp(text(chain, "name"), "ufw6-", 5) == 0;
+            old = old || strcmp(text(chain, "name"), "INPUT") == 0;
+        }
+        refused = refused || (in_table(get(o, "rule"), table) && refuses(get(o, "rule")));
+    }
+    return !input || !refused                              ? NULL
+           : strcmp(text(table, "name"), "firewalld") == 0 ? "firewalld"
+           : ufw                                           ? "ufw"
+           : old                                           ? "iptables"
+                                                           : "nftables";
+}
+
+static void put_once(struct json_object *list, const char *name)
+{
+    for (size_t i = 0; i < json_object_array_length(list); i++) {
+        if (strcmp(json_object_get_string(json_object_array_get_idx(list, i)), name) == 0) {
+            return;
+        }
+    }
+    (void)json_object_array_add(list, json_object_new_string(name));
+}
+
+/* The same of iptables' own tables, as PROGRAM prints them. */
+static void ask_iptables(struct json_object *found, const char *program)
+{
+    const char *const save[] = {program, "-t", "filter", NULL};
+    struct buf out = BUF_INIT;
+    bool refused = false, ufw = false;
+    char *rest = NULL;
+
+    if (read_program(save, &out)) {
+        for (char *line = strtok_r((char *)out.data, "\n", &rest); line != NULL;
+             line = strtok_r(NULL, "\n", &rest)) {
+            bool rule = strncmp(line, "-A ", 3) == 0 && !is_for_guests(line + 3);
+
+            refused = refused || strncmp(line, ":INPUT DROP", 11) == 0 ||
+                      (rule && (strstr(line, "-j DROP") != NULL || strstr(line, "-j REJECT") != NULL));
+            ufw = ufw || strncmp(line, ":ufw-", 5) == 0;
+        }
+    }
+    if (refused) {
+        put_once(found, ufw ? "ufw" : "iptables");
+    }
+    buf_fini(&out);
+}
+
+struct json_object *network_firewalls(void)
+{
+    static const char *const list[] = {"nft", "--json", "list", "ruleset", NULL};
+    struct json_object *found = json_object_new_array(), *answer = NULL, *ruleset;
+    struct buf out = BUF_INIT;
+    char old[64];
+
+    if (read_program(list, &out)) {
+        answer = json_tokener_parse((const char *)out.data);
+    } else {
+        ask_iptables(found, "iptables-save");
+    }
+    ruleset = get(answer, "nftables");
+    for (size_t i = 0; json_object_is_type(ruleset, json_type_array) && i < json_object_array_length(ruleset);
+         i++) {
+        struct json_object *table = get(json_object_array_get_idx(ruleset, i), "table");
+        const char *name = table != NULL ? owner(ruleset, table) : NULL;
+
+        if (name != NULL) {
+            put_once(found, name);
+        }
+    }
+    /* as it was before nftables; only where there are such tables, for to ask makes them */
+    if (read_line("/proc/net/ip_tables_names", old, sizeof old)) {
+        ask_iptables(found, "iptables-legacy-save");
+    }
+    json_object_put(answer);
+    buf_fini(&out);
+    return found;
+}
+
+/* ---- corosync's links, which it probes all the time ---- */
+
+struct maps {
+    cmap_handle_t settings, stats;
+};
+
+static const char *cmap_key(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+
+/* Valid until the next call. */
+static const char *cmap_key(const char *fmt, ...)
+{
+    static char name[CMAP_KEYNAME_MAXLEN + 1];
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(name, sizeof name, fmt, ap);
+    va_end(ap);
+    return name;
+}
+
+/* Whether corosync counts the node as one of its membership: all that it says over UDP without knet. */
+static bool is_member(cmap_handle_t h, uint32_t id)
+{
+    char *status = NULL;
+    bool is = cmap_get_string(h, cmap_key("runtime.members.%u.status", id), &status) == CS_OK &&
+              strcmp(status, "joined") == 0;
+
+    free(status);
+    return is;
+}
+
+static void put_stat(struct json_object *o, const struct maps *m, uint32_t id, unsigned link,
+                     const char *name, const char *stat)
+{
+    uint32_t n;
+
+    if (cmap_get_uint32(m->stats, cmap_key("stats.knet.node%u.link%u.%s", id, link, stat), &n) == CS_OK) {
+        put_int(o, name, n);
+    }
+}
+
+static struct json_object *describe(const struct maps *m, uint32_t id, unsigned link, const char *address)
+{
+    struct json_object *o = json_object_new_object();
+    uint8_t connected;
+
+    put_int(o, "link", link);
+    put_text(o, "address", address);
+    if (cmap_get_uint8(m->stats, cmap_key("stats.knet.node%u.link%u.connected", id, link), &connected) ==
+        CS_OK) {
+        put_bool(o, "connected", connected != 0);
+    } else {
+        put_bool(o, "connected", is_member(m->settings, id));
+    }
+    put_stat(o, m, id, link, "latency_us", "latency_ave");
+    put_stat(o, m, id, link, "worst_us", "latency_max");
+    put_stat(o, m, id, link, "mtu", "mtu");
+    put_stat(o, m, id, link, "downs", "down_count");
+    return o;
+}
+
+/* All links of the node at this place of corosync's list. */
+static void put_node(struct json_object *list, const struct maps *m, unsigned place, uint32_t id, bool here)
+{
+    char *name = NULL;
+
+    (void)cmap_get_string(m->settings, cmap_key("nodelist.node.%u.name", place), &name);
+    for (unsigned link = 0; link < COROSYNC_LINKS; link++) {
+        char *address = NULL;
+        struct json_object *o;
+
+        if (cmap_get_string(m->settings, cmap_key("nodelist.node.%u.ring%u_addr", place, link), &address) !=
+            CS_OK) {
+            continue;
+        }
+        o = describe(m, id, link, address);
+        put_text(o, "node", name != NULL ? name : address);
+        put_bool(o, "here", here);
+        (void)json_object_array_add(list, o);
+        free(address);
+    }
+    free(name);
+}
+
+/* What corosync says of its links: [{"node", "here", "link", "address", "connected", "latency_us"…}…], this
+ * host's own address being one with "here"; empty where it does not run. It is only asked. */
+static struct json_object *network_links(void)
+{
+    struct json_object *list = json_object_new_array();
+    struct maps m;
+    uint32_t here = COROSYNC_NODES, id;
+
+    if (cmap_initialize(&m.settings) != CS_OK) {
+        return list;
+    }
+    if (cmap_initialize_map(&m.stats, CMAP_MAP_STATS) == CS_OK) {
+        (void)cmap_get_uint32(m.settings, "nodelist.local_node_pos", &here);
+        for (unsigned i = 0; i < COROSYNC_NODES; i++) {
+            if (cmap_get_uint32(m.settings, cmap_key("nodelist.node.%u.nodeid", i), &id) == CS_OK) {
+                put_node(list, &m, i, id, i == here);
+            }
+        }
+        (void)cmap_finalize(m.stats);
+    }
+    (void)cmap_finalize(m.settings);
+    return list;
+}
+
+/* ---- the topic ---- */
 
 void inspect_network(struct json_object *request, struct json_object *facts)
 {

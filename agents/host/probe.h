@@ -86,14 +86,9 @@ void probe_tcp(const struct probe *p, struct path *path, enum probe_port port);
  * the time is over. addresses: an array, or NULL. corosync: it runs here, and has its port itself.
  */
 struct listener;
-struct listener *listener_open(const struct probe *p, struct json_object *addresses, bool corosync);
-void listener_run(struct listener *l);
-void listener_close(struct listener *l);
 
 /* What the peers' names are here. The look-up goes on by itself; names_found() waits for it until then, and
  * returns [{"host", "name", "addresses" or "error"}…], owned by the caller. */
 struct names;
-struct names *names_look_up(struct json_object *peers);
-struct json_object *names_found(struct names *names, int64_t until_ms);
 
 #endif

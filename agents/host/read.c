@@ -1,16 +1,17 @@
-#include "read.h"
+#include "host/read.h"
 
 #include <ctype.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
-#include "common/buf.h"
-#include "common/rc.h"
 #include "base/files.h"
 #include "base/ocf.h"
+#include "common/buf.h"
+#include "common/rc.h"
 
 #define OUTPUT_MS    6000 /* busy hosts take their time to load a program */
 #define SETTINGS_MAX (1 << 20)
@@ -184,4 +185,25 @@ void read_settings(const char *path, const char *const *keys, struct json_object
         }
     }
     buf_fini(&b);
+}
+
+int64_t monotonic_us(void)
+{
+    struct timespec t;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &t);
+    return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
+}
+
+int compare_int64(const void *a, const void *b)
+{
+    const int64_t *x = a, *y = b;
+
+    return (*x > *y) - (*x < *y);
+}
+
+int compare_json_text(const void *a, const void *b)
+{
+    return strcmp(json_object_get_string(*(struct json_object *const *)a),
+                  json_object_get_string(*(struct json_object *const *)b));
 }

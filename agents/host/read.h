@@ -6,7 +6,7 @@
 
 #include "base/bounded.h"
 #include "common/buf.h"
-#include "host.h"
+#include "host/host.h"
 
 /* What a child has printed as JSON, owned by the caller; NULL: it has failed, or did not end in time. */
 struct json_object *read_child(struct bounded_child *child);
@@ -29,5 +29,11 @@ void read_units(const char *const *units, struct json_object *o);
  * quotes; the last one counts. keys ends with NULL: a file may hold passwords, so nothing else is taken.
  */
 void read_settings(const char *path, const char *const *keys, struct json_object *o);
+
+/* Microseconds of CLOCK_MONOTONIC. */
+int64_t monotonic_us(void);
+/* Comparisons for qsort() and json_object_array_sort(). */
+int compare_int64(const void *a, const void *b);
+int compare_json_text(const void *a, const void *b);
 
 #endif

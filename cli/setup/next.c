@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* What the node has that the cluster can use (agents/host/inspect_offers.c); NULL: it was not asked. */
+/* What the node has that the cluster can use (agents/host/inspect.c); NULL: it was not asked. */
 static struct json_object *offers(const struct inspection *in, const struct setup_node *node)
 {
     for (unsigned i = 0; i < in->hosts; i++) {

@@ -1,6 +1,6 @@
 /*
  * certificate.h - what each host has told of its certificates, and those that the hosts refuse since their
- * node was removed. Level 6. The hosts make all of them themselves: agents/host/renew.c.
+ * node was removed. Level 6. The hosts make all of them themselves: agents/host/certificates.c.
  */
 #ifndef CLUSTERD_CORE_CERTIFICATE_H
 #define CLUSTERD_CORE_CERTIFICATE_H

@@ -13,7 +13,7 @@
 
 #define DAY     86400L
 #define CA_DAYS 10950L /* 30 years: a new authority means new certificates for all hosts */
-/* Ten years; a host renews its own long before (agents/host/renew.c). */
+/* Ten years; a host renews its own long before (agents/host/certificates.c). */
 #define HOST_DAYS 3650L
 
 #define SERIAL_BYTES 16

@@ -10,7 +10,7 @@
 #define NOT_MOUNTED  7     /* OCF_NOT_RUNNING */
 #define SEEK_MS      10000
 #define SEEK_MOST_MS 20000 /* a mount may take so long */
-#define STAMP_MS     2000  /* well within what agents/host/life.c watches */
+#define STAMP_MS     2000  /* well within what agents/host/inspect_storage.c watches */
 
 static bool is_here(const struct volumes *vs, const struct volume *v)
 {

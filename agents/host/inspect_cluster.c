@@ -1,8 +1,7 @@
-/* inspect_membership.c - which cluster this host belongs to, and the addresses that it could have in one. */
-#include "configure_pki.h"
-#include "host.h"
-
+/* inspect_cluster.c - the cluster software of this host: membership, Pacemaker and timeouts. */
 #include <arpa/inet.h>
+#include <corosync/cmap.h>
+#include <dirent.h>
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
@@ -13,9 +12,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/rc.h"
-#include "corosync_conf.h"
 #include "base/files.h"
+#include "common/buf.h"
+#include "common/rc.h"
+#include "domain/xml_read.h"
+#include "host/configure.h"
+#include "host/corosync_conf.h"
+#include "host/host.h"
+#include "host/read.h"
 #include "pki/pki.h"
 
 #define MARK_BLOCK 4096 /* clusterd/adapters/mark.c: two slots, each in a block of its own */
@@ -212,4 +216,155 @@ void inspect_membership(struct json_object *request, struct json_object *facts)
     put_bool(facts, "other_ca", access(PKI_DIR "/" PKI_OTHER_CA, F_OK) == 0);
     put_journal(facts);
     put_bool(facts, "systemd", access("/run/systemd/system", F_OK) == 0);
+}
+
+/* ---- Pacemaker ---- */
+
+/*
+ * Whether Pacemaker runs here, or will after a boot, and which resources it has. Only
+ * looked at: Pacemaker itself is asked nothing, for it may hang.
+ */
+
+#define CIB     "/var/lib/pacemaker/cib/cib.xml"
+#define CIB_MAX (64u << 20)
+#define WANTS   "/etc/systemd/system/multi-user.target.wants/"
+
+/* Its first process, also the one of a remote node; older ones have other names. */
+static bool pacemaker_runs(void)
+{
+    DIR *dir = opendir("/proc");
+    struct dirent *d;
+    char path[300], name[64];
+    bool found = false;
+
+    while (dir != NULL && !found && (d = readdir(dir)) != NULL) {
+        if (d->d_name[0] >= '1' && d->d_name[0] <= '9') {
+            (void)snprintf(path, sizeof path, "/proc/%s/comm", d->d_name);
+            found = read_line(path, name, sizeof name) &&
+                    (strncmp(name, "pacemaker", 9) == 0 || strcmp(name, "crmd") == 0);
+        }
+    }
+    if (dir != NULL) {
+        (void)closedir(dir);
+    }
+    return found;
+}
+
+static void put_ids(xmlNode *n, struct json_object *ids)
+{
+    for (; n != NULL; n = n->next) {
+        xmlChar *id = n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, (const xmlChar *)"primitive")
+                          ? xmlGetProp(n, (const xmlChar *)"id")
+                          : NULL;
+
+        if (id != NULL) {
+            (void)json_object_array_add(ids, json_object_new_string((const char *)id));
+        }
+        xmlFree(id);
+        if (n->type == XML_ELEMENT_NODE) {
+            put_ids(n->children, ids);
+        }
+    }
+}
+
+/* Its configuration as it is stored here; without the member nobody knows. */
+static void put_resources(struct json_object *facts)
+{
+    FILE *f = fopen(CIB, "re");
+    struct buf text = BUF_INIT;
+    char piece[65536];
+    size_t n = 1;
+    struct err err;
+    xmlDoc *doc;
+
+    while (f != NULL && text.len <= CIB_MAX && (n = fread(piece, 1, sizeof piece, f)) > 0) {
+        buf_raw(&text, piece, n);
+    }
+    doc = text.len > 0 && !text.failed && n == 0 ? xml_read((char *)text.data, text.len, "file", &err) : NULL;
+    if (doc != NULL) {
+        struct json_object *ids = json_object_new_array();
+
+        put_ids(xml_child(xml_child(xmlDocGetRootElement(doc), "configuration", false), "resources", false),
+                ids);
+        (void)json_object_object_add(facts, "resources", ids);
+    }
+    xmlFreeDoc(doc);
+    buf_fini(&text);
+    if (f != NULL) {
+        (void)fclose(f);
+    }
+}
+
+void inspect_pacemaker(struct json_object *request, struct json_object *facts)
+{
+    (void)request;
+    put_bool(facts, "runs", pacemaker_runs());
+    put_bool(facts, "boots",
+             access(WANTS "pacemaker.service", F_OK) == 0 ||
+                 access(WANTS "pacemaker_remote.service", F_OK) == 0);
+    put_resources(facts);
+}
+
+/* ---- timeouts ---- */
+
+/*
+ * The times that this host goes by: corosync's as they are in force, clusterd's as its
+ * file sets them.
+ */
+
+#define CONF "/etc/clusterd/clusterd.conf"
+
+static void put_running(struct json_object *facts, cmap_handle_t h, const char *key, const char *name)
+{
+    uint32_t ms;
+
+    if (cmap_get_uint32(h, name, &ms) == CS_OK) {
+        put_int(facts, key, ms);
+    }
+}
+
+static bool has_text(cmap_handle_t h, const char *key, const char *wanted)
+{
+    char *text = NULL;
+    bool has = cmap_get_string(h, key, &text) == CS_OK && (wanted == NULL || strcmp(text, wanted) == 0);
+
+    free(text);
+    return has;
+}
+
+/* The longest time for which corosync uses a dead link before it changes to another one. Left out when there
+ * is only one link, or when every packet is sent on all links. */
+static void put_link_timeout(struct json_object *facts, cmap_handle_t h)
+{
+    uint32_t longest = 0, links = 0;
+    char key[80];
+
+    for (unsigned i = 0; i < COROSYNC_LINKS; i++) {
+        uint32_t ms = 0;
+
+        (void)snprintf(key, sizeof key, "nodelist.node.0.ring%u_addr", i);
+        if (has_text(h, key, NULL)) {
+            links++;
+            (void)snprintf(key, sizeof key, "runtime.config.totem.interface.%u.knet_ping_timeout", i);
+            longest = cmap_get_uint32(h, key, &ms) == CS_OK && ms > longest ? ms : longest;
+        }
+    }
+    if (links > 1 && !has_text(h, "totem.link_mode", "active")) {
+        put_int(facts, "link_timeout_ms", longest);
+    }
+}
+
+void inspect_timing(struct json_object *request, struct json_object *facts)
+{
+    static const char *const own[] = {"election_ms", "heartbeat_ms", "commit_ms", "watchdog", NULL};
+    cmap_handle_t h;
+
+    (void)request;
+    read_settings(CONF, own, facts);
+    if (cmap_initialize(&h) == CS_OK) {
+        put_running(facts, h, "token_ms", "runtime.config.totem.token");
+        put_running(facts, h, "consensus_ms", "runtime.config.totem.consensus");
+        put_link_timeout(facts, h);
+        (void)cmap_finalize(h);
+    }
 }

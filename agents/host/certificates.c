@@ -1,0 +1,534 @@
+/*
+ * certificates.c - this host's certificates: inspects and renews them, and issues keys for hosts and sites.
+ */
+#include <arpa/inet.h>
+#include <gnutls/crypto.h>
+#include <gnutls/gnutls.h>
+#include <gnutls/x509.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/utsname.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "common/buf.h"
+#include "common/rc.h"
+#include "host/configure.h"
+#include "host/corosync_conf.h"
+#include "host/host.h"
+#include "pki/pki.h"
+#include "pki/revoke.h"
+
+/* ---- inspection ---- */
+
+/* The certificates that libvirt and QEMU take on this host, whoever has made them. */
+
+#define PEM_MAX (1 << 20)
+#define DAY     86400
+
+/* One that is read, with its authority and key. */
+struct held {
+    gnutls_x509_crt_t cert, ca;
+    gnutls_x509_privkey_t key;
+};
+
+/* 0, or GnuTLS's code; the caller has initialised what is read into. */
+static int import(const char *path, gnutls_x509_crt_t cert, gnutls_x509_privkey_t key)
+{
+    struct buf b = BUF_INIT;
+    int rc = files_read(path, PEM_MAX, &b, NULL);
+    gnutls_datum_t pem = {b.data, (unsigned)b.len};
+
+    if (rc == RC_OK) {
+        rc = cert != NULL ? gnutls_x509_crt_import(cert, &pem, GNUTLS_X509_FMT_PEM)
+                          : gnutls_x509_privkey_import(key, &pem, GNUTLS_X509_FMT_PEM);
+    } else {
+        rc = GNUTLS_E_FILE_ERROR;
+    }
+    if (b.data != NULL) {
+        gnutls_memset(b.data, 0, b.len);
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+static bool fits(const struct held *h)
+{
+    unsigned char a[64], b[64];
+    size_t n = sizeof a, m = sizeof b;
+
+    return gnutls_x509_crt_get_key_id(h->cert, 0, a, &n) == 0 &&
+           gnutls_x509_privkey_get_key_id(h->key, 0, b, &m) == 0 && n == m && memcmp(a, b, n) == 0;
+}
+
+/* Why nobody can use it; NULL: it is good. */
+static const char *fault(const struct held *h)
+{
+    unsigned status = 0, usage = 0, critical;
+
+    if (!fits(h)) {
+        return "its key is another one's";
+    }
+    if (gnutls_x509_crt_list_verify(&h->cert, 1, &h->ca, 1, NULL, 0, 0, &status) < 0) {
+        return "it cannot be checked";
+    }
+    if ((status & GNUTLS_CERT_EXPIRED) != 0) {
+        return "it has expired";
+    }
+    if ((status & GNUTLS_CERT_NOT_ACTIVATED) != 0) {
+        return "it is not in force yet: is the host's clock right?";
+    }
+    if (status != 0) {
+        return "it is not from the authority that this host trusts";
+    }
+    if (gnutls_x509_crt_get_key_usage(h->cert, &usage, &critical) == 0 &&
+        (usage & GNUTLS_KEY_KEY_ENCIPHERMENT) == 0) {
+        return "its key usage lacks keyEncipherment, which libvirt and QEMU ask for";
+    }
+    return NULL;
+}
+
+static struct json_object *names_of(gnutls_x509_crt_t cert)
+{
+    struct json_object *names = json_object_new_array();
+    unsigned type;
+
+    for (unsigned i = 0;; i++) {
+        unsigned char name[256];
+        size_t n = sizeof name - 1;
+        int rc = gnutls_x509_crt_get_subject_alt_name2(cert, i, name, &n, &type, NULL);
+        char text[256];
+
+        if (rc == GNUTLS_E_SHORT_MEMORY_BUFFER) {
+            continue;
+        }
+        if (rc < 0) {
+            return names;
+        }
+        if (type == GNUTLS_SAN_IPADDRESS && (n == 4 || n == 16)) {
+            (void)inet_ntop(n == 4 ? AF_INET : AF_INET6, name, text, sizeof text);
+        } else {
+            (void)snprintf(text, sizeof text, "%.*s", (int)n, (const char *)name);
+        }
+        (void)json_object_array_add(names, json_object_new_string(text));
+    }
+}
+
+static void put_authority(struct json_object *o, gnutls_x509_crt_t ca)
+{
+    unsigned char sum[32];
+    size_t n = sizeof sum;
+    char text[17] = "";
+
+    if (gnutls_x509_crt_get_fingerprint(ca, GNUTLS_DIG_SHA256, sum, &n) == 0) {
+        for (size_t i = 0; i < 8; i++) {
+            (void)snprintf(text + 2 * i, 3, "%02x", sum[i]);
+        }
+        put_text(o, "authority", text);
+    }
+}
+
+static bool is_ours(const char *path)
+{
+    struct buf b = BUF_INIT;
+    bool is = files_read(path, PEM_MAX, &b, NULL) == RC_OK && pki_is_ours((const char *)b.data);
+
+    buf_fini(&b);
+    return is;
+}
+
+/* Adds what is in the place of a certificate, if anything is. */
+static void inspect_certificate(struct json_object *all, const char *use, const char *ca, const char *cert,
+                                const char *key)
+{
+    struct json_object *o;
+    struct held h;
+    struct stat st;
+
+    if (stat(cert, &st) != 0) {
+        return;
+    }
+    o = json_object_new_object();
+    (void)gnutls_x509_crt_init(&h.cert);
+    (void)gnutls_x509_crt_init(&h.ca);
+    (void)gnutls_x509_privkey_init(&h.key);
+    put_text(o, "use", use);
+    put_text(o, "file", cert);
+    put_bool(o, "ours", is_ours(cert));
+    if (import(cert, h.cert, NULL) < 0) {
+        put_text(o, "fault", "it cannot be read");
+    } else {
+        put_int(o, "days", (gnutls_x509_crt_get_expiration_time(h.cert) - time(NULL)) / DAY);
+        (void)json_object_object_add(o, "names", names_of(h.cert));
+        if (import(ca, h.ca, NULL) < 0 || import(key, NULL, h.key) < 0) {
+            put_text(o, "fault", "its authority or its key cannot be read");
+        } else {
+            put_authority(o, h.ca);
+            put_text(o, "fault", fault(&h));
+        }
+    }
+    (void)json_object_array_add(all, o);
+    gnutls_x509_crt_deinit(h.cert);
+    gnutls_x509_crt_deinit(h.ca);
+    gnutls_x509_privkey_deinit(h.key);
+}
+
+static void look_at_qemu(struct json_object *all, const char *folder, const char *end)
+{
+    char use[64], ca[512], cert[512], key[512];
+
+    (void)snprintf(use, sizeof use, "QEMU's %s certificate", end);
+    (void)snprintf(ca, sizeof ca, "%s/ca-cert.pem", folder);
+    (void)snprintf(cert, sizeof cert, "%s/%s-cert.pem", folder, end);
+    (void)snprintf(key, sizeof key, "%s/%s-key.pem", folder, end);
+    inspect_certificate(all, use, ca, cert, key);
+}
+
+void inspect_certificates(struct json_object *request, struct json_object *facts)
+{
+    struct json_object *all = json_object_new_array();
+    char folder[256];
+
+    (void)request;
+    inspect_certificate(all, "libvirt's server certificate", "/etc/pki/CA/cacert.pem",
+                        "/etc/pki/libvirt/servercert.pem", "/etc/pki/libvirt/private/serverkey.pem");
+    inspect_certificate(all, "libvirt's client certificate", "/etc/pki/CA/cacert.pem",
+                        "/etc/pki/libvirt/clientcert.pem", "/etc/pki/libvirt/private/clientkey.pem");
+    pki_qemu_folder(folder, sizeof folder);
+    look_at_qemu(all, folder, "server");
+    look_at_qemu(all, folder, "client");
+    (void)json_object_object_add(facts, "certificates", all);
+}
+
+/* ---- renewal ---- */
+
+/*
+ * This host's certificates stay good, also where its address has changed: looked at when clusterd
+ * starts, and then once a day (clusterd/shell/certificates.h).
+ */
+
+#define OWN_PEM_MAX       65536
+#define REVOKED_MAX       65536
+#define HOUR              3600 /* the change of an authority takes seconds */
+#define SOON_DAYS         30
+#define AUTHORITY_PERCENT 10
+
+/* This host's addresses by corosync's configuration. */
+static unsigned own_addresses(const char *name, const struct corosync_conf *conf, const char **out)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < conf->nodes; i++) {
+        for (unsigned k = 0; k < COROSYNC_LINKS && strcmp(conf->node[i].name, name) == 0; k++) {
+            if (conf->node[i].address[k][0] != '\0') {
+                out[n++] = conf->node[i].address[k];
+            }
+        }
+        if (n > 0) {
+            break;
+        }
+    }
+    return n;
+}
+
+static int renew_own(struct json_object *result, struct err *err)
+{
+    static struct corosync_conf conf;
+    const char *addresses[COROSYNC_LINKS];
+    struct buf text = BUF_INIT;
+    struct utsname u;
+    int rc = files_read(COROSYNC_CONF, COROSYNC_MAX, &text, err);
+
+    (void)json_object_object_add(result, "done", json_object_new_array());
+    (void)json_object_object_add(result, "notes", json_object_new_array());
+    if (rc == RC_OK && uname(&u) == 0) {
+        corosync_conf_read((const char *)text.data, &conf);
+        rc = pki_renew(u.nodename, addresses, own_addresses(u.nodename, &conf, addresses), result, err);
+    }
+    buf_fini(&text);
+    return rc;
+}
+
+/* ---- beside clusterd's start ---- */
+
+static void say(struct json_object *result, const char *list)
+{
+    struct json_object *texts = json_object_object_get(result, list);
+
+    for (size_t i = 0; i < json_object_array_length(texts); i++) {
+        (void)fprintf(stderr, "%s\n", json_object_get_string(json_object_array_get_idx(texts, i)));
+    }
+}
+
+int renew(void)
+{
+    struct json_object *result = json_object_new_object();
+    struct err err = ERR_INIT;
+    int rc = renew_own(result, &err);
+
+    say(result, "done");
+    say(result, "notes");
+    if (rc != RC_OK) {
+        (void)fprintf(stderr, "the host's certificate cannot be renewed: %s\n", err.msg);
+    }
+    json_object_put(result);
+    return rc_exit_status(rc);
+}
+
+/* ---- while it runs ---- */
+
+/* "2031-12-22" */
+static void put_day(time_t at, char out[16])
+{
+    struct tm tm;
+
+    if (gmtime_r(&at, &tm) == NULL || strftime(out, 16, "%Y-%m-%d", &tm) == 0) {
+        out[0] = '\0';
+    }
+}
+
+/* The first of all certificates here, whoever has made them, that is no good or soon will be. Its text is the
+ * same every day, for each new one is told to the whole cluster. */
+static void find_trouble(char *out, size_t size)
+{
+    struct json_object *facts = json_object_new_object(), *all;
+
+    inspect_certificates(NULL, facts);
+    all = json_object_object_get(facts, "certificates");
+    for (size_t i = 0; i < json_object_array_length(all) && out[0] == '\0'; i++) {
+        struct json_object *c = json_object_array_get_idx(all, i),
+                           *fault = json_object_object_get(c, "fault");
+        int64_t days = json_object_get_int64(json_object_object_get(c, "days"));
+        const char *file = json_object_get_string(json_object_object_get(c, "file"));
+        char day[16];
+
+        put_day(time(NULL) + (time_t)days * DAY, day);
+        if (fault != NULL) {
+            (void)snprintf(out, size, "'%s': %s", file, json_object_get_string(fault));
+        } else if (days < SOON_DAYS) {
+            (void)snprintf(out, size, "'%s' expires on %s", file, day);
+        }
+    }
+    json_object_put(facts);
+}
+
+/* The serial numbers that clusterd gives, in one line. */
+static void read_revoked(char *out, size_t size)
+{
+    size_t len = 0;
+    ssize_t n;
+
+    while (len + 1 < size && (n = read(STDIN_FILENO, out + len, size - 1 - len)) > 0) {
+        len += (size_t)n;
+    }
+    out[len] = '\0';
+    out[strcspn(out, "\n")] = '\0';
+}
+
+/* Its end would be that of all certificates, and a new one has to come to all hosts by hand. */
+static void judge_authority(char *out, size_t size)
+{
+    struct buf ca = BUF_INIT;
+    struct stat st;
+
+    if (out[0] == '\0' && files_read(PKI_DIR "/ca.pem", OWN_PEM_MAX, &ca, NULL) == RC_OK &&
+        pki_left((const char *)ca.data) < AUTHORITY_PERCENT) {
+        (void)snprintf(
+            out, size,
+            "the cluster's authority ends within three years: clusterctl cluster setup --new-authority "
+            "makes another one");
+    }
+    if (out[0] == '\0' && stat(PKI_DIR "/" PKI_OTHER_CA, &st) == 0 && time(NULL) - st.st_mtime > HOUR) {
+        (void)snprintf(out, size,
+                       "two authorities are trusted, for a change of them has not ended: repeat clusterctl "
+                       "cluster setup");
+    }
+    buf_fini(&ca);
+}
+
+int keep_certificates(void)
+{
+    static char revoked[REVOKED_MAX];
+    struct json_object *result = json_object_new_object();
+    char serials[PKI_SERIALS_SIZE] = "", trouble[1100] = "";
+    struct err e = ERR_INIT;
+    struct buf own = BUF_INIT;
+    int rc;
+
+    read_revoked(revoked, sizeof revoked);
+    rc = pki_note_revoked(revoked, &e); /* its own may be among them: it was removed, and has come again */
+    rc = rc == RC_OK ? renew_own(result, &e) : rc;
+    rc = rc == RC_OK ? pki_refuse_revoked(result, &e) : rc;
+    if (rc != RC_OK) {
+        (void)snprintf(trouble, sizeof trouble, "they cannot be renewed: %s%s%s", e.msg,
+                       e.hint[0] != '\0' ? ": " : "", e.hint);
+    }
+    find_trouble(trouble, sizeof trouble);
+    judge_authority(trouble, sizeof trouble);
+    if (files_read(PKI_DIR "/host.pem", OWN_PEM_MAX, &own, NULL) == RC_OK) {
+        (void)pki_serials((const char *)own.data, serials);
+    }
+    buf_fini(&own);
+    say(result, "done");
+    json_object_put(result);
+    printf("serials: %s\ntrouble: %s\n", serials, trouble);
+    return fflush(stdout) == 0 ? 0 : 1;
+}
+
+/* ---- the action `issue` ---- */
+
+/* What makes hosts one cluster's: corosync's key, and certificates of the cluster's authorities. */
+
+#define KEY_SIZE  256 /* as corosync-keygen makes it */
+#define NAMES_MAX 16  /* of one host, beside its own */
+
+static int put_authkey(bool fresh, struct json_object *result, struct err *err)
+{
+    unsigned char made[KEY_SIZE];
+    struct buf own = BUF_INIT;
+    gnutls_datum_t key = {made, sizeof made}, text = {NULL, 0};
+    int rc = fresh ? RC_OK : files_read(COROSYNC_KEY, COROSYNC_MAX, &own, err);
+
+    if (rc == RC_OK && !fresh) {
+        key = (gnutls_datum_t){own.data, (unsigned)own.len};
+    }
+    if (rc == RC_OK && ((fresh && gnutls_rnd(GNUTLS_RND_KEY, made, sizeof made) != 0) ||
+                        gnutls_base64_encode2(&key, &text) != 0)) {
+        rc = err_set(err, RC_FAILED, "cannot make a key for corosync");
+    }
+    if (rc == RC_OK) {
+        (void)json_object_object_add(result, "authkey",
+                                     json_object_new_string_len((char *)text.data, (int)text.size));
+    }
+    gnutls_free(text.data);
+    buf_fini(&own);
+    return rc;
+}
+
+static int read_pem(const char *path, char **text, struct err *err)
+{
+    struct buf b = BUF_INIT;
+    int rc = files_read(path, OWN_PEM_MAX, &b, err);
+
+    if (rc == RC_OK && (*text = strdup((const char *)b.data)) == NULL) {
+        rc = err_set(err, RC_NO_MEMORY, "there is no memory left");
+    }
+    buf_fini(&b);
+    return rc;
+}
+
+/* One host's part of `pki`. */
+static int put_host(const struct pki_pair *ca, struct json_object *host, struct json_object *all,
+                    struct err *err)
+{
+    const char *name = json_object_get_string(json_object_object_get(host, "name")), *also[NAMES_MAX];
+    struct json_object *addresses = json_object_object_get(host, "addresses"), *o;
+    size_t n = json_object_is_type(addresses, json_type_array) ? json_object_array_length(addresses) : 0;
+    struct pki_pair own = {NULL, NULL};
+    int rc;
+
+    if (name == NULL || n > NAMES_MAX) {
+        return err_set(err, RC_BAD_INPUT, "a host has no name, or more than %d addresses", NAMES_MAX);
+    }
+    for (size_t i = 0; i < n; i++) {
+        also[i] = json_object_get_string(json_object_array_get_idx(addresses, i));
+        if (also[i] == NULL) {
+            return err_set(err, RC_BAD_INPUT, "an address of '%.63s' is none", name);
+        }
+    }
+    rc = pki_issue(ca, name, also, (unsigned)n, &own, err);
+    if (rc == RC_OK) {
+        o = json_object_new_object();
+        put_text(o, "ca", ca->cert);
+        put_text(o, "ca_key", ca->key);
+        put_text(o, "cert", own.cert);
+        put_text(o, "key", own.key);
+        (void)json_object_object_add(all, name, o);
+    }
+    pki_fini(&own);
+    return rc;
+}
+
+int issue(struct json_object *request, struct json_object *result, struct err *err)
+{
+    const char *cluster = json_object_get_string(json_object_object_get(request, "cluster"));
+    struct json_object *hosts = json_object_object_get(request, "hosts"), *all = json_object_new_object();
+    size_t n = json_object_is_type(hosts, json_type_array) ? json_object_array_length(hosts) : 0;
+    struct pki_pair ca = {NULL, NULL};
+    int rc =
+        cluster != NULL
+            ? put_authkey(json_object_get_boolean(json_object_object_get(request, "new_key")), result, err)
+            : err_set(err, RC_BAD_INPUT, "the request names no cluster");
+
+    (void)json_object_object_add(result, "pki", all);
+    if (rc == RC_OK && n > 0 && json_object_get_boolean(json_object_object_get(request, "new_ca"))) {
+        rc = pki_make_ca(cluster, &ca, err);
+    } else if (rc == RC_OK && n > 0) {
+        rc = read_pem(PKI_DIR "/ca.pem", &ca.cert, err);
+        rc = rc == RC_OK ? read_pem(PKI_DIR "/ca.key", &ca.key, err) : rc;
+    }
+    for (size_t i = 0; i < n && rc == RC_OK; i++) {
+        rc = put_host(&ca, json_object_array_get_idx(hosts, i), all, err);
+    }
+    pki_fini(&ca);
+    return rc;
+}
+
+/* ---- the action `site-key` ---- */
+
+/* What another cluster needs to know this one, and to be accepted by it. */
+
+#define SECRET_BYTES 16
+#define HASH_BYTES   32
+
+static void put_hex(struct json_object *o, const char *key, const unsigned char *data, size_t len)
+{
+    char text[2 * HASH_BYTES + 1] = "";
+
+    for (size_t i = 0; i < len && i < HASH_BYTES; i++) {
+        (void)snprintf(text + 2 * i, 3, "%02x", data[i]);
+    }
+    put_text(o, key, text);
+}
+
+/* A new one, and its hash, which is all that this cluster keeps of it. */
+static int put_secret(struct json_object *result, struct err *err)
+{
+    unsigned char made[SECRET_BYTES], hash[HASH_BYTES];
+    const char *text;
+
+    if (gnutls_rnd(GNUTLS_RND_KEY, made, sizeof made) != 0) {
+        return err_set(err, RC_FAILED, "cannot make a secret");
+    }
+    put_hex(result, "secret", made, sizeof made);
+    text = json_object_get_string(json_object_object_get(result, "secret"));
+    if (gnutls_hash_fast(GNUTLS_DIG_SHA256, text, 2 * sizeof made, hash) != 0) {
+        return err_set(err, RC_FAILED, "cannot make a secret");
+    }
+    put_hex(result, "hash", hash, sizeof hash);
+    return RC_OK;
+}
+
+int site_key(struct json_object *request, struct json_object *result, struct err *err)
+{
+    char authority[PKI_FINGERPRINT];
+    struct buf ca = BUF_INIT;
+    int rc = files_read(PKI_DIR "/ca.pem", OWN_PEM_MAX, &ca, err);
+
+    (void)request;
+    if (rc == RC_OK && !pki_fingerprint((const char *)ca.data, authority)) {
+        rc = err_set(err, RC_CORRUPT, "'" PKI_DIR "/ca.pem' has no certificate");
+    }
+    if (rc != RC_OK) {
+        err_hint(err, "clusterctl cluster setup gives the cluster its certificates");
+    } else {
+        put_text(result, "authority", authority);
+        (void)json_object_object_add(result, "firewalls", network_firewalls());
+        rc = put_secret(result, err);
+    }
+    buf_fini(&ca);
+    return rc;
+}

@@ -1,0 +1,610 @@
+/* inspect_hypervisor.c - what this host offers to VMs: libvirt, memory, KVM and CPUs. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <linux/kvm.h>
+
+#include "base/bounded.h"
+#include "base/ocf.h"
+#include "base/virt.h"
+#include "common/buf.h"
+#include "common/rc.h"
+#include "host/configure.h"
+#include "host/host.h"
+#include "host/read.h"
+#include "vm/cpu.h"
+
+/* ---- libvirt ---- */
+
+/* Libvirt's and QEMU's settings, and what starts and ends VMs beside the cluster. */
+
+#define LIBVIRT_MS 11000
+
+/* The text of the first element of that name, in libvirt's own well-formed answer; "": there is none. */
+static void element(const char *xml, const char *name, char *out, size_t size)
+{
+    char tag[64];
+    const char *at;
+
+    (void)snprintf(tag, sizeof tag, "<%s>", name);
+    at = strstr(xml, tag);
+    at = at != NULL ? at + strlen(tag) : "";
+    (void)snprintf(out, size, "%.*s", (int)strcspn(at, "<"), at);
+}
+
+static void put_capabilities(virConnectPtr conn, struct json_object *o)
+{
+    char *xml = virConnectGetCapabilities(conn), text[128];
+    const char *security = xml != NULL ? strstr(xml, "<secmodel>") : NULL;
+
+    if (xml != NULL) {
+        element(xml, "uuid", text, sizeof text);
+        put_text(o, "uuid", text);
+    }
+    if (security != NULL) {
+        element(security, "model", text, sizeof text); /* the first is the one that confines QEMU */
+        put_text(o, "security", text);
+    }
+    free(xml);
+}
+
+/* The VMs that libvirt starts at this host's boot. */
+static void put_autostart(virConnectPtr conn, struct json_object *o)
+{
+    struct json_object *names = json_object_new_array();
+    virDomainPtr *all = NULL;
+    int n = virConnectListAllDomains(conn, &all, VIR_CONNECT_LIST_DOMAINS_AUTOSTART);
+
+    for (int i = 0; i < n; i++) {
+        (void)json_object_array_add(names, json_object_new_string(virDomainGetName(all[i])));
+        (void)virDomainFree(all[i]);
+    }
+    free(all);
+    (void)json_object_object_add(o, "autostart", names);
+}
+
+/* libvirt's own networks that are active: VMs name them. */
+static void put_networks(virConnectPtr conn, struct json_object *o)
+{
+    struct json_object *names = json_object_new_array();
+    virNetworkPtr *all = NULL;
+    int n = virConnectListAllNetworks(conn, &all, VIR_CONNECT_LIST_NETWORKS_ACTIVE);
+
+    for (int i = 0; i < n; i++) {
+        (void)json_object_array_add(names, json_object_new_string(virNetworkGetName(all[i])));
+        (void)virNetworkFree(all[i]);
+    }
+    free(all);
+    json_object_array_sort(names, compare_json_text);
+    (void)json_object_object_add(o, "networks", names);
+}
+
+static int ask_libvirt(void)
+{
+    struct json_object *o = json_object_new_object();
+    virConnectPtr conn;
+    struct err err = ERR_INIT;
+
+    if (virt_open("qemu:///system", false, &conn, &err) == RC_OK) {
+        put_capabilities(conn, o);
+        put_autostart(conn, o);
+        put_networks(conn, o);
+        (void)virConnectClose(conn);
+    } else {
+        put_text(o, "refuses", err.msg);
+    }
+    (void)puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
+    json_object_put(o);
+    return 0;
+}
+
+/* What the child has heard from the daemon, among the facts. */
+static void put_daemon(struct json_object *facts, struct bounded_child *child)
+{
+    struct json_object *o = read_child(child);
+
+    if (o == NULL) {
+        put_text(facts, "refuses", "libvirt does not answer");
+        return;
+    }
+    put_all(facts, o);
+    json_object_put(o);
+}
+
+/* The user that QEMU runs as owns the images that it opens; others see the number. */
+static void put_user(struct json_object *facts, struct json_object *qemu)
+{
+    static const char *const users[] = {"libvirt-qemu", "qemu"};
+    const char *set = json_object_get_string(json_object_object_get(qemu, "user"));
+    const struct passwd *p = set != NULL ? getpwnam(set) : NULL;
+
+    for (size_t i = 0; set == NULL && p == NULL && i < sizeof users / sizeof *users; i++) {
+        p = getpwnam(users[i]);
+    }
+    if (p != NULL) {
+        put_text(facts, "user", p->pw_name);
+        put_int(facts, "uid", p->pw_uid);
+    }
+}
+
+/* What VMs with UEFI or a TPM need. */
+static void put_programs(struct json_object *facts)
+{
+    static const char *const folders[] = {"/usr/share/qemu/firmware", "/etc/qemu/firmware"};
+    bool has = false;
+    char line[256];
+
+    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
+        DIR *dir = opendir(folders[i]);
+        struct dirent *d;
+
+        while (dir != NULL && (d = readdir(dir)) != NULL) {
+            has |= strstr(d->d_name, ".json") != NULL;
+        }
+        if (dir != NULL) {
+            (void)closedir(dir);
+        }
+    }
+    put_text(facts, "uefi", has ? "there" : "missing");
+    has = read_output((const char *const[]){"swtpm", "--version", NULL}, line, sizeof line);
+    put_text(facts, "tpm", has ? "there" : "missing");
+}
+
+/* The rules that a profile lacks, as "FILE: RULE". */
+static void put_rules(struct json_object *facts)
+{
+    struct json_object *lacks = json_object_new_array();
+
+    for (const struct apparmor_rule *r = apparmor_rules; r->rule != NULL; r++) {
+        char text[512];
+
+        if (apparmor_is_on() && apparmor_lacks(r)) {
+            (void)snprintf(text, sizeof text, "%s: %s", r->file, r->rule);
+            (void)json_object_array_add(lacks, json_object_new_string(text));
+        }
+    }
+    (void)json_object_object_add(facts, "rules_missing", lacks);
+}
+
+/* Whether libvirt runs since before clusterd's hook was installed: it looks for hooks when it starts. */
+static bool is_hook_unread(struct json_object *services)
+{
+    static const char *const daemons[] = {"libvirtd.service", "virtqemud.service"};
+    struct timespec now, up;
+    struct stat hook;
+    char line[64];
+
+    if (stat("/etc/libvirt/hooks/qemu.d/clusterd", &hook) != 0) {
+        return false;
+    }
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    (void)clock_gettime(CLOCK_MONOTONIC, &up);
+    for (size_t i = 0; i < sizeof daemons / sizeof *daemons; i++) {
+        const char *const args[] = {
+            "systemctl", "show", "--value", "--property=ExecMainStartTimestampMonotonic", daemons[i], NULL};
+        struct json_object *active =
+            json_object_object_get(json_object_object_get(services, daemons[i]), "active");
+        long long since = active != NULL && strcmp(json_object_get_string(active), "active") == 0 &&
+                                  read_output(args, line, sizeof line)
+                              ? strtoll(line, NULL, 10) / 1000000
+                              : 0;
+
+        /* by its change, since packages keep a file's time */
+        if (since > 0 && now.tv_sec - (up.tv_sec - since) < hook.st_ctim.tv_sec) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void inspect_libvirt(struct json_object *request, struct json_object *facts)
+{
+    static const char *const of_qemu[] = {"user",
+                                          "migration_port_min",
+                                          "migration_port_max",
+                                          "keepalive_interval",
+                                          "auto_shutdown_try_save",
+                                          "auto_shutdown_try_shutdown",
+                                          "auto_shutdown_poweroff",
+                                          NULL},
+                             *const of_daemon[] = {"auth_tcp", NULL},
+                             *const units[] = {"libvirt-guests.service", "libvirtd.service",
+                                               "libvirtd.socket",        "virtqemud.service",
+                                               "virtqemud.socket",       "libvirtd-tcp.socket",
+                                               "virtproxyd-tcp.socket",  NULL};
+    struct json_object *qemu = json_object_new_object(), *services = json_object_new_object(),
+                       *daemon = json_object_new_object();
+    struct bounded_child child;
+    bool is_asked = bounded_begin(&child, ask_libvirt, LIBVIRT_MS); /* it may hang, and all else goes on */
+
+    (void)request;
+    read_settings("/etc/libvirt/qemu.conf", of_qemu, qemu);
+    read_settings("/etc/libvirt/libvirtd.conf", of_daemon, daemon);
+    read_settings("/etc/libvirt/virtproxyd.conf", of_daemon, daemon);
+    read_units(units, services);
+    (void)json_object_object_add(facts, "qemu", qemu);
+    (void)json_object_object_add(facts, "daemon", daemon);
+    (void)json_object_object_add(facts, "units", services);
+    put_user(facts, qemu);
+    put_programs(facts);
+    put_rules(facts);
+    put_bool(facts, "hook_unread", is_hook_unread(services));
+    if (is_asked) {
+        put_daemon(facts, &child);
+    } else {
+        put_text(facts, "refuses", "no process could be started that asks it");
+    }
+}
+
+/* ---- memory and other limits ---- */
+
+#define HUGEPAGES "/sys/kernel/mm/hugepages"
+#define SYNCS     5
+
+static void put_meminfo(struct json_object *facts)
+{
+    static const struct {
+        const char *field, *key;
+    } fields[] = {{"MemTotal:", "total"},
+                  {"MemAvailable:", "available"},
+                  {"SwapTotal:", "swap"},
+                  {"SwapFree:", "swap_free"}};
+    FILE *f = fopen("/proc/meminfo", "re");
+    char line[256], name[64];
+    long long kib;
+
+    while (f != NULL && fgets(line, sizeof line, f) != NULL) {
+        for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+            if (sscanf(line, "%63s %lld", name, &kib) == 2 && strcmp(name, fields[i].field) == 0) {
+                put_int(facts, fields[i].key, kib * 1024);
+            }
+        }
+    }
+    if (f != NULL) {
+        (void)fclose(f);
+    }
+}
+
+static int64_t of_pages(const char *folder, const char *file)
+{
+    char path[512];
+
+    (void)snprintf(path, sizeof path, HUGEPAGES "/%s/%s", folder, file);
+    return read_number(path);
+}
+
+/* Those that are set apart, by size. */
+static void put_hugepages(struct json_object *facts)
+{
+    struct json_object *all = json_object_new_array();
+    DIR *dir = opendir(HUGEPAGES);
+    struct dirent *d;
+    long long kib;
+
+    while (dir != NULL && (d = readdir(dir)) != NULL) {
+        if (sscanf(d->d_name, "hugepages-%lldkB", &kib) == 1 && of_pages(d->d_name, "nr_hugepages") > 0) {
+            struct json_object *o = json_object_new_object();
+
+            put_int(o, "size", kib * 1024);
+            put_int(o, "pages", of_pages(d->d_name, "nr_hugepages"));
+            put_int(o, "free", of_pages(d->d_name, "free_hugepages"));
+            (void)json_object_array_add(all, o);
+        }
+    }
+    if (dir != NULL) {
+        (void)closedir(dir);
+    }
+    (void)json_object_object_add(facts, "hugepages", all);
+}
+
+/* The time until the block at that place is on the disk, in µs; -1: it could not be written. */
+static int64_t write_block(int fd, size_t place)
+{
+    static const char block[4096];
+    struct timespec from, to;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &from);
+    if (pwrite(fd, block, sizeof block, (off_t)(place * sizeof block)) != sizeof block || fsync(fd) != 0) {
+        return -1;
+    }
+    (void)clock_gettime(CLOCK_MONOTONIC, &to);
+    return (to.tv_sec - from.tv_sec) * 1000000 + (to.tv_nsec - from.tv_nsec) / 1000;
+}
+
+/* The median of several; -1: not known. The file has no name, so nothing is left. */
+static int64_t sync_time(const char *folder)
+{
+    int fd = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    int64_t took[SYNCS];
+
+    if (fd < 0) {
+        return -1;
+    }
+    for (size_t i = 0; i < SYNCS; i++) {
+        took[i] = write_block(fd, i);
+    }
+    (void)close(fd);
+    qsort(took, SYNCS, sizeof *took, compare_int64);
+    return took[0] < 0 ? -1 : took[SYNCS / 2];
+}
+
+/* The file system that has the cluster's journal, or will have it. */
+static void put_disk(struct json_object *facts)
+{
+    const char *folder = access("/var/lib/clusterd", F_OK) == 0 ? "/var/lib/clusterd" : "/var/lib";
+    struct statvfs v;
+
+    if (statvfs(folder, &v) == 0) {
+        put_int(facts, "state_free", (int64_t)(v.f_bavail * v.f_frsize));
+    }
+    put_int(facts, "state_sync_us", sync_time(folder));
+}
+
+/* What the memory's own checks have counted since the boot; nothing where there are none. */
+static void put_errors(struct json_object *facts)
+{
+    static const char *const keys[] = {"ce_count", "ue_count"}, *const names[] = {"corrected", "uncorrected"};
+    char path[128];
+
+    for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+        int64_t sum = 0, n = 0;
+
+        for (unsigned i = 0; n >= 0; i++) {
+            (void)snprintf(path, sizeof path, "/sys/devices/system/edac/mc/mc%u/%s", i, keys[k]);
+            n = read_number(path);
+            sum += n > 0 ? n : 0;
+        }
+        put_int(facts, names[k], sum);
+    }
+}
+
+/* The bounds of systemd's slice that all VMs are in, as it writes them: a number, or "infinity". */
+static void put_slice(struct json_object *facts)
+{
+    static const char *const properties[] = {"MemoryMax", "TasksMax"};
+    char property[32], line[64];
+
+    for (size_t i = 0; i < sizeof properties / sizeof *properties; i++) {
+        (void)snprintf(property, sizeof property, "--property=%s", properties[i]);
+        if (read_output(
+                (const char *const[]){"systemctl", "show", "--value", property, "machine.slice", NULL}, line,
+                sizeof line)) {
+            put_text(facts, properties[i], line);
+        }
+    }
+}
+
+void inspect_memory(struct json_object *request, struct json_object *facts)
+{
+    static const char *const keys[] = {"memory_mib", NULL};
+
+    (void)request;
+    put_meminfo(facts);
+    read_settings("/etc/clusterd/clusterd.conf", keys, facts);
+    put_hugepages(facts);
+    put_disk(facts);
+    put_errors(facts);
+    put_slice(facts);
+    put_int(facts, "overcommit", read_number("/proc/sys/vm/overcommit_memory"));
+    put_int(facts, "aio_used", read_number("/proc/sys/fs/aio-nr"));
+    put_int(facts, "aio_max", read_number("/proc/sys/fs/aio-max-nr"));
+}
+
+/* ---- KVM ---- */
+
+/* /dev/kvm may be there and yet refuse or hang, such as in a VM. */
+
+#define TRY_MS 9000 /* a busy host takes seconds for it, mostly to begin */
+
+static int kvm_fail(const char *what)
+{
+    printf("%s: %s", what, strerror(errno));
+    return 1;
+}
+
+#ifdef __x86_64__
+
+#define CODE_AT 0x1000
+#define TSS_AT  0xfffbd000
+
+/* A page with `hlt`, which a processor in its first state, real mode, runs. */
+static int give_code(int vm, int cpu)
+{
+    void *page = mmap(NULL, CODE_AT, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    struct kvm_userspace_memory_region memory = {.guest_phys_addr = CODE_AT, .memory_size = CODE_AT};
+    struct kvm_sregs s;
+    struct kvm_regs r = {.rip = CODE_AT, .rflags = 2};
+
+    if (page == MAP_FAILED) {
+        return -1;
+    }
+    *(unsigned char *)page = 0xf4;
+    memory.userspace_addr = (__u64)(size_t)page;
+    /* old Intel processors need a place of their own for real mode; others do not mind */
+    (void)ioctl(vm, KVM_SET_TSS_ADDR, TSS_AT);
+    if (ioctl(vm, KVM_SET_USER_MEMORY_REGION, &memory) < 0 || ioctl(cpu, KVM_GET_SREGS, &s) < 0) {
+        return -1;
+    }
+    s.cs.base = 0;
+    s.cs.selector = 0;
+    return ioctl(cpu, KVM_SET_SREGS, &s) < 0 ? -1 : ioctl(cpu, KVM_SET_REGS, &r);
+}
+
+static int run_guest(int kvm, int vm, int cpu)
+{
+    int size = ioctl(kvm, KVM_GET_VCPU_MMAP_SIZE, 0);
+    const struct kvm_run *state =
+        size > 0 ? mmap(NULL, (size_t)size, PROT_READ | PROT_WRITE, MAP_SHARED, cpu, 0) : MAP_FAILED;
+
+    if (state == MAP_FAILED || give_code(vm, cpu) < 0 || ioctl(cpu, KVM_RUN, 0) < 0) {
+        return kvm_fail("cannot run a guest");
+    }
+    if (state->exit_reason != KVM_EXIT_HLT) {
+        printf("a guest ends with reason %u, not with its own halt", state->exit_reason);
+        return 1;
+    }
+    return 0;
+}
+
+#else
+
+static int run_guest(int kvm, int vm, int cpu)
+{
+    (void)kvm;
+    (void)vm;
+    (void)cpu;
+    return 0;
+}
+
+#endif
+
+static int try_guest(void)
+{
+    int kvm = open("/dev/kvm", O_RDWR | O_CLOEXEC), vm, cpu;
+
+    if (kvm < 0) {
+        return errno == ENOENT ? 2 : kvm_fail("cannot open /dev/kvm");
+    }
+    vm = ioctl(kvm, KVM_CREATE_VM, 0);
+    cpu = vm < 0 ? -1 : ioctl(vm, KVM_CREATE_VCPU, 0);
+    return cpu < 0 ? kvm_fail("cannot create a guest") : run_guest(kvm, vm, cpu);
+}
+
+/* Runs one instruction in a VM of its own, for at most 9 s. Writes "works", "absent", "hangs", or why not. */
+static void kvm_try(char *out, size_t size)
+{
+    struct buf said = BUF_INIT;
+    int status = bounded_ask(try_guest, TRY_MS, &said);
+
+    buf_u8(&said, '\0');
+    (void)snprintf(out, size, "%s",
+                   status == 0   ? "works"
+                   : status == 2 ? "absent"
+                   : status < 0  ? "hangs"
+                                 : (const char *)said.data);
+    buf_fini(&said);
+}
+
+/* ---- CPU features, as libvirt and KVM report them ---- */
+
+/* For KVM and libvirt together: one that has just started first asks QEMU what it can do. */
+#define LOOK_MS 14000
+
+/* What the child gets. */
+static bool has_kvm;
+
+static void add_feature(const char *text, void *list)
+{
+    (void)json_object_array_add(list, json_object_new_string(text));
+}
+
+/* Owned by the caller. */
+static struct json_object *features_of(virConnectPtr conn, const char *cpu)
+{
+    struct json_object *list = json_object_new_array();
+
+    cpu_features(conn, has_kvm ? "kvm" : NULL, cpu, add_feature, list);
+    return list;
+}
+
+struct models {
+    virConnectPtr conn;
+    struct json_object *found; /* {"NAME": number of its features} */
+};
+
+static void add_model(const char *name, void *x)
+{
+    struct models *m = x;
+    struct json_object *features;
+    char cpu[256];
+
+    (void)snprintf(cpu, sizeof cpu, "<cpu mode='custom' match='exact'><model>%s</model></cpu>", name);
+    features = features_of(m->conn, cpu);
+    put_int(m->found, name, (int64_t)json_object_array_length(features));
+    json_object_put(features);
+}
+
+static int ask_cpu_models(void)
+{
+    struct json_object *o = json_object_new_object();
+    struct models models = {.found = json_object_new_object()};
+    char *capabilities, *cpu;
+
+    if (virt_open("qemu:///system", false, &models.conn, NULL) != RC_OK) {
+        return 1;
+    }
+    capabilities = virConnectGetDomainCapabilities(models.conn, NULL, NULL, NULL, has_kvm ? "kvm" : NULL, 0);
+    if (capabilities == NULL) {
+        return 1;
+    }
+    cpu = cpu_of_host(capabilities);
+    if (cpu != NULL) {
+        (void)json_object_object_add(o, "features", features_of(models.conn, cpu));
+    }
+    cpu_find(capabilities, "/domainCapabilities/cpu/mode[@name='custom']/model[@usable='yes']", add_model,
+             &models);
+    (void)json_object_object_add(o, "models", models.found);
+    (void)puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
+    json_object_put(o);
+    free(cpu);
+    free(capabilities);
+    (void)virConnectClose(models.conn);
+    return 0;
+}
+
+/* "vendor_id : GenuineIntel" and its like, of the first processor. */
+static void put_cpuinfo(struct json_object *facts)
+{
+    FILE *f = fopen("/proc/cpuinfo", "re");
+    char *line = NULL;
+    size_t size = 0;
+
+    while (f != NULL && getline(&line, &size, f) > 1) {
+        char *value = strchr(line, ':');
+
+        if (value == NULL) {
+            continue;
+        }
+        value += 1 + strspn(value + 1, " ");
+        value[strcspn(value, "\n")] = '\0';
+        if (strncmp(line, "vendor_id", 9) == 0) {
+            put_text(facts, "vendor", value);
+        } else if (strncmp(line, "model name", 10) == 0) {
+            put_text(facts, "model", value);
+        } else if (strncmp(line, "flags", 5) == 0) {
+            put_bool(facts, "virtualization", strstr(value, " vmx") != NULL || strstr(value, " svm") != NULL);
+        }
+    }
+    free(line);
+    if (f != NULL) {
+        (void)fclose(f);
+    }
+}
+
+void inspect_processors(struct json_object *request, struct json_object *facts)
+{
+    struct bounded_child child;
+    bool begun;
+    long until = ocf_now_ms() + LOOK_MS;
+    char kvm[256];
+
+    (void)request;
+    put_cpuinfo(facts);
+    put_int(facts, "cpus", sysconf(_SC_NPROCESSORS_ONLN));
+    kvm_try(kvm, sizeof kvm);
+    put_text(facts, "kvm", kvm);
+    has_kvm = strcmp(kvm, "works") == 0;
+    begun = bounded_begin(&child, ask_cpu_models, until - ocf_now_ms());
+    (void)json_object_object_add(facts, "guests", begun ? read_child(&child) : NULL);
+}

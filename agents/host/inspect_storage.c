@@ -1,0 +1,494 @@
+/*
+ * inspect_storage.c - what this host sees of shared storage: volumes, a witness's location, other nodes'
+ * activity.
+ */
+#include <arpa/inet.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <limits.h>
+#include <mntent.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/sysmacros.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/ocf.h"
+#include "common/rc.h"
+#include "host/host.h"
+#include "host/read.h"
+#include "volume/imagelock.h"
+#include "volume/mounts.h"
+
+/* ---- volumes ---- */
+
+/*
+ * The volumes that are mounted here, other storage that hosts share, and what /etc/fstab
+ * says of it. Each is looked at in a child of its own, for one that hangs says nothing about the others.
+ */
+
+#define VOLUMES     "/var/lib/clusterd/volumes/"
+#define LOOK_MS     8000
+#define MOUNTS_MAX  64
+#define WRITES      20 /* … or as many as fit */
+#define WRITES_US   1500000
+#define WRITE_BYTES 4096
+#define STAMP_MAX   400
+
+struct look {
+    struct json_object *facts; /* of a mount; borrowed */
+    struct bounded_child child;
+    bool begun;
+};
+
+/* What the child gets. */
+static char mount_path[PATH_MAX];
+static bool is_volume;
+
+/* ---- one mount, in a child ---- */
+
+/* What a durable write of 4 KiB takes. */
+static void time_writes(int fd, struct json_object *facts)
+{
+    static const char block[WRITE_BYTES];
+    int64_t took[WRITES], begun = monotonic_us(), last = begun;
+    int n = 0;
+
+    while (n < WRITES && last - begun < WRITES_US) {
+        if (pwrite(fd, block, sizeof block, n * (off_t)sizeof block) != (ssize_t)sizeof block ||
+            fsync(fd) < 0) {
+            put_text(facts, "write_error", strerror(errno));
+            return;
+        }
+        took[n] = monotonic_us() - last;
+        last += took[n++];
+    }
+    qsort(took, (size_t)n, sizeof *took, compare_int64);
+    put_int(facts, "write_us", took[n / 2]);
+    put_int(facts, "write_worst_us", took[n - 1]);
+}
+
+/* A file that has no name any more when it is written to, so nothing is left. */
+static void try_to_write(struct json_object *facts)
+{
+    char name[PATH_MAX + 400], host[256] = "";
+    int fd;
+
+    (void)gethostname(host, sizeof host - 1);
+    (void)snprintf(name, sizeof name, "%s/.clusterd%s%s.try", mount_path, is_volume ? "/" : "-", host);
+    fd = open(name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) {
+        put_text(facts, "write_error", strerror(errno));
+        return;
+    }
+    (void)unlink(name);
+    time_writes(fd, facts);
+    (void)close(fd);
+}
+
+/* "NODE SECONDS.…", which each node's clusterd writes anew about once a minute. */
+static void read_stamp(int dir, const char *name, struct json_object *stamps)
+{
+    int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    char text[STAMP_MAX], node[256];
+    ssize_t n = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
+    long long s;
+
+    text[n > 0 ? n : 0] = '\0';
+    if (sscanf(text, "%255s %lld", node, &s) == 2) {
+        put_int(stamps, node, s);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+}
+
+static void read_stamps(struct json_object *facts)
+{
+    struct json_object *stamps = json_object_new_object();
+    char folder[PATH_MAX + 16];
+    struct dirent *e;
+    DIR *dir;
+
+    (void)snprintf(folder, sizeof folder, "%s/.clusterd", mount_path);
+    dir = opendir(folder);
+    while (dir != NULL && (e = readdir(dir)) != NULL) {
+        const char *end = strrchr(e->d_name, '.');
+
+        if (end != NULL && strcmp(end, ".stamp") == 0) {
+            read_stamp(dirfd(dir), e->d_name, stamps);
+        }
+    }
+    if (dir != NULL) {
+        (void)closedir(dir);
+    }
+    (void)json_object_object_add(facts, "stamps", stamps);
+}
+
+static int inspect_mount(void)
+{
+    struct json_object *facts = json_object_new_object();
+    struct statvfs s;
+
+    if (statvfs(mount_path, &s) < 0) {
+        put_text(facts, "error", strerror(errno));
+    } else {
+        put_int(facts, "size", (int64_t)(s.f_blocks * s.f_frsize));
+        put_int(facts, "free", (int64_t)(s.f_bavail * s.f_frsize));
+        if (is_volume) {
+            read_stamps(facts);
+        }
+        try_to_write(facts);
+    }
+    (void)fputs(json_object_to_json_string_ext(facts, JSON_C_TO_STRING_PLAIN), stdout);
+    json_object_put(facts);
+    return fflush(stdout) == 0 ? 0 : 1;
+}
+
+/* ---- all of them ---- */
+
+static const char *text_of(struct json_object *o, const char *key)
+{
+    struct json_object *text = NULL;
+
+    return json_object_object_get_ex(o, key, &text) ? json_object_get_string(text) : "";
+}
+
+static void begin_inspection(struct look *l)
+{
+    (void)snprintf(mount_path, sizeof mount_path, "%s", text_of(l->facts, "path"));
+    is_volume = strncmp(mount_path, VOLUMES, strlen(VOLUMES)) == 0;
+    l->begun = bounded_begin(&l->child, inspect_mount, LOOK_MS);
+}
+
+static void end_inspection(struct look *l)
+{
+    struct json_object *said = l->begun ? read_child(&l->child) : NULL;
+
+    if (said == NULL) {
+        put_text(l->facts, "error", "it does not answer");
+    } else {
+        put_all(l->facts, said);
+    }
+    json_object_put(said);
+}
+
+static struct json_object *entry(const struct mntent *m)
+{
+    struct json_object *o = json_object_new_object();
+
+    put_text(o, "path", m->mnt_dir);
+    put_text(o, "type", m->mnt_type);
+    put_text(o, "from", m->mnt_fsname);
+    put_text(o, "options", m->mnt_opts);
+    return o;
+}
+
+/* All shared storage of a table of mounts, and the volumes among them. */
+static struct json_object *read_table(const char *file, bool volumes)
+{
+    struct json_object *list = json_object_new_array();
+    FILE *in = setmntent(file, "re");
+    struct mntent *m;
+
+    while (in != NULL && (m = getmntent(in)) != NULL && json_object_array_length(list) < MOUNTS_MAX) {
+        if (netmount_is(m->mnt_type) || (volumes && strncmp(m->mnt_dir, VOLUMES, strlen(VOLUMES)) == 0)) {
+            (void)json_object_array_add(list, entry(m));
+        }
+    }
+    if (in != NULL) {
+        (void)endmntent(in);
+    }
+    return list;
+}
+
+void inspect_volumes(struct json_object *request, struct json_object *facts)
+{
+    struct json_object *mounts = read_table("/proc/self/mounts", true);
+    struct look l[MOUNTS_MAX];
+    size_t n = json_object_array_length(mounts);
+
+    (void)request;
+    for (size_t i = 0; i < n; i++) {
+        l[i].facts = json_object_array_get_idx(mounts, i);
+        put_int(l[i].facts, "lease_s", netmount_lease(text_of(l[i].facts, "path")));
+        begin_inspection(&l[i]);
+    }
+    for (size_t i = 0; i < n; i++) {
+        end_inspection(&l[i]);
+    }
+    (void)json_object_object_add(facts, "mounts", mounts);
+    (void)json_object_object_add(facts, "fstab", read_table("/etc/fstab", false));
+}
+
+/* ---- the disk witness ---- */
+
+/*
+ * What a place for the disk witness is for this host: {"path": a device, or a folder}. It
+ * must lie outside of the cluster's hosts (A12), which can be judged only by what all of them say.
+ */
+
+/* ---- a device ---- */
+
+/* What tells it from all others: of the disk, or of the disk that it is a part of. */
+static void put_identity(struct json_object *facts, const char *sys)
+{
+    static const char *const files[] = {"device/wwid",    "wwid",    "dm/uuid",
+                                        "../device/wwid", "../wwid", "device/serial"};
+    char path[PATH_MAX], id[256];
+
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        (void)snprintf(path, sizeof path, "%s/%s", sys, files[i]);
+        if (read_line(path, id, sizeof id)) {
+            put_text(facts, "id", id);
+            return;
+        }
+    }
+}
+
+static void look_at_device(const struct stat *st, struct json_object *facts)
+{
+    char sys[64], path[PATH_MAX], target[PATH_MAX];
+    ssize_t n;
+
+    (void)snprintf(sys, sizeof sys, "/sys/dev/block/%u:%u", major(st->st_rdev), minor(st->st_rdev));
+    n = readlink(sys, target, sizeof target - 1);
+    if (n > 0) {
+        target[n] = '\0';
+        put_text(facts, "kernel_name", strrchr(target, '/') != NULL ? strrchr(target, '/') + 1 : target);
+    }
+    (void)snprintf(path, sizeof path, "%s/size", sys);
+    put_int(facts, "size", read_number(path) * 512);
+    put_identity(facts, sys);
+}
+
+/* ---- a folder ---- */
+
+/* The server's address, as the kernel mounted it: "…,addr=10.0.0.2". */
+static bool is_own_address(const char *options)
+{
+    const char *addr = strstr(options, ",addr=");
+    char text[INET6_ADDRSTRLEN] = "", own[INET6_ADDRSTRLEN];
+    struct ifaddrs *all = NULL;
+    bool found = false;
+
+    if (addr == NULL || getifaddrs(&all) < 0) {
+        return false;
+    }
+    (void)snprintf(text, sizeof text, "%.*s", (int)strcspn(addr + 6, ","), addr + 6);
+    for (const struct ifaddrs *a = all; a != NULL; a = a->ifa_next) {
+        const void *bytes =
+            a->ifa_addr == NULL ? NULL
+            : a->ifa_addr->sa_family == AF_INET
+                ? (const void *)&((const struct sockaddr_in *)(const void *)a->ifa_addr)->sin_addr
+            : a->ifa_addr->sa_family == AF_INET6
+                ? (const void *)&((const struct sockaddr_in6 *)(const void *)a->ifa_addr)->sin6_addr
+                : NULL;
+
+        found =
+            found || (bytes != NULL && inet_ntop(a->ifa_addr->sa_family, bytes, own, sizeof own) != NULL &&
+                      strcmp(own, text) == 0);
+    }
+    freeifaddrs(all);
+    return found;
+}
+
+/* The last mount at or above it. */
+static void look_at_folder(const char *path, struct json_object *facts)
+{
+    FILE *in = setmntent("/proc/self/mounts", "re");
+    size_t best = 0;
+    struct mntent *m;
+
+    while (in != NULL && (m = getmntent(in)) != NULL) {
+        size_t len = strcmp(m->mnt_dir, "/") == 0 ? 0 : strlen(m->mnt_dir);
+
+        if (strncmp(path, m->mnt_dir, len) != 0 || (path[len] != '/' && path[len] != '\0') || len < best) {
+            continue;
+        }
+        best = len;
+        put_text(facts, "type", m->mnt_type);
+        put_text(facts, "from", m->mnt_fsname);
+        put_bool(facts, "network", netmount_is(m->mnt_type));
+        put_bool(facts, "own", is_own_address(m->mnt_opts));
+    }
+    if (in != NULL) {
+        (void)endmntent(in);
+    }
+}
+
+void inspect_witness(struct json_object *request, struct json_object *facts)
+{
+    const char *path = json_object_get_string(json_object_object_get(request, "path"));
+    struct stat st;
+
+    if (path == NULL) {
+        return;
+    }
+    if (strncmp(path, "/dev/", 5) != 0) {
+        look_at_folder(path, facts);
+    } else if (stat(path, &st) < 0) {
+        put_text(facts, "missing", strerror(errno));
+    } else if (!S_ISBLK(st.st_mode)) {
+        put_text(facts, "missing", "it is no disk");
+    } else {
+        look_at_device(&st, facts);
+    }
+}
+
+/* ---- the action `life` ---- */
+
+/* Signs on the shared volumes that nodes outside of the membership are alive (A16). */
+
+#define WATCH_MS  6000  /* a node with a quorum writes its stamp every 2 s while another node is absent */
+#define VOLUME_MS 12000 /* storage that hangs costs no more */
+#define POLL_MS   200
+#define NODES     64
+
+struct stamp {
+    char text[STAMP_MAX]; /* as it was first read; empty: not yet */
+    bool alive;
+};
+
+/* What a child gets. */
+static struct json_object *nodes, *volume;
+
+static size_t length(struct json_object *list)
+{
+    return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
+}
+
+static const char *text(struct json_object *o)
+{
+    return json_object_is_type(o, json_type_string) ? json_object_get_string(o) : "";
+}
+
+static const char *of_volume(const char *key)
+{
+    return text(json_object_object_get(volume, key));
+}
+
+static void add_sign(struct json_object *signs, const char *kind, const char *key, const char *what)
+{
+    struct json_object *o = json_object_new_object();
+
+    put_text(o, "kind", kind);
+    put_text(o, key, what);
+    put_text(o, "volume", of_volume("name"));
+    (void)json_object_array_add(signs, o);
+}
+
+/* A lock does not name its holder, so the first one says all that can be known. */
+static void check_images(struct json_object *signs)
+{
+    struct json_object *images = json_object_object_get(volume, "images");
+    char path[2 * PATH_MAX];
+
+    for (size_t i = 0; i < length(images); i++) {
+        (void)snprintf(path, sizeof path, "%s%s", of_volume("source"),
+                       text(json_object_array_get_idx(images, i)));
+        if (imagelock_is_written(path) == 1) {
+            add_sign(signs, "image-lock", "image", path);
+            return;
+        }
+    }
+}
+
+/*
+ * The text is only compared with what it was, so no clocks have to agree. The file is opened each time: that
+ * makes an NFS client ask its server. VMs on block devices hold their locks on it (disk_lock.h).
+ */
+static void check_stamp(const char *node, struct stamp *s, struct json_object *signs)
+{
+    char path[2 * PATH_MAX], now[STAMP_MAX] = "";
+    int fd;
+
+    (void)snprintf(path, sizeof path, "%s/.clusterd/%s.stamp", of_volume("source"), node);
+    fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0) {
+        return;
+    }
+    if (read(fd, now, sizeof now - 1) > 0 && s->text[0] != '\0' && strcmp(now, s->text) != 0) {
+        add_sign(signs, "stamp", "node", node);
+        s->alive = true;
+    } else if (s->text[0] == '\0' && imagelock_is_used(path) == 1) {
+        add_sign(signs, "disk-lock", "node", node);
+        s->alive = true;
+    } else if (s->text[0] == '\0') {
+        memcpy(s->text, now, sizeof now);
+    }
+    (void)close(fd);
+}
+
+/* One volume, in a child. It fails where the storage is not mounted. */
+static int watch(void)
+{
+    static struct stamp stamp[NODES];
+    struct json_object *signs;
+    size_t n = length(nodes) < NODES ? length(nodes) : NODES, silent = n;
+    long until = ocf_now_ms() + WATCH_MS;
+    char directory[PATH_MAX + 16];
+
+    (void)snprintf(directory, sizeof directory, "%s/.clusterd", of_volume("source"));
+    if (access(directory, R_OK | X_OK) != 0) {
+        return 1;
+    }
+    signs = json_object_new_array();
+    while (silent > 0 && ocf_now_ms() < until) {
+        for (size_t i = 0; i < n; i++) {
+            if (!stamp[i].alive) {
+                check_stamp(text(json_object_array_get_idx(nodes, i)), &stamp[i], signs);
+                silent -= stamp[i].alive;
+            }
+        }
+        (void)poll(NULL, 0, POLL_MS);
+    }
+    check_images(signs);
+    (void)fputs(json_object_to_json_string_ext(signs, JSON_C_TO_STRING_PLAIN), stdout);
+    json_object_put(signs);
+    return fflush(stdout) == 0 ? 0 : 1;
+}
+
+int life(struct json_object *request, struct json_object *result, struct err *err)
+{
+    struct json_object *volumes = json_object_object_get(request, "volumes"), *signs, *unread;
+    size_t n = length(volumes);
+    struct {
+        struct bounded_child child;
+        bool begun;
+    } *run = calloc(n + 1, sizeof *run);
+
+    if (run == NULL) {
+        return err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    nodes = json_object_object_get(request, "nodes");
+    for (size_t i = 0; i < n; i++) {
+        volume = json_object_array_get_idx(volumes, i);
+        run[i].begun = bounded_begin(&run[i].child, watch, VOLUME_MS);
+    }
+    signs = json_object_new_array();
+    unread = json_object_new_array();
+    for (size_t i = 0; i < n; i++) {
+        struct json_object *found = run[i].begun ? read_child(&run[i].child) : NULL;
+
+        volume = json_object_array_get_idx(volumes, i);
+        if (found == NULL) {
+            (void)json_object_array_add(unread, json_object_new_string(of_volume("name")));
+        }
+        for (size_t k = 0; k < length(found); k++) {
+            (void)json_object_array_add(signs, json_object_get(json_object_array_get_idx(found, k)));
+        }
+        json_object_put(found);
+    }
+    (void)json_object_object_add(result, "signs", signs);
+    (void)json_object_object_add(result, "unread", unread);
+    free(run);
+    return RC_OK;
+}
