@@ -22,7 +22,7 @@ libcommon_a_SOURCES = \
 noinst_LIBRARIES += libjson.a
 libjson_a_SOURCES = \
 	clusterd/common/call.c clusterd/common/call.h \
-	clusterd/common/json.c clusterd/common/json.h
+	clusterd/common/json.c clusterd/common/json.h clusterd/common/json_access.h
 libjson_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS)
 
 include clusterd/journal/Makefile.inc

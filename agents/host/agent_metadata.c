@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "common/name.h"
 #include "common/ocf_agents.h"
 #include "common/rc.h"
@@ -32,11 +33,11 @@ static int list_fence_agents(stonith_t *pacemaker, struct json_object *result, s
 
     for (const stonith_key_value_t *a = all; a != NULL; a = a->next) {
         if (strncmp(a->value, "fence_", 6) == 0) { /* clusterd knows no others */
-            (void)json_object_array_add(names, json_object_new_string(a->value));
+            append_text(names, a->value);
         }
     }
     json_object_array_sort(names, compare_json_text);
-    (void)json_object_object_add(result, "agents", names);
+    put_json(result, "agents", names);
     stonith_key_value_freeall(all, 1, 1);
     return n >= 0 ? RC_OK : err_set(err, RC_FAILED, "cannot list the fence agents: %s", strerror(-n));
 }
@@ -44,7 +45,7 @@ static int list_fence_agents(stonith_t *pacemaker, struct json_object *result, s
 static int describe_fence_agent(stonith_t *pacemaker, const char *agent, struct json_object *result,
                                 struct err *err)
 {
-    char *xml = NULL;
+    AUTO_FREE char *xml = NULL;
     int rc;
 
     if (strncmp(agent, "fence_", 6) != 0 || !name_valid(agent)) {
@@ -59,13 +60,12 @@ static int describe_fence_agent(stonith_t *pacemaker, const char *agent, struct 
     } else {
         rc = err_set(err, RC_FAILED, "fence agent '%s' does not describe itself: %s", agent, strerror(-rc));
     }
-    free(xml);
     return rc == 0 ? RC_OK : err->rc;
 }
 
 int fence_agents(struct json_object *request, struct json_object *result, struct err *err)
 {
-    const char *agent = json_object_get_string(json_object_object_get(request, "agent"));
+    const char *agent = get_text(request, "agent");
     stonith_t *pacemaker = stonith_api_new();
     int rc;
 
@@ -94,19 +94,20 @@ static int list_ocf_agents(lrmd_t *pacemaker, struct json_object *result, struct
             char name[300];
 
             (void)snprintf(name, sizeof name, "ocf:%s:%s", p->val, a->val);
-            (void)json_object_array_add(names, json_object_new_string(name));
+            append_text(names, name);
         }
         lrmd_list_freeall(agents);
     }
     lrmd_list_freeall(providers);
-    (void)json_object_object_add(result, "agents", names);
+    put_json(result, "agents", names);
     return n >= 0 ? RC_OK : err_set(err, RC_FAILED, "cannot list the OCF agents: %s", strerror(-n));
 }
 
 static int describe_ocf_agent(lrmd_t *pacemaker, const char *agent, struct json_object *result,
                               struct err *err)
 {
-    char provider[300] = "", *type, *xml = NULL;
+    char provider[300] = "", *type;
+    AUTO_FREE char *xml = NULL;
     int rc;
 
     if (ocf_agents_check(agent, err) != 0) {
@@ -122,13 +123,12 @@ static int describe_ocf_agent(lrmd_t *pacemaker, const char *agent, struct json_
     } else {
         rc = err_set(err, RC_NOT_FOUND, "OCF agent '%.200s' is not installed on this host", agent);
     }
-    free(xml);
     return rc;
 }
 
 int ocf_agents(struct json_object *request, struct json_object *result, struct err *err)
 {
-    const char *agent = json_object_get_string(json_object_object_get(request, "agent"));
+    const char *agent = get_text(request, "agent");
     lrmd_t *pacemaker = lrmd_api_new();
     int rc;
 

@@ -15,6 +15,7 @@
 
 #include "base/files.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "host/configure.h"
 #include "host/corosync_conf.h"
@@ -38,7 +39,7 @@ struct held {
 /* 0, or GnuTLS's code; the caller has initialised what is read into. */
 static int import(const char *path, gnutls_x509_crt_t cert, gnutls_x509_privkey_t key)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = files_read(path, PEM_MAX, &b, NULL);
     gnutls_datum_t pem = {b.data, (unsigned)b.len};
 
@@ -51,7 +52,6 @@ static int import(const char *path, gnutls_x509_crt_t cert, gnutls_x509_privkey_
     if (b.data != NULL) {
         gnutls_memset(b.data, 0, b.len);
     }
-    buf_fini(&b);
     return rc;
 }
 
@@ -113,7 +113,7 @@ static struct json_object *names_of(gnutls_x509_crt_t cert)
         } else {
             (void)snprintf(text, sizeof text, "%.*s", (int)n, (const char *)name);
         }
-        (void)json_object_array_add(names, json_object_new_string(text));
+        append_text(names, text);
     }
 }
 
@@ -133,11 +133,9 @@ static void put_authority(struct json_object *o, gnutls_x509_crt_t ca)
 
 static bool is_ours(const char *path)
 {
-    struct buf b = BUF_INIT;
-    bool is = files_read(path, PEM_MAX, &b, NULL) == RC_OK && pki_is_ours((const char *)b.data);
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
-    buf_fini(&b);
-    return is;
+    return files_read(path, PEM_MAX, &b, NULL) == RC_OK && pki_is_ours((const char *)b.data);
 }
 
 /* Adds what is in the place of a certificate, if anything is. */
@@ -162,7 +160,7 @@ static void inspect_certificate(struct json_object *all, const char *use, const 
         put_text(o, "fault", "it cannot be read");
     } else {
         put_int(o, "days", (gnutls_x509_crt_get_expiration_time(h.cert) - time(NULL)) / DAY);
-        (void)json_object_object_add(o, "names", names_of(h.cert));
+        put_json(o, "names", names_of(h.cert));
         if (import(ca, h.ca, NULL) < 0 || import(key, NULL, h.key) < 0) {
             put_text(o, "fault", "its authority or its key cannot be read");
         } else {
@@ -170,7 +168,7 @@ static void inspect_certificate(struct json_object *all, const char *use, const 
             put_text(o, "fault", fault(&h));
         }
     }
-    (void)json_object_array_add(all, o);
+    append_json(all, o);
     gnutls_x509_crt_deinit(h.cert);
     gnutls_x509_crt_deinit(h.ca);
     gnutls_x509_privkey_deinit(h.key);
@@ -200,7 +198,7 @@ void inspect_certificates(struct json_object *request, struct json_object *facts
     pki_qemu_folder(folder, sizeof folder);
     look_at_qemu(all, folder, "server");
     look_at_qemu(all, folder, "client");
-    (void)json_object_object_add(facts, "certificates", all);
+    put_json(facts, "certificates", all);
 }
 
 /* ---- renewal ---- */
@@ -238,17 +236,16 @@ static int renew_own(struct json_object *result, struct err *err)
 {
     static struct corosync_conf conf;
     const char *addresses[COROSYNC_LINKS];
-    struct buf text = BUF_INIT;
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
     struct utsname u;
     int rc = files_read(COROSYNC_CONF, COROSYNC_MAX, &text, err);
 
-    (void)json_object_object_add(result, "done", json_object_new_array());
-    (void)json_object_object_add(result, "notes", json_object_new_array());
+    put_json(result, "done", json_object_new_array());
+    put_json(result, "notes", json_object_new_array());
     if (rc == RC_OK && uname(&u) == 0) {
         corosync_conf_read((const char *)text.data, &conf);
         rc = pki_renew(u.nodename, addresses, own_addresses(u.nodename, &conf, addresses), result, err);
     }
-    buf_fini(&text);
     return rc;
 }
 
@@ -256,16 +253,16 @@ static int renew_own(struct json_object *result, struct err *err)
 
 static void say(struct json_object *result, const char *list)
 {
-    struct json_object *texts = json_object_object_get(result, list);
+    struct json_object *texts = get_json(result, list);
 
     for (size_t i = 0; i < json_object_array_length(texts); i++) {
-        (void)fprintf(stderr, "%s\n", json_object_get_string(json_object_array_get_idx(texts, i)));
+        (void)fprintf(stderr, "%s\n", text_at(texts, i));
     }
 }
 
 int renew(void)
 {
-    struct json_object *result = json_object_new_object();
+    AUTO_JSON struct json_object *result = json_object_new_object();
     struct err err = ERR_INIT;
     int rc = renew_own(result, &err);
 
@@ -274,7 +271,6 @@ int renew(void)
     if (rc != RC_OK) {
         (void)fprintf(stderr, "the host's certificate cannot be renewed: %s\n", err.msg);
     }
-    json_object_put(result);
     return rc_exit_status(rc);
 }
 
@@ -294,15 +290,15 @@ static void put_day(time_t at, char out[16])
  * same every day, for each new one is told to the whole cluster. */
 static void find_trouble(char *out, size_t size)
 {
-    struct json_object *facts = json_object_new_object(), *all;
+    AUTO_JSON struct json_object *facts = json_object_new_object();
+    struct json_object *all;
 
     inspect_certificates(NULL, facts);
-    all = json_object_object_get(facts, "certificates");
+    all = get_json(facts, "certificates");
     for (size_t i = 0; i < json_object_array_length(all) && out[0] == '\0'; i++) {
-        struct json_object *c = json_object_array_get_idx(all, i),
-                           *fault = json_object_object_get(c, "fault");
-        int64_t days = json_object_get_int64(json_object_object_get(c, "days"));
-        const char *file = json_object_get_string(json_object_object_get(c, "file"));
+        struct json_object *c = json_object_array_get_idx(all, i), *fault = get_json(c, "fault");
+        int64_t days = json_object_get_int64(get_json(c, "days"));
+        const char *file = get_text(c, "file");
         char day[16];
 
         put_day(time(NULL) + (time_t)days * DAY, day);
@@ -312,7 +308,6 @@ static void find_trouble(char *out, size_t size)
             (void)snprintf(out, size, "'%s' expires on %s", file, day);
         }
     }
-    json_object_put(facts);
 }
 
 /* The serial numbers that clusterd gives, in one line. */
@@ -331,7 +326,7 @@ static void read_revoked(char *out, size_t size)
 /* Its end would be that of all certificates, and a new one has to come to all hosts by hand. */
 static void judge_authority(char *out, size_t size)
 {
-    struct buf ca = BUF_INIT;
+    CLEANUP(buf_fini) struct buf ca = BUF_INIT;
     struct stat st;
 
     if (out[0] == '\0' && files_read(PKI_DIR "/ca.pem", OWN_PEM_MAX, &ca, NULL) == RC_OK &&
@@ -346,16 +341,15 @@ static void judge_authority(char *out, size_t size)
                        "two authorities are trusted, for a change of them has not ended: repeat clusterctl "
                        "cluster setup");
     }
-    buf_fini(&ca);
 }
 
 int keep_certificates(void)
 {
     static char revoked[REVOKED_MAX];
-    struct json_object *result = json_object_new_object();
+    AUTO_JSON struct json_object *result = json_object_new_object();
     char serials[PKI_SERIALS_SIZE] = "", trouble[1100] = "";
     struct err e = ERR_INIT;
-    struct buf own = BUF_INIT;
+    CLEANUP(buf_fini) struct buf own = BUF_INIT;
     int rc;
 
     read_revoked(revoked, sizeof revoked);
@@ -371,9 +365,7 @@ int keep_certificates(void)
     if (files_read(PKI_DIR "/host.pem", OWN_PEM_MAX, &own, NULL) == RC_OK) {
         (void)pki_serials((const char *)own.data, serials);
     }
-    buf_fini(&own);
     say(result, "done");
-    json_object_put(result);
     printf("serials: %s\ntrouble: %s\n", serials, trouble);
     return fflush(stdout) == 0 ? 0 : 1;
 }
@@ -388,7 +380,7 @@ int keep_certificates(void)
 static int put_authkey(bool fresh, struct json_object *result, struct err *err)
 {
     unsigned char made[KEY_SIZE];
-    struct buf own = BUF_INIT;
+    CLEANUP(buf_fini) struct buf own = BUF_INIT;
     gnutls_datum_t key = {made, sizeof made}, text = {NULL, 0};
     int rc = fresh ? RC_OK : files_read(COROSYNC_KEY, COROSYNC_MAX, &own, err);
 
@@ -400,23 +392,20 @@ static int put_authkey(bool fresh, struct json_object *result, struct err *err)
         rc = err_set(err, RC_FAILED, "cannot make a key for corosync");
     }
     if (rc == RC_OK) {
-        (void)json_object_object_add(result, "authkey",
-                                     json_object_new_string_len((char *)text.data, (int)text.size));
+        put_json(result, "authkey", json_object_new_string_len((char *)text.data, (int)text.size));
     }
     gnutls_free(text.data);
-    buf_fini(&own);
     return rc;
 }
 
 static int read_pem(const char *path, char **text, struct err *err)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = files_read(path, OWN_PEM_MAX, &b, err);
 
     if (rc == RC_OK && (*text = strdup((const char *)b.data)) == NULL) {
         rc = err_set(err, RC_NO_MEMORY, "there is no memory left");
     }
-    buf_fini(&b);
     return rc;
 }
 
@@ -424,17 +413,17 @@ static int read_pem(const char *path, char **text, struct err *err)
 static int put_host(const struct pki_pair *ca, struct json_object *host, struct json_object *all,
                     struct err *err)
 {
-    const char *name = json_object_get_string(json_object_object_get(host, "name")), *also[NAMES_MAX];
-    struct json_object *addresses = json_object_object_get(host, "addresses"), *o;
-    size_t n = json_object_is_type(addresses, json_type_array) ? json_object_array_length(addresses) : 0;
-    struct pki_pair own = {NULL, NULL};
+    const char *name = get_text(host, "name"), *also[NAMES_MAX];
+    struct json_object *addresses = get_json(host, "addresses"), *o;
+    size_t n = list_length(addresses);
+    CLEANUP(pki_fini) struct pki_pair own = {NULL, NULL};
     int rc;
 
     if (name == NULL || n > NAMES_MAX) {
         return err_set(err, RC_BAD_INPUT, "a host has no name, or more than %d addresses", NAMES_MAX);
     }
     for (size_t i = 0; i < n; i++) {
-        also[i] = json_object_get_string(json_object_array_get_idx(addresses, i));
+        also[i] = text_at(addresses, i);
         if (also[i] == NULL) {
             return err_set(err, RC_BAD_INPUT, "an address of '%.63s' is none", name);
         }
@@ -446,25 +435,22 @@ static int put_host(const struct pki_pair *ca, struct json_object *host, struct 
         put_text(o, "ca_key", ca->key);
         put_text(o, "cert", own.cert);
         put_text(o, "key", own.key);
-        (void)json_object_object_add(all, name, o);
+        put_json(all, name, o);
     }
-    pki_fini(&own);
     return rc;
 }
 
 int issue(struct json_object *request, struct json_object *result, struct err *err)
 {
-    const char *cluster = json_object_get_string(json_object_object_get(request, "cluster"));
-    struct json_object *hosts = json_object_object_get(request, "hosts"), *all = json_object_new_object();
-    size_t n = json_object_is_type(hosts, json_type_array) ? json_object_array_length(hosts) : 0;
-    struct pki_pair ca = {NULL, NULL};
-    int rc =
-        cluster != NULL
-            ? put_authkey(json_object_get_boolean(json_object_object_get(request, "new_key")), result, err)
-            : err_set(err, RC_BAD_INPUT, "the request names no cluster");
+    const char *cluster = get_text(request, "cluster");
+    struct json_object *hosts = get_json(request, "hosts"), *all = json_object_new_object();
+    size_t n = list_length(hosts);
+    CLEANUP(pki_fini) struct pki_pair ca = {NULL, NULL};
+    int rc = cluster != NULL ? put_authkey(get_bool(request, "new_key"), result, err)
+                             : err_set(err, RC_BAD_INPUT, "the request names no cluster");
 
-    (void)json_object_object_add(result, "pki", all);
-    if (rc == RC_OK && n > 0 && json_object_get_boolean(json_object_object_get(request, "new_ca"))) {
+    put_json(result, "pki", all);
+    if (rc == RC_OK && n > 0 && get_bool(request, "new_ca")) {
         rc = pki_make_ca(cluster, &ca, err);
     } else if (rc == RC_OK && n > 0) {
         rc = read_pem(PKI_DIR "/ca.pem", &ca.cert, err);
@@ -473,7 +459,6 @@ int issue(struct json_object *request, struct json_object *result, struct err *e
     for (size_t i = 0; i < n && rc == RC_OK; i++) {
         rc = put_host(&ca, json_object_array_get_idx(hosts, i), all, err);
     }
-    pki_fini(&ca);
     return rc;
 }
 
@@ -504,7 +489,7 @@ static int put_secret(struct json_object *result, struct err *err)
         return err_set(err, RC_FAILED, "cannot make a secret");
     }
     put_hex(result, "secret", made, sizeof made);
-    text = json_object_get_string(json_object_object_get(result, "secret"));
+    text = get_text(result, "secret");
     if (gnutls_hash_fast(GNUTLS_DIG_SHA256, text, 2 * sizeof made, hash) != 0) {
         return err_set(err, RC_FAILED, "cannot make a secret");
     }
@@ -515,7 +500,7 @@ static int put_secret(struct json_object *result, struct err *err)
 int site_key(struct json_object *request, struct json_object *result, struct err *err)
 {
     char authority[PKI_FINGERPRINT];
-    struct buf ca = BUF_INIT;
+    CLEANUP(buf_fini) struct buf ca = BUF_INIT;
     int rc = files_read(PKI_DIR "/ca.pem", OWN_PEM_MAX, &ca, err);
 
     (void)request;
@@ -526,9 +511,8 @@ int site_key(struct json_object *request, struct json_object *result, struct err
         err_hint(err, "clusterctl cluster setup gives the cluster its certificates");
     } else {
         put_text(result, "authority", authority);
-        (void)json_object_object_add(result, "firewalls", network_firewalls());
+        put_json(result, "firewalls", network_firewalls());
         rc = put_secret(result, err);
     }
-    buf_fini(&ca);
     return rc;
 }

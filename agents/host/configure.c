@@ -13,6 +13,7 @@
 #include "base/files.h"
 #include "base/program.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/json.h"
 #include "common/rc.h"
 #include "host/corosync_conf.h"
@@ -25,7 +26,7 @@ add_message(struct json_object *result, const char *list, const char *fmt, va_li
     char text[512];
 
     (void)vsnprintf(text, sizeof text, fmt, ap);
-    (void)json_object_array_add(json_object_object_get(result, list), json_object_new_string(text));
+    append_text(get_json(result, list), text);
 }
 
 void configure_done(struct json_object *result, const char *fmt, ...)
@@ -91,12 +92,10 @@ const struct apparmor_rule apparmor_rules[] = {
 
 bool apparmor_lacks(const struct apparmor_rule *r)
 {
-    struct buf b = BUF_INIT;
-    bool lacks = access(r->profile, F_OK) == 0 && (files_read(r->file, RULES_MAX, &b, NULL) != RC_OK ||
-                                                   strstr((const char *)b.data, r->rule) == NULL);
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
-    buf_fini(&b);
-    return lacks;
+    return access(r->profile, F_OK) == 0 && (files_read(r->file, RULES_MAX, &b, NULL) != RC_OK ||
+                                             strstr((const char *)b.data, r->rule) == NULL);
 }
 
 bool apparmor_is_on(void)
@@ -106,7 +105,7 @@ bool apparmor_is_on(void)
 
 static int add_rule(const struct apparmor_rule *r, struct err *err)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = files_read(r->file, RULES_MAX, &b, err);
 
     if (rc == RC_OK || rc == RC_NOT_FOUND) {
@@ -118,7 +117,6 @@ static int add_rule(const struct apparmor_rule *r, struct err *err)
         rc = b.failed ? err_set(err, RC_NO_MEMORY, "there is no memory left")
                       : files_replace(r->file, b.data, b.len, 0644, err);
     }
-    buf_fini(&b);
     return rc;
 }
 
@@ -190,12 +188,10 @@ static int open_firewalld(const char *address, unsigned i, struct err *err)
 /* Its unit is active wherever it is installed; whether it filters, its own file says. */
 static bool runs_ufw(void)
 {
-    struct buf b = BUF_INIT;
-    bool runs = files_read("/etc/ufw/ufw.conf", 65536, &b, NULL) == RC_OK &&
-                strstr((const char *)b.data, "\nENABLED=yes") != NULL;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
-    buf_fini(&b);
-    return runs;
+    return files_read("/etc/ufw/ufw.conf", 65536, &b, NULL) == RC_OK &&
+           strstr((const char *)b.data, "\nENABLED=yes") != NULL;
 }
 
 static bool runs_firewalld(void)
@@ -257,10 +253,10 @@ static bool network_of(const char *address, char *out, size_t size)
 static int read_peers(struct json_object *peers, struct json_object *networks, struct err *err)
 {
     for (size_t i = 0; i < json_object_array_length(peers); i++) {
-        struct json_object *list = json_object_object_get(json_object_array_get_idx(peers, i), "addresses");
+        struct json_object *list = get_json(json_object_array_get_idx(peers, i), "addresses");
 
         for (size_t k = 0; k < json_object_array_length(list); k++) {
-            const char *address = json_object_get_string(json_object_array_get_idx(list, k));
+            const char *address = text_at(list, k);
             char network[INET6_ADDRSTRLEN + 8];
 
             if (!network_of(address, network, sizeof network)) {
@@ -288,8 +284,8 @@ static int open_for(const struct firewall *f, struct json_object *networks, stru
 /* Lets the peers in, where ufw or firewalld runs. */
 static int configure_firewall(struct json_object *request, struct json_object *result, struct err *err)
 {
-    struct json_object *peers = json_object_object_get(request, "peers"),
-                       *networks = json_object_new_object();
+    struct json_object *peers = get_json(request, "peers");
+    AUTO_JSON struct json_object *networks = json_object_new_object();
     int rc = json_object_is_type(peers, json_type_array) ? read_peers(peers, networks, err) : RC_OK;
 
     for (size_t f = 0; f < sizeof firewalls / sizeof *firewalls && rc == RC_OK; f++) {
@@ -303,22 +299,16 @@ static int configure_firewall(struct json_object *request, struct json_object *r
                            firewalls[f].name);
         }
     }
-    json_object_put(networks);
     return rc;
 }
 
 /* ---- corosync's configuration and key ---- */
 
-static const char *text_of(struct json_object *o, const char *key)
-{
-    return json_object_get_string(json_object_object_get(o, key));
-}
-
 /* Whether the host has a cluster's configuration; one of another cluster is refused. */
 static int check_membership(const char *cluster, bool *member, struct err *err)
 {
     struct corosync_conf *conf = calloc(1, sizeof *conf);
-    struct buf text = BUF_INIT;
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
     int rc = files_read(COROSYNC_CONF, COROSYNC_MAX, &text, err);
 
     if (conf == NULL) {
@@ -333,7 +323,6 @@ static int check_membership(const char *cluster, bool *member, struct err *err)
             err_hint(err, "take it out there first: clusterctl node remove");
         }
     }
-    buf_fini(&text);
     free(conf);
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
@@ -342,7 +331,7 @@ static int check_membership(const char *cluster, bool *member, struct err *err)
 static int put_key(const char *base64, bool member, bool *changed, struct err *err)
 {
     gnutls_datum_t in = {(unsigned char *)(uintptr_t)base64, (unsigned)strlen(base64)}, key = {NULL, 0};
-    struct buf old = BUF_INIT;
+    CLEANUP(buf_fini) struct buf old = BUF_INIT;
     int rc = files_read(COROSYNC_KEY, COROSYNC_MAX, &old, err);
 
     if (rc != RC_OK && rc != RC_NOT_FOUND) {
@@ -358,7 +347,6 @@ static int put_key(const char *base64, bool member, bool *changed, struct err *e
         rc = files_replace(COROSYNC_KEY, key.data, key.size, 0400, err);
         *changed = rc == RC_OK;
     }
-    buf_fini(&old);
     gnutls_free(key.data);
     return rc;
 }
@@ -366,7 +354,7 @@ static int put_key(const char *base64, bool member, bool *changed, struct err *e
 /* Refuses a host that belongs to another cluster, before anything of it is changed. */
 static int configure_allowed(struct json_object *request, struct err *err)
 {
-    const char *cluster = text_of(request, "cluster");
+    const char *cluster = get_text(request, "cluster");
     bool member;
 
     return cluster == NULL ? err_set(err, RC_BAD_INPUT, "the request names no cluster")
@@ -378,8 +366,8 @@ static int configure_allowed(struct json_object *request, struct err *err)
 static int configure_corosync(struct json_object *request, struct json_object *result, bool *changed,
                               struct err *err)
 {
-    const char *cluster = text_of(request, "cluster"), *conf = text_of(request, "corosync_conf"),
-               *key = text_of(request, "authkey");
+    const char *cluster = get_text(request, "cluster"), *conf = get_text(request, "corosync_conf"),
+               *key = get_text(request, "authkey");
     bool member = false;
     int rc = check_membership(cluster, &member, err);
 
@@ -485,8 +473,8 @@ int configure(struct json_object *request, struct json_object *result, struct er
     bool changed = false;
     int rc;
 
-    (void)json_object_object_add(result, "done", json_object_new_array());
-    (void)json_object_object_add(result, "notes", json_object_new_array());
+    put_json(result, "done", json_object_new_array());
+    put_json(result, "notes", json_object_new_array());
     rc = configure_allowed(request, err);
     rc = rc != RC_OK ? rc : configure_apparmor(result, err);
     rc = rc != RC_OK ? rc : configure_firewall(request, result, err);

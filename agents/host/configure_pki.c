@@ -11,6 +11,7 @@
 #include "base/bounded.h"
 #include "base/files.h"
 #include "base/virt.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "host/configure.h"
 #include "host/read.h"
@@ -81,7 +82,7 @@ static int try_uri(void)
 static int try_address(const char *cert, struct err *err)
 {
     unsigned char bytes[sizeof(struct in6_addr)];
-    struct buf said = BUF_INIT;
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
     char name[256];
     int code;
 
@@ -102,7 +103,6 @@ static int try_address(const char *cert, struct err *err)
                       code < 0 || said.failed ? "it takes too long" : (const char *)said.data);
         err_hint(err, "see there: journalctl -b -u libvirtd");
     }
-    buf_fini(&said);
     return code == 0 ? RC_OK : RC_FAILED;
 }
 
@@ -166,15 +166,11 @@ static const struct place {
 /* A place's file, whole; NULL: there is none, or it cannot be read. Owned by the caller. */
 static char *read_pem(const char *folder, const char *file)
 {
-    struct buf b = BUF_INIT;
-    char path[256], *text = NULL;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    char path[256];
 
     (void)snprintf(path, sizeof path, "%s/%s", folder, file);
-    if (files_read(path, PEM_MAX, &b, NULL) == RC_OK) {
-        text = strdup((const char *)b.data);
-    }
-    buf_fini(&b);
-    return text;
+    return files_read(path, PEM_MAX, &b, NULL) == RC_OK ? strdup((const char *)b.data) : NULL;
 }
 
 /* A key that lies there without a certificate is ours if clusterd has it, too. */
@@ -205,17 +201,17 @@ static bool is_foreign(const struct place *p, bool *certified)
 void pki_qemu_folder(char *out, size_t size)
 {
     static const char *const keys[] = {"migrate_tls_x509_cert_dir", "default_tls_x509_cert_dir", NULL};
-    struct json_object *set = json_object_new_object(), *own = NULL;
+    AUTO_JSON struct json_object *set = json_object_new_object();
+    struct json_object *own = NULL;
 
     read_settings("/etc/libvirt/qemu.conf", keys, set);
     for (unsigned i = 0; keys[i] != NULL && own == NULL; i++) {
-        own = json_object_object_get(set, keys[i]);
+        own = get_json(set, keys[i]);
     }
     (void)snprintf(out, size, "%s",
                    own != NULL                                     ? json_object_get_string(own)
                    : access("/etc/pki/libvirt-migrate", F_OK) == 0 ? "/etc/pki/libvirt-migrate"
                                                                    : QEMU_DIR);
-    json_object_put(set);
 }
 
 /* The first path with somebody else's files; false: there is none. */
@@ -260,7 +256,8 @@ static gid_t qemu_group(void)
 {
     static const char *const key[] = {"group", NULL};
     const char *names[] = {NULL, "libvirt-qemu", "qemu"}; /* Debian's default, Fedora's */
-    struct json_object *set = json_object_new_object(), *own = NULL;
+    AUTO_JSON struct json_object *set = json_object_new_object();
+    struct json_object *own = NULL;
     gid_t id = 0;
 
     read_settings("/etc/libvirt/qemu.conf", key, set);
@@ -278,7 +275,6 @@ static gid_t qemu_group(void)
             break;
         }
     }
-    json_object_put(set);
     return id;
 }
 
@@ -400,7 +396,7 @@ static int put_crls(const struct pki_pair *ca, const char *list, bool *changed, 
 int pki_refuse_revoked(struct json_object *result, struct err *err)
 {
     static const char done[] = "refused"; /* what was revoked at the last time, and by which authority */
-    struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")};
+    CLEANUP(pki_fini) struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")};
     char *host = read_pem(PKI_DIR, "host.pem"), *list = read_pem(PKI_DIR, "revoked"), by[PKI_FINGERPRINT];
     char *was = read_pem(PKI_DIR, done), *now = NULL;
     bool changed = false;
@@ -419,7 +415,6 @@ int pki_refuse_revoked(struct json_object *result, struct err *err)
     free(was);
     free(list);
     free(host);
-    pki_fini(&ca);
     return rc;
 }
 
@@ -457,10 +452,9 @@ static bool is_enough(const char *ca, const struct pki_pair *own, const struct p
 static int pki_install(const struct pki_pair *ca, const struct pki_pair *offered, struct json_object *result,
                        struct err *err)
 {
-    struct pki_pair own;
+    CLEANUP(pki_fini) struct pki_pair own = {0};
     char path[256];
     bool enough;
-    int rc;
 
     if (find_foreign(path, sizeof path)) {
         configure_note(result,
@@ -471,17 +465,16 @@ static int pki_install(const struct pki_pair *ca, const struct pki_pair *offered
     }
     read_own(&own);
     enough = is_enough(ca->cert, &own, offered);
-    rc = install(ca, enough ? &own : offered, !enough,
-                 "libvirt and QEMU have this host's certificate of the cluster", result, err);
-    pki_fini(&own);
-    return rc;
+    return install(ca, enough ? &own : offered, !enough,
+                   "libvirt and QEMU have this host's certificate of the cluster", result, err);
 }
 
 int pki_renew(const char *name, const char *const *addresses, unsigned n, struct json_object *result,
               struct err *err)
 {
-    struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")}, own,
-                    fresh = {NULL, NULL};
+    CLEANUP(pki_fini) struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")};
+    CLEANUP(pki_fini) struct pki_pair fresh = {NULL, NULL};
+    CLEANUP(pki_fini) struct pki_pair own = {0};
     int rc = RC_OK;
 
     read_own(&own);
@@ -496,9 +489,6 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
             rc = pki_install(&ca, &fresh, result, err);
         }
     }
-    pki_fini(&fresh);
-    pki_fini(&own);
-    pki_fini(&ca);
     return rc;
 }
 
@@ -506,7 +496,8 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
  * interrupted has something left to repeat. */
 static int trust(const char *other, struct json_object *result, struct err *err)
 {
-    struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), NULL}, own;
+    CLEANUP(pki_fini) struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), NULL};
+    CLEANUP(pki_fini) struct pki_pair own = {0};
     bool changed = false, one = other[0] == '\0';
     char path[256];
     int rc = RC_OK;
@@ -524,8 +515,6 @@ static int trust(const char *other, struct json_object *result, struct err *err)
             rc = err_set(err, RC_IO, "cannot remove '" PKI_DIR "/" OTHER "': %s", strerror(errno));
         }
     }
-    pki_fini(&own);
-    pki_fini(&ca);
     return rc;
 }
 
@@ -539,8 +528,8 @@ static char *member(struct json_object *pki, const char *key)
 int configure_pki(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct json_object *pki = NULL, *other = NULL;
-    struct pki_pair ca, host;
-    int rc;
+    CLEANUP(pki_fini) struct pki_pair host = {0};
+    CLEANUP(pki_fini) struct pki_pair ca = {0};
 
     if (json_object_object_get_ex(request, "trust", &other)) {
         return json_object_is_type(other, json_type_string)
@@ -552,10 +541,7 @@ int configure_pki(struct json_object *request, struct json_object *result, struc
     }
     ca = (struct pki_pair){member(pki, "ca"), member(pki, "ca_key")};
     host = (struct pki_pair){member(pki, "cert"), member(pki, "key")};
-    rc = ca.cert == NULL || host.cert == NULL || host.key == NULL
-             ? err_set(err, RC_BAD_INPUT, "'pki' needs ca, cert and key")
-             : pki_install(&ca, &host, result, err);
-    pki_fini(&ca);
-    pki_fini(&host);
-    return rc;
+    return ca.cert == NULL || host.cert == NULL || host.key == NULL
+               ? err_set(err, RC_BAD_INPUT, "'pki' needs ca, cert and key")
+               : pki_install(&ca, &host, result, err);
 }

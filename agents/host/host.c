@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/json.h"
 #include "common/rc.h"
 
@@ -18,30 +19,19 @@ static const struct {
     {"inspect", inspect},           {"probe", probe},           {"configure", configure}, {"issue", issue},
     {"fence-agents", fence_agents}, {"ocf-agents", ocf_agents}, {"site-key", site_key},   {"life", life}};
 
-void put_text(struct json_object *o, const char *key, const char *text)
-{
-    if (text != NULL) {
-        (void)json_object_object_add(o, key, json_object_new_string(text));
-    }
-}
-
-void put_int(struct json_object *o, const char *key, int64_t n)
-{
-    (void)json_object_object_add(o, key, json_object_new_int64(n));
-}
-
-void put_bool(struct json_object *o, const char *key, bool b)
-{
-    (void)json_object_object_add(o, key, json_object_new_boolean(b));
-}
-
 void put_all(struct json_object *o, struct json_object *from)
 {
     JSON_EACH(from, it)
     {
-        (void)json_object_object_add(o, json_object_iter_peek_name(&it),
-                                     json_object_get(json_object_iter_peek_value(&it)));
+        put_json(o, json_object_iter_peek_name(&it), json_object_get(json_object_iter_peek_value(&it)));
     }
+}
+
+int print_json(struct json_object *value)
+{
+    (void)fputs(json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN), stdout);
+    json_object_put(value);
+    return fflush(stdout) == 0 ? 0 : 1;
 }
 
 /* All of standard input as an object, owned by the caller; NULL: err says why. */
@@ -72,28 +62,28 @@ static struct json_object *read_request(struct err *err)
 
 static int answer(int rc, struct json_object *result, const struct err *err)
 {
-    struct json_object *o = json_object_new_object(), *error = json_object_new_object();
+    AUTO_JSON struct json_object *o = json_object_new_object();
+    AUTO_JSON struct json_object *error = json_object_new_object();
 
     put_int(o, "rc", rc);
     if (rc == RC_OK) {
-        (void)json_object_object_add(o, "result", json_object_get(result));
+        put_json(o, "result", json_object_get(result));
     } else {
         put_text(error, "code", rc_key(rc));
         put_text(error, "message", err->msg);
         put_text(error, "hint", err->hint[0] != '\0' ? err->hint : NULL);
-        (void)json_object_object_add(o, "error", json_object_get(error));
+        put_json(o, "error", json_object_get(error));
     }
     (void)puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
-    json_object_put(error);
-    json_object_put(o);
     return fflush(stdout) == 0 ? rc_exit_status(rc) : 1;
 }
 
 int main(int argc, char **argv)
 {
-    struct json_object *request, *result;
+    struct json_object *request;
+    AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
-    int rc = RC_USAGE, status;
+    int rc = RC_USAGE;
 
     if (argc == 2 && strcmp(argv[1], "renew") == 0) {
         return renew();
@@ -111,7 +101,5 @@ int main(int argc, char **argv)
             json_object_put(request);
         }
     }
-    status = answer(rc, result, &err);
-    json_object_put(result);
-    return status;
+    return answer(rc, result, &err);
 }

@@ -14,11 +14,11 @@
 #ifndef CLUSTERD_AGENTS_HOST_H
 #define CLUSTERD_AGENTS_HOST_H
 
-#include <json-c/json.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/json_access.h"
 
 /* The actions. Each fills result, or returns a code of rc.h with err set. */
 int inspect(struct json_object *request, struct json_object *result, struct err *err);
@@ -70,14 +70,13 @@ void inspect_pacemaker(struct json_object *request, struct json_object *facts);
 void inspect_witness(struct json_object *request, struct json_object *facts);
 void inspect_timing(struct json_object *request, struct json_object *facts);
 
-/* A member of an object; text NULL: left out. */
-void put_text(struct json_object *o, const char *key, const char *text);
-void put_int(struct json_object *o, const char *key, int64_t n);
-void put_bool(struct json_object *o, const char *key, bool b);
 /* All members of another object. */
 void put_all(struct json_object *o, struct json_object *from);
 
 /* Who keeps packets out here: names of "firewalld", "ufw", "nftables", "iptables". */
 struct json_object *network_firewalls(void);
+
+/* Prints the value on standard output, for read_child(), and releases it. Returns the child's exit status. */
+int print_json(struct json_object *value);
 
 #endif

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/virt.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "common/watchdog_driver.h"
 #include "config.h"
@@ -94,7 +95,8 @@ static void inspect_system(struct json_object *request, struct json_object *fact
     static const char *const release[] = {"PRETTY_NAME", NULL};
     static const char *const managers[] = {"pacemaker.service", "sbd.service", "pve-ha-lrm.service",
                                            "ovirt-ha-agent.service", NULL};
-    struct json_object *distribution = json_object_new_object(), *others = json_object_new_object();
+    AUTO_JSON struct json_object *distribution = json_object_new_object();
+    struct json_object *others = json_object_new_object();
     struct utsname u = {.release = ""};
     char line[256];
 
@@ -108,14 +110,12 @@ static void inspect_system(struct json_object *request, struct json_object *fact
     put_text(facts, "clusterd", PACKAGE_VERSION);
     put_bool(facts, "root", geteuid() == 0);
     read_settings("/etc/os-release", release, distribution);
-    (void)json_object_object_add(facts, "distribution",
-                                 json_object_get(json_object_object_get(distribution, release[0])));
-    json_object_put(distribution);
+    put_json(facts, "distribution", json_object_get(get_json(distribution, release[0])));
     put_program(facts, "corosync", (const char *const[]){"corosync", NULL}, "-v");
     put_program(facts, "libvirt", (const char *const[]){"libvirtd", "virtqemud", NULL}, "--version");
     put_text(facts, "machine_id", read_line("/etc/machine-id", line, sizeof line) ? line : NULL);
     read_units(managers, others);
-    (void)json_object_object_add(facts, "managers", others);
+    put_json(facts, "managers", others);
     put_bool(facts, "reboot_due", is_reboot_due(u.release));
 }
 
@@ -148,10 +148,10 @@ static void inspect_names(struct json_object *request, struct json_object *facts
     put_text(facts, "unknown", rc != 0 ? gai_strerror(rc) : NULL);
     for (struct addrinfo *a = found; a != NULL; a = a->ai_next) {
         if (getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof text, NULL, 0, NI_NUMERICHOST) == 0) {
-            (void)json_object_array_add(addresses, json_object_new_string(text));
+            append_text(addresses, text);
         }
     }
-    (void)json_object_object_add(facts, "addresses", addresses);
+    put_json(facts, "addresses", addresses);
     /* with one, migrations go by address */
     put_bool(facts, "certificate", access(PKI_DIR "/host.pem", F_OK) == 0);
     if (found != NULL) {
@@ -176,7 +176,7 @@ static void inspect_clocks(struct json_object *request, struct json_object *fact
     put_int(facts, "now_ms", (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
     put_bool(facts, "synchronized", state >= 0 && state != TIME_ERROR && (t.status & STA_UNSYNC) == 0);
     read_units(services, units);
-    (void)json_object_object_add(facts, "services", units);
+    put_json(facts, "services", units);
 }
 
 /* ---- watchdog devices ---- */
@@ -212,7 +212,7 @@ static void add_legacy(struct json_object *devices)
         put_line(o, WATCHDOG_IPMI_PARAMETERS, "nowayout");
         put_line(o, WATCHDOG_IPMI_PARAMETERS, "action");
     }
-    (void)json_object_array_add(devices, o);
+    append_json(devices, o);
 }
 
 static void add_member(struct json_object *devices, const char *name)
@@ -226,7 +226,7 @@ static void add_member(struct json_object *devices, const char *name)
     put_line(o, directory, "state"); /* "active": somebody pets it */
     put_line(o, directory, "timeout");
     put_line(o, directory, "nowayout");
-    (void)json_object_array_add(devices, o);
+    append_json(devices, o);
 }
 
 /* The first device in the list is /dev/watchdog. */
@@ -245,7 +245,7 @@ static void inspect_watchdog(struct json_object *request, struct json_object *fa
         free(names[i]);
     }
     free((void *)names);
-    (void)json_object_object_add(facts, "devices", devices);
+    put_json(facts, "devices", devices);
 }
 
 /* ---- resources for a new cluster ---- */
@@ -260,13 +260,13 @@ static void put_folders(struct json_object *facts)
 
     while (f != NULL && (m = getmntent(f)) != NULL) {
         if (netmount_is(m->mnt_type)) {
-            (void)json_object_array_add(list, json_object_new_string(m->mnt_dir));
+            append_text(list, m->mnt_dir);
         }
     }
     if (f != NULL) {
         (void)endmntent(f);
     }
-    (void)json_object_object_add(facts, "folders", list);
+    put_json(facts, "folders", list);
 }
 
 /* Where its BMC is in the network, as that says itself. */
@@ -290,14 +290,14 @@ static void put_vms(struct json_object *facts)
     int n = answers ? virConnectListAllDomains(conn, &domain, 0) : 0;
 
     for (int i = 0; i < n; i++) {
-        (void)json_object_array_add(list, json_object_new_string(virDomainGetName(domain[i])));
+        append_text(list, virDomainGetName(domain[i]));
         (void)virDomainFree(domain[i]);
     }
     free(domain);
     if (answers) {
         (void)virConnectClose(conn);
     }
-    (void)json_object_object_add(facts, "vms", list);
+    put_json(facts, "vms", list);
 }
 
 static void inspect_offers(struct json_object *request, struct json_object *facts)
@@ -342,9 +342,7 @@ static int run_topic(void)
     (void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, FACTS_BYTES);
     read_within(PROGRAMS_MS);
     topic->look(asked, facts);
-    (void)fputs(json_object_to_json_string_ext(facts, JSON_C_TO_STRING_PLAIN), stdout);
-    json_object_put(facts);
-    return fflush(stdout) == 0 ? 0 : 1;
+    return print_json(facts);
 }
 
 /* What the child has said; a topic that does not answer has the member "error" alone. */
@@ -362,11 +360,11 @@ static struct json_object *hear(struct bounded_child *child)
 /* "topics" of the request names them; without it all are looked at. */
 static bool is_asked(struct json_object *request, const char *name)
 {
-    struct json_object *names = json_object_object_get(request, "topics");
+    struct json_object *names = get_json(request, "topics");
     bool all = !json_object_is_type(names, json_type_array), found = false;
 
     for (size_t i = 0; !all && i < json_object_array_length(names); i++) {
-        const char *one = json_object_get_string(json_object_array_get_idx(names, i));
+        const char *one = text_at(names, i);
 
         found = found || (one != NULL && strcmp(one, name) == 0);
     }
@@ -387,7 +385,7 @@ int inspect(struct json_object *request, struct json_object *result, struct err 
     }
     for (size_t i = 0; i < TOPICS; i++) {
         if (is_asked(request, topics[i].name)) {
-            (void)json_object_object_add(result, topics[i].name, hear(&child[i]));
+            put_json(result, topics[i].name, hear(&child[i]));
         }
     }
     return RC_OK;

@@ -14,6 +14,7 @@
 
 #include "base/files.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "domain/xml_read.h"
 #include "host/configure.h"
@@ -29,7 +30,7 @@
 /* The interface of the default route; "": there is none. */
 static void default_interface(char out[IF_NAMESIZE])
 {
-    FILE *f = fopen("/proc/net/route", "re");
+    AUTO_FCLOSE FILE *f = fopen("/proc/net/route", "re");
     char line[256], name[IF_NAMESIZE];
     unsigned long to, gateway;
 
@@ -38,9 +39,6 @@ static void default_interface(char out[IF_NAMESIZE])
         if (sscanf(line, "%15s %lx %lx", name, &to, &gateway) == 3 && to == 0 && gateway != 0) {
             (void)snprintf(out, IF_NAMESIZE, "%s", name);
         }
-    }
-    if (f != NULL) {
-        (void)fclose(f);
     }
 }
 
@@ -84,10 +82,10 @@ static void put_addresses(struct json_object *facts)
         put_text(o, "address", text);
         put_int(o, "prefix", prefix_of(a->ifa_netmask));
         put_bool(o, "default_route", strcmp(a->ifa_name, gateway) == 0);
-        (void)json_object_array_add(list, o);
+        append_json(list, o);
     }
     freeifaddrs(all);
-    (void)json_object_object_add(facts, "addresses", list);
+    put_json(facts, "addresses", list);
 }
 
 /* "CLIENT PORT SERVER PORT": the addresses by which whoever asks has come, and reached this host. */
@@ -107,7 +105,7 @@ static void put_connection(struct json_object *facts)
 static void put_corosync(struct json_object *facts)
 {
     struct corosync_conf *conf = malloc(sizeof *conf);
-    struct buf text = BUF_INIT;
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
     struct json_object *o, *nodes;
 
     if (conf != NULL && files_read(COROSYNC_CONF, COROSYNC_MAX, &text, NULL) == RC_OK) {
@@ -124,15 +122,14 @@ static void put_corosync(struct json_object *facts)
             put_text(n, "name", conf->node[i].name);
             put_int(n, "id", conf->node[i].id);
             for (unsigned k = 0; k < COROSYNC_LINKS && conf->node[i].address[k][0] != '\0'; k++) {
-                (void)json_object_array_add(addresses, json_object_new_string(conf->node[i].address[k]));
+                append_text(addresses, conf->node[i].address[k]);
             }
-            (void)json_object_object_add(n, "addresses", addresses);
-            (void)json_object_array_add(nodes, n);
+            put_json(n, "addresses", addresses);
+            append_json(nodes, n);
         }
-        (void)json_object_object_add(o, "nodes", nodes);
-        (void)json_object_object_add(facts, "corosync", o);
+        put_json(o, "nodes", nodes);
+        put_json(facts, "corosync", o);
     }
-    buf_fini(&text);
     free(conf);
 }
 
@@ -141,7 +138,7 @@ static void put_digest(struct json_object *facts, const char *key, const char *p
 {
     uint8_t digest[32];
     char text[2 * 16 + 1];
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
     if (files_read(path, COROSYNC_MAX, &b, NULL) == RC_OK &&
         gnutls_hash_fast(GNUTLS_DIG_SHA256, b.data, b.len, digest) == 0) {
@@ -150,13 +147,12 @@ static void put_digest(struct json_object *facts, const char *key, const char *p
         }
         put_text(facts, key, text);
     }
-    buf_fini(&b);
 }
 
 /* Whose authority it is. */
 static void put_authority(struct json_object *facts)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     gnutls_x509_crt_t ca = NULL;
     gnutls_datum_t pem;
     char name[256];
@@ -170,13 +166,12 @@ static void put_authority(struct json_object *facts)
         }
     }
     gnutls_x509_crt_deinit(ca);
-    buf_fini(&b);
 }
 
 /* The cluster whose journal this host has: the id in the newer one of the mark's slots. */
 static void put_journal(struct json_object *facts)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     uint64_t newest = 0;
     char text[33] = "";
 
@@ -200,7 +195,6 @@ static void put_journal(struct json_object *facts)
     if (strspn(text, "0") < strlen(text)) {
         put_text(facts, "journal", text);
     }
-    buf_fini(&b);
 }
 
 void inspect_membership(struct json_object *request, struct json_object *facts)
@@ -232,7 +226,7 @@ void inspect_membership(struct json_object *request, struct json_object *facts)
 /* Its first process, also the one of a remote node; older ones have other names. */
 static bool pacemaker_runs(void)
 {
-    DIR *dir = opendir("/proc");
+    AUTO_CLOSEDIR DIR *dir = opendir("/proc");
     struct dirent *d;
     char path[300], name[64];
     bool found = false;
@@ -243,9 +237,6 @@ static bool pacemaker_runs(void)
             found = read_line(path, name, sizeof name) &&
                     (strncmp(name, "pacemaker", 9) == 0 || strcmp(name, "crmd") == 0);
         }
-    }
-    if (dir != NULL) {
-        (void)closedir(dir);
     }
     return found;
 }
@@ -258,7 +249,7 @@ static void put_ids(xmlNode *n, struct json_object *ids)
                           : NULL;
 
         if (id != NULL) {
-            (void)json_object_array_add(ids, json_object_new_string((const char *)id));
+            append_text(ids, (const char *)id);
         }
         xmlFree(id);
         if (n->type == XML_ELEMENT_NODE) {
@@ -270,8 +261,8 @@ static void put_ids(xmlNode *n, struct json_object *ids)
 /* Its configuration as it is stored here; without the member nobody knows. */
 static void put_resources(struct json_object *facts)
 {
-    FILE *f = fopen(CIB, "re");
-    struct buf text = BUF_INIT;
+    AUTO_FCLOSE FILE *f = fopen(CIB, "re");
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
     char piece[65536];
     size_t n = 1;
     struct err err;
@@ -286,13 +277,9 @@ static void put_resources(struct json_object *facts)
 
         put_ids(xml_child(xml_child(xmlDocGetRootElement(doc), "configuration", false), "resources", false),
                 ids);
-        (void)json_object_object_add(facts, "resources", ids);
+        put_json(facts, "resources", ids);
     }
     xmlFreeDoc(doc);
-    buf_fini(&text);
-    if (f != NULL) {
-        (void)fclose(f);
-    }
 }
 
 void inspect_pacemaker(struct json_object *request, struct json_object *facts)
@@ -325,11 +312,9 @@ static void put_running(struct json_object *facts, cmap_handle_t h, const char *
 
 static bool has_text(cmap_handle_t h, const char *key, const char *wanted)
 {
-    char *text = NULL;
-    bool has = cmap_get_string(h, key, &text) == CS_OK && (wanted == NULL || strcmp(text, wanted) == 0);
+    AUTO_FREE char *text = NULL;
 
-    free(text);
-    return has;
+    return cmap_get_string(h, key, &text) == CS_OK && (wanted == NULL || strcmp(text, wanted) == 0);
 }
 
 /* The longest time for which corosync uses a dead link before it changes to another one. Left out when there

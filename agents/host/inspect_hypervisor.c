@@ -19,6 +19,7 @@
 #include "base/ocf.h"
 #include "base/virt.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "host/configure.h"
 #include "host/host.h"
@@ -45,7 +46,8 @@ static void element(const char *xml, const char *name, char *out, size_t size)
 
 static void put_capabilities(virConnectPtr conn, struct json_object *o)
 {
-    char *xml = virConnectGetCapabilities(conn), text[128];
+    AUTO_FREE char *xml = virConnectGetCapabilities(conn);
+    char text[128];
     const char *security = xml != NULL ? strstr(xml, "<secmodel>") : NULL;
 
     if (xml != NULL) {
@@ -56,43 +58,40 @@ static void put_capabilities(virConnectPtr conn, struct json_object *o)
         element(security, "model", text, sizeof text); /* the first is the one that confines QEMU */
         put_text(o, "security", text);
     }
-    free(xml);
 }
 
 /* The VMs that libvirt starts at this host's boot. */
 static void put_autostart(virConnectPtr conn, struct json_object *o)
 {
     struct json_object *names = json_object_new_array();
-    virDomainPtr *all = NULL;
+    AUTO_FREE virDomainPtr *all = NULL;
     int n = virConnectListAllDomains(conn, &all, VIR_CONNECT_LIST_DOMAINS_AUTOSTART);
 
     for (int i = 0; i < n; i++) {
-        (void)json_object_array_add(names, json_object_new_string(virDomainGetName(all[i])));
+        append_text(names, virDomainGetName(all[i]));
         (void)virDomainFree(all[i]);
     }
-    free(all);
-    (void)json_object_object_add(o, "autostart", names);
+    put_json(o, "autostart", names);
 }
 
 /* libvirt's own networks that are active: VMs name them. */
 static void put_networks(virConnectPtr conn, struct json_object *o)
 {
     struct json_object *names = json_object_new_array();
-    virNetworkPtr *all = NULL;
+    AUTO_FREE virNetworkPtr *all = NULL;
     int n = virConnectListAllNetworks(conn, &all, VIR_CONNECT_LIST_NETWORKS_ACTIVE);
 
     for (int i = 0; i < n; i++) {
-        (void)json_object_array_add(names, json_object_new_string(virNetworkGetName(all[i])));
+        append_text(names, virNetworkGetName(all[i]));
         (void)virNetworkFree(all[i]);
     }
-    free(all);
     json_object_array_sort(names, compare_json_text);
-    (void)json_object_object_add(o, "networks", names);
+    put_json(o, "networks", names);
 }
 
 static int ask_libvirt(void)
 {
-    struct json_object *o = json_object_new_object();
+    AUTO_JSON struct json_object *o = json_object_new_object();
     virConnectPtr conn;
     struct err err = ERR_INIT;
 
@@ -105,28 +104,26 @@ static int ask_libvirt(void)
         put_text(o, "refuses", err.msg);
     }
     (void)puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
-    json_object_put(o);
     return 0;
 }
 
 /* What the child has heard from the daemon, among the facts. */
 static void put_daemon(struct json_object *facts, struct bounded_child *child)
 {
-    struct json_object *o = read_child(child);
+    AUTO_JSON struct json_object *o = read_child(child);
 
     if (o == NULL) {
         put_text(facts, "refuses", "libvirt does not answer");
         return;
     }
     put_all(facts, o);
-    json_object_put(o);
 }
 
 /* The user that QEMU runs as owns the images that it opens; others see the number. */
 static void put_user(struct json_object *facts, struct json_object *qemu)
 {
     static const char *const users[] = {"libvirt-qemu", "qemu"};
-    const char *set = json_object_get_string(json_object_object_get(qemu, "user"));
+    const char *set = get_text(qemu, "user");
     const struct passwd *p = set != NULL ? getpwnam(set) : NULL;
 
     for (size_t i = 0; set == NULL && p == NULL && i < sizeof users / sizeof *users; i++) {
@@ -146,14 +143,11 @@ static void put_programs(struct json_object *facts)
     char line[256];
 
     for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
-        DIR *dir = opendir(folders[i]);
+        AUTO_CLOSEDIR DIR *dir = opendir(folders[i]);
         struct dirent *d;
 
         while (dir != NULL && (d = readdir(dir)) != NULL) {
             has |= strstr(d->d_name, ".json") != NULL;
-        }
-        if (dir != NULL) {
-            (void)closedir(dir);
         }
     }
     put_text(facts, "uefi", has ? "there" : "missing");
@@ -171,10 +165,10 @@ static void put_rules(struct json_object *facts)
 
         if (apparmor_is_on() && apparmor_lacks(r)) {
             (void)snprintf(text, sizeof text, "%s: %s", r->file, r->rule);
-            (void)json_object_array_add(lacks, json_object_new_string(text));
+            append_text(lacks, text);
         }
     }
-    (void)json_object_object_add(facts, "rules_missing", lacks);
+    put_json(facts, "rules_missing", lacks);
 }
 
 /* Whether libvirt runs since before clusterd's hook was installed: it looks for hooks when it starts. */
@@ -193,8 +187,7 @@ static bool is_hook_unread(struct json_object *services)
     for (size_t i = 0; i < sizeof daemons / sizeof *daemons; i++) {
         const char *const args[] = {
             "systemctl", "show", "--value", "--property=ExecMainStartTimestampMonotonic", daemons[i], NULL};
-        struct json_object *active =
-            json_object_object_get(json_object_object_get(services, daemons[i]), "active");
+        struct json_object *active = get_json(get_json(services, daemons[i]), "active");
         long long since = active != NULL && strcmp(json_object_get_string(active), "active") == 0 &&
                                   read_output(args, line, sizeof line)
                               ? strtoll(line, NULL, 10) / 1000000
@@ -233,9 +226,9 @@ void inspect_libvirt(struct json_object *request, struct json_object *facts)
     read_settings("/etc/libvirt/libvirtd.conf", of_daemon, daemon);
     read_settings("/etc/libvirt/virtproxyd.conf", of_daemon, daemon);
     read_units(units, services);
-    (void)json_object_object_add(facts, "qemu", qemu);
-    (void)json_object_object_add(facts, "daemon", daemon);
-    (void)json_object_object_add(facts, "units", services);
+    put_json(facts, "qemu", qemu);
+    put_json(facts, "daemon", daemon);
+    put_json(facts, "units", services);
     put_user(facts, qemu);
     put_programs(facts);
     put_rules(facts);
@@ -260,7 +253,7 @@ static void put_meminfo(struct json_object *facts)
                   {"MemAvailable:", "available"},
                   {"SwapTotal:", "swap"},
                   {"SwapFree:", "swap_free"}};
-    FILE *f = fopen("/proc/meminfo", "re");
+    AUTO_FCLOSE FILE *f = fopen("/proc/meminfo", "re");
     char line[256], name[64];
     long long kib;
 
@@ -270,9 +263,6 @@ static void put_meminfo(struct json_object *facts)
                 put_int(facts, fields[i].key, kib * 1024);
             }
         }
-    }
-    if (f != NULL) {
-        (void)fclose(f);
     }
 }
 
@@ -288,7 +278,7 @@ static int64_t of_pages(const char *folder, const char *file)
 static void put_hugepages(struct json_object *facts)
 {
     struct json_object *all = json_object_new_array();
-    DIR *dir = opendir(HUGEPAGES);
+    AUTO_CLOSEDIR DIR *dir = opendir(HUGEPAGES);
     struct dirent *d;
     long long kib;
 
@@ -299,13 +289,10 @@ static void put_hugepages(struct json_object *facts)
             put_int(o, "size", kib * 1024);
             put_int(o, "pages", of_pages(d->d_name, "nr_hugepages"));
             put_int(o, "free", of_pages(d->d_name, "free_hugepages"));
-            (void)json_object_array_add(all, o);
+            append_json(all, o);
         }
     }
-    if (dir != NULL) {
-        (void)closedir(dir);
-    }
-    (void)json_object_object_add(facts, "hugepages", all);
+    put_json(facts, "hugepages", all);
 }
 
 /* The time until the block at that place is on the disk, in µs; -1: it could not be written. */
@@ -325,7 +312,7 @@ static int64_t write_block(int fd, size_t place)
 /* The median of several; -1: not known. The file has no name, so nothing is left. */
 static int64_t sync_time(const char *folder)
 {
-    int fd = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    AUTO_CLOSE int fd = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     int64_t took[SYNCS];
 
     if (fd < 0) {
@@ -334,7 +321,6 @@ static int64_t sync_time(const char *folder)
     for (size_t i = 0; i < SYNCS; i++) {
         took[i] = write_block(fd, i);
     }
-    (void)close(fd);
     qsort(took, SYNCS, sizeof *took, compare_int64);
     return took[0] < 0 ? -1 : took[SYNCS / 2];
 }
@@ -484,7 +470,7 @@ static int try_guest(void)
 /* Runs one instruction in a VM of its own, for at most 9 s. Writes "works", "absent", "hangs", or why not. */
 static void kvm_try(char *out, size_t size)
 {
-    struct buf said = BUF_INIT;
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
     int status = bounded_ask(try_guest, TRY_MS, &said);
 
     buf_u8(&said, '\0');
@@ -493,7 +479,6 @@ static void kvm_try(char *out, size_t size)
                    : status == 2 ? "absent"
                    : status < 0  ? "hangs"
                                  : (const char *)said.data);
-    buf_fini(&said);
 }
 
 /* ---- CPU features, as libvirt and KVM report them ---- */
@@ -506,7 +491,7 @@ static bool has_kvm;
 
 static void add_feature(const char *text, void *list)
 {
-    (void)json_object_array_add(list, json_object_new_string(text));
+    append_text(list, text);
 }
 
 /* Owned by the caller. */
@@ -526,20 +511,20 @@ struct models {
 static void add_model(const char *name, void *x)
 {
     struct models *m = x;
-    struct json_object *features;
+    AUTO_JSON struct json_object *features = NULL;
     char cpu[256];
 
     (void)snprintf(cpu, sizeof cpu, "<cpu mode='custom' match='exact'><model>%s</model></cpu>", name);
     features = features_of(m->conn, cpu);
     put_int(m->found, name, (int64_t)json_object_array_length(features));
-    json_object_put(features);
 }
 
 static int ask_cpu_models(void)
 {
-    struct json_object *o = json_object_new_object();
+    AUTO_JSON struct json_object *o = json_object_new_object();
     struct models models = {.found = json_object_new_object()};
-    char *capabilities, *cpu;
+    AUTO_FREE char *capabilities = NULL;
+    AUTO_FREE char *cpu = NULL;
 
     if (virt_open("qemu:///system", false, &models.conn, NULL) != RC_OK) {
         return 1;
@@ -550,15 +535,12 @@ static int ask_cpu_models(void)
     }
     cpu = cpu_of_host(capabilities);
     if (cpu != NULL) {
-        (void)json_object_object_add(o, "features", features_of(models.conn, cpu));
+        put_json(o, "features", features_of(models.conn, cpu));
     }
     cpu_find(capabilities, "/domainCapabilities/cpu/mode[@name='custom']/model[@usable='yes']", add_model,
              &models);
-    (void)json_object_object_add(o, "models", models.found);
+    put_json(o, "models", models.found);
     (void)puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
-    json_object_put(o);
-    free(cpu);
-    free(capabilities);
     (void)virConnectClose(models.conn);
     return 0;
 }
@@ -566,8 +548,8 @@ static int ask_cpu_models(void)
 /* "vendor_id : GenuineIntel" and its like, of the first processor. */
 static void put_cpuinfo(struct json_object *facts)
 {
-    FILE *f = fopen("/proc/cpuinfo", "re");
-    char *line = NULL;
+    AUTO_FCLOSE FILE *f = fopen("/proc/cpuinfo", "re");
+    AUTO_FREE char *line = NULL;
     size_t size = 0;
 
     while (f != NULL && getline(&line, &size, f) > 1) {
@@ -586,10 +568,6 @@ static void put_cpuinfo(struct json_object *facts)
             put_bool(facts, "virtualization", strstr(value, " vmx") != NULL || strstr(value, " svm") != NULL);
         }
     }
-    free(line);
-    if (f != NULL) {
-        (void)fclose(f);
-    }
 }
 
 void inspect_processors(struct json_object *request, struct json_object *facts)
@@ -606,5 +584,5 @@ void inspect_processors(struct json_object *request, struct json_object *facts)
     put_text(facts, "kvm", kvm);
     has_kvm = strcmp(kvm, "works") == 0;
     begun = bounded_begin(&child, ask_cpu_models, until - ocf_now_ms());
-    (void)json_object_object_add(facts, "guests", begun ? read_child(&child) : NULL);
+    put_json(facts, "guests", begun ? read_child(&child) : NULL);
 }

@@ -12,6 +12,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "host/corosync_conf.h"
 #include "host/host.h"
 #include "host/read.h"
@@ -26,7 +27,7 @@ static bool is_inner(const char *interface)
     char path[64 + IF_NAMESIZE];
     bool inner = true;
     struct dirent *d;
-    DIR *dir;
+    AUTO_CLOSEDIR DIR *dir = NULL;
 
     (void)snprintf(path, sizeof path, "/sys/class/net/%s/brif", interface);
     dir = opendir(path);
@@ -38,11 +39,7 @@ static bool is_inner(const char *interface)
         }
         inner = guest;
     }
-    if (dir == NULL) {
-        return false;
-    }
-    (void)closedir(dir);
-    return inner;
+    return dir != NULL && inner;
 }
 
 static int64_t read_of(const char *interface, const char *what)
@@ -101,7 +98,7 @@ static void put_address(struct json_object *list, const struct ifaddrs *i)
     put_int(o, "mtu", read_of(i->ifa_name, "mtu"));
     put_int(o, "speed", read_of(i->ifa_name, "speed")); /* in Mbit/s; -1: it has none */
     put_bool(o, "inner", is_inner(i->ifa_name));
-    (void)json_object_array_add(list, o);
+    append_json(list, o);
 }
 
 static struct json_object *bridges(void)
@@ -113,7 +110,7 @@ static struct json_object *bridges(void)
     for (struct if_nameindex *i = all; i != NULL && i->if_index != 0; i++) {
         (void)snprintf(path, sizeof path, "/sys/class/net/%s/bridge", i->if_name);
         if (access(path, F_OK) == 0 && !is_inner(i->if_name)) {
-            (void)json_object_array_add(list, json_object_new_string(i->if_name));
+            append_text(list, i->if_name);
         }
     }
     if_freenameindex(all);
@@ -124,7 +121,7 @@ static struct json_object *bridges(void)
 static bool port_in_use(const char *path)
 {
     char line[512], address[64];
-    FILE *f = fopen(path, "re");
+    AUTO_FCLOSE FILE *f = fopen(path, "re");
     unsigned port;
     bool used = false;
 
@@ -132,25 +129,14 @@ static bool port_in_use(const char *path)
         used = sscanf(line, " %*u: %63[0-9A-F]:%x", address, &port) == 2 && port == COROSYNC_PORT &&
                strcmp(address, LOOPBACK) != 0;
     }
-    if (f != NULL) {
-        (void)fclose(f);
-    }
     return used;
 }
 
 /* ---- firewalls ---- */
 
-static struct json_object *get(struct json_object *o, const char *key)
-{
-    struct json_object *v = NULL;
-
-    (void)json_object_object_get_ex(o, key, &v);
-    return v;
-}
-
 static const char *text(struct json_object *o, const char *key)
 {
-    const char *s = json_object_get_string(get(o, key));
+    const char *s = get_text(o, key);
 
     return s != NULL ? s : "";
 }
@@ -176,9 +162,9 @@ static bool is_for_guests(const char *chain)
 
 static bool refuses(struct json_object *rule)
 {
-    struct json_object *all = is_for_guests(text(rule, "chain")) ? NULL : get(rule, "expr");
+    struct json_object *all = is_for_guests(text(rule, "chain")) ? NULL : get_json(rule, "expr");
 
-    for (size_t i = 0; json_object_is_type(all, json_type_array) && i < json_object_array_length(all); i++) {
+    for (size_t i = 0; i < list_length(all); i++) {
         struct json_object *e = json_object_array_get_idx(all, i);
 
         if (json_object_object_get_ex(e, "drop", NULL) || json_object_object_get_ex(e, "reject", NULL)) {
@@ -194,7 +180,7 @@ static const char *owner(struct json_object *ruleset, struct json_object *table)
     bool input = false, refused = false, ufw = false, old = false;
 
     for (size_t i = 0; i < json_object_array_length(ruleset); i++) {
-        struct json_object *o = json_object_array_get_idx(ruleset, i), *chain = get(o, "chain");
+        struct json_object *o = json_object_array_get_idx(ruleset, i), *chain = get_json(o, "chain");
 
         if (in_table(chain, table)) {
             bool here = strcmp(text(chain, "hook"), "input") == 0;
@@ -205,7 +191,7 @@ static const char *owner(struct json_object *ruleset, struct json_object *table)
                   strncmp(text(chain, "name"), "ufw6-", 5) == 0;
             old = old || strcmp(text(chain, "name"), "INPUT") == 0;
         }
-        refused = refused || (in_table(get(o, "rule"), table) && refuses(get(o, "rule")));
+        refused = refused || (in_table(get_json(o, "rule"), table) && refuses(get_json(o, "rule")));
     }
     return !input || !refused                              ? NULL
            : strcmp(text(table, "name"), "firewalld") == 0 ? "firewalld"
@@ -217,18 +203,18 @@ static const char *owner(struct json_object *ruleset, struct json_object *table)
 static void put_once(struct json_object *list, const char *name)
 {
     for (size_t i = 0; i < json_object_array_length(list); i++) {
-        if (strcmp(json_object_get_string(json_object_array_get_idx(list, i)), name) == 0) {
+        if (strcmp(text_at(list, i), name) == 0) {
             return;
         }
     }
-    (void)json_object_array_add(list, json_object_new_string(name));
+    append_text(list, name);
 }
 
 /* The same of iptables' own tables, as PROGRAM prints them. */
 static void ask_iptables(struct json_object *found, const char *program)
 {
     const char *const save[] = {program, "-t", "filter", NULL};
-    struct buf out = BUF_INIT;
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
     bool refused = false, ufw = false;
     char *rest = NULL;
 
@@ -245,14 +231,14 @@ static void ask_iptables(struct json_object *found, const char *program)
     if (refused) {
         put_once(found, ufw ? "ufw" : "iptables");
     }
-    buf_fini(&out);
 }
 
 struct json_object *network_firewalls(void)
 {
     static const char *const list[] = {"nft", "--json", "list", "ruleset", NULL};
-    struct json_object *found = json_object_new_array(), *answer = NULL, *ruleset;
-    struct buf out = BUF_INIT;
+    struct json_object *found = json_object_new_array(), *ruleset;
+    AUTO_JSON struct json_object *answer = NULL;
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
     char old[64];
 
     if (read_program(list, &out)) {
@@ -260,10 +246,9 @@ struct json_object *network_firewalls(void)
     } else {
         ask_iptables(found, "iptables-save");
     }
-    ruleset = get(answer, "nftables");
-    for (size_t i = 0; json_object_is_type(ruleset, json_type_array) && i < json_object_array_length(ruleset);
-         i++) {
-        struct json_object *table = get(json_object_array_get_idx(ruleset, i), "table");
+    ruleset = get_json(answer, "nftables");
+    for (size_t i = 0; i < list_length(ruleset); i++) {
+        struct json_object *table = get_json(json_object_array_get_idx(ruleset, i), "table");
         const char *name = table != NULL ? owner(ruleset, table) : NULL;
 
         if (name != NULL) {
@@ -274,8 +259,6 @@ struct json_object *network_firewalls(void)
     if (read_line("/proc/net/ip_tables_names", old, sizeof old)) {
         ask_iptables(found, "iptables-legacy-save");
     }
-    json_object_put(answer);
-    buf_fini(&out);
     return found;
 }
 
@@ -302,12 +285,10 @@ static const char *cmap_key(const char *fmt, ...)
 /* Whether corosync counts the node as one of its membership: all that it says over UDP without knet. */
 static bool is_member(cmap_handle_t h, uint32_t id)
 {
-    char *status = NULL;
-    bool is = cmap_get_string(h, cmap_key("runtime.members.%u.status", id), &status) == CS_OK &&
-              strcmp(status, "joined") == 0;
+    AUTO_FREE char *status = NULL;
 
-    free(status);
-    return is;
+    return cmap_get_string(h, cmap_key("runtime.members.%u.status", id), &status) == CS_OK &&
+           strcmp(status, "joined") == 0;
 }
 
 static void put_stat(struct json_object *o, const struct maps *m, uint32_t id, unsigned link,
@@ -343,11 +324,11 @@ static struct json_object *describe(const struct maps *m, uint32_t id, unsigned 
 /* All links of the node at this place of corosync's list. */
 static void put_node(struct json_object *list, const struct maps *m, unsigned place, uint32_t id, bool here)
 {
-    char *name = NULL;
+    AUTO_FREE char *name = NULL;
 
     (void)cmap_get_string(m->settings, cmap_key("nodelist.node.%u.name", place), &name);
     for (unsigned link = 0; link < COROSYNC_LINKS; link++) {
-        char *address = NULL;
+        AUTO_FREE char *address = NULL;
         struct json_object *o;
 
         if (cmap_get_string(m->settings, cmap_key("nodelist.node.%u.ring%u_addr", place, link), &address) !=
@@ -357,10 +338,8 @@ static void put_node(struct json_object *list, const struct maps *m, unsigned pl
         o = describe(m, id, link, address);
         put_text(o, "node", name != NULL ? name : address);
         put_bool(o, "here", here);
-        (void)json_object_array_add(list, o);
-        free(address);
+        append_json(list, o);
     }
-    free(name);
 }
 
 /* What corosync says of its links: [{"node", "here", "link", "address", "connected", "latency_us"…}…], this
@@ -400,10 +379,10 @@ void inspect_network(struct json_object *request, struct json_object *facts)
         put_address(addresses, i);
     }
     freeifaddrs(all);
-    (void)json_object_object_add(facts, "addresses", addresses);
-    (void)json_object_object_add(facts, "bridges", bridges());
+    put_json(facts, "addresses", addresses);
+    put_json(facts, "bridges", bridges());
     put_bool(facts, "corosync", corosync);
-    (void)json_object_object_add(facts, "firewalls", network_firewalls());
+    put_json(facts, "firewalls", network_firewalls());
     /* Debian's sample configuration makes a cluster of 127.0.0.1 */
-    (void)json_object_object_add(facts, "links", corosync ? network_links() : json_object_new_array());
+    put_json(facts, "links", corosync ? network_links() : json_object_new_array());
 }

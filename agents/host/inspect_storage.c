@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "base/ocf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "host/host.h"
 #include "host/read.h"
@@ -79,7 +80,7 @@ static void time_writes(int fd, struct json_object *facts)
 static void try_to_write(struct json_object *facts)
 {
     char name[PATH_MAX + 400], host[256] = "";
-    int fd;
+    AUTO_CLOSE int fd = -1;
 
     (void)gethostname(host, sizeof host - 1);
     (void)snprintf(name, sizeof name, "%s/.clusterd%s%s.try", mount_path, is_volume ? "/" : "-", host);
@@ -90,13 +91,12 @@ static void try_to_write(struct json_object *facts)
     }
     (void)unlink(name);
     time_writes(fd, facts);
-    (void)close(fd);
 }
 
 /* "NODE SECONDS.…", which each node's clusterd writes anew about once a minute. */
 static void read_stamp(int dir, const char *name, struct json_object *stamps)
 {
-    int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    AUTO_CLOSE int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     char text[STAMP_MAX], node[256];
     ssize_t n = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
     long long s;
@@ -105,9 +105,6 @@ static void read_stamp(int dir, const char *name, struct json_object *stamps)
     if (sscanf(text, "%255s %lld", node, &s) == 2) {
         put_int(stamps, node, s);
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
 }
 
 static void read_stamps(struct json_object *facts)
@@ -115,7 +112,7 @@ static void read_stamps(struct json_object *facts)
     struct json_object *stamps = json_object_new_object();
     char folder[PATH_MAX + 16];
     struct dirent *e;
-    DIR *dir;
+    AUTO_CLOSEDIR DIR *dir = NULL;
 
     (void)snprintf(folder, sizeof folder, "%s/.clusterd", mount_path);
     dir = opendir(folder);
@@ -126,10 +123,7 @@ static void read_stamps(struct json_object *facts)
             read_stamp(dirfd(dir), e->d_name, stamps);
         }
     }
-    if (dir != NULL) {
-        (void)closedir(dir);
-    }
-    (void)json_object_object_add(facts, "stamps", stamps);
+    put_json(facts, "stamps", stamps);
 }
 
 static int inspect_mount(void)
@@ -147,37 +141,27 @@ static int inspect_mount(void)
         }
         try_to_write(facts);
     }
-    (void)fputs(json_object_to_json_string_ext(facts, JSON_C_TO_STRING_PLAIN), stdout);
-    json_object_put(facts);
-    return fflush(stdout) == 0 ? 0 : 1;
+    return print_json(facts);
 }
 
 /* ---- all of them ---- */
 
-static const char *text_of(struct json_object *o, const char *key)
-{
-    struct json_object *text = NULL;
-
-    return json_object_object_get_ex(o, key, &text) ? json_object_get_string(text) : "";
-}
-
 static void begin_inspection(struct look *l)
 {
-    (void)snprintf(mount_path, sizeof mount_path, "%s", text_of(l->facts, "path"));
+    (void)snprintf(mount_path, sizeof mount_path, "%s", get_text(l->facts, "path"));
     is_volume = strncmp(mount_path, VOLUMES, strlen(VOLUMES)) == 0;
     l->begun = bounded_begin(&l->child, inspect_mount, LOOK_MS);
 }
 
 static void end_inspection(struct look *l)
 {
-    struct json_object *said = l->begun ? read_child(&l->child) : NULL;
+    AUTO_JSON struct json_object *said = l->begun ? read_child(&l->child) : NULL;
 
     if (said == NULL) {
         put_text(l->facts, "error", "it does not answer");
     } else {
         put_all(l->facts, said);
     }
-    json_object_put(said);
 }
 
 static struct json_object *entry(const struct mntent *m)
@@ -200,7 +184,7 @@ static struct json_object *read_table(const char *file, bool volumes)
 
     while (in != NULL && (m = getmntent(in)) != NULL && json_object_array_length(list) < MOUNTS_MAX) {
         if (netmount_is(m->mnt_type) || (volumes && strncmp(m->mnt_dir, VOLUMES, strlen(VOLUMES)) == 0)) {
-            (void)json_object_array_add(list, entry(m));
+            append_json(list, entry(m));
         }
     }
     if (in != NULL) {
@@ -218,14 +202,14 @@ void inspect_volumes(struct json_object *request, struct json_object *facts)
     (void)request;
     for (size_t i = 0; i < n; i++) {
         l[i].facts = json_object_array_get_idx(mounts, i);
-        put_int(l[i].facts, "lease_s", netmount_lease(text_of(l[i].facts, "path")));
+        put_int(l[i].facts, "lease_s", netmount_lease(get_text(l[i].facts, "path")));
         begin_inspection(&l[i]);
     }
     for (size_t i = 0; i < n; i++) {
         end_inspection(&l[i]);
     }
-    (void)json_object_object_add(facts, "mounts", mounts);
-    (void)json_object_object_add(facts, "fstab", read_table("/etc/fstab", false));
+    put_json(facts, "mounts", mounts);
+    put_json(facts, "fstab", read_table("/etc/fstab", false));
 }
 
 /* ---- the disk witness ---- */
@@ -326,7 +310,7 @@ static void look_at_folder(const char *path, struct json_object *facts)
 
 void inspect_witness(struct json_object *request, struct json_object *facts)
 {
-    const char *path = json_object_get_string(json_object_object_get(request, "path"));
+    const char *path = get_text(request, "path");
     struct stat st;
 
     if (path == NULL) {
@@ -360,11 +344,6 @@ struct stamp {
 /* What a child gets. */
 static struct json_object *nodes, *volume;
 
-static size_t length(struct json_object *list)
-{
-    return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
-}
-
 static const char *text(struct json_object *o)
 {
     return json_object_is_type(o, json_type_string) ? json_object_get_string(o) : "";
@@ -372,7 +351,7 @@ static const char *text(struct json_object *o)
 
 static const char *of_volume(const char *key)
 {
-    return text(json_object_object_get(volume, key));
+    return text(get_json(volume, key));
 }
 
 static void add_sign(struct json_object *signs, const char *kind, const char *key, const char *what)
@@ -382,16 +361,16 @@ static void add_sign(struct json_object *signs, const char *kind, const char *ke
     put_text(o, "kind", kind);
     put_text(o, key, what);
     put_text(o, "volume", of_volume("name"));
-    (void)json_object_array_add(signs, o);
+    append_json(signs, o);
 }
 
 /* A lock does not name its holder, so the first one says all that can be known. */
 static void check_images(struct json_object *signs)
 {
-    struct json_object *images = json_object_object_get(volume, "images");
+    struct json_object *images = get_json(volume, "images");
     char path[2 * PATH_MAX];
 
-    for (size_t i = 0; i < length(images); i++) {
+    for (size_t i = 0; i < list_length(images); i++) {
         (void)snprintf(path, sizeof path, "%s%s", of_volume("source"),
                        text(json_object_array_get_idx(images, i)));
         if (imagelock_is_written(path) == 1) {
@@ -408,7 +387,7 @@ static void check_images(struct json_object *signs)
 static void check_stamp(const char *node, struct stamp *s, struct json_object *signs)
 {
     char path[2 * PATH_MAX], now[STAMP_MAX] = "";
-    int fd;
+    AUTO_CLOSE int fd = -1;
 
     (void)snprintf(path, sizeof path, "%s/.clusterd/%s.stamp", of_volume("source"), node);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -424,7 +403,6 @@ static void check_stamp(const char *node, struct stamp *s, struct json_object *s
     } else if (s->text[0] == '\0') {
         memcpy(s->text, now, sizeof now);
     }
-    (void)close(fd);
 }
 
 /* One volume, in a child. It fails where the storage is not mounted. */
@@ -432,7 +410,7 @@ static int watch(void)
 {
     static struct stamp stamp[NODES];
     struct json_object *signs;
-    size_t n = length(nodes) < NODES ? length(nodes) : NODES, silent = n;
+    size_t n = list_length(nodes) < NODES ? list_length(nodes) : NODES, silent = n;
     long until = ocf_now_ms() + WATCH_MS;
     char directory[PATH_MAX + 16];
 
@@ -451,15 +429,13 @@ static int watch(void)
         (void)poll(NULL, 0, POLL_MS);
     }
     check_images(signs);
-    (void)fputs(json_object_to_json_string_ext(signs, JSON_C_TO_STRING_PLAIN), stdout);
-    json_object_put(signs);
-    return fflush(stdout) == 0 ? 0 : 1;
+    return print_json(signs);
 }
 
 int life(struct json_object *request, struct json_object *result, struct err *err)
 {
-    struct json_object *volumes = json_object_object_get(request, "volumes"), *signs, *unread;
-    size_t n = length(volumes);
+    struct json_object *volumes = get_json(request, "volumes"), *signs, *unread;
+    size_t n = list_length(volumes);
     struct {
         struct bounded_child child;
         bool begun;
@@ -468,7 +444,7 @@ int life(struct json_object *request, struct json_object *result, struct err *er
     if (run == NULL) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    nodes = json_object_object_get(request, "nodes");
+    nodes = get_json(request, "nodes");
     for (size_t i = 0; i < n; i++) {
         volume = json_object_array_get_idx(volumes, i);
         run[i].begun = bounded_begin(&run[i].child, watch, VOLUME_MS);
@@ -476,19 +452,18 @@ int life(struct json_object *request, struct json_object *result, struct err *er
     signs = json_object_new_array();
     unread = json_object_new_array();
     for (size_t i = 0; i < n; i++) {
-        struct json_object *found = run[i].begun ? read_child(&run[i].child) : NULL;
+        AUTO_JSON struct json_object *found = run[i].begun ? read_child(&run[i].child) : NULL;
 
         volume = json_object_array_get_idx(volumes, i);
         if (found == NULL) {
-            (void)json_object_array_add(unread, json_object_new_string(of_volume("name")));
+            append_text(unread, of_volume("name"));
         }
-        for (size_t k = 0; k < length(found); k++) {
-            (void)json_object_array_add(signs, json_object_get(json_object_array_get_idx(found, k)));
+        for (size_t k = 0; k < list_length(found); k++) {
+            append_json(signs, json_object_get(json_object_array_get_idx(found, k)));
         }
-        json_object_put(found);
     }
-    (void)json_object_object_add(result, "signs", signs);
-    (void)json_object_object_add(result, "unread", unread);
+    put_json(result, "signs", signs);
+    put_json(result, "unread", unread);
     free(run);
     return RC_OK;
 }

@@ -58,28 +58,17 @@ struct names {
     int n;
 };
 
-static struct json_object *names_member(struct json_object *o, const char *key)
-{
-    struct json_object *v = NULL;
-
-    (void)json_object_object_get_ex(o, key, &v);
-    return v;
-}
-
 static struct names *names_look_up(struct json_object *peers)
 {
     static const struct addrinfo how = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     struct names *all = calloc(1, sizeof *all);
 
     for (size_t i = 0; all != NULL && peers != NULL && i < json_object_array_length(peers); i++) {
-        struct json_object *peer = json_object_array_get_idx(peers, i), *names = names_member(peer, "names");
+        struct json_object *peer = json_object_array_get_idx(peers, i), *names = get_json(peer, "names");
 
-        for (size_t k = 0; json_object_is_type(names, json_type_array) &&
-                           k < json_object_array_length(names) && all->n < NAMES_MAX;
-             k++) {
-            all->host[all->n] = json_object_get_string(names_member(peer, "name"));
-            all->ask[all->n] = (struct gaicb){
-                .ar_name = json_object_get_string(json_object_array_get_idx(names, k)), .ar_request = &how};
+        for (size_t k = 0; k < list_length(names) && all->n < NAMES_MAX; k++) {
+            all->host[all->n] = get_text(peer, "name");
+            all->ask[all->n] = (struct gaicb){.ar_name = text_at(names, k), .ar_request = &how};
             all->list[all->n] = &all->ask[all->n];
             all->n++;
         }
@@ -97,7 +86,7 @@ static struct json_object *addresses_of(const struct addrinfo *a)
 
     for (; a != NULL; a = a->ai_next) {
         if (getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof text, NULL, 0, NI_NUMERICHOST) == 0) {
-            (void)json_object_array_add(list, json_object_new_string(text));
+            append_text(list, text);
         }
     }
     return list;
@@ -121,7 +110,7 @@ static struct json_object *names_found(struct names *all, int64_t until_ms)
         put_text(o, "name", all->ask[i].ar_name);
         switch (gai_error(all->list[i])) {
         case 0:
-            (void)json_object_object_add(o, "addresses", addresses_of(all->ask[i].ar_result));
+            put_json(o, "addresses", addresses_of(all->ask[i].ar_result));
             freeaddrinfo(all->ask[i].ar_result);
             break;
         case EAI_INPROGRESS:
@@ -130,7 +119,7 @@ static struct json_object *names_found(struct names *all, int64_t until_ms)
         default:
             put_text(o, "error", gai_strerror(gai_error(all->list[i])));
         }
-        (void)json_object_array_add(list, o);
+        append_json(list, o);
     }
     return list;
 }
@@ -185,7 +174,7 @@ static struct listener *listener_open(const struct probe *p, struct json_object 
     l->p = p;
     l->left = calloc(p->paths + 1, sizeof *l->left);
     for (size_t i = 0; addresses != NULL && i < json_object_array_length(addresses) && i < OWN; i++) {
-        if (!address_parse(json_object_get_string(json_object_array_get_idx(addresses, i)), &own)) {
+        if (!address_parse(text_at(addresses, i), &own)) {
             continue;
         }
         for (enum probe_port port = 0; port < PROBE_PORTS; port++) {
@@ -356,13 +345,6 @@ static void run_tries(struct probe *p)
     p->ended = true;
 }
 
-static struct json_object *member(struct json_object *o, const char *key, enum json_type type)
-{
-    struct json_object *v = NULL;
-
-    return json_object_object_get_ex(o, key, &v) && json_object_is_type(v, type) ? v : NULL;
-}
-
 static size_t length(struct json_object *list, size_t max)
 {
     size_t n = list != NULL ? json_object_array_length(list) : 0;
@@ -379,15 +361,15 @@ static int read_paths(struct probe *p, struct json_object *peers, struct err *er
     }
     for (size_t i = 0; i < length(peers, PROBE_PEERS); i++) {
         struct json_object *peer = json_object_array_get_idx(peers, i);
-        struct json_object *addresses = member(peer, "addresses", json_type_array);
+        struct json_object *addresses = get_typed(peer, "addresses", json_type_array);
 
         for (size_t k = 0; k < length(addresses, PROBE_ADDRESSES); k++) {
             struct path *path = &p->path[p->paths];
 
-            *path = (struct path){.peer = json_object_get_string(member(peer, "name", json_type_string)),
-                                  .text = json_object_get_string(json_object_array_get_idx(addresses, k)),
+            *path = (struct path){.peer = json_object_get_string(get_typed(peer, "name", json_type_string)),
+                                  .text = text_at(addresses, k),
                                   .corosync =
-                                      json_object_get_boolean(member(peer, "corosync", json_type_boolean)),
+                                      json_object_get_boolean(get_typed(peer, "corosync", json_type_boolean)),
                                   .control = -1};
             if (path->peer == NULL || !address_parse(path->text, &path->to)) {
                 return err_set(err, RC_BAD_INPUT, "a peer needs a name, and IP addresses");
@@ -418,7 +400,7 @@ static struct json_object *describe(const struct path *path)
     for (unsigned i = 0; i < PROBE_PORTS; i++) {
         put_text(ports, port_name[i], path->port[i]);
     }
-    (void)json_object_object_add(o, "ports", ports);
+    put_json(o, "ports", ports);
     if (path->delay_us > 0) {
         put_int(o, "clock_ahead_us", path->offset_us);
         put_int(o, "clock_error_us", path->delay_us / 2);
@@ -439,10 +421,10 @@ static void allow_files(void)
 
 int probe(struct json_object *request, struct json_object *result, struct err *err)
 {
-    struct json_object *self = member(request, "self", json_type_object), *found = json_object_new_array();
-    struct json_object *peers = member(request, "peers", json_type_array);
-    int64_t seconds = json_object_get_int64(member(request, "seconds", json_type_int));
-    struct probe p = {.id = (uint64_t)json_object_get_int64(member(request, "id", json_type_int))};
+    struct json_object *self = get_typed(request, "self", json_type_object), *found = json_object_new_array();
+    struct json_object *peers = get_typed(request, "peers", json_type_array);
+    int64_t seconds = json_object_get_int64(get_typed(request, "seconds", json_type_int));
+    struct probe p = {.id = (uint64_t)json_object_get_int64(get_typed(request, "id", json_type_int))};
     struct names *names = names_look_up(peers);
     struct listener *l = NULL;
     pthread_t thread;
@@ -454,20 +436,20 @@ int probe(struct json_object *request, struct json_object *result, struct err *e
     p.until_ms = probe_now_ms() + seconds * 1000;
     rc = read_paths(&p, peers, err);
     if (rc == RC_OK) {
-        l = listener_open(&p, member(self, "addresses", json_type_array),
-                          json_object_get_boolean(member(self, "corosync", json_type_boolean)));
+        l = listener_open(&p, get_typed(self, "addresses", json_type_array),
+                          json_object_get_boolean(get_typed(self, "corosync", json_type_boolean)));
         listens = l != NULL && start(&thread, run_listener, l);
         run_tries(&p);
         if (listens) {
             (void)pthread_join(thread, NULL);
         }
         for (unsigned i = 0; i < p.paths; i++) {
-            (void)json_object_array_add(found, describe(&p.path[i]));
+            append_json(found, describe(&p.path[i]));
         }
     }
     listener_close(l);
-    (void)json_object_object_add(result, "peers", found);
-    (void)json_object_object_add(result, "names", names_found(names, p.until_ms));
+    put_json(result, "peers", found);
+    put_json(result, "names", names_found(names, p.until_ms));
     free(p.path);
     return rc;
 }

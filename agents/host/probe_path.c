@@ -16,6 +16,7 @@
 
 #include <linux/icmp.h>
 
+#include "common/cleanup.h"
 #include "host/probe.h"
 #include "host/read.h"
 
@@ -62,7 +63,7 @@ bool address_same_host(const union address *a, const union address *b)
 static void find_interface(struct path *path, const union address *own)
 {
     struct ifaddrs *all = NULL, *i;
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    AUTO_CLOSE int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     struct ifreq r = {0};
 
     for (i = getifaddrs(&all) == 0 ? all : NULL; i != NULL; i = i->ifa_next) {
@@ -73,23 +74,17 @@ static void find_interface(struct path *path, const union address *own)
         }
     }
     freeifaddrs(all);
-    if (fd >= 0) {
-        (void)close(fd);
-    }
 }
 
 /* By which interface this host goes there. */
 void path_find_way(struct path *path)
 {
     union address to = address_with_port(&path->to, PORT_COROSYNC), own = {0};
-    int fd = socket(to.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    AUTO_CLOSE int fd = socket(to.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     socklen_t size = sizeof own;
 
     if (fd >= 0 && connect(fd, &to.any, address_size(&to)) == 0 && getsockname(fd, &own.any, &size) == 0) {
         find_interface(path, &own);
-    }
-    if (fd >= 0) {
-        (void)close(fd);
     }
 }
 
@@ -318,7 +313,8 @@ static int ask(int fd, uint64_t id, struct probe_note *n, int64_t until_ms)
 void probe_udp(const struct probe *p, struct path *path)
 {
     union address to = address_with_port(&path->to, PORT_COROSYNC);
-    int fd = socket(to.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0), error = 0;
+    AUTO_CLOSE int fd = socket(to.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    int error = 0;
     unsigned answers = 0;
 
     if (fd < 0 || connect(fd, &to.any, address_size(&to)) != 0) {
@@ -337,9 +333,6 @@ void probe_udp(const struct probe *p, struct path *path)
         }
     }
     path->port[PORT_COROSYNC] = answers > 0 ? "open" : refusal(error);
-    if (fd >= 0) {
-        (void)close(fd);
-    }
 }
 
 /* 0: connected; else errno. */

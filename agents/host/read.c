@@ -11,6 +11,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 
 #define OUTPUT_MS    6000 /* busy hosts take their time to load a program */
@@ -19,24 +20,20 @@
 struct json_object *read_child(struct bounded_child *child)
 {
     struct json_object *said = NULL;
-    struct buf out = BUF_INIT;
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
 
     if (bounded_end(child, &out) == 0) {
         buf_u8(&out, '\0');
         said = out.failed ? NULL : json_tokener_parse((const char *)out.data);
     }
-    buf_fini(&out);
     return said;
 }
 
 bool read_line(const char *path, char *out, size_t size)
 {
-    FILE *f = fopen(path, "re");
+    AUTO_FCLOSE FILE *f = fopen(path, "re");
     bool is = f != NULL && fgets(out, (int)size, f) != NULL;
 
-    if (f != NULL) {
-        (void)fclose(f);
-    }
     if (!is) {
         out[0] = '\0';
     }
@@ -86,12 +83,11 @@ bool read_program(const char *const *args, struct buf *out)
 
 bool read_output(const char *const *args, char *out, size_t size)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     bool is = read_program(args, &b);
 
     (void)snprintf(out, size, "%s", is ? (const char *)b.data : "");
     out[strcspn(out, "\n")] = '\0';
-    buf_fini(&b);
     return is;
 }
 
@@ -112,14 +108,14 @@ static void take_unit(char *block, struct json_object *o)
         unit = json_object_new_object();
         put_text(unit, "active", active);
         put_text(unit, "enabled", enabled);
-        (void)json_object_object_add(o, id, unit);
+        put_json(o, id, unit);
     }
 }
 
 void read_units(const char *const *units, struct json_object *o)
 {
     const char *args[32] = {"systemctl", "show", "--property=Id,LoadState,ActiveState,UnitFileState", "--"};
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     size_t n = 4;
 
     for (size_t i = 0; units[i] != NULL && n < sizeof args / sizeof *args - 1; i++) {
@@ -134,7 +130,6 @@ void read_units(const char *const *units, struct json_object *o)
         }
         take_unit(block, o);
     }
-    buf_fini(&b);
 }
 
 /* The value of a line `KEY = VALUE` in place, or NULL: it sets something else. */
@@ -170,7 +165,7 @@ static char *value_of(char *line, const char *key)
 
 void read_settings(const char *path, const char *const *keys, struct json_object *o)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char *rest = NULL;
 
     if (files_read(path, SETTINGS_MAX, &b, NULL) == RC_OK) {
@@ -184,7 +179,6 @@ void read_settings(const char *path, const char *const *keys, struct json_object
             }
         }
     }
-    buf_fini(&b);
 }
 
 int64_t monotonic_us(void)
