@@ -188,6 +188,21 @@ int image_read(const char *path, const char *format, struct image_below *out)
     return RC_OK;
 }
 
+int image_virtual_size(const char *source, const char *format, uint64_t *bytes, bool *known, struct err *e)
+{
+    const char *const args[] = {"qemu-img", "info", "--force-share", "--output=json",
+                                "-f",       format, source,          NULL};
+    static const char key[] = "\"virtual-size\": ";
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
+    int rc = program_read(args, &out, e);
+    const char *at;
+
+    buf_u8(&out, 0);
+    at = rc == RC_OK && !out.failed ? strstr((const char *)out.data, key) : NULL;
+    *known = at != NULL && sscanf(at + sizeof key - 1, "%" SCNu64, bytes) == 1;
+    return rc;
+}
+
 /* ---- qcow2 options ---- */
 
 /* See QEMU's docs/interop/qcow2.txt. */

@@ -32,6 +32,12 @@ int image_read(const char *path, const char *format, struct image_below *out);
  */
 int image_put_below(const char *path, const char *below, struct err *e);
 
+/*
+ * Asks qemu-img for the size that a guest sees. `source` is a path or a URL, and may be in use. Returns like
+ * program_read(); with RC_OK, *known is false if the output has no size.
+ */
+int image_virtual_size(const char *source, const char *format, uint64_t *bytes, bool *known, struct err *e);
+
 /* ---- the options of a qcow2 image, which a copy of it keeps ---- */
 
 struct qcow2 {

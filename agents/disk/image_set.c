@@ -19,8 +19,17 @@
 #include "volume/mounts.h"
 #include "volume/volume.h"
 
-#define CHAIN_MAX      64
 #define NEIGHBOURS_MAX 20000 /* entries of one directory */
+
+const char *image_format(const struct domain_disk *disk)
+{
+    return disk->format[0] != '\0' ? disk->format : "raw";
+}
+
+bool image_is_medium(const struct domain_disk *disk)
+{
+    return strcmp(disk->device, "cdrom") == 0 || strcmp(disk->device, "floppy") == 0;
+}
 
 void image_set_fini(struct image_set *set)
 {
@@ -116,8 +125,8 @@ static int add_chain(struct walk *w, const struct domain_disk *disk, bool in_xml
     char path[PATH_MAX], format[sizeof below.format];
 
     (void)snprintf(path, sizeof path, "%s", disk->source);
-    (void)snprintf(format, sizeof format, "%s", *disk->format != '\0' ? disk->format : "raw");
-    for (int depth = 0; rc == RC_OK && depth < CHAIN_MAX && image_read(path, format, &below) == RC_OK;
+    (void)snprintf(format, sizeof format, "%s", image_format(disk));
+    for (int depth = 0; rc == RC_OK && depth < IMAGE_CHAIN_MAX && image_read(path, format, &below) == RC_OK;
          depth++) {
         rc = below.data[0] != '\0' ? add_file(w, below.data, IMAGE_BACKING) : RC_OK;
         if (rc != RC_OK || in_xml || below.backing[0] == '\0') {
@@ -175,7 +184,7 @@ static size_t base_of(const struct image_set *files, const char *image)
     struct stat st;
 
     (void)snprintf(below.backing, sizeof below.backing, "%s", image);
-    for (int depth = 0; depth < CHAIN_MAX; depth++) {
+    for (int depth = 0; depth < IMAGE_CHAIN_MAX; depth++) {
         size_t i;
 
         memcpy(path, below.backing, sizeof path);
@@ -369,7 +378,7 @@ static bool name_all(xmlNode *disk, const char *path, const char *format)
 
     (void)snprintf(image, sizeof image, "%s", path);
     (void)snprintf(kind, sizeof kind, "%s", format);
-    for (unsigned depth = 0; depth < CHAIN_MAX && disk != NULL; depth++) {
+    for (unsigned depth = 0; depth < IMAGE_CHAIN_MAX && disk != NULL; depth++) {
         if (strcmp(kind, "raw") == 0) {
             return xmlNewChild(disk, NULL, X("backingStore"), NULL) != NULL;
         }

@@ -16,6 +16,13 @@
 #include "common/image_list.h"
 #include "domain/domain.h"
 
+#define IMAGE_CHAIN_MAX 64 /* a longer backing chain is taken for a loop */
+
+/* The format of the disk's image; libvirt's default is raw. */
+const char *image_format(const struct domain_disk *disk);
+/* Whether the disk is a CD-ROM or floppy drive. */
+bool image_is_medium(const struct domain_disk *disk);
+
 struct image_file {
     struct image_entry entry; /* its inode is 0 if the file is missing */
     dev_t dev;                /* on this host */

@@ -19,8 +19,10 @@
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "domain/rename.h"
+#include "base/files.h"
 #include "base/program.h"
 #include "volume/drbd.h"
+#include "disk/image.h"
 
 #define MAGIC     "clusterd-saved-state 1"
 #define CHUNK     (256u << 10)
@@ -284,6 +286,26 @@ int state_parse(const char *text, size_t len, struct state *s, struct err *e)
     return rc;
 }
 
+int state_read(const char *path, struct state *s, struct err *e)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    int rc = files_read(path, STATE_META_MAX, &b, e);
+
+    if (rc == RC_OK && state_parse((const char *)b.data, b.len, s, e) != RC_OK) {
+        err_wrap(e, "'%s' is damaged", path);
+        return RC_CORRUPT;
+    }
+    return rc;
+}
+
+int state_write(const char *path, const struct state *s, struct err *e)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+
+    state_format(s, &b);
+    return b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : files_replace(path, b.data, b.len, 0600, e);
+}
+
 static int look_at_served(const char *disk, struct state_disk *d, struct err *e)
 {
     uint64_t mark = 0;
@@ -504,18 +526,10 @@ int disk_mark(const char *path, uint64_t *bytes, uint64_t *mark)
 
 static int read_size(const char *url, uint64_t *bytes, struct err *e)
 {
-    const char *const args[] = {"qemu-img", "info", "--force-share", "--output=json", "-f", "raw", url, NULL};
-    static const char key[] = "\"virtual-size\": ";
-    CLEANUP(buf_fini) struct buf out = BUF_INIT;
-    int rc = program_read(args, &out, e);
-    const char *at;
+    bool known;
+    int rc = image_virtual_size(url, "raw", bytes, &known, e);
 
-    buf_u8(&out, 0);
-    at = rc == RC_OK && !out.failed ? strstr((const char *)out.data, key) : NULL;
-    if (rc == RC_OK && (at == NULL || sscanf(at + sizeof key - 1, "%" SCNu64, bytes) != 1)) {
-        rc = err_set(e, RC_FAILED, "qemu-img does not say its size");
-    }
-    return rc;
+    return rc == RC_OK && !known ? err_set(e, RC_FAILED, "qemu-img does not say its size") : rc;
 }
 
 /* Lines "OFFSET:  BYTES…"; those with the times that it took are other ones each time. */

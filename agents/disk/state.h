@@ -52,6 +52,10 @@ void state_format(const struct state *s, struct buf *out);
  * error s is empty.
  */
 int state_parse(const char *text, size_t len, struct state *s, struct err *e);
+/* The same for the file at `path`. Fails with RC_CORRUPT, or like files_read(). */
+int state_read(const char *path, struct state *s, struct err *e);
+/* Replaces that file durably. */
+int state_write(const char *path, const struct state *s, struct err *e);
 
 /* 1 to STATE_TAG_MAX - 1 printable ASCII characters without spaces. */
 bool state_tag_ok(const char *tag);

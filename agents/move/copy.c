@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "common/err.h"
@@ -28,11 +27,10 @@
 #include "volume/volume.h"
 #include "disk/copy_data.h"
 #include "disk/image.h"
+#include "disk/image_set.h"
 #include "disk/state.h"
 #include "vm/firmware_folder.h"
 #include "vm/vm.h"
-
-#define CHAIN_MAX 64 /* images below one another */
 
 /* ---- disks that are not files ---- */
 
@@ -87,27 +85,12 @@ static int check_image(const char *path, const char *format, struct err *e)
 
 static int ask_size(const char *path, const char *format, uint64_t *bytes, struct err *e)
 {
-    static const char key[] = "\"virtual-size\": ";
     char url[NET_DISK_SIZE + 8];
-    const char *const args[] = {"qemu-img",
-                                "info",
-                                "--force-share",
-                                "--output=json",
-                                "-f",
-                                format,
-                                net_disk_url(path, url) ? url : path,
-                                NULL};
-    struct buf said = BUF_INIT;
-    int rc = program_read(args, &said, e);
-    const char *at;
+    bool known;
+    int rc = image_virtual_size(net_disk_url(path, url) ? url : path, format, bytes, &known, e);
 
-    buf_u8(&said, 0);
-    at = rc == RC_OK && !said.failed ? strstr((const char *)said.data, key) : NULL;
-    if (rc == RC_OK && (at == NULL || sscanf(at + sizeof key - 1, "%" SCNu64, bytes) != 1)) {
-        rc = err_set(e, RC_FAILED, "qemu-img does not say how large '%s' is", path);
-    }
-    buf_fini(&said);
-    return rc;
+    return rc == RC_OK && !known ? err_set(e, RC_FAILED, "qemu-img does not say how large '%s' is", path)
+                                 : rc;
 }
 
 /* What its guest sees, in bytes. RC_REFUSED: a copy would lose something of it, such as its snapshots. */
@@ -142,19 +125,15 @@ static bool heard(const char *said)
 /* All of it may be data, and a full volume pauses the VMs that write there. */
 static int check_room(const char *to, uint64_t bytes, struct err *e)
 {
-    struct statvfs fs;
-    uint64_t room;
+    unsigned long long room;
 
-    if (disk_is_bare(to) || statvfs(to, &fs) < 0) {
+    if (disk_is_bare(to) || volume_check_space(to, bytes, &room) != RC_REFUSED) {
         return RC_OK;
     }
-    room = (uint64_t)fs.f_bavail * fs.f_frsize;
-    return room >= bytes + VOLUME_RESERVE
-               ? RC_OK
-               : err_set(e, RC_REFUSED,
-                         "the volume of '%s' has %" PRIu64 " MiB free, of which %llu stay for the VMs there, "
-                         "and the disk has %" PRIu64 " MiB; make room first",
-                         to, room >> 20, VOLUME_RESERVE >> 20, bytes >> 20);
+    return err_set(e, RC_REFUSED,
+                   "the volume of '%s' has %llu MiB free, of which %llu stay for the VMs there, "
+                   "and the disk has %" PRIu64 " MiB; make room first",
+                   to, room >> 20, VOLUME_RESERVE >> 20, bytes >> 20);
 }
 
 static int convert(const char *from, const char *format, const char *to, struct err *e)
@@ -315,10 +294,10 @@ static int look_below(struct copy_files *c, const char *path, const char *format
         if (f != NULL && *kind && strcmp(kind, "raw") != 0 && strcmp(kind, "qcow2") != 0) {
             return refuse_format(image, kind, e);
         }
-        if (depth == CHAIN_MAX || image_read(image, kind, &b) != RC_OK) {
+        if (depth == IMAGE_CHAIN_MAX || image_read(image, kind, &b) != RC_OK) {
             return err_set(e, RC_IO,
-                           depth < CHAIN_MAX ? "cannot read '%s'" : "the images below '%s' have no end",
-                           depth < CHAIN_MAX ? image : path);
+                           depth < IMAGE_CHAIN_MAX ? "cannot read '%s'" : "the images below '%s' have no end",
+                           depth < IMAGE_CHAIN_MAX ? image : path);
         }
         if (f != NULL && b.data[0] != '\0') {
             return refuse_data_file(image, b.data, e);
@@ -341,7 +320,7 @@ static int look_at_images(struct copy_files *c, const struct domain *d, struct e
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &d->disks[i];
         struct copy_file *f = k->below == 0 ? find(c, k->source) : NULL;
-        const char *format = k->format[0] != '\0' ? k->format : "raw";
+        const char *format = image_format(k);
         uint64_t bytes = 0;
 
         if (f != NULL && f->bare) {
@@ -536,32 +515,19 @@ struct copy_state {
 /* The file beside `path` says that it is a saved state of our VM. */
 static int read_beside(struct copy_state *s, const char *path, bool *is, struct err *e)
 {
-    struct buf b = BUF_INIT;
     char beside[PATH_MAX];
-    int rc;
 
     *is = snprintf(beside, sizeof beside, "%s.meta", path) < PATH_MAX && access(beside, F_OK) == 0;
-    if (!*is) {
-        return RC_OK;
-    }
-    rc = files_read(beside, STATE_META_MAX, &b, e);
-    if (rc == RC_OK && state_parse((const char *)b.data, b.len, &s->state, e) != RC_OK) {
-        err_wrap(e, "'%s' is damaged", beside);
-        rc = RC_CORRUPT;
-    }
-    buf_fini(&b);
-    return rc;
+    return *is ? state_read(beside, &s->state, e) : RC_OK;
 }
 
 /* names: FROM and TO in turns, n in all. Finds the saved state among them, and looks whether it still fits
- * the disks. RC_REFUSED: it does not. copy_state_fini() in any case. */
+ * the disks. RC_REFUSED: it does not. s starts as zeros. */
 static int copy_state_read(struct copy_state *s, const char *const *names, size_t n, struct err *e)
 {
     bool is = false;
     int rc = RC_OK;
 
-    memset(s, 0, sizeof *s);
-    state_init(&s->state);
     for (size_t i = 0; i + 1 < n && rc == RC_OK && !is; i += 2) {
         rc = read_beside(s, names[i], &is, e);
         if (is) {
@@ -582,20 +548,13 @@ static int copy_state_read(struct copy_state *s, const char *const *names, size_
 /* After all is copied. */
 static int copy_state_write(struct copy_state *s, const char *const *names, size_t n, struct err *e)
 {
-    struct buf b = BUF_INIT;
     int rc;
 
     if (s->to[0] == '\0') {
         return RC_OK;
     }
     rc = state_rename(&s->state, names, n, e);
-    if (rc == RC_OK) {
-        state_format(&s->state, &b);
-        rc = b.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
-                      : files_replace(s->to, b.data, b.len, 0600, e);
-    }
-    buf_fini(&b);
-    return rc;
+    return rc == RC_OK ? state_write(s->to, &s->state, e) : rc;
 }
 
 /* Takes back what copy_state_write() has written. */
@@ -635,7 +594,7 @@ static int check_off(struct err *e)
  * has committed the definition. */
 static int copy_all(struct copy_files *c, struct err *e)
 {
-    struct copy_state saved;
+    CLEANUP(copy_state_fini) struct copy_state saved = {.to = ""};
     int rc = copy_state_read(&saved, names.v, names.n, e);
 
     rc = rc == RC_OK ? copy_files_run(c, e) : rc;
@@ -645,7 +604,6 @@ static int copy_all(struct copy_files *c, struct err *e)
     if (rc != RC_OK) {
         copy_state_drop(&saved);
     }
-    copy_state_fini(&saved);
     return rc;
 }
 
@@ -696,7 +654,7 @@ static int size_of(virDomainPtr dom, const struct domain_disk *k, uint64_t *byte
     virDomainBlockInfo info;
 
     if (dom == NULL) {
-        return copy_disk_size(k->source, k->format[0] != '\0' ? k->format : "raw", bytes, e);
+        return copy_disk_size(k->source, image_format(k), bytes, e);
     }
     if (virDomainGetBlockInfo(dom, k->target, &info, 0) < 0) {
         return err_set(e, RC_FAILED, "libvirt does not tell the size of disk %s: %s", k->target, virt_why());

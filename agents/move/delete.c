@@ -20,7 +20,6 @@
 #include "volume/volume.h"
 
 #define SILENT_MS 300000 /* a large file takes its time, and says nothing */
-#define CHAIN_MAX 64
 
 /* What is to go. */
 struct waste {
@@ -74,8 +73,8 @@ static void keep_chain(const struct domain_disk *k)
     struct image_below b;
 
     (void)snprintf(path, sizeof path, "%s", k->source);
-    (void)snprintf(format, sizeof format, "%s", *k->format ? k->format : "raw");
-    for (int depth = 0; *path == '/' && depth < CHAIN_MAX; depth++) {
+    (void)snprintf(format, sizeof format, "%s", image_format(k));
+    for (int depth = 0; *path == '/' && depth < IMAGE_CHAIN_MAX; depth++) {
         keep_file(path);
         (void)image_read(path, format, &b);
         keep_file(b.data);

@@ -14,6 +14,7 @@
 #include "base/ending.h"
 #include "base/job.h"
 #include "base/ocf.h"
+#include "disk/image_set.h"
 #include "vm/firmware_move.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
@@ -37,8 +38,7 @@ static bool is_hosts_medium(const struct domain_disk *k)
     const char *volumes = ocf_get("volume_dir");
     size_t n = strlen(volumes);
 
-    return k->below == 0 && k->source[0] == '/' &&
-           (strcmp(k->device, "cdrom") == 0 || strcmp(k->device, "floppy") == 0) &&
+    return k->below == 0 && k->source[0] == '/' && image_is_medium(k) &&
            (strncmp(k->source, volumes, n) != 0 || k->source[n] != '/') &&
            xmlHasProp(k->source_node, X("startupPolicy")) == NULL;
 }
@@ -239,7 +239,7 @@ static unsigned long long used_kib(virDomainPtr dom)
  * for how much of the last ten seconds something had to wait for a CPU. */
 static bool cpus_are_busy(void)
 {
-    FILE *f = fopen("/proc/pressure/cpu", "re");
+    AUTO_FCLOSE FILE *f = fopen("/proc/pressure/cpu", "re");
     char line[120] = "";
     double percent = 0, load;
 
@@ -249,7 +249,6 @@ static bool cpus_are_busy(void)
     if (fgets(line, sizeof line, f) != NULL && strncmp(line, "some avg10=", 11) == 0) {
         percent = strtod(line + 11, NULL);
     }
-    (void)fclose(f);
     return percent > BUSY_PERCENT;
 }
 
@@ -376,13 +375,10 @@ static enum job_end copying_run(struct copying *c, virDomainPtr dom, const char 
 
 static void end_half(virConnectPtr conn)
 {
-    virDomainPtr dom = virDomainLookupByUUIDString(conn, vm.uuid);
+    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, vm.uuid);
 
     if (dom != NULL && virt_state(dom) == VIRT_CRASHED) {
         (void)virDomainDestroy(dom);
-    }
-    if (dom != NULL) {
-        (void)virDomainFree(dom);
     }
 }
 

@@ -95,7 +95,7 @@ static int begin(const struct mirror *v)
                          (v->below != NULL ? VIR_DOMAIN_BLOCK_COPY_SHALLOW : 0);
     unsigned long long limit = (unsigned long long)ocf_int("limit") / m.n;
     virTypedParameterPtr params = NULL;
-    char *xml = mirror_xml(&m, v);
+    AUTO_FREE char *xml = mirror_xml(&m, v);
     int n = 0, max = 0, rc = xml != NULL ? 0 : -1;
 
     if (rc == 0 && ocf_int("limit") > 0) {
@@ -106,7 +106,6 @@ static int begin(const struct mirror *v)
     rc = rc == 0 ? RC_OK
                  : err_set(&why, RC_FAILED, "the copy of disk %s cannot begin: %s", v->disk, virt_why());
     virTypedParamsFree(params, n);
-    free(xml);
     return rc;
 }
 
@@ -211,11 +210,10 @@ static int switch_all(void)
 static int say_definition(void)
 {
     struct err e = ERR_INIT;
-    char *live = virDomainGetXMLDesc(m.dom, 0);
+    AUTO_FREE char *live = virDomainGetXMLDesc(m.dom, 0);
     int rc = live != NULL ? vm_tell_moved(live, &e)
                           : err_set(&e, RC_FAILED, "cannot read its XML: %s", virt_why());
 
-    free(live);
     if (rc != RC_OK) {
         (void)err_set(&why, rc, "its definition cannot be told: %s", e.msg);
     }

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "common/rc.h"
@@ -20,6 +19,7 @@
 #include "volume/imagelock.h"
 #include "volume/volume.h"
 #include "disk/image.h"
+#include "disk/image_set.h"
 #include "vm/firmware_folder.h"
 #include "vm/vm.h"
 #include "move/mirror.h"
@@ -61,10 +61,9 @@ static bool goes(const struct paths *p, const char *image)
 static const char *format_of(struct domain *d, const xmlNode *image)
 {
     const xmlNode *format = xml_child(image, "format", false);
-    xmlChar *type = format != NULL ? xmlGetNoNsProp(format, X("type")) : NULL;
+    AUTO_XML_TEXT xmlChar *type = format != NULL ? xmlGetNoNsProp(format, X("type")) : NULL;
     const xmlChar *kept = xmlDictLookup(d->texts, type != NULL ? type : X("raw"), -1);
 
-    xmlFree(type);
     return kept != NULL ? (const char *)kept : "raw";
 }
 
@@ -93,7 +92,7 @@ static int add(struct mirrors *m, size_t disk, const char *from, const char *to,
     if (m->n == MIRRORS_MAX) {
         return err_set(e, RC_REFUSED, "more than %d disks cannot move at once", MIRRORS_MAX);
     }
-    *v = (struct mirror){.from = from, .to = to, .format = *k->format ? k->format : "raw"};
+    *v = (struct mirror){.from = from, .to = to, .format = image_format(k)};
     v->old_format = v->format;
     v->device = lvm_volume_is(to);
     (void)snprintf(v->disk, sizeof v->disk, "%s", k->target);
@@ -133,8 +132,7 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
             m->folder = to;
         } else if (!find_disk(m, from, to, &disk)) {
             rc = all ? err_set(e, RC_NOT_FOUND, "'%s' is no image of the running VM any more", from) : RC_OK;
-        } else if (strcmp(m->live.disks[disk].device, "cdrom") == 0 ||
-                   strcmp(m->live.disks[disk].device, "floppy") == 0) {
+        } else if (image_is_medium(&m->live.disks[disk])) {
             ocf_say("stays: %s",
                     from); /* another medium in its drive is nothing that a guest would not notice */
         } else if (m->live.disks[disk].below == 0) {
@@ -181,9 +179,10 @@ char *mirror_xml(const struct mirrors *m, const struct mirror *v)
 static enum mirror_state state_of(const struct domain_disk *k, const struct mirror *v)
 {
     const xmlNode *job = xml_child(k->node, "mirror", false), *source = xml_child(job, "source", false);
-    xmlChar *file = source != NULL ? xmlGetNoNsProp(source, X(v->device ? "dev" : "file")) : NULL;
-    xmlChar *kind = job != NULL ? xmlGetNoNsProp(job, X("job")) : NULL;
-    xmlChar *ready = job != NULL ? xmlGetNoNsProp(job, X("ready")) : NULL;
+    AUTO_XML_TEXT xmlChar *file =
+        source != NULL ? xmlGetNoNsProp(source, X(v->device ? "dev" : "file")) : NULL;
+    AUTO_XML_TEXT xmlChar *kind = job != NULL ? xmlGetNoNsProp(job, X("job")) : NULL;
+    AUTO_XML_TEXT xmlChar *ready = job != NULL ? xmlGetNoNsProp(job, X("ready")) : NULL;
     enum mirror_state state = MIRROR_ENDS;
 
     if (file == NULL || strcmp((const char *)file, v->to) != 0) {
@@ -193,9 +192,6 @@ static enum mirror_state state_of(const struct domain_disk *k, const struct mirr
     } else if (ready == NULL && kind != NULL && *kind != '\0') {
         state = MIRROR_COPIES;
     }
-    xmlFree(ready);
-    xmlFree(kind);
-    xmlFree(file);
     return state;
 }
 
@@ -244,7 +240,7 @@ static int reconnect(struct mirrors *m, struct err *e)
 
 int mirrors_look(struct mirrors *m, struct err *e)
 {
-    struct domain now = {.n_disks = 0};
+    CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
     struct err ignored = ERR_INIT;
     int rc = read_live(m->dom, &now, &ignored);
 
@@ -256,7 +252,6 @@ int mirrors_look(struct mirrors *m, struct err *e)
     for (size_t i = 0; rc == RC_OK && i < m->n; i++) {
         look_at(m, &m->v[i], &now);
     }
-    domain_fini(&now);
     return rc;
 }
 
@@ -333,18 +328,18 @@ static int check_room(const struct mirrors *m, const struct mirror *first, struc
 {
     char folder[PATH_MAX], other[PATH_MAX];
     unsigned long long need = 0, room;
-    struct statvfs fs;
+    int rc;
 
     folder_of(first->to, folder);
     for (size_t i = 0; i < m->n; i++) {
         folder_of(m->v[i].to, other);
         need += !m->v[i].switched && is_same_volume(folder, other) ? needed(m, &m->v[i]) : 0;
     }
-    if (statvfs(folder, &fs) < 0) {
+    rc = volume_check_space(folder, need, &room);
+    if (rc == RC_IO) {
         return err_set(e, RC_IO, "'%s': %s", folder, strerror(errno));
     }
-    room = (unsigned long long)fs.f_bavail * fs.f_frsize;
-    return room >= need + VOLUME_RESERVE
+    return rc == RC_OK
                ? RC_OK
                : err_set(
                      e, RC_REFUSED,
@@ -451,18 +446,17 @@ static int sync_all(void)
 
 void mirrors_sync(const struct mirrors *m)
 {
-    struct buf said = BUF_INIT;
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
 
     synced = m;
     (void)bounded_ask(sync_all, ocf_int("stall_ms"), &said);
-    buf_fini(&said);
 }
 
 bool mirror_is_full(const struct mirror *v)
 {
-    struct statvfs fs;
+    unsigned long long room;
 
-    return !v->device && statvfs(v->to, &fs) == 0 && (unsigned long long)fs.f_bavail * fs.f_frsize < FULL;
+    return !v->device && volume_check_space(v->to, 0, &room) != RC_IO && room < FULL;
 }
 
 void mirrors_drop_files(struct mirrors *m)

@@ -85,7 +85,7 @@ static void note_text(const struct state *st, int pid, char out[512])
  * received, if that is known. The caller knows that it stands paused. */
 static bool receive_took(const struct state *st)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[PATH_MAX], text[512];
     int pid = qemu_find(vm.uuid);
     bool is;
@@ -98,7 +98,6 @@ static bool receive_took(const struct state *st)
         strncmp((const char *)b.data, FAILED, strlen(FAILED)) == 0) {
         ocf_say("cold: %s", (const char *)b.data + strlen(FAILED));
     }
-    buf_fini(&b);
     return is;
 }
 
@@ -254,7 +253,7 @@ static int follow(const struct growing *g, ssize_t *last, struct err *e)
 /* S7: it is this very state, whole, and the disks are as they were; then QEMU gets the rest. */
 static int finish(const struct growing *g, ssize_t last, struct state *st, struct err *e)
 {
-    int rc = save_files_read_meta(&f, st, e);
+    int rc = state_read(f.meta, st, e);
 
     if (rc == RC_OK && (strcmp(st->tag, g->tag) != 0 || strcmp(st->uuid, vm.uuid) != 0 ||
                         st->bytes != g->bytes || !hash_eq(st->checksum, g->sum) || last == 0)) {
@@ -308,7 +307,7 @@ static int receive(struct state *st, struct err *e)
  */
 static void undo(void)
 {
-    virDomainPtr dom;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
 
     if (r.out >= 0) {
         (void)close(r.out);
@@ -323,7 +322,6 @@ static void undo(void)
     }
     if (r.restored > 0 && virt_find(r.conn, vm.uuid, &dom) > 0) {
         (void)virDomainDestroy(dom);
-        (void)virDomainFree(dom);
     }
 }
 
@@ -498,7 +496,7 @@ static int nobody_writes(const struct state *st)
 static int begin_with_cpu(const char *saved)
 {
     xmlNode *root = xmlDocGetRootElement(vm.domain.tree), *old = xml_child(root, "cpu", true), *cpu;
-    struct domain was = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain was = {.tree = NULL};
     struct err e = ERR_INIT;
     int rc = domain_load(saved, strlen(saved), "the domain in the saved state", &was, &e);
 
@@ -509,7 +507,6 @@ static int begin_with_cpu(const char *saved)
     if (cpu != NULL && xmlAddChild(root, xmlDocCopyNode(cpu, vm.domain.tree, 1)) == NULL) {
         rc = err_set(&e, RC_NO_MEMORY, "out of memory");
     }
-    domain_fini(&was);
     rc = rc == RC_OK ? domain_renew(&vm.domain) : rc;
     return rc == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
@@ -519,7 +516,7 @@ static int begin_with_cpu(const char *saved)
 static int renamed(virConnectPtr conn, const struct state *st, char **xml)
 {
     struct err e = ERR_INIT;
-    char *saved;
+    AUTO_FREE char *saved = NULL;
 
     *xml = NULL;
     if (st->n_names == 0 && st->moved_ms == 0) {
@@ -532,25 +529,22 @@ static int renamed(virConnectPtr conn, const struct state *st, char **xml)
     if (st->moved_ms != 0) {
         int rc = begin_with_cpu(saved);
 
-        free(saved);
         *xml = rc == OCF_SUCCESS ? strdup(vm.domain.xml) : NULL;
         return rc;
     }
     *xml = rename_in_xml(saved, (const char *const *)st->names, st->n_names, &e);
-    free(saved);
     return *xml != NULL ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
 /* Paused: it is resumed only once "consumed" is committed (C6). */
 static int restore_file(virConnectPtr conn, const struct state *st)
 {
-    char *xml;
+    AUTO_FREE char *xml = NULL;
     int rc = renamed(conn, st, &xml);
 
     if (rc == OCF_SUCCESS && virDomainRestoreFlags(conn, f.file, xml, VIR_DOMAIN_SAVE_PAUSED) < 0) {
         rc = vm_fail_start("restore it");
     }
-    free(xml);
     return rc;
 }
 
@@ -558,7 +552,7 @@ static int restore_in(virConnectPtr conn, const struct state *st, long checksum_
 {
     long began = ocf_now_ms();
     enum virt_state state = VIRT_UNKNOWN;
-    virDomainPtr dom;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
     int rc = vm_lock_disks();
 
     rc = rc == OCF_SUCCESS ? restore_file(conn, st) : rc;
@@ -575,7 +569,6 @@ static int restore_in(virConnectPtr conn, const struct state *st, long checksum_
         if (bounded_cancelled() || state != VIRT_PAUSED) {
             (void)virDomainDestroy(dom);
         }
-        (void)virDomainFree(dom);
     }
     ocf_say("state: %s", virt_state_word(state));
     if (bounded_cancelled() || state != VIRT_PAUSED) {
@@ -625,7 +618,7 @@ static int do_restore(void)
         return rc;
     }
     state_init(&st);
-    known = save_files_read_meta(&f, &st, &e);
+    known = state_read(f.meta, &st, &e);
     if (known == RC_OK) {
         known = check_owner(&st, &e);
     }

@@ -4,18 +4,17 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <json-c/json.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "common/buf.h"
+#include "common/json.h"
 #include "common/rc.h"
 #include "base/bounded.h"
 #include "base/ending.h"
@@ -75,21 +74,6 @@ int save_files_find(struct save_files *f)
     return OCF_SUCCESS;
 }
 
-int save_files_read_meta(const struct save_files *f, struct state *st, struct err *e)
-{
-    struct buf b = BUF_INIT;
-    int rc = files_read(f->meta, STATE_META_MAX, &b, e);
-
-    if (rc == RC_OK) {
-        rc = state_parse((const char *)b.data, b.len, st, e);
-        if (rc != RC_OK) {
-            err_wrap(e, "'%s' is damaged", f->meta);
-        }
-    }
-    buf_fini(&b);
-    return rc;
-}
-
 /* ---- the last replication cycle ---- */
 
 struct figures {
@@ -108,8 +92,8 @@ static uint64_t number(struct json_object *o, const char *key)
 /* What the replicator says of its cycles (docs/formats.md). */
 static void read_figures(const char *folder, struct figures *figures)
 {
-    struct json_object *o = NULL;
-    struct buf b = BUF_INIT;
+    AUTO_JSON struct json_object *o = NULL;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[PATH_MAX];
 
     (void)snprintf(path, sizeof path, "%.4000s/" FIGURES, folder);
@@ -117,8 +101,6 @@ static void read_figures(const char *folder, struct figures *figures)
         o = json_tokener_parse((const char *)b.data);
     }
     *figures = (struct figures){number(o, "cycles_done"), number(o, "last_ms"), number(o, LAST_CYCLE_STILL)};
-    json_object_put(o);
-    buf_fini(&b);
 }
 
 static bool may_wait(long until)
@@ -264,14 +246,9 @@ static int fail_running(enum job_end end, enum virt_state state)
 /* By the connection that is open now; the save may have begun with an earlier one. */
 static bool resume(void)
 {
-    virDomainPtr dom;
-    bool runs = virt_find(s.conn, vm.uuid, &dom) > 0;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
 
-    if (runs) {
-        runs = virDomainResume(dom) == 0;
-        (void)virDomainFree(dom);
-    }
-    return runs;
+    return virt_find(s.conn, vm.uuid, &dom) > 0 && virDomainResume(dom) == 0;
 }
 
 /* S7: what runs on has no saved state, whenever its host dies. */
@@ -309,15 +286,10 @@ static int fail_ended(const struct err *e, const char *file)
 
 static int sync_file(const char *path, struct err *e)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC), rc = RC_OK;
+    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
 
-    if (fd < 0 || fsync(fd) < 0) {
-        rc = err_set(e, RC_IO, "cannot sync '%s': %s", path, strerror(errno));
-    }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return rc;
+    return fd >= 0 && fsync(fd) == 0 ? RC_OK
+                                     : err_set(e, RC_IO, "cannot sync '%s': %s", path, strerror(errno));
 }
 
 static int not_cancelled(struct err *e)
@@ -352,19 +324,13 @@ static int harden(struct err *e)
 
 static int write_meta(struct err *e)
 {
-    struct buf b = BUF_INIT;
     time_t now = time(NULL);
     struct tm tm;
-    int rc;
 
     (void)strftime(s.state.time, sizeof s.state.time, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &tm));
     (void)snprintf(s.state.tag, sizeof s.state.tag, "%s", files.tag);
     memcpy(s.state.uuid, vm.uuid, sizeof s.state.uuid);
-    state_format(&s.state, &b);
-    rc = b.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
-                  : files_replace(files.meta, b.data, b.len, 0600, e);
-    buf_fini(&b);
-    return rc;
+    return state_write(files.meta, &s.state, e);
 }
 
 /*
@@ -434,14 +400,14 @@ static bool was_begun(void)
 /* Its state has its name already. */
 static bool was_published(void)
 {
-    return save_files_read_meta(&files, &s.state, NULL) == RC_OK && strcmp(s.state.tag, files.tag) == 0 &&
+    return state_read(files.meta, &s.state, NULL) == RC_OK && strcmp(s.state.tag, files.tag) == 0 &&
            strcmp(s.state.uuid, vm.uuid) == 0;
 }
 
 /* libvirt marks a file that is not whole, and does not read it then; and it notes how a QEMU has ended. */
 static int read_saved_xml(struct err *e)
 {
-    char *xml;
+    AUTO_FREE char *xml = NULL;
     int rc;
 
     if (access(files.tmp, F_OK) < 0) {
@@ -452,7 +418,6 @@ static int read_saved_xml(struct err *e)
         return err_set(e, RC_FAILED, "%s", virt_why());
     }
     rc = domain_parse(xml, strlen(xml), "the domain in the saved state", &s.live, e);
-    free(xml);
     if (rc == RC_OK && !ending_was(s.live.name, "from snapshot", 0) && !ending_was(s.live.name, "saved", 0)) {
         rc = err_set(e, RC_REFUSED, "its QEMU has not ended by that save");
     }
@@ -507,7 +472,7 @@ static int take_up_running(enum virt_state state)
 /* libvirt has gone on with the save. A guest that still runs simply goes on; else what was saved counts. */
 static int take_up(void)
 {
-    virDomainPtr dom = virDomainLookupByUUIDString(s.conn, vm.uuid);
+    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(s.conn, vm.uuid);
     enum virt_state state = VIRT_ABSENT;
 
     s.followed = ocf_bool("warm");
@@ -515,7 +480,6 @@ static int take_up(void)
         end_job(dom);
         state = vm_state_afterwards();
         (void)vm_adopt(dom);
-        (void)virDomainFree(dom);
     }
     if (state == VIRT_ABSENT) {
         return take_up_ended();
@@ -542,15 +506,10 @@ static unsigned long long memory(void)
 static bool has_room(unsigned long long need, unsigned long long *room)
 {
     char folder[PATH_MAX];
-    struct statvfs fs;
 
     (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(files.file, '/') - files.file) + 1,
                    files.file);
-    if (statvfs(folder, &fs) < 0) {
-        return true;
-    }
-    *room = (unsigned long long)fs.f_bavail * fs.f_frsize;
-    return *room >= need + VOLUME_RESERVE;
+    return volume_check_space(folder, need, room) != RC_REFUSED;
 }
 
 static int check_room(void)
@@ -710,12 +669,11 @@ static int call_off(void)
 
 static int change(void)
 {
-    struct buf said = BUF_INIT;
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
     int rc = vm_change(do_save, NULL);
 
     if (rc != OCF_SUCCESS && ocf_bool("warm")) {
         (void)bounded_ask(call_off, CALL_OFF_MS, &said);
-        buf_fini(&said);
     }
     return rc;
 }

@@ -19,8 +19,6 @@ struct save_files {
 
 /* Of the VM and the save that the parameters name. OCF_SUCCESS, or fails. */
 int save_files_find(struct save_files *f);
-/* Its meta file; st is empty on error: RC_CORRUPT, or as files_read(). */
-int save_files_read_meta(const struct save_files *f, struct state *st, struct err *e);
 
 /*
  * A VM goes to another site with its memory (H1): all that it has written has to be there

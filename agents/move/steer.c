@@ -1,7 +1,6 @@
 #include "move/steer.h"
 
 #include <fcntl.h>
-#include <json-c/json.h>
 #include <libvirt/libvirt-qemu.h>
 #include <stdarg.h>
 #include <stdint.h>
@@ -10,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/json.h"
 #include "common/rc.h"
 #include "base/bounded.h"
 #include "base/ocf.h"
@@ -44,7 +44,7 @@ static bool set_speed(virDomainPtr dom, unsigned long mib)
 static unsigned long read_limit(const struct lanes *l)
 {
     const struct lane *lane = lanes_now(l);
-    int fd = lane->name[0] != '\0' ? open(ocf_get("told"), O_RDONLY | O_CLOEXEC) : -1;
+    AUTO_CLOSE int fd = lane->name[0] != '\0' ? open(ocf_get("told"), O_RDONLY | O_CLOEXEC) : -1;
     struct lanes now;
     char text[8192];
     ssize_t n;
@@ -53,7 +53,6 @@ static unsigned long read_limit(const struct lanes *l)
         return lane->mib;
     }
     n = read(fd, text, sizeof text - 1);
-    (void)close(fd);
     text[n > 0 ? n : 0] = '\0';
     lanes_read(&now, text);
     for (unsigned i = 0; i + 1 < now.n; i++) {
@@ -102,18 +101,17 @@ static void say_step(const struct converge_next *next, const char *fmt, ...)
 /* What it answers, to be released; NULL: it refuses. */
 static json_object *ask_qemu(virDomainPtr dom, const char *command)
 {
-    char *answer = NULL;
-    json_object *doc, *value = NULL;
+    AUTO_FREE char *answer = NULL;
+    AUTO_JSON json_object *doc = NULL;
+    json_object *value = NULL;
 
     if (virDomainQemuMonitorCommand(dom, command, &answer, 0) < 0) {
         return NULL;
     }
     doc = json_tokener_parse(answer);
-    free(answer);
     if (json_object_object_get_ex(doc, "return", &value)) {
         (void)json_object_get(value);
     }
-    json_object_put(doc);
     return value;
 }
 
@@ -123,7 +121,8 @@ static json_object *ask_qemu(virDomainPtr dom, const char *command)
  */
 static void measure_dirty(struct steer *s)
 {
-    json_object *answer, *rate = NULL;
+    AUTO_JSON json_object *answer = NULL;
+    json_object *rate = NULL;
 
     if (!s->asked) {
         answer = ask_qemu(s->dom, "{\"execute\":\"calc-dirty-rate\",\"arguments\":{\"calc-time\":1}}");
@@ -134,24 +133,20 @@ static void measure_dirty(struct steer *s)
             s->dirty = (unsigned long long)json_object_get_int64(rate) * MIB + 1;
         }
     }
-    json_object_put(answer);
 }
 
 /* QEMU slows a guest step by step, from one pass to the next; this is its next one. */
 static bool slow_down(struct steer *s, uint32_t percent)
 {
     char command[200];
-    json_object *answer;
-    bool done;
+    AUTO_JSON json_object *answer = NULL;
 
     (void)snprintf(command, sizeof command,
                    "{\"execute\":\"migrate-set-parameters\",\"arguments\":{\"cpu-throttle-initial\":%u,"
                    "\"cpu-throttle-increment\":%u,\"max-cpu-throttle\":%u}}",
                    percent, percent, percent);
     answer = ask_qemu(s->dom, command);
-    done = answer != NULL;
-    json_object_put(answer);
-    return done;
+    return answer != NULL;
 }
 
 /* ---- the steps ---- */
@@ -385,12 +380,11 @@ static int ask_version(void)
 /* In a child, because the link to that host may be the one that has failed. */
 static int version_at(const char *uri)
 {
-    struct buf unused = BUF_INIT;
+    CLEANUP(buf_fini) struct buf unused = BUF_INIT;
     int answer;
 
     asked_uri = uri;
     answer = bounded_ask(ask_version, ASK_MS, &unused);
-    buf_fini(&unused);
     return answer < 0 ? SILENT : answer;
 }
 

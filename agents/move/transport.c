@@ -135,10 +135,9 @@ static bool has_rdma(virConnectPtr conn)
     bool has = false;
 
     for (int i = 0; i < n; i++) {
-        char *xml = has ? NULL : virNodeDeviceGetXMLDesc(devices[i], 0);
+        AUTO_FREE char *xml = has ? NULL : virNodeDeviceGetXMLDesc(devices[i], 0);
 
         has = has || (xml != NULL && strstr(xml, "<feature name='rdma'/>") != NULL);
-        free(xml);
         (void)virNodeDeviceFree(devices[i]);
     }
     free(devices);
@@ -148,7 +147,7 @@ static bool has_rdma(virConnectPtr conn)
 int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e)
 {
     virConnectPtr conn = NULL;
-    char *xml;
+    AUTO_FREE char *xml = NULL;
     bool limited;
 
     if (!has_rdma(virDomainGetConnect(dom))) {
@@ -164,7 +163,6 @@ int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e)
     }
     xml = virDomainGetXMLDesc(dom, 0);
     limited = xml != NULL && strstr(xml, "<hard_limit") != NULL;
-    free(xml);
     if (!limited) {
         (void)err_set(e, RC_REFUSED, "its definition sets no limit of its memory, which RDMA locks");
         err_hint(e, "add <memtune><hard_limit> to it: clusterctl vm edit");

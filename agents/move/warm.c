@@ -13,9 +13,10 @@
 
 #include "common/rc.h"
 #include "domain/firmware.h"
-#include "move/growing.h"
+#include "domain/xml_read.h"
 #include "base/ocf.h"
 #include "base/virt.h"
+#include "move/growing.h"
 
 #define X(s)      ((const xmlChar *)(s))
 #define LOOK_MS   10
@@ -214,25 +215,23 @@ static void *undefine(void *unused)
 
 static int define(void)
 {
-    char *xml = virDomainGetXMLDesc(t.dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
-    virDomainPtr defined = xml != NULL ? virDomainDefineXML(virDomainGetConnect(t.dom), xml) : NULL;
+    AUTO_FREE char *xml = virDomainGetXMLDesc(t.dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
+    AUTO_DOMAIN virDomainPtr defined =
+        xml != NULL ? virDomainDefineXML(virDomainGetConnect(t.dom), xml) : NULL;
 
-    free(xml);
     if (defined == NULL) {
         (void)snprintf(t.w->why, sizeof t.w->why, "%s", virt_why());
         return -1;
     }
-    (void)virDomainFree(defined);
     return 0;
 }
 
 /* Every disk stays as it is. NULL: out of memory. */
 static char *snapshot_xml(const struct domain *live, const char *file)
 {
-    xmlDoc *doc = xmlNewDoc(X("1.0"));
+    AUTO_XML_DOC xmlDoc *doc = xmlNewDoc(X("1.0"));
     xmlNode *root = xmlNewNode(NULL, X("domainsnapshot")), *memory, *disks;
-    xmlChar *text = NULL;
-    char *xml;
+    AUTO_XML_TEXT xmlChar *text = NULL;
     int len;
 
     (void)xmlDocSetRootElement(doc, root);
@@ -247,10 +246,7 @@ static char *snapshot_xml(const struct domain *live, const char *file)
         (void)xmlNewProp(disk, X("snapshot"), X("no"));
     }
     xmlDocDumpMemory(doc, &text, &len);
-    xmlFreeDoc(doc);
-    xml = text != NULL ? strdup((const char *)text) : NULL;
-    xmlFree(text);
-    return xml;
+    return text != NULL ? strdup((const char *)text) : NULL;
 }
 
 static bool begin(const struct domain *live)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/files.h"
@@ -45,6 +46,17 @@ bool volume_of(const char *path, char out[PATH_MAX])
 bool volume_is_mounted(const char *volume)
 {
     return mounts_at(volume) == 1;
+}
+
+int volume_check_space(const char *path, unsigned long long need, unsigned long long *available)
+{
+    struct statvfs fs;
+
+    if (statvfs(path, &fs) < 0) {
+        return RC_IO;
+    }
+    *available = (unsigned long long)fs.f_bavail * fs.f_frsize;
+    return *available >= need + VOLUME_RESERVE ? RC_OK : RC_REFUSED;
 }
 
 int volume_make_folders(const char *path, struct err *e)

@@ -15,6 +15,11 @@
 bool volume_of(const char *path, char out[PATH_MAX]);
 /* Else what is below its path is the host's own. */
 bool volume_is_mounted(const char *volume);
+/*
+ * Checks that the file system of `path` can take `need` bytes and still keep VOLUME_RESERVE. Returns RC_OK or
+ * RC_REFUSED and sets *available to the free bytes, or returns RC_IO and sets errno.
+ */
+int volume_check_space(const char *path, unsigned long long need, unsigned long long *available);
 /* Makes the folders that a new file needs, durably. */
 int volume_make_folders(const char *path, struct err *e);
 /*

@@ -4,11 +4,17 @@
 #ifndef CLUSTERD_DOMAIN_XML_READ_H
 #define CLUSTERD_DOMAIN_XML_READ_H
 
+#include "common/cleanup.h"
 #include "common/err.h"
 
 #include <libxml/tree.h>
 #include <stdbool.h>
 #include <stddef.h>
+
+DEFINE_CLEANUP(cleanup_xml_text, xmlChar *, xmlFree)
+DEFINE_CLEANUP(cleanup_xml_doc, xmlDoc *, xmlFreeDoc)
+#define AUTO_XML_TEXT CLEANUP(cleanup_xml_text)
+#define AUTO_XML_DOC  CLEANUP(cleanup_xml_doc)
 
 /* Why a text is no tree. */
 struct xml_fault {
