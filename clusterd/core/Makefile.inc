@@ -50,7 +50,7 @@ libcore_a_SOURCES = \
 	clusterd/core/event.c clusterd/core/event.h \
 	clusterd/core/exclusive.h \
 	clusterd/core/explain.c \
-	clusterd/core/given.c \
+	clusterd/core/pending_definition.c \
 	clusterd/core/fence/fence.c clusterd/core/fence/fence.h \
 	clusterd/core/fence/verify.c clusterd/core/fence/verify.h \
 	clusterd/core/forecast.c clusterd/core/forecast.h \

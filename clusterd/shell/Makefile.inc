@@ -14,7 +14,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/departure.c clusterd/shell/departure.h \
 	clusterd/shell/digest.c clusterd/shell/digest.h \
 	clusterd/shell/follow.c clusterd/shell/follow.h \
-	clusterd/shell/doubt.c clusterd/shell/doubt.h \
+	clusterd/shell/fence_prestart.c clusterd/shell/fence_prestart.h \
 	clusterd/shell/driver.c clusterd/shell/driver.h \
 	clusterd/shell/fence_probe.c clusterd/shell/fence_probe.h \
 	clusterd/shell/fencing.c clusterd/shell/fencing.h \
@@ -41,7 +41,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/proposals.c clusterd/shell/proposals.h \
 	clusterd/shell/pulse.c clusterd/shell/pulse.h \
 	clusterd/shell/remote.c clusterd/shell/remote.h \
-	clusterd/shell/replica.c clusterd/shell/replica.h \
+	clusterd/shell/local_state.c clusterd/shell/local_state.h \
 	clusterd/shell/runs.c clusterd/shell/runs.h \
 	clusterd/shell/self_stop.c clusterd/shell/self_stop.h \
 	clusterd/shell/settings.h \

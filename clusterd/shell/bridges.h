@@ -7,7 +7,7 @@
 #ifndef CLUSTERD_SHELL_BRIDGES_H
 #define CLUSTERD_SHELL_BRIDGES_H
 
-#include "shell/replica.h"
+#include "shell/local_state.h"
 
 struct bridges {
     uint64_t look_ms;

@@ -5,7 +5,7 @@
 #ifndef CLUSTERD_SHELL_COUNTS_H
 #define CLUSTERD_SHELL_COUNTS_H
 
-#include "shell/replica.h"
+#include "shell/local_state.h"
 
 struct counts {
     const struct replica *replica;

@@ -6,7 +6,7 @@
 #define CLUSTERD_SHELL_PRESENCE_H
 
 #include "shell/outbox.h"
-#include "shell/replica.h"
+#include "shell/local_state.h"
 
 enum ailment { /* that a node says of itself, each second while it lasts */
                AIL_OBSERVING,

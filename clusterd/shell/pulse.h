@@ -14,7 +14,7 @@
 #define CLUSTERD_SHELL_PULSE_H
 
 #include "shell/outbox.h"
-#include "shell/replica.h"
+#include "shell/local_state.h"
 
 #define PULSE_MS      500
 #define PULSE_LATE_MS 1500 /* the newest answered heartbeat is so old at most while all is well */

@@ -2,7 +2,7 @@
 #ifndef CLUSTERD_SHELL_RUNS_H
 #define CLUSTERD_SHELL_RUNS_H
 
-#include "shell/replica.h"
+#include "shell/local_state.h"
 
 #define TOUCHED_MAX 32 /* more: the whole inventory says nothing certain */
 

@@ -11,12 +11,12 @@
  *   base            what every module has: settings, ports, the time, the log, the end after a failure
  *
  *   outbox          messages to the other nodes' shells
- *   replica         this node's copy of what is agreed on: the journal, and the state that follows from it
+ *   local_state     this node's copy of what is agreed on: the journal, and the state that follows from it
  *   progress        how far operations are
  *   presence        which nodes are there, and what ails them
  *   pulse           until when a majority has counted on this node, where it has a watchdog (W1)
  *   lease           until when this node's VMs may run without a word of the majority (S2)
- *   doubt           a node may be lost: fence agents are started, and wait
+ *   fence_prestart  a node may be lost: fence agents are started, and wait
  *
  *   counts          what has come to pass while this node was the coordinator, for monitoring
  *   trail           the audit trail
@@ -73,7 +73,7 @@
 #include "shell/deadlines.h"
 #include "shell/decider.h"
 #include "shell/departure.h"
-#include "shell/doubt.h"
+#include "shell/fence_prestart.h"
 #include "shell/fence_probe.h"
 #include "shell/guests.h"
 #include "shell/images.h"

@@ -3,7 +3,7 @@
 #ifndef CLUSTERD_SHELL_TRAIL_H
 #define CLUSTERD_SHELL_TRAIL_H
 
-#include "shell/replica.h"
+#include "shell/local_state.h"
 
 struct trail {
     struct base *base;

@@ -221,7 +221,7 @@ void definitions_settle(struct apply *a);
 void definition_left(struct vm *vm, const char *left);
 int cmd_vm_edit(struct apply *a);
 
-/* given.c */
+/* pending_definition.c */
 /* A VM that ran before it was added is compared for the first time: it is as it runs (taken over), and from
  * its next start on as it was given. Any other simply is as it runs. */
 void given_compare(struct apply *a, struct vm *vm, struct vm_next *running);

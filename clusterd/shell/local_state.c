@@ -1,4 +1,4 @@
-#include "shell/replica.h"
+#include "shell/local_state.h"
 
 #define WELL_MS 500 /* a coordinator is heard more often */
 

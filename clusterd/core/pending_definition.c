@@ -1,7 +1,7 @@
 /*
- * given.c - a VM was added with a definition that is for later: it ran already, and not as it was given; or
- * it is installed first, as virt-install does it, and the second of its documents is for all starts from then
- * on.
+ * pending_definition.c - a VM was added with a definition that is for later: it ran already, and not as it
+ * was given; or it is installed first, as virt-install does it, and the second of its documents is for all
+ * starts from then on.
  */
 #include "core/op/op.h"
 

@@ -1,4 +1,4 @@
-#include "shell/doubt.h"
+#include "shell/fence_prestart.h"
 
 #include "core/decide/decide.h"
 

@@ -1,9 +1,9 @@
 /*
- * replica.h - this node's copy of what the cluster has agreed on: the journal, and the state after the
+ * local_state.h - this node's copy of what the cluster has agreed on: the journal, and the state after the
  * entries that are applied.
  */
-#ifndef CLUSTERD_SHELL_REPLICA_H
-#define CLUSTERD_SHELL_REPLICA_H
+#ifndef CLUSTERD_SHELL_LOCAL_STATE_H
+#define CLUSTERD_SHELL_LOCAL_STATE_H
 
 #include "core/core.h"
 #include "shell/base.h"
