@@ -575,7 +575,8 @@ struct op {
     uint32_t tries;
     uint32_t flags;               /* EVF_FORCE, EVF_SAVE */
     enum migration_mode mode;     /* as asked: auto, live, quick */
-    char blocked[16];             /* drain: wait, quick, shutdown; live migration: its method, if asked for */
+    char blocked[16];             /* drain: what to do with VMs that cannot move: wait, quick, shutdown */
+    char method[16];              /* migration: the method that an operator asked for; empty: the option's */
     bool recovery;                /* begun by the cluster after a loss or a crash */
     bool cancel;                  /* asked to end */
     int64_t started_ms, ended_ms; /* wall clock; ended 0 while it runs */

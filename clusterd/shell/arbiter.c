@@ -128,7 +128,7 @@ static bool run_device(struct arbiter *ar, struct run *r, const struct fence_dev
     int rc;
 
     (void)snprintf(r->device, sizeof r->device, "%s", f->name);
-    rc = fencing_run(ar->jobs, r, r->again ? "status" : "off");
+    rc = fencing_run(ar->jobs, r, r->status_only ? "status" : "off");
     if (rc != 0) {
         level_failed(ar, r->job.to, r->device, job_why_not_started(rc));
         run_free(ar->runs, r);
@@ -154,13 +154,13 @@ static void switch_off(struct arbiter *ar, uint32_t node)
     }
     r = run_new(ar->runs, RUN_ARBITER);
     if (r != NULL) {
-        r->again = ar->base->now < grace_ms(ar);
-        r->job.kind = r->again ? JOB_FENCE_STATUS : JOB_FENCE;
+        r->status_only = ar->base->now < grace_ms(ar);
+        r->job.kind = r->status_only ? JOB_FENCE_STATUS : JOB_FENCE;
         r->job.to = node;
         r->job.timeout_ms = ar->replica->st->opt.fence_timeout_ms;
         base_log(ar->base, LOG_L_WARNING,
                  "A11: half of the votes are here, with the quorum device's word: node '%s' is %s",
-                 replica_node_name(ar->replica, node), r->again ? "off or waited for" : "switched off");
+                 replica_node_name(ar->replica, node), r->status_only ? "off or waited for" : "switched off");
         (void)run_device(ar, r, f);
     }
 }
@@ -190,7 +190,7 @@ void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *re
         run_free(ar->runs, r);
         return;
     }
-    if (r->again && !(res->started && !res->timed_out && fencing_says_off(res))) {
+    if (r->status_only && !(res->started && !res->timed_out && fencing_says_off(res))) {
         if (r->job.kind == JOB_FENCE_STATUS) {
             ar->target[node].next_ms = grace_ms(ar);
             run_free(ar->runs, r);
@@ -200,14 +200,14 @@ void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *re
         run_free(ar->runs, r);
         return;
     }
-    if (!r->again && (!res->started || res->timed_out || res->code != 0)) {
+    if (!r->status_only && (!res->started || res->timed_out || res->code != 0)) {
         off_failed(ar, r, f, res);
         return;
     }
     r->off_repeated = false;
     next = fence_power_next(st, node, f->level, f->name);
-    if (next == NULL && !r->again) {
-        r->again = true;
+    if (next == NULL && !r->status_only) {
+        r->status_only = true;
         next = fence_power_next(st, node, f->level, "");
     }
     if (next != NULL) {

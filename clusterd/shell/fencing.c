@@ -176,25 +176,25 @@ static void next_device(struct jobs *js, struct run *r)
     int rc = RC_NOT_FOUND;
 
     next = f != NULL ? state_fence_next(st, node, f->level, f->name) : NULL;
-    if (f != NULL && next == NULL && !r->again) {
-        r->again = true;
+    if (f != NULL && next == NULL && !r->status_only) {
+        r->status_only = true;
         next = state_fence_next(st, node, f->level, "");
     }
-    if (next != NULL && r->again && state_fence_next(st, node, next->level, next->name) == NULL) {
+    if (next != NULL && r->status_only && state_fence_next(st, node, next->level, next->name) == NULL) {
         job_finish(js, r, 0, OBS_UNKNOWN, r->reason);
         return;
     }
-    if (!r->again && (job == NULL || job->orphan || !js->presence->quorate)) {
+    if (!r->status_only && (job == NULL || job->orphan || !js->presence->quorate)) {
         fencing_failed(
             js, r, "its time was over, or this node was lost, before the other devices were asked"); /* C2 */
         return;
     }
     if (next != NULL) {
         snprintf(r->device, sizeof r->device, "%s", next->name);
-        r->purpose = r->again ? RUN_STATUS : RUN_OFF;
+        r->purpose = r->status_only ? RUN_STATUS : RUN_OFF;
         r->code = 0;
         r->off_repeated = false;
-        rc = r->again ? fencing_run(js, r, "status") : fencing_off(js, r);
+        rc = r->status_only ? fencing_run(js, r, "status") : fencing_off(js, r);
     }
     if (rc != 0) {
         fencing_failed(js, r, job_why_not_started(rc));

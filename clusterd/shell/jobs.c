@@ -150,7 +150,7 @@ static int start_vm_job(struct jobs *js, struct run *r)
         base_put(js->base, &param, "state_file", "%s", vm->saved.path);
         base_put(js->base, &param, "tag", "%llu", (unsigned long long)r->job.id);
         base_put(js->base, &param, "warm", "%d", (r->job.flags & EVF_WARM) != 0);
-        base_put(js->base, &param, "again", "%d", r->again);
+        base_put(js->base, &param, "again", "%d", r->save_taken_over);
         put_last_cycle(js, vm, &param);
     } else if (r->job.kind == JOB_RESTORE) {
         base_put(js->base, &param, "state_file", "%s", vm->saved.path);
@@ -462,10 +462,10 @@ static bool save_again(struct jobs *js, struct run *r, const struct run_result *
 {
     bool killed = res->started && !res->timed_out && res->code < 0;
 
-    if (r->job.kind != JOB_SAVE || !killed || r->cancelled || r->again) {
+    if (r->job.kind != JOB_SAVE || !killed || r->cancelled || r->save_taken_over) {
         return false;
     }
-    r->again = true;
+    r->save_taken_over = true;
     base_log(js->base, LOG_L_WARNING,
              "the agent that saves '%s' was killed (%s): another one takes its place", r->job.subject,
              res->reason);
@@ -488,7 +488,7 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
         output_value(res->output, "cold", cold, sizeof cold)) {
         snprintf(r->reason, sizeof r->reason, "not while it runs: %s", cold);
     }
-    if (r->code == 0 && r->job.kind == JOB_SAVE && r->again) {
+    if (r->code == 0 && r->job.kind == JOB_SAVE && r->save_taken_over) {
         snprintf(r->reason, sizeof r->reason, "its agent was killed, and another one took its place");
     }
     if (r->job.kind == JOB_FENCE_STATUS && r->code == 2 && !fencing_says_off(res)) {

@@ -27,7 +27,7 @@ static void put_method(struct base *base, const struct state *s, const struct jo
 
     option_word(s, "migration_method", word);
     base_put(base, param, "migrate_method", "%s",
-             o != NULL && o->kind == OP_LIVE && o->blocked[0] != '\0' ? o->blocked : word);
+             o != NULL && o->kind == OP_LIVE && o->method[0] != '\0' ? o->method : word);
 }
 
 void live_params(struct base *base, const struct state *s, const struct job *j, const struct vm *vm,

@@ -44,10 +44,11 @@ struct run {
     struct job job; /* a copy: the state may forget it meanwhile */
     char uuid[40];  /* of the VM that it is about; empty: none */
     char device[NAME_SIZE]; /* the fence device that is at work: of one level, one after the other */
-    bool again; /* all of them were switched off: are they still? RUN_VOLUME: it has failed once. A save: its
-                   agent was killed, and this is the next one */
-    bool off_repeated; /* its `off` has failed, and runs a second time */
-    int code;          /* of the action, when the purpose is not RUN_JOB any more */
+    bool status_only;       /* fencing: the devices are queried, not switched */
+    bool monitor_repeated;  /* RUN_VOLUME: the monitor has failed once, and runs a second time */
+    bool save_taken_over;   /* JOB_SAVE: its agent was killed, and this is the second one */
+    bool off_repeated;      /* its `off` has failed, and runs a second time */
+    int code;               /* of the action, when the purpose is not RUN_JOB any more */
     char reason[TEXT_SIZE];
     uint64_t index;        /* what was applied when it began */
     uint64_t rev;          /* RUN_FOLLOW: the inventory's word, … */

@@ -293,9 +293,9 @@ void volumes_done(struct volumes *vs, struct run *r, const struct run_result *re
     bool works = !res->timed_out && res->code == 0;
 
     if (is_here(vs, v) && res->started && !r->cancelled) {
-        if (!works && !r->again &&
+        if (!works && !r->monitor_repeated &&
             !(res->timed_out && vs->replica->st->level >= 6)) { /* that was long enough */
-            r->again = true;
+            r->monitor_repeated = true;
             if (look(vs, r, v) == 0) {
                 return;
             }

@@ -471,6 +471,7 @@ static void the_digest_covers_every_field(void **unused)
     struct node *n = state_node(s, 2);
     struct rule *r = calloc(1, sizeof *r);
     struct network *net = calloc(1, sizeof *net);
+    struct hash before;
 
     (void)unused;
     s->level = FEATURE_LEVEL;
@@ -522,11 +523,15 @@ static void the_digest_covers_every_field(void **unused)
     FLIP(s, f, struct fence_device, END(struct fence_device, name), END(struct fence_device, agent),
          GAP(struct fence_device, level, param), FIELD(struct fence_device, param),
          FIELD(struct fence_device, params), TAIL(struct fence_device, params));
-    FILL(o->subject), FILL(o->blocked), FILL(o->by), FILL(o->why), FILL(o->error), FILL(o->network);
+    FILL(o->subject), FILL(o->method), FILL(o->by), FILL(o->why), FILL(o->error), FILL(o->network);
     FLIP(s, o, struct op, END(struct op, subject), GAP(struct op, node, parent), GAP(struct op, phase, tried),
-         END(struct op, blocked), GAP(struct op, cancel, started_ms), END(struct op, by), END(struct op, why),
-         END(struct op, error), GAP(struct op, error, limit), END(struct op, network),
-         TAIL(struct op, network));
+         FIELD(struct op, blocked), END(struct op, method), GAP(struct op, cancel, started_ms),
+         END(struct op, by), END(struct op, why), END(struct op, error), GAP(struct op, error, limit),
+         END(struct op, network), TAIL(struct op, network));
+    o->kind = OP_DRAIN;
+    before = state_digest(s);
+    FILL(o->blocked);
+    assert_false(hash_eq(before, state_digest(s)));
     FILL(j->subject), FILL(j->network);
     FLIP(s, j, struct job, GAP(struct job, node, session), GAP(struct job, to, op),
          GAP(struct job, orphan, subject), END(struct job, subject), END(struct job, network),

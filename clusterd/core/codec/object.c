@@ -136,7 +136,11 @@ void c_op(struct codec *c, struct op *o)
     c_u32(c, &o->tries);
     c_u32(c, &o->flags);
     C_ENUM(c, o->mode, enum migration_mode, MIG_NONE + 1);
-    C_STR(c, o->blocked);
+    if (o->kind == OP_DRAIN) { /* one stored field serves both */
+        C_STR(c, o->blocked);
+    } else {
+        C_STR(c, o->method);
+    }
     c_bool(c, &o->recovery);
     c_bool(c, &o->cancel);
     c_i64(c, &o->started_ms);

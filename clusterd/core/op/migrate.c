@@ -94,7 +94,7 @@ int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind)
 void migrate_take_way(const struct apply *a, struct op *o)
 {
     o->mode = mode_asked(a->e);
-    text_copy(o->blocked, sizeof o->blocked, event_get(a->e, "method") ? event_get(a->e, "method") : "");
+    text_copy(o->method, sizeof o->method, event_get(a->e, "method") ? event_get(a->e, "method") : "");
 }
 
 int migrate_begin(struct apply *a)

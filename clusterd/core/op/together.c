@@ -197,7 +197,7 @@ void together_part_begins(struct op *o, struct op *part)
     if (part->kind == OP_LIVE) {
         part->mode = o->mode == MIG_LIVE ? MIG_LIVE : MIG_AUTO;
         part->limit = o->limit;
-        text_copy(part->blocked, sizeof part->blocked, o->blocked);
+        text_copy(part->method, sizeof part->method, o->method);
     }
 }
 
