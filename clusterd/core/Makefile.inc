@@ -109,6 +109,7 @@ libcore_a_SOURCES = \
 	clusterd/core/state_key.c \
 	clusterd/core/tally.c clusterd/core/tally.h \
 	clusterd/core/timing.c clusterd/core/timing.h \
+	clusterd/core/volume_accept.c clusterd/core/volume_nonce.c \
 	clusterd/core/volume_identity.c clusterd/core/volume_identity.h \
 	clusterd/core/transition.c clusterd/core/transition.h \
 	clusterd/core/state_edit.c clusterd/core/state_edit.h

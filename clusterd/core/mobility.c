@@ -499,6 +499,12 @@ uint32_t vm_unheard(const struct decide *d, const struct vm *vm)
     return 0;
 }
 
+void vm_why_unheard(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
+{
+    text_format(why, TEXT_SIZE, "S3: it may exist on node '%s', which cannot tell: %s",
+                decide_node_name(d, node), decide_unheard(d, node));
+}
+
 /* L2: what a node alone could say may never come, so no operation waits for it. A stop does what it can:
  * first where the VM is known to run. */
 static void go_without(struct decide *d, const struct vm *vm, const struct op *o, uint32_t node)
@@ -506,8 +512,7 @@ static void go_without(struct decide *d, const struct vm *vm, const struct op *o
     const struct claim *runs = claim_with(d, vm, OBS_RUNNING);
     char why[TEXT_SIZE];
 
-    text_format(why, sizeof why, "S3: it may exist on node '%s', which cannot tell: %s",
-                decide_node_name(d, node), decide_unheard(d, node));
+    vm_why_unheard(d, node, why);
     if (o != NULL && o->kind == OP_STOP && runs != NULL && !o->cancel && o->tries == 0) {
         (void)decide_emit_job(d, vm, JOB_STOP, runs->node, "it is to stop where it is known to run");
     } else if (o != NULL && o->kind == OP_STOP && decide_ready(d, vm->claim[0].node)) {

@@ -41,6 +41,12 @@
 
 typedef uint64_t node_set;
 
+/* The lowest node id in the set; 0: it is empty. */
+static inline uint32_t node_set_first(node_set set)
+{
+    return set != 0 ? (uint32_t)__builtin_ctzll(set) + 1 : 0;
+}
+
 enum node_state {
     NODE_OFFLINE, /* never seen, left cleanly, fenced, or confirmed down */
     NODE_JOINING, /* its daemon is there; its inventory is not, or a fence against it still runs (N1) */

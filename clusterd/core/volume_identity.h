@@ -27,6 +27,8 @@ enum nonce_step {
     NONCE_STEPS
 };
 
+/* ---- volume_identity.c ---- */
+
 /* Nodes that have mounted the volume and are known to see its storage. */
 node_set volume_verified(const struct volume *v);
 /* Those of them where a VM may start now: their last read succeeded. */
@@ -42,13 +44,14 @@ const struct volume *copy_unverified_volume(const struct state *s, const struct 
 const struct volume *vm_volume_being_verified(const struct state *s, const struct vm *vm, uint32_t node);
 /* Every volume of the VM was verified to be the same storage on both nodes. */
 bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x, uint32_t y);
-
 /* The node sees different storage as one of the VM's volumes. */
 bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t node);
 /* An unresolved live migration may still deliver a VM on the volume to the node. */
 bool volume_awaits_arrival(const struct state *s, const struct volume *v, uint32_t node);
+/* Rejects a launch of the VM on a node that cannot use one of its volumes. */
+int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node);
 
-/* ---- what a node has to do ---- */
+/* ---- volume_nonce.c ---- */
 
 /* The node that announces the next nonce; 0: none can. */
 uint32_t nonce_writer(const struct volume *v);
@@ -58,28 +61,30 @@ bool nonce_is_due(const struct volume *v);
 uint64_t nonce_expected(const struct volume *v, uint32_t node);
 /* Whether that result of a read would change the state. */
 bool nonce_is_news(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found);
+int apply_volume_nonce(struct apply *a);
+int apply_volume_unverified(struct apply *a);
+/* The pending nonce never becomes current, so nobody is verified by it. */
+void nonce_abandon_round(struct volume *v);
+/* The node sees different storage, so it does not have the volume. */
+void identity_differs(struct apply *a, struct volume *v, uint32_t node);
+/* The node no longer has the volume mounted. */
+void identity_forget(struct volume *v, uint32_t node);
+/* L1: VMs whose starts have failed on the volume need not wait for their next retry. */
+void volume_retry_starts(struct apply *a, const struct volume *v);
+void describe_nonce(const struct event *e, const char *node, char *out, size_t size);
+
+/* ---- volume_accept.c ---- */
+
 /* Whether the result of the monitor in e tells something that an older version did not record. */
 bool identity_is_news(const struct volume *v, const struct event *e);
 /* An operator has decided that this start job takes whatever storage it finds. */
 bool identity_accepts(const struct volume *v, const struct job *j);
-
-/* ---- applying entries ---- */
-
-int apply_volume_nonce(struct apply *a);
-int apply_volume_unverified(struct apply *a);
-int cmd_volume_accept(struct apply *a);
 /* a->e is the result of a job that mounts, unmounts or probes the volume. first: it was never mounted. */
 void identity_job_ended(struct apply *a, struct volume *v, const struct job *j, bool first);
 /* The start that e reports found other storage. An empty mount point is a lost volume instead (D8). */
 bool identity_is_other_storage(const struct event *e);
 /* Records what a successful start or monitor has reported. */
 void identity_learn(struct apply *a, struct volume *v);
-/* The node sees different storage, so it does not have the volume. */
-void identity_differs(struct apply *a, struct volume *v, uint32_t node);
-/* The node no longer has the volume mounted. */
-void identity_forget(struct volume *v, uint32_t node);
-/* Rejects a launch of the VM on a node that cannot use one of its volumes. */
-int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node);
-void describe_nonce(const struct event *e, const char *node, char *out, size_t size);
+int cmd_volume_accept(struct apply *a);
 
 #endif

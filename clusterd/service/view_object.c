@@ -240,16 +240,6 @@ node_set volume_missing(const struct state *s, const struct volume *vol)
     return volume_is_exclusive(vol) ? 0 : view_nodes_online(s) & ~volume_verified(vol);
 }
 
-static uint32_t lowest(node_set set)
-{
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if ((set & NODE_BIT(id)) != 0) {
-            return id;
-        }
-    }
-    return 0;
-}
-
 /* C5, C7: between which pairs of nodes the volume's image locks were seen to hold, both ways. */
 static bool locks_proven(const struct volume *vol, node_set online)
 {
@@ -290,7 +280,7 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
     view_put_text(o, "type", vol->type);
     view_put_text(o, "path", vol->path);
     view_put_text(o, "state", volume_state(v->s, vol));
-    view_put(o, "owner", view_node_name(v, lowest(online)));
+    view_put(o, "owner", view_node_name(v, node_set_first(online)));
     view_put_int(o, "size_bytes", vol->size_bytes);
     view_put_int(o, "free_bytes", vol->free_bytes);
     view_put(o, "nodes", view_node_names(v, online));

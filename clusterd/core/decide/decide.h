@@ -126,6 +126,8 @@ bool decide_stuck(const struct decide *d, const struct vm *vm);
  * none.
  */
 uint32_t vm_unheard(const struct decide *d, const struct vm *vm);
+/* The error of an operation that fails because of such a node. */
+void vm_why_unheard(const struct decide *d, uint32_t node, char why[TEXT_SIZE]);
 void decide_vm(struct decide *d, const struct vm *vm);
 /* The cluster starts it again by itself when it is gone. */
 bool vm_comes_back(const struct vm *vm);

@@ -120,8 +120,7 @@ static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
                     decide_node_name(d, node));
         return;
     }
-    text_format(why, sizeof why, "S3: it may exist on node '%s', which cannot tell: %s",
-                decide_node_name(d, node), decide_unheard(d, node));
+    vm_why_unheard(d, node, why);
     decide_op_end(d, o, OPS_FAILED, why);
 }
 
