@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "base/bounded.h"
-#include "base/lock.h"
+#include "base/files.h"
 #include "base/ocf.h"
 #include "base/program.h"
 #include "disk/disk_keeper.h"

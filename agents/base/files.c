@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/ocf.h"
+#include "common/net_disk.h"
 #include "common/rc.h"
 
 bool files_same(const char *a, const char *b)
@@ -196,4 +198,168 @@ int files_copy(const char *from, const char *to, size_t max, struct err *e)
     }
     buf_fini(&b);
     return rc;
+}
+
+/* ---- locks ---- */
+
+#define POLL_MS 20
+
+static struct flock whole(short type)
+{
+    struct flock l;
+
+    memset(&l, 0, sizeof l); /* OFD locks want l_pid to be zero */
+    l.l_type = type;
+    l.l_whence = SEEK_SET;
+    return l;
+}
+
+static void holder(int fd, char *out, size_t size)
+{
+    ssize_t n = pread(fd, out, size - 1, 0);
+
+    out[n > 0 ? n : 0] = '\0';
+    out[strcspn(out, "\n")] = '\0';
+}
+
+static int wait_for(int fd, const char *path, long wait_ms, struct err *e)
+{
+    long until = ocf_now_ms() + wait_ms;
+    struct flock l = whole(F_WRLCK);
+    char who[128];
+
+    while (fcntl(fd, F_OFD_SETLK, &l) < 0) {
+        if (errno != EAGAIN && errno != EACCES && errno != EINTR) {
+            return err_set(e, RC_IO, "cannot lock '%s': %s", path, strerror(errno));
+        }
+        if (ocf_now_ms() >= until) {
+            holder(fd, who, sizeof who);
+            (void)err_set(e, RC_BUSY, "another agent is at work on it: '%s' is held by %s%s", path,
+                          *who ? "process " : "an unnamed process", who);
+            err_hint(e, "wait until that one has ended, or end it");
+            return RC_BUSY;
+        }
+        ocf_sleep_ms(POLL_MS);
+    }
+    return RC_OK;
+}
+
+int lock_take(const char *dir, const char *name, long wait_ms, struct err *e)
+{
+    char path[4096];
+    int fd, rc;
+
+    if (snprintf(path, sizeof path, "%s/%s.lock", dir, name) >= (int)sizeof path) {
+        return err_set(e, RC_BAD_INPUT, "the lock folder's name is too long");
+    }
+    rc = files_mkdirs(dir, 0700, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) {
+        return err_set(e, RC_IO, "cannot open the lock '%s': %s", path, strerror(errno));
+    }
+    rc = wait_for(fd, path, wait_ms, e);
+    if (rc != RC_OK) {
+        (void)close(fd);
+        return rc;
+    }
+    return fd;
+}
+
+void lock_note(int fd, const char *what)
+{
+    char text[128];
+    int n = snprintf(text, sizeof text, "%d (%s)\n", (int)getpid(), what);
+
+    if (ftruncate(fd, 0) < 0 || pwrite(fd, text, (size_t)n, 0) < 0) {
+        return; /* the lock stands without it */
+    }
+}
+
+bool lock_last(const char *dir, const char *name, char *what, size_t size, time_t *when)
+{
+    char path[4096];
+    struct stat st;
+    int fd = -1;
+    bool found;
+
+    *what = '\0';
+    if (snprintf(path, sizeof path, "%s/%s.lock", dir, name) < (int)sizeof path) {
+        fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    }
+    found = fd >= 0 && fstat(fd, &st) == 0;
+    if (found) {
+        holder(fd, what, size);
+        *when = st.st_mtime;
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return found;
+}
+
+int lock_held(const char *dir, const char *name)
+{
+    struct flock l = whole(F_WRLCK);
+    char path[4096];
+    int fd, rc;
+
+    if (snprintf(path, sizeof path, "%s/%s.lock", dir, name) >= (int)sizeof path) {
+        return RC_IO;
+    }
+    fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0) {
+        return errno == ENOENT ? 0 : RC_IO;
+    }
+    rc = fcntl(fd, F_OFD_GETLK, &l);
+    (void)close(fd);
+    return rc < 0 ? RC_IO : l.l_type != F_UNLCK;
+}
+
+/* ---- lists of paths ---- */
+
+#define TEXT_MAX (PATHS_MAX * OCF_VALUE_MAX)
+
+static int add(struct paths *p, const char *line, const char *list, struct err *e)
+{
+    struct net_disk served;
+
+    if (*line != '/' && !net_disk_read(line, &served)) {
+        return err_set(e, RC_BAD_INPUT, "'%s', line %zu: '%.100s' is no absolute path", list, p->n + 1, line);
+    }
+    if (p->n == PATHS_MAX) {
+        return err_set(e, RC_BAD_INPUT, "'%s' has more than %d paths", list, PATHS_MAX);
+    }
+    p->v[p->n++] = line;
+    return RC_OK;
+}
+
+int paths_read(struct paths *p, bool pairs, struct err *e)
+{
+    const char *list = ocf_get("paths");
+    char *save = NULL;
+    int rc;
+
+    memset(p, 0, sizeof *p);
+    if (*list == '\0') {
+        return err_set(e, RC_BAD_INPUT, "parameter 'paths' is not set; name a file that has one path a line");
+    }
+    rc = files_read(list, TEXT_MAX, &p->text, e);
+    for (char *line = rc == RC_OK ? strtok_r((char *)p->text.data, "\n", &save) : NULL;
+         line != NULL && rc == RC_OK; line = strtok_r(NULL, "\n", &save)) {
+        rc = add(p, line, list, e);
+    }
+    if (rc == RC_OK && (p->n == 0 || (pairs && p->n % 2 != 0))) {
+        rc = err_set(e, RC_BAD_INPUT, "'%s' has %zu paths; give %s", list, p->n,
+                     pairs ? "FROM and TO in turns, one a line" : "one a line");
+    }
+    return rc;
+}
+
+void paths_fini(struct paths *p)
+{
+    buf_fini(&p->text);
+    p->n = 0;
 }

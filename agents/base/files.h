@@ -1,5 +1,5 @@
 /*
- * files.h - small files and folders: read whole, written durably.
+ * files.h - small files: read whole, written durably, used as locks, or holding a list of paths.
  */
 #ifndef CLUSTERD_AGENTS_FILES_H
 #define CLUSTERD_AGENTS_FILES_H
@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
+#include <time.h>
 
 #include "common/buf.h"
 #include "common/err.h"
@@ -37,5 +38,43 @@ int files_replace(const char *path, const void *data, size_t len, mode_t mode, s
 int files_copy(const char *from, const char *to, size_t max, struct err *e);
 /* fsync of the folder that `path` is in. */
 int files_sync_folder(const char *path, struct err *e);
+
+/*
+ * ---- the lock of one VM (or volume) on this node: C3 ----
+ *
+ * An open file description lock (OFD) on DIR/NAME.lock. Children inherit it and it lasts as long as the last
+ * of them, so an agent that outlived its clusterd is seen; and a look at it (lock_held) does not take it. The
+ * file itself is never removed: two agents would then lock two files.
+ */
+
+/*
+ * Takes the lock, waiting at most wait_ms; creates the folder. Returns its descriptor (the caller's; the lock
+ * ends with its last copy), or RC_BUSY naming the holder, or RC_IO.
+ */
+int lock_take(const char *dir, const char *name, long wait_ms, struct err *e);
+/* Writes who holds it ("PID (WHAT)") into the file. It stands there until the next one does: lock_last(). */
+void lock_note(int fd, const char *what);
+/* What the last holder has noted, and when. False (and "") when there is no lock of that name. */
+bool lock_last(const char *dir, const char *name, char *what, size_t size, time_t *when);
+/* 1 held by somebody, 0 free, RC_IO when that cannot be told. */
+int lock_held(const char *dir, const char *name);
+
+/* ---- the files that an action is about: parameter `paths` names a file with one path a line ---- */
+
+#define PATHS_MAX 1024
+
+struct paths {
+    struct buf text;          /* owned */
+    const char *v[PATHS_MAX]; /* absolute paths, in the order of their lines */
+    size_t n;
+};
+
+/*
+ * Reads the file that the parameter names. What is no file may be a server's disk (common/net_disk.h). pairs:
+ * it has FROM and TO in turns. RC_OK, RC_BAD_INPUT (says what is wrong), RC_NOT_FOUND or RC_IO. paths_fini()
+ * in any case; one of zeros is fine.
+ */
+int paths_read(struct paths *p, bool pairs, struct err *e);
+void paths_fini(struct paths *p);
 
 #endif

@@ -81,4 +81,11 @@ int ocf_fail_err(int rc, const struct err *e);
 /* A line on standard output, flushed at once: the daemon reads it while the action runs. */
 void ocf_say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
+/*
+ * Takes out of a reason, in place, what libvirt and QEMU put before their own: times, the program's name, and
+ * whole options in JSON, which are longer than an event's text. "… -blockdev {…}: Could not open 'x': …"
+ * becomes "… Could not open 'x': …".
+ */
+void reason_shorten(char *text);
+
 #endif

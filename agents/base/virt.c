@@ -2,11 +2,12 @@
 
 #include <libvirt/virterror.h>
 #include <pthread.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/rc.h"
 #include "base/ocf.h"
+#include "common/rc.h"
 
 /* An API that had paused the VM, such as a migration, could not resume it. In libvirt's headers since 9.2;
  * the daemon may be newer than they. */
@@ -277,4 +278,34 @@ enum virt_state virt_state(virDomainPtr dom)
         return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? VIRT_ABSENT : VIRT_UNKNOWN;
     }
     return virt_state_of(dom, state, reason);
+}
+
+/* ---- the guest agent ---- */
+
+/* Codes of libvirt 11.2. The daemon may be newer than the headers of this build. */
+#define ERR_AGENT_COMMAND_TIMEOUT 112
+#define ERR_AGENT_COMMAND_FAILED  113
+
+/* "cannot acquire state change lock (held by agent=...)": an earlier request has waited for 30 s or more. */
+static bool is_queued(const virError *error)
+{
+    return error->message != NULL && strstr(error->message, "agent=") != NULL;
+}
+
+enum guest_agent_failure guest_agent_failure(const virError *error)
+{
+    switch (error != NULL ? error->code : VIR_ERR_OK) {
+    case ERR_AGENT_COMMAND_FAILED:
+        return GUEST_AGENT_REFUSED;
+    case VIR_ERR_INTERNAL_ERROR:
+        return error->domain == VIR_FROM_QEMU ? GUEST_AGENT_REFUSED : GUEST_AGENT_NOT_KNOWN;
+    case ERR_AGENT_COMMAND_TIMEOUT:
+    case VIR_ERR_AGENT_UNRESPONSIVE:
+    case VIR_ERR_AGENT_UNSYNCED:
+        return GUEST_AGENT_NO_REPLY;
+    case VIR_ERR_OPERATION_TIMEOUT:
+        return is_queued(error) ? GUEST_AGENT_NO_REPLY : GUEST_AGENT_NOT_KNOWN;
+    default:
+        return GUEST_AGENT_NOT_KNOWN;
+    }
 }

@@ -7,6 +7,7 @@
 #define CLUSTERD_AGENTS_VIRT_H
 
 #include <libvirt/libvirt.h>
+#include <libvirt/virterror.h>
 #include <stdbool.h>
 
 #include "common/cleanup.h"
@@ -90,5 +91,16 @@ bool virt_may_have_moved(virDomainPtr dom);
 enum virt_state virt_state(virDomainPtr dom);
 /* The same from libvirt's numbers, which the inventory gets for all domains at once. */
 enum virt_state virt_state_of(virDomainPtr dom, int state, int reason);
+
+/* ---- why a request to a guest's agent has failed ---- */
+
+enum guest_agent_failure {
+    GUEST_AGENT_REFUSED,   /* the agent replied with an error */
+    GUEST_AGENT_NO_REPLY,  /* it is not connected or did not reply in time; it may still run the request */
+    GUEST_AGENT_NOT_KNOWN, /* the error says nothing about the agent */
+};
+
+/* error: from virGetLastError(); may be NULL. */
+enum guest_agent_failure guest_agent_failure(const virError *error);
 
 #endif

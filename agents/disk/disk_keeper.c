@@ -19,7 +19,6 @@
 #include "common/rc.h"
 #include "disk/disk_lock.h"
 #include "base/files.h"
-#include "base/lock.h"
 #include "base/ocf.h"
 #include "base/qemu.h"
 

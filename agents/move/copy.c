@@ -19,7 +19,6 @@
 #include "base/bounded.h"
 #include "base/files.h"
 #include "base/ocf.h"
-#include "base/paths.h"
 #include "base/program.h"
 #include "base/qemu.h"
 #include "volume/imagelock.h"
@@ -29,7 +28,7 @@
 #include "disk/image.h"
 #include "disk/image_set.h"
 #include "disk/state.h"
-#include "vm/firmware_folder.h"
+#include "vm/firmware.h"
 #include "vm/vm.h"
 
 /* ---- disks that are not files ---- */

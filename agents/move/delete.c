@@ -10,12 +10,11 @@
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "base/files.h"
-#include "vm/firmware_folder.h"
+#include "vm/firmware.h"
 #include "disk/image.h"
 #include "volume/imagelock.h"
 #include "volume/lvm.h"
 #include "base/ocf.h"
-#include "base/paths.h"
 #include "vm/vm.h"
 #include "volume/volume.h"
 

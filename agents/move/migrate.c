@@ -11,11 +11,11 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "base/ending.h"
+#include "base/qemu.h"
 #include "base/job.h"
 #include "base/ocf.h"
 #include "disk/image_set.h"
-#include "vm/firmware_move.h"
+#include "vm/firmware.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
 #include "move/route.h"

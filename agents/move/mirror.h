@@ -13,7 +13,7 @@
 #include <stddef.h>
 
 #include "domain/domain.h"
-#include "base/paths.h"
+#include "base/files.h"
 
 #define MIRRORS_MAX 64
 

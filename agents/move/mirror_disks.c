@@ -20,7 +20,7 @@
 #include "volume/volume.h"
 #include "disk/image.h"
 #include "disk/image_set.h"
-#include "vm/firmware_folder.h"
+#include "vm/firmware.h"
 #include "vm/vm.h"
 #include "move/mirror.h"
 

@@ -10,7 +10,7 @@
 #include <libvirt/libvirt.h>
 #include <stdint.h>
 
-#include "base/pace.h"
+#include "base/job.h"
 #include "move/route.h"
 
 /*

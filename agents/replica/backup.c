@@ -12,7 +12,6 @@
 #include "common/rc.h"
 #include "domain/domain.h"
 #include "base/files.h"
-#include "base/lock.h"
 #include "replica/cycle.h"
 #include "replica/firmware_disks.h"
 #include "replica/folder.h"

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "base/lock.h"
+#include "base/files.h"
 #include "replica/capture_impl.h"
 #include "replica/fleece.h"
 

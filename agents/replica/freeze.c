@@ -7,11 +7,10 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "base/guest_agent.h"
-#include "base/lock.h"
+#include "base/virt.h"
+#include "base/files.h"
 #include "base/ocf.h"
 #include "base/qemu.h"
-#include "base/virt.h"
 
 #define LOCKS        "/run/clusterd/freezes"
 #define LOCK_MS      2000

@@ -13,7 +13,6 @@
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
 #include "base/files.h"
-#include "base/lock.h"
 #include "replica/capture_impl.h"
 #include "base/virt.h"
 

@@ -13,7 +13,6 @@
 #include "common/name.h"
 #include "common/rc.h"
 #include "base/files.h"
-#include "base/lock.h"
 #include "base/program.h"
 
 #define UUID_LENGTH 36

@@ -8,7 +8,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "base/lock.h"
+#include "base/files.h"
 #include "vm/images.h"
 #include "volume/volume_id.h"
 

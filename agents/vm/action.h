@@ -25,8 +25,8 @@
 #ifndef CLUSTERD_AGENTS_ACTION_H
 #define CLUSTERD_AGENTS_ACTION_H
 
+#include "base/files.h"
 #include "base/ocf.h"
-#include "base/paths.h"
 #include "common/rc.h"
 #include "vm/vm.h"
 
@@ -132,7 +132,7 @@ int action_unmet(struct action *a, enum action_unmet what);
  */
 int action_unmet_launch(struct action *a, enum action_unmet what);
 
-/* Records in the VM's lock that this action is working now, for vm_outlast_stop() and ending.h. */
+/* Records in the VM's lock that this action is working now, for vm_outlast_stop() and cause.h. */
 void action_note_lock(void);
 
 #endif

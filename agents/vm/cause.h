@@ -1,11 +1,12 @@
 /*
  * cause.h - why a VM has ended that is gone from this host, by what the host still knows: libvirt's log of it
- * (ending.h), the kernel's log, what libvirt-guests has noted.
+ * (base/qemu.h), the kernel's log, what libvirt-guests has noted.
  */
 #ifndef CLUSTERD_AGENTS_CAUSE_H
 #define CLUSTERD_AGENTS_CAUSE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <time.h>
 
 /* X(word for programs, text for people: what has ended it, as after "because") */
@@ -46,5 +47,25 @@ bool cause_is_guests(const char *list, time_t listed, const char *uuid, time_t b
  * saved or moved it (its lock in lock_dir tells): that is no end without the cluster's order.
  */
 bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct cause *c);
+
+/* ---- what the kernel's log says of a QEMU that has died: killed for want of memory, or a fault ---- */
+
+enum kernlog_said {
+    KERNLOG_NOTHING,
+    KERNLOG_MEMORY, /* its host had no memory left, and the kernel chose it */
+    KERNLOG_LIMIT,  /* its control group may not have more */
+    KERNLOG_FAULT   /* a fault in it, such as a segfault: `line` is the kernel's own */
+};
+
+/*
+ * records: those of /dev/kmsg, a line each ("PRIORITY,NUMBER,MICROSECONDS,FLAGS;TEXT"). name: the domain's.
+ * The last one counts that is about it and no more than slack_us away from at_us, the kernel's clock when it
+ * ended. libvirt puts each QEMU into a control group that bears the domain's name; where it has none, a QEMU
+ * that was killed at that time is taken for this one. A fault names the program alone.
+ */
+enum kernlog_said kernlog_find(const char *records, const char *name, long long at_us, long long slack_us,
+                               char *line, size_t size);
+/* The same by this host's log, of a domain that ended then. Nothing where that cannot be read. */
+enum kernlog_said kernlog_of(const char *name, time_t ended, char *line, size_t size);
 
 #endif

@@ -3,21 +3,25 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <limits.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <linux/fs.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "volume/volume_id.h"
-#include "domain/firmware.h"
 #include "base/files.h"
-#include "volume/mounts.h"
-#include "vm/tpm.h"
+#include "domain/firmware.h"
 #include "vm/action.h"
+#include "vm/definition.h"
+#include "vm/tpm.h"
+#include "volume/imagelock.h"
+#include "volume/mounts.h"
+#include "volume/volume.h"
+#include "volume/volume_id.h"
 
 #define FILE_MAX  (64u << 20) /* variables have half a MiB, a TPM some KiB */
 #define SWTPM_DIR "/var/lib/libvirt/swtpm"
@@ -482,4 +486,197 @@ void firmware_began(void)
         (void)unlink(path);
         firmware_write_at_once(firmware_variables(&vm.domain));
     }
+}
+
+/* ---- the folder as a whole ---- */
+
+#define FDS 8
+
+/* What is in the folder that QEMU and the TPM's emulator find there. */
+static const char *const state_files[] = {"variables.fd", "tpm/tpm2-00.permall", "tpm/tpm-00.permall"};
+
+bool firmware_folder_is(const char *path)
+{
+    const char *name = strrchr(path, '/');
+    size_t len = strlen(path), uuid = strlen(vm.uuid), above = sizeof FIRMWARE_FOLDER - 1;
+
+    return name != NULL && (size_t)(name - path) + 1 >= above &&
+           memcmp(name + 1 - above, FIRMWARE_FOLDER, above) == 0 && strlen(name) > uuid + 2 &&
+           path[len - uuid - 1] == '-' && strcmp(path + len - uuid, vm.uuid) == 0;
+}
+
+static int copy_one(const char *from, const char *to, const char *name, struct err *e)
+{
+    char source[PATH_MAX], target[PATH_MAX];
+    int rc;
+
+    (void)snprintf(source, sizeof source, "%.2000s/%s", from, name);
+    (void)snprintf(target, sizeof target, "%.2000s/%s", to, name);
+    if (access(source, F_OK) == 0) {
+        rc = volume_make_folders(target, e);
+        return rc == RC_OK ? files_copy(source, target, FILE_MAX, e) : rc;
+    }
+    return errno == ENOENT && (unlink(target) == 0 || errno == ENOENT || errno == ENOTDIR)
+               ? RC_OK
+               : err_set(e, RC_IO, "cannot look at '%s': %s", source, strerror(errno));
+}
+
+/* What is volatile in a TPM is of no use to another life of the VM. */
+int firmware_folder_copy(const char *from, const char *to, struct err *e)
+{
+    int rc = copy_one(from, to, "new", e);
+
+    for (size_t i = 0; i < sizeof state_files / sizeof *state_files && rc == RC_OK; i++) {
+        rc = copy_one(from, to, state_files[i], e);
+    }
+    return rc;
+}
+
+/* nftw() has no argument for its function. */
+static char in_the_way[PATH_MAX];
+static int why_not_known;
+static bool in_part; /* its snapshots stay */
+
+/* 0: not in use; 1: in use; 2: not known, and why_not_known is the errno. */
+static int find_used(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+    int used = kind == FTW_F && S_ISREG(st->st_mode) ? imagelock_is_used(path) : 0;
+
+    (void)at;
+    why_not_known = errno;
+    if (used != 0) {
+        (void)snprintf(in_the_way, sizeof in_the_way, "%s", path);
+    }
+    return used < 0 ? 2 : used;
+}
+
+static int drop(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+    (void)st;
+    if (in_part && at->level == 1 && strncmp(path + at->base, "snapshots", 9) == 0) {
+        return 0;
+    }
+    if (remove(path) == 0 || errno == ENOENT || (in_part && kind == FTW_DP && at->level == 0)) {
+        return 0;
+    }
+    (void)snprintf(in_the_way, sizeof in_the_way, "%s", path);
+    return -1;
+}
+
+int firmware_folder_delete(const char *path, struct err *e)
+{
+    char place[FIRMWARE_PATH_SIZE];
+    int used;
+
+    if (access(path, F_OK) < 0 && errno == ENOENT) {
+        return RC_OK;
+    }
+    in_the_way[0] = '\0';
+    in_part = firmware_new_folder(&vm.domain, vm.domain.name, vm.domain.uuid, ocf_get("volume_dir"), place) &&
+              strcmp(path, place) == 0;
+    used = nftw(path, find_used, FDS, FTW_PHYS);
+    if (used > 0) {
+        return used == 1 ? err_set(e, RC_BUSY, "'%s' is in use", in_the_way)
+                         : err_set(e, RC_IO, "cannot check whether '%s' is in use: %s", in_the_way,
+                                   strerror(why_not_known));
+    }
+    return nftw(path, drop, FDS, FTW_PHYS | FTW_DEPTH) == 0
+               ? files_sync_folder(path, e)
+               : err_set(e, RC_IO, "cannot delete '%s': %s", in_the_way, strerror(errno));
+}
+
+/* ---- live migration to another volume ---- */
+
+static char made[FIRMWARE_PATH_SIZE];
+
+static int copy_for_target(const char *from, const char *to, const char *name, struct err *e)
+{
+    char source[PATH_MAX], target[PATH_MAX], folder[PATH_MAX];
+    struct stat st;
+    int rc;
+
+    (void)snprintf(source, sizeof source, "%s/%s", from, name);
+    (void)snprintf(target, sizeof target, "%s/%s", to, name);
+    if (stat(source, &st) < 0) {
+        return errno == ENOENT ? RC_OK : err_set(e, RC_IO, "'%s': %s", source, strerror(errno));
+    }
+    (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(target, '/') - target), target);
+    rc = files_mkdirs(folder, 0700, e);
+    rc = rc == RC_OK ? files_copy(source, target, FILE_MAX, e) : rc;
+    firmware_write_at_once(target);
+    /* The user of the emulator, and of QEMU, may have another number on each host. */
+    if (rc == RC_OK && strcmp(folder, to) != 0 &&
+        (chown(folder, st.st_uid, st.st_gid) < 0 || chown(target, st.st_uid, st.st_gid) < 0)) {
+        rc = err_set(e, RC_IO, "'%s': %s", target, strerror(errno));
+    }
+    return rc;
+}
+
+static int move_xml(virDomainPtr dom, const char *from, const char *to, char **xml, struct err *e)
+{
+    char *live = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
+    struct domain d = {.tree = NULL};
+    int rc = live != NULL ? domain_load(live, strlen(live), "the running domain's XML", &d, e)
+                          : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
+
+    if (rc == RC_OK && firmware_move(&d, from, to)) {
+        rc = domain_renew(&d);
+        *xml = rc == RC_OK ? strdup(d.xml) : NULL;
+        rc = *xml != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    domain_fini(&d);
+    free(live);
+    return rc;
+}
+
+/* The pair of `paths` that is the VM's folder. */
+static bool find_folder_pair(const struct paths *p, const char **from, const char **to)
+{
+    for (size_t i = 0; i + 1 < p->n; i += 2) {
+        if (firmware_folder_is(p->v[i])) {
+            *from = p->v[i];
+            *to = p->v[i + 1];
+            return true;
+        }
+    }
+    return false;
+}
+
+int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e)
+{
+    const char *from, *to;
+    struct paths p;
+    int rc;
+
+    *xml = NULL;
+    if (*ocf_get("paths") == '\0') {
+        return RC_OK;
+    }
+    rc = paths_read(&p, true, e);
+    if (rc == RC_OK && find_folder_pair(&p, &from, &to)) {
+        rc = move_xml(dom, from, to, xml, e);
+        (void)snprintf(made, sizeof made, "%s", *xml != NULL ? to : "");
+        rc = rc == RC_OK && *xml != NULL ? files_mkdirs(to, 0711, e) : rc;
+        for (size_t i = 0; i < sizeof state_files / sizeof *state_files && *xml != NULL && rc == RC_OK; i++) {
+            rc = copy_for_target(from, to, state_files[i], e);
+        }
+    }
+    paths_fini(&p);
+    if (rc != RC_OK) {
+        firmware_move_undo();
+        free(*xml);
+        *xml = NULL;
+    }
+    return rc;
+}
+
+void firmware_move_undo(void)
+{
+    char path[PATH_MAX];
+
+    for (size_t i = 0; i < sizeof state_files / sizeof *state_files && made[0] != '\0'; i++) {
+        (void)snprintf(path, sizeof path, "%s/%s", made, state_files[i]);
+        (void)unlink(path);
+    }
+    made[0] = '\0';
 }

@@ -8,8 +8,10 @@
 #ifndef CLUSTERD_AGENTS_FIRMWARE_H
 #define CLUSTERD_AGENTS_FIRMWARE_H
 
+#include <libvirt/libvirt.h>
 #include <stdbool.h>
 
+#include "common/err.h"
 #include "domain/domain.h"
 
 /*
@@ -34,5 +36,37 @@ void firmware_ended(const char *live);
 void firmware_write_at_once(const char *path);
 /* It runs: from now on nothing is made anew. (If it does not: tpm_end().) */
 void firmware_began(void);
+
+/* ---- the folder of all that belongs to a VM beside its disks: it moves with the VM's first disk ---- */
+
+/* Whether path is that folder of our VM, on whatever volume. */
+bool firmware_folder_is(const char *path);
+/*
+ * Copies what the VM's next start needs of it, in the place of what `to` may have from an earlier stay.
+ * libvirt's descriptions of its snapshots are none of that: snapshots.h copies them.
+ */
+int firmware_folder_copy(const char *from, const char *to, struct err *e);
+/*
+ * Deletes it with all that is in it; nothing where somebody has a file of it open. What belongs to the VM's
+ * snapshots stays in the folder on the volume of its first disk. RC_OK also when it is not there, or RC_BUSY,
+ * RC_IO.
+ */
+int firmware_folder_delete(const char *path, struct err *e);
+
+/*
+ * ---- live migration to another volume (D4) ----
+ *
+ * What a running VM's firmware keeps follows its disks: QEMU has it open, and writes the whole of it anew
+ * where the VM arrives.
+ */
+
+/*
+ * `paths` may name the VM's folder and the one that it gets. That one is made ready, and *xml (owned by the
+ * caller) is the VM as its target gets it; NULL: nothing follows. RC_OK, or e says why not: nothing is left
+ * then.
+ */
+int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e);
+/* The VM has not moved: what was made is deleted. */
+void firmware_move_undo(void);
 
 #endif

@@ -2,10 +2,6 @@
  * guests.c - whether the guest agents of VMs answer; of those that do not, what the guest does besides. A
  * guest that hangs costs five seconds, so several are asked at the same time.
  */
-#include "base/guest_agent.h"
-#include "base/qemu.h"
-#include "vm/action.h"
-
 #include <inttypes.h>
 #include <libvirt/libvirt-qemu.h>
 #include <pthread.h>
@@ -14,6 +10,7 @@
 #include <string.h>
 
 #include "common/hash.h"
+#include "vm/action.h"
 
 #define AT_ONCE  5
 #define ANSWER_S 5

@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-#include "vm/cause.h"
 #include "base/qemu.h"
 #include "base/virt.h"
+#include "vm/cause.h"
 
 struct inventory_seen {
     bool answered;        /* libvirt did answer */

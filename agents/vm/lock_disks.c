@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "disk/disk_keeper.h"
-#include "vm/rbd_lock.h"
 #include "vm/action.h"
+#include "vm/rbd_lock.h"
 
 static int lock_disks(enum disk_use use)
 {

@@ -2,13 +2,12 @@
  * processors.c - which features this host's QEMU can offer to guests, which CPU models it has for them, and
  * which features the VMs in `vms` use. It prints lists of words, a few at a time, and then whose they are.
  */
-#include "vm/cpu.h"
-#include "base/qemu.h"
-#include "vm/action.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "vm/action.h"
+#include "vm/cpu.h"
 
 #define WORDS_MAX 1024
 #define LINE_SIZE 800 /* clusterd cuts longer lines */

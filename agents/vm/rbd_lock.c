@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/program.h"
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/rc.h"
-#include "base/program.h"
 
 #define XML(text) ((const xmlChar *)(text))
 #define ANSWER_S  "10"   /* Ceph may be away, too */

@@ -8,14 +8,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/rc.h"
 #include "base/bounded.h"
-#include "domain/firmware.h"
 #include "base/files.h"
-#include "vm/kept.h"
-#include "base/lock.h"
 #include "base/ocf.h"
 #include "base/qemu.h"
+#include "common/rc.h"
+#include "domain/firmware.h"
+#include "vm/definition.h"
+#include "vm/kept.h"
 #include "vm/vm.h"
 
 #define TAKE_MS 5000 /* somebody who makes both agree needs less */

@@ -39,19 +39,4 @@ int snapshots_take(virDomainPtr dom, struct err *e);
 /* The migration has failed, and the domain stays: libvirt gets back what snapshots_take() took. */
 void snapshots_return(virDomainPtr dom);
 
-/* ---- where the VM's files have been copied (snapshots_moved.c) ---- */
-
-struct domain;
-
-/*
- * The VM is off, its files have been copied, and it is to have the definition `next`, which names the copies.
- * So do its snapshots from then on: not before a definition names them. names: FROM and TO in turns, n in
- * all.
- */
-int snapshots_copy(const struct domain *next, const char *const *names, size_t n, struct err *e);
-/* Whether the VM's definition d is that one, and the file at path still is as before. */
-bool snapshots_have_moved(const char *path, const struct domain *d);
-/* Then the file becomes as it is to be. */
-int snapshots_take_moved(const char *path, const struct domain *d, struct err *e);
-
 #endif

@@ -16,11 +16,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/files.h"
+#include "base/qemu.h"
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
-#include "base/files.h"
-#include "base/qemu.h"
 
 #define LOG_DIR  "/var/log/swtpm/libvirt/qemu" /* where libvirt has those of its own */
 #define QEMU_DIR "/var/lib/libvirt/qemu"       /* its owner is the user that libvirt runs QEMU as */

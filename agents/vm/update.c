@@ -1,13 +1,12 @@
 /* update: a running VM becomes what its next definition says, as far as libvirt can do that while it runs. */
+#include <libxml/tree.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <libxml/tree.h>
-
+#include "base/files.h"
 #include "domain/change.h"
 #include "domain/size.h"
-#include "base/files.h"
 #include "vm/action.h"
 
 #define GONE_MS    100

@@ -1,17 +1,22 @@
 #include "vm/vm.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <libvirt/virterror.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/fsuid.h>
+#include <sys/types.h>
 #include <unistd.h>
 
-#include "common/rc.h"
 #include "base/files.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "common/err.h"
+#include "common/rc.h"
 #include "volume/imagelock.h"
 #include "volume/mounts.h"
-#include "base/ocf.h"
-#include "vm/owner.h"
 
 #define ASK_MS     2000
 #define RESTART_MS 40000 /* libvirtd ends within 30 s */
@@ -295,6 +300,42 @@ static int check_exclusive(const char *image, pid_t unused)
 int vm_check_exclusive(virDomainPtr dom)
 {
     return each_image(dom, check_exclusive, 0);
+}
+
+/*
+ * libvirt gives a VM's disks to QEMU's user when the VM begins, and to whom they belonged when it ends. Where
+ * a file cannot remember who has it (NFS), the end on one host takes it from the QEMU that has begun on
+ * another one meanwhile.
+ */
+
+/* As that user, whose rights may come from the server alone. */
+static bool can_write(const char *path, uid_t uid, gid_t gid)
+{
+    int fd, why;
+
+    (void)setfsgid(gid);
+    (void)setfsuid(uid);
+    fd = open(path, O_RDWR | O_CLOEXEC);
+    why = errno;
+    (void)setfsuid(geteuid());
+    (void)setfsgid(getegid());
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return fd >= 0 || (why != EACCES && why != EPERM);
+}
+
+/* The file is given to the user of that QEMU, unless that can write to it already. RC_OK, or RC_DENIED. */
+static int owner_give(const char *path, pid_t qemu, struct err *e)
+{
+    uid_t uid;
+    gid_t gid;
+
+    if (qemu_user(qemu, &uid, &gid) != RC_OK || can_write(path, uid, gid) || chown(path, uid, gid) == 0) {
+        return RC_OK;
+    }
+    return err_set(e, RC_DENIED, "QEMU's user cannot write to '%s', nor be given it: %s", path,
+                   strerror(errno));
 }
 
 static int take_image(const char *image, pid_t qemu)

@@ -1,5 +1,6 @@
 /*
- * vm.h - what the actions of VirtualMachine share: which VM is meant, its lock, its connection.
+ * vm.h - what the actions of VirtualMachine share: which VM is meant, its state, and the checks around a
+ * launch.
  */
 #ifndef CLUSTERD_AGENTS_VM_H
 #define CLUSTERD_AGENTS_VM_H
@@ -59,12 +60,6 @@ int vm_fail(const char *what);
  * image. */
 int vm_refuse_other_starters(virConnectPtr conn);
 /*
- * Takes over a VM that libvirt knows without clusterd: marks it if it runs, and takes away what would start
- * it a second time (S1): libvirt's autostart, at the next boot, and libvirt's definition, by anybody's `virsh
- * start`. False, with a note: the autostart is still on.
- */
-bool vm_adopt(virDomainPtr dom);
-/*
  * vm_fail(), but an image lock conflict gets a reason of its own that names the disk (C7: the claim or the
  * fence is the barrier, the lock the second wall).
  */
@@ -75,8 +70,25 @@ int vm_fail_locked(const char *image);
  * images. OCF_SUCCESS also where the file system carries no locks; else fails with the conflict.
  */
 int vm_check_exclusive(virDomainPtr dom);
-/* Before its QEMU opens its images by their names: it may (owner.h). */
+/* Before its QEMU opens its images by their names: its user gets write access to them. */
 void vm_take_images(virDomainPtr dom);
+
+/*
+ * virt_find() before a launch. The cluster launches a VM only where it counts as gone: what this host had
+ * paused for want of a quorum may have run elsewhere since, so it is ended (W5).
+ */
+int vm_find_before_launch(virConnectPtr conn, virDomainPtr *dom);
+
+/* ---- adopt.c ---- */
+
+/*
+ * Takes over a VM that libvirt knows without clusterd: marks it if it runs, and takes away what would start
+ * it a second time (S1): libvirt's autostart, at the next boot, and libvirt's definition, by anybody's `virsh
+ * start`. False, with a note: the autostart is still on.
+ */
+bool vm_adopt(virDomainPtr dom);
+
+/* ---- preflight.c ---- */
 
 /*
  * D1: before a launch, what the VM takes from this host has to be what the cluster knows of (`files`); before
@@ -86,6 +98,8 @@ void vm_take_images(virDomainPtr dom);
 int vm_check_needs(void);
 int vm_check_moves(const struct domain *live);
 
+/* ---- lock_disks.c ---- */
+
 /*
  * C7: its block devices are in use on no other host, and from now on are its own. OCF_SUCCESS, or fails with
  * who has them. A launch that fails afterwards gives them back: disk_keeper_end().
@@ -94,31 +108,12 @@ int vm_lock_disks(void);
 /* The same for one that runs, and may have been started before there were such locks. */
 void vm_keep_disks(void);
 
-/*
- * A running VM may have been changed (a snapshot, an attached device): says "disks: as defined", or the
- * definition as it has to be from now on. RC_OK, or e says why it is not known.
- */
-int vm_tell_changes(virDomainPtr dom, struct err *e);
-/* The same after its end, from the XML that it had, with what has moved since. */
-int vm_tell_moved(const char *live, struct err *e);
-/* The same before the VM ends, when nobody can ask any more; a failure holds up nothing. */
-void vm_tell_last_changes(virDomainPtr dom);
-/*
- * The same of a VM that is off, whose files are copied: names has FROM and TO in turns, n in all. Its
- * snapshots name the copies, too, once it has that definition.
- */
-int vm_tell_renamed(const char *const *names, size_t n, struct err *e);
-/* Before a move: a medium that lies on no shared volume is left out where it is missing. */
-void vm_free_media(virDomainPtr dom);
-
-/*
- * virt_find() before a launch. The cluster launches a VM only where it counts as gone: what this host had
- * paused for want of a quorum may have run elsewhere since, so it is ended (W5).
- */
-int vm_find_before_launch(virConnectPtr conn, virDomainPtr *dom);
-
 /* ---- only for the actions in move/actions.c and external/actions.c; new code uses action.h ---- */
 
+#include "vm/definition.h"
+
+/* Before a move: a medium that lies on no shared volume is left out where it is missing. */
+void vm_free_media(virDomainPtr dom);
 /*
  * Runs an action that changes the VM: takes its lock (C3), makes sure that whoever launched us still lives,
  * then runs fn in a child that inherits the lock and is left behind with it when libvirtd hangs.

@@ -1,8 +1,8 @@
 /*
  * needs.h - what a domain takes from its host by name: files, folders, devices, addresses.
  *
- * The XML knows only names. Where they lead is looked at on a node (agents/vm/places.c): two hosts' files of
- * one name are never taken for one (D1).
+ * The XML knows only names. Where they lead is looked at on a node (agents/vm/host_dependencies.c): two
+ * hosts' files of one name are never taken for one (D1).
  */
 #ifndef CLUSTERD_DOMAIN_NEEDS_H
 #define CLUSTERD_DOMAIN_NEEDS_H

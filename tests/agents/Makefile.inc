@@ -98,7 +98,7 @@ tests_agents_test_imagelock_LDADD = libagents.a $(CMOCKA_LIBS)
 check_PROGRAMS += tests/agents/test_guest_agent
 tests_agents_test_guest_agent_SOURCES = tests/agents/test_guest_agent.c
 tests_agents_test_guest_agent_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(VIRT_CFLAGS)
-tests_agents_test_guest_agent_LDADD = libagents.a $(CMOCKA_LIBS)
+tests_agents_test_guest_agent_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(VIRT_LIBS)
 
 TESTS += tests/agents/drbd
 EXTRA_DIST += tests/agents/drbd

@@ -8,7 +8,6 @@
 #include <cmocka.h>
 
 #include "agents/vm/cause.h"
-#include "agents/vm/kernlog.h"
 
 #define UP                                                                                                   \
     "2026-12-21 09:22:22.806+0000: starting up libvirt version: 9.0.0, package: 9.0.0-4+deb12u2 (Debian), "  \

@@ -13,7 +13,6 @@
 #include "agents/base/files.h"
 #include "agents/volume/imagelock.h"
 #include "agents/vm/kept.h"
-#include "agents/base/lock.h"
 #include "agents/volume/disk_id.h"
 #include "agents/volume/mounts.h"
 #include "agents/disk/state.h"

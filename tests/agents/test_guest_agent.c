@@ -4,7 +4,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "agents/base/guest_agent.h"
+#include "agents/base/virt.h"
 
 static enum guest_agent_failure failure(int code, int domain, char *message)
 {

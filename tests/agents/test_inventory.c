@@ -2,10 +2,9 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "agents/base/ending.h"
-#include "agents/vm/inventory.h"
 #include "agents/base/qemu.h"
-#include "agents/base/reason.h"
+#include "agents/vm/inventory.h"
+#include "agents/base/ocf.h"
 #include "common/rc.h"
 #include "tests/agents/folder.h"
 

@@ -13,7 +13,7 @@
 
 #include "common/rc.h"
 #include "agents/disk/image.h"
-#include "agents/vm/places.h"
+#include "agents/vm/host_dependencies.h"
 #include "agents/volume/volume.h"
 #include "shell.h"
 

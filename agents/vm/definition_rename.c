@@ -1,5 +1,8 @@
-/* snapshots_moved.c - libvirt's descriptions of a VM's snapshots name its files: those of copied files have a
- * file of their own, which counts once the VM's definition names a copy. */
+/*
+ * After the files of a stopped VM are copied, its definition and libvirt's descriptions of its snapshots must
+ * name the copies. The new descriptions have a file of their own, which counts once the VM's definition names
+ * a copy.
+ */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -7,15 +10,18 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/files.h"
+#include "base/ocf.h"
 #include "common/rc.h"
+#include "disk/image.h"
 #include "domain/firmware.h"
 #include "domain/rename.h"
-#include "base/files.h"
+#include "vm/definition.h"
 #include "vm/kept.h"
-#include "base/ocf.h"
-#include "vm/snapshots.h"
 #include "vm/vm.h"
 #include "volume/volume.h"
+
+/* ---- the snapshots ---- */
 
 /* Whether the definition names a disk's image. */
 static bool names(const struct domain *d, const char *path, size_t len)
@@ -79,8 +85,6 @@ int snapshots_take_moved(const char *path, const struct domain *d, struct err *e
     buf_fini(&b);
     return rc;
 }
-
-/* ---- copying ---- */
 
 /* What the file of the VM's snapshots has, wherever it stands. */
 static int read_kept(const char *path, const struct domain *d, struct kept *k, struct err *e)
@@ -155,7 +159,12 @@ static const char *copied_disk(const struct domain *next, const char *const *pai
     return NULL;
 }
 
-int snapshots_copy(const struct domain *next, const char *const *pairs, size_t n, struct err *e)
+/*
+ * The VM is off, its files have been copied, and it is to have the definition `next`, which names the copies.
+ * So do its snapshots from then on: not before a definition names them. pairs: FROM and TO in turns, n in
+ * all.
+ */
+static int snapshots_copy(const struct domain *next, const char *const *pairs, size_t n, struct err *e)
 {
     const char *copy = copied_disk(next, pairs, n);
     char from[PATH_MAX], to[PATH_MAX];
@@ -172,5 +181,68 @@ int snapshots_copy(const struct domain *next, const char *const *pairs, size_t n
         rc = write_moved(to, copy, &k, e);
     }
     kept_fini(&k);
+    return rc;
+}
+
+/* ---- the definition ---- */
+
+/* What lies below a disk's own image stands in its header, unless the definition says it. */
+static int add_below(const struct domain *d, struct buf *images)
+{
+    char path[PATH_MAX], format[32], line[PATH_MAX + 16];
+    struct image_below b;
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
+        bool said = i + 1 < d->n_disks && d->disks[i + 1].below > 0;
+
+        (void)snprintf(path, sizeof path, "%s", said || d->disks[i].below > 0 ? "" : d->disks[i].source);
+        (void)snprintf(format, sizeof format, "%s", *d->disks[i].format ? d->disks[i].format : "raw");
+        for (int depth = 0; *path == '/' && depth < DOMAIN_DISKS_MAX && rc == RC_OK; depth++) {
+            rc = image_read(path, format, &b);
+            (void)snprintf(path, sizeof path, "%s", b.backing);
+            (void)snprintf(format, sizeof format, "%s", b.format);
+            if (rc == RC_OK && *path) {
+                buf_raw(images, line, (size_t)snprintf(line, sizeof line, "below: %s\n", path));
+            }
+        }
+    }
+    return rc;
+}
+
+/* d becomes what it is with the new names. */
+static int rename_files(struct domain *d, const char *const *names, size_t n, struct buf *images,
+                        struct err *e)
+{
+    char *xml = rename_disks(d->xml, names, n, e);
+    int rc = xml != NULL ? RC_OK : RC_NO_MEMORY;
+
+    domain_fini(d);
+    *d = (struct domain){.n_disks = 0};
+    rc = rc == RC_OK ? domain_load(xml, strlen(xml), "the VM's definition", d, e) : rc;
+    free(xml);
+    if (rc == RC_OK) {
+        domain_images(d, ocf_bool("whole"), images);
+        rc = add_below(d, images) == RC_OK ? RC_OK : err_set(e, RC_IO, "its images cannot be read");
+    }
+    return rc;
+}
+
+int vm_tell_renamed(const char *const *names, size_t n, struct err *e)
+{
+    struct domain d = {.n_disks = 0}, next = {.n_disks = 0};
+    struct follow f = {.whole = ocf_bool("whole")};
+    int rc = definition_load(&d, &next, e);
+
+    rc = rc == RC_OK ? rename_files(&d, names, n, &f.images, e) : rc;
+    rc = rc == RC_OK && next.tree != NULL ? rename_files(&next, names, n, &f.next_images, e) : rc;
+    rc = rc == RC_OK ? snapshots_copy(&d, names, n, e) : rc;
+    if (rc == RC_OK) {
+        ocf_say("moved: %s -> %s%s", names[0], names[1], n > 2 ? ", …" : "");
+        definition_report(&d, &next, &f);
+    }
+    domain_fini(&d);
+    domain_fini(&next);
+    follow_fini(&f);
     return rc;
 }

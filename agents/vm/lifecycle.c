@@ -1,31 +1,213 @@
-/* start, stop, resume, reset. */
+/* The actions that change the run state of a VM on this host: start, stop, resume, pause, reset; and sync. */
+#include <errno.h>
+#include <fcntl.h>
+#include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
 #include <limits.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/types.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "disk/image_set.h"
-#include "vm/clock.h"
-#include "vm/cpu.h"
-#include "disk/disk_keeper.h"
 #include "base/files.h"
+#include "disk/disk_keeper.h"
+#include "disk/image_set.h"
+#include "disk/state.h"
+#include "domain/domain.h"
+#include "domain/xml_read.h"
+#include "vm/action.h"
+#include "vm/cpu.h"
+#include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/images.h"
-#include "vm/io_error.h"
 #include "vm/snapshots.h"
-#include "disk/state.h"
 #include "vm/tpm.h"
-#include "vm/action.h"
+
+/* ---- I/O errors: a guest whose disk does not answer is paused until it does (REQ-C6) ---- */
+
+#define BLOCK_BYTES 4096
+#define FREE_BYTES  (16ull << 20) /* a volume with less counts as full */
+#define X(text)     ((const xmlChar *)(text))
+
+/*
+ * QEMU tells a guest of all I/O errors but a full disk, and the guest's file systems are read-only from then
+ * on. Its disks get a policy to pause it, but where the owner has chosen one. 0, or RC_NO_MEMORY.
+ */
+static int io_error_pauses(struct domain *d)
+{
+    bool changed = false;
+
+    for (size_t i = 0; i < d->n_disks; i++) {
+        const struct domain_disk *k = &d->disks[i];
+        xmlNode *driver = xml_child(k->node, "driver", false);
+
+        if (k->below > 0 || strcmp(k->device, "disk") != 0 || driver == NULL ||
+            xmlHasProp(driver, X("error_policy")) != NULL || xmlHasProp(driver, X("rerror_policy")) != NULL) {
+            continue;
+        }
+        if (xmlSetProp(driver, X("error_policy"), X("stop")) == NULL ||
+            xmlSetProp(driver, X("rerror_policy"), X("stop")) == NULL) {
+            return RC_NO_MEMORY;
+        }
+        changed = true;
+    }
+    return changed ? domain_renew(d) : RC_OK;
+}
+
+/* A new file beside the image takes a block. It belongs to the image's owner, so that a quota applies. */
+static bool accepts_write(const char *image, const struct stat *st, const void *block)
+{
+    char path[PATH_MAX];
+    struct statvfs fs;
+    bool works;
+    int fd;
+
+    if (statvfs(image, &fs) < 0 || (unsigned long long)fs.f_bavail * fs.f_frsize < FREE_BYTES ||
+        snprintf(path, sizeof path, "%s.write-test-XXXXXX", image) >= (int)sizeof path) {
+        return false;
+    }
+    fd = mkostemp(path, O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    (void)!fchown(fd, st->st_uid, st->st_gid); /* a server may forbid that */
+    works = write(fd, block, BLOCK_BYTES) == BLOCK_BYTES && fsync(fd) == 0;
+    (void)close(fd);
+    (void)unlink(path);
+    return works;
+}
+
+static bool image_works(const struct domain_disk *k, pid_t qemu)
+{
+    _Alignas(BLOCK_BYTES) char block[BLOCK_BYTES] = "";
+    int fd = open(k->source, O_RDONLY | O_DIRECT | O_CLOEXEC);
+    struct stat st;
+    bool works;
+
+    if (fd < 0) {
+        return false;
+    }
+    /* D11: where the path leads to another file, only this QEMU still has the guest's data. */
+    works = fstat(fd, &st) == 0 && qemu_has_open(qemu, &st) == 1 && read(fd, block, sizeof block) >= 0;
+    (void)close(fd);
+    memset(block, 'x', sizeof block);
+    return works && (!k->writable || accepts_write(k->source, &st, block));
+}
+
+static bool is_file(const struct domain_disk *k)
+{
+    return strcmp(k->type, "file") == 0 && k->source[0] != '\0';
+}
+
+static bool is_file_target(const struct domain *live, const char *target)
+{
+    for (size_t i = 0; i < live->n_disks; i++) {
+        if (live->disks[i].below == 0 && strcmp(live->disks[i].target, target) == 0) {
+            return is_file(&live->disks[i]);
+        }
+    }
+    return false;
+}
+
+/* Some disk has failed, none for lack of space, and all that have failed are files. */
+static bool only_files_failed(virDomainPtr dom, const struct domain *live)
+{
+    virDomainDiskError *errors = calloc(live->n_disks + 1, sizeof *errors);
+    int n = errors != NULL ? virDomainGetDiskErrors(dom, errors, (unsigned)live->n_disks + 1, 0) : 0;
+    bool only = n > 0;
+
+    for (int i = 0; i < n; i++) {
+        only =
+            only && errors[i].error != VIR_DOMAIN_DISK_ERROR_NO_SPACE && is_file_target(live, errors[i].disk);
+        free(errors[i].disk);
+    }
+    free(errors);
+    return only;
+}
+
+/*
+ * D8: an I/O error has paused the VM, but its storage works: each image can be opened and read, and the
+ * directory of each writable one has free space and accepts a write. So only the files that this QEMU has
+ * open fail. False also when that is not known, and when an image was deleted or replaced (D11).
+ */
+static bool io_error_is_stale(virDomainPtr dom, pid_t qemu)
+{
+    char *xml = virDomainGetXMLDesc(dom, 0);
+    struct domain live = {.n_disks = 0};
+    struct err e = ERR_INIT;
+    bool stale = false;
+
+    if (xml != NULL && domain_parse(xml, strlen(xml), "the running domain's XML", &live, &e) == RC_OK) {
+        stale = only_files_failed(dom, &live);
+        for (size_t i = 0; i < live.n_disks && stale; i++) {
+            const struct domain_disk *k = &live.disks[i];
+
+            stale = !is_file(k) || (k->below == 0 && strcmp(k->device, "disk") != 0) || image_works(k, qemu);
+        }
+        domain_fini(&live);
+    }
+    free(xml);
+    return stale;
+}
+
+/* ---- the guest's clock ---- */
+
+#define CHANNEL  "name='org.qemu.guest_agent.0' state='connected'"
+#define ANSWER_S 2 /* for each of its two answers; the VM's next job waits for them */
+
+static bool has_agent(virDomainPtr dom)
+{
+    char *xml = virDomainGetXMLDesc(dom, 0);
+    bool has = xml != NULL && strstr(xml, CHANNEL) != NULL;
+
+    free(xml);
+    return has;
+}
+
+/* How far the guest is behind this host. False: its agent does not answer. */
+static bool clock_lag(virDomainPtr dom, double *behind_s)
+{
+    struct timespec now;
+    long long s = 0;
+    unsigned ns = 0;
+
+    if (virDomainGetTime(dom, &s, &ns, 0) < 0) {
+        return false;
+    }
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    *behind_s = (double)(now.tv_sec - s) + ((double)now.tv_nsec - (double)ns) / 1e9;
+    return true;
+}
+
+/* Has the guest agent of a VM that was restored, and runs again, set the guest's clock (REQ-Q5), and says how
+ * far it was behind. It takes seconds at most; a guest without an agent that answers is left as it is. */
+static void clock_set(virDomainPtr dom)
+{
+    double behind_s;
+
+    if (!has_agent(dom) || virDomainAgentSetResponseTimeout(dom, ANSWER_S, 0) < 0) {
+        return;
+    }
+    if (clock_lag(dom, &behind_s) && virDomainSetTime(dom, 0, 0, VIR_DOMAIN_TIME_SYNC) == 0) {
+        (void)ocf_fail(OCF_SUCCESS, "its guest's clock was %.1f s behind, and is set", behind_s);
+    }
+    /* This is libvirt's initial value. Its "DEFAULT" means 5 s, which is too short for a freeze. */
+    (void)virDomainAgentSetResponseTimeout(dom, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK, 0);
+}
 
 #define RESEND_MS       5000 /* a guest that boots or is busy misses the first request */
 #define SIGTERM_WAIT_MS 2000 /* for QEMU to close its images in order */
 #define CONFIRM_MS      20
 #define RETRY_MS        200
 #define WRITES_MS       6000 /* a guest's file system writes at least every 5 s */
+
+/* ---- start ---- */
 
 /*
  * S7: the VM runs again, so the file that it was restored from, or that was discarded, is spent, and so is
@@ -115,6 +297,8 @@ const struct action_row action_start = {
     .unmet = action_unmet_launch,
     .run = start,
 };
+
+/* ---- stop ---- */
 
 /* What ending a QEMU by force may take: libvirt gives it 10 s, then 5 s more after SIGKILL. Of a short time
  * the guest has most (S2); by half of this QEMU gets its signals from us, should libvirt not be done. */
@@ -327,6 +511,8 @@ const struct action_row action_stop = {
     .finish = finish_stop,
 };
 
+/* ---- resume, pause, reset ---- */
+
 /* It was paused by an I/O error: only its next writes show whether there is room again. */
 static int watch_writes(virDomainPtr dom)
 {
@@ -471,4 +657,49 @@ const struct action_row action_reset = {
     .description = "resets a running VM as by its reset button.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
     .run = reset,
+};
+
+/* ---- sync: what an exited QEMU wrote through this host's page cache reaches its volumes (C4) ---- */
+
+static int sync_image(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), rc = OCF_SUCCESS;
+
+    if (fd < 0 || fsync(fd) < 0) {
+        rc = ocf_fail(OCF_ERR_GENERIC,
+                      "VM '%s': what it wrote to '%s' may still be in this host's memory alone (C4): %s",
+                      vm.name, path, strerror(errno));
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return rc;
+}
+
+static int sync_images(struct action *a)
+{
+    const struct domain *d = &vm.domain;
+    const char *nvram = *d->nvram.source ? d->nvram.source : d->nvram_text;
+    int rc = OCF_SUCCESS;
+
+    (void)a;
+    if (qemu_find(vm.uuid) != 0) {
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': a QEMU process of it may still write", vm.name);
+    }
+    for (size_t i = 0; i < d->n_disks && rc == OCF_SUCCESS; i++) {
+        if (d->disks[i].writable && *d->disks[i].source == '/') {
+            rc = sync_image(d->disks[i].source);
+        }
+    }
+    return rc == OCF_SUCCESS && *nvram == '/' && access(nvram, F_OK) == 0 ? sync_image(nvram) : rc;
+}
+
+const struct action_row action_sync = {
+    .name = "sync",
+    .timeout_s = 20,
+    .description =
+        "after a VM's end: has what it wrote through this host's page cache written to its volumes.",
+    .needs = NEEDS_DEFINITION,
+    .hangs = "a volume of the VM",
+    .run = sync_images,
 };

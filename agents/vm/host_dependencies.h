@@ -1,12 +1,12 @@
 /*
- * places.h - what a VM takes from its host, judged by where it leads (D1).
+ * host_dependencies.h - what a VM takes from its host, judged by where it leads (D1).
  *
  * The definition has names only. On each host they may lead elsewhere: a link on a volume to the host's own
  * disk, an image whose header names another one, a kernel in /srv. Two hosts' files of one name are never
  * taken for one: what lies on no volume gets a checksum, and only hosts with the same may run the VM.
  */
-#ifndef CLUSTERD_AGENTS_PLACES_H
-#define CLUSTERD_AGENTS_PLACES_H
+#ifndef CLUSTERD_AGENTS_HOST_DEPENDENCIES_H
+#define CLUSTERD_AGENTS_HOST_DEPENDENCIES_H
 
 #include "domain/needs.h"
 

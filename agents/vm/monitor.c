@@ -1,14 +1,15 @@
-#include "vm/cause.h"
-#include "vm/inventory.h"
-#include "base/lock.h"
-#include "vm/action.h"
-
+/* The actions that report which VMs run on this host: monitor and inventory. */
 #include <dirent.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+
+#include "base/files.h"
+#include "vm/action.h"
+#include "vm/cause.h"
+#include "vm/inventory.h"
 
 /* What is left for libvirt to answer in; the rest is for /proc and for saying so. */
 #define SPARE_MS 300

@@ -1,0 +1,172 @@
+/* disks: whether a running VM is as its definition says; if not, the definition that it is. */
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+
+#include "base/files.h"
+#include "domain/restart.h"
+#include "vm/action.h"
+#include "vm/definition.h"
+#include "vm/firmware.h"
+#include "vm/snapshots.h"
+
+/* ---- the guest's balloon ---- */
+
+/* The domain that is compared. */
+static virDomainPtr compared;
+
+#define FULL_S   300 /* so long after QEMU's start a guest may still have to load its balloon's driver */
+#define PAUSE_MS 150
+
+static uint64_t balloon_now(void)
+{
+    virDomainMemoryStatStruct stats[VIR_DOMAIN_MEMORY_STAT_NR];
+    int n = virDomainMemoryStats(compared, stats, VIR_DOMAIN_MEMORY_STAT_NR, 0);
+
+    for (int i = 0; i < n; i++) {
+        if (stats[i].tag == VIR_DOMAIN_MEMORY_STAT_ACTUAL_BALLOON) {
+            return stats[i].val;
+        }
+    }
+    return 0;
+}
+
+/* With all its memory, a guest that has just been started may have to load the balloon's driver first. */
+static bool is_too_early(uint64_t kib)
+{
+    char path[PATH_MAX];
+    struct stat st;
+
+    return kib >= virDomainGetMaxMemory(compared) &&
+           snprintf(path, sizeof path, "%s/%s.pid", ocf_get("libvirt_run_dir"), vm.name) < PATH_MAX &&
+           stat(path, &st) == 0 && time(NULL) < st.st_mtime + FULL_S;
+}
+
+/* A balloon that is on its way says nothing yet: libvirt writes the VM's file again when it has arrived. */
+static uint64_t balloon_kib(void)
+{
+    uint64_t now = compared != NULL ? balloon_now() : 0; /* it may have ended */
+
+    if (now == 0 || is_too_early(now)) {
+        return 0;
+    }
+    ocf_sleep_ms(PAUSE_MS);
+    return balloon_now() == now ? now : 0;
+}
+
+/* ---- the comparison ---- */
+
+/* Why it needs a restart before it is as its definition d says, and whether it must not move live before. */
+static int say_restart(const struct domain *d, const char *live, const struct buf *apart, struct err *e)
+{
+    static const char given[] = "it was given what only this host has, and its definition has not: ";
+    static const char firmware[] =
+        "what its firmware keeps (UEFI variables, TPM) is in a folder of this host; a "
+        "stop brings it to the VM's volume";
+    bool stuck = apart->len > 0;
+    struct domain now = {.n_disks = 0};
+    struct buf why = BUF_INIT;
+    int rc = domain_load(live, strlen(live), "the running domain's XML", &now, e);
+
+    if (apart->len > 0) {
+        buf_raw(&why, given, sizeof given - 1);
+        buf_raw(&why, apart->data, apart->len);
+    }
+    if (rc == RC_OK) {
+        stuck = domain_needs_restart(d, &now, &why) || stuck;
+    }
+    if (rc == RC_OK && firmware_is_here(d)) {
+        buf_raw(&why, "; ", why.len > 0 ? 2 : 0);
+        buf_raw(&why, firmware, sizeof firmware - 1);
+    }
+    if (rc == RC_OK && why.len > 0) {
+        ocf_say("restart: %.*s", (int)why.len, (const char *)why.data);
+    }
+    if (rc == RC_OK && stuck) {
+        ocf_say("stuck_live: 1");
+    }
+    domain_fini(&now);
+    buf_fini(&why);
+    return rc;
+}
+
+/* live: its XML; taken over. */
+static int tell(char *live, struct err *e)
+{
+    struct follow f = {.whole = ocf_bool("whole"), .balloon_kib = balloon_kib, .same = files_same};
+    struct domain d = {.n_disks = 0}, next = {.n_disks = 0};
+    int rc;
+
+    if (live == NULL) {
+        return err_set(e, RC_FAILED, "cannot read its XML: %s", virt_why());
+    }
+    rc = definition_load(&d, &next, e);
+    d.host_cache = ocf_bool("host_cache");
+    if (rc == RC_OK) {
+        rc = domain_follow(&d, next.tree != NULL ? &next : NULL, live, &f, e);
+    }
+    if (rc == RC_OK && live != NULL && f.whole) {
+        rc = say_restart(&d, live, &f.apart, e);
+    }
+    if (rc == RC_OK && !f.changed.len) {
+        ocf_say("disks: as defined");
+    } else if (rc == RC_OK) {
+        ocf_say("moved: %.*s", (int)f.changed.len, (const char *)f.changed.data);
+        definition_report(&d, &next, &f);
+    }
+    domain_fini(&d);
+    domain_fini(&next);
+    follow_fini(&f);
+    free(live);
+    return rc;
+}
+
+int vm_tell_changes(virDomainPtr dom, struct err *e)
+{
+    compared = dom;
+    return tell(virDomainGetXMLDesc(dom, 0), e);
+}
+
+int vm_tell_moved(const char *live, struct err *e)
+{
+    compared = NULL;
+    return tell(strdup(live), e);
+}
+
+void vm_tell_last_changes(virDomainPtr dom)
+{
+    static bool told;
+    struct err e = ERR_INIT;
+
+    if (!told && vm_tell_changes(dom, &e) != RC_OK) {
+        ocf_say("note: it is not known whether it was changed while it ran: %s", e.msg);
+    }
+    told = true;
+}
+
+/* ---- the action ---- */
+
+static int disks(struct action *a)
+{
+    int rc;
+
+    if (a->dom == NULL) {
+        return OCF_NOT_RUNNING;
+    }
+    rc = vm_tell_changes(a->dom, &a->error) == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &a->error);
+    snapshots_tell(a->dom);
+    return rc;
+}
+
+const struct action_row action_disks = {
+    .name = "disks",
+    .timeout_s = 10,
+    .description = "tells whether a running VM is as config says; if it was changed, as by a snapshot or an "
+                   "attached device, the domain XML that it has from now on.",
+    .needs = NEEDS_DEFINITION | NEEDS_DOMAIN,
+    .hangs = "libvirtd",
+    .run = disks,
+};

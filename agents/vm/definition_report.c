@@ -1,0 +1,121 @@
+/* Reads a VM's current and next definitions, and prints their new versions in the form that clusterd parses.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/files.h"
+#include "base/ocf.h"
+#include "common/rc.h"
+#include "domain/change.h"
+#include "domain/size.h"
+#include "vm/definition.h"
+#include "vm/vm.h"
+
+#define LEFT_SIZE 380 /* of what the cluster keeps of it */
+#define CHUNK     900 /* clusterd cuts lines at 1 KiB */
+
+static void say_lines(const struct buf *b)
+{
+    const char *at = (const char *)b->data, *end = at + b->len;
+
+    while (at < end) {
+        const char *nl = memchr(at, '\n', (size_t)(end - at));
+        size_t n = (size_t)((nl ? nl : end) - at);
+
+        ocf_say("%.*s", (int)n, at);
+        at += n + 1;
+    }
+}
+
+/* Bytes outside of printable ASCII, and '%', stand as %XX: clusterd passes on no others. */
+static void say_xml(const char *xml)
+{
+    char line[CHUNK + 4];
+    size_t len = 0;
+
+    for (; *xml; xml++) {
+        unsigned char c = (unsigned char)*xml;
+
+        len += (size_t)snprintf(line + len, sizeof line - len,
+                                c < ' ' || c > '~' || c == '%' ? "%%%02X" : "%c", c);
+        if (len >= CHUNK || !xml[1]) {
+            ocf_say("xml: %s", line);
+            len = 0;
+        }
+    }
+}
+
+/* What a place for the VM has to have. */
+static void say_needs(const struct domain *d)
+{
+    struct domain_size size = domain_size(d);
+
+    ocf_say("memory_mib: %" PRIu64, size.memory_mib);
+    ocf_say("cpus: %u", size.cpus);
+    for (size_t i = 0; i < d->n_devices; i++) {
+        const struct domain_device *dev = &d->devices[i];
+
+        if (strcmp(dev->kind, "interface") == 0 &&
+            (strcmp(dev->type, "network") == 0 || strcmp(dev->type, "bridge") == 0)) {
+            ocf_say("network: %s:%s", dev->type, dev->source);
+        }
+    }
+}
+
+/* What is different in the next definition, for people. */
+static void say_left(const struct domain_changes *changes)
+{
+    char text[LEFT_SIZE];
+    size_t len = 0;
+
+    for (unsigned i = 0; i < changes->n && len < sizeof text; i++) {
+        len += (size_t)snprintf(text + len, sizeof text - len, "%s%s", i > 0 ? "; " : "", changes->v[i].text);
+    }
+    ocf_say("left: %s", text);
+}
+
+static void say_definition(const struct domain *d, const struct buf *images, const char *end)
+{
+    say_lines(images);
+    if (ocf_bool("whole")) {
+        say_needs(d);
+    }
+    say_xml(d->xml);
+    ocf_say("%s: %zu bytes", end, strlen(d->xml)); /* that is all: who reads this has the whole */
+}
+
+/* An edit waits for the next start, and has followed as well. Where the running VM has all of it, there is
+ * nothing to wait for, and the definition becomes as its owner wrote it. */
+void definition_report(const struct domain *d, const struct domain *next, const struct follow *f)
+{
+    static struct domain_changes changes;
+
+    if (next->tree != NULL) {
+        domain_compare(d, next, &changes);
+    }
+    if (next->tree != NULL && changes.n == 0) {
+        ocf_say("next_is: done");
+        say_definition(next, &f->next_images, "disks");
+        return;
+    }
+    say_definition(d, &f->images, "disks");
+    if (next->tree != NULL) {
+        say_left(&changes);
+        say_definition(next, &f->next_images, "next");
+    }
+}
+
+int definition_load(struct domain *d, struct domain *next, struct err *e)
+{
+    const char *path = ocf_get("next");
+    struct buf b = BUF_INIT;
+    int rc = vm_definition(d, e);
+
+    if (rc == RC_OK && *path && ocf_bool("whole")) {
+        rc = files_read(path, DOMAIN_XML_MAX, &b, e);
+        rc = rc == RC_OK ? domain_load((const char *)b.data, b.len, "the VM's next definition", next, e) : rc;
+        buf_fini(&b);
+    }
+    return rc;
+}

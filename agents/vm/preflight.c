@@ -1,0 +1,452 @@
+/* Whether this host can run a VM: the actions needs and validate-all, and the checks before a launch or a
+ * live migration. */
+#include <errno.h>
+#include <inttypes.h>
+#include <libvirt/virterror.h>
+#include <libxml/tree.h>
+#include <limits.h>
+#include <net/if.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/err.h"
+#include "domain/domain.h"
+#include "domain/needs.h"
+#include "vm/action.h"
+#include "vm/host_dependencies.h"
+#include "vm/images.h"
+#include "volume/volume.h"
+
+/* ---- the secrets that a VM's disks name ---- */
+
+#define X(text) ((const xmlChar *)(text))
+
+struct search {
+    virConnectPtr conn; /* opened for the first secret: most VMs have none */
+    const char *target; /* the disk's */
+    char *why;
+    struct err *e;
+};
+
+static virSecretPtr find_secret(virConnectPtr conn, const char *type, const char *uuid, const char *usage)
+{
+    int kind = strcmp(type, "ceph") == 0    ? VIR_SECRET_USAGE_TYPE_CEPH
+               : strcmp(type, "iscsi") == 0 ? VIR_SECRET_USAGE_TYPE_ISCSI
+                                            : VIR_SECRET_USAGE_TYPE_VOLUME;
+
+    return *uuid != '\0' ? virSecretLookupByUUIDString(conn, uuid)
+                         : virSecretLookupByUsage(conn, kind, usage);
+}
+
+/* An element <secret type='ceph' uuid='…'/>, or with usage='…'. */
+static int check_secret(struct search *s, xmlNode *n)
+{
+    xmlChar *type = xmlGetNoNsProp(n, X("type")), *uuid = xmlGetNoNsProp(n, X("uuid"));
+    xmlChar *usage = xmlGetNoNsProp(n, X("usage"));
+    const char *name = uuid != NULL ? (char *)uuid : usage != NULL ? (char *)usage : "";
+    int rc = s->conn == NULL ? virt_open(ocf_get("hypervisor"), true, &s->conn, s->e) : RC_OK;
+    virSecretPtr secret =
+        rc == RC_OK ? find_secret(s->conn, type != NULL ? (char *)type : "", uuid != NULL ? (char *)uuid : "",
+                                  usage != NULL ? (char *)usage : "")
+                    : NULL;
+
+    if (secret != NULL) {
+        (void)virSecretFree(secret);
+    } else if (rc == RC_OK && virGetLastErrorCode() == VIR_ERR_NO_SECRET) {
+        (void)snprintf(
+            s->why, 512,
+            "the secret %.200s of its disk %.60s is not in this host's libvirt: virsh secret-define, then "
+            "secret-set-value",
+            name, s->target);
+    } else if (rc == RC_OK) {
+        rc = err_set(s->e, RC_FAILED, "cannot look for secret %s: %s", name, virt_why());
+    }
+    xmlFree(type);
+    xmlFree(uuid);
+    xmlFree(usage);
+    return rc;
+}
+
+/* Those of a server stand in <auth>, those of an encrypted image in <encryption>. */
+static int check_secrets_below(struct search *s, xmlNode *parent)
+{
+    int rc = RC_OK;
+
+    for (xmlNode *n = parent->children; n != NULL && rc == RC_OK && s->why[0] == '\0'; n = n->next) {
+        if (n->type != XML_ELEMENT_NODE) {
+            continue;
+        }
+        rc = xmlStrEqual(n->name, X("secret")) ? check_secret(s, n) : check_secrets_below(s, n);
+    }
+    return rc;
+}
+
+/*
+ * RC_OK, and why ("" or in words) has the first that is missing; else it is not known. It asks by a
+ * connection that may only read: their values are not to be had by it.
+ */
+static int secrets_look(const struct domain *d, char why[512], struct err *e)
+{
+    struct search s = {.why = why, .e = e};
+    int rc = RC_OK;
+
+    *why = '\0';
+    for (size_t i = 0; i < d->n_disks && rc == RC_OK && *why == '\0'; i++) {
+        if (d->disks[i].below == 0) { /* those below it are in its element */
+            s.target = d->disks[i].target;
+            rc = check_secrets_below(&s, d->disks[i].node);
+        }
+    }
+    if (s.conn != NULL) {
+        (void)virConnectClose(s.conn);
+    }
+    return rc;
+}
+
+/* ---- the libvirt networks that a VM's cards name (REQ-L10) ---- */
+
+/* libvirt looks for a bridge that the network only names when a VM starts there, and not before. */
+static void describe_network_fault(virNetworkPtr net, const char *name, char why[512])
+{
+    char *bridge = virNetworkGetBridgeName(net);
+
+    if (virNetworkIsActive(net) == 0) {
+        (void)snprintf(why, 512, "its network '%.200s' is off: virsh net-start", name);
+    } else if (bridge != NULL && if_nametoindex(bridge) == 0) {
+        (void)snprintf(why, 512, "the bridge '%.60s' of its network '%.200s' is not there", bridge, name);
+    }
+    free(bridge);
+}
+
+static int find_network_fault(virConnectPtr conn, const char *name, char why[512], struct err *e)
+{
+    virNetworkPtr net = virNetworkLookupByName(conn, name);
+
+    if (net != NULL) {
+        describe_network_fault(net, name, why);
+        (void)virNetworkFree(net);
+    } else if (virGetLastErrorCode() == VIR_ERR_NO_NETWORK) {
+        (void)snprintf(why, 512, "its network '%.200s' is not there", name);
+    } else {
+        return err_set(e, RC_FAILED, "cannot look for network '%s': %s", name, virt_why());
+    }
+    return RC_OK;
+}
+
+/* why: the first that is missing or off here, with what to do; "": none. RC_OK, or e says why it cannot be
+ * told. */
+static int virtual_networks_look(const struct domain_needs *needs, char why[512], struct err *e)
+{
+    virConnectPtr conn = NULL; /* opened for the first one: VMs on bridges need none */
+    int rc = RC_OK;
+
+    *why = '\0';
+    for (size_t i = 0; i < needs->n && rc == RC_OK && *why == '\0'; i++) {
+        if (needs->v[i].kind == NEED_NETWORK) {
+            rc = conn == NULL ? virt_open(ocf_get("hypervisor"), true, &conn, e) : RC_OK;
+            rc = rc == RC_OK ? find_network_fault(conn, needs->v[i].name, why, e) : rc;
+        }
+    }
+    if (conn != NULL) {
+        (void)virConnectClose(conn);
+    }
+    return rc;
+}
+
+/*
+ * ---- needs: what the VM takes from this host, where it leads, and what is missing ----
+ *
+ * Before a start and a live move it must still be so.
+ */
+
+static int look(const struct domain_needs *needs, int running, struct places *out, struct err *e)
+{
+    char sums[PATH_MAX], why[512] = "";
+    int rc;
+
+    (void)snprintf(sums, sizeof sums, "%s/%s.sums", ocf_get("lock_dir"), vm.uuid);
+    rc = places_look(needs, ocf_get("volume_dir"), sums, running, out, e);
+    rc = rc == RC_OK && out->lacks[0] == '\0' ? secrets_look(&vm.domain, why, e) : rc;
+    rc = rc == RC_OK && out->lacks[0] == '\0' && why[0] == '\0' ? virtual_networks_look(needs, why, e) : rc;
+    if (why[0] != '\0') {
+        (void)snprintf(out->lacks, sizeof out->lacks, "%s", why);
+    }
+    return rc;
+}
+
+static int report_needs(struct action *a)
+{
+    struct domain_needs needs;
+    struct places p = {.looked = 0};
+    int pid = qemu_find(vm.uuid), rc = domain_needs(&vm.domain, &needs);
+
+    rc = rc != RC_OK ? err_set(&a->error, rc, "out of memory")
+                     : look(&needs, pid > 0 ? pid : 0, &p, &a->error);
+    if (pid > 0) {
+        vm_keep_disks();
+    }
+    if (rc == RC_OK) {
+        if (p.own[0] != '\0') {
+            ocf_say("own: %s", p.own);
+        }
+        if (p.files != 0) {
+            ocf_say("files: %" PRIu64, p.files);
+        }
+        if (p.unnamed) {
+            ocf_say("unnamed: yes");
+        }
+        if (p.lacks[0] != '\0') {
+            ocf_say("lacks: %s", p.lacks);
+        }
+        if (needs.fixed != NULL) {
+            ocf_say("fixed: %s", needs.fixed);
+        }
+        ocf_say("needs: %zu", p.looked); /* that is all */
+    }
+    domain_needs_fini(&needs);
+    return rc;
+}
+
+/* What it takes from this host is what the cluster knows of: `files` is the sum of the last look that counts.
+ */
+static int still_so(const struct places *p)
+{
+    if (p->lacks[0] != '\0') {
+        return ocf_fail(OCF_ERR_INSTALLED, "VM '%s': %s on this host", vm.name, p->lacks);
+    }
+    if (p->files != strtoull(ocf_get("files"), NULL, 10)) {
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "VM '%s': what it takes from this host is not what was there when the cluster looked "
+                        "(D1)%s%s; it looks again",
+                        vm.name, p->own[0] != '\0' ? ": " : "", p->own);
+    }
+    return OCF_SUCCESS;
+}
+
+static int check_needs(void)
+{
+    struct err e = ERR_INIT;
+    struct domain_needs needs;
+    struct places p = {.looked = 0};
+    int rc;
+
+    if (*ocf_get("files") == '\0') {
+        return OCF_SUCCESS;
+    }
+    rc = domain_needs(&vm.domain, &needs);
+    rc = rc != RC_OK ? err_set(&e, rc, "out of memory") : look(&needs, 0, &p, &e);
+    domain_needs_fini(&needs);
+    return rc == RC_OK ? still_so(&p) : ocf_fail_err(OCF_ERR_GENERIC, &e);
+}
+
+int vm_check_needs(void)
+{
+    int rc = check_needs();
+
+    rc = rc == OCF_SUCCESS ? images_check_start() : rc;
+    if (rc != OCF_SUCCESS) {
+        ocf_say("begun: no");
+    }
+    return rc;
+}
+
+/* The other host opens the disk by its name: that has to lead to the file that QEMU has open here, and to the
+ * same one there. */
+static int check_open(const struct shared *mounts, int pid, const struct domain_disk *k)
+{
+    char real[PATH_MAX];
+    struct stat st;
+
+    if (!k->writable || (strcmp(k->type, "file") != 0 && strcmp(k->type, "block") != 0) ||
+        k->source[0] == '\0') {
+        return OCF_SUCCESS;
+    }
+    if (realpath(k->source, real) == NULL || stat(real, &st) < 0 || qemu_has_open(pid, &st) == 0) {
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "VM '%s': cannot move it live: it runs on another file than the one that is at '%s' "
+                        "now (D1)",
+                        vm.name, k->source);
+    }
+    return S_ISBLK(st.st_mode) ||
+                   shared_has(mounts, real, NULL) /* which disk it is there the cluster knows */
+               ? OCF_SUCCESS
+               : ocf_fail(
+                     OCF_ERR_GENERIC,
+                     "VM '%s': cannot move it live: its disk '%s' is on this host alone (D1); move it to a "
+                     "volume: virsh blockcopy --pivot",
+                     vm.name, real);
+}
+
+int vm_check_moves(const struct domain *live)
+{
+    struct shared mounts;
+    int pid = qemu_find(vm.uuid), rc = OCF_SUCCESS;
+
+    if (*ocf_get("files") == '\0' || pid <= 0) {
+        return OCF_SUCCESS;
+    }
+    if (shared_init(&mounts, 0, ocf_get("volume_dir")) != RC_OK) {
+        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot read this host's mounts", vm.name);
+    }
+    for (size_t i = 0; i < live->n_disks && rc == OCF_SUCCESS; i++) {
+        rc = check_open(&mounts, pid, &live->disks[i]);
+    }
+    shared_fini(&mounts);
+    return rc;
+}
+
+const struct action_row action_needs = {
+    .name = "needs",
+    .timeout_s = 600,
+    .description = "tells what the VM takes from this host: files on no shared volume, with a checksum, and "
+                   "what is missing.",
+    .needs = NEEDS_DEFINITION,
+    .hangs = "its storage",
+    .run = report_needs,
+};
+
+/* ---- validate-all: which part of the VM would not start on this host, and what to do ---- */
+
+static int check_disk(const struct domain_disk *d)
+{
+    bool file = strcmp(d->type, "file") == 0, block = strcmp(d->type, "block") == 0;
+    struct stat st;
+
+    if ((!file && !block) || !*d->source) {
+        return OCF_SUCCESS; /* of another kind, or an empty drive */
+    }
+    if (stat(d->source, &st) < 0) {
+        return ocf_fail(OCF_ERR_INSTALLED, "VM '%s': disk %s: '%s': %s; is its volume mounted on this host?",
+                        vm.name, d->target, d->source, strerror(errno));
+    }
+    if (file ? !S_ISREG(st.st_mode) : !S_ISBLK(st.st_mode)) {
+        return ocf_fail(OCF_ERR_CONFIGURED,
+                        "VM '%s': disk %s: '%s' is not a %s; correct its type or its source", vm.name,
+                        d->target, d->source, file ? "regular file" : "block device");
+    }
+    return OCF_SUCCESS;
+}
+
+static int check_network(virConnectPtr conn, const char *name)
+{
+    virNetworkPtr net = virNetworkLookupByName(conn, name);
+    int active = net ? virNetworkIsActive(net) : 0;
+
+    if (net) {
+        (void)virNetworkFree(net);
+    }
+    if (!net) {
+        return ocf_fail(OCF_ERR_INSTALLED,
+                        "VM '%s': network '%s' does not exist on this host; define it: virsh net-define",
+                        vm.name, name);
+    }
+    if (active != 1) {
+        return ocf_fail(OCF_ERR_INSTALLED,
+                        "VM '%s': network '%s' is not active on this host; run: virsh net-start %s", vm.name,
+                        name, name);
+    }
+    return OCF_SUCCESS;
+}
+
+static int check_nic(virConnectPtr conn, const struct domain_device *n)
+{
+    if (strcmp(n->kind, "interface") != 0) {
+        return OCF_SUCCESS;
+    }
+    if (strcmp(n->type, "network") == 0) {
+        return check_network(conn, n->source);
+    }
+    if ((strcmp(n->type, "bridge") == 0 || strcmp(n->type, "direct") == 0) &&
+        if_nametoindex(n->source) == 0) {
+        return ocf_fail(OCF_ERR_INSTALLED,
+                        "VM '%s': %s '%s' does not exist on this host; make it, or correct the <source> of "
+                        "the interface",
+                        vm.name, strcmp(n->type, "bridge") == 0 ? "bridge" : "network device", n->source);
+    }
+    return OCF_SUCCESS;
+}
+
+/* A model that libvirt does not know is named; one that this host cannot run is refused with libvirt's
+ * reason. */
+static int check_cpu(virConnectPtr conn)
+{
+    const struct domain *d = &vm.domain;
+    char **models = NULL;
+    bool known = false;
+    int n;
+
+    if (!*d->cpu) {
+        return OCF_SUCCESS;
+    }
+    n = virConnectGetCPUModelNames(conn, d->arch, &models, 0);
+    for (int i = 0; i < n; i++) {
+        known = known || strcmp(models[i], d->cpu) == 0;
+        free(models[i]);
+    }
+    free(models);
+    if (n < 0) {
+        return vm_fail("ask libvirt for its CPU models");
+    }
+    if (n > 0 && !known) {
+        return ocf_fail(OCF_ERR_CONFIGURED,
+                        "VM '%s': CPU model '%s' is unknown on this host; see: virsh cpu-models %s", vm.name,
+                        d->cpu, d->arch);
+    }
+    n = virConnectCompareHypervisorCPU(conn, *d->emulator ? d->emulator : NULL, d->arch, NULL, d->type,
+                                       d->cpu_xml, 0);
+    if (n == VIR_CPU_COMPARE_INCOMPATIBLE) {
+        return ocf_fail(OCF_ERR_INSTALLED,
+                        "VM '%s': this host cannot run CPU model '%s'; choose one that all nodes have, see: "
+                        "virsh hypervisor-cpu-baseline",
+                        vm.name, d->cpu);
+    }
+    return n == VIR_CPU_COMPARE_ERROR ? vm_fail("compare its CPU with this host's") : OCF_SUCCESS;
+}
+
+static int check_libvirt(void)
+{
+    virConnectPtr conn;
+    int rc = vm_open(&conn);
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    for (size_t i = 0; i < vm.domain.n_devices && rc == OCF_SUCCESS; i++) {
+        rc = check_nic(conn, &vm.domain.devices[i]);
+    }
+    if (rc == OCF_SUCCESS) {
+        rc = check_cpu(conn);
+    }
+    if (rc == OCF_SUCCESS) {
+        rc = vm_refuse_other_starters(conn);
+    }
+    (void)virConnectClose(conn);
+    return rc;
+}
+
+static int validate(struct action *a)
+{
+    int rc = OCF_SUCCESS;
+
+    (void)a;
+    if (*vm.domain.emulator && access(vm.domain.emulator, X_OK) < 0) {
+        return ocf_fail(OCF_ERR_INSTALLED, "VM '%s': emulator '%s': %s; install QEMU, or correct <emulator>",
+                        vm.name, vm.domain.emulator, strerror(errno));
+    }
+    for (size_t i = 0; i < vm.domain.n_disks && rc == OCF_SUCCESS; i++) {
+        rc = check_disk(&vm.domain.disks[i]);
+    }
+    return rc == OCF_SUCCESS ? check_libvirt() : rc;
+}
+
+/* It connects to libvirt itself, because a missing emulator or disk is reported first. */
+const struct action_row action_validate_all = {
+    .name = "validate-all",
+    .timeout_s = 30,
+    .needs = NEEDS_SAFE_DEFINITION,
+    .hangs = "libvirtd or the disks' storage",
+    .run = validate,
+};
