@@ -1,5 +1,5 @@
 EXTRA_DIST += tests/lint tests/lint.old tests/packages tests/prepare tests/quickstart tests/run tests/documents tests/example tests/includes
-EXTRA_DIST += tests/hints.py tests/hints.txt
+EXTRA_DIST += tests/changed tests/tarball tests/hints.py tests/hints.txt
 TESTS += tests/documents tests/example tests/hints.py tests/includes
 
 include tests/bench/Makefile.inc
