@@ -1,12 +1,12 @@
 /*
  * backup.h - backups: a VM's disks, definition and what its firmware keeps, in a folder DIR/NAME-UUID.
  *
- * A backup is a cycle (cycle.h) that has that folder in the place of another site: backup_target.c answers
+ * A backup is a cycle (cycle.h) that has that folder in the place of another site: backup.c answers
  * what a cycle asks, as send.c does in the replicator, and keeps the folder as a site keeps a replica
  * (store.h). So a backup that is interrupted anywhere leaves the last whole point as it was, and the next one
  * goes on.
  *
- * These are actions of the program `replicas`, which has backup_target.c instead of send.c.
+ * These are actions of the program `replicas`, which has backup.c instead of send.c.
  */
 #ifndef CLUSTERD_REPLICA_BACKUP_H
 #define CLUSTERD_REPLICA_BACKUP_H
@@ -33,7 +33,7 @@ int backup_look(struct json_object *request, struct json_object *result, struct 
  */
 int backup_restore(struct json_object *request, struct json_object *result, struct err *e);
 
-/* Opens the folder that a cycle of backup_target.c has: the site's. */
+/* Opens the folder that a cycle of backup.c has: the site's. */
 int backup_open(const struct sender *s, bool make, struct store *store, struct err *e);
 /* Opens any backup, to read what is in its points; one on a medium that is mounted to be read is as good. */
 int backup_read(struct store *s, const char *folder, struct err *e);

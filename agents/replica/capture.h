@@ -69,4 +69,9 @@ int capture_end(struct capture *c, struct err *e);
  */
 int capture_clear(struct capture *c, struct err *e);
 
+/* What we make in QEMU is called so, with the disk's name behind it: jobs, exports, nodes. */
+#define CAPTURE_PREFIX "clusterd-replica-"
+
+#define CAPTURE_LOCKS "/run/clusterd/vms" /* the agents' parameter lock_dir */
+
 #endif

@@ -1,18 +1,20 @@
-#include "replica/cycle_impl.h"
-#include "replica/rest.h"
-
+#include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "base/files.h"
+#include "base/virt.h"
 #include "common/buf.h"
 #include "common/rc.h"
-#include "base/files.h"
 #include "move/save.h"
-#include "replica/freeze.h"
-#include "base/virt.h"
+#include "replica/cycle_impl.h"
+#include "replica/source.h"
+#include "volume/volume.h"
 
 #define TAG_MAX   64
 #define PATIENT_S 300
@@ -26,8 +28,11 @@ int64_t cycle_now(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* The time, so that they grow over all nodes; and more than the greatest, should a clock have gone back. */
-uint64_t cycle_number(struct cycle *c)
+/*
+ * A number that no point and no mark has had.
+ * The time, so that they grow over all nodes; and more than the greatest, should a clock have gone back.
+ */
+static uint64_t cycle_number(struct cycle *c)
 {
     uint64_t now = (uint64_t)cycle_now();
 
@@ -46,7 +51,8 @@ static void add_disk(struct delta_head *h, const char *name, uint64_t size)
     h->disk[h->disks++].size = size;
 }
 
-int cycle_head(struct cycle *c, uint64_t point, struct err *e)
+/* The head of a point that begins now, and what the VM's firmware keeps. */
+static int cycle_head(struct cycle *c, uint64_t point, struct err *e)
 {
     const struct mark_disks *d = &c->vm->disks;
     int rc;
@@ -81,7 +87,17 @@ static bool is_line(int rc)
     return rc == RC_UNREACHABLE || rc == RC_TIMED_OUT;
 }
 
-bool cycle_waits(const struct cycle *c, int rc, int *waited)
+/* Else the scheduler takes it for one that hangs. */
+static void cycle_moves(const struct cycle *c)
+{
+    if (c->to != NULL && c->to->alive != NULL) {
+        c->to->alive();
+    }
+}
+
+/* A large transfer does not begin anew for a line that is down for minutes: whether to try it again, after a
+ * while. *waited: 0 at first. */
+static bool cycle_waits(const struct cycle *c, int rc, int *waited)
 {
     if (!is_line(rc) || *waited >= PATIENT_S) {
         return false;
@@ -115,7 +131,10 @@ static void is_there(struct cycle *c)
     c->there.there = true;
 }
 
-int cycle_send(struct cycle *c, bool patient, struct err *e)
+/* Sends all that waits in the spool, in its order. patient: a line that is down for some minutes is waited
+ * for.
+ */
+static int cycle_send(struct cycle *c, bool patient, struct err *e)
 {
     int fd, rc;
 
@@ -135,13 +154,6 @@ int cycle_send(struct cycle *c, bool patient, struct err *e)
 }
 
 /* ---- one moment ---- */
-
-void cycle_moves(const struct cycle *c)
-{
-    if (c->to != NULL && c->to->alive != NULL) {
-        c->to->alive();
-    }
-}
 
 static int put(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
 {
@@ -236,6 +248,261 @@ static int make_point(struct cycle *c, bool still, struct err *e)
     int rc = still ? mark_still(c, e) : 0;
 
     return rc == 0 ? capture_moment(c, e) : rc == 1 ? finish_point(c, e) : rc;
+}
+
+/* ---- large transfers ---- */
+
+/*
+ * The large transfers: the first copy, what has to be compared because its marks are lost, and
+ * what has come together while the line was down.
+ *
+ * The disks are read as the VM runs, so QEMU puts nothing aside, and holds nothing while a part crosses the
+ * line. What is written meanwhile has a mark that was made before, and comes in the next round. Each block is
+ * compared with the other site's checksum first: a copy that was interrupted sends nothing twice.
+ */
+
+#define ROUNDS 8
+
+static uint64_t blocks_of(const struct mark_disk *d)
+{
+    return (d->size + DELTA_BLOCK - 1) / DELTA_BLOCK;
+}
+
+static bool has_sums(const struct cycle *c, unsigned disk, uint64_t block)
+{
+    return c->sums > 0 && disk == c->sum_disk && block >= c->sum_first && block < c->sum_first + c->sums;
+}
+
+/* The other site's checksums of the GiB that is read next. */
+static int fetch_sums(struct cycle *c, struct err *e)
+{
+    const struct capture *k = &c->vm->capture;
+    const struct mark_disk *d = &k->disks->disk[k->disk];
+    uint64_t first = k->offset / CAPTURE_ZEROS * CYCLE_SUMS, left = blocks_of(d) - first;
+    int rc, waited = 0;
+
+    if (!c->compare || has_sums(c, k->disk, k->offset / DELTA_BLOCK)) {
+        return RC_OK;
+    }
+    c->sum_disk = k->disk;
+    c->sum_first = first;
+    c->sums = left < CYCLE_SUMS ? (size_t)left : CYCLE_SUMS;
+    do {
+        rc = send_sums(c->to, d->name, first, c->sums, c->sum, e);
+    } while (cycle_waits(c, rc, &waited));
+    return rc;
+}
+
+static bool is_same(const struct block_sum *a, const struct block_sum *b)
+{
+    return a->lo == b->lo && a->hi == b->hi;
+}
+
+/* A piece that the other side lacks. data: NULL for zeros. */
+static int put_missing(struct cycle *c, unsigned disk, uint64_t offset, const void *data, uint64_t len,
+                       struct err *e)
+{
+    const char *bytes = data;
+
+    if (c->counted == NULL) {
+        return spool_put(&c->spool, disk, offset, data, len, e);
+    }
+    if (bytes != NULL && (bytes[0] != 0 || memcmp(bytes, bytes + 1, len - 1) != 0)) {
+        *c->counted += len;
+    }
+    return RC_OK;
+}
+
+static int compare_zeros(struct cycle *c, unsigned disk, uint64_t offset, uint64_t len, struct err *e)
+{
+    static const struct block_sum zeros;
+    int rc = RC_OK;
+
+    for (uint64_t at = offset; at < offset + len && rc == RC_OK; at += DELTA_BLOCK) {
+        uint64_t left = offset + len - at;
+
+        if (!is_same(&c->sum[at / DELTA_BLOCK - c->sum_first], &zeros)) {
+            rc = put_missing(c, disk, at, NULL, left < DELTA_BLOCK ? left : DELTA_BLOCK, e);
+        }
+    }
+    return rc;
+}
+
+/* 1: the line is needed first, for a part that is full or for checksums. */
+static int compare(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
+{
+    struct cycle *c = ctx;
+    uint64_t block = offset / DELTA_BLOCK;
+    struct block_sum here;
+
+    if (spool_is_full(&c->spool) || (c->compare && !has_sums(c, disk, block))) {
+        return 1;
+    }
+    cycle_moves(c);
+    c->news->bytes += len;
+    if (!c->compare) { /* a new replica has zeros everywhere */
+        return data != NULL ? put_missing(c, disk, offset, data, len, e) : RC_OK;
+    }
+    if (data == NULL) {
+        return compare_zeros(c, disk, offset, len, e);
+    }
+    here = block_sum(data, len);
+    return is_same(&here, &c->sum[block - c->sum_first]) ? RC_OK : put_missing(c, disk, offset, data, len, e);
+}
+
+/* Reads on until the line is needed (1), or to the end (0). */
+static int read_part(struct cycle *c, struct err *e)
+{
+    struct capture *k = &c->vm->capture;
+    int rc = capture_begin(k, e), ended;
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    k->point = 0; /* the mark is made */
+    rc = capture_read(k, compare, c, e);
+    ended = capture_end(k, rc >= RC_OK ? e : NULL);
+    return rc >= RC_OK && ended != RC_OK ? ended : rc;
+}
+
+/* The next read starts at the first disk and makes this mark (0: none). */
+static void rewind_disks(struct cycle *c, uint64_t mark)
+{
+    struct capture *k = &c->vm->capture;
+
+    k->since = c->since;
+    k->point = mark;
+    k->moment = false;
+    k->freeze = NULL;
+    k->disk = 0;
+    k->offset = 0;
+    c->sums = 0;
+}
+
+/* Reads all disks and writes nothing: how many bytes of data cycle_copy() would send. c->since must be 0. */
+static int cycle_count(struct cycle *c, uint64_t *bytes, struct err *e)
+{
+    int rc;
+
+    *bytes = 0;
+    c->counted = bytes;
+    c->compare = c->there.coming > 0 || c->there.newest > 0;
+    rewind_disks(c, 0);
+    do {
+        rc = fetch_sums(c, e);
+        rc = rc == RC_OK ? read_part(c, e) : rc;
+    } while (rc == 1);
+    c->counted = NULL;
+    return rc;
+}
+
+static int copy_round(struct cycle *c, struct err *e)
+{
+    uint64_t mark = cycle_number(c);
+    int rc, sent = RC_OK;
+
+    rewind_disks(c, mark);
+    rc = cycle_head(c, cycle_number(c),
+                    e); /* not the mark's: the point is whole after the moment at the end */
+    if (rc != RC_OK) {
+        return rc;
+    }
+    spool_begin(&c->spool, &c->head);
+    do {
+        rc = fetch_sums(c, e);
+        rc = rc == RC_OK ? read_part(c, e) : rc;
+        if (c->spool.out != NULL && (rc == 0 || spool_is_full(&c->spool))) {
+            sent = spool_finish(&c->spool, false, e);
+            sent = sent == RC_OK ? cycle_send(c, true, e) : sent;
+            c->figures.copied_bytes = (int64_t)c->news->bytes;
+            c->figures.copy_bytes = (int64_t)c->news->of;
+            figures_write(&c->figures, c->spool.folder, c->spool.backup);
+        }
+    } while (rc == 1 && sent == RC_OK);
+    c->since = mark;
+    return rc < RC_OK ? rc : sent;
+}
+
+/* Reads everything, or all that was written since c->since, as the disks run. After it, little
+ * is left that c->since counts. */
+static int cycle_copy(struct cycle *c, struct err *e)
+{
+    struct mark_disks *d = &c->vm->disks;
+    uint64_t left = UINT64_MAX, before;
+    int rc = RC_OK;
+
+    if (!c->news->may_copy) {
+        return err_set(e, RC_BUSY, "other VMs read all of their disks now");
+    }
+    c->base = c->there.coming > 0 ? c->there.coming : c->there.newest;
+    c->compare = c->base > 0;
+    c->news->copying = true;
+    for (int i = 0; i < ROUNDS && rc == RC_OK && left > c->large / 4; i++) {
+        c->news->bytes = 0;
+        c->news->of = c->since == 0 ? marks_size(d) : marks_dirty(d, c->since);
+        before = left;
+        rc = copy_round(c, e);
+        rc = rc == RC_OK ? marks_look(&c->vm->qmp, d, e) : rc;
+        c->compare = false; /* what was written since is new there */
+        left = marks_dirty(d, c->since);
+        if (left > before / 2) {
+            break; /* the guest writes as fast as the line takes it */
+        }
+    }
+    return rc;
+}
+
+/* ---- free space for a backup on the VM's own volume ---- */
+
+#define MIB_UP(bytes) (((uint64_t)(bytes) + (1u << 20) - 1) >> 20)
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Data waits in the spool, one part at a time, and then in the backup until it is applied to the images. */
+static uint64_t temporary(const struct cycle *c, uint64_t data)
+{
+    return least(data, c->spool.part) + least(data, STORE_DUE_BYTES + c->spool.part);
+}
+
+static bool has_space(const struct cycle *c, uint64_t data, uint64_t free_bytes)
+{
+    return data + temporary(c, data) + VOLUME_RESERVE <= free_bytes;
+}
+
+/* RC_REFUSED if a backup to the VM's own volume would use the space reserved for VMs. */
+static int backup_check_space(struct cycle *c, struct err *e)
+{
+    const struct mark_disks *d = &c->vm->disks;
+    uint64_t data = c->since == 0 ? marks_size(d) : marks_dirty(d, c->since), free_bytes;
+    char path[sizeof c->to->site->folder];
+    struct stat target, spool;
+    const char *dir;
+    int rc = RC_OK;
+
+    (void)snprintf(path, sizeof path, "%s", c->to->site->folder);
+    dir = dirname(path);
+    if (stat(dir, &target) < 0 || stat(c->spool.folder, &spool) < 0 || target.st_dev != spool.st_dev) {
+        return RC_OK; /* the spool and the store each keep the reserve of their own file system */
+    }
+    free_bytes = spool_free_bytes(&c->spool);
+    if (c->since == 0 && !has_space(c, data, free_bytes)) {
+        rc = cycle_count(c, &data, e); /* zeros and blocks that the backup already has need no space */
+    }
+    if (rc != RC_OK || has_space(c, data, free_bytes)) {
+        return rc;
+    }
+    (void)err_set(
+        e, RC_REFUSED,
+        "not enough free space in '%.200s', which is on the VM's own volume: %" PRIu64
+        " MiB are free, %llu MiB of them are reserved for running VMs, and the backup needs %" PRIu64
+        " MiB plus %" PRIu64 " MiB of temporary files",
+        dir, free_bytes >> 20, VOLUME_RESERVE >> 20, MIB_UP(data), MIB_UP(temporary(c, data)));
+    err_hint(e, "free some space, or use other storage: clusterctl vm backup %s --to DIRECTORY",
+             c->to->vm->name);
+    return RC_REFUSED;
 }
 
 /* ---- the whole ---- */
@@ -354,7 +621,7 @@ static int run(struct cycle *c, struct err *e)
 {
     const struct work_vm *vm = c->to->vm;
     const char *definition = c->to->definition; /* NULL: it runs */
-    int rc = definition != NULL ? rest_open(c->vm, definition, vm->disks, c->spool.folder, e)
+    int rc = definition != NULL ? source_open_offline(c->vm, definition, vm->disks, c->spool.folder, e)
                                 : source_open(c->vm, vm->uuid, vm->disks, c->spool.folder, vm->leaving, e);
     int64_t still;
     int told;

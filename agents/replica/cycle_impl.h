@@ -3,8 +3,8 @@
 #define CLUSTERD_REPLICA_CYCLE_IMPL_H
 
 #include "replica/cycle.h"
-#include "replica/figures.h"
 #include "replica/firmware_disks.h"
+#include "replica/notes.h"
 #include "replica/source.h"
 #include "replica/spool.h"
 
@@ -37,28 +37,5 @@ struct cycle {
 int cycle_turn(struct cycle *c, struct err *e);
 
 int64_t cycle_now(void); /* ms since 1970 */
-/* A number that no point and no mark has had. */
-uint64_t cycle_number(struct cycle *c);
-/* The head of a point that begins now, and what the VM's firmware keeps. */
-int cycle_head(struct cycle *c, uint64_t point, struct err *e);
-/* Sends all that waits in the spool, in its order. patient: a line that is down for some minutes is waited
- * for.
- */
-int cycle_send(struct cycle *c, bool patient, struct err *e);
-
-/* A large transfer does not begin anew for a line that is down for minutes: whether to try it again, after a
- * while. *waited: 0 at first. */
-bool cycle_waits(const struct cycle *c, int rc, int *waited);
-/* Else the scheduler takes it for one that hangs. */
-void cycle_moves(const struct cycle *c);
-
-/* cycle_copy.c: reads everything, or all that was written since c->since, as the disks run. After it, little
- * is left that c->since counts. */
-int cycle_copy(struct cycle *c, struct err *e);
-/* Reads all disks and writes nothing: how many bytes of data cycle_copy() would send. c->since must be 0. */
-int cycle_count(struct cycle *c, uint64_t *bytes, struct err *e);
-
-/* backup_space.c: RC_REFUSED if a backup to the VM's own volume would use the space reserved for VMs. */
-int backup_check_space(struct cycle *c, struct err *e);
 
 #endif

@@ -38,16 +38,9 @@ struct delta_record {
 
 /* The head as bytes; its length depends on the texts alone. */
 void delta_put_head(struct buf *b, const struct delta_head *head);
-/* How long the head is that begins so; 0: this is none of ours. *version: as it says. */
-size_t delta_head_length(const uint8_t prefix[DELTA_PREFIX], uint32_t *version);
-/* False: the head is damaged, or says what cannot be. */
-bool delta_get_head(const void *data, size_t len, struct delta_head *head);
 
 /* With the r->stored bytes that belong to it. Returns the sum, which r need not have. */
 uint64_t delta_put_record(struct buf *b, const struct delta_record *r, const void *data);
-void delta_get_record(const uint8_t bytes[DELTA_RECORD], struct delta_record *out);
-/* data: what follows the record, as many bytes as it says. */
-bool delta_is_sound(const uint8_t bytes[DELTA_RECORD], const void *data);
 /* The sum of the sums, continued. */
 uint64_t delta_chain(uint64_t chain, uint64_t sum);
 

@@ -23,4 +23,15 @@ int disk_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero, stru
 /* Makes it durable; frees d also after an error. NULL is fine. */
 int disk_close(struct disk *d, struct err *e);
 
+/* ---- whole images, by qemu-img. Each step may be repeated. ---- */
+
+int image_sync(const char *path, struct err *e);
+/* Makes an empty image; below: the image that it lies on, or NULL. */
+int image_make(const char *path, uint64_t size, const char *below, struct err *e);
+int image_resize(const char *path, uint64_t size, struct err *e);
+/* What an image has goes into the one below it, which it hides meanwhile. */
+int image_merge(const char *path, struct err *e);
+/* It lies on another image with the same contents from now on. */
+int image_put_on(const char *path, const char *below, struct err *e);
+
 #endif

@@ -1,16 +1,18 @@
 #include "replica/firmware_disks.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "common/rc.h"
 #include "domain/firmware.h"
-#include "base/files.h"
 #include "replica/delta.h"
 #include "replica/disk.h"
+#include "replica/store_impl.h"
 
 #define FILE_MAX (64u << 20)
 #define LENGTH   8 /* bytes of it, before the file's own */
@@ -116,7 +118,8 @@ static int read_disk(struct disk *d, uint8_t **data, uint64_t *len, struct err *
                : err_set(e, RC_CORRUPT, "it has no file in it");
 }
 
-int firmware_disk_unpack(const char *image, const char *path, struct err *e)
+/* Writes that file anew from the disk's qcow2 image. */
+static int firmware_disk_unpack(const char *image, const char *path, struct err *e)
 {
     struct disk *d = NULL;
     uint8_t *data = NULL;
@@ -131,4 +134,95 @@ int firmware_disk_unpack(const char *image, const char *path, struct err *e)
         err_wrap(e, "what the firmware keeps, of '%s'", image);
     }
     return rc;
+}
+
+/* ---- restoring a VM's firmware state (D4, H3) ---- */
+
+#define PATH (FIRMWARE_PATH_SIZE + 64)
+#define NEW  "This VM was restored, and has not started yet: what is missing here is made anew at its start.\n"
+
+/* As the agents do with what is from an earlier life of the VM. */
+static void set_aside(const char *folder, const char *name)
+{
+    char path[PATH], old[PATH + 4];
+
+    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
+    (void)snprintf(old, sizeof old, "%s.old", path);
+    (void)rename(path, old);
+}
+
+/* Where the VM has a kind of firmware whose file has not come, the agents may make it (agents/vm/firmware.h).
+ */
+static int allow_new(const char *folder, struct err *e)
+{
+    char path[PATH];
+
+    (void)snprintf(path, sizeof path, "%s/new", folder);
+    return files_replace(path, NEW, sizeof NEW - 1, 0644, e);
+}
+
+int store_firmware(const struct placed_disk *disk, unsigned disks, const struct domain *d,
+                   const char *volume_dir, struct err *e)
+{
+    char folder[FIRMWARE_PATH_SIZE], path[PATH];
+    unsigned wanted = firmware_has_variables(d) + (firmware_tpm(d) != NULL), found = 0;
+    int rc = RC_OK;
+
+    if (wanted == 0 || !firmware_new_folder(d, d->name, d->uuid, volume_dir, folder)) {
+        return RC_OK;
+    }
+    for (unsigned i = 0; i < disks && rc == RC_OK; i++) {
+        const char *file = firmware_disk_file(disk[i].name);
+
+        if (file == NULL) {
+            continue;
+        }
+        (void)snprintf(path, sizeof path, "%s/tpm", folder);
+        rc = files_mkdirs(folder, 0711, e);
+        rc = rc == RC_OK && strncmp(file, "tpm/", 4) == 0 ? files_mkdirs(path, 0700, e) : rc;
+        set_aside(folder, file);
+        (void)snprintf(path, sizeof path, "%s/%s", folder, file);
+        rc = rc == RC_OK ? firmware_disk_unpack(disk[i].path, path, e) : rc;
+        found++;
+    }
+    if (rc == RC_OK && found > 0) {
+        set_aside(folder, "snapshots"); /* of disks that it has no more */
+        rc = found < wanted ? allow_new(folder, e) : files_sync_folder(folder, e);
+    }
+    return rc;
+}
+
+/* ---- test copies ---- */
+
+/* A folder in it stays, and then so does this one. */
+static void delete_folder(const char *folder)
+{
+    DIR *d = opendir(folder);
+    const struct dirent *f;
+    char path[FIRMWARE_PATH_SIZE + 256];
+
+    while (d != NULL && (f = readdir(d)) != NULL) {
+        (void)snprintf(path, sizeof path, "%s/%s", folder, f->d_name);
+        (void)unlink(path);
+    }
+    if (d != NULL) {
+        (void)closedir(d);
+    }
+    (void)rmdir(folder);
+}
+
+void copy_firmware_delete(struct json_object *disks)
+{
+    size_t n = json_object_is_type(disks, json_type_array) ? json_object_array_length(disks) : 0;
+    char folder[FIRMWARE_PATH_SIZE], tpm[FIRMWARE_PATH_SIZE + sizeof FIRMWARE_TPM];
+
+    for (size_t i = 0; i < n; i++) {
+        const char *path = json_object_get_string(json_object_array_get_idx(disks, i));
+
+        if (path != NULL && firmware_folder(path, folder)) {
+            (void)snprintf(tpm, sizeof tpm, "%s" FIRMWARE_TPM, folder);
+            delete_folder(tpm);
+            delete_folder(folder);
+        }
+    }
 }

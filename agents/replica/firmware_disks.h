@@ -9,6 +9,8 @@
 #ifndef CLUSTERD_REPLICA_FIRMWARE_DISKS_H
 #define CLUSTERD_REPLICA_FIRMWARE_DISKS_H
 
+#include <json-c/json.h>
+
 #include "common/buf.h"
 #include "common/err.h"
 
@@ -29,7 +31,13 @@ void firmware_disks_fini(struct firmware_disks *f);
 
 /* The file that such a disk belongs into, below the VM's folder; NULL: it is a disk as any other. */
 const char *firmware_disk_file(const char *name);
-/* Writes that file anew from the disk's qcow2 image. */
-int firmware_disk_unpack(const char *image, const char *path, struct err *e);
+
+/* ---- test copies ---- */
+
+/* A copy for a test begins with a new TPM and new UEFI variables, which end with it. */
+
+/* disks: as `vm show` has had them of the copy, which is no VM any more; or NULL. A failure leaves small
+ * files. */
+void copy_firmware_delete(struct json_object *disks);
 
 #endif

@@ -12,13 +12,11 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "replica/come.h"
-#include "replica/folder.h"
-#include "replica/home.h"
+#include "replica/failover_request.h"
 #include "replica/notes.h"
 #include "replica/store.h"
+#include "replica/switchover.h"
 #include "replica/tasks.h"
-#include "replica/wish.h"
 #include "replica/wire.h"
 
 #define HELLO_MS   10000  /* for the handshake, and for the first message */
@@ -165,7 +163,7 @@ static int look(struct receiver *r, const struct request *q, struct store *s, st
     }
     rc = store_look(s, folder, e);
     if (rc == RC_NOT_FOUND || (rc == RC_OK && (s->state == STORE_TAKEN_OVER || s->newest == 0))) {
-        int home = home_prepare(r->daemon, r->site, q, folder, e);
+        int home = switchover_prepare_failback(r->daemon, r->site, q, folder, e);
 
         if (rc == RC_OK && (home == RC_OK || home == RC_BUSY)) {
             store_close(s);
@@ -273,7 +271,7 @@ static int answer_wishes(struct receiver *r, struct json_object **answer)
 
     site_folder(r, site);
     for (unsigned i = 0; i < SEEKS && n == 0; i++) {
-        n = wish_seek(site, wish);
+        n = failover_request_list(site, wish);
     }
     for (unsigned i = 0; i < n; i++) {
         size_t used = strlen(list);
@@ -300,7 +298,7 @@ static bool is_awaited(struct receiver *r, const struct request *q, const char *
             open = s.wanted != WANTED_NOT && s.wish == q->wish;
             store_close(&s);
         }
-        lives = open && wish_lives(site, q->vm, 1000);
+        lives = open && failover_request_is_active(site, q->vm, 1000);
     }
     return lives;
 }
@@ -316,7 +314,7 @@ static int answer_give(struct receiver *r, const struct request *q, struct json_
     int rc;
 
     site_folder(r, site);
-    wish_say(site, q->vm, q->text);
+    failover_request_set_status(site, q->vm, q->text);
     awaited = is_awaited(r, q, site);
     rc = open_store(r, q, false, &s, e);
     if (rc != RC_OK) {
@@ -471,7 +469,7 @@ static int answer(struct receiver *r, const struct request *q, struct err *e)
         return rc;
     }
     site_folder(r, site);
-    wish_say(site, q->vm, NULL);
+    failover_request_set_status(site, q->vm, NULL);
     switch (q->kind) {
     case REQUEST_WISHES:
         rc = answer_wishes(r, &m);
@@ -491,7 +489,7 @@ static int answer(struct receiver *r, const struct request *q, struct err *e)
         break;
     case REQUEST_COME:
         wire_idle(r->wire);
-        return come_serve(r->wire, r->site, q, e);
+        return switchover_serve_move(r->wire, r->site, q, e);
     case REQUEST_HELLO:
     case REQUEST_DATA:
     default:

@@ -18,17 +18,132 @@
 
 #include "common/call.h"
 #include "common/rc.h"
+#include "replica/boot_test.h"
 #include "replica/cycle.h"
-#include "replica/go.h"
-#include "replica/prove.h"
 #include "replica/receive.h"
 #include "replica/schedule.h"
-#include "replica/sites.h"
-#include "replica/switch.h"
+#include "replica/switchover.h"
+#include "replica/tasks.h"
+#include "replica/work.h"
 
 #define TICK_MS  2000
 #define HURRY_MS 200
 #define PROVE_MS 20000
+
+/* ---- connections to sites ---- */
+
+/*
+ * The lines to other sites that are about no VM: a new site is greeted, and one that has replicas
+ * of this cluster's VMs is listened to, for it may want one (H1).
+ */
+
+struct sites {
+    struct tasks *tasks;
+    const struct work *work;
+    const struct daemon *daemon;
+    void (*begin)(void *ctx); /* the first in each process */
+    void *ctx;
+    int64_t greet; /* when new sites are greeted again */
+};
+
+#define GREET_MS 20000
+#define AGAIN_S  5 /* until a site that does not answer is tried again */
+
+static void open_line(const struct sites *s, const struct task *t, struct work_vm *none, struct sender *to)
+{
+    s->begin(s->ctx);
+    *none = (struct work_vm){.name = ""};
+    (void)snprintf(none->site, sizeof none->site, "%s", t->site);
+    send_begin(to, s->work, none, PKI_DIR);
+    to->alive = task_alive;
+}
+
+/* A key that was typed is tried at once, and not with the first replica. */
+static int greet(struct task *t, void *ctx)
+{
+    struct work_vm none;
+    struct sender to;
+    int rc;
+
+    open_line(ctx, t, &none, &to);
+    rc = send_hello(&to, &t->news.err);
+    t->paired = to.paired;
+    send_end(&to);
+    return rc;
+}
+
+static int listen_to(struct task *t, void *ctx)
+{
+    const struct sites *s = ctx;
+    struct work_vm none;
+    struct sender to;
+    int rc;
+
+    open_line(s, t, &none, &to);
+    rc = switchover_listen(&to, s->daemon, &t->news.err);
+    send_end(&to);
+    (void)sleep(AGAIN_S);
+    return rc;
+}
+
+/* site: NULL: any. */
+static struct task *find_task(const struct sites *s, enum task_kind kind, const char *site)
+{
+    for (unsigned i = 0; i < TASKS_MAX; i++) {
+        struct task *t = &s->tasks->task[i];
+
+        if (t->kind == kind && (site == NULL || strcmp(t->site, site) == 0)) {
+            return t;
+        }
+    }
+    return NULL;
+}
+
+static void begin_site_task(struct sites *s, const struct work_site *site, enum task_kind kind)
+{
+    struct task *t = tasks_new(s->tasks, kind);
+
+    if (t != NULL) {
+        (void)snprintf(t->site, sizeof t->site, "%s", site->name);
+        (void)tasks_run(t, kind == TASK_GREET ? greet : listen_to, s, NULL);
+    }
+}
+
+static void greet_new(struct sites *s, int64_t now)
+{
+    int64_t next = s->greet;
+
+    if (find_task(s, TASK_GREET, NULL) != NULL) {
+        return; /* one may hang */
+    }
+    for (unsigned i = 0; i < s->work->sites && now >= s->greet; i++) {
+        const struct work_site *site = &s->work->site[i];
+
+        if (site->secret[0] != '\0' && site->addresses[0] != '\0') {
+            begin_site_task(s, site, TASK_GREET);
+            next = now + GREET_MS;
+        }
+    }
+    s->greet = next;
+}
+
+/* Begins and ends what the work asks for. */
+static void sites_keep(struct sites *s, int64_t now_ms)
+{
+    greet_new(s, now_ms);
+    for (unsigned i = 0; i < s->work->sites; i++) {
+        const struct work_site *site = &s->work->site[i];
+        const struct task *t = find_task(s, TASK_HEAR, site->name);
+
+        if (site->hears && t == NULL) {
+            begin_site_task(s, site, TASK_HEAR);
+        } else if (!site->hears && t != NULL) { /* another node does */
+            (void)kill(t->pid, SIGKILL);
+        }
+    }
+}
+
+/* ---- the replicator ---- */
 
 struct replicator {
     struct client *client;
@@ -132,7 +247,7 @@ static int run_cycle(struct task *t, void *ctx)
     send_begin(&to, &r->work, vm, PKI_DIR);
     to.alive = task_alive;
     if (vm->off && vm->memory[0] != '\0') {
-        rc = switch_send_memory(&to, &t->news.err);
+        rc = switchover_send_memory(&to, &t->news.err);
         send_end(&to);
         return rc;
     }
@@ -164,11 +279,11 @@ static int ask_site(struct task *t, void *ctx)
     begin_task(r);
     send_begin(&to, &r->work, vm, PKI_DIR);
     if (vm->wish != 0) {
-        rc = switch_report(&to, schedule_find(&r->schedule, t->uuid)->whole, &said, &t->news.err);
+        rc = switchover_report(&to, schedule_find(&r->schedule, t->uuid)->whole, &said, &t->news.err);
         t->taken_over = said == GIVEN_TAKEN;
         t->open = said == GIVEN_OPEN;
         if (t->taken_over) {
-            switch_drop_memory(vm);
+            switchover_drop_memory(vm);
         }
     } else {
         rc = send_state(&to, &there, &t->news.err);
@@ -199,13 +314,13 @@ static void rest(void)
 static int prove_replicas(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
-    const struct prover p = {&r->daemon, rest};
+    const struct boot_tester p = {&r->daemon, rest};
     int rc = RC_OK;
 
     begin_task(r);
     for (unsigned i = 0; i < r->work.sites && rc == RC_OK; i++) {
         if (r->work.site[i].prove) {
-            rc = prove_next(&p, &r->work.site[i], &t->news.err);
+            rc = boot_test_next(&p, &r->work.site[i], &t->news.err);
         }
     }
     return rc > 0 ? RC_OK : rc;
@@ -537,7 +652,7 @@ int main(int argc, char **argv)
     sigset_t set;
 
     if (argc == 2 && strcmp(argv[1], "go") == 0) {
-        return go_main();
+        return switchover_move_main();
     }
     if (argc != 1) {
         (void)fprintf(stderr, "usage: %s\nclusterd-replica.service runs it on each node: see clusterd(8)\n",

@@ -12,18 +12,18 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "common/json.h"
 #include "common/rc.h"
 #include "domain/domain.h"
-#include "base/files.h"
-#include "replica/adapt.h"
 #include "replica/address.h"
 #include "replica/backup.h"
-#include "replica/copy_firmware.h"
-#include "replica/fits.h"
+#include "replica/compatibility.h"
+#include "replica/definition.h"
+#include "replica/failover_request.h"
+#include "replica/firmware_disks.h"
 #include "replica/notes.h"
 #include "replica/store_impl.h"
-#include "replica/wish.h"
 
 #define REQUEST_MAX (1u << 20) /* of a VM that is off it has the definition */
 #define FIGURES_MAX 65536
@@ -357,7 +357,7 @@ static int beat(const struct store *s, bool memory, struct err *err)
 
     store_site(s->folder, site);
     (void)snprintf(w.uuid, sizeof w.uuid, "%s", s->uuid);
-    return wish_beat(site, &w, err);
+    return failover_request_refresh(site, &w, err);
 }
 
 /* {"folder", "networks"}: {"memory_mib"}, if the VM could go on here with its memory. */
@@ -368,7 +368,7 @@ static int fits(struct json_object *request, struct json_object *result, struct 
     int rc = store_open(&s, text(request, "folder"), false, err);
 
     if (rc == RC_OK) {
-        rc = fits_here(&s, json_object_object_get(request, "networks"), &memory_mib, err);
+        rc = compatibility_check(&s, json_object_object_get(request, "networks"), &memory_mib, err);
         put(result, "memory_mib", json_object_new_int64((int64_t)memory_mib));
         store_close(&s);
     }
@@ -385,7 +385,7 @@ static int wish(struct json_object *request, struct json_object *result, struct 
     if (rc == RC_OK) {
         store_site(s.folder, site);
         if (s.wanted == WANTED_NOT) { /* what was said of an earlier wish is no news */
-            wish_end(site, s.uuid);
+            failover_request_remove(site, s.uuid);
         }
         rc = store_wish(&s, err);
         rc = rc == RC_OK ? beat(&s, the_flag(request, "memory"), err) : rc;
@@ -410,7 +410,7 @@ static int await(struct json_object *request, struct json_object *result, struct
     stands = s.state == STORE_RECEIVING && s.wanted != WANTED_NOT && s.wish == the_wish(request);
     rc = stands ? beat(&s, the_flag(request, "memory"), err) : RC_OK;
     store_site(s.folder, site);
-    put(result, "said_ms", json_object_new_int64(wish_said(site, s.uuid, said)));
+    put(result, "said_ms", json_object_new_int64(failover_request_status(site, s.uuid, said)));
     put_text(result, "said", said);
     put_text(result, "state", !stands ? "called-off" : s.wanted == WANTED_GIVEN ? "given" : "wanted");
     put(result, "ran", json_object_new_boolean(s.ran));
@@ -437,7 +437,7 @@ static int unwish(struct json_object *request, struct json_object *result, struc
     }
     if (rc == RC_OK && store_look(&s, text(request, "folder"), err) == RC_OK) {
         store_site(s.folder, site);
-        wish_end(site, s.uuid);
+        failover_request_remove(site, s.uuid);
         store_close(&s);
     }
     return rc;

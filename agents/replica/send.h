@@ -8,8 +8,8 @@
 #define CLUSTERD_REPLICA_SEND_H
 
 #include "replica/delta.h"
+#include "replica/failover_request.h"
 #include "replica/store.h"
-#include "replica/wish.h"
 #include "replica/wire.h"
 #include "replica/work.h"
 
@@ -18,8 +18,8 @@ struct sender {
     const struct work_site *site;
     const struct work_vm *vm;
     const char *pki;
-    const char *definition; /* of a VM that is off (rest.h); NULL: it runs */
-    bool backup;            /* there is no other site: backup_target.c has a folder in its place */
+    const char *definition; /* of a VM that is off (source.h); NULL: it runs */
+    bool backup;            /* there is no other site: backup.c has a folder in its place */
     struct wire *wire;      /* NULL: not open */
     bool paired;            /* the other site has taken the secret, and needs it no more */
     bool taken_over;        /* it has said so (H2) */
@@ -72,9 +72,9 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
  * (agents/disk/state.h). */
 int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct err *e);
 /*
- * H1: an operator here moves the VM there: that site's own command asks for it (come.h). networks:
- * "OLD=NEW,…", or "". dry: it is only asked whether it could. say() hears what that command says. RC_OK: it
- * runs there; the line's end calls it off.
+ * H1: an operator here moves the VM there: that site's own command asks for it (switchover.h).
+ * networks: "OLD=NEW,…", or "". dry: it is only asked whether it could. say() hears what that command says.
+ * RC_OK: it runs there; the line's end calls it off.
  */
 int send_come(struct sender *s, const char *networks, bool dry, void (*say)(const char *text), struct err *e);
 /* store_sums() there; any n. */

@@ -1,20 +1,30 @@
 #include "replica/source.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <libxml/tree.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/buf.h"
-#include "common/rc.h"
-#include "replica/rest.h"
-#include "domain/firmware.h"
-#include "domain/xml_read.h"
 #include "base/files.h"
-#include "replica/capture_impl.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
 #include "base/virt.h"
+#include "common/buf.h"
+#include "common/image_list.h"
+#include "common/rc.h"
+#include "domain/domain.h"
+#include "domain/firmware.h"
+#include "domain/xml_edit.h"
+#include "domain/xml_read.h"
+#include "replica/capture.h"
 
 #define SOCKETS  "/run/clusterd/replica"
 #define X(text)  ((const xmlChar *)(text))
@@ -189,6 +199,169 @@ int source_open(struct source *s, const char *uuid, const char *only, const char
     return rc == RC_OK ? make_folder(s, uuid, e) : rc;
 }
 
+/* ---- a VM that is off ---- */
+
+#define MEMORY    "64" /* MiB; no guest ever sees it */
+#define NAME_ENDS "-replica"
+
+/*
+ * D10: QEMU writes its bitmaps into the images, but no guest data. Their new modification times would look
+ * like a restored copy to the VM's next start. So each has a mark beside it until it has its old time again.
+ */
+struct offline {
+    char uuid[VIR_UUID_STRING_BUFLEN]; /* of the domain that has them open; empty: there is none */
+    size_t n;
+    struct offline_image {
+        char path[IMAGE_PATH_SIZE], mark[IMAGE_PATH_SIZE + sizeof IMAGE_OPEN_MARK];
+        struct timespec mtime;
+        bool marked; /* by us; else one that was killed has left the mark, and the time is not the VM's */
+    } image[];
+};
+
+static struct offline *mark_images(const struct domain *d)
+{
+    struct offline *r = calloc(1, sizeof *r + d->n_disks * sizeof r->image[0]);
+
+    for (size_t i = 0; r != NULL && i < d->n_disks; i++) {
+        struct offline_image *image = &r->image[r->n];
+        struct stat st;
+        int fd;
+
+        if (d->disks[i].below != 0 || !d->disks[i].writable ||
+            strlen(d->disks[i].file) >= sizeof image->path) {
+            continue;
+        }
+        fd = open(d->disks[i].file, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* NFS gets the current times */
+        if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode)) {
+            (void)snprintf(image->path, sizeof image->path, "%s", d->disks[i].file);
+            (void)snprintf(image->mark, sizeof image->mark, "%s" IMAGE_OPEN_MARK, d->disks[i].file);
+            image->mtime = st.st_mtim;
+            image->marked = mknod(image->mark, S_IFREG | 0644, 0) == 0;
+            r->n++;
+        }
+        if (fd >= 0) {
+            (void)close(fd);
+        }
+    }
+    return r;
+}
+
+/* For source_close(): stops that QEMU, and gives the images their modification times back. */
+static void close_offline(struct source *s)
+{
+    struct offline *r = s->offline;
+    virDomainPtr dom =
+        r != NULL && r->uuid[0] != '\0' ? virDomainLookupByUUIDString(s->keeper, r->uuid) : NULL;
+    bool stopped = dom != NULL && virDomainDestroy(dom) == 0;
+
+    for (size_t i = 0; r != NULL && i < r->n; i++) {
+        const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, r->image[i].mtime};
+
+        if (r->image[i].marked &&
+            (r->uuid[0] == '\0' || (stopped && utimensat(AT_FDCWD, r->image[i].path, times, 0) == 0))) {
+            (void)unlink(r->image[i].mark);
+        }
+    }
+    if (dom != NULL) {
+        (void)virDomainFree(dom);
+    }
+    free(r);
+    s->offline = NULL;
+}
+
+/* What stays of a disk: where it is, and how QEMU opens it. */
+static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
+{
+    static const char *const gone[] = {"address", "boot", "alias", "iotune", "serial", "wwn"};
+    xmlNode *copy = xmlCopyNode(disk->node, 1);
+
+    for (size_t i = 0; copy != NULL && i < sizeof gone / sizeof gone[0]; i++) {
+        xmlNode *n = xml_child(copy, gone[i], true);
+
+        if (n != NULL) {
+            xml_drop(n);
+        }
+    }
+    if (copy != NULL) {
+        (void)xmlAddChild(devices, copy);
+    }
+}
+
+/* A domain that has the VM's disks, and nothing else of it. Owned by the caller; NULL: out of memory. */
+static char *make_domain(const struct domain *d)
+{
+    xmlDoc *doc = xmlNewDoc(X("1.0"));
+    xmlNode *root = xmlNewNode(NULL, X("domain")), *os, *type, *devices;
+    xmlBuffer *text = xmlBufferCreate();
+    char name[300], *out = NULL;
+
+    if (doc != NULL && root != NULL && text != NULL) {
+        (void)xmlDocSetRootElement(doc, root);
+        (void)xmlNewProp(root, X("type"), X(d->type));
+        (void)snprintf(name, sizeof name, "%.200s" NAME_ENDS, d->name);
+        (void)xmlNewTextChild(root, NULL, X("name"), X(name));
+        (void)xmlNewProp(xmlNewTextChild(root, NULL, X("memory"), X(MEMORY)), X("unit"), X("MiB"));
+        (void)xmlNewTextChild(root, NULL, X("vcpu"), X("1"));
+        os = xmlNewChild(root, NULL, X("os"), NULL);
+        type = xmlNewTextChild(os, NULL, X("type"), X("hvm"));
+        if (d->arch != NULL && d->arch[0] != '\0') {
+            (void)xmlNewProp(type, X("arch"), X(d->arch));
+        }
+        devices = xmlNewChild(root, NULL, X("devices"), NULL);
+        for (size_t i = 0; i < d->n_disks; i++) {
+            if (d->disks[i].below == 0 && d->disks[i].writable && strcmp(d->disks[i].device, "disk") == 0) {
+                copy_disk_element(devices, &d->disks[i]);
+            }
+        }
+        out = xmlNodeDump(text, doc, root, 0, 0) >= 0 ? strdup((const char *)xmlBufferContent(text)) : NULL;
+    }
+    xmlBufferFree(text);
+    xmlFreeDoc(doc);
+    return out;
+}
+
+/* libvirt ends it when this connection does, whatever happens to this process. */
+static int start_paused(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_STRING_BUFLEN], struct err *e)
+{
+    virDomainPtr dom = virDomainCreateXML(conn, xml, VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY);
+    int rc = dom != NULL && virDomainGetUUIDString(dom, uuid) == 0
+                 ? RC_OK
+                 : err_set(e, RC_BUSY, "the disks of the VM, which is off, cannot be opened: %s", virt_why());
+
+    if (dom != NULL) {
+        (void)virDomainFree(dom);
+    }
+    return rc;
+}
+
+int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,
+                        struct err *e)
+{
+    struct offline *offline = NULL;
+    char *xml = NULL;
+    struct domain d = {.tree = NULL};
+    virConnectPtr conn = NULL;
+    int rc = domain_load(definition, strlen(definition), "the VM's definition", &d, e);
+
+    memset(s, 0, sizeof *s);
+    if (rc == RC_OK && ((xml = make_domain(&d)) == NULL || (offline = mark_images(&d)) == NULL)) {
+        rc = err_set(e, RC_NO_MEMORY, "there is no memory left");
+    }
+    rc = rc == RC_OK ? virt_open("qemu:///system", false, &conn, e) : rc;
+    rc = rc == RC_OK ? start_paused(conn, xml, offline->uuid, e) : rc;
+    rc = rc == RC_OK ? source_open(s, offline->uuid, only, folder, false, e) : rc;
+    s->keeper = conn;
+    s->offline = offline;
+    if (rc == RC_OK) {
+        free(s->xml);
+        s->xml = strdup(definition);
+        rc = s->xml != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "there is no memory left");
+    }
+    domain_fini(&d);
+    free(xml);
+    return rc;
+}
+
 void source_close(struct source *s)
 {
     free(s->xml);
@@ -198,9 +371,137 @@ void source_close(struct source *s)
     if (s->conn != NULL) {
         (void)virConnectClose(s->conn);
     }
-    rest_close(s);
+    close_offline(s);
     if (s->keeper != NULL) {
         (void)virConnectClose(s->keeper);
     }
     memset(s, 0, sizeof *s);
+}
+
+/* ---- freezing the guest ---- */
+
+#define LOCKS        "/run/clusterd/freezes"
+#define LOCK_MS      2000
+#define FREEZE_MS    10000 /* a guest may have programs that write something first */
+#define HOLD_MS      5000
+#define THAW_MS      (24L * 3600 * 1000)
+#define PAUSE_MAX_MS 5000
+
+enum { SAID_FD = 3, UNTIL_FD };
+
+/* This process can outlive the cycle, so it must not keep the cycle's locks and pipes open. */
+static bool keep_only(int said, int until)
+{
+    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+    int fds[] = {null, null, null, said, until};
+
+    for (int i = 0; i <= UNTIL_FD; i++) {
+        fds[i] = fcntl(fds[i], F_DUPFD, UNTIL_FD + 1);
+    }
+    for (int i = 0; i <= UNTIL_FD; i++) {
+        if (dup2(fds[i], i) < 0) {
+            return false;
+        }
+    }
+    (void)close_range(UNTIL_FD + 1, ~0U, 0);
+    return true;
+}
+
+/* Connects each time, because libvirtd may have restarted. */
+static bool thaw(const char *uuid)
+{
+    virConnectPtr conn;
+    virDomainPtr dom;
+    bool thawed = false;
+
+    if (virt_open("qemu:///system", false, &conn, NULL) != RC_OK) {
+        return false;
+    }
+    if (virt_find(conn, uuid, &dom) == 1) {
+        thawed = virDomainFSThaw(dom, NULL, 0, 0) >= 0;
+        (void)virDomainFree(dom);
+    }
+    (void)virConnectClose(conn);
+    return thawed;
+}
+
+static void thaw_until_thawed(const char *uuid)
+{
+    long until = ocf_now_ms() + THAW_MS, pause_ms = 500;
+
+    while (!thaw(uuid) && qemu_find(uuid) != 0 && ocf_now_ms() < until) {
+        ocf_sleep_ms(pause_ms);
+        pause_ms = pause_ms * 2 < PAUSE_MAX_MS ? pause_ms * 2 : PAUSE_MAX_MS;
+    }
+}
+
+/* In a process of its own, one for each VM: a late thaw must not end the next freeze. */
+static void freeze_and_thaw(const char *uuid, int said, int until)
+{
+    struct pollfd end = {.fd = UNTIL_FD, .events = POLLIN};
+    virConnectPtr conn;
+    virDomainPtr dom;
+    bool held, refused;
+
+    (void)setsid();
+    (void)signal(SIGTERM, SIG_IGN);
+    (void)signal(SIGPIPE, SIG_IGN);
+    if (!keep_only(said, until) || lock_take(LOCKS, uuid, LOCK_MS, NULL) < 0 ||
+        virt_open("qemu:///system", false, &conn, NULL) != RC_OK || virt_find(conn, uuid, &dom) != 1) {
+        _exit(1);
+    }
+    held = virDomainFSFreeze(dom, NULL, 0, 0) >= 0;
+    refused = !held && guest_agent_failure(virGetLastError()) == GUEST_AGENT_REFUSED;
+    if (write(SAID_FD, held ? "y" : "n", 1) == 1 && held) {
+        (void)poll(&end, 1, HOLD_MS);
+    }
+    /* Also after an error: some file systems may be frozen, and a request that timed out may still run. */
+    if (virDomainFSThaw(dom, NULL, 0, 0) < 0 &&
+        !(refused && guest_agent_failure(virGetLastError()) == GUEST_AGENT_REFUSED)) {
+        thaw_until_thawed(uuid);
+    }
+    _exit(0);
+}
+
+static void begin_freeze(struct freeze *f)
+{
+    int said[2], until[2];
+    struct pollfd heard;
+    char word = 'n';
+
+    if (pipe(said) < 0) {
+        return;
+    }
+    if (pipe(until) < 0) {
+        (void)close(said[0]);
+        (void)close(said[1]);
+        return;
+    }
+    f->pid = fork();
+    if (f->pid == 0) {
+        (void)close(said[0]);
+        (void)close(until[1]);
+        freeze_and_thaw(f->uuid, said[1], until[0]);
+    }
+    (void)close(said[1]);
+    (void)close(until[0]);
+    f->until = until[1];
+    heard = (struct pollfd){.fd = said[0], .events = POLLIN};
+    f->held = f->pid > 0 && poll(&heard, 1, FREEZE_MS) == 1 && read(said[0], &word, 1) == 1 && word == 'y';
+    (void)close(said[0]);
+}
+
+void freeze_guest(void *ctx, bool hold)
+{
+    struct freeze *f = ctx;
+
+    if (hold) {
+        f->held = false;
+        f->pid = -1;
+        begin_freeze(f);
+    } else if (f->pid > 0) {
+        (void)close(f->until);
+        (void)waitpid(f->pid, NULL, WNOHANG); /* its agent may hang */
+        f->pid = -1;
+    }
 }

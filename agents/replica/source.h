@@ -1,8 +1,9 @@
-/*
- * source.h - a VM that runs on this host and is to be replicated, as a cycle needs it.
- */
+/* source.h - a VM on this host that is to be replicated, as a cycle needs it. */
 #ifndef CLUSTERD_REPLICA_SOURCE_H
 #define CLUSTERD_REPLICA_SOURCE_H
+
+#include <stdbool.h>
+#include <sys/types.h>
 
 #include "replica/capture.h"
 
@@ -13,10 +14,10 @@ struct source {
     struct mark_disks disks;
     struct capture capture;
     char socket[128], uuid[40];
-    char *xml;            /* its definition; owned */
-    bool agent;           /* the guest has one that answers */
-    virConnectPtr keeper; /* rest.h: its QEMU ends with this; else NULL */
-    struct rest *rest;    /* rest.h: what rest_close() needs; owned */
+    char *xml;               /* its definition; owned */
+    bool agent;              /* the guest has one that answers */
+    virConnectPtr keeper;    /* of a VM that is off: its QEMU ends with this; else NULL */
+    struct offline *offline; /* likewise: what source_close() needs; owned */
 };
 
 /*
@@ -28,5 +29,40 @@ struct source {
 int source_open(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
                 struct err *e);
 void source_close(struct source *s);
+
+/* ---- a VM that is off ---- */
+
+/*
+ * A VM that is off, as a cycle needs it: what it has written before its end has to get to the other
+ * site, too.
+ *
+ * Its disks are in a QEMU of their own, which stands paused from its start to its end, so no guest runs. It
+ * holds their image locks: whoever starts the VM meanwhile is refused by them for a moment (C7), until the
+ * replicator has heard of that and ends the cycle.
+ */
+
+/* As source_open(), by the VM's definition. source_close() in any case: its QEMU ends with the connection. */
+int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,
+                        struct err *e);
+
+/* ---- freezing the guest ---- */
+
+/*
+ * A guest holds its file systems still for the moment of a recovery point, by its agent.
+ *
+ * A guest that stays frozen is as good as dead. So a process of its own thaws it: when it is told to, when
+ * whoever asked has died, or after some seconds. It repeats the request until the guest is thawed.
+ */
+
+struct freeze {
+    const char *uuid; /* of the VM */
+    bool held;        /* it was still at the last moment */
+    pid_t pid;
+    int until; /* closed: it may go on */
+};
+
+/* hold: the guest is still when this returns, if its agent could do it (held); else it goes on. ctx is a
+ * struct freeze: see struct capture. */
+void freeze_guest(void *ctx, bool hold);
 
 #endif

@@ -10,8 +10,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "common/rc.h"
 #include "base/files.h"
+#include "common/rc.h"
 #include "volume/volume.h"
 
 #define FOLDER   "%.4000s/.clusterd"

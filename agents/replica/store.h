@@ -17,6 +17,7 @@
 #ifndef CLUSTERD_REPLICA_STORE_H
 #define CLUSTERD_REPLICA_STORE_H
 
+#include "common/err.h"
 #include "replica/delta.h"
 
 #define STORE_POINTS_MAX 256
@@ -166,5 +167,16 @@ int store_receive_again(struct store *s, struct err *e);
  * have, which goes on leading to it. The struct is to be closed then.
  */
 int store_move(struct store *s, const char *volume, const char *home, struct err *e);
+
+/* ---- the folder of a replica ---- */
+
+/*
+ * volume: the path that the site's replicas have, "" when none are taken. The folder keeps the name that the
+ * VM had first; it may not be there yet. RC_REFUSED, or RC_IO: the volume is not mounted here.
+ */
+int folder_find(const char *volume, const char *site, const char *name, const char *uuid, char out[4096],
+                struct err *e);
+/* The same below any folder: ABOVE/NAME-UUID. RC_BAD_INPUT: its path is too long. */
+int folder_in(const char *above, const char *name, const char *uuid, char out[4096], struct err *e);
 
 #endif

@@ -4,8 +4,6 @@
  * Nothing is lost if this ends anywhere: deltas go only after replica.json says that the images have them,
  * and to write one again does no harm. Until then the uppermost layer is not read by anybody.
  */
-#include "store_impl.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -13,9 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <xxhash.h>
 
 #include "common/rc.h"
-#include "disk.h"
+#include "replica/disk.h"
+#include "replica/store_impl.h"
 
 struct writing {
     struct store *s;
@@ -268,6 +268,208 @@ int store_flush(struct store *s, struct err *e)
     store_sweep(s);
     return RC_OK;
 }
+
+/* ---- expired recovery points ---- */
+
+/*
+ * Recovery points that are to go.
+ *
+ * A layer whose point nobody needs is merged with the one above: that one's blocks are written into the lower
+ * images, which have the larger part. The upper images hide the lower ones meanwhile, so every point that
+ * counts can be read at any moment, and each step may be repeated.
+ */
+
+static unsigned kept(const struct store *s)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < s->has->layers; i++) {
+        n += s->has->layer[i]->at.kept;
+    }
+    return n;
+}
+
+/* The lowest layer that nothing for a test lies on. */
+static unsigned above_tests(const struct store *s)
+{
+    for (unsigned i = s->has->layers; i > 0; i--) {
+        for (unsigned k = 0; k < s->tests; k++) {
+            if (s->has->test[k].point == s->has->layer[i - 1]->at.point) {
+                return i;
+            }
+        }
+    }
+    return 0;
+}
+
+/* Of layers that can go, the lowest; `layers`: none can. */
+static unsigned next_to_go(const struct store *s)
+{
+    const struct store_has *h = s->has;
+
+    for (unsigned i = above_tests(s); i + 1 < h->layers; i++) {
+        if (!h->layer[i]->at.kept && h->layer[i + 1]->at.point != 0) {
+            return i;
+        }
+    }
+    return h->layers;
+}
+
+static int merge_disk(const struct store *s, const struct layer_disk *upper, const struct layer_disk *lower,
+                      const struct layer_disk *above, struct err *e)
+{
+    char path[STORE_PATH], name[64];
+    int rc;
+
+    store_image(s, upper, path);
+    rc = image_merge(path, e);
+    store_image(s, lower, path);
+    if (rc == RC_OK && upper->size < lower->size) { /* else it is as large by now */
+        rc = image_resize(path, upper->size, e);
+    }
+    if (rc == RC_OK && above != NULL && above->below) {
+        store_image(s, above, path);
+        (void)snprintf(name, sizeof name, "%s.%u.qcow2", lower->name, lower->image);
+        rc = image_put_on(path, name, e);
+    }
+    return rc;
+}
+
+static int merge(struct store *s, unsigned i, struct err *e)
+{
+    struct layer *lower = s->has->layer[i], *upper = s->has->layer[i + 1];
+    const struct layer *above = i + 2 < s->has->layers ? s->has->layer[i + 2] : NULL;
+    int rc = RC_OK;
+
+    for (unsigned d = 0; d < upper->disks && rc == RC_OK; d++) {
+        struct layer_disk *k = &upper->disk[d];
+
+        rc = k->below ? merge_disk(s, k, layer_find(lower, k->name), layer_find(above, k->name), e) : RC_OK;
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    for (unsigned d = 0; d < upper->disks; d++) {
+        struct layer_disk *k = &upper->disk[d];
+
+        if (k->below) {
+            k->image = layer_find(lower, k->name)->image;
+            k->below = layer_find(lower, k->name)->below;
+        }
+    }
+    if (upper->xml == NULL) {
+        upper->xml = lower->xml;
+        lower->xml = NULL;
+    }
+    store_drop_layer(s, i);
+    return store_save(s, e);
+}
+
+/* The oldest go first. They are gone for everybody before their images change. */
+static int let_go(struct store *s, struct err *e)
+{
+    unsigned n = kept(s), keep = s->keep < STORE_KEEP_MAX ? s->keep : STORE_KEEP_MAX;
+
+    if (n <= keep) {
+        return RC_OK;
+    }
+    for (unsigned i = 0; n > keep; i++) {
+        n -= s->has->layer[i]->at.kept;
+        s->has->layer[i]->at.kept = false;
+    }
+    return store_save(s, e);
+}
+
+/* Drops recovery points beyond `keep`, and what no test needs any more. */
+static int store_thin(struct store *s, struct err *e)
+{
+    int rc = let_go(s, e);
+
+    for (unsigned i; rc == RC_OK && (i = next_to_go(s)) < s->has->layers;) {
+        rc = merge(s, i, e);
+    }
+    if (rc != RC_OK) {
+        store_read_again(s);
+        return rc;
+    }
+    store_count(s);
+    store_sweep(s);
+    return RC_OK;
+}
+
+/* ---- checksums ---- */
+
+/* What a disk has, in checksums: a source that cannot know what has changed compares them. */
+
+struct block_sum block_sum(const void *data, size_t len)
+{
+    const char *p = data;
+    XXH128_hash_t h;
+
+    if (len == 0 || (p[0] == 0 && memcmp(p, p + 1, len - 1) == 0)) {
+        return (struct block_sum){0, 0};
+    }
+    h = XXH3_128bits(data, len);
+    return (struct block_sum){h.low64, h.high64};
+}
+
+static int sum_block(struct disk *d, uint64_t offset, char *data, struct block_sum *sum, struct err *e)
+{
+    uint64_t left = disk_size(d) - offset, zeros;
+    uint32_t len = left < DELTA_BLOCK ? (uint32_t)left : DELTA_BLOCK;
+    bool zero;
+    int rc = disk_extent(d, offset, &zeros, &zero, e);
+
+    *sum = (struct block_sum){0, 0};
+    if (rc != RC_OK || (zero && zeros >= len)) {
+        return rc;
+    }
+    rc = disk_read(d, offset, data, len, e);
+    *sum = rc == RC_OK ? block_sum(data, len) : *sum;
+    return rc;
+}
+
+static int sum_blocks(struct disk *d, uint64_t first, size_t n, struct block_sum *out, struct err *e)
+{
+    char *data = malloc(DELTA_BLOCK);
+    int rc = RC_OK;
+
+    if (data == NULL) {
+        return err_set(e, RC_NO_MEMORY, "there is no memory left");
+    }
+    for (size_t i = 0; i < n && rc == RC_OK && first + i < disk_size(d) / DELTA_BLOCK + 1; i++) {
+        uint64_t at = (first + i) * DELTA_BLOCK;
+
+        rc = at < disk_size(d) ? sum_block(d, at, data, &out[i], e) : RC_OK;
+    }
+    free(data);
+    return rc;
+}
+
+int store_sums(struct store *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
+               struct err *e)
+{
+    int rc = store_writable(s, e);
+    const struct layer_disk *k;
+    char path[STORE_PATH];
+    struct disk *d;
+
+    memset(out, 0, n * sizeof *out);
+    rc = rc == RC_OK ? store_flush(s, e) : rc;
+    k = s->has->layers > 0 ? layer_find(s->has->layer[s->has->layers - 1], disk) : NULL;
+    if (rc != RC_OK || k == NULL) {
+        return rc;
+    }
+    store_image(s, k, path);
+    rc = disk_open(&d, path, false, e);
+    if (rc == RC_OK) {
+        rc = sum_blocks(d, first, n, out, e);
+        (void)disk_close(d, NULL);
+    }
+    return rc;
+}
+
+/* ---- applying and expiring ---- */
 
 int store_apply(struct store *s, struct err *e)
 {

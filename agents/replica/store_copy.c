@@ -1,16 +1,29 @@
-/* store_copy.c - images that a VM writes: for a test (H3), or for good (H2). The points below stay. */
-#include "store_impl.h"
-
+/*
+ * store_copy.c - copies of a replica's images: for a test (H3) or a failover (H2), from a seed, and on
+ * another volume.
+ */
+#include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/rc.h"
 #include "base/files.h"
+#include "base/program.h"
+#include "common/rc.h"
+#include "disk/image.h"
+#include "replica/disk.h"
+#include "replica/store_impl.h"
 #include "volume/imagelock.h"
+#include "volume/volume.h"
+
+/* ---- images for a VM ---- */
+
+/* Images that a VM writes: for a test (H3), or for good (H2). The points below stay. */
 
 static int find_point(const struct store *s, uint64_t point, struct layer **l, struct err *e)
 {
@@ -299,4 +312,267 @@ int store_receive_again(struct store *s, struct err *e)
     store_count(s);
     store_sweep(s);
     return RC_OK;
+}
+
+/* ---- seeding ---- */
+
+/* A disk that was carried here: the first copy compares it, and sends what differs. */
+
+/* What lies below an image, or beside it, may be any file of this host (H3). */
+static int find_format(const char *file, const char **format, struct err *e)
+{
+    struct image_below below;
+    struct qcow2 q;
+
+    *format = qcow2_read(file, &q, NULL) == RC_OK ? "qcow2" : "raw";
+    if (strcmp(*format, "qcow2") == 0 && (image_read(file, *format, &below) != 0 || !below.whole)) {
+        (void)err_set(e, RC_REFUSED, "'%s' is an image that needs another file", file);
+        err_hint(e, "qemu-img convert -O qcow2 makes one file of them, where they come from");
+        return RC_REFUSED;
+    }
+    return RC_OK;
+}
+
+static int copy_image(const struct store *s, const char *file, const char *path, struct err *e)
+{
+    const char *format = NULL;
+    struct stat st;
+    int rc = find_format(file, &format, e);
+
+    if (rc == RC_OK && stat(file, &st) < 0) {
+        rc = err_set(e, RC_NOT_FOUND, "'%s': %s", file, strerror(errno));
+    }
+    rc = rc == RC_OK ? store_room(s, (uint64_t)st.st_blocks * 512, e) : rc;
+    return rc != RC_OK ? rc
+                       : program_run((const char *const[]){"qemu-img", "convert", "-q", "-f", format, "-O",
+                                                           "qcow2", file, path, NULL},
+                                     e);
+}
+
+/* The layer of a point that is not whole yet; it begins here, if nothing has come. */
+static struct layer *unfinished(const struct store *s)
+{
+    struct layer *l = store_unfinished(s);
+
+    if (l == NULL && (l = calloc(1, sizeof *l)) != NULL) {
+        s->has->layer[s->has->layers++] = l;
+    }
+    return l;
+}
+
+static int put_disk(struct store *s, const char *name, uint32_t image, uint64_t size, struct err *e)
+{
+    struct layer *l = unfinished(s);
+    unsigned i = 0;
+
+    while (l != NULL && i < l->disks && strcmp(l->disk[i].name, name) != 0) {
+        i++;
+    }
+    if (l == NULL || i == DELTA_DISKS_MAX) {
+        return err_set(e, RC_NO_MEMORY, "there is no room for another disk");
+    }
+    l->disks += i == l->disks;
+    l->disk[i] = (struct layer_disk){.size = size, .image = image};
+    (void)snprintf(l->disk[i].name, sizeof l->disk[i].name, "%s", name);
+    l->coming++; /* what is on its way builds upon something else: it does not fit any more */
+    l->parts = 1;
+    return store_save(s, e);
+}
+
+bool store_has_disk(const struct store *s, const char *disk)
+{
+    return layer_find(store_unfinished(s), disk) != NULL || layer_find(store_layer(s, 0), disk) != NULL;
+}
+
+int store_seed(struct store *s, const char *disk, const char *file, struct err *e)
+{
+    struct layer_disk to = {.size = 0};
+    char path[STORE_PATH];
+    struct qcow2 q;
+    int rc = store_writable(s, e);
+
+    if (rc == RC_OK && s->newest != 0) {
+        rc =
+            err_set(e, RC_REFUSED, "the replica of '%s' is whole: what changes is all that is sent", s->name);
+    }
+    if (rc == RC_OK && (!store_is_disk(disk) || strlen(disk) >= sizeof to.name)) {
+        rc = err_set(e, RC_BAD_INPUT, "'%.40s' is no disk's name, such as vda", disk);
+    }
+    rc = rc == RC_OK ? store_flush(s, e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    to.image = s->has->image++;
+    (void)snprintf(to.name, sizeof to.name, "%s", disk);
+    store_image(s, &to, path);
+    rc = copy_image(s, file, path, e);
+    rc = rc == RC_OK ? qcow2_read(path, &q, e) : rc;
+    rc = rc == RC_OK ? put_disk(s, disk, to.image, q.size, e) : rc;
+    if (rc != RC_OK) {
+        store_read_again(s);
+    }
+    store_count(s);
+    store_sweep(s);
+    return rc;
+}
+
+/* ---- moving to another volume ---- */
+
+/*
+ * A replica goes to another volume of its site.
+ *
+ * Its folder is copied there. The old one keeps the file `moved`, which names the new one: so the volume that
+ * the site's replicas have goes on leading to all of them. A folder that has it is none of a replica.
+ */
+
+#define MOVED  "moved"
+#define LOCK   "store.lock" /* somebody may wait for it */
+#define WISHES ".wishes"    /* failover_request.h: the line looks on the site's own volume alone */
+
+bool store_follow(const char *folder, char out[STORE_PATH])
+{
+    char path[STORE_PATH + 16];
+    struct buf b = BUF_INIT;
+    bool moved;
+
+    (void)snprintf(path, sizeof path, "%.*s/" MOVED, STORE_PATH - 1, folder);
+    moved = files_read(path, STORE_PATH - 1, &b, NULL) == RC_OK && b.len > 0 && b.data[0] == '/';
+    (void)snprintf(out, STORE_PATH, "%.*s", moved ? (int)b.len : 0, moved ? (const char *)b.data : "");
+    buf_fini(&b);
+    return moved;
+}
+
+static int lead(const char *from, const char *to, struct err *e)
+{
+    char path[STORE_PATH + 16];
+
+    (void)snprintf(path, sizeof path, "%.*s/" MOVED, STORE_PATH - 1, from);
+    return files_replace(path, to, strlen(to), 0600, e);
+}
+
+/* Who wants the VM says so beside its replica, and is to be heard on the site's own volume. */
+static int share_wishes(const char *home, const char *to, struct err *e)
+{
+    char site[STORE_PATH], there[STORE_PATH + 16], here[STORE_PATH + 16];
+    int rc;
+
+    store_site(home, site);
+    (void)snprintf(there, sizeof there, "%s/" WISHES, site);
+    store_site(to, site);
+    (void)snprintf(here, sizeof here, "%s/" WISHES, site);
+    if (strcmp(there, here) == 0) {
+        return RC_OK;
+    }
+    rc = files_mkdirs(there, 0700, e);
+    if (rc == RC_OK && unlink(here) < 0 && errno != ENOENT) {
+        (void)rmdir(here); /* of a time when the site's replicas were on that volume */
+    }
+    return rc == RC_OK && symlink(there, here) < 0
+               ? err_set(e, RC_IO, "cannot make '%s': %s", here, strerror(errno))
+               : rc;
+}
+
+static int check_move(const struct store *s, const char *volume, const char *to, struct err *e)
+{
+    int rc = store_writable(s, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (!volume_is_mounted(volume)) {
+        return err_set(e, RC_REFUSED, "no volume for files is mounted at '%.200s' on this host", volume);
+    }
+    if (strcmp(s->folder, to) == 0) {
+        return err_set(e, RC_REFUSED, "the replica of '%s' is on that volume already", s->name);
+    }
+    if (s->tests > 0) {
+        (void)err_set(e, RC_REFUSED, "a copy of '%s' for a test lies upon its replica", s->name);
+        err_hint(e, "clusterctl replica test --end %s, or wait until its daily proof has ended", s->name);
+        return RC_REFUSED;
+    }
+    return s->wanted == WANTED_NOT
+               ? RC_OK
+               : err_set(e, RC_REFUSED, "H1: VM '%s' is on its way to this site", s->name);
+}
+
+static int copy_folder(const struct store *s, const char *to, struct err *e)
+{
+    struct store there = *s;
+    char all[STORE_PATH + 8];
+    int rc = files_mkdirs(to, STORE_FOLDER_MODE, e);
+
+    (void)snprintf(there.folder, sizeof there.folder, "%s", to);
+    (void)snprintf(all, sizeof all, "%s/.", s->folder);
+    rc = rc == RC_OK ? lead(to, s->folder, e) : rc; /* until all is there */
+    rc = rc == RC_OK ? store_volume_room(&there, store_folder_bytes(s->folder), e) : rc;
+    rc =
+        rc == RC_OK ? program_run((const char *const[]){"cp", "-a", "--reflink=auto", all, to, NULL}, e) : rc;
+    return rc == RC_OK ? program_run((const char *const[]){"sync", "-f", to, NULL}, e) : rc;
+}
+
+static void clear_folder(const char *folder)
+{
+    DIR *d = opendir(folder);
+    char path[STORE_PATH + 300];
+    const struct dirent *f;
+
+    while (d != NULL && (f = readdir(d)) != NULL) {
+        if (strcmp(f->d_name, MOVED) != 0 && strcmp(f->d_name, LOCK) != 0) {
+            (void)snprintf(path, sizeof path, "%s/%s", folder, f->d_name);
+            (void)unlink(path);
+        }
+    }
+    if (d != NULL) {
+        (void)closedir(d);
+    }
+}
+
+static void drop_folder(const char *to)
+{
+    static const char *const left[] = {LOCK, MOVED};
+    char path[STORE_PATH + 16];
+
+    for (size_t i = 0; i < sizeof left / sizeof left[0]; i++) {
+        (void)snprintf(path, sizeof path, "%s/%s", to, left[i]);
+        (void)unlink(path);
+    }
+    (void)rmdir(to);
+}
+
+int store_move(struct store *s, const char *volume, const char *home, struct err *e)
+{
+    char to[STORE_PATH], path[STORE_PATH + 16];
+    int rc;
+
+    if (snprintf(to, sizeof to, "%s/replicas/%s/%s", volume, s->site, strrchr(s->folder, '/') + 1) >=
+        (int)sizeof s->folder - 256) {
+        return err_set(e, RC_BAD_INPUT, "'%.200s…' is too long for replicas", volume);
+    }
+    rc = check_move(s, volume, to, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = copy_folder(s, to, e);
+    rc = rc == RC_OK ? share_wishes(home, to, e) : rc;
+    if (rc != RC_OK) {
+        clear_folder(to);
+        if (strcmp(to, home) != 0) { /* that one leads to the replica */
+            drop_folder(to);
+        }
+        return rc;
+    }
+    /* Whoever comes to the new folder works there from here on; whoever waits for the old one is sent there.
+     */
+    (void)snprintf(path, sizeof path, "%s/" MOVED, to);
+    if (unlink(path) < 0) {
+        return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
+    }
+    rc = lead(s->folder, to, e);
+    if (rc == RC_OK && strcmp(home, to) != 0) {
+        rc = lead(home, to, e);
+    }
+    if (rc == RC_OK) {
+        clear_folder(s->folder);
+    }
+    return rc;
 }

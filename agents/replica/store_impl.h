@@ -51,16 +51,18 @@ struct store_has {
     bool lost; /* it could not be read again */
 };
 
-/* ---- store_doc.c ---- */
-int store_load(struct store *s, struct err *e); /* RC_NOT_FOUND: there is none */
+struct placed_disk {
+    const char *name;
+    char path[STORE_PATH];
+};
+
+/* ---- store.c ---- */
 int store_save(struct store *s, struct err *e);
 /* After an error: what was worked out and is not in replica.json counts for nothing. */
 void store_read_again(struct store *s);
 void store_drop_layer(struct store *s, unsigned i); /* out of the list */
 void layer_free(struct layer *l);
 const struct layer_disk *layer_find(const struct layer *l, const char *disk);
-
-/* ---- store.c ---- */
 /* VOLUME/replicas/SITE of a replica's folder. */
 void store_site(const char *folder, char out[STORE_PATH]);
 void store_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
@@ -82,8 +84,6 @@ void store_sweep(struct store *s);
 /* ---- store_take.c ---- */
 /* Of small letters and digits: it stands in names of files. */
 bool store_is_disk(const char *name);
-
-/* ---- store_room.c ---- */
 /* Whether `bytes` more fit, on the volume and in the site's share. */
 int store_room(const struct store *s, uint64_t bytes, struct err *e);
 /* The same for the volume alone. */
@@ -92,7 +92,11 @@ int store_volume_room(const struct store *s, uint64_t bytes, struct err *e);
 /* What the files below it take there. */
 uint64_t store_folder_bytes(const char *folder);
 
-/* ---- store_move.c ---- */
+/* ---- store_copy.c ---- */
+/* The images that a point has, to be read; of a VM that was taken over its own. `to` has room for
+ * DELTA_DISKS_MAX, and *xml, as it came, is the store's. */
+int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks, const char **xml,
+                 struct err *e);
 /* Where the replica has gone that was in this folder; false: nowhere. */
 bool store_follow(const char *folder, char out[STORE_PATH]);
 
@@ -100,47 +104,14 @@ bool store_follow(const char *folder, char out[STORE_PATH]);
 /* Everything that waits is in the images then. */
 int store_flush(struct store *s, struct err *e);
 
-/* ---- store_images.c ---- */
-int image_sync(const char *path, struct err *e);
-/* Makes an empty image; below: the image that it lies on, or NULL. */
-int image_make(const char *path, uint64_t size, const char *below, struct err *e);
-int image_resize(const char *path, uint64_t size, struct err *e);
-/* What an image has goes into the one below it, which it hides meanwhile. */
-int image_merge(const char *path, struct err *e);
-/* It lies on another image with the same contents from now on. */
-int image_put_on(const char *path, const char *below, struct err *e);
-
-/* ---- store_points.c ---- */
-/* Drops recovery points beyond `keep`, and what no test needs any more. */
-int store_thin(struct store *s, struct err *e);
-
-struct placed_disk {
-    const char *name;
-    char path[STORE_PATH];
-};
-
-/* ---- store_copy.c ---- */
-/* The images that a point has, to be read; of a VM that was taken over its own. `to` has room for
- * DELTA_DISKS_MAX, and *xml, as it came, is the store's. */
-int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks, const char **xml,
-                 struct err *e);
-
-/* ---- store_switch.c ---- */
-/* RC_REFUSED: the wish of that number does not stand. */
-int store_check_wish(const struct store *s, uint64_t wish, struct err *e);
-
-/* ---- store_memory.c ---- */
-/* It belongs to nothing any more: the caller saves that. */
-void store_memory_forget(struct store *s);
-
-/* ---- store_firmware.c ---- */
+/* ---- firmware_disks.c ---- */
 struct domain;
 /* What the VM's firmware had kept at the point of these images lies in its folder on the volume then. d: the
  * VM as it is going to be: with its name, its UUID, and its disks on that volume. */
 int store_firmware(const struct placed_disk *disk, unsigned disks, const struct domain *d,
                    const char *volume_dir, struct err *e);
 
-/* ---- store_xml.c ---- */
+/* ---- definition.c ---- */
 /* The definition of a VM that came from another site, with these disks; *out is owned by the caller. */
 int store_definition(const char *xml, const struct placed_disk *disk, unsigned disks, char **out,
                      struct err *e);

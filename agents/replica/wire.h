@@ -10,6 +10,7 @@
 #ifndef CLUSTERD_REPLICA_WIRE_H
 #define CLUSTERD_REPLICA_WIRE_H
 
+#include <gnutls/gnutls.h>
 #include <json-c/json.h>
 #include <stdbool.h>
 #include <stddef.h>

@@ -11,7 +11,7 @@
  *               "share": 0,                              bytes that they may take there; 0: any
  *               "hears": false,                          this node hears which VMs the site wants (H1)
  *               "moves": false,                          its operators may move VMs here
- *               "prove": true}],                         copies of them are to be started here, now (prove.h)
+ *               "prove": true}],                         copies are to be started here, now (boot_test.h)
  *    "vms": [{"name": "web1", "uuid": "…", "site": "berlin",
  *             "running": true,
  *             "off": false,                              nothing is at work on it: its disks are whole

@@ -79,8 +79,6 @@ tests_replica_test_tasks_LDADD = libreplica.a libcommon.a $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/replica/test_backup
 tests_replica_test_backup_SOURCES = tests/replica/test_backup.c tests/replica/machine.c tests/replica/machine.h \
-	agents/replica/backup.c agents/replica/backup.h \
-	agents/replica/backup_restore.c \
-	agents/replica/backup_target.c
+	agents/replica/backup.c agents/replica/backup.h
 tests_replica_test_backup_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(VIRT_CFLAGS) $(XML_CFLAGS)
 tests_replica_test_backup_LDADD = libreplica.a libagents.a libdomain.a libjson.a libcommon.a $(CMOCKA_LIBS) $(replica_libs)

@@ -12,7 +12,6 @@
 
 #include "common/rc.h"
 #include "replica/address.h"
-#include "replica/fat.h"
 
 #define DOMAIN(card)                                                                                         \
     "<domain type='kvm'><name>web1</name><devices><disk type='file' device='disk'><source file='/vol/a'/>"   \

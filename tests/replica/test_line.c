@@ -18,7 +18,7 @@
 #include "replica/notes.h"
 #include "replica/receive.h"
 #include "replica/send.h"
-#include "replica/switch.h"
+#include "replica/switchover.h"
 
 #define SECRET "0123456789abcdef0123456789abcdef"
 #define UUID   "0f2a6a52-0c5c-4a0b-9d63-5a2b6a1c7e11"
@@ -516,7 +516,7 @@ static void *wait_for_it(void *arg)
     struct command *c = arg;
 
     while (c->waits) {
-        (void)wish_beat(c->site, &c->wish, NULL);
+        (void)failover_request_refresh(c->site, &c->wish, NULL);
         (void)usleep(100000 / HASTE);
     }
     return NULL;
@@ -608,15 +608,15 @@ static void a_vm_is_handed_over_by_one_command(void **state)
     p.vm.wish = wish[0].number;
     p.vm.asked = 7;
     p.vm.busy = true;
-    assert_int_equal(switch_report(&p.to, false, &said, &e), RC_OK);
+    assert_int_equal(switchover_report(&p.to, false, &said, &e), RC_OK);
     assert_int_equal(said, GIVEN_OPEN);
     p.vm.busy = false;
     p.vm.off = true;
-    assert_int_equal(switch_report(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, GIVEN_OPEN);
     take_it(c.folder);
     end_command(&c);
-    assert_int_equal(switch_report(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, GIVEN_TAKEN);
     send_end(&p.to);
     end_server(&s);
@@ -638,10 +638,10 @@ static void a_wish_ends_with_its_command(void **state)
     begin_command(&c);
     p.vm.wish = c.wish.number;
     p.vm.off = true;
-    assert_int_equal(switch_report(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, GIVEN_OPEN);
     end_command(&c);
-    assert_int_equal(switch_report(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, GIVEN_CALLED_OFF);
     send_end(&p.to);
     end_server(&s);
@@ -654,7 +654,7 @@ static void *end_line(void *arg)
 
     while (strstr(said, "is busy") == NULL) {
         (void)usleep(50000);
-        (void)wish_said(c->site, UUID, said);
+        (void)failover_request_status(c->site, UUID, said);
     }
     (void)shutdown(c->server->listener, SHUT_RDWR); /* Berlin is gone: that ends the listening, too */
     (void)shutdown(c->server->line, SHUT_RDWR);
@@ -680,7 +680,7 @@ static void the_operator_hears_why_a_vm_stays(void **state)
     begin_command(&c);
     c.server = &s;
     assert_int_equal(pthread_create(&thread, NULL, end_line, &c), 0);
-    assert_int_equal(switch_listen(&p.to, &daemon, &e), RC_UNREACHABLE);
+    assert_int_equal(switchover_listen(&p.to, &daemon, &e), RC_UNREACHABLE);
     (void)pthread_join(thread, NULL);
     send_end(&p.to);
     end_server(&s); /* it has called the wish off by then */

@@ -15,7 +15,7 @@
 #include "model.h"
 #include "replica/message.h"
 #include "replica/notes.h"
-#include "replica/prove.h"
+#include "replica/boot_test.h"
 
 #define MIB   (1ull << 20)
 #define ENTRY "web1-0f2a6a52-0c5c-4a0b-9d63-5a2b6a1c7e11"
@@ -150,7 +150,7 @@ static int call(void *ctx, const char *command, struct json_object *args, struct
 }
 
 static const struct daemon daemon_of_test = {call, NULL};
-static const struct prover prover = {&daemon_of_test, rest};
+static const struct boot_tester boot_tester = {&daemon_of_test, rest};
 
 static void make_folder(const char *folder)
 {
@@ -211,7 +211,7 @@ static void nothing_is_left(void)
 
 static void prove(struct proof *p)
 {
-    int rc = prove_next(&prover, &site, &e);
+    int rc = boot_test_next(&boot_tester, &site, &e);
 
     if (rc != 1) {
         fail_msg("%d: %s", rc, e.msg);
@@ -233,7 +233,7 @@ static void a_guest_that_answers_proves_it(void **state)
     assert_null(strstr(vm.added, "<uuid>"));
     assert_int_equal(vm.reports, 1);
     assert_int_equal(vm.unproven, 0);
-    assert_int_equal(prove_next(&prover, &site, &e), 0); /* until tomorrow */
+    assert_int_equal(boot_test_next(&boot_tester, &site, &e), 0); /* until tomorrow */
     assert_int_equal(vm.starts, 1);
 }
 
@@ -258,7 +258,7 @@ static void a_guest_that_does_not_come_up_is_a_problem(void **state)
     assert_non_null(strstr(p.error, "Kernel panic - not syncing: VFS"));
     assert_int_equal(vm.unproven, 1);
     assert_non_null(strstr(vm.text, "VM 'web1': "));
-    assert_int_equal(prove_next(&prover, &site, &e), 0); /* for a while */
+    assert_int_equal(boot_test_next(&boot_tester, &site, &e), 0); /* for a while */
 
     p.tried_ms -= PROVE_AGAIN_MS; /* mended */
     proof_write(&p, replica);
@@ -316,7 +316,7 @@ static void what_was_left_is_ended(void **state)
     say_on_console();
     p.tried_ms = 4000000000000; /* none is due */
     proof_write(&p, replica);
-    assert_int_equal(prove_next(&prover, &site, &e), 0);
+    assert_int_equal(boot_test_next(&boot_tester, &site, &e), 0);
     nothing_is_left();
 }
 
@@ -329,7 +329,7 @@ static void a_vm_of_somebody_else_is_left_alone(void **state)
     make_folder(copy);
     vm.there = vm.running = true;
     (void)snprintf(vm.disk, sizeof vm.disk, "/srv/web1-proof.qcow2");
-    assert_int_equal(prove_next(&prover, &site, &e), 1);
+    assert_int_equal(boot_test_next(&boot_tester, &site, &e), 1);
     assert_true(vm.there && vm.running);
     proof_read(&p, replica);
     assert_string_equal(p.error, "there is a VM of that name");

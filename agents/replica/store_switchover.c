@@ -1,11 +1,4 @@
-/*
- * store_memory.c - what a VM had in memory comes along (H1): a saved state, as its own site's agents have
- * made it, becomes one that those of this site restore (C6).
- *
- * It belongs to one wish, and to the disks as they were given by that wish. What is called off is deleted.
- */
-#include "store_impl.h"
-
+/* store_switchover.c - a VM is to come here on purpose: it is wanted, and then given or called off (H1). */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,12 +8,31 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/rc.h"
-#include "domain/domain.h"
 #include "base/files.h"
+#include "common/rc.h"
 #include "disk/state.h"
+#include "domain/domain.h"
+#include "replica/store_impl.h"
+
+/* ---- the VM's memory ---- */
+
+/*
+ * What a VM had in memory comes along (H1): a saved state, as its own site's agents have
+ * made it, becomes one that those of this site restore (C6).
+ *
+ * It belongs to one wish, and to the disks as they were given by that wish. What is called off is deleted.
+ */
 
 #define PLACE "/.clusterd" /* clusterd looks there: core/apply/job.c */
+
+/* RC_REFUSED: the wish of that number does not stand. */
+static int store_check_wish(const struct store *s, uint64_t wish, struct err *e)
+{
+    if (s->wanted == WANTED_NOT || s->wish != wish) {
+        return err_set(e, RC_REFUSED, "H1: that VM '%s' comes here was called off", s->name);
+    }
+    return RC_OK;
+}
 
 static void name_it(const struct store *s, const char *end, char path[STORE_PATH])
 {
@@ -71,7 +83,8 @@ int store_memory_take(struct store *s, uint64_t wish, const char *sum, struct er
     return store_save(s, e);
 }
 
-void store_memory_forget(struct store *s)
+/* It belongs to nothing any more: the caller saves that. */
+static void store_memory_forget(struct store *s)
 {
     char path[STORE_PATH];
 
@@ -177,4 +190,87 @@ int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct e
     *tag = rc == RC_OK ? s->wish : 0;
     state_fini(&st);
     return rc;
+}
+
+/* ---- the request ---- */
+
+static int become(struct store *s, enum store_wanted wanted, struct err *e)
+{
+    int rc;
+
+    s->wanted = wanted;
+    rc = store_save(s, e);
+    if (rc != RC_OK) {
+        store_read_again(s);
+    }
+    return rc;
+}
+
+int store_wish(struct store *s, struct err *e)
+{
+    struct timespec now;
+    uint64_t ms;
+    int rc = store_writable(s, e);
+
+    if (rc != RC_OK || s->wanted != WANTED_NOT) {
+        return rc;
+    }
+    if (s->points == 0) {
+        return err_set(e, RC_NOT_FOUND, "the replica of '%s' has no whole point yet", s->name);
+    }
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    store_memory_forget(s);
+    s->wish = ms > s->wish ? ms : s->wish + 1; /* none is used twice */
+    return become(s, WANTED, e);
+}
+
+int store_give(struct store *s, uint64_t wish, const struct store_gift *g, struct err *e)
+{
+    int rc = store_writable(s, e);
+
+    rc = rc == RC_OK ? store_check_wish(s, wish, e) : rc;
+    if (rc != RC_OK || s->wanted == WANTED_GIVEN) {
+        return rc;
+    }
+    if (g->memory && s->memory[0] == '\0') {
+        return err_set(e, RC_REFUSED, "the memory of VM '%s' has not come", s->name);
+    }
+    if (!g->memory) { /* it was discarded since */
+        store_memory_forget(s);
+    }
+    s->ran = g->ran;
+    s->still_ms = g->still_ms;
+    return become(s, WANTED_GIVEN, e);
+}
+
+int store_call_off(struct store *s, struct err *e)
+{
+    int rc = store_writable(s, e);
+
+    if (rc != RC_OK || s->wanted == WANTED_NOT) {
+        return rc;
+    }
+    store_memory_forget(s);
+    return become(s, WANTED_NOT, e);
+}
+
+int store_check_given(const struct store *s, uint64_t wish, struct err *e)
+{
+    int rc = s->state == STORE_TAKEN_OVER ? RC_OK : store_check_wish(s, wish, e);
+
+    if (rc == RC_OK && s->state != STORE_TAKEN_OVER && s->wanted != WANTED_GIVEN) {
+        rc = err_set(e, RC_REFUSED, "H1: its own site has not given VM '%s' away yet", s->name);
+    }
+    return rc;
+}
+
+int store_note_terms(struct store *s, uint32_t keep, const struct store_terms *t, struct err *e)
+{
+    bool same = s->keep == keep && strcmp(s->terms.priority, t->priority) == 0 &&
+                s->terms.every_ms == t->every_ms && s->terms.limit == t->limit;
+
+    s->keep = keep;
+    s->terms = *t;
+    return same ? RC_OK : store_save(s, e);
 }

@@ -1,9 +1,9 @@
 /*
- * fits.h - whether a VM of another site could go on here with its memory (H1): asked before it is stopped
- * there.
+ * compatibility.h - whether a VM of another site could go on here with its memory (H1): asked before it is
+ * stopped there.
  */
-#ifndef CLUSTERD_REPLICA_FITS_H
-#define CLUSTERD_REPLICA_FITS_H
+#ifndef CLUSTERD_REPLICA_COMPATIBILITY_H
+#define CLUSTERD_REPLICA_COMPATIBILITY_H
 
 #include <json-c/json.h>
 
@@ -16,6 +16,6 @@
  * anyhow. *memory_mib: what it needs, for the caller to see where that is free. RC_REFUSED names all that
  * speaks against it.
  */
-int fits_here(struct store *s, struct json_object *networks, uint64_t *memory_mib, struct err *e);
+int compatibility_check(struct store *s, struct json_object *networks, uint64_t *memory_mib, struct err *e);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * adapt.h - the definition of a VM that came from another site is made fit for this one.
+ * definition.h - the definition of a VM that came from another site is made fit for this one.
  */
-#ifndef CLUSTERD_REPLICA_ADAPT_H
-#define CLUSTERD_REPLICA_ADAPT_H
+#ifndef CLUSTERD_REPLICA_DEFINITION_H
+#define CLUSTERD_REPLICA_DEFINITION_H
 
 #include <json-c/json.h>
 #include <stdbool.h>

@@ -1,4 +1,4 @@
-#include "replica/prove.h"
+#include "replica/boot_test.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -8,12 +8,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/rc.h"
-#include "base/files.h"
-#include "replica/adapt.h"
-#include "replica/copy_firmware.h"
+#include "replica/definition.h"
+#include "replica/firmware_disks.h"
 #include "replica/notes.h"
 #include "replica/store.h"
 
@@ -25,7 +25,7 @@
 
 /* A copy, and the replica that it is of. */
 struct copy {
-    const struct prover *p;
+    const struct boot_tester *p;
     const struct work_site *site;
     char replica[PATH], folder[PATH];
     char name[NAME_SIZE]; /* of the VM */
@@ -42,7 +42,8 @@ static int64_t now_ms(void)
 /* ---- which one ---- */
 
 /* entry: NAME-UUID, as the folder of the replica is called. */
-static bool copy_of(struct copy *c, const struct prover *p, const struct work_site *site, const char *entry)
+static bool copy_of(struct copy *c, const struct boot_tester *p, const struct work_site *site,
+                    const char *entry)
 {
     size_t len = strlen(entry);
 
@@ -87,7 +88,7 @@ static DIR *open_folder(const struct work_site *site, const char *what)
 }
 
 /* The one that is due for the longest time; false: none is. */
-static bool find_due(const struct prover *p, const struct work_site *site, struct copy *found)
+static bool find_due(const struct boot_tester *p, const struct work_site *site, struct copy *found)
 {
     int64_t first = now_ms() + 1;
     DIR *d = open_folder(site, "replicas");
@@ -239,7 +240,7 @@ static int end_copy(const struct copy *c, struct err *e)
 }
 
 /* Of a process that was killed, or of another node that did this before. */
-static int end_leftovers(const struct prover *p, const struct work_site *site, struct err *e)
+static int end_leftovers(const struct boot_tester *p, const struct work_site *site, struct err *e)
 {
     DIR *d = open_folder(site, "replica-proofs");
     const struct dirent *f;
@@ -425,7 +426,7 @@ static void try(const struct copy *c, struct proof *proof)
 
 /* ---- what clusterd hears ---- */
 
-static void report(const struct prover *p, const struct work_site *site)
+static void report(const struct boot_tester *p, const struct work_site *site)
 {
     struct json_object *args = json_object_new_object(), *answer = NULL;
     DIR *d = open_folder(site, "replicas");
@@ -465,7 +466,7 @@ static void report(const struct prover *p, const struct work_site *site)
     json_object_put(answer);
 }
 
-int prove_next(const struct prover *p, const struct work_site *site, struct err *e)
+int boot_test_next(const struct boot_tester *p, const struct work_site *site, struct err *e)
 {
     struct proof proof;
     struct copy c;

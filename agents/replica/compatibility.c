@@ -1,4 +1,4 @@
-#include "replica/fits.h"
+#include "replica/compatibility.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "domain/size.h"
 #include "domain/xml_read.h"
 #include "external/remote.h"
-#include "replica/adapt.h"
+#include "replica/definition.h"
 #include "replica/store_impl.h"
 
 #define OPEN_MS 10000
@@ -105,7 +105,7 @@ static int join(const struct errs *all, struct err *e)
     return all->n == 0 ? RC_OK : err_set(e, RC_REFUSED, "it could not go on here with its memory: %s", text);
 }
 
-int fits_here(struct store *s, struct json_object *networks, uint64_t *memory_mib, struct err *e)
+int compatibility_check(struct store *s, struct json_object *networks, uint64_t *memory_mib, struct err *e)
 {
     struct placed_disk *image = calloc(DELTA_DISKS_MAX, sizeof *image);
     struct errs all = {.n = 0};

@@ -1,4 +1,4 @@
-#include "replica/wish.h"
+#include "replica/failover_request.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -9,9 +9,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "common/buf.h"
 #include "common/rc.h"
-#include "base/files.h"
 
 #define FOLDER      "/.wishes"
 #define FOLDER_MODE 0700
@@ -39,7 +39,7 @@ static void rest(long ms)
 
 /* ---- the command ---- */
 
-int wish_beat(const char *site, const struct wish *w, struct err *e)
+int failover_request_refresh(const char *site, const struct wish *w, struct err *e)
 {
     char path[4096], text[TEXT];
     struct timespec now;
@@ -54,7 +54,7 @@ int wish_beat(const char *site, const struct wish *w, struct err *e)
     return rc == RC_OK ? files_replace(path, text, (size_t)n, FILE_MODE, e) : rc;
 }
 
-void wish_end(const char *site, const char *uuid)
+void failover_request_remove(const char *site, const char *uuid)
 {
     char path[4096];
 
@@ -80,7 +80,7 @@ static void look(const char *site, const char *uuid, char text[TEXT])
     buf_fini(&b);
 }
 
-unsigned wish_seek(const char *site, struct wish out[WISHES_MAX])
+unsigned failover_request_list(const char *site, struct wish out[WISHES_MAX])
 {
     char folder[4096], was[WISHES_MAX][TEXT], now[TEXT];
     unsigned n = 0, living = 0;
@@ -112,7 +112,7 @@ unsigned wish_seek(const char *site, struct wish out[WISHES_MAX])
     return living;
 }
 
-bool wish_lives(const char *site, const char *uuid, long ms)
+bool failover_request_is_active(const char *site, const char *uuid, long ms)
 {
     char was[TEXT], now[TEXT];
 
@@ -129,7 +129,7 @@ bool wish_lives(const char *site, const char *uuid, long ms)
 
 /* ---- what is said ---- */
 
-void wish_say(const char *site, const char *uuid, const char *text)
+void failover_request_set_status(const char *site, const char *uuid, const char *text)
 {
     char path[4096];
 
@@ -141,7 +141,7 @@ void wish_say(const char *site, const char *uuid, const char *text)
     }
 }
 
-int64_t wish_said(const char *site, const char *uuid, char text[WISH_SAID])
+int64_t failover_request_status(const char *site, const char *uuid, char text[WISH_SAID])
 {
     struct buf b = BUF_INIT;
     int64_t when = 0;

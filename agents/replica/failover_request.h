@@ -1,13 +1,13 @@
 /*
- * wish.h - a VM of another site is wanted here (H1): how the operator's command, and the host that the line
- * leads to, hear of each other.
+ * failover_request.h - a VM of another site is wanted here (H1): how the operator's command, and the host
+ * that the line leads to, hear of each other.
  *
  * They meet in VOLUME/replicas/SITE/.wishes: the command writes the file UUID again and again as long as it
  * waits, and UUID.said has what the VM's own site says meanwhile. Neither decides anything: what counts is in
  * replica.json (store_wish()).
  */
-#ifndef CLUSTERD_REPLICA_WISH_H
-#define CLUSTERD_REPLICA_WISH_H
+#ifndef CLUSTERD_REPLICA_FAILOVER_REQUEST_H
+#define CLUSTERD_REPLICA_FAILOVER_REQUEST_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,16 +26,16 @@ struct wish {
 };
 
 /* site: the folder …/replicas/SITE. */
-int wish_beat(const char *site, const struct wish *w, struct err *e);
-void wish_end(const char *site, const char *uuid);
+int failover_request_refresh(const char *site, const struct wish *w, struct err *e);
+void failover_request_remove(const char *site, const char *uuid);
 /* Those whose command still waits; looks for about a second. */
-unsigned wish_seek(const char *site, struct wish out[WISHES_MAX]);
+unsigned failover_request_list(const char *site, struct wish out[WISHES_MAX]);
 /* Whether its command waits: it is looked for so long. */
-bool wish_lives(const char *site, const char *uuid, long ms);
+bool failover_request_is_active(const char *site, const char *uuid, long ms);
 
 /* The VM's own site says something of it; or, with NULL, that it is still there. */
-void wish_say(const char *site, const char *uuid, const char *text);
+void failover_request_set_status(const char *site, const char *uuid, const char *text);
 /* What it has said, and when; 0: nothing yet. */
-int64_t wish_said(const char *site, const char *uuid, char text[WISH_SAID]);
+int64_t failover_request_status(const char *site, const char *uuid, char text[WISH_SAID]);
 
 #endif

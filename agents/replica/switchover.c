@@ -1,0 +1,527 @@
+#include "replica/switchover.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "common/rc.h"
+#include "disk/state.h"
+#include "domain/domain.h"
+#include "replica/cycle_impl.h"
+#include "replica/send.h"
+#include "replica/store.h"
+#include "replica/tasks.h"
+
+/* ---- the VM's own site ---- */
+
+/* The wishes that were answered, the last ones: each is seen again as long as it stands. */
+struct answered {
+    uint64_t wish[WISHES_MAX];
+    unsigned next;
+};
+
+static bool is_answered(const struct answered *a, uint64_t wish)
+{
+    for (unsigned i = 0; i < WISHES_MAX; i++) {
+        if (a->wish[i] == wish) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Why the VM stays, for the operator there. */
+static int refuse(struct sender *to, const struct wish *w, const struct err *why, struct err *e)
+{
+    const struct work_vm *none = to->vm;
+    struct work_vm vm = *none;
+    char text[WISH_SAID];
+    enum given said;
+    int rc;
+
+    (void)snprintf(vm.uuid, sizeof vm.uuid, "%.39s", w->uuid);
+    (void)snprintf(vm.name, sizeof vm.name, "%.39s", w->uuid); /* the other site finds it by that */
+    (void)snprintf(text, sizeof text, "%.250s%s%.130s", why->msg, why->hint[0] != '\0' ? "; " : "",
+                   why->hint);
+    to->vm = &vm;
+    rc = send_gift(to, &(struct gift){.wish = w->number, .refused = true, .text = text}, &said, e);
+    to->vm = none;
+    return rc;
+}
+
+/* Without a quorum nothing can be promised, and nothing is said: another node may be able to, or soon this
+ * one. */
+static bool is_definite(int rc)
+{
+    return rc != RC_NO_QUORUM && rc != RC_UNREACHABLE && rc != RC_TIMED_OUT && rc != RC_BUSY;
+}
+
+static int hand_over(struct sender *to, const struct daemon *daemon, struct answered *known,
+                     const struct wish *w, struct err *e)
+{
+    struct json_object *args = json_object_new_object(), *answer = NULL;
+    struct err why = ERR_INIT;
+    int rc;
+
+    message_put_text(args, "uuid", w->uuid);
+    message_put_text(args, "site", to->site->name);
+    message_put_number(args, "wish", w->number);
+    message_put_flag(args, "memory", w->memory);
+    rc = daemon->call(daemon->ctx, "replica give", args, &answer, &why);
+    json_object_put(answer);
+    if (!is_definite(rc)) {
+        return RC_OK;
+    }
+    known->wish[known->next++ % WISHES_MAX] = w->number;
+    return rc == RC_OK ? RC_OK : refuse(to, w, &why, e);
+}
+
+int switchover_listen(struct sender *to, const struct daemon *daemon, struct err *e)
+{
+    struct answered known = {.next = 0};
+
+    for (;;) {
+        struct wish wish[WISHES_MAX];
+        unsigned n = 0;
+        int rc = send_wishes(to, wish, &n, e);
+
+        for (unsigned i = 0; i < n && rc == RC_OK; i++) {
+            if (!is_answered(&known, wish[i].number)) {
+                rc = hand_over(to, daemon, &known, &wish[i], e);
+            }
+        }
+        if (rc != RC_OK) {
+            return rc;
+        }
+    }
+}
+
+static void read_figures(const struct work_vm *vm, struct figures *f)
+{
+    char folder[4200];
+
+    (void)snprintf(folder, sizeof folder, "%.4096s/.clusterd/replica/%s", vm->folder, vm->uuid);
+    figures_read(f, folder, false);
+}
+
+/* Since the moment of its newest point, in which it did already. */
+static int64_t stands_still_ms(const struct work_vm *vm)
+{
+    struct figures f;
+    int64_t ms;
+
+    read_figures(vm, &f);
+    ms = cycle_now() - f.point_ms;
+    return f.point_ms > 0 && ms > 0 ? ms : 0;
+}
+
+/* For the operator there. */
+static const char *what_is_done(const struct work_vm *vm, bool whole)
+{
+    if (vm->running && !vm->busy) {
+        return vm->error[0] != '\0' ? vm->error : "it runs on there: its stop has failed, or was cancelled";
+    }
+    if (!vm->off) {
+        return vm->leaving ? "it runs on there while its last changes are sent"
+                           : "it is being shut down there";
+    }
+    if (!whole) {
+        return vm->memory[0] != '\0' ? "it stands still, and its memory is sent"
+                                     : "it is off there, and what it has written last is sent";
+    }
+    return "all that it has written is here";
+}
+
+int switchover_report(struct sender *to, bool whole, enum given *said, struct err *e)
+{
+    const struct work_vm *vm = to->vm;
+    const struct gift g = {
+        .still_ms = vm->memory[0] != '\0' ? stands_still_ms(vm) : 0,
+        .wish = vm->wish,
+        .whole = whole && vm->off,
+        .refused = vm->running && !vm->busy,
+        .ran = vm->ran,
+        .memory = vm->memory[0] != '\0',
+        .text = what_is_done(vm, whole),
+    };
+
+    int rc = send_gift(to, &g, said, e);
+
+    return rc == RC_BUSY ? RC_OK : rc; /* it is being taken over, or its last changes are being stored */
+}
+
+/* The agent has waited for the cycle in which the VM stood still; without one the site lacks something. */
+static int check_still(const struct work_vm *vm, struct err *e)
+{
+    struct figures f;
+
+    read_figures(vm, &f);
+    return (uint64_t)f.still == vm->memory_tag
+               ? RC_OK
+               : err_set(e, RC_REFUSED,
+                         "it was saved, and nobody can tell whether the other site has all that it had "
+                         "written");
+}
+
+int switchover_send_memory(struct sender *to, struct err *e)
+{
+    const struct work_vm *vm = to->vm;
+    struct buf b = BUF_INIT;
+    char path[4200], sum[33];
+    struct state st;
+    int fd, rc = check_still(vm, e);
+
+    state_init(&st);
+    (void)snprintf(path, sizeof path, "%.4096s.meta", vm->memory);
+    rc = rc == RC_OK ? files_read(path, STATE_META_MAX, &b, e) : rc;
+    rc = rc == RC_OK ? state_parse((const char *)b.data, b.len, &st, e) : rc;
+    fd = rc == RC_OK ? open(vm->memory, O_RDONLY | O_CLOEXEC) : -1;
+    if (rc == RC_OK && fd < 0) {
+        rc = err_set(e, RC_IO, "cannot open '%s': %s", vm->memory, strerror(errno));
+    }
+    if (rc == RC_OK) {
+        hash_hex(st.checksum, sum);
+        rc = send_memory(to, fd, vm->wish, sum, e);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    state_fini(&st);
+    buf_fini(&b);
+    return rc;
+}
+
+void switchover_drop_memory(const struct work_vm *vm)
+{
+    char path[4200];
+
+    if (vm->memory[0] != '\0') {
+        (void)unlink(vm->memory);
+        (void)snprintf(path, sizeof path, "%.4096s.meta", vm->memory);
+        (void)unlink(path);
+    }
+}
+
+/* ---- a move that the VM's own site begins: this side ---- */
+
+static bool is_quiet;
+static struct json_object *transcript; /* all that was */
+
+static void show_output(const char *text)
+{
+    (void)json_object_array_add(transcript, json_object_new_string(text));
+    if (!is_quiet) {
+        (void)fprintf(stderr, "%s\n", text);
+    }
+}
+
+static int request_move(struct json_object *request, struct err *e)
+{
+    struct work_vm vm = {.name = ""};
+    struct work work = {.port = 0};
+    struct sender to;
+    int rc = work_read(&work, json_object_object_get(request, "work"), e);
+
+    if (rc == RC_OK) {
+        (void)snprintf(vm.name, sizeof vm.name, "%s", message_text(request, "vm"));
+        (void)snprintf(vm.uuid, sizeof vm.uuid, "%s", message_text(request, "uuid"));
+        (void)snprintf(vm.site, sizeof vm.site, "%s", message_text(request, "site"));
+        send_begin(&to, &work, &vm, PKI_DIR);
+        rc = send_come(&to, message_text(request, "networks"), message_flag(request, "dry"), show_output, e);
+        send_end(&to);
+    }
+    work_fini(&work);
+    return rc;
+}
+
+int switchover_move_main(void)
+{
+    struct json_object *request = json_object_from_fd(STDIN_FILENO), *answer = json_object_new_object(),
+                       *result;
+    struct err e = ERR_INIT;
+    int rc;
+
+    (void)signal(SIGPIPE, SIG_IGN);
+    is_quiet = message_flag(request, "quiet");
+    transcript = json_object_new_array();
+    rc = request != NULL ? request_move(request, &e)
+                         : err_set(&e, RC_BAD_INPUT, "the request is no JSON object");
+    (void)json_object_object_add(answer, "rc", json_object_new_int(rc));
+    result = rc == RC_OK ? json_object_new_object() : message_of_error(&e);
+    if (rc == RC_OK) {
+        (void)json_object_object_add(result, "said", json_object_get(transcript));
+    }
+    (void)json_object_object_add(answer, rc == RC_OK ? "result" : "error", result);
+    (void)puts(json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN));
+    json_object_put(transcript);
+    json_object_put(answer);
+    json_object_put(request);
+    return rc == RC_OK ? 0 : 1;
+}
+
+/* ---- a move that the VM's own site begins: the other side ---- */
+
+#define BEAT_MS   1000 /* so often something is said: else the line counts as dead */
+#define LINE_SIZE 1024
+#define PROGRAM   "clusterctl: " /* what its errors begin with */
+
+struct command {
+    pid_t pid;
+    int out;
+    char line[LINE_SIZE]; /* that has not ended yet */
+    size_t len;
+    char error[400]; /* its last one */
+};
+
+static void exec_failover(const struct work_site *site, const struct request *q)
+{
+    const char *args[16] = {"clusterctl", "replica", "failover", "--live", "--from", site->name, q->name};
+    unsigned n = 7;
+    sigset_t none;
+
+    if (q->networks[0] != '\0') {
+        args[n++] = "--network";
+        args[n++] = q->networks;
+    }
+    if (q->dry) {
+        args[n++] = "--dry-run";
+    }
+    (void)sigemptyset(&none);
+    (void)sigprocmask(SIG_SETMASK, &none, NULL);
+    (void)signal(SIGPIPE, SIG_DFL);
+    (void)execv(CLUSTERD_CTL_PROGRAM, (char *const *)(uintptr_t)args);
+    _exit(127);
+}
+
+static int start_command(struct command *c, const struct work_site *site, const struct request *q,
+                         struct err *e)
+{
+    int fd[2], none = open("/dev/null", O_RDONLY | O_CLOEXEC);
+
+    if (none < 0 || pipe2(fd, O_CLOEXEC) < 0) {
+        return err_set(e, RC_FAILED, "no command can be started: %s", strerror(errno));
+    }
+    *c = (struct command){.pid = fork(), .out = fd[0]};
+    if (c->pid == 0) {
+        (void)dup2(none, STDIN_FILENO);
+        (void)dup2(fd[1], STDOUT_FILENO);
+        (void)dup2(fd[1], STDERR_FILENO);
+        exec_failover(site, q);
+    }
+    (void)close(none);
+    (void)close(fd[1]);
+    return c->pid > 0 ? RC_OK : err_set(e, RC_FAILED, "no command can be started: %s", strerror(errno));
+}
+
+static int send_output(struct wire *wire, const char *text, bool came, struct err *e)
+{
+    struct json_object *m = message_new("said");
+
+    message_put_text(m, "text", text);
+    message_put_flag(m, "came", came);
+    return wire_send(wire, m, NULL, e);
+}
+
+/* What has come of its words: each line is told. */
+static int forward_lines(struct command *c, struct wire *wire, struct err *e)
+{
+    char *end;
+    int rc = RC_OK;
+
+    c->line[c->len] = '\0';
+    while (rc == RC_OK && (end = strpbrk(c->line, "\r\n")) != NULL) {
+        *end = '\0';
+        if (strncmp(c->line, PROGRAM, strlen(PROGRAM)) == 0) {
+            (void)snprintf(c->error, sizeof c->error, "%.399s", c->line + strlen(PROGRAM));
+        } else {
+            rc = c->line[0] != '\0' ? send_output(wire, c->line, false, e) : RC_OK;
+        }
+        c->len -= (size_t)(end + 1 - c->line);
+        memmove(c->line, end + 1, c->len + 1);
+    }
+    c->len = c->len == LINE_SIZE - 1 ? 0 : c->len; /* no line of ours is so long */
+    return rc;
+}
+
+/* Until the command has ended. The line's end ends it, and is no reason not to wait for that. */
+static int forward_output(struct command *c, struct wire *wire, struct err *e)
+{
+    struct pollfd p = {c->out, POLLIN, 0};
+    int rc = RC_OK;
+    ssize_t n = 1;
+
+    while (n > 0) {
+        task_alive();
+        n = poll(&p, 1, BEAT_MS) == 0 ? 1 : read(c->out, c->line + c->len, LINE_SIZE - 1 - c->len);
+        if (rc != RC_OK) {
+            c->len = 0;
+            continue;
+        }
+        c->len += p.revents != 0 && n > 0 ? (size_t)n : 0;
+        rc = p.revents != 0 ? forward_lines(c, wire, e) : send_output(wire, "", false, e);
+        if (rc != RC_OK) {
+            (void)kill(c->pid, SIGTERM);
+        }
+    }
+    return rc;
+}
+
+int switchover_serve_move(struct wire *wire, const struct work_site *site, const struct request *q,
+                          struct err *e)
+{
+    struct command c = {.pid = -1};
+    int rc, status = 0;
+
+    if (!site->moves) {
+        (void)err_set(e, RC_DENIED, "site '%s' may not move VMs here by itself", site->name);
+        err_hint(e,
+                 "there: clusterctl site accept %s --volume VOLUME --moves; or clusterctl replica failover "
+                 "--live %s",
+                 site->name, q->name);
+        return RC_DENIED;
+    }
+    rc = start_command(&c, site, q, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = forward_output(&c, wire, e);
+    (void)close(c.out);
+    while (waitpid(c.pid, &status, 0) < 0 && errno == EINTR) {
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return WIFEXITED(status) && WEXITSTATUS(status) == 0
+               ? send_output(wire, "", true, e)
+               : err_set(e, RC_REFUSED, "%s", c.error[0] != '\0' ? c.error : "the command there has failed");
+}
+
+/* ---- failback ---- */
+
+#define COPIED "old-disks-copied"
+
+/* As clusterd has it, with its definition. Owned by the caller; NULL: there is none. */
+static struct json_object *ask_vm(const struct daemon *d, const char *name)
+{
+    struct json_object *args = json_object_new_object(), *vm = NULL;
+    struct err e = ERR_INIT;
+
+    message_put_text(args, "vm", name);
+    message_put_flag(args, "xml", true);
+    return d->call(d->ctx, "vm show", args, &vm, &e) == RC_OK ? vm : NULL;
+}
+
+/* It is off, and that site has taken it over: RC_OK. */
+static int check_theirs(struct json_object *vm, const char *uuid, const char *site, struct err *e)
+{
+    struct json_object *replica = json_object_object_get(vm, "replica");
+    const char *state = message_text(replica, "state");
+
+    if (strcmp(message_text(vm, "uuid"), uuid) != 0 || strcmp(message_text(replica, "site"), site) != 0) {
+        return RC_NOT_FOUND;
+    }
+    if (strcmp(state, "leaving") == 0) {
+        return err_set(e, RC_BUSY, "its old site has not heard yet that the VM was taken over");
+    }
+    return strcmp(state, "taken-over") == 0 && strcmp(message_text(vm, "state"), "stopped") == 0
+               ? RC_OK
+               : RC_NOT_FOUND;
+}
+
+/* H1: nothing that it had written here is missing there. */
+static bool is_planned(struct json_object *vm)
+{
+    return message_flag(json_object_object_get(vm, "replica"), "planned");
+}
+
+/* For the next time that it comes here. */
+static int keep_settings(const char *folder, struct json_object *vm, struct err *e)
+{
+    const char *text = json_object_to_json_string(json_object_object_get(vm, "settings"));
+    char path[4200];
+
+    (void)snprintf(path, sizeof path, "%.4096s/settings.json", folder);
+    return files_replace(path, text, strlen(text), 0600, e);
+}
+
+/* This cluster gives the VM up first: nobody starts it from images that are received. */
+static int receive_again(const struct daemon *d, struct store *s, const char *name, struct json_object *vm,
+                         struct err *e)
+{
+    struct json_object *args = json_object_new_object(), *answer = NULL;
+    int rc = keep_settings(s->folder, vm, e);
+
+    message_put_text(args, "vm", name);
+    if (rc != RC_OK) {
+        json_object_put(args);
+        return rc;
+    }
+    rc = d->call(d->ctx, "vm remove", args, &answer, e);
+    json_object_put(answer);
+    return rc == RC_OK ? store_receive_again(s, e) : rc;
+}
+
+/* A disk that cannot be copied is sent as a whole. */
+static void copy_disks(struct store *s, const char *xml)
+{
+    struct domain dom = {.tree = NULL};
+    int rc = domain_load(xml, strlen(xml), "the VM's definition", &dom, NULL);
+
+    for (size_t i = 0; rc == RC_OK && i < dom.n_disks; i++) {
+        const struct domain_disk *disk = &dom.disks[i];
+
+        if (disk->below == 0 && disk->writable && strcmp(disk->device, "disk") == 0 &&
+            disk->source[0] == '/' && !store_has_disk(s, disk->target)) {
+            (void)store_seed(s, disk->target, disk->source, NULL);
+        }
+    }
+    domain_fini(&dom);
+}
+
+/*
+ * That may take hours, so it goes on in a process of its own, which has the replica's lock as long; the other
+ * site comes again. A file says that it was done.
+ */
+static int begin_copy(struct store *s, struct json_object *vm, struct err *e)
+{
+    char done[4200];
+    pid_t pid;
+
+    (void)snprintf(done, sizeof done, "%.4096s/" COPIED, s->folder);
+    if (s->newest != 0 || access(done, F_OK) == 0) {
+        return RC_OK;
+    }
+    pid = fork();
+    if (pid == 0) {
+        copy_disks(s, message_text(vm, "xml"));
+        (void)files_replace(done, "", 0, 0600, NULL);
+        _exit(0);
+    }
+    return pid < 0 ? err_set(e, RC_FAILED, "cannot start a process")
+                   : err_set(e, RC_BUSY, "its old disks are copied there first, to be compared with");
+}
+
+int switchover_prepare_failback(const struct daemon *d, const struct work_site *site, const struct request *q,
+                                const char *folder, struct err *e)
+{
+    struct json_object *vm = ask_vm(d, q->name);
+    struct store s = {.lock = -1};
+    int rc = vm != NULL ? check_theirs(vm, q->vm, site->name, e) : RC_NOT_FOUND;
+
+    rc = rc == RC_OK ? store_open(&s, folder, true, e) : rc;
+    if (rc == RC_OK) {
+        s.limit = site->share;
+        rc = s.state == STORE_RECEIVING ? begin_copy(&s, vm, e)
+             : is_planned(vm)           ? receive_again(d, &s, q->name, vm, e)
+                                        : RC_NOT_FOUND; /* somebody may want what is here alone */
+        store_close(&s);
+    }
+    json_object_put(vm);
+    return rc;
+}
