@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/ocf.h"
+#include "common/cleanup.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
 
@@ -96,7 +97,7 @@ static int read_fd(int fd, size_t size, struct buf *out)
 int files_read(const char *path, size_t max, struct buf *out, struct err *e)
 {
     /* O_NONBLOCK: a FIFO of that name must not hang us. */
-    int fd = files_open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), rc = RC_OK;
+    AUTO_CLOSE int fd = files_open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     struct stat st;
 
     buf_reset(out);
@@ -108,17 +109,19 @@ int files_read(const char *path, size_t max, struct buf *out, struct err *e)
                        "cannot open '%s': %s", path, strerror(errno));
     }
     if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
-        rc = err_set(e, RC_BAD_INPUT, "'%s' is not a regular file", path);
-    } else if ((unsigned long long)st.st_size > max) {
-        rc = err_set(e, RC_BAD_INPUT, "'%s' has %lld bytes; at most %zu are taken", path,
-                     (long long)st.st_size, max);
-    } else if (read_fd(fd, max, out) < 0) {
-        rc = err_set(e, RC_IO, "cannot read '%s': %s", path, strerror(errno));
-    } else if (out->len > max) {
-        rc = err_set(e, RC_BAD_INPUT, "'%s' grew past %zu bytes while it was read", path, max);
+        return err_set(e, RC_BAD_INPUT, "'%s' is not a regular file", path);
     }
-    (void)close(fd);
-    return rc;
+    if ((unsigned long long)st.st_size > max) {
+        return err_set(e, RC_BAD_INPUT, "'%s' has %lld bytes; at most %zu are taken", path,
+                       (long long)st.st_size, max);
+    }
+    if (read_fd(fd, max, out) < 0) {
+        return err_set(e, RC_IO, "cannot read '%s': %s", path, strerror(errno));
+    }
+    if (out->len > max) {
+        return err_set(e, RC_BAD_INPUT, "'%s' grew past %zu bytes while it was read", path, max);
+    }
+    return RC_OK;
 }
 
 static int write_all(int fd, const char *data, size_t len)
@@ -140,17 +143,14 @@ static int write_all(int fd, const char *data, size_t len)
 int files_sync_folder(const char *path, struct err *e)
 {
     char dir[PATH_MAX];
-    int fd, rc = RC_OK;
+    AUTO_CLOSE int fd = -1;
 
     folder_of(path, dir);
     fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || fsync(fd) < 0) {
-        rc = err_set(e, RC_IO, "cannot sync the folder '%s': %s", dir, strerror(errno));
+        return err_set(e, RC_IO, "cannot sync the folder '%s': %s", dir, strerror(errno));
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return rc;
+    return RC_OK;
 }
 
 int files_replace(const char *path, const void *data, size_t len, mode_t mode, struct err *e)
@@ -183,7 +183,7 @@ int files_replace(const char *path, const void *data, size_t len, mode_t mode, s
 
 int files_copy(const char *from, const char *to, size_t max, struct err *e)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     struct stat st;
     int rc = files_read(from, max, &b, e);
 
@@ -196,7 +196,6 @@ int files_copy(const char *from, const char *to, size_t max, struct err *e)
 
         (void)utimensat(AT_FDCWD, to, times, 0);
     }
-    buf_fini(&b);
     return rc;
 }
 
@@ -282,29 +281,25 @@ bool lock_last(const char *dir, const char *name, char *what, size_t size, time_
 {
     char path[4096];
     struct stat st;
-    int fd = -1;
-    bool found;
+    AUTO_CLOSE int fd = -1;
 
     *what = '\0';
     if (snprintf(path, sizeof path, "%s/%s.lock", dir, name) < (int)sizeof path) {
         fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     }
-    found = fd >= 0 && fstat(fd, &st) == 0;
-    if (found) {
-        holder(fd, what, size);
-        *when = st.st_mtime;
+    if (fd < 0 || fstat(fd, &st) != 0) {
+        return false;
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return found;
+    holder(fd, what, size);
+    *when = st.st_mtime;
+    return true;
 }
 
 int lock_held(const char *dir, const char *name)
 {
     struct flock l = whole(F_WRLCK);
     char path[4096];
-    int fd, rc;
+    AUTO_CLOSE int fd = -1;
 
     if (snprintf(path, sizeof path, "%s/%s.lock", dir, name) >= (int)sizeof path) {
         return RC_IO;
@@ -313,9 +308,7 @@ int lock_held(const char *dir, const char *name)
     if (fd < 0) {
         return errno == ENOENT ? 0 : RC_IO;
     }
-    rc = fcntl(fd, F_OFD_GETLK, &l);
-    (void)close(fd);
-    return rc < 0 ? RC_IO : l.l_type != F_UNLCK;
+    return fcntl(fd, F_OFD_GETLK, &l) < 0 ? RC_IO : l.l_type != F_UNLCK;
 }
 
 /* ---- lists of paths ---- */

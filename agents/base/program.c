@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/rc.h"
 
 #define SAID_MAX 4096
@@ -165,9 +166,10 @@ int program_ask(const char *const *args, bool (*heard)(const char *said), struct
 
 int program_read(const char *const *args, struct buf *out, struct err *e)
 {
-    int fd = memfd_create(args[0], MFD_CLOEXEC), rc;
+    AUTO_CLOSE int fd = memfd_create(args[0], MFD_CLOEXEC);
     char chunk[SAID_MAX];
     ssize_t n;
+    int rc;
 
     if (fd < 0) {
         return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
@@ -176,6 +178,5 @@ int program_read(const char *const *args, struct buf *out, struct err *e)
     for (off_t at = 0; rc == RC_OK && (n = pread(fd, chunk, sizeof chunk, at)) > 0; at += n) {
         buf_raw(out, chunk, (size_t)n);
     }
-    (void)close(fd);
     return rc == RC_OK && out->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
 }

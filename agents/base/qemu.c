@@ -18,6 +18,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 
 #define ARGS_MAX (2u << 20) /* more than the kernel lets a process have */
@@ -93,7 +94,7 @@ bool qemu_parse(const char *args, size_t len, struct qemu *q)
  * deadline. */
 static int slurp(int dir, const char *name, struct buf *b)
 {
-    int fd = openat(dir, name, O_RDONLY | O_CLOEXEC), saved;
+    AUTO_CLOSE int fd = openat(dir, name, O_RDONLY | O_CLOEXEC);
     char chunk[8192];
     ssize_t n = 0;
 
@@ -104,9 +105,7 @@ static int slurp(int dir, const char *name, struct buf *b)
     while (b->len < ARGS_MAX && (n = read(fd, chunk, sizeof chunk)) > 0) {
         buf_raw(b, chunk, (size_t)n);
     }
-    saved = errno;
-    (void)close(fd);
-    errno = b->failed ? ENOMEM : saved;
+    errno = b->failed ? ENOMEM : errno;
     return n < 0 || b->failed ? -1 : 0;
 }
 
@@ -145,35 +144,39 @@ bool qemu_pidfile(const char *link, char *name, size_t size)
            snprintf(name, size, "%.*s", (int)(end - file), file) < (int)size;
 }
 
+static DIR *open_dir_at(int dir, const char *name)
+{
+    int fd = openat(dir, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
+
+    if (!d && fd >= 0) {
+        (void)close(fd);
+    }
+    return d;
+}
+
 /* By the files of a thread: 1 the process is some VM's QEMU, 0 it is not, -1 it is, and nothing tells whose.
  */
 static int look_at_files(int task, const char *thread, struct qemu *q)
 {
     char path[300], root[320], link[PATH_MAX];
     struct dirent *de;
-    int fd, rc = 0;
-    DIR *d;
+    AUTO_CLOSEDIR DIR *d = NULL;
+    int rc = 0;
 
     (void)snprintf(path, sizeof path, "%s/fd", thread);
     (void)snprintf(root, sizeof root, "/proc/self/fd/%d/%s/root", task, thread); /* a container has its own */
-    fd = openat(task, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    d = fd >= 0 ? fdopendir(fd) : NULL;
-    if (!d && fd >= 0) {
-        (void)close(fd);
-    }
+    d = open_dir_at(task, path);
     while (d && rc == 0 && (de = readdir(d))) {
-        ssize_t n = readlinkat(fd, de->d_name, link, sizeof link - 1);
+        ssize_t n = readlinkat(dirfd(d), de->d_name, link, sizeof link - 1);
 
         link[n > 0 ? n : 0] = '\0';
         if (qemu_pidfile(link, q->name, sizeof q->name)) {
             rc = ending_whose(root, q->name, q->uuid) ? 1 : -1;
-            if (rc < 0 && readlinkat(fd, de->d_name, link, sizeof link) < 0) {
+            if (rc < 0 && readlinkat(dirfd(d), de->d_name, link, sizeof link) < 0) {
                 rc = 0; /* it has ended meanwhile */
             }
         }
-    }
-    if (d) {
-        (void)closedir(d);
     }
     return rc;
 }
@@ -186,22 +189,17 @@ static int look_at_files(int task, const char *thread, struct qemu *q)
  */
 static int look_at_threads(int dir, struct buf *b, struct qemu *q)
 {
-    int fd = openat(dir, "task", O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = 0;
-    DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
+    AUTO_CLOSEDIR DIR *d = open_dir_at(dir, "task");
     struct dirent *de;
     char name[300];
+    int rc = 0;
 
-    if (!d && fd >= 0) {
-        (void)close(fd);
-    }
     while (d && rc == 0 && (de = readdir(d))) {
         (void)snprintf(name, sizeof name, "%s/cmdline", de->d_name);
-        if (de->d_name[0] != '.' && slurp(fd, name, b) == 0) {
-            rc = b->len ? qemu_parse((const char *)b->data, b->len, q) : look_at_files(fd, de->d_name, q);
+        if (de->d_name[0] != '.' && slurp(dirfd(d), name, b) == 0) {
+            rc = b->len ? qemu_parse((const char *)b->data, b->len, q)
+                        : look_at_files(dirfd(d), de->d_name, q);
         }
-    }
-    if (d) {
-        (void)closedir(d);
     }
     return rc;
 }
@@ -209,7 +207,8 @@ static int look_at_threads(int dir, struct buf *b, struct qemu *q)
 /* 1 the process is some VM's QEMU, 0 it is not or has gone, -1: cannot tell. */
 static int look(int proc, const char *pid, struct buf *b, struct qemu *q)
 {
-    int dir = openat(proc, pid, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
+    AUTO_CLOSE int dir = openat(proc, pid, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int rc;
 
     if (dir < 0) {
         return errno == ENOENT || errno == ESRCH ? 0 : -1;
@@ -224,7 +223,6 @@ static int look(int proc, const char *pid, struct buf *b, struct qemu *q)
     }
     q->pid = (pid_t)strtol(pid, NULL, 10);
     q->exits = rc == 1 && (q->emulates_tpm || is_exiting(dir, b));
-    (void)close(dir);
     return rc;
 }
 
@@ -263,8 +261,8 @@ static int drop_emulators(struct qemu *list, int n)
 
 int qemu_scan_in(const char *path, const char *uuid, struct qemu **out)
 {
-    DIR *proc = opendir(path);
-    struct buf b = BUF_INIT;
+    AUTO_CLOSEDIR DIR *proc = opendir(path);
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     bool blind = false;
     struct qemu q = {.pid = 0};
     struct dirent *de;
@@ -291,8 +289,6 @@ int qemu_scan_in(const char *path, const char *uuid, struct qemu **out)
         free(*out);
         *out = NULL;
     }
-    buf_fini(&b);
-    (void)closedir(proc);
     return n;
 }
 
@@ -333,16 +329,13 @@ int qemu_has_open(pid_t pid, const struct stat *file)
     char path[64];
     struct dirent *de;
     struct stat st;
-    DIR *d;
+    AUTO_CLOSEDIR DIR *d = NULL;
     int found = 0;
 
     (void)snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
     d = opendir(path);
     while (d && !found && (de = readdir(d))) {
         found = fstatat(dirfd(d), de->d_name, &st, 0) == 0 && is_same(file, &st);
-    }
-    if (d) {
-        (void)closedir(d);
     }
     return found;
 }
@@ -367,18 +360,14 @@ int qemu_with_file(const char *path, struct qemu *out)
 time_t qemu_began(pid_t pid)
 {
     struct timespec up = {0, 0};
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     unsigned long long ticks;
     char path[64];
-    int dir;
+    AUTO_CLOSE int dir = -1;
 
     (void)snprintf(path, sizeof path, "/proc/%d", (int)pid);
     dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     ticks = dir >= 0 ? stat_field(dir, 22, &b) : 0; /* since the boot */
-    if (dir >= 0) {
-        (void)close(dir);
-    }
-    buf_fini(&b);
     (void)clock_gettime(CLOCK_BOOTTIME, &up);
     return ticks ? time(NULL) - up.tv_sec + (time_t)(ticks / (unsigned long long)sysconf(_SC_CLK_TCK)) : 0;
 }
@@ -387,7 +376,7 @@ unsigned long long qemu_memory(pid_t pid)
 {
     static const char *const keys[] = {"\nVmRSS:", "\nVmSwap:", "\nHugetlbPages:"};
     unsigned long long kib = 0;
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[64];
 
     (void)snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
@@ -399,16 +388,14 @@ unsigned long long qemu_memory(pid_t pid)
             kib += at != NULL ? strtoull(at + strlen(keys[i]), NULL, 10) : 0;
         }
     }
-    buf_fini(&b);
     return kib * 1024;
 }
 
 int qemu_user(pid_t pid, uid_t *uid, gid_t *gid)
 {
     const char *user = NULL, *group = NULL;
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[64];
-    int rc = RC_IO;
 
     (void)snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
     if (slurp(AT_FDCWD, path, &b) == 0) {
@@ -418,10 +405,9 @@ int qemu_user(pid_t pid, uid_t *uid, gid_t *gid)
     }
     if (user != NULL && group != NULL && sscanf(user, " Uid: %*u %*u %*u %u", uid) == 1 &&
         sscanf(group, " Gid: %*u %*u %*u %u", gid) == 1) {
-        rc = RC_OK;
+        return RC_OK;
     }
-    buf_fini(&b);
-    return rc;
+    return RC_IO;
 }
 
 /* A pidfd of the VM's QEMU (its pid in *pid), -1 when it has gone, or the scan's code (below -1). */
@@ -447,25 +433,22 @@ int qemu_wait_end(const char *uuid, long ms)
     long until = ocf_now_ms() + ms;
 
     for (;;) {
-        struct pollfd p = {-1, POLLIN, 0};
         long left = until - ocf_now_ms();
         pid_t pid;
+        AUTO_CLOSE int fd = open_qemu(uuid, &pid);
+        struct pollfd p = {fd, POLLIN, 0};
         int n;
 
-        p.fd = open_qemu(uuid, &pid);
-        if (p.fd < -1) {
-            return p.fd;
+        if (fd < -1) {
+            return fd;
         }
         if (pid == 0) {
             return 0;
         }
         if (left <= 0) {
-            if (p.fd >= 0) {
-                (void)close(p.fd);
-            }
             return pid;
         }
-        if (p.fd < 0) {
+        if (fd < 0) {
             ocf_sleep_ms(5);
             continue;
         }
@@ -473,7 +456,6 @@ int qemu_wait_end(const char *uuid, long ms)
         if (n < 0 && errno == EINTR && bounded_cancelled()) {
             until = 0;
         }
-        (void)close(p.fd);
         if (n == 0) {
             return pid; /* whatever is left of it in /proc */
         }
@@ -484,11 +466,10 @@ int qemu_wait_end(const char *uuid, long ms)
 void qemu_signal(const char *uuid, int sig)
 {
     pid_t pid;
-    int fd = open_qemu(uuid, &pid);
+    AUTO_CLOSE int fd = open_qemu(uuid, &pid);
 
     if (fd >= 0) {
         (void)syscall(SYS_pidfd_send_signal, fd, sig, NULL, 0u);
-        (void)close(fd);
     }
 }
 
@@ -589,7 +570,7 @@ bool ending_tail(const char *name, char *out, size_t size, time_t *when)
     char path[512];
     struct stat st;
     ssize_t n = -1;
-    int fd;
+    AUTO_CLOSE int fd = -1;
 
     if (strchr(name, '/') != NULL ||
         snprintf(path, sizeof path, LOG_DIR "/%s.log", name) >= (int)sizeof path) {
@@ -603,9 +584,6 @@ bool ending_tail(const char *name, char *out, size_t size, time_t *when)
         *when = st.st_mtime;
     }
     out[n > 0 ? n : 0] = '\0';
-    if (fd >= 0) {
-        (void)close(fd);
-    }
     return n > 0;
 }
 
@@ -629,12 +607,9 @@ static bool status_uuid(const char *xml, char uuid[QEMU_UUID_SIZE])
 
 static bool uuid_in(const char *path, bool (*find)(const char *, char *), char uuid[QEMU_UUID_SIZE])
 {
-    struct buf text = BUF_INIT;
-    struct err e = ERR_INIT;
-    bool found = files_read(path, LOG_MAX, &text, &e) == RC_OK && find((const char *)text.data, uuid);
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
 
-    buf_fini(&text);
-    return found;
+    return files_read(path, LOG_MAX, &text, NULL) == RC_OK && find((const char *)text.data, uuid);
 }
 
 bool ending_whose(const char *root, const char *name, char uuid[QEMU_UUID_SIZE])

@@ -111,7 +111,8 @@ int virt_find(virConnectPtr conn, const char *uuid, virDomainPtr *dom)
 
 virDomainPtr virt_beside(virDomainPtr dom)
 {
-    char *uri = virConnectGetURI(virDomainGetConnect(dom)), uuid[VIR_UUID_STRING_BUFLEN];
+    AUTO_FREE char *uri = virConnectGetURI(virDomainGetConnect(dom));
+    char uuid[VIR_UUID_STRING_BUFLEN];
     virConnectPtr conn = NULL;
     virDomainPtr beside = NULL;
 
@@ -122,7 +123,6 @@ virDomainPtr virt_beside(virDomainPtr dom)
             (void)virConnectClose(conn);
         }
     }
-    free(uri);
     return beside != NULL ? beside : dom;
 }
 
@@ -197,11 +197,10 @@ bool virt_note_halt(virDomainPtr dom, bool halted)
 
 static bool has_note(virDomainPtr dom, const char *uri)
 {
-    char *note = virDomainGetMetadata(dom, VIR_DOMAIN_METADATA_ELEMENT, uri, VIR_DOMAIN_AFFECT_LIVE);
-    bool has = note != NULL;
+    AUTO_FREE char *note =
+        virDomainGetMetadata(dom, VIR_DOMAIN_METADATA_ELEMENT, uri, VIR_DOMAIN_AFFECT_LIVE);
 
-    free(note);
-    return has;
+    return note != NULL;
 }
 
 bool virt_is_halted(virDomainPtr dom)

@@ -94,6 +94,9 @@ enum virt_state virt_state_of(virDomainPtr dom, int state, int reason);
 
 /* ---- why a request to a guest's agent has failed ---- */
 
+/* In the XML of a running domain while something in the guest has the agent's channel open. */
+#define GUEST_AGENT_CONNECTED "name='org.qemu.guest_agent.0' state='connected'"
+
 enum guest_agent_failure {
     GUEST_AGENT_REFUSED,   /* the agent replied with an error */
     GUEST_AGENT_NO_REPLY,  /* it is not connected or did not reply in time; it may still run the request */

@@ -19,38 +19,27 @@
  * it. */
 static bool would_lose_tpm(virDomainPtr dom)
 {
-    char *xml = virDomainGetXMLDesc(dom, 0);
-    struct err e = ERR_INIT;
-    struct domain d;
-    bool lose = true;
+    CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
+    bool lose = vm_load_live(dom, &d, NULL) != RC_OK;
 
-    if (xml != NULL && domain_load(xml, strlen(xml), "its XML", &d, &e) == RC_OK) {
-        lose = false;
-        for (size_t i = 0; i < d.n_devices; i++) {
-            lose =
-                lose || (strcmp(d.devices[i].kind, "tpm") == 0 &&
-                         strcmp(d.devices[i].type, "emulator") == 0 && strcmp(d.devices[i].kept, "yes") != 0);
-        }
-        domain_fini(&d);
+    for (size_t i = 0; i < d.n_devices; i++) {
+        lose = lose || (strcmp(d.devices[i].kind, "tpm") == 0 && strcmp(d.devices[i].type, "emulator") == 0 &&
+                        strcmp(d.devices[i].kept, "yes") != 0);
     }
-    free(xml);
     return lose;
 }
 
 /* So one that libvirt has no definition of gets one, until what the TPM holds is on the VM's volume. */
 static void keep_tpm(virDomainPtr dom)
 {
-    char *xml = virDomainIsActive(dom) == 1 && would_lose_tpm(dom)
-                    ? virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE)
-                    : NULL;
-    virDomainPtr defined = xml ? virDomainDefineXML(virDomainGetConnect(dom), xml) : NULL;
+    AUTO_FREE char *xml = virDomainIsActive(dom) == 1 && would_lose_tpm(dom)
+                              ? virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE)
+                              : NULL;
+    AUTO_DOMAIN virDomainPtr defined = xml ? virDomainDefineXML(virDomainGetConnect(dom), xml) : NULL;
 
-    if (defined != NULL) {
-        (void)virDomainFree(defined);
-    } else if (xml != NULL) {
+    if (xml != NULL && defined == NULL) {
         ocf_say("note: libvirt will delete its TPM's state when it ends: %s", virt_why());
     }
-    free(xml);
 }
 
 /*
@@ -91,7 +80,7 @@ bool vm_adopt(virDomainPtr dom)
 /* It need not run: a definition that libvirt starts at the next boot is enough to run the VM twice (S1). */
 static int adopt(struct action *a)
 {
-    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(a->conn, vm.uuid); /* also an inactive one */
+    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(a->conn, vm.uuid);
 
     if (dom == NULL) {
         return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? OCF_SUCCESS : vm_fail("ask libvirt about it");
@@ -120,8 +109,8 @@ static int by_name(const void *a, const void *b)
 /* The domains that libvirt has, for who asked for another one. */
 static int fail_unknown(virConnectPtr conn)
 {
-    virDomainPtr *doms = NULL;
-    struct buf names = BUF_INIT;
+    AUTO_FREE virDomainPtr *doms = NULL;
+    CLEANUP(buf_fini) struct buf names = BUF_INIT;
     int n = virConnectListAllDomains(conn, &doms, 0);
 
     if (n > 1) {
@@ -136,12 +125,9 @@ static int fail_unknown(virConnectPtr conn)
         }
         (void)virDomainFree(doms[i]);
     }
-    free(doms);
-    (void)ocf_fail(OCF_ERR_INSTALLED, "libvirt has no VM '%.200s' there%s%.*s", ocf_get("domain"),
-                   n > 0 ? "; it has " : ", and no other", (int)names.len,
-                   names.len > 0 ? (const char *)names.data : "");
-    buf_fini(&names);
-    return OCF_ERR_INSTALLED;
+    return ocf_fail(OCF_ERR_INSTALLED, "libvirt has no VM '%.200s' there%s%.*s", ocf_get("domain"),
+                    n > 0 ? "; it has " : ", and no other", (int)names.len,
+                    names.len > 0 ? (const char *)names.data : "");
 }
 
 /* A start would go on with old memory on disks that have been written since (S7). */
@@ -161,14 +147,12 @@ static int check_saved(virDomainPtr dom)
 static int print_xml(virDomainPtr dom)
 {
     unsigned flags = VIR_DOMAIN_XML_SECURE | (virDomainIsActive(dom) == 1 ? 0 : VIR_DOMAIN_XML_INACTIVE);
-    char *xml = virDomainGetXMLDesc(dom, flags);
-    int rc = xml != NULL && fputs(xml, stdout) != EOF && fflush(stdout) == 0
-                 ? OCF_SUCCESS
-                 : ocf_fail(OCF_ERR_GENERIC, "cannot read the XML of VM '%s': %s", virDomainGetName(dom),
-                            virt_why());
+    AUTO_FREE char *xml = virDomainGetXMLDesc(dom, flags);
 
-    free(xml);
-    return rc;
+    return xml != NULL && fputs(xml, stdout) != EOF && fflush(stdout) == 0
+               ? OCF_SUCCESS
+               : ocf_fail(OCF_ERR_GENERIC, "cannot read the XML of VM '%s': %s", virDomainGetName(dom),
+                          virt_why());
 }
 
 static int dump(struct action *a)

@@ -13,6 +13,7 @@
 #include "base/files.h"
 #include "base/qemu.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 
 #define GUESTS_LIST "/var/lib/libvirt/libvirt-guests"
@@ -152,14 +153,11 @@ bool cause_is_guests(const char *list, time_t listed, const char *uuid, time_t b
 
 static bool by_guests(const char *uuid, time_t began, time_t ended)
 {
-    struct buf b = BUF_INIT;
-    struct err e = ERR_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     struct stat st;
-    bool is = stat(GUESTS_LIST, &st) == 0 && files_read(GUESTS_LIST, LIST_MAX, &b, &e) == RC_OK &&
-              cause_is_guests((const char *)b.data, st.st_mtime, uuid, began, ended);
 
-    buf_fini(&b);
-    return is;
+    return stat(GUESTS_LIST, &st) == 0 && files_read(GUESTS_LIST, LIST_MAX, &b, NULL) == RC_OK &&
+           cause_is_guests((const char *)b.data, st.st_mtime, uuid, began, ended);
 }
 
 /* The kernel knows more of a crash than QEMU, which had no time to say a word. */
@@ -304,7 +302,7 @@ enum kernlog_said kernlog_find(const char *records, const char *name, long long 
 /* Each read gives one record, with lines for programs after its first. */
 static void read_records(struct buf *out)
 {
-    int fd = open("/dev/kmsg", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    AUTO_CLOSE int fd = open("/dev/kmsg", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     char record[RECORD_MAX + 1];
 
     for (unsigned i = 0; fd >= 0 && i < RECORDS_MAX; i++) {
@@ -323,26 +321,20 @@ static void read_records(struct buf *out)
             buf_u8(out, '\n');
         }
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
     buf_u8(out, 0);
 }
 
 enum kernlog_said kernlog_of(const char *name, time_t ended, char *line, size_t size)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     struct timespec up = {0, 0};
-    enum kernlog_said said;
     long long now_us;
 
     (void)clock_gettime(CLOCK_MONOTONIC, &up);
     now_us = (long long)up.tv_sec * 1000000;
     read_records(&b);
-    said = b.failed
+    return b.failed
                ? KERNLOG_NOTHING
                : kernlog_find((const char *)b.data, name, now_us - (long long)(time(NULL) - ended) * 1000000,
                               SLACK_US + now_us / DRIFT, line, size);
-    buf_fini(&b);
-    return said;
 }

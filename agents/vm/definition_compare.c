@@ -67,8 +67,8 @@ static int say_restart(const struct domain *d, const char *live, const struct bu
         "what its firmware keeps (UEFI variables, TPM) is in a folder of this host; a "
         "stop brings it to the VM's volume";
     bool stuck = apart->len > 0;
-    struct domain now = {.n_disks = 0};
-    struct buf why = BUF_INIT;
+    CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
+    CLEANUP(buf_fini) struct buf why = BUF_INIT;
     int rc = domain_load(live, strlen(live), "the running domain's XML", &now, e);
 
     if (apart->len > 0) {
@@ -88,16 +88,16 @@ static int say_restart(const struct domain *d, const char *live, const struct bu
     if (rc == RC_OK && stuck) {
         ocf_say("stuck_live: 1");
     }
-    domain_fini(&now);
-    buf_fini(&why);
     return rc;
 }
 
-/* live: its XML; taken over. */
-static int tell(char *live, struct err *e)
+/* live: its XML; NULL if libvirt has failed to return it. */
+static int tell(const char *live, struct err *e)
 {
+    CLEANUP(follow_fini)
     struct follow f = {.whole = ocf_bool("whole"), .balloon_kib = balloon_kib, .same = files_same};
-    struct domain d = {.n_disks = 0}, next = {.n_disks = 0};
+    CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
+    CLEANUP(domain_fini) struct domain next = {.n_disks = 0};
     int rc;
 
     if (live == NULL) {
@@ -108,7 +108,7 @@ static int tell(char *live, struct err *e)
     if (rc == RC_OK) {
         rc = domain_follow(&d, next.tree != NULL ? &next : NULL, live, &f, e);
     }
-    if (rc == RC_OK && live != NULL && f.whole) {
+    if (rc == RC_OK && f.whole) {
         rc = say_restart(&d, live, &f.apart, e);
     }
     if (rc == RC_OK && !f.changed.len) {
@@ -117,23 +117,21 @@ static int tell(char *live, struct err *e)
         ocf_say("moved: %.*s", (int)f.changed.len, (const char *)f.changed.data);
         definition_report(&d, &next, &f);
     }
-    domain_fini(&d);
-    domain_fini(&next);
-    follow_fini(&f);
-    free(live);
     return rc;
 }
 
 int vm_tell_changes(virDomainPtr dom, struct err *e)
 {
+    AUTO_FREE char *live = virDomainGetXMLDesc(dom, 0);
+
     compared = dom;
-    return tell(virDomainGetXMLDesc(dom, 0), e);
+    return tell(live, e);
 }
 
 int vm_tell_moved(const char *live, struct err *e)
 {
     compared = NULL;
-    return tell(strdup(live), e);
+    return tell(live, e);
 }
 
 void vm_tell_last_changes(virDomainPtr dom)

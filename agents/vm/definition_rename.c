@@ -60,18 +60,16 @@ static int read_moved(const char *path, const struct domain *d, struct buf *b, c
 
 bool snapshots_have_moved(const char *path, const struct domain *d)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     const char *rest;
-    bool have = read_moved(path, d, &b, &rest, NULL) == RC_OK && rest != NULL;
 
-    buf_fini(&b);
-    return have;
+    return read_moved(path, d, &b, &rest, NULL) == RC_OK && rest != NULL;
 }
 
 int snapshots_take_moved(const char *path, const struct domain *d, struct err *e)
 {
     char moved[PATH_MAX];
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     const char *rest;
     int rc = read_moved(path, d, &b, &rest, e);
 
@@ -82,14 +80,13 @@ int snapshots_take_moved(const char *path, const struct domain *d, struct err *e
             rc = err_set(e, RC_IO, "cannot remove '%s': %s", moved, strerror(errno));
         }
     }
-    buf_fini(&b);
     return rc;
 }
 
 /* What the file of the VM's snapshots has, wherever it stands. */
 static int read_kept(const char *path, const struct domain *d, struct kept *k, struct err *e)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     const char *rest;
     int rc = read_moved(path, d, &b, &rest, e);
 
@@ -100,7 +97,6 @@ static int read_kept(const char *path, const struct domain *d, struct kept *k, s
         rc = files_read(path, KEPT_FILE_MAX, &b, e);
         rc = rc == RC_OK ? kept_parse(b.data, b.len, k, e) : rc;
     }
-    buf_fini(&b);
     return rc;
 }
 
@@ -121,7 +117,8 @@ static int rename_items(struct kept *k, const char *const *pairs, size_t n, stru
 /* `copy`: a copied image that only the new definition names. */
 static int write_moved(const char *path, const char *copy, const struct kept *k, struct err *e)
 {
-    struct buf b = BUF_INIT, text = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
     char moved[PATH_MAX];
     int rc = volume_make_folders(path, e);
 
@@ -134,8 +131,6 @@ static int write_moved(const char *path, const char *copy, const struct kept *k,
         rc = b.failed || text.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
                                      : files_replace(moved, b.data, b.len, 0600, e);
     }
-    buf_fini(&b);
-    buf_fini(&text);
     return rc;
 }
 
@@ -168,19 +163,17 @@ static int snapshots_copy(const struct domain *next, const char *const *pairs, s
 {
     const char *copy = copied_disk(next, pairs, n);
     char from[PATH_MAX], to[PATH_MAX];
-    struct kept k;
+    CLEANUP(kept_fini) struct kept k = {.n = 0};
     int rc;
 
     if (copy == NULL || !place(next, to)) {
         return RC_OK;
     }
-    kept_init(&k);
     rc = place(&vm.domain, from) ? read_kept(from, &vm.domain, &k, e) : RC_OK;
     rc = rc == RC_OK ? rename_items(&k, pairs, n, e) : rc;
     if (rc == RC_OK && (k.n > 0 || access(to, F_OK) == 0)) { /* what is there may be from an earlier stay */
         rc = write_moved(to, copy, &k, e);
     }
-    kept_fini(&k);
     return rc;
 }
 
@@ -214,13 +207,11 @@ static int add_below(const struct domain *d, struct buf *images)
 static int rename_files(struct domain *d, const char *const *names, size_t n, struct buf *images,
                         struct err *e)
 {
-    char *xml = rename_disks(d->xml, names, n, e);
+    AUTO_FREE char *xml = rename_disks(d->xml, names, n, e);
     int rc = xml != NULL ? RC_OK : RC_NO_MEMORY;
 
     domain_fini(d);
-    *d = (struct domain){.n_disks = 0};
     rc = rc == RC_OK ? domain_load(xml, strlen(xml), "the VM's definition", d, e) : rc;
-    free(xml);
     if (rc == RC_OK) {
         domain_images(d, ocf_bool("whole"), images);
         rc = add_below(d, images) == RC_OK ? RC_OK : err_set(e, RC_IO, "its images cannot be read");
@@ -230,8 +221,9 @@ static int rename_files(struct domain *d, const char *const *names, size_t n, st
 
 int vm_tell_renamed(const char *const *names, size_t n, struct err *e)
 {
-    struct domain d = {.n_disks = 0}, next = {.n_disks = 0};
-    struct follow f = {.whole = ocf_bool("whole")};
+    CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
+    CLEANUP(domain_fini) struct domain next = {.n_disks = 0};
+    CLEANUP(follow_fini) struct follow f = {.whole = ocf_bool("whole")};
     int rc = definition_load(&d, &next, e);
 
     rc = rc == RC_OK ? rename_files(&d, names, n, &f.images, e) : rc;
@@ -241,8 +233,5 @@ int vm_tell_renamed(const char *const *names, size_t n, struct err *e)
         ocf_say("moved: %s -> %s%s", names[0], names[1], n > 2 ? ", …" : "");
         definition_report(&d, &next, &f);
     }
-    domain_fini(&d);
-    domain_fini(&next);
-    follow_fini(&f);
     return rc;
 }

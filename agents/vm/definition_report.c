@@ -109,13 +109,12 @@ void definition_report(const struct domain *d, const struct domain *next, const 
 int definition_load(struct domain *d, struct domain *next, struct err *e)
 {
     const char *path = ocf_get("next");
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = vm_definition(d, e);
 
     if (rc == RC_OK && *path && ocf_bool("whole")) {
         rc = files_read(path, DOMAIN_XML_MAX, &b, e);
         rc = rc == RC_OK ? domain_load((const char *)b.data, b.len, "the VM's next definition", next, e) : rc;
-        buf_fini(&b);
     }
     return rc;
 }

@@ -326,7 +326,7 @@ static int bring(struct domain *d, struct err *e)
 {
     char variables[FIRMWARE_PATH_SIZE], tpm[FIRMWARE_PATH_SIZE], state[PATH_MAX], folder[FIRMWARE_PATH_SIZE];
     const struct domain_device *device = firmware_tpm(d);
-    struct buf said = BUF_INIT;
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
     int rc = RC_OK;
 
     (void)snprintf(variables, sizeof variables, "%s", firmware_variables(d));
@@ -347,7 +347,6 @@ static int bring(struct domain *d, struct err *e)
                  ? copy_tpm(tpm, state, device->source, e)
                  : err_set(e, RC_NOT_FOUND, "the keys of its TPM were in '%s', and are gone", tpm);
     }
-    buf_fini(&said);
     return rc;
 }
 
@@ -424,7 +423,8 @@ static int bring_after_end(struct domain *d, struct domain *live, struct err *e)
 
 void firmware_ended(const char *live)
 {
-    struct domain d = {.tree = NULL}, was = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain was = {.tree = NULL};
     struct err e = ERR_INIT;
     int rc = *ocf_get("config") && live != NULL ? vm_definition(&d, &e) : RC_NOT_FOUND;
 
@@ -435,8 +435,6 @@ void firmware_ended(const char *live)
             ocf_say("note: what its firmware keeps is still on this host alone: %s", e.msg);
         }
     }
-    domain_fini(&d);
-    domain_fini(&was);
 }
 
 static int expect(struct action *a)
@@ -466,14 +464,12 @@ const struct action_row action_expect = {
 /* QEMU writes them through the page cache, and libvirt has no setting for that. */
 void firmware_write_at_once(const char *path)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), flags = 0;
+    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    int flags = 0;
 
     if (fd >= 0 && ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0 && (flags & FS_SYNC_FL) == 0) {
         flags |= FS_SYNC_FL;
         (void)ioctl(fd, FS_IOC_SETFLAGS, &flags);
-    }
-    if (fd >= 0) {
-        (void)close(fd);
     }
 }
 
@@ -614,8 +610,8 @@ static int copy_for_target(const char *from, const char *to, const char *name, s
 
 static int move_xml(virDomainPtr dom, const char *from, const char *to, char **xml, struct err *e)
 {
-    char *live = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
-    struct domain d = {.tree = NULL};
+    AUTO_FREE char *live = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     int rc = live != NULL ? domain_load(live, strlen(live), "the running domain's XML", &d, e)
                           : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
 
@@ -624,8 +620,6 @@ static int move_xml(virDomainPtr dom, const char *from, const char *to, char **x
         *xml = rc == RC_OK ? strdup(d.xml) : NULL;
         rc = *xml != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    domain_fini(&d);
-    free(live);
     return rc;
 }
 
@@ -645,7 +639,7 @@ static bool find_folder_pair(const struct paths *p, const char **from, const cha
 int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e)
 {
     const char *from, *to;
-    struct paths p;
+    CLEANUP(paths_fini) struct paths p = {.n = 0};
     int rc;
 
     *xml = NULL;
@@ -661,11 +655,9 @@ int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e)
             rc = copy_for_target(from, to, state_files[i], e);
         }
     }
-    paths_fini(&p);
     if (rc != RC_OK) {
         firmware_move_undo();
-        free(*xml);
-        *xml = NULL;
+        free(STEAL(*xml));
     }
     return rc;
 }

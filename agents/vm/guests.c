@@ -14,7 +14,6 @@
 
 #define AT_ONCE  5
 #define ANSWER_S 5
-#define CHANNEL  "name='org.qemu.guest_agent.0' state='connected'"
 #define SPARE_MS 300
 
 struct asking {
@@ -76,11 +75,10 @@ static uint64_t picture_of(virConnectPtr conn, virDomainPtr dom)
 static const char *ask(virDomainPtr dom)
 {
     /* libvirt's typed calls, such as virDomainGetTime(), wait forever once the agent has answered before. */
-    char *reply = virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-ping\"}", ANSWER_S, 0), *xml;
-    bool open;
+    AUTO_FREE char *reply = virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-ping\"}", ANSWER_S, 0);
+    AUTO_FREE char *xml = NULL;
 
     if (reply != NULL) {
-        free(reply);
         return "answers";
     }
     switch (guest_agent_failure(virGetLastError())) {
@@ -88,9 +86,7 @@ static const char *ask(virDomainPtr dom)
         return "answers";
     case GUEST_AGENT_NO_REPLY:
         xml = virDomainGetXMLDesc(dom, 0);
-        open = xml != NULL && strstr(xml, CHANNEL) != NULL;
-        free(xml);
-        return open ? "silent" : xml != NULL ? "closed" : NULL;
+        return xml == NULL ? NULL : strstr(xml, GUEST_AGENT_CONNECTED) != NULL ? "silent" : "closed";
     case GUEST_AGENT_NOT_KNOWN:
         break;
     }
@@ -99,7 +95,7 @@ static const char *ask(virDomainPtr dom)
 
 static void look_at(struct asking *a, virConnectPtr conn, const char *uuid)
 {
-    virDomainPtr dom = virDomainLookupByUUIDString(conn, uuid);
+    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, uuid);
     const char *word = dom != NULL && virt_state(dom) == VIRT_RUNNING ? ask(dom) : NULL;
     bool silent = word != NULL && strcmp(word, "silent") == 0;
     uint64_t disks = 0, sent = 0, picture = silent ? picture_of(conn, dom) : 0;
@@ -113,15 +109,12 @@ static void look_at(struct asking *a, virConnectPtr conn, const char *uuid)
         (void)fflush(stdout); /* at the time-out, what is known so far counts */
         (void)pthread_mutex_unlock(&a->mutex);
     }
-    if (dom != NULL) {
-        (void)virDomainFree(dom);
-    }
 }
 
 /* Each thread has its own connection: see virt_beside(). False: libvirtd is unreachable. */
 static bool work(struct asking *a)
 {
-    virConnectPtr conn;
+    AUTO_CONNECTION virConnectPtr conn = NULL;
     char word[QEMU_UUID_SIZE], uuid[QEMU_UUID_SIZE];
     int n = 0;
 
@@ -137,7 +130,6 @@ static bool work(struct asking *a)
             look_at(a, conn, uuid);
         }
     }
-    (void)virConnectClose(conn);
     return true;
 }
 
@@ -168,12 +160,11 @@ static int ask_all(void)
 
 static int run_guests(struct action *a)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = bounded_ask(ask_all, ocf_left_ms() - SPARE_MS, &b);
 
     (void)a;
     (void)fwrite(b.data, 1, b.len, stdout);
-    buf_fini(&b);
     return rc == OCF_SUCCESS || rc < 0
                ? OCF_SUCCESS
                : ocf_fail(OCF_ERR_GENERIC, "guests: libvirtd does not answer at '%s'", ocf_get("hypervisor"));

@@ -16,6 +16,7 @@
 
 #include "base/files.h"
 #include "base/qemu.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "disk/image.h"
 #include "disk/state.h"
@@ -295,28 +296,22 @@ static bool has_address(const char *address)
 static bool says(const char *device, const char *file, const char *digits)
 {
     char path[PATH_MAX];
-    struct buf b = BUF_INIT;
-    bool same;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
     (void)snprintf(path, sizeof path, "/sys/bus/usb/devices/%.200s/%s", device, file);
-    same = files_read(path, 4096, &b, NULL) == RC_OK && b.len >= 4 && memcmp(b.data, digits, 4) == 0;
-    buf_fini(&b);
-    return same;
+    return files_read(path, 4096, &b, NULL) == RC_OK && b.len >= 4 && memcmp(b.data, digits, 4) == 0;
 }
 
 /* id: "1050:0407", vendor and product. */
 static bool has_usb(const char *id)
 {
-    DIR *d = opendir("/sys/bus/usb/devices");
+    AUTO_CLOSEDIR DIR *d = opendir("/sys/bus/usb/devices");
     struct dirent *de;
     bool found = false;
 
     while (d != NULL && !found && (de = readdir(d)) != NULL) {
         found =
             de->d_name[0] != '.' && says(de->d_name, "idVendor", id) && says(de->d_name, "idProduct", id + 5);
-    }
-    if (d != NULL) {
-        (void)closedir(d);
     }
     return found;
 }

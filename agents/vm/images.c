@@ -33,12 +33,10 @@ static bool mode_is(const char *mode)
 
 static int read_given(struct check *c)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = *ocf_get("images") != '\0' ? files_read(ocf_get("images"), LIST_MAX, &b, &c->e) : RC_OK;
 
-    rc = rc == RC_OK && b.len > 0 ? image_set_parse((const char *)b.data, &c->given, &c->e) : rc;
-    buf_fini(&b);
-    return rc;
+    return rc == RC_OK && b.len > 0 ? image_set_parse((const char *)b.data, &c->given, &c->e) : rc;
 }
 
 static int read_files(struct check *c)
@@ -288,7 +286,7 @@ static enum held held_by(int pid, const struct image_file *file, const struct im
     enum held held = HELD_NOT;
     const struct dirent *de;
     bool unnamed = false;
-    DIR *dir;
+    AUTO_CLOSEDIR DIR *dir = NULL;
 
     if (realpath(file->entry.path, real) == NULL) {
         (void)snprintf(real, sizeof real, "%s", file->entry.path);
@@ -300,9 +298,6 @@ static enum held held_by(int pid, const struct image_file *file, const struct im
 
         unnamed = unnamed || one == HELD_UNNAMED;
         held = one != HELD_UNNAMED && one > held ? one : held;
-    }
-    if (dir != NULL) {
-        (void)closedir(dir);
     }
     return held == HELD_NOT && unnamed ? HELD_UNNAMED : held;
 }
@@ -490,7 +485,7 @@ static int do_seal(void)
 /* Runs fn in a child and passes on what it prints. -1: the storage hangs, which keeps no VM from stopping. */
 static int ask(int (*fn)(void))
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     long ms = ocf_left_ms() / 8;
     int rc = bounded_ask(fn, ms < GUARD_MS ? ms : GUARD_MS, &b);
 
@@ -498,7 +493,6 @@ static int ask(int (*fn)(void))
         (void)fwrite(b.data, 1, b.len, stdout);
         (void)fflush(stdout);
     }
-    buf_fini(&b);
     return rc;
 }
 

@@ -138,36 +138,26 @@ static bool only_files_failed(virDomainPtr dom, const struct domain *live)
  */
 static bool io_error_is_stale(virDomainPtr dom, pid_t qemu)
 {
-    char *xml = virDomainGetXMLDesc(dom, 0);
-    struct domain live = {.n_disks = 0};
-    struct err e = ERR_INIT;
-    bool stale = false;
+    CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
+    bool stale = vm_parse_live(dom, &live, NULL) == RC_OK && only_files_failed(dom, &live);
 
-    if (xml != NULL && domain_parse(xml, strlen(xml), "the running domain's XML", &live, &e) == RC_OK) {
-        stale = only_files_failed(dom, &live);
-        for (size_t i = 0; i < live.n_disks && stale; i++) {
-            const struct domain_disk *k = &live.disks[i];
+    for (size_t i = 0; i < live.n_disks && stale; i++) {
+        const struct domain_disk *k = &live.disks[i];
 
-            stale = !is_file(k) || (k->below == 0 && strcmp(k->device, "disk") != 0) || image_works(k, qemu);
-        }
-        domain_fini(&live);
+        stale = !is_file(k) || (k->below == 0 && strcmp(k->device, "disk") != 0) || image_works(k, qemu);
     }
-    free(xml);
     return stale;
 }
 
 /* ---- the guest's clock ---- */
 
-#define CHANNEL  "name='org.qemu.guest_agent.0' state='connected'"
 #define ANSWER_S 2 /* for each of its two answers; the VM's next job waits for them */
 
 static bool has_agent(virDomainPtr dom)
 {
-    char *xml = virDomainGetXMLDesc(dom, 0);
-    bool has = xml != NULL && strstr(xml, CHANNEL) != NULL;
+    AUTO_FREE char *xml = virDomainGetXMLDesc(dom, 0);
 
-    free(xml);
-    return has;
+    return xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL;
 }
 
 /* How far the guest is behind this host. False: its agent does not answer. */
@@ -230,7 +220,7 @@ static int start(struct action *a)
 {
     int found, rc = vm_refuse_other_starters(a->conn);
     enum virt_state state;
-    virDomainPtr dom;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
 
     if (rc != OCF_SUCCESS) {
         return rc;
@@ -274,11 +264,9 @@ static int start(struct action *a)
         /* Nobody waits for it any more: what comes this late, after a hang of libvirtd, may have been decided
          * otherwise. */
         (void)virDomainDestroy(dom);
-        (void)virDomainFree(dom);
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s': the start was cancelled and undone", vm.name);
     }
     state = virt_state(dom);
-    (void)virDomainFree(dom);
     ocf_say("state: %s", virt_state_word(state));
     if (state != VIRT_RUNNING) {
         /* C5, S7: a paused half or a restored state is resumed by its own decision, never by a start. */
@@ -392,26 +380,13 @@ static bool shut_down(virDomainPtr dom, long until)
     return qemu_wait_end(vm.uuid, 0) == 0;
 }
 
-/* libvirt's word and /proc: both must say that the VM is gone (C3, C4). 1 gone, 0 not, negative: libvirt is
- * silent. */
-static int gone(virConnectPtr conn)
-{
-    virDomainPtr dom;
-    int found = virt_find(conn, vm.uuid, &dom);
-
-    if (found > 0) {
-        (void)virDomainFree(dom);
-    }
-    return found < 0 ? found : found == 0 && qemu_find(vm.uuid) == 0;
-}
-
 static char *last_xml; /* of the VM that is being stopped; owned */
 
 /* One try through libvirt. OCF_SUCCESS: it is gone; OCF_NOT_RUNNING: it is not, or libvirt went away: try
  * again. */
 static int stop_in(virConnectPtr conn, long until)
 {
-    virDomainPtr dom;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
     int found = virt_find(conn, vm.uuid, &dom);
 
     if (found > 0) {
@@ -423,17 +398,16 @@ static int stop_in(virConnectPtr conn, long until)
         if (!shut_down(dom, until) && !bounded_cancelled() && virDomainDestroy(dom) < 0) {
             ocf_say("note: libvirt could not destroy it: %s", virt_why());
         }
-        (void)virDomainFree(dom);
     }
     if (found == 0 || ocf_now_ms() >= until) {
         (void)end_by_signal();
     }
     for (long end = ocf_now_ms() + RETRY_MS; ocf_now_ms() < end; ocf_sleep_ms(CONFIRM_MS)) {
-        if (gone(conn) != 0) {
+        if (vm_is_gone(conn) != 0) {
             break;
         }
     }
-    return gone(conn) == 1 ? OCF_SUCCESS : OCF_NOT_RUNNING;
+    return vm_is_gone(conn) == 1 ? OCF_SUCCESS : OCF_NOT_RUNNING;
 }
 
 static int fail_stop(const char *libvirt)
@@ -540,12 +514,11 @@ static int watch_writes(virDomainPtr dom)
 static void say_moved(void)
 {
     const char *file = ocf_get("state_file");
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     struct timespec now;
-    struct state st;
+    CLEANUP(state_fini) struct state st = {.n_names = 0};
     char path[PATH_MAX];
 
-    state_init(&st);
     (void)snprintf(path, sizeof path, "%.4000s.meta", file);
     if (*file != '\0' && files_read(path, STATE_META_MAX, &b, NULL) == RC_OK &&
         state_parse((const char *)b.data, b.len, &st, NULL) == RC_OK && st.moved_ms != 0) {
@@ -553,8 +526,6 @@ static void say_moved(void)
         (void)ocf_fail(OCF_SUCCESS, "it has come from another site, and stood still for %.1f s",
                        (double)((int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 - st.moved_ms) / 1000);
     }
-    state_fini(&st);
-    buf_fini(&b);
 }
 
 static int resume(struct action *a)
@@ -663,17 +634,14 @@ const struct action_row action_reset = {
 
 static int sync_image(const char *path)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), rc = OCF_SUCCESS;
+    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
     if (fd < 0 || fsync(fd) < 0) {
-        rc = ocf_fail(OCF_ERR_GENERIC,
-                      "VM '%s': what it wrote to '%s' may still be in this host's memory alone (C4): %s",
-                      vm.name, path, strerror(errno));
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "VM '%s': what it wrote to '%s' may still be in this host's memory alone (C4): %s",
+                        vm.name, path, strerror(errno));
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return rc;
+    return OCF_SUCCESS;
 }
 
 static int sync_images(struct action *a)

@@ -96,7 +96,7 @@ const struct action_row action_monitor = {
  * could start here. */
 static int ask_defined(virConnectPtr conn, const char *word, unsigned which)
 {
-    virDomainPtr *doms = NULL;
+    AUTO_FREE virDomainPtr *doms = NULL;
     int n = virConnectListAllDomains(conn, &doms, which);
 
     for (int i = 0; i < n; i++) {
@@ -107,7 +107,6 @@ static int ask_defined(virConnectPtr conn, const char *word, unsigned which)
         }
         (void)virDomainFree(doms[i]);
     }
-    free(doms);
     return n < 0 ? OCF_ERR_GENERIC : OCF_SUCCESS;
 }
 
@@ -142,11 +141,10 @@ static int say_active(virConnectPtr conn)
 /* In a child: a line "UUID STATE marked|- NAME" for each active domain, then what ask_defined() says. */
 static int ask_all(void)
 {
-    struct err e = ERR_INIT;
-    virConnectPtr conn;
+    AUTO_CONNECTION virConnectPtr conn = NULL;
     int rc;
 
-    if (virt_open(ocf_get("hypervisor"), true, &conn, &e) != RC_OK) {
+    if (virt_open(ocf_get("hypervisor"), true, &conn, NULL) != RC_OK) {
         return OCF_ERR_GENERIC;
     }
     rc = say_active(conn);
@@ -154,9 +152,7 @@ static int ask_all(void)
         rc = ask_defined(conn, "defined",
                          VIR_CONNECT_LIST_DOMAINS_PERSISTENT | VIR_CONNECT_LIST_DOMAINS_INACTIVE);
     }
-    rc = rc == OCF_SUCCESS ? ask_defined(conn, "autostart", VIR_CONNECT_LIST_DOMAINS_AUTOSTART) : rc;
-    (void)virConnectClose(conn); /* else libvirtd complains in its log */
-    return rc;
+    return rc == OCF_SUCCESS ? ask_defined(conn, "autostart", VIR_CONNECT_LIST_DOMAINS_AUTOSTART) : rc;
 }
 
 /* Changes when the file, or what is in the folder, does; 0: it is not there. */
@@ -192,7 +188,7 @@ static void take_revisions(struct inventory *inv)
 /* Locks that somebody holds. A folder that is not there has none. */
 static int take_locks(struct inventory *inv)
 {
-    DIR *d = opendir(ocf_get("lock_dir"));
+    AUTO_CLOSEDIR DIR *d = opendir(ocf_get("lock_dir"));
     char uuid[QEMU_UUID_SIZE];
     struct dirent *de;
     int rc = RC_OK;
@@ -206,9 +202,6 @@ static int take_locks(struct inventory *inv)
         if (qemu_uuid(de->d_name, uuid) && lock_held(ocf_get("lock_dir"), uuid) != 0) {
             rc = inventory_add_lock(inv, uuid); /* not readable counts as held */
         }
-    }
-    if (d) {
-        (void)closedir(d);
     }
     return rc;
 }
@@ -238,8 +231,8 @@ static int take_endings(struct inventory *inv)
  */
 static int take(struct inventory *inv)
 {
-    struct buf b = BUF_INIT;
-    struct qemu *list = NULL;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    AUTO_FREE struct qemu *list = NULL;
     int rc = take_locks(inv), n;
 
     inv->answered = bounded_ask(ask_all, ask_ms(), &b) == OCF_SUCCESS;
@@ -256,12 +249,7 @@ static int take(struct inventory *inv)
     for (int i = 0; rc == RC_OK && i < n; i++) {
         rc = inventory_add_qemu(inv, &list[i]);
     }
-    if (rc == RC_OK) {
-        rc = take_endings(inv);
-    }
-    free(list);
-    buf_fini(&b);
-    return rc;
+    return rc == RC_OK ? take_endings(inv) : rc;
 }
 
 static int list_inventory(struct action *a)

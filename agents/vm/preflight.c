@@ -20,6 +20,8 @@
 #include "vm/images.h"
 #include "volume/volume.h"
 
+DEFINE_CLEANUP(cleanup_network, virNetworkPtr, virNetworkFree)
+
 /* ---- the secrets that a VM's disks name ---- */
 
 #define X(text) ((const xmlChar *)(text))
@@ -100,9 +102,7 @@ static int secrets_look(const struct domain *d, char why[512], struct err *e)
             rc = check_secrets_below(&s, d->disks[i].node);
         }
     }
-    if (s.conn != NULL) {
-        (void)virConnectClose(s.conn);
-    }
+    cleanup_connection(&s.conn);
     return rc;
 }
 
@@ -111,23 +111,21 @@ static int secrets_look(const struct domain *d, char why[512], struct err *e)
 /* libvirt looks for a bridge that the network only names when a VM starts there, and not before. */
 static void describe_network_fault(virNetworkPtr net, const char *name, char why[512])
 {
-    char *bridge = virNetworkGetBridgeName(net);
+    AUTO_FREE char *bridge = virNetworkGetBridgeName(net);
 
     if (virNetworkIsActive(net) == 0) {
         (void)snprintf(why, 512, "its network '%.200s' is off: virsh net-start", name);
     } else if (bridge != NULL && if_nametoindex(bridge) == 0) {
         (void)snprintf(why, 512, "the bridge '%.60s' of its network '%.200s' is not there", bridge, name);
     }
-    free(bridge);
 }
 
 static int find_network_fault(virConnectPtr conn, const char *name, char why[512], struct err *e)
 {
-    virNetworkPtr net = virNetworkLookupByName(conn, name);
+    CLEANUP(cleanup_network) virNetworkPtr net = virNetworkLookupByName(conn, name);
 
     if (net != NULL) {
         describe_network_fault(net, name, why);
-        (void)virNetworkFree(net);
     } else if (virGetLastErrorCode() == VIR_ERR_NO_NETWORK) {
         (void)snprintf(why, 512, "its network '%.200s' is not there", name);
     } else {
@@ -140,7 +138,7 @@ static int find_network_fault(virConnectPtr conn, const char *name, char why[512
  * told. */
 static int virtual_networks_look(const struct domain_needs *needs, char why[512], struct err *e)
 {
-    virConnectPtr conn = NULL; /* opened for the first one: VMs on bridges need none */
+    AUTO_CONNECTION virConnectPtr conn = NULL; /* opened for the first one: VMs on bridges need none */
     int rc = RC_OK;
 
     *why = '\0';
@@ -149,9 +147,6 @@ static int virtual_networks_look(const struct domain_needs *needs, char why[512]
             rc = conn == NULL ? virt_open(ocf_get("hypervisor"), true, &conn, e) : RC_OK;
             rc = rc == RC_OK ? find_network_fault(conn, needs->v[i].name, why, e) : rc;
         }
-    }
-    if (conn != NULL) {
-        (void)virConnectClose(conn);
     }
     return rc;
 }
@@ -179,7 +174,7 @@ static int look(const struct domain_needs *needs, int running, struct places *ou
 
 static int report_needs(struct action *a)
 {
-    struct domain_needs needs;
+    CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
     struct places p = {.looked = 0};
     int pid = qemu_find(vm.uuid), rc = domain_needs(&vm.domain, &needs);
 
@@ -206,7 +201,6 @@ static int report_needs(struct action *a)
         }
         ocf_say("needs: %zu", p.looked); /* that is all */
     }
-    domain_needs_fini(&needs);
     return rc;
 }
 
@@ -229,7 +223,7 @@ static int still_so(const struct places *p)
 static int check_needs(void)
 {
     struct err e = ERR_INIT;
-    struct domain_needs needs;
+    CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
     struct places p = {.looked = 0};
     int rc;
 
@@ -238,7 +232,6 @@ static int check_needs(void)
     }
     rc = domain_needs(&vm.domain, &needs);
     rc = rc != RC_OK ? err_set(&e, rc, "out of memory") : look(&needs, 0, &p, &e);
-    domain_needs_fini(&needs);
     return rc == RC_OK ? still_so(&p) : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
@@ -282,7 +275,7 @@ static int check_open(const struct shared *mounts, int pid, const struct domain_
 
 int vm_check_moves(const struct domain *live)
 {
-    struct shared mounts;
+    CLEANUP(shared_fini) struct shared mounts = {.n = 0};
     int pid = qemu_find(vm.uuid), rc = OCF_SUCCESS;
 
     if (*ocf_get("files") == '\0' || pid <= 0) {
@@ -294,7 +287,6 @@ int vm_check_moves(const struct domain *live)
     for (size_t i = 0; i < live->n_disks && rc == OCF_SUCCESS; i++) {
         rc = check_open(&mounts, pid, &live->disks[i]);
     }
-    shared_fini(&mounts);
     return rc;
 }
 
@@ -332,12 +324,9 @@ static int check_disk(const struct domain_disk *d)
 
 static int check_network(virConnectPtr conn, const char *name)
 {
-    virNetworkPtr net = virNetworkLookupByName(conn, name);
+    CLEANUP(cleanup_network) virNetworkPtr net = virNetworkLookupByName(conn, name);
     int active = net ? virNetworkIsActive(net) : 0;
 
-    if (net) {
-        (void)virNetworkFree(net);
-    }
     if (!net) {
         return ocf_fail(OCF_ERR_INSTALLED,
                         "VM '%s': network '%s' does not exist on this host; define it: virsh net-define",
@@ -408,23 +397,16 @@ static int check_cpu(virConnectPtr conn)
 
 static int check_libvirt(void)
 {
-    virConnectPtr conn;
+    AUTO_CONNECTION virConnectPtr conn = NULL;
     int rc = vm_open(&conn);
 
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
     for (size_t i = 0; i < vm.domain.n_devices && rc == OCF_SUCCESS; i++) {
         rc = check_nic(conn, &vm.domain.devices[i]);
     }
     if (rc == OCF_SUCCESS) {
         rc = check_cpu(conn);
     }
-    if (rc == OCF_SUCCESS) {
-        rc = vm_refuse_other_starters(conn);
-    }
-    (void)virConnectClose(conn);
-    return rc;
+    return rc == OCF_SUCCESS ? vm_refuse_other_starters(conn) : rc;
 }
 
 static int validate(struct action *a)

@@ -99,7 +99,7 @@ static void print_models(virConnectPtr conn, const char *capabilities)
 static void print_host(virConnectPtr conn, const char *capabilities)
 {
     static struct words features;
-    char *cpu = cpu_of_host(capabilities);
+    AUTO_FREE char *cpu = cpu_of_host(capabilities);
 
     if (cpu != NULL) {
         cpu_features(conn, NULL, cpu, add, &features);
@@ -111,7 +111,6 @@ static void print_host(virConnectPtr conn, const char *capabilities)
     }
     (void)puts("end: yes");
     clear(&features);
-    free(cpu);
 }
 
 /* ---- VMs ---- */
@@ -127,8 +126,9 @@ static char *part_of(const char *xml, const char *begin, const char *end)
 static void print_vm(virConnectPtr conn, const char *uuid, const char *capabilities)
 {
     static struct words features;
-    virDomainPtr dom = virDomainLookupByUUIDString(conn, uuid);
-    char *xml = dom != NULL ? virDomainGetXMLDesc(dom, 0) : NULL, type[32] = "", own[32] = "", mode[32] = "";
+    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, uuid);
+    AUTO_FREE char *xml = dom != NULL ? virDomainGetXMLDesc(dom, 0) : NULL;
+    char type[32] = "", own[32] = "", mode[32] = "";
     char *cpu = NULL;
 
     if (xml != NULL) {
@@ -148,10 +148,6 @@ static void print_vm(virConnectPtr conn, const char *uuid, const char *capabilit
     }
     clear(&features);
     free(cpu);
-    free(xml);
-    if (dom != NULL) {
-        (void)virDomainFree(dom);
-    }
 }
 
 static int ask(void)
@@ -184,12 +180,11 @@ static int ask(void)
 
 static int run_processors(struct action *a)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = bounded_ask(ask, ocf_left_ms() - SPARE_MS, &b);
 
     (void)a;
     (void)fwrite(b.data, 1, b.len, stdout);
-    buf_fini(&b);
     return rc == OCF_SUCCESS ? OCF_SUCCESS
                              : ocf_fail(OCF_ERR_GENERIC, "processors: libvirtd does not answer at '%s'",
                                         ocf_get("hypervisor"));

@@ -87,7 +87,7 @@ static bool add_holder(const char *id, json_object *lock, struct buf *clients)
 
 bool rbd_lock_holders(const char *text, struct buf *clients)
 {
-    json_object *list = json_tokener_parse(text);
+    AUTO_JSON json_object *list = json_tokener_parse(text);
     bool good = true;
 
     if (json_object_is_type(list, json_type_array)) {
@@ -105,7 +105,6 @@ bool rbd_lock_holders(const char *text, struct buf *clients)
     } else {
         good = text[strspn(text, " \n")] == '\0';
     }
-    (void)json_object_put(list);
     return good && !clients->failed;
 }
 
@@ -114,7 +113,8 @@ static int break_lock(const struct domain_disk *k, const char *user, struct err 
     const char *image = k->source + strlen(RBD);
     const char *const args[] = {"timeout", "-k1", ANSWER_S, "rbd",      "--id", user,
                                 "lock",    "ls",  image,    "--format", "json", NULL};
-    struct buf out = BUF_INIT, clients = BUF_INIT;
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
+    CLEANUP(buf_fini) struct buf clients = BUF_INIT;
     int rc = program_read(args, &out, e);
 
     buf_u8(&out, 0);
@@ -124,8 +124,6 @@ static int break_lock(const struct domain_disk *k, const char *user, struct err 
     for (size_t at = 0; rc == RC_OK && at < clients.len; at += strlen((const char *)clients.data + at) + 1) {
         rc = block(user, (const char *)clients.data + at, e);
     }
-    buf_fini(&clients);
-    buf_fini(&out);
     return rc;
 }
 

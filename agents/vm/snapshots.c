@@ -53,7 +53,7 @@ static int add(struct kept *k, enum kept_kind kind, const char *name, char *xml,
 
 static int read_snapshots(virDomainPtr dom, struct kept *k, struct err *e)
 {
-    virDomainSnapshotPtr *list = NULL;
+    AUTO_FREE virDomainSnapshotPtr *list = NULL;
     int n = virDomainListAllSnapshots(dom, &list, VIR_DOMAIN_SNAPSHOT_LIST_TOPOLOGICAL);
     int rc = n < 0 ? no_answer(dom, e) : RC_OK;
 
@@ -68,13 +68,12 @@ static int read_snapshots(virDomainPtr dom, struct kept *k, struct err *e)
         }
         (void)virDomainSnapshotFree(list[i]);
     }
-    free(list);
     return rc;
 }
 
 static int read_checkpoints(virDomainPtr dom, struct kept *k, struct err *e)
 {
-    virDomainCheckpointPtr *list = NULL;
+    AUTO_FREE virDomainCheckpointPtr *list = NULL;
     int n = virDomainListAllCheckpoints(dom, &list, VIR_DOMAIN_CHECKPOINT_LIST_TOPOLOGICAL);
     int rc = n < 0 ? no_answer(dom, e) : RC_OK;
 
@@ -89,7 +88,6 @@ static int read_checkpoints(virDomainPtr dom, struct kept *k, struct err *e)
         }
         (void)virDomainCheckpointFree(list[i]);
     }
-    free(list);
     return rc;
 }
 
@@ -156,7 +154,7 @@ static int take_moved(struct sides *s, const struct domain *d, struct err *e)
 
 static int find_file(struct sides *s, struct err *e)
 {
-    struct domain d = {.n_disks = 0};
+    CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
     const struct domain *def = vm.domain.n_disks ? &vm.domain : &d;
     int rc = def == &d ? vm_definition(&d, e) : RC_OK;
     char folder[FIRMWARE_PATH_SIZE];
@@ -170,7 +168,6 @@ static int find_file(struct sides *s, struct err *e)
     if (rc == RC_OK && snapshots_have_moved(s->path, def)) {
         rc = take_moved(s, def, e);
     }
-    domain_fini(&d);
     return rc;
 }
 
@@ -226,7 +223,7 @@ static int read_file(struct sides *s, struct err *e)
 static int write_file(struct sides *s, struct err *e)
 {
     char folder[PATH_MAX];
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = RC_OK;
 
     for (size_t i = 0; i < s->file.n && rc == RC_OK; i++) {
@@ -252,7 +249,6 @@ static int write_file(struct sides *s, struct err *e)
         rc = files_mkdirs(folder, 0700, e);
         rc = rc == RC_OK ? files_replace(s->path, b.data, b.len, 0600, e) : rc;
     }
-    buf_fini(&b);
     return rc;
 }
 
@@ -345,14 +341,13 @@ static int agree(struct sides *s, struct err *e)
 
 int snapshots_follow(virDomainPtr dom, struct err *e)
 {
-    struct sides s;
+    CLEANUP(end) struct sides s = {.lock = -1};
     int rc = begin(&s, dom, e);
 
     if (rc == RC_OK && !is_nothing(&s)) {
         rc = take_lock(&s, 0, e);
         rc = rc == RC_OK ? agree(&s, e) : rc;
     }
-    end(&s);
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
@@ -379,22 +374,21 @@ static bool may_have_changed(const struct sides *s)
 
 int snapshots_keep(virDomainPtr dom, struct err *e)
 {
-    struct sides s;
+    CLEANUP(end) struct sides s = {.lock = -1};
     int rc = begin(&s, dom, e);
 
     if (rc == RC_OK && may_have_changed(&s)) {
         rc = take_lock(&s, TAKE_MS, e);
         rc = rc == RC_OK ? agree(&s, e) : rc;
     }
-    end(&s);
     return rc;
 }
 
 int snapshots_move(virDomainPtr dom, const char *folder, struct err *e)
 {
     char path[PATH_MAX];
-    struct buf b = BUF_INIT;
-    struct sides s;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    CLEANUP(end) struct sides s = {.lock = -1};
     int rc = snapshots_keep(dom, e);
 
     if (rc != RC_OK) {
@@ -406,22 +400,18 @@ int snapshots_move(virDomainPtr dom, const char *folder, struct err *e)
         rc = files_mkdirs(folder, 0711, e);
         rc = rc == RC_OK ? files_replace(path, b.data, b.len, 0600, e) : rc;
     }
-    end(&s);
-    buf_fini(&b);
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
 static int keep_last(void)
 {
     struct err e = ERR_INIT;
-    virConnectPtr conn;
-    virDomainPtr dom;
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
     int rc = vm_open(&conn);
 
     if (rc == OCF_SUCCESS && virt_find(conn, vm.uuid, &dom) > 0) {
         rc = snapshots_keep(dom, &e) == RC_OK ? OCF_SUCCESS : OCF_ERR_GENERIC;
-        (void)virDomainFree(dom);
-        (void)virConnectClose(conn);
     }
     return rc;
 }
@@ -430,7 +420,7 @@ void snapshots_keep_last(virDomainPtr dom)
 {
     static bool tried;
     struct err e = ERR_INIT;
-    struct buf said = BUF_INIT;
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
     struct sides s;
 
     if (!tried && begin(&s, dom, &e) == RC_OK && may_have_changed(&s) &&
@@ -439,7 +429,6 @@ void snapshots_keep_last(virDomainPtr dom)
             "note: if it got a snapshot in its last moment, libvirt does not know that at its next start");
     }
     tried = true;
-    buf_fini(&said);
 }
 
 /* ---- live migration ---- */
@@ -451,20 +440,19 @@ static bool taken;
 /* Children first, so that libvirt need not write them anew. */
 static int forget_snapshots(virDomainPtr dom)
 {
-    virDomainSnapshotPtr *list = NULL;
+    AUTO_FREE virDomainSnapshotPtr *list = NULL;
     int n = virDomainListAllSnapshots(dom, &list, VIR_DOMAIN_SNAPSHOT_LIST_TOPOLOGICAL), rc = n < 0 ? -1 : 0;
 
     for (int i = n - 1; i >= 0; i--) {
         rc = rc == 0 ? virDomainSnapshotDelete(list[i], VIR_DOMAIN_SNAPSHOT_DELETE_METADATA_ONLY) : rc;
         (void)virDomainSnapshotFree(list[i]);
     }
-    free(list);
     return rc;
 }
 
 static int forget_checkpoints(virDomainPtr dom)
 {
-    virDomainCheckpointPtr *list = NULL;
+    AUTO_FREE virDomainCheckpointPtr *list = NULL;
     int n = virDomainListAllCheckpoints(dom, &list, VIR_DOMAIN_CHECKPOINT_LIST_TOPOLOGICAL);
     int rc = n < 0 ? -1 : 0;
 
@@ -472,7 +460,6 @@ static int forget_checkpoints(virDomainPtr dom)
         rc = rc == 0 ? virDomainCheckpointDelete(list[i], VIR_DOMAIN_CHECKPOINT_DELETE_METADATA_ONLY) : rc;
         (void)virDomainCheckpointFree(list[i]);
     }
-    free(list);
     return rc;
 }
 

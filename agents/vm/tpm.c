@@ -18,6 +18,7 @@
 
 #include "base/files.h"
 #include "base/qemu.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
@@ -62,24 +63,22 @@ static struct owner owner_here(void)
 /* The user may have another number on each host, so each start hands the files over. */
 static int hand_over(const char *state, struct owner to, struct err *e)
 {
-    DIR *d = opendir(state);
+    AUTO_CLOSEDIR DIR *d = opendir(state);
     struct dirent *de;
-    int rc = RC_OK;
 
     if (d == NULL) {
         return err_set(e, RC_IO, "'%s': %s", state, strerror(errno));
     }
     if (fchown(dirfd(d), to.uid, to.gid) < 0) {
-        rc = err_set(e, RC_IO, "'%s': %s", state, strerror(errno));
+        return err_set(e, RC_IO, "'%s': %s", state, strerror(errno));
     }
-    while (rc == RC_OK && (de = readdir(d)) != NULL) {
+    while ((de = readdir(d)) != NULL) {
         if (strcmp(de->d_name, ".") != 0 && strcmp(de->d_name, "..") != 0 &&
             fchownat(dirfd(d), de->d_name, to.uid, to.gid, AT_SYMLINK_NOFOLLOW) < 0) {
-            rc = err_set(e, RC_IO, "'%s/%s': %s", state, de->d_name, strerror(errno));
+            return err_set(e, RC_IO, "'%s/%s': %s", state, de->d_name, strerror(errno));
         }
     }
-    (void)closedir(d);
-    return rc;
+    return RC_OK;
 }
 
 /* ---- its programs ---- */
@@ -226,7 +225,8 @@ static int launch(const struct domain *d, const char *state, struct owner who, s
 {
     const char *args[ARGS_MAX];
     char dir[PATH_MAX], socket[TPM_SOCKET_SIZE], name[160];
-    int ctrl, log, rc;
+    AUTO_CLOSE int ctrl = -1;
+    AUTO_CLOSE int log = -1;
     size_t n = 0;
 
     tpm_socket(d->uuid, socket);
@@ -246,14 +246,7 @@ static int launch(const struct domain *d, const char *state, struct owner who, s
     if (firmware_is_tpm2(firmware_tpm(d))) {
         add(args, &n, "--tpm2");
     }
-    rc = log >= 0 ? leave(args, who, ctrl, log, e) : RC_IO;
-    if (ctrl >= 0) {
-        (void)close(ctrl);
-    }
-    if (log >= 0) {
-        (void)close(log);
-    }
-    return rc;
+    return log >= 0 ? leave(args, who, ctrl, log, e) : RC_IO;
 }
 
 /* Leaves a process that ends the emulator if no QEMU comes for it: the migration has failed before. */

@@ -29,17 +29,9 @@ struct live {
 /* Whether the running VM has the device (source: with that source). Not known: what makes sure of it. */
 static bool is_there(virDomainPtr dom, const xmlNode *device, bool source)
 {
-    char *xml = virDomainGetXMLDesc(dom, 0);
-    struct domain live = {.n_disks = 0};
-    struct err e = ERR_INIT;
-    bool there = !source;
+    CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
 
-    if (xml != NULL && domain_load(xml, strlen(xml), "the running domain's XML", &live, &e) == RC_OK) {
-        there = domain_has_device(&live, device, source);
-        domain_fini(&live);
-    }
-    free(xml);
-    return there;
+    return vm_load_live(dom, &live, NULL) == RC_OK ? domain_has_device(&live, device, source) : !source;
 }
 
 static bool do_device(struct live *l, const xmlNode *device, int (*fn)(virDomainPtr, const char *, unsigned))

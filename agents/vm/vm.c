@@ -28,16 +28,12 @@ struct vm vm;
 int vm_definition(struct domain *d, struct err *e)
 {
     const char *path = ocf_get("config");
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = files_read(path, DOMAIN_XML_MAX, &b, e);
     char what[512];
 
-    if (rc == RC_OK) {
-        (void)snprintf(what, sizeof what, "'%s'", path);
-        rc = domain_parse((const char *)b.data, b.len, what, d, e);
-    }
-    buf_fini(&b);
-    return rc;
+    (void)snprintf(what, sizeof what, "'%s'", path);
+    return rc == RC_OK ? domain_parse((const char *)b.data, b.len, what, d, e) : rc;
 }
 
 int vm_configure(void)
@@ -106,24 +102,17 @@ static const char *ask_uri;
 
 static int ask(void)
 {
-    struct err e = ERR_INIT;
-    virConnectPtr conn = NULL;
-    virDomainPtr dom = NULL;
-    int found = virt_open(ask_uri, true, &conn, &e) == RC_OK ? virt_find(conn, vm.uuid, &dom) : RC_FAILED;
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+    int found = virt_open(ask_uri, true, &conn, NULL) == RC_OK ? virt_find(conn, vm.uuid, &dom) : RC_FAILED;
 
     printf("%s", found < 0 ? virt_why() : virt_state_word(found ? virt_state(dom) : VIRT_ABSENT));
-    if (dom != NULL) {
-        (void)virDomainFree(dom);
-    }
-    if (conn != NULL) {
-        (void)virConnectClose(conn); /* else libvirtd complains in its log */
-    }
     return found < 0 ? OCF_ERR_GENERIC : OCF_SUCCESS;
 }
 
 int vm_ask(const char *uri, long ms, enum virt_state *state, struct err *err)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int code;
 
     ask_uri = uri;
@@ -137,18 +126,20 @@ int vm_ask(const char *uri, long ms, enum virt_state *state, struct err *err)
     } else {
         (void)err_set(err, RC_UNREACHABLE, "%s", (const char *)b.data);
     }
-    buf_fini(&b);
     return code == OCF_SUCCESS ? RC_OK : RC_UNREACHABLE;
+}
+
+int vm_is_gone(virConnectPtr conn)
+{
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+    int found = virt_find(conn, vm.uuid, &dom);
+
+    return found < 0 ? found : found == 0 && qemu_find(vm.uuid) == 0;
 }
 
 void vm_say_gone(virConnectPtr conn)
 {
-    virDomainPtr dom;
-    int found = virt_find(conn, vm.uuid, &dom);
-
-    if (found > 0) {
-        (void)virDomainFree(dom);
-    } else if (found == 0 && qemu_find(vm.uuid) == 0) {
+    if (vm_is_gone(conn) == 1) {
         ocf_say("state: %s", virt_state_word(VIRT_ABSENT));
     }
 }
@@ -198,29 +189,31 @@ int vm_fail(const char *what)
 
 int vm_refuse_other_starters(virConnectPtr conn)
 {
-    virDomainPtr dom = virDomainLookupByUUIDString(conn, vm.uuid);
-    int autostart = 0, rc = OCF_SUCCESS;
+    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, vm.uuid);
+    int autostart = 0;
 
     if (!dom) {
         return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? OCF_SUCCESS : vm_fail("ask libvirt about it");
     }
     if (virDomainGetAutostart(dom, &autostart) < 0) {
-        rc = vm_fail("read its autostart flag");
-    } else if (autostart) {
-        rc = ocf_fail(OCF_ERR_CONFIGURED,
-                      "VM '%s' is also defined in libvirt on this host with autostart on, so a boot could "
-                      "start it behind "
-                      "the cluster's back; run: virsh autostart --disable %s",
-                      vm.name, vm.uuid);
-    } else if (virDomainHasManagedSaveImage(dom, 0) != 0) {
-        rc = ocf_fail(OCF_ERR_CONFIGURED,
-                      "VM '%s' has a managed-save image in libvirt on this host, which a start would restore "
-                      "onto disks "
-                      "that have been written since; run: virsh managedsave-remove %s",
-                      vm.name, vm.uuid);
+        return vm_fail("read its autostart flag");
     }
-    (void)virDomainFree(dom);
-    return rc;
+    if (autostart) {
+        return ocf_fail(OCF_ERR_CONFIGURED,
+                        "VM '%s' is also defined in libvirt on this host with autostart on, so a boot could "
+                        "start it behind "
+                        "the cluster's back; run: virsh autostart --disable %s",
+                        vm.name, vm.uuid);
+    }
+    if (virDomainHasManagedSaveImage(dom, 0) != 0) {
+        return ocf_fail(
+            OCF_ERR_CONFIGURED,
+            "VM '%s' has a managed-save image in libvirt on this host, which a start would restore "
+            "onto disks "
+            "that have been written since; run: virsh managedsave-remove %s",
+            vm.name, vm.uuid);
+    }
+    return OCF_SUCCESS;
 }
 
 int vm_fail_locked(const char *image)
@@ -272,22 +265,17 @@ int vm_fail_start(const char *what)
 /* All images that its guest writes to; ends with the first that fails. */
 static int each_image(virDomainPtr dom, int (*look)(const char *image, pid_t qemu), pid_t qemu)
 {
-    char *xml = virDomainGetXMLDesc(dom, 0);
-    struct domain live = {.n_disks = 0};
-    struct err e = ERR_INIT;
+    CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
     int rc = OCF_SUCCESS;
 
-    if (xml && domain_parse(xml, strlen(xml), "the running domain's XML", &live, &e) == RC_OK) {
-        for (size_t i = 0; i < live.n_disks && rc == OCF_SUCCESS; i++) {
-            const struct domain_disk *d = &live.disks[i];
+    (void)vm_parse_live(dom, &live, NULL); /* it has no disks after a failure */
+    for (size_t i = 0; i < live.n_disks && rc == OCF_SUCCESS; i++) {
+        const struct domain_disk *d = &live.disks[i];
 
-            if (d->writable && strcmp(d->type, "file") == 0 && *d->source) {
-                rc = look(d->source, qemu);
-            }
+        if (d->writable && strcmp(d->type, "file") == 0 && *d->source) {
+            rc = look(d->source, qemu);
         }
-        domain_fini(&live);
     }
-    free(xml);
     return rc;
 }
 
@@ -311,7 +299,8 @@ int vm_check_exclusive(virDomainPtr dom)
 /* As that user, whose rights may come from the server alone. */
 static bool can_write(const char *path, uid_t uid, gid_t gid)
 {
-    int fd, why;
+    AUTO_CLOSE int fd = -1;
+    int why;
 
     (void)setfsgid(gid);
     (void)setfsuid(uid);
@@ -319,9 +308,6 @@ static bool can_write(const char *path, uid_t uid, gid_t gid)
     why = errno;
     (void)setfsuid(geteuid());
     (void)setfsgid(getegid());
-    if (fd >= 0) {
-        (void)close(fd);
-    }
     return fd >= 0 || (why != EACCES && why != EPERM);
 }
 
@@ -364,6 +350,6 @@ int vm_find_before_launch(virConnectPtr conn, virDomainPtr *dom)
     if (virDomainDestroy(*dom) < 0) {
         return found;
     }
-    (void)virDomainFree(*dom);
+    (void)virDomainFree(STEAL(*dom));
     return qemu_wait_end(vm.uuid, HALTED_MS) < 0 ? RC_FAILED : 0;
 }

@@ -32,6 +32,9 @@ int vm_configure(void);
 int vm_identify(void);
 /* In the child: opens libvirt or fails with the reason. OCF_SUCCESS or OCF_ERR_GENERIC. */
 int vm_open(virConnectPtr *conn);
+/* libvirt and /proc must both say that the VM is gone (C3, C4). 1 gone, 0 not, negative: libvirt is silent.
+ */
+int vm_is_gone(virConnectPtr conn);
 /* In the child, after a VM has left: says "state: absent" if libvirt and /proc both say so (C4); else
  * nothing, and whoever asked has to look. The caller holds the VM's lock, so no other agent is at work on it.
  */
