@@ -11,7 +11,7 @@ noinst_LIBRARIES += libagents.a
 libagents_a_SOURCES =
 libagents_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(XXHASH_CFLAGS) -pthread
 
-agents_VirtualMachine_SOURCES = agents/VirtualMachine.c agents/move/actions.c agents/external/actions.c
+agents_VirtualMachine_SOURCES = agents/VirtualMachine.c
 agents_VirtualMachine_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) -pthread
 agents_VirtualMachine_LDADD = libagents.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XXHASH_LIBS)
 

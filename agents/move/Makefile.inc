@@ -6,7 +6,7 @@ libagents_a_SOURCES += \
 agents_VirtualMachine_SOURCES += \
 	agents/move/copy.c \
 	agents/move/delete.c \
-	agents/move/migrate.c \
+	agents/move/migrate.c agents/move/migrate.h \
 	agents/move/mirror.c agents/move/mirror.h \
 	agents/move/mirror_disks.c \
 	agents/move/mirror_watch.c \

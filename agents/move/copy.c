@@ -28,6 +28,8 @@
 #include "disk/image.h"
 #include "disk/image_set.h"
 #include "disk/state.h"
+#include "vm/action.h"
+#include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/vm.h"
 
@@ -571,8 +573,6 @@ static void copy_state_fini(struct copy_state *s)
 
 /* ---- the action copy ---- */
 
-static struct paths names; /* FROM and TO in turns */
-
 static int fail(const struct err *e)
 {
     return ocf_fail(OCF_ERR_GENERIC, "VM '%s': its disks are not copied: %s%s%s; it is as it was", vm.name,
@@ -591,57 +591,56 @@ static int check_off(struct err *e)
 
 /* All that is the VM's names the copies, and nothing else does yet: so the old files count until the cluster
  * has committed the definition. */
-static int copy_all(struct copy_files *c, struct err *e)
+static int copy_all(struct copy_files *c, const struct paths *names, struct err *e)
 {
     CLEANUP(copy_state_fini) struct copy_state saved = {.to = ""};
-    int rc = copy_state_read(&saved, names.v, names.n, e);
+    int rc = copy_state_read(&saved, names->v, names->n, e);
 
     rc = rc == RC_OK ? copy_files_run(c, e) : rc;
-    rc = rc == RC_OK ? copy_state_write(&saved, names.v, names.n, e) : rc;
+    rc = rc == RC_OK ? copy_state_write(&saved, names->v, names->n, e) : rc;
     rc = rc == RC_OK && bounded_cancelled() ? err_set(e, RC_FAILED, "it was cancelled") : rc;
-    rc = rc == RC_OK ? vm_tell_renamed(names.v, names.n, e) : rc;
+    rc = rc == RC_OK ? vm_tell_renamed(names->v, names->n, e) : rc;
     if (rc != RC_OK) {
         copy_state_drop(&saved);
     }
     return rc;
 }
 
-static int do_copy(void)
+static int copy(struct action *a)
 {
-    struct copy_files c = {.v = NULL};
+    CLEANUP(copy_files_fini) struct copy_files c = {.v = NULL};
     struct err e = ERR_INIT;
     long began = ocf_now_ms();
     int rc = check_off(&e);
 
-    rc = rc == RC_OK ? copy_files_open(&c, names.v, names.n, &vm.domain, &e) : rc;
+    rc = rc == RC_OK ? copy_files_open(&c, a->paths.v, a->paths.n, &vm.domain, &e) : rc;
     c.pace.limit = (uint64_t)ocf_int("limit");
-    rc = rc == RC_OK ? copy_all(&c, &e) : rc;
+    rc = rc == RC_OK ? copy_all(&c, &a->paths, &e) : rc;
     if (rc == RC_OK) {
         ocf_say("copied: bytes=%" PRIu64 " ms=%ld shared=%" PRIu64, c.pace.copied, ocf_now_ms() - began,
                 c.pace.done - c.pace.copied);
     } else {
         copy_files_drop(&c);
     }
-    copy_files_fini(&c);
     return rc == RC_OK ? OCF_SUCCESS : fail(&e);
 }
 
-int run_copy(void)
+static int prepare_copy(struct action *a)
 {
-    struct err e = ERR_INIT;
-    int rc = vm_configure();
-
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    if (paths_read(&names, true, &e) != RC_OK) {
-        return ocf_fail_err(OCF_ERR_CONFIGURED, &e);
-    }
+    (void)a;
     bounded_by_silence(ocf_int("stall_ms"), "a volume that it is copied from or to");
-    rc = vm_change(do_copy, NULL);
-    paths_fini(&names);
-    return rc;
+    return OCF_SUCCESS;
 }
+
+const struct action_row action_copy = {
+    .name = "copy",
+    .timeout_s = 600,
+    .description =
+        "copies files of a VM that is off, as `paths` says, and tells the definition that names the copies.",
+    .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK,
+    .prepare = prepare_copy,
+    .run = copy,
+};
 
 /* ---- the action make_disks ---- */
 
@@ -663,30 +662,30 @@ static int size_of(virDomainPtr dom, const struct domain_disk *k, uint64_t *byte
 }
 
 /* The logical volume that the image moves to; NULL: to none. */
-static const char *new_place(const char *image)
+static const char *new_place(const struct paths *names, const char *image)
 {
-    for (size_t i = 0; i + 1 < names.n; i += 2) {
-        if ((strcmp(names.v[i], image) == 0 || files_same(names.v[i], image)) &&
-            lvm_volume_is(names.v[i + 1])) {
-            return names.v[i + 1];
+    for (size_t i = 0; i + 1 < names->n; i += 2) {
+        if ((strcmp(names->v[i], image) == 0 || files_same(names->v[i], image)) &&
+            lvm_volume_is(names->v[i + 1])) {
+            return names->v[i + 1];
         }
     }
     return NULL;
 }
 
 /* What lies below a disk's own image gets none: the copy has it in it. */
-static int make_all(virDomainPtr dom, const struct domain *d, struct err *e)
+static int make_all(struct action *a, const struct domain *d)
 {
     int rc = RC_OK;
 
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &d->disks[i];
-        const char *to = k->below == 0 ? new_place(k->source) : NULL;
+        const char *to = k->below == 0 ? new_place(&a->paths, k->source) : NULL;
         uint64_t bytes = 0;
 
         if (to != NULL) {
-            rc = size_of(dom, k, &bytes, e);
-            rc = rc == RC_OK ? lvm_volume_make(to, vm.uuid, bytes, e) : rc;
+            rc = size_of(a->dom, k, &bytes, &a->error);
+            rc = rc == RC_OK ? lvm_volume_make(to, vm.uuid, bytes, &a->error) : rc;
         }
         if (to != NULL && rc == RC_OK) {
             ocf_say("made: %s: %llu bytes for disk %s", to, (unsigned long long)bytes, k->target);
@@ -695,56 +694,33 @@ static int make_all(virDomainPtr dom, const struct domain *d, struct err *e)
     return rc;
 }
 
-static int make_of_running(virDomainPtr dom, struct err *e)
+static int make_disks(struct action *a)
 {
-    char *xml = virDomainGetXMLDesc(dom, 0);
-    struct domain live = {.n_disks = 0};
-    int rc = xml != NULL ? domain_load(xml, strlen(xml), "the running domain's XML", &live, e)
-                         : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
+    int rc;
 
-    rc = rc == RC_OK ? make_all(dom, &live, e) : rc;
-    ocf_say("state: %s", virt_state_word(virt_state(dom)));
-    domain_fini(&live);
-    free(xml);
+    if (a->dom == NULL) {
+        return make_all(a, &vm.domain);
+    }
+    rc = vm_load_live(a->dom, &a->live, &a->error);
+    rc = rc == RC_OK ? make_all(a, &a->live) : rc;
+    ocf_say("state: %s", virt_state_word(virt_state(a->dom)));
     return rc;
 }
 
-static int do_make(void)
+static int unmet_make_disks(struct action *a, enum action_unmet what)
 {
-    struct err e = ERR_INIT;
-    virConnectPtr conn;
-    virDomainPtr dom;
-    int rc = vm_open(&conn), found;
-
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    found = virt_find(conn, vm.uuid, &dom);
-    if (found > 0) {
-        rc = make_of_running(dom, &e);
-        (void)virDomainFree(dom);
-    } else {
-        rc = found == 0 ? make_all(NULL, &vm.domain, &e)
-                        : err_set(&e, RC_FAILED, "libvirt does not tell whether it runs: %s", virt_why());
-    }
-    (void)virConnectClose(conn);
-    return rc == RC_OK ? OCF_SUCCESS
-                       : ocf_fail(OCF_ERR_GENERIC, "VM '%s': its disks get no logical volumes: %s%s%s",
-                                  vm.name, e.msg, e.hint[0] ? "; " : "", e.hint);
+    return what == UNMET_LOOKUP
+               ? err_set(&a->error, RC_FAILED, "libvirt does not tell whether it runs: %s", virt_why())
+               : action_unmet(a, what);
 }
 
-int run_make_disks(void)
-{
-    struct err e = ERR_INIT;
-    int rc = vm_configure();
-
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    if (paths_read(&names, true, &e) != RC_OK) {
-        return ocf_fail_err(OCF_ERR_CONFIGURED, &e);
-    }
-    rc = vm_change(do_make, NULL);
-    paths_fini(&names);
-    return rc;
-}
+const struct action_row action_make_disks = {
+    .name = "make_disks",
+    .timeout_s = 120,
+    .description = "makes a logical volume for each disk that moves to an LVM group, as `paths` says; they "
+                   "are active nowhere.",
+    .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK | NEEDS_DOMAIN,
+    .failure = "its disks get no logical volumes",
+    .unmet = unmet_make_disks,
+    .run = make_disks,
+};

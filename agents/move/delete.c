@@ -6,17 +6,18 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "disk/image_set.h"
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "base/files.h"
-#include "vm/firmware.h"
-#include "disk/image.h"
+#include "base/ocf.h"
 #include "volume/imagelock.h"
 #include "volume/lvm.h"
-#include "base/ocf.h"
-#include "vm/vm.h"
 #include "volume/volume.h"
+#include "disk/image.h"
+#include "disk/image_set.h"
+#include "vm/action.h"
+#include "vm/firmware.h"
+#include "vm/vm.h"
 
 #define SILENT_MS 300000 /* a large file takes its time, and says nothing */
 
@@ -28,8 +29,8 @@ struct waste {
     struct err why; /* why it stays; rc RC_OK: it goes */
 };
 
-static struct paths paths;
 static struct waste waste[PATHS_MAX];
+static size_t n_waste;
 static struct base_image bases[PATHS_MAX];
 
 static void keep(struct waste *w, int rc, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
@@ -54,12 +55,12 @@ static void keep_file(const char *path)
 {
     struct stat st;
 
-    for (size_t i = 0; i < paths.n; i++) {
+    for (size_t i = 0; i < n_waste; i++) {
         if (lvm_volume_is(path) && strcmp(waste[i].path, path) == 0) {
             keep(&waste[i], RC_REFUSED, "the VM's definition names it");
         }
     }
-    for (size_t i = 0; *path == '/' && stat(path, &st) == 0 && i < paths.n; i++) {
+    for (size_t i = 0; *path == '/' && stat(path, &st) == 0 && i < n_waste; i++) {
         if (waste[i].there && waste[i].st.st_dev == st.st_dev && waste[i].st.st_ino == st.st_ino) {
             keep(&waste[i], RC_REFUSED, "the VM's definition names it: '%s'", path);
         }
@@ -85,7 +86,7 @@ static void keep_chain(const struct domain_disk *k)
 /* A folder of the VM's firmware stays as long as the definition names something in it. */
 static void keep_folder(const char *path)
 {
-    for (size_t i = 0; i < paths.n; i++) {
+    for (size_t i = 0; i < n_waste; i++) {
         size_t len = strlen(waste[i].path);
 
         if (strncmp(path, waste[i].path, len) == 0 && path[len] == '/') {
@@ -98,7 +99,7 @@ static void keep_folder(const char *path)
  * go, and stay with all that they lie on. */
 static bool is_left_behind(const struct domain_disk *k)
 {
-    for (size_t i = 0; ocf_bool("gone") && i < paths.n; i++) {
+    for (size_t i = 0; ocf_bool("gone") && i < n_waste; i++) {
         if (strcmp(waste[i].path, k->source) == 0) {
             return true;
         }
@@ -163,10 +164,10 @@ static void check(struct waste *w)
 static void keep_backing_files(void)
 {
     struct err e = ERR_INIT;
-    int rc = image_scan_volumes(bases, paths.n, ocf_get("volume_dir"), &e);
+    int rc = image_scan_volumes(bases, n_waste, ocf_get("volume_dir"), &e);
     bool more = true;
 
-    for (size_t i = 0; i < paths.n; i++) {
+    for (size_t i = 0; i < n_waste; i++) {
         if (waste[i].there && S_ISREG(waste[i].st.st_mode) && bases[i].above[0] != '\0') {
             keep(&waste[i], RC_REFUSED, "the image '%s' lies on it", bases[i].above);
         } else if (waste[i].there && S_ISREG(waste[i].st.st_mode) && rc != RC_OK) {
@@ -175,7 +176,7 @@ static void keep_backing_files(void)
     }
     while (more) {
         more = false;
-        for (size_t i = 0; i < paths.n; i++) {
+        for (size_t i = 0; i < n_waste; i++) {
             size_t on = bases[i].on;
 
             if (waste[i].why.rc == RC_OK && on > 0 && waste[on - 1].why.rc != RC_OK) {
@@ -213,19 +214,20 @@ static void drop(struct waste *w)
     }
 }
 
-static int do_delete(void)
+static int delete_files(struct action *a)
 {
     const struct waste *first = NULL;
     size_t n = 0;
 
-    for (size_t i = 0; i < paths.n; i++) {
-        waste[i].path = paths.v[i];
+    n_waste = a->paths.n;
+    for (size_t i = 0; i < n_waste; i++) {
+        waste[i].path = a->paths.v[i];
         check(&waste[i]);
         bases[i] = (struct base_image){.dev = waste[i].st.st_dev, .ino = waste[i].st.st_ino};
     }
     keep_what_it_has(&vm.domain);
     keep_backing_files();
-    for (size_t i = 0; i < paths.n; i++) {
+    for (size_t i = 0; i < n_waste; i++) {
         struct waste *w = &waste[i];
 
         if (w->why.rc == RC_OK) {
@@ -244,19 +246,19 @@ static int do_delete(void)
                     n == 1 ? "s" : "", first->path, first->why.msg);
 }
 
-int run_delete(void)
+static int prepare_delete(struct action *a)
 {
-    struct err e = ERR_INIT;
-    int rc = vm_configure();
-
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    if (paths_read(&paths, false, &e) != RC_OK) {
-        return ocf_fail_err(OCF_ERR_CONFIGURED, &e);
-    }
+    (void)a;
     bounded_by_silence(SILENT_MS, "a volume");
-    rc = vm_change(do_delete, NULL);
-    paths_fini(&paths);
-    return rc;
+    return OCF_SUCCESS;
 }
+
+const struct action_row action_delete = {
+    .name = "delete",
+    .timeout_s = 600,
+    .description =
+        "deletes the files of `paths` if nothing needs them any more; says of each that stays why.",
+    .needs = NEEDS_DEFINITION | NEEDS_PATHS | NEEDS_LOCK,
+    .prepare = prepare_delete,
+    .run = delete_files,
+};

@@ -1,5 +1,7 @@
 /* migrate_to (on the source) and migrate_from (on the target): live migration, libvirtd to libvirtd (peer to
  * peer). */
+#include "move/migrate.h"
+
 #include <ctype.h>
 #include <libvirt/virterror.h>
 #include <libxml/tree.h>
@@ -11,10 +13,12 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "base/qemu.h"
 #include "base/job.h"
 #include "base/ocf.h"
+#include "base/qemu.h"
 #include "disk/image_set.h"
+#include "vm/action.h"
+#include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
@@ -56,21 +60,16 @@ static void make_optional(virDomainPtr dom, const struct domain_disk *k)
     xmlBufferFree(b);
 }
 
-void vm_free_media(virDomainPtr dom)
+void migrate_make_media_optional(virDomainPtr dom)
 {
-    char *live = virDomainGetXMLDesc(dom, 0);
-    struct domain d = {.n_disks = 0};
-    struct err e = ERR_INIT;
+    CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
 
-    if (live != NULL && domain_load(live, strlen(live), "the running domain's XML", &d, &e) == RC_OK) {
-        for (size_t i = 0; i < d.n_disks; i++) {
-            if (is_hosts_medium(&d.disks[i])) {
-                make_optional(dom, &d.disks[i]);
-            }
+    (void)vm_load_live(dom, &d, NULL); /* after a failure it has no disks */
+    for (size_t i = 0; i < d.n_disks; i++) {
+        if (is_hosts_medium(&d.disks[i])) {
+            make_optional(dom, &d.disks[i]);
         }
-        domain_fini(&d);
     }
-    free(live);
 }
 
 /* ---- copying the memory: libvirt's call and its parameters ---- */
@@ -389,12 +388,11 @@ static void end_half(virConnectPtr conn)
  */
 static void copying_end_halves(struct copying *c)
 {
-    virConnectPtr there = NULL;
+    AUTO_CONNECTION virConnectPtr there = NULL;
 
     end_half(virDomainGetConnect(c->dom));
     if (virt_open(c->route.uri, false, &there, NULL) == RC_OK) {
         end_half(there);
-        (void)virConnectClose(there);
     }
 }
 
@@ -448,25 +446,25 @@ static int fill(const char *param, const char *node, char *out, size_t size)
 }
 
 /* Checks the ends that OCF names. */
-static int ends(const char **source, const char **target)
+static int check_ends(struct action *a)
 {
+    const char *source = ocf_meta("migrate_source"), *target = ocf_meta("migrate_target");
     char here[256] = "";
 
-    *source = ocf_meta("migrate_source");
-    *target = ocf_meta("migrate_target");
+    (void)a;
     (void)gethostname(here, sizeof here - 1);
-    if (!is_node_name(*source) || !is_node_name(*target)) {
+    if (!is_node_name(source) || !is_node_name(target)) {
         return ocf_fail(
             OCF_ERR_ARGS,
             "VM '%s': cannot migrate it from '%.100s' to '%.100s'; set OCF_RESKEY_CRM_meta_migrate_"
             "source and _target to names of nodes",
-            vm.name, *source, *target);
+            vm.name, source, target);
     }
-    if (strcasecmp(*source, *target) == 0 ||
-        (strcmp(ocf_action(), "migrate_to") == 0 && strcasecmp(*target, here) == 0)) {
+    if (strcasecmp(source, target) == 0 ||
+        (strcmp(ocf_action(), "migrate_to") == 0 && strcasecmp(target, here) == 0)) {
         return ocf_fail(OCF_ERR_ARGS,
                         "VM '%s': cannot migrate it to '%s': it is there already; name another node", vm.name,
-                        *target);
+                        target);
     }
     return OCF_SUCCESS;
 }
@@ -575,18 +573,15 @@ static int check_target(const char *source, const char *target)
  */
 static int check_running(void)
 {
-    char *live = virDomainGetXMLDesc(m.dom, 0);
     struct err e = ERR_INIT;
-    struct domain d;
-    int rc = live ? domain_load(live, strlen(live), "the running domain's XML", &d, &e) : RC_FAILED;
+    CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
+    int rc = vm_load_live(m.dom, &d, &e);
     int moves = OCF_SUCCESS;
 
     if (rc == RC_OK) {
         moves = vm_check_moves(&d);
         rc = domain_safe(&d, &e);
-        domain_fini(&d);
     }
-    free(live);
     if (moves == OCF_SUCCESS && rc != RC_REFUSED) {
         return OCF_SUCCESS; /* libvirt tells why it cannot be read, if that stays so */
     }
@@ -684,7 +679,7 @@ static int migrate_dom(const char *source, const char *target)
     if (rc != OCF_SUCCESS) {
         return rc;
     }
-    vm_free_media(m.dom);
+    migrate_make_media_optional(m.dom);
     m.c.xml = m.xml;
     end = copying_run(&m.c, m.dom, target, ocf_now_ms() + ocf_left_ms() - reserve_ms(), &remaining);
     if (end != JOB_DONE) {
@@ -717,53 +712,54 @@ static int migrate_dom(const char *source, const char *target)
     return say_firmware();
 }
 
-static int do_migrate_to(void)
+static int prepare_migrate_to(struct action *a)
 {
-    const char *source = ocf_meta("migrate_source"), *target = ocf_meta("migrate_target");
-    virConnectPtr conn;
-    int rc = vm_open(&conn), found;
+    const char *target = ocf_meta("migrate_target");
+    int rc = check_ends(a);
 
-    if (rc != OCF_SUCCESS) {
-        ocf_say("begun: no"); /* C1: the target's claim can go */
-        return rc;
-    }
-    found = virt_find(conn, vm.uuid, &m.dom);
-    if (found > 0) {
-        (void)snprintf(vm.name, sizeof vm.name, "%s", virDomainGetName(m.dom));
-        (void)vm_adopt(m.dom);
-        rc = migrate_dom(source, target);
-        (void)virDomainFree(m.dom);
-        if (rc == OCF_SUCCESS) {
-            vm_say_gone(conn);
-        }
-    } else if (found == 0) {
-        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot migrate it: it does not run on %s", vm.name, source);
-    } else {
-        rc = vm_fail("ask libvirt about it");
-    }
-    (void)virConnectClose(conn);
-    return rc;
-}
-
-int migrate_to(void)
-{
-    const char *source, *target;
-    int rc = vm_identify();
-
-    if (rc == OCF_SUCCESS) {
-        rc = ends(&source, &target);
-    }
     if (rc == OCF_SUCCESS) {
         rc = fill("migration_uri", target, m.uri, sizeof m.uri);
     }
     if (rc == OCF_SUCCESS && *ocf_get("migration_data_uri")) {
         rc = fill("migration_data_uri", target, m.c.data_uri, sizeof m.c.data_uri);
     }
-    if (rc == OCF_SUCCESS) {
-        rc = vm_outlast_stop();
-    }
-    return rc == OCF_SUCCESS ? vm_change(do_migrate_to, NULL) : rc;
+    return rc;
 }
+
+/* C1: a VM that is not here may be at the target, so only a failed connection releases the target's claim. */
+static int unmet_migrate_to(struct action *a, enum action_unmet what)
+{
+    if (what == UNMET_RUNNING) {
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot migrate it: it does not run on %s", vm.name,
+                        ocf_meta("migrate_source"));
+    }
+    if (what == UNMET_LIBVIRT) {
+        ocf_say("begun: no");
+    }
+    return action_unmet(a, what);
+}
+
+static int migrate_to(struct action *a)
+{
+    int rc;
+
+    m.dom = a->dom;
+    (void)vm_adopt(m.dom);
+    rc = migrate_dom(ocf_meta("migrate_source"), ocf_meta("migrate_target"));
+    if (rc == OCF_SUCCESS) {
+        vm_say_gone(a->conn);
+    }
+    return rc;
+}
+
+const struct action_row action_migrate_to = {
+    .name = "migrate_to",
+    .timeout_s = 600,
+    .needs = NEEDS_UUID | NEEDS_NO_PENDING_STOP | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
+    .prepare = prepare_migrate_to,
+    .unmet = unmet_migrate_to,
+    .run = migrate_to,
+};
 
 /* libvirt's own figures of the migration that brought the VM here, if it still has them. */
 static void say_figures(virDomainPtr dom)
@@ -800,45 +796,30 @@ static enum virt_state arrival(virConnectPtr conn, virDomainPtr *dom)
     }
 }
 
-static int do_migrate_from(void)
+static int migrate_from(struct action *a)
 {
-    enum virt_state wanted = ocf_bool("migrate_paused") ? VIRT_PAUSED : VIRT_RUNNING, state;
-    virDomainPtr dom = NULL;
-    virConnectPtr conn;
-    int rc = vm_open(&conn);
+    enum virt_state wanted = ocf_bool("migrate_paused") ? VIRT_PAUSED : VIRT_RUNNING;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+    enum virt_state state = arrival(a->conn, &dom);
 
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    state = arrival(conn, &dom);
     ocf_say("state: %s", virt_state_word(state));
     if (state != wanted) {
-        rc = ocf_fail(
+        return ocf_fail(
             OCF_ERR_GENERIC,
             "VM '%s' has not arrived from %s: here it is %s; does it run there? stop it here with force=1 "
             "unless it is absent",
             vm.name, ocf_meta("migrate_source"), virt_state_word(state));
-    } else {
-        say_figures(dom);
-        rc = state == VIRT_RUNNING ? vm_check_exclusive(dom) : OCF_SUCCESS;
     }
-    if (dom) {
-        (void)virDomainFree(dom);
-    }
-    (void)virConnectClose(conn);
-    return rc;
+    say_figures(dom);
+    return state == VIRT_RUNNING ? vm_check_exclusive(dom) : OCF_SUCCESS;
 }
 
-int migrate_from(void)
-{
-    const char *source, *target;
-    int rc = vm_identify();
-
-    if (rc == OCF_SUCCESS) {
-        rc = ends(&source, &target);
-    }
-    /* It only looks: no lock, and killed when libvirtd hangs. */
-    return rc == OCF_SUCCESS
-               ? bounded_run(do_migrate_from, BOUNDED_KILL, "libvirtd or the disks' storage", NULL)
-               : rc;
-}
+/* It changes nothing, so it takes no lock. */
+const struct action_row action_migrate_from = {
+    .name = "migrate_from",
+    .timeout_s = 60,
+    .needs = NEEDS_UUID | NEEDS_LIBVIRT,
+    .hangs = "libvirtd or the disks' storage",
+    .prepare = check_ends,
+    .run = migrate_from,
+};

@@ -3,14 +3,14 @@
 
 #include <inttypes.h>
 #include <libvirt/virterror.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 
 #include "common/rc.h"
 #include "base/ocf.h"
+#include "vm/action.h"
+#include "vm/definition.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
 
@@ -338,58 +338,70 @@ static int mirror(void)
     return begin_all() == RC_OK ? move() : fail(false);
 }
 
-static int with_domain(int (*fn)(void))
-{
-    int rc = vm_open(&m.conn), found;
-
-    if (rc != OCF_SUCCESS) {
-        ocf_say("begun: no");
-        return rc;
-    }
-    found = virt_find(m.conn, vm.uuid, &m.dom);
-    if (found > 0) {
-        (void)snprintf(vm.name, sizeof vm.name, "%s", virDomainGetName(m.dom));
-        rc = fn();
-        mirrors_fini(&m);
-        (void)virDomainFree(m.dom);
-    } else {
-        ocf_say("begun: no");
-        rc = found == 0 ? ocf_fail(OCF_ERR_GENERIC, "VM '%s': it does not run on this host", vm.name)
-                        : vm_fail("ask libvirt about it");
-    }
-    (void)virConnectClose(m.conn);
-    return rc;
-}
-
-static int do_mirror(void)
-{
-    return with_domain(mirror);
-}
-
 static int read_and_settle(void)
 {
     return mirrors_init(&m, false, &why) == RC_OK ? settle() : refuse();
 }
 
-static int do_settle(void)
+/* ---- the actions ---- */
+
+/* mirrors_look() replaces the connection and the domain after a restart of libvirtd. */
+static int with_mirrors(struct action *a, int (*fn)(void))
 {
-    return with_domain(read_and_settle);
+    int rc;
+
+    m.conn = a->conn;
+    m.dom = a->dom;
+    rc = fn();
+    a->conn = m.conn;
+    a->dom = m.dom;
+    mirrors_fini(&m);
+    return rc;
 }
 
-int mirror_mirror(void)
+static int run_mirror(struct action *a)
 {
-    int rc = vm_configure();
-
-    /* Without its daemon nobody would hear which files the VM has: then it keeps the old ones. */
-    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-    /* L2: the child cannot check stall_ms while a call to libvirt or the storage blocks it. */
-    bounded_by_silence_if_long(ocf_int("stall_ms") + SILENT_MS, "libvirtd or a volume of the VM");
-    return rc == OCF_SUCCESS ? vm_change(do_mirror, NULL) : rc;
+    return with_mirrors(a, mirror);
 }
 
-int mirror_settle(void)
+static int run_settle(struct action *a)
 {
-    int rc = vm_configure();
-
-    return rc == OCF_SUCCESS ? vm_change(do_settle, NULL) : rc;
+    return with_mirrors(a, read_and_settle);
 }
+
+/* D2: this run has not touched a disk. */
+static int unmet(struct action *a, enum action_unmet what)
+{
+    ocf_say("begun: no");
+    return what == UNMET_RUNNING ? ocf_fail(OCF_ERR_GENERIC, "VM '%s': it does not run on this host", vm.name)
+                                 : action_unmet(a, what);
+}
+
+/* L2: the child cannot check stall_ms while a call to libvirt or the storage blocks it. */
+static int prepare_mirror(struct action *a)
+{
+    a->row.silence_ms = ocf_int("stall_ms") + SILENT_MS;
+    return OCF_SUCCESS;
+}
+
+/* NEEDS_LAUNCHER: without its daemon nobody would hear which files the VM has: then it keeps the old ones. */
+const struct action_row action_mirror = {
+    .name = "mirror",
+    .timeout_s = 604800,
+    .description = "copies a running VM's disks to new files, which it has from then on; leaves it paused, "
+                   "and says its new definition. A failure before that moment leaves all as it was.",
+    .needs = NEEDS_DEFINITION | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
+    .hangs = "libvirtd or a volume of the VM",
+    .prepare = prepare_mirror,
+    .unmet = unmet,
+    .run = run_mirror,
+};
+
+const struct action_row action_settle = {
+    .name = "settle",
+    .timeout_s = 60,
+    .description = "ends what is left of a mirror whose agent has died, and says which files the VM has.",
+    .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
+    .unmet = unmet,
+    .run = run_settle,
+};

@@ -39,7 +39,7 @@ struct mirror {
 };
 
 struct mirrors {
-    virConnectPtr conn; /* owned, as dom is: whoever calls mirrors_init() sets both */
+    virConnectPtr conn; /* set before mirrors_init(), like dom; mirrors_look() may replace both */
     virDomainPtr dom;
     struct paths paths; /* owned */
     struct domain live; /* owned: the VM as it was before */

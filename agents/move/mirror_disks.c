@@ -35,16 +35,6 @@ static bool is_file(const char *a, const char *b)
     return strcmp(a, b) == 0 || files_same(a, b);
 }
 
-static int read_live(virDomainPtr dom, struct domain *out, struct err *e)
-{
-    char *xml = virDomainGetXMLDesc(dom, 0);
-    int rc = xml != NULL ? domain_load(xml, strlen(xml), "the running domain's XML", out, e)
-                         : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
-
-    free(xml);
-    return rc;
-}
-
 /* ---- which disks ---- */
 
 /* Whether the image is one of those that go. */
@@ -124,7 +114,7 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
     int rc;
 
     rc = paths_read(&m->paths, true, e);
-    rc = rc == RC_OK ? read_live(m->dom, &m->live, e) : rc;
+    rc = rc == RC_OK ? vm_load_live(m->dom, &m->live, e) : rc;
     for (size_t i = 0; rc == RC_OK && i < m->paths.n; i += 2) {
         const char *from = m->paths.v[i], *to = m->paths.v[i + 1];
 
@@ -242,11 +232,11 @@ int mirrors_look(struct mirrors *m, struct err *e)
 {
     CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
     struct err ignored = ERR_INIT;
-    int rc = read_live(m->dom, &now, &ignored);
+    int rc = vm_load_live(m->dom, &now, &ignored);
 
     if (rc != RC_OK) {
         rc = reconnect(m, e);
-        rc = rc == RC_OK ? read_live(m->dom, &now, e) : rc;
+        rc = rc == RC_OK ? vm_load_live(m->dom, &now, e) : rc;
     }
 
     for (size_t i = 0; rc == RC_OK && i < m->n; i++) {

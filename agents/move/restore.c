@@ -4,14 +4,12 @@
 #include <limits.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -26,6 +24,7 @@
 #include "disk/disk_keeper.h"
 #include "disk/image_set.h"
 #include "disk/state.h"
+#include "vm/action.h"
 #include "vm/firmware.h"
 #include "vm/tpm.h"
 #include "vm/vm.h"
@@ -40,6 +39,14 @@
 #define PIPE_SIZE (1 << 20)
 #define FAILED    "failed: "
 
+static struct save_files f;
+
+static int prepare_files(struct action *a)
+{
+    (void)a;
+    return save_files_find(&f);
+}
+
 /* ---- receive ---- */
 
 /*
@@ -50,8 +57,6 @@
  * cannot open its disks before. It never runs on its own: `restore` takes it as the saved state that it is
  * (C6), or it is ended (C5).
  */
-
-static struct save_files f;
 
 static struct {
     virConnectPtr conn;
@@ -353,16 +358,13 @@ static int nothing_here(void)
                           vm.name);
 }
 
-static int do_receive(void)
+static int run_receive(struct action *a)
 {
     struct err e = ERR_INIT;
-    struct state st;
-    int rc = vm_open(&r.conn);
+    CLEANUP(state_fini) struct state st = {.n_disks = 0};
+    int rc;
 
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    state_init(&st);
+    r.conn = a->conn;
     rc = nothing_here();
     r.sum = growing_sum_new();
     r.chunk = aligned_alloc(GROWING_BLOCK, GROWING_CHUNK);
@@ -375,24 +377,31 @@ static int do_receive(void)
         rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': it does not come while it runs: %s", vm.name, e.msg);
     }
     (void)unlink(r.pipe);
-    state_fini(&st);
-    (void)virConnectClose(r.conn);
     return rc;
 }
 
-int run_receive(void)
+static int prepare_receive(struct action *a)
 {
-    int rc = save_files_find(&f);
+    int rc = prepare_files(a);
 
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    if (snprintf(r.pipe, sizeof r.pipe, "%s/%s.memory", ocf_get("lock_dir"), vm.uuid) >= PATH_MAX) {
+    if (rc == OCF_SUCCESS &&
+        snprintf(r.pipe, sizeof r.pipe, "%s/%s.memory", ocf_get("lock_dir"), vm.uuid) >= PATH_MAX) {
         return ocf_fail(OCF_ERR_CONFIGURED, "parameter 'lock_dir' is too long");
     }
-    (void)prctl(PR_SET_PDEATHSIG, SIGTERM); /* without its daemon nobody takes what it receives */
-    return vm_change(do_receive, NULL);
+    return rc;
 }
+
+/* NEEDS_LAUNCHER: without its daemon nobody takes what it receives. */
+const struct action_row action_receive = {
+    .name = "receive",
+    .timeout_s = 600,
+    .description = "reads a VM's memory here while another host saves it with warm=1, into a domain that "
+                   "stands paused; restore with warm=1 takes it.",
+    .needs = NEEDS_UUID | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_LIBVIRT,
+    .params = {"state_file", "tag"},
+    .prepare = prepare_receive,
+    .run = run_receive,
+};
 
 /* ---- restore ---- */
 
@@ -605,31 +614,25 @@ static int bring_firmware(const struct state *st)
     return st->moved_ms != 0 ? begin_here() : firmware_restore(&vm.domain);
 }
 
-static int do_restore(void)
+static int restore(struct action *a)
 {
     struct err e = ERR_INIT;
     long began = ocf_now_ms();
     bool received = false;
-    virConnectPtr conn;
-    struct state st;
-    int rc = vm_open_first(&conn), known;
+    CLEANUP(state_fini) struct state st = {.n_disks = 0};
+    int known = state_read(f.meta, &st, &e), rc;
 
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    state_init(&st);
-    known = state_read(f.meta, &st, &e);
     if (known == RC_OK) {
         known = check_owner(&st, &e);
     }
-    rc = absent(conn, known == RC_OK ? &st : NULL, &received);
+    rc = absent(a->conn, known == RC_OK ? &st : NULL, &received);
     if (received) {
         ocf_say("state: %s", virt_state_word(VIRT_PAUSED));
         ocf_say("restored: while it was written");
-        goto out;
+        return rc;
     }
     if (rc == OCF_SUCCESS) {
-        rc = vm_refuse_other_starters(conn);
+        rc = vm_refuse_other_starters(a->conn);
     }
     if (rc == OCF_SUCCESS && (known != RC_OK || check(&st, &e) != RC_OK)) {
         rc = refuse(e.msg);
@@ -641,17 +644,19 @@ static int do_restore(void)
         rc = bring_firmware(&st);
     }
     if (rc == OCF_SUCCESS) {
-        rc = restore_in(conn, &st, ocf_now_ms() - began);
+        rc = restore_in(a->conn, &st, ocf_now_ms() - began);
     }
-out:
-    state_fini(&st);
-    (void)virConnectClose(conn);
     return rc;
 }
 
-int save_restore(void)
-{
-    int rc = save_files_find(&f);
-
-    return rc == OCF_SUCCESS ? vm_change(do_restore, NULL) : rc;
-}
+const struct action_row action_restore = {
+    .name = "restore",
+    .timeout_s = 600,
+    .description =
+        "reads it back, paused; refused when the tag, the file or a disk is not as it was at the save.",
+    .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_LIBVIRT,
+    .params = {"state_file", "tag"},
+    .prepare = prepare_files,
+    .unmet = action_unmet_launch,
+    .run = restore,
+};

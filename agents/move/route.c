@@ -13,6 +13,7 @@
 #include "common/rc.h"
 #include "pki/pki.h"
 #include "base/ocf.h"
+#include "vm/action.h"
 #include "vm/vm.h"
 
 #define ROUTES_MAX 8
@@ -120,20 +121,28 @@ int reach(enum channel channel, const char *addresses, const char *uri, long ms,
     return RC_UNREACHABLE;
 }
 
-int run_reach(void)
+static int print_route(struct action *a)
 {
-    struct err e = ERR_INIT;
     enum virt_state state;
     struct route route;
 
     (void)snprintf(vm.uuid, sizeof vm.uuid, "00000000-0000-0000-0000-000000000000"); /* no VM has it */
     if (reach(CHANNEL_AUTO, ocf_get("node_addresses"), ocf_get("hypervisor"), ocf_left_ms(), &route, &state,
-              &e) != RC_OK) {
-        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+              &a->error) != RC_OK) {
+        return RC_UNREACHABLE;
     }
     ocf_say("%s", route.uri);
     return OCF_SUCCESS;
 }
+
+/* It needs no child: reach() bounds its own calls. */
+const struct action_row action_reach = {
+    .name = "reach",
+    .timeout_s = 30,
+    .description =
+        "prints the URI by which this host reaches the libvirt at node_addresses or else at hypervisor.",
+    .run = print_route,
+};
 
 /* ---- migration networks ---- */
 

@@ -19,8 +19,6 @@
  */
 int reach(enum channel channel, const char *addresses, const char *uri, long ms, struct route *route,
           enum virt_state *state, struct err *err);
-/* The action: prints that URI. */
-int run_reach(void);
 
 /* ---- migration networks ---- */
 

@@ -5,11 +5,9 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -17,17 +15,20 @@
 #include "common/json.h"
 #include "common/rc.h"
 #include "base/bounded.h"
-#include "base/qemu.h"
 #include "base/files.h"
 #include "base/job.h"
 #include "base/ocf.h"
+#include "base/qemu.h"
 #include "base/virt.h"
 #include "volume/volume.h"
 #include "disk/image_set.h"
 #include "disk/state.h"
+#include "vm/action.h"
+#include "vm/definition.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
 #include "move/growing.h"
+#include "move/migrate.h"
 #include "move/warm.h"
 
 #define FIGURES       "state.json"
@@ -52,13 +53,6 @@ static bool name_all(struct save_files *f, const char *file)
 
 int save_files_find(struct save_files *f)
 {
-    int rc = vm_identify();
-
-    rc = rc == OCF_SUCCESS ? ocf_need("state_file") : rc;
-    rc = rc == OCF_SUCCESS ? ocf_need("tag") : rc;
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
     f->tag = ocf_get("tag");
     if (!state_tag_ok(f->tag)) {
         return ocf_fail(OCF_ERR_CONFIGURED,
@@ -186,7 +180,7 @@ static int last_cycle(virDomainPtr dom, const char *folder, const char *tag, str
 static struct save_files files;
 
 static struct {
-    virConnectPtr conn;
+    virConnectPtr conn; /* not_saved() may replace it */
     virDomainPtr dom;
     struct domain live; /* its XML as it runs: with the images below each disk */
     struct state state;
@@ -195,19 +189,6 @@ static struct {
     long save_ms, fsync_ms, checksum_ms;
     char why[512];
 } s;
-
-static int read_live_xml(struct err *e)
-{
-    char *xml = virDomainGetXMLDesc(s.dom, 0);
-    int rc;
-
-    if (!xml) {
-        return err_set(e, RC_FAILED, "cannot read its XML: %s", virt_why());
-    }
-    rc = domain_parse(xml, strlen(xml), "the running domain's XML", &s.live, e);
-    free(xml);
-    return rc;
-}
 
 static int save_call(void *unused)
 {
@@ -580,7 +561,7 @@ static int save_domain(void)
     }
     s.state.was_running = state == VIRT_RUNNING;
     /* A disk whose changes could not be told later is found before the VM stops. */
-    if (read_live_xml(&e) != RC_OK || state_look_at_disks(&s.live, &s.state, &e) != RC_OK ||
+    if (vm_parse_live(s.dom, &s.live, &e) != RC_OK || state_look_at_disks(&s.live, &s.state, &e) != RC_OK ||
         snapshots_keep(s.dom, &e) != RC_OK) {
         err_wrap(&e, "VM '%s': cannot save it", vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
@@ -603,43 +584,57 @@ static int save_domain(void)
     return end == JOB_DONE ? publish() : not_saved(end, since);
 }
 
-static int do_save(void)
+/* Only the target of a warm save reads the progress file after a failure. */
+static void drop_progress_file(void)
 {
-    int rc = vm_open(&s.conn), found;
+    if (!ocf_bool("warm")) {
+        (void)unlink(files.told);
+    }
+}
 
-    if (rc != OCF_SUCCESS) {
-        return rc;
+static int save_or_take_up(struct action *a)
+{
+    if (was_begun()) {
+        return take_up();
     }
-    found = virt_find(s.conn, vm.uuid, &s.dom);
-    if (found > 0) { /* for whoever reads what it says */
-        (void)snprintf(vm.name, sizeof vm.name, "%s", virDomainGetName(s.dom));
+    if (a->dom == NULL) {
+        return action_unmet(a, UNMET_RUNNING);
     }
-    if (found >= 0 && was_begun()) {
-        rc = take_up();
-    } else if (found > 0 && ocf_bool("again")) { /* C2 */
-        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: its agent was killed before it had begun",
-                      vm.name);
-    } else if (found > 0) {
-        (void)vm_adopt(s.dom);
-        vm_tell_last_changes(s.dom);
-        vm_free_media(s.dom);
-        rc = save_domain();
-    } else if (found == 0) {
-        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: it does not run on this host", vm.name);
-    } else {
-        rc = vm_fail("ask libvirt about it");
+    if (ocf_bool("again")) { /* C2 */
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: its agent was killed before it had begun",
+                        vm.name);
     }
-    if (found > 0) {
-        (void)virDomainFree(s.dom);
-    }
+    (void)vm_adopt(s.dom);
+    vm_tell_last_changes(s.dom);
+    migrate_make_media_optional(s.dom);
+    return save_domain();
+}
+
+static int save(struct action *a)
+{
+    int rc;
+
+    s.conn = a->conn;
+    s.dom = a->dom;
+    rc = save_or_take_up(a);
+    a->conn = s.conn;
     if (rc == OCF_SUCCESS) {
-        vm_say_gone(s.conn);
-    } else if (!ocf_bool("warm")) {
-        (void)unlink(files.told); /* nobody else reads it */
+        vm_say_gone(a->conn);
+    } else {
+        drop_progress_file();
     }
-    (void)virConnectClose(s.conn);
     domain_fini(&s.live);
     state_fini(&s.state);
+    return rc;
+}
+
+static int unmet_save(struct action *a, enum action_unmet what)
+{
+    int rc = action_unmet(a, what);
+
+    if (what == UNMET_LOOKUP) {
+        drop_progress_file();
+    }
     return rc;
 }
 
@@ -649,8 +644,8 @@ static int do_save(void)
  */
 static int call_off(void)
 {
-    virConnectPtr conn;
-    virDomainPtr dom;
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
 
     if (vm_open(&conn) != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
@@ -660,32 +655,38 @@ static int call_off(void)
             ocf_sleep_ms(ABORTED_MS);
         }
         (void)vm_adopt(dom);
-        (void)virDomainFree(dom);
     }
-    (void)virConnectClose(conn);
     return OCF_SUCCESS;
 }
 
-static int change(void)
+static void finish_save(struct action *a, int rc)
 {
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
-    int rc = vm_change(do_save, NULL);
 
+    (void)a;
     if (rc != OCF_SUCCESS && ocf_bool("warm")) {
         (void)bounded_ask(call_off, CALL_OFF_MS, &said);
     }
-    return rc;
 }
 
-int save_save(void)
+static int prepare_save(struct action *a)
 {
-    int rc = save_files_find(&files);
-
-    /* S7: a state whose end nobody hears of would never be restored: without its daemon the save is
-     * cancelled, and the VM goes on. */
-    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-    if (rc == OCF_SUCCESS) {
-        rc = vm_outlast_stop();
-    }
-    return rc == OCF_SUCCESS ? change() : rc;
+    (void)a;
+    return save_files_find(&files);
 }
+
+/* S7, NEEDS_LAUNCHER: a state whose end nobody hears of would never be restored: without its daemon the save
+ * is cancelled, and the VM goes on. */
+const struct action_row action_save = {
+    .name = "save",
+    .timeout_s = 600,
+    .description = "writes the memory to state_file and ends the VM; a failure leaves it running. Refused "
+                   "where the memory would fill the volume, which would pause all VMs there.",
+    .needs = NEEDS_IMAGE_GUARD | NEEDS_UUID | NEEDS_LAUNCHER | NEEDS_NO_PENDING_STOP | NEEDS_LOCK |
+             NEEDS_DOMAIN | NEEDS_LIVE_NAME,
+    .params = {"state_file", "tag"},
+    .prepare = prepare_save,
+    .unmet = unmet_save,
+    .run = save,
+    .finish = finish_save,
+};

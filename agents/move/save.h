@@ -17,7 +17,7 @@ struct save_files {
     char told[PATH_MAX];
 };
 
-/* Of the VM and the save that the parameters name. OCF_SUCCESS, or fails. */
+/* From the parameters state_file and tag. OCF_SUCCESS, or fails. */
 int save_files_find(struct save_files *f);
 
 /*

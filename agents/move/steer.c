@@ -366,15 +366,12 @@ enum { RESUMES, SILENT, CANNOT_RESUME };
 static int ask_version(void)
 {
     unsigned long version = 0;
-    virConnectPtr conn;
-    int rc;
+    AUTO_CONNECTION virConnectPtr conn = NULL;
 
-    if (virt_open(asked_uri, true, &conn, NULL) != RC_OK) {
+    if (virt_open(asked_uri, true, &conn, NULL) != RC_OK || virConnectGetLibVersion(conn, &version) < 0) {
         return SILENT;
     }
-    rc = virConnectGetLibVersion(conn, &version);
-    (void)virConnectClose(conn);
-    return rc < 0 ? SILENT : post_copy_version_resumes(version) ? RESUMES : CANNOT_RESUME;
+    return post_copy_version_resumes(version) ? RESUMES : CANNOT_RESUME;
 }
 
 /* In a child, because the link to that host may be the one that has failed. */

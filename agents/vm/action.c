@@ -35,7 +35,13 @@ void action_note_lock(void)
     lock_note(lock_fd, ocf_action());
 }
 
-int vm_outlast_stop(void)
+/*
+ * Before a VM is moved: one that was asked to shut down, by a stop that was called off since (S2), may do so
+ * all the same. Of its end the other host would know only that the guest shut down, as if its owner had
+ * wanted it off. So this waits for that end, a minute at most. OCF_SUCCESS: it runs on; else fails, as it has
+ * ended.
+ */
+static int vm_outlast_stop(void)
 {
     long until = ocf_now_ms() + ocf_left_ms() / 2;
     char note[128];
@@ -92,7 +98,11 @@ static int locked(void)
     return change();
 }
 
-int vm_change(int (*fn)(void), const struct bounded_last *last)
+/*
+ * Runs an action that changes the VM: takes its lock (C3), makes sure that whoever launched us still lives,
+ * then runs fn in a child that inherits the lock and is left behind with it when libvirtd hangs.
+ */
+static int vm_change(int (*fn)(void), const struct bounded_last *last)
 {
     long wait_ms = ocf_left_ms() / 2 < LOCK_WAIT_MS ? ocf_left_ms() / 2 : LOCK_WAIT_MS;
     struct err e = ERR_INIT;

@@ -88,16 +88,6 @@ int vm_open(virConnectPtr *conn)
                                                                       : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
-int vm_open_first(virConnectPtr *conn)
-{
-    int rc = vm_open(conn);
-
-    if (rc != OCF_SUCCESS && qemu_find(vm.uuid) == 0) {
-        ocf_say("begun: no");
-    }
-    return rc;
-}
-
 static const char *ask_uri;
 
 static int ask(void)

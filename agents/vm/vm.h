@@ -111,43 +111,4 @@ int vm_lock_disks(void);
 /* The same for one that runs, and may have been started before there were such locks. */
 void vm_keep_disks(void);
 
-/* ---- only for the actions in move/actions.c and external/actions.c; new code uses action.h ---- */
-
-#include "vm/definition.h"
-
-/* Before a move: a medium that lies on no shared volume is left out where it is missing. */
-void vm_free_media(virDomainPtr dom);
-/*
- * Runs an action that changes the VM: takes its lock (C3), makes sure that whoever launched us still lives,
- * then runs fn in a child that inherits the lock and is left behind with it when libvirtd hangs.
- */
-int vm_change(int (*fn)(void), const struct bounded_last *last);
-/*
- * Before a VM is moved: one that was asked to shut down, by a stop that was called off since (S2), may do so
- * all the same. Of its end the other host would know only that the guest shut down, as if its owner had
- * wanted it off. So this waits for that end, a minute at most. OCF_SUCCESS: it runs on; else fails, as it has
- * ended.
- */
-int vm_outlast_stop(void);
-/*
- * The same for a launch. Where it fails nothing has been begun, and it says so ("begun: no"): the cluster
- * takes back the claim that it entered for this, and tries another node (C1).
- */
-int vm_open_first(virConnectPtr *conn);
-int run_take_over(void);
-int run_discard(void);
-int run_copy(void);
-int run_make_disks(void);
-int run_delete(void);
-int save_save(void);
-int save_restore(void);
-int mirror_mirror(void);
-int mirror_settle(void);
-int migrate_to(void);
-int migrate_from(void);
-int run_hand_over(void);
-int run_ask(void);
-int run_release(void);
-int run_receive(void);
-
 #endif
