@@ -263,60 +263,7 @@ static int lock_try(void)
     return proof(filesystem_lock_try);
 }
 
-static const struct ocf_param params[] = {
-    {"name", OCF_STRING, NULL, true, true, "name of the volume",
-     "Name of the volume, the same on each node."},
-    {"source", OCF_STRING, NULL, true, false, "folder on this host",
-     "Absolute path of the folder, on storage that all nodes share, that appears at the volume's path."},
-    {"type", OCF_STRING, "directory", false, true, "directory, device, network or exclusive",
-     "directory: files below the source; device: block devices there, or an LVM group's; network: disks at a "
-     "server, such as rbd:vms or nbd:storage. The latter two are looked at and not changed, and the path is "
-     "the source. exclusive: a file system on the block device that the source names, mounted by the agents "
-     "on one node at a time."},
-    {"secret", OCF_STRING, "", false, false, "UUID of libvirt's secret for the server",
-     "This host's libvirt has to have it; empty: the server asks for none."},
-    {"agents", OCF_STRING, "", false, false, "the OCF agents that mount it",
-     "Of type exclusive: the agents in the order in which they start, a line each for the name "
-     "(ocf:PROVIDER:TYPE) and, below it, for each parameter (KEY=VALUE)."},
-    {"path", OCF_STRING, NULL, false, true, "path of the volume",
-     "Where it appears, the same on each node; default /var/lib/clusterd/volumes/NAME."},
-    {"node", OCF_STRING, NULL, false, false, "name of this node",
-     "Name of this node, for its stamp file; default: the host's name."},
-    {"lock_dir", OCF_STRING, "/run/clusterd/volumes", false, false, "folder of the locks",
-     "Folder, local to the host, of the locks by which actions on one volume take turns."},
-    {"launcher", OCF_INTEGER, "0", false, false, "pid of the process that launched the agent",
-     "If that one has ended by the time the agent holds the volume's lock, a volume of type exclusive is "
-     "left alone; 0: "
-     "not checked."},
-    {"known", OCF_BOOLEAN, "0", false, false, "the volume was started before, here or elsewhere",
-     "Refuse a source without the folder '.clusterd' that the first start of the volume has made: its "
-     "storage is not "
-     "mounted."},
-    {"cluster_id", OCF_STRING, "", false, false, "UUID of the cluster",
-     "32 hexadecimal digits. Empty: the storage is not verified."},
-    {"cluster", OCF_STRING, "", false, false, "name of the cluster", "Recorded on the volume as its owner."},
-    {"owner", OCF_STRING, "", false, false, "check, take or release",
-     "check: start refuses storage that belongs to another cluster; take: it does not; release: stop removes "
-     "this cluster as the owner."},
-    {"nonce", OCF_STRING, "0", false, false, "the volume's current nonce",
-     "Storage with a lower nonce is a copy: start refuses it, and verify does not write to it."},
-    {"write_nonce", OCF_STRING, "0", false, false, "the nonce that verify writes", "0: verify only reads."},
-    {"await_nonce", OCF_STRING, "0", false, false, "the nonce that verify expects",
-     "If it finds a lower one, verify reads again for 3 seconds."},
-    {"hold_arrivals", OCF_BOOLEAN, "0", false, false, "refuse incoming live migrations at first",
-     "After start, no VM on the volume may arrive until the volume's nonce has advanced."},
-    {"node_id", OCF_INTEGER, "0", false, false, "id of this node",
-     "Selects this node's blocks of the nonce file."},
-    {"storage_id", OCF_STRING, "", false, false, "id of the LVM group or Ceph cluster",
-     "As an earlier start has printed it. Storage with another id is refused."},
-    {"proof", OCF_STRING, "proof", false, false, "name of a proof of locks",
-     "Names the file .clusterd/NAME.lock of the volume on which lock-hold and lock-try meet."},
-    {"hold_ms", OCF_INTEGER, "0", false, false, "how long lock-hold holds, ms",
-     "How long lock-hold holds at most; 0: as long as its time-out allows."},
-    {"want", OCF_STRING, "", false, false, "refused or granted: what lock-try waits for, hold_ms at most",
-     "What lock-try tries again for until hold_ms are over; empty: it tries once."},
-    {NULL, OCF_STRING, NULL, false, false, NULL, NULL},
-};
+static const struct ocf_param params[] = {VOLUME_AGENT_PARAMS(OCF_PARAM) OCF_PARAMS_END};
 
 static const struct ocf_action actions[] = {
     {"start", 30, 0, start, NULL},

@@ -1,5 +1,6 @@
 noinst_LIBRARIES += libcommon.a
 libcommon_a_SOURCES = \
+	clusterd/common/agent_protocol.h \
 	clusterd/common/buf.c clusterd/common/buf.h \
 	clusterd/common/cleanup.h \
 	clusterd/common/err.c clusterd/common/err.h \

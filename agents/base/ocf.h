@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "common/agent_protocol.h"
 #include "common/err.h"
 
 enum ocf_rc {
@@ -35,6 +36,13 @@ struct ocf_param {
     bool required, unique; /* advertised; actions that need a parameter ask by ocf_need() */
     const char *shortdesc, *longdesc;
 };
+
+/* Turns a row of common/agent_protocol.h into a struct ocf_param. */
+#define OCF_PARAM(key, ...) {#key, __VA_ARGS__},
+#define OCF_PARAMS_END                                                                                       \
+    {                                                                                                        \
+        .name = NULL                                                                                         \
+    }
 
 struct ocf_action {
     const char *name;

@@ -73,6 +73,7 @@ enum op_kind {
 #undef X
         OP_KINDS
 };
+#define OP_BIT(kind) (UINT64_C(1) << (kind))
 
 /* Where the VM may exist (C1: its claims) when a job of it begins, its executor being "here". */
 enum claim_need {

@@ -7,6 +7,7 @@
 #ifndef CLUSTERD_CORE_STATE_H
 #define CLUSTERD_CORE_STATE_H
 
+#include "common/agent_protocol.h"
 #include "common/guest_address.h"
 #include "common/hash.h"
 #include "common/ocf_agents.h"
@@ -596,7 +597,9 @@ struct op {
     uint32_t still_ms; /* … and for so long that stands still */
     int64_t job_ms;    /* wall clock of its last job's decision */
     uint32_t stood_ms; /* for so long its VM has stood still */
-    char transport[8]; /* how its memory went: tls, plain, ssh; empty: not known */
+#define X(key, job, ops, since, size) char key[size]; /* empty: no agent has reported it */
+    OPERATION_RESULTS(X)
+#undef X
 };
 
 struct job {

@@ -75,7 +75,16 @@ static void put_live(const struct view *v, const struct op *op, struct json_obje
     view_put(o, "pass", runs ? json_object_new_uint64(live->pass) : NULL);
     view_put(o, "dirty_bytes_per_s", runs ? json_object_new_uint64(live->dirty) : NULL);
     view_put(o, "steps", steps);
-    view_put_text(o, "transport", op->transport);
+}
+
+static void put_results(const struct op *op, struct json_object *o)
+{
+#define X(key, job, ops, since, size)                                                                        \
+    if ((OP_BIT(op->kind) & (ops)) != 0) {                                                                   \
+        view_put_text(o, #key, op->key);                                                                     \
+    }
+    OPERATION_RESULTS(X)
+#undef X
 }
 
 /* The name of what it is about, if that is of this kind. */
@@ -291,6 +300,7 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     if (op->kind == OP_LIVE || op->kind == OP_QUICK) {
         put_live(v, op, o);
     }
+    put_results(op, o);
     if (full && name_of(op, OF_VM) != NULL && op->state < OPS_DONE) {
         put_op_waits(v, op, o);
     } else if (full && name_of(op, OF_VOLUME) != NULL && op->state < OPS_DONE) {

@@ -34,8 +34,7 @@ void base_fail_read(struct base *b, const char *what, uint64_t index, const stru
 void base_clock(struct base *b);
 /* A13: something was written by a daemon that knows this feature level, and this one does not. */
 void base_refuse_newer(const struct base *b, unsigned level, struct err *err);
-/* Adds a pair that must not be missing (an agent without `migrate_paused` would resume the VM, C5): out of
- * memory ends this daemon. */
+/* Adds a pair that must not be missing: out of memory ends this daemon. */
 void base_put(struct base *b, struct event *e, const char *key, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 

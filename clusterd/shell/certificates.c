@@ -39,7 +39,7 @@ static bool is_due(const struct certificates *c)
 void certificates_consider(struct certificates *c)
 {
     struct run_spec spec = {.agent = "host", .action = "certificates", .timeout_ms = LOOK_MS};
-    struct event none;
+    struct params none = {0};
     struct run *r;
 
     if (c->base->leaving) {
@@ -52,7 +52,6 @@ void certificates_consider(struct certificates *c)
     c->needed = must_have(c);
     c->look_ms = c->base->now + HOUR_MS;
     spec.request = c->replica->st->revoked;
-    event_init(&none, EV_NONE);
     if (run_program(c->runs, r, &spec, &none) != 0) {
         run_free(c->runs, r);
     }
@@ -92,8 +91,8 @@ void certificates_done(struct certificates *c, struct run *r, const struct run_r
 
     event_init(&e, EV_NODE_CERTIFICATE);
     e.node = c->base->cfg.self;
-    (void)output_value(res->output, "serials", serials, sizeof serials);
-    (void)output_value(res->output, "trouble", trouble, sizeof trouble);
+    (void)output_value(res->output, RESULT_serials, serials, sizeof serials);
+    (void)output_value(res->output, RESULT_trouble, trouble, sizeof trouble);
     if (!res->started || res->timed_out || res->code != 0) {
         base_log(c->base, LOG_L_WARNING, "this host's certificates cannot be looked at: %s",
                  res->timed_out ? "it takes too long" : res->reason);

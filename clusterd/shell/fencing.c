@@ -13,7 +13,7 @@
  * D7: the key of a node for fence_scsi. The agent would make one of the node's name, which another one may
  * get, too; or of its place in corosync's list, which changes.
  */
-static bool put_key(struct jobs *js, const struct fence_device *f, uint32_t target, struct event *param)
+static bool put_key(struct jobs *js, const struct fence_device *f, uint32_t target, struct params *param)
 {
     const char *name = replica_node_name(js->replica, target);
 
@@ -21,15 +21,14 @@ static bool put_key(struct jobs *js, const struct fence_device *f, uint32_t targ
         fence_own(f->param, f->params, "key", strlen("key"), name) != NULL) {
         return false;
     }
-    base_put(js->base, param, "key", "c%07llx%04x",
-             (unsigned long long)(name_hash(js->base->cfg.cluster) & 0xfffffff), target);
-    base_put(js->base, param, "plug", "%s", name);
+    params_put(param, "key", "c%07llx%04x",
+               (unsigned long long)(name_hash(js->base->cfg.cluster) & 0xfffffff), target);
+    params_put(param, "plug", "%s", name);
     return true;
 }
 
 /* What the agent needs for this target. False: of the device's nodes nothing tells it which one that is. */
-static bool put_fence_params(struct jobs *js, const struct fence_device *f, const char *target,
-                             struct event *param)
+static bool put_fence_params(const struct fence_device *f, const char *target, struct params *param)
 {
     bool told = (f->nodes & (f->nodes - 1)) == 0;
 
@@ -39,10 +38,10 @@ static bool put_fence_params(struct jobs *js, const struct fence_device *f, cons
         char plain[NAME_SIZE];
 
         if (key[len] == '\0' && fence_own(f->param, f->params, key, len, target) == NULL) {
-            base_put(js->base, param, key, "%s", value);
+            params_put(param, key, "%s", value);
         } else if (key[len] == '.' && strcmp(key + len + 1, target) == 0) {
             (void)snprintf(plain, sizeof plain, "%.*s", (int)len, key);
-            base_put(js->base, param, plain, "%s", value);
+            params_put(param, plain, "%s", value);
             told = true;
         }
     }
@@ -53,7 +52,7 @@ int fencing_run(struct jobs *js, struct run *r, const char *action)
 {
     const struct fence_device *f = state_fence(js->replica->st, r->device);
     struct run_spec spec = {.fence = true, .action = action, .timeout_ms = r->job.timeout_ms};
-    struct event param;
+    struct params param = {0};
     uint32_t target;
 
     if (f == NULL) {
@@ -62,11 +61,10 @@ int fencing_run(struct jobs *js, struct run *r, const char *action)
     if (fence_is_message(f->agent)) {
         return RC_USAGE; /* N5: at any feature level */
     }
-    event_init(&param, EV_NONE);
     target = r->purpose == RUN_OWN_KEY ? js->base->cfg.self : r->job.to;
-    if (!put_fence_params(js, f, replica_node_name(js->replica, target), &param) &&
+    if (!put_fence_params(f, replica_node_name(js->replica, target), &param) &&
         !put_key(js, f, target, &param)) {
-        event_fini(&param);
+        params_fini(&param);
         return RC_REFUSED;
     }
     spec.agent = f->agent;

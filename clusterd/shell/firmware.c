@@ -26,7 +26,7 @@ static bool has_folder(const struct vm *vm)
 
 bool firmware_waits(struct firmware *f, const struct vm *vm)
 {
-    struct event param;
+    struct params param = {0};
     struct run *r;
 
     /* One that the cluster has started has it all on its volume: what hosts have is older. */
@@ -36,7 +36,6 @@ bool firmware_waits(struct firmware *f, const struct vm *vm)
     }
     r = runs_touch(f->runs, vm->uuid) ? NULL : run_new(f->runs, RUN_FIRMWARE);
     if (r != NULL) {
-        event_init(&param, EV_NONE);
         if (run_vm_agent(f->runs, r, vm, "firmware", GATHER_MS, &param) != 0) {
             run_free(f->runs, r);
         }

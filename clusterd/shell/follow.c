@@ -44,13 +44,12 @@ static void ask(struct follow *d, const struct vm *vm, uint64_t rev)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "disks", .timeout_ms = AGENT_LOOK_MS};
     struct run *r = run_new(d->runs, RUN_FOLLOW);
-    struct event param;
+    struct params param = {0};
 
     if (r == NULL) {
         return;
     }
     r->rev = rev;
-    event_init(&param, EV_NONE);
     run_whole(d->runs, r, vm, &spec, &param);
     run_vm_look(d->runs, r, vm, &spec, &param);
 }
@@ -98,44 +97,6 @@ static bool unescape(struct buf *b, const char *text, size_t len)
     return true;
 }
 
-/* The value of a line "KEY: VALUE" of len bytes; NULL: it is another. */
-static const char *value_of(const char *line, size_t *len, const char *key)
-{
-    size_t n = strlen(key);
-
-    if (*len < n || memcmp(line, key, n) != 0) {
-        return NULL;
-    }
-    *len -= n;
-    return line + n;
-}
-
-/* Lines that become pairs of the event as they are. */
-static int take_pair(struct event *e, const char *line, size_t len)
-{
-    static const char *const keys[][2] = {
-        {"image: ", "disk"},
-        {"below: ", "below"},
-        {"memory_mib: ", "memory_mib"},
-        {"cpus: ", "cpus"},
-        {"network: ", "network"},
-        {"restart: ", "restart"},
-        {"stuck_live: ", "stuck_live"},
-        {"next_is: ", "next_is"},
-        {"left: ", "left"},
-    };
-
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        size_t n = len;
-        const char *value = value_of(line, &n, keys[i][0]);
-
-        if (value != NULL) {
-            return event_putf(e, keys[i][1], "%.*s", (int)n, value);
-        }
-    }
-    return 0;
-}
-
 /* A definition is said: all of it, as its last line has its size. One of no bytes is none. */
 static int take_text(struct event *e, struct buf *xml, const char *value)
 {
@@ -164,19 +125,19 @@ static int read_output(const char *output, struct event *e, struct event *next)
     int rc = 0;
 
     while (rc == 0 && (line = output_line(&output, &len)) != NULL) {
-        if ((value = value_of(line, &len, "xml: ")) != NULL) {
+        if ((value = line_value(line, &len, RESULT_xml)) != NULL) {
             rc = unescape(&xml, value, len) ? 0 : RC_BAD_INPUT;
-        } else if ((value = value_of(line, &len, "moved: ")) != NULL) {
+        } else if ((value = line_value(line, &len, RESULT_moved)) != NULL) {
             snprintf(e->why, sizeof e->why, "%.*s", (int)len, value);
             of = e; /* a stop tells again what has moved after the end (D4) */
-        } else if ((value = value_of(line, &len, "disks: ")) != NULL) {
+        } else if ((value = line_value(line, &len, RESULT_disks)) != NULL) {
             rc = take_text(e, &xml, value);
             of = next;
             told = true;
-        } else if ((value = value_of(line, &len, "next: ")) != NULL) {
+        } else if ((value = line_value(line, &len, RESULT_next)) != NULL) {
             rc = take_text(next, &xml, value);
         } else {
-            rc = take_pair(of, line, len);
+            rc = line_copy(line, len, TO_DEFINITION, of);
         }
     }
     rc = rc == 0 && !told ? (xml.len > 0 ? RC_CORRUPT : RC_NOT_FOUND) : rc;
@@ -303,11 +264,11 @@ static bool hear_of_snapshots(struct follow *d, const struct run *r, const char 
     size_t len;
 
     while ((line = output_line(&output, &len)) != NULL) {
-        if ((value = value_of(line, &len, "event: ")) != NULL) {
+        if ((value = line_value(line, &len, RESULT_event)) != NULL) {
             tell_all(d, r, value, (int)len);
-        } else if ((value = value_of(line, &len, "note: ")) != NULL) {
+        } else if ((value = line_value(line, &len, RESULT_note)) != NULL) {
             base_log(d->base, LOG_L_WARNING, "VM '%s': %.*s", r->job.subject, (int)len, value);
-        } else if (value_of(line, &len, "again: ") != NULL) {
+        } else if (line_value(line, &len, RESULT_again) != NULL) {
             done = false;
         }
     }

@@ -101,7 +101,7 @@ static void ask(struct guests *g)
     char list[ASKED_MAX * sizeof g->seen->uuid + 1] = "";
     struct run *r = run_new(g->runs, RUN_GUESTS);
     unsigned asked = 0;
-    struct event param;
+    struct params param = {0};
     size_t len = 0;
 
     if (r == NULL) {
@@ -117,8 +117,7 @@ static void ask(struct guests *g)
         }
     }
     g->index = g->replica->applied;
-    event_init(&param, EV_NONE);
-    base_put(g->base, &param, "guests", "%s", list);
+    params_put(&param, VM_PARAM(guests), "%s", list);
     if (run_agent(g->runs, r, &spec, &param) != 0) {
         run_free(g->runs, r);
     }

@@ -80,7 +80,7 @@ static void examine(struct image_watch *im, const struct vm *vm)
     struct run_spec spec = {.agent = "VirtualMachine", .action = "images", .timeout_ms = AGENT_MS};
     struct run *r = run_new(im->runs, RUN_IMAGES);
     struct buf list = BUF_INIT;
-    struct event param;
+    struct params param = {0};
 
     if (r == NULL) {
         return;
@@ -90,8 +90,7 @@ static void examine(struct image_watch *im, const struct vm *vm)
         images_list_others(im->replica->st, vm, im->base->cfg.self, false, &list);
     }
     spec.images = image_list_text(&list);
-    event_init(&param, EV_NONE);
-    base_put(im->base, &param, "image_check", "%s", vm->claims != 0 ? "running" : "stopped");
+    params_put(&param, VM_PARAM(image_check), "%s", vm->claims != 0 ? "running" : "stopped");
     if (list.failed) {
         base_fail(im->base, "out of memory");
     }
@@ -105,7 +104,7 @@ static void watch(struct image_watch *im)
         .agent = "VirtualMachine", .action = "images", .timeout_ms = AGENT_MS, .xml_uuid = NO_VM};
     const struct state *st = im->replica->st;
     struct buf list = BUF_INIT;
-    struct event param;
+    struct params param = {0};
     struct run *r;
 
     for (unsigned i = 0; i < st->vms; i++) {
@@ -116,8 +115,7 @@ static void watch(struct image_watch *im)
     }
     spec.images = image_list_text(&list);
     if (spec.images[0] != '\0' && (r = run_new(im->runs, RUN_IMAGES)) != NULL) {
-        event_init(&param, EV_NONE);
-        base_put(im->base, &param, "image_check", "watch");
+        params_put(&param, VM_PARAM(image_check), "watch");
         if (run_agent(im->runs, r, &spec, &param) != 0) {
             run_free(im->runs, r);
         }
@@ -196,12 +194,6 @@ void images_applied(struct image_watch *im)
 
 /* ---- what the agent has printed ---- */
 
-/* The value of a line "KEY: VALUE"; NULL: it has another key. */
-static const char *value_of(const char *line, size_t len, const char *key)
-{
-    return len > strlen(key) && strncmp(line, key, strlen(key)) == 0 ? line + strlen(key) : NULL;
-}
-
 static void tell(struct image_watch *im, const struct run *r, const struct vm *vm, const char *record,
                  bool sealed)
 {
@@ -232,13 +224,13 @@ static bool take_record(struct image_watch *im, const struct run *r, const char 
     size_t len;
     bool whole;
 
-    if (vm == NULL || !output_value(output, "recorded", end, sizeof end) ||
+    if (vm == NULL || !output_value(output, RESULT_recorded, end, sizeof end) ||
         !hash_eq(vm->xml_hash, r->xml_hash) || vm->images.changed > r->index) {
         return false;
     }
     while ((line = output_line(&output, &len)) != NULL) {
-        if ((value = value_of(line, len, "record: ")) != NULL) {
-            buf_raw(&record, value, len - (size_t)(value - line));
+        if ((value = line_value(line, &len, RESULT_record)) != NULL) {
+            buf_raw(&record, value, len);
         }
     }
     buf_u8(&record, 0);
@@ -282,8 +274,8 @@ void images_done(struct image_watch *im, struct run *r, const struct run_result 
         }
     }
     while ((line = output_line(&at, &len)) != NULL) {
-        if ((value = value_of(line, len, "changed: ")) != NULL) {
-            snprintf(uuid, sizeof uuid, "%.*s", (int)(len - (size_t)(value - line)), value);
+        if ((value = line_value(line, &len, RESULT_changed)) != NULL) {
+            snprintf(uuid, sizeof uuid, "%.*s", (int)len, value);
             noted_drop(&im->examined, uuid);
         }
     }

@@ -59,7 +59,7 @@ void inventory_start(struct inventory *inv)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "inventory", .timeout_ms = AGENT_LOOK_MS};
     struct run *r = run_new(inv->runs, RUN_INVENTORY);
-    struct event param;
+    struct params param = {0};
 
     if (r == NULL) {
         return;
@@ -70,23 +70,22 @@ void inventory_start(struct inventory *inv)
     inv->index = inv->replica->applied;
     inv->term = inv->replica->st->term;
     inv->last_ms = inv->base->now;
-    event_init(&param, EV_NONE);
-    base_put(inv->base, &param, "detail", "1");
+    params_put(&param, VM_PARAM(detail), "1");
     if (lease_is_over(inv->lease)) { /* S2 cannot wait for a libvirt that hangs */
         uint32_t least = replica_known(inv->replica)->opt.no_quorum_timeout_ms / 10;
         uint32_t past = lease_past_ms(inv->lease);
 
         spec.timeout_ms = past > least ? past : least;
-        base_put(inv->base, &param, "marks", "1");
+        params_put(&param, VM_PARAM(marks), "1");
     }
     if (inv->base->cfg.libvirt_run_dir != NULL) {
-        base_put(inv->base, &param, "libvirt_run_dir", "%s", inv->base->cfg.libvirt_run_dir);
+        params_put(&param, VM_PARAM(libvirt_run_dir), "%s", inv->base->cfg.libvirt_run_dir);
     }
     if (inventory_owed(inv)) {
-        base_put(inv->base, &param, "definitions", "1");
+        params_put(&param, VM_PARAM(definitions), "1");
     }
     if (inv->ended[0] != '\0') {
-        base_put(inv->base, &param, "ended", "%s", inv->ended);
+        params_put(&param, VM_PARAM(ended), "%s", inv->ended);
     }
     if (run_agent(inv->runs, r, &spec, &param) != 0) {
         run_free(inv->runs, r);
@@ -263,7 +262,7 @@ static bool tell_end(struct inventory *inv, const struct listing *list, const st
 static void adopt(struct inventory *inv, const struct vm *vm)
 {
     struct run *r = run_new(inv->runs, RUN_ADOPT);
-    struct event param;
+    struct params param = {0};
 
     if (r == NULL) {
         return;
@@ -271,7 +270,6 @@ static void adopt(struct inventory *inv, const struct vm *vm)
     base_log(inv->base, LOG_L_NOTICE,
              "VM '%s' is taken over from libvirt here, whose own definition and autostart of it go",
              vm->name);
-    event_init(&param, EV_NONE);
     if (run_vm_agent(inv->runs, r, vm, "adopt", AGENT_LOOK_MS, &param) != 0) {
         run_free(inv->runs, r);
     }

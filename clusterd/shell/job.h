@@ -10,7 +10,7 @@
 #define CODE_TIMED_OUT   124 /* as timeout(1) has them */
 #define CODE_NOT_STARTED 127
 
-/* What job.c, fencing.c and jobs.c work with. */
+/* What the modules of jobs work with. */
 struct jobs {
     struct base *base;
     struct replica *replica;

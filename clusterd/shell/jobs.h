@@ -10,8 +10,5 @@
 void jobs_start(struct jobs *js);
 /* Ends migrations, and what else nobody waits for. */
 void jobs_cancel(struct jobs *js);
-/* What has read a VM's memory here while it was saved has ended. */
-void jobs_received(struct jobs *js, struct run *r, const struct run_result *res);
-void jobs_done(struct jobs *js, struct run *r, const struct run_result *res);
 
 #endif

@@ -101,13 +101,12 @@ static void look(struct places *p, const struct vm *vm)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "needs", .timeout_ms = HASH_MS};
     struct run *r = run_new(p->runs, RUN_PLACES);
-    struct event param;
+    struct params param = {0};
 
     if (r == NULL) {
         return;
     }
     know(p, vm);
-    event_init(&param, EV_NONE);
     run_vm_look(p->runs, r, vm, &spec, &param);
 }
 
@@ -217,23 +216,17 @@ void places_doubt(struct places *p, const struct vm *vm)
 /* ---- what was seen ---- */
 
 /* Fills e from what the agent has printed. False: it has not said all. */
-static bool read_output(const struct run_result *res, struct event *e)
+static bool read_output(const struct run_result *res, unsigned level, struct event *e)
 {
     char lacks[TEXT_SIZE] = "", value[TEXT_SIZE];
-    bool whole = output_value(res->output, "needs", value, sizeof value);
+    bool whole = output_value(res->output, RESULT_needs, value, sizeof value);
     int rc = 0;
 
-    if (output_value(res->output, "lacks", lacks, sizeof lacks)) {
+    if (output_value(res->output, RESULT_lacks, lacks, sizeof lacks)) {
         e->num = 1;
         rc = event_set_text(e, lacks);
     }
-    for (const char *const *key = (const char *const[]){"files", "own", "fixed", "unnamed", NULL};
-         *key != NULL; key++) {
-        if (rc == 0 && output_value(res->output, *key, value, sizeof value)) {
-            rc = event_put(e, *key, value);
-        }
-    }
-    return whole && rc == 0;
+    return whole && rc == 0 && output_copy(res->output, TO_HOST, level, e) == 0;
 }
 
 /* The cluster waits for what each node says of a new VM's block devices (D1, L2). */
@@ -265,7 +258,8 @@ void places_done(struct places *p, struct run *r, const struct run_result *res)
     snprintf(e.subject, sizeof e.subject, "%s", r->job.subject);
     if (vm == NULL || !hash_eq(vm->xml_hash, r->xml_hash) || r->cancelled) {
         /* it is another one by now, and was looked at as such */
-    } else if (!res->started || res->timed_out || res->code != 0 || !read_output(res, &e)) {
+    } else if (!res->started || res->timed_out || res->code != 0 ||
+               !read_output(res, p->replica->st->level, &e)) {
         base_log(p->base, LOG_L_WARNING,
                  "it is not known whether this host has all that VM '%s' takes from it: %s", vm->name,
                  res->reason);

@@ -52,7 +52,7 @@ void processors_consider(struct processors *p)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "processors", .timeout_ms = LOOK_MS};
     char list[ASKED_MAX * UUID_SIZE + 1];
-    struct event param;
+    struct params param = {0};
     struct run *r;
     bool whole = p->base->now >= p->whole_ms;
 
@@ -69,9 +69,11 @@ void processors_consider(struct processors *p)
     p->whole_ms = whole ? p->base->now + WHOLE_MS : p->whole_ms;
     p->index = p->replica->applied;
     r = run_new(p->runs, RUN_PROCESSORS);
-    event_init(&param, EV_NONE);
-    base_put(p->base, &param, "vms", "%s", list);
-    if (r != NULL && run_agent(p->runs, r, &spec, &param) != 0) {
+    if (r == NULL) {
+        return;
+    }
+    params_put(&param, VM_PARAM(vms), "%s", list);
+    if (run_agent(p->runs, r, &spec, &param) != 0) {
         run_free(p->runs, r);
     }
 }
@@ -145,15 +147,18 @@ static void add_words(char *to, size_t size, const char *words)
 
 static void take_line(struct processors *p, uint64_t index, const char *line, struct lists *l)
 {
-    if (strncmp(line, "features: ", 10) == 0) {
-        add_words(l->features, sizeof l->features, line + 10);
-    } else if (strncmp(line, "models: ", 8) == 0) {
-        add_words(l->models, sizeof l->models, line + 8);
-    } else if (strncmp(line, "host: ", 6) == 0) {
+    size_t len = strlen(line);
+    const char *value;
+
+    if ((value = line_value(line, &len, RESULT_features)) != NULL) {
+        add_words(l->features, sizeof l->features, value);
+    } else if ((value = line_value(line, &len, RESULT_models)) != NULL) {
+        add_words(l->models, sizeof l->models, value);
+    } else if (line_value(line, &len, RESULT_host) != NULL) {
         tell_node(p, l->features, l->models);
-    } else if (strncmp(line, "vm: ", 4) == 0) {
-        tell_vm(p, index, line + 4, l->features);
-    } else if (strncmp(line, "end: ", 5) == 0) {
+    } else if ((value = line_value(line, &len, RESULT_vm)) != NULL) {
+        tell_vm(p, index, value, l->features);
+    } else if (line_value(line, &len, RESULT_end) != NULL) {
         *l = (struct lists){"", ""};
     }
 }

@@ -239,9 +239,8 @@ static void begin(struct remote *rm, uint32_t from, uint64_t id, const char *act
     struct run_spec spec = {.agent = "host", .action = action, .timeout_ms = timeout_ms, .request = text};
     struct errand *e = calloc(1, sizeof *e);
     struct run *r = e != NULL ? run_new(rm->runs, RUN_HOST) : NULL;
-    struct event none;
+    struct params none = {0};
 
-    event_init(&none, EV_NONE);
     if (r == NULL || run_program(rm->runs, r, &spec, &none) != 0) {
         if (r != NULL) {
             run_free(rm->runs, r);

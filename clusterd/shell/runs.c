@@ -4,9 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/copy.h"
-#include "core/images.h"
-#include "core/network.h"
 #include "shell/agent_output.h"
 
 struct run *run_new(struct runs *rs, enum run_purpose purpose)
@@ -108,35 +105,38 @@ bool runs_has(const struct runs *rs, enum run_purpose purpose)
 
 /* ---- starting ---- */
 
-int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct event *param)
+int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param)
 {
     int rc;
 
     spec->id = r->id = ++rs->last_id;
-    base_put(rs->base, param, "CRM_meta_timeout", "%u", spec->timeout_ms);
+    params_put(param, META_PARAM(timeout), "%u", spec->timeout_ms);
+    if (param->failed) {
+        base_fail(rs->base, "out of memory");
+    }
     spec->param = param->kv;
-    spec->params = param->kvs;
+    spec->params = param->n;
     rc = rs->base->failed ? RC_NO_MEMORY : rs->base->p.run.run(rs->base->p.run.ctx, spec);
-    event_fini(param);
+    params_fini(param);
     return rc;
 }
 
-int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct event *param)
+int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param)
 {
-    base_put(rs->base, param, "hypervisor", "%s", rs->base->cfg.hypervisor);
-    base_put(rs->base, param, "lock_dir", "%s", rs->base->cfg.agent_lock_dir);
-    base_put(rs->base, param, "volume_dir", "%s", rs->base->cfg.volume_dir);
+    params_put(param, VM_PARAM(hypervisor), "%s", rs->base->cfg.hypervisor);
+    params_put(param, VM_PARAM(lock_dir), "%s", rs->base->cfg.agent_lock_dir);
+    params_put(param, VM_PARAM(volume_dir), "%s", rs->base->cfg.volume_dir);
     return run_program(rs, r, spec, param);
 }
 
 void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-               struct event *param)
+               struct params *param)
 {
     if (rs->replica->st->level >= 3) {
-        base_put(rs->base, param, "whole", "1");
+        params_put(param, VM_PARAM(whole), "1");
     }
     if (vm->set.host_cache != 0) {
-        base_put(rs->base, param, "host_cache", "1");
+        params_put(param, VM_PARAM(host_cache), "1");
     }
     if (vm->next != NULL && vm->next->after == AFTER_NOTHING) { /* else it is being installed */
         spec->next_xml = vm->next->xml;
@@ -144,170 +144,64 @@ void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_s
     }
 }
 
-/* The files that the job moves or deletes, a path a line. False: it is about none. */
-static bool list_paths(const struct runs *rs, const struct run *r, const struct vm *vm, struct buf *b)
+int run_vm_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                struct params *param)
 {
-    if (r->purpose != RUN_JOB || vm->copy == NULL ||
-        ((r->job.flags & EVF_FOLLOWS) == 0 && r->job.kind != JOB_MIRROR && r->job.kind != JOB_SETTLE &&
-         r->job.kind != JOB_COPY && r->job.kind != JOB_DELETE && r->job.kind != JOB_MAKE_DISKS)) {
-        return false;
-    }
-    if (r->job.kind == JOB_DELETE) {
-        (void)copy_waste(rs->replica->st, vm, b);
-    } else {
-        copy_list(vm->copy, r->job.kind, b);
-    }
-    buf_u8(b, 0);
-    return true;
-}
-
-/* D10, D11: what the agent checks before a start or a stop. False: the job has nothing to do with that. */
-static bool list_images(struct runs *rs, const struct run *r, const struct vm *vm, struct buf *b,
-                        struct event *param)
-{
-    const struct state *st = rs->replica->st;
-    const struct op *o = state_op(st, r->job.op);
-    uint32_t self = rs->base->cfg.self;
-    bool starts =
-        r->job.kind == JOB_START || (r->job.kind == JOB_RESTORE && o != NULL && o->kind == OP_START);
-    bool asked = o != NULL && !o->recovery && o->parent == 0;
-    bool stops = (r->job.kind == JOB_STOP || r->job.kind == JOB_SAVE) && vm->claims > 0 &&
-                 vm->claim[0].node == self && !vm->claim[0].half &&
-                 (vm_volumes_online(st, vm) & NODE_BIT(self)) != 0;
-
-    if (r->purpose != RUN_JOB || st->level < IMAGES_LEVEL || (!starts && !stops)) {
-        return false;
-    }
-    images_list_record(vm, b);
-    if (starts) {
-        images_list_others(st, vm, self, asked, b);
-        base_put(rs->base, param, "image_check", "%s",
-                 o != NULL && o->kind == OP_START && (o->phase & START_CONFIRMED) != 0 ? "confirmed"
-                 : vm->images.record == NULL                                           ? "first"
-                                                                                       : "start");
-        base_put(rs->base, param, "images_sealed", "%d", vm->images.sealed && vm->images.launches == 1);
-    } else if (images_job_is_guarded(st, vm, r->job.kind, self)) {
-        base_put(rs->base, param, "image_check", "guard");
-    }
-    return starts || vm->images.learned;
-}
-
-/* ---- networks ---- */
-
-#define WAYS_SIZE (NETWORKS_KEPT * (NAME_SIZE + SUBNET_ADDRESS + 16))
-
-/* By which networks the memory of a migration's VM may go, and how fast. False: its agent knows that. */
-static bool list_ways(const struct runs *rs, struct run *r, char out[WAYS_SIZE])
-{
-    struct hash now;
-
-    network_list_ways(rs->replica->st, &r->job, out, WAYS_SIZE);
-    now = hash_bytes((struct hash){0, 0}, out, strlen(out));
-    if (out[0] == '\0' || memcmp(&now, &r->ways, sizeof now) == 0) {
-        return false;
-    }
-    r->ways = now;
-    return true;
-}
-
-static void put_networks(struct runs *rs, struct run *r, struct event *param)
-{
-    unsigned own = network_own_limit(rs->replica->st, &r->job);
-    char ways[WAYS_SIZE];
-
-    if (list_ways(rs, r, ways)) {
-        base_put(rs->base, param, "migration_networks", "%s", ways);
-    }
-    if (own != 0) {
-        base_put(rs->base, param, "migrate_bandwidth", "%u", own);
-    }
-}
-
-void runs_share(struct runs *rs)
-{
-    char ways[WAYS_SIZE];
-
-    for (struct run *r = rs->first; r != NULL; r = r->next) {
-        if (r->purpose == RUN_JOB && r->job.kind == JOB_MIGRATE && !r->cancelled &&
-            rs->base->p.run.tell != NULL && state_job(rs->replica->st, r->job.id) != NULL &&
-            list_ways(rs, r, ways)) {
-            rs->base->p.run.tell(rs->base->p.run.ctx, r->id, ways);
-        }
-    }
-}
-
-/* ---- agents ---- */
-
-int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char *action, uint32_t timeout_ms,
-                 struct event *param)
-{
-    struct buf paths = BUF_INIT, images = BUF_INIT;
-    int rc;
-    struct run_spec spec = {.agent = "VirtualMachine", .action = action, .timeout_ms = timeout_ms};
-
+    spec->agent = "VirtualMachine";
     /* S2: a kill waits for no agent that it is to overrule; the VM's lock keeps them apart, and it knows how
      * to do without. */
-    spec.serial = r->force ? NULL : vm->uuid;
+    spec->serial = r->force ? NULL : vm->uuid;
+    spec->urgent = spec->urgent || r->force;
+    spec->xml_uuid = vm->uuid;
+    spec->xml = vm->xml;
     r->xml_hash = vm->xml_hash;
-    /* A guest stands still until it is resumed. */
-    spec.urgent = r->force || (r->purpose == RUN_JOB && r->job.kind == JOB_RESUME);
-    spec.xml_uuid = vm->uuid;
-    spec.xml = vm->xml;
     snprintf(r->uuid, sizeof r->uuid, "%s", vm->uuid);
-    base_put(rs->base, param, "uuid", "%s", vm->uuid);
-    if (r->purpose == RUN_JOB && r->job.kind == JOB_MIGRATE) {
-        put_networks(rs, r, param);
-        spec.is_told = true;
-    }
-    run_whole(rs, r, vm, &spec, param); /* for one that ends it: how it was when it ended */
-    if (list_paths(rs, r, vm, &paths)) {
-        spec.paths = paths.failed ? NULL : (const char *)paths.data;
-    }
-    if (list_images(rs, r, vm, &images, param)) {
-        spec.images = image_list_text(&images);
-    }
-    if (paths.failed || images.failed) {
-        event_fini(param);
-    }
-    rc = paths.failed || images.failed ? RC_NO_MEMORY : run_agent(rs, r, &spec, param);
-    buf_fini(&images);
-    buf_fini(&paths);
-    return rc;
+    params_put(param, VM_PARAM(uuid), "%s", vm->uuid);
+    run_whole(rs, r, vm, spec, param); /* for one that ends it: how it was when it ended */
+    return run_agent(rs, r, spec, param);
+}
+
+int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char *action, uint32_t timeout_ms,
+                 struct params *param)
+{
+    struct run_spec spec = {.action = action, .timeout_ms = timeout_ms};
+
+    return run_vm_spec(rs, r, vm, &spec, param);
 }
 
 void run_vm_look(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-                 struct event *param)
+                 struct params *param)
 {
     r->xml_hash = vm->xml_hash;
     snprintf(r->job.subject, sizeof r->job.subject, "%s", vm->name);
     spec->xml_uuid = vm->uuid;
     spec->xml = vm->xml;
-    base_put(rs->base, param, "uuid", "%s", vm->uuid);
+    params_put(param, VM_PARAM(uuid), "%s", vm->uuid);
     if (run_agent(rs, r, spec, param) != 0) {
         run_free(rs, r);
     }
 }
 
 int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, const char *action,
-                     uint32_t timeout_ms, struct event *param)
+                     uint32_t timeout_ms, struct params *param)
 {
     struct run_spec spec = {.agent = "SharedVolume", .action = action, .timeout_ms = timeout_ms};
 
     /* Starts wait for `verify`, so it must not queue behind a lock test. */
     spec.serial = r->purpose == RUN_VERIFY ? NULL : v->path;
-    base_put(rs->base, param, "name", "%s", v->name);
-    base_put(rs->base, param, "path", "%s", v->path);
-    base_put(rs->base, param, "type", "%s", v->type);
+    params_put(param, VOLUME_PARAM(name), "%s", v->name);
+    params_put(param, VOLUME_PARAM(path), "%s", v->path);
+    params_put(param, VOLUME_PARAM(type), "%s", v->type);
     if (v->secret[0] != '\0') {
-        base_put(rs->base, param, "secret", "%s", v->secret);
+        params_put(param, VOLUME_PARAM(secret), "%s", v->secret);
     }
     if (volume_is_exclusive(v)) {
-        base_put(rs->base, param, "agents", "%s", v->agents);
-        if (event_get(param, "source") == NULL) {
-            base_put(rs->base, param, "source", "%s", v->source);
+        params_put(param, VOLUME_PARAM(agents), "%s", v->agents);
+        if (!params_has(param, VOLUME_PARAM(source))) {
+            params_put(param, VOLUME_PARAM(source), "%s", v->source);
         }
     }
-    base_put(rs->base, param, "node", "%s", rs->base->cfg.name);
+    params_put(param, VOLUME_PARAM(node), "%s", rs->base->cfg.name);
     return run_program(rs, r, &spec, param);
 }
 
@@ -315,26 +209,7 @@ int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, con
 
 void run_keep_output(struct runs *rs, struct run *r, const struct run_result *res)
 {
-    /* The rest is for people who run the agent by hand. */
-    static const char *const keys[] = {"size_bytes", "free_bytes", "lock",     "conflict",  "begun",
-                                       "switched",   "left",       "copied",   "stays",     "there",
-                                       "host",       "abroad",     "settled",  "luns",      "dead",
-                                       "network",    "passed",     "migrated", "tried",     "saved",
-                                       "restored",   "different",  "owner",    "has_nonce", "storage_id"};
-    static const char behind[] = "behind: "; /* one for each file */
-    const char *at = res->output, *line;
-    char value[TEXT_SIZE];
-    size_t len;
-
-    while ((line = output_line(&at, &len)) != NULL) {
-        if (len > sizeof behind - 1 && strncmp(line, behind, sizeof behind - 1) == 0) {
-            base_put(rs->base, &r->result, "behind", "%.*s", (int)(len - (sizeof behind - 1)),
-                     line + sizeof behind - 1);
-        }
-    }
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        if (output_value(res->output, keys[i], value, sizeof value)) {
-            base_put(rs->base, &r->result, keys[i], "%s", value);
-        }
+    if (output_copy(res->output, TO_JOB, rs->replica->st->level, &r->result) != 0) {
+        base_fail(rs->base, "out of memory");
     }
 }

@@ -3,6 +3,7 @@
 #define CLUSTERD_SHELL_RUNS_H
 
 #include "shell/local_state.h"
+#include "shell/params.h"
 
 #define TOUCHED_MAX 32 /* more: the whole inventory says nothing certain */
 
@@ -74,8 +75,6 @@ void runs_fini(struct runs *rs);
 /* NULL: out of memory, the daemon stops. */
 struct run *run_new(struct runs *rs, enum run_purpose purpose);
 void run_free(struct runs *rs, struct run *r); /* takes it off the list */
-/* All migrations in a network share its limit: the agents whose share is another one now are told. */
-void runs_share(struct runs *rs);
 struct run *run_find(const struct runs *rs, uint64_t id);
 struct run *run_of_vm(const struct runs *rs, const char *uuid);
 /* One of ours is at work on the VM, or was while the inventory looked. */
@@ -87,24 +86,27 @@ void runs_cancel(struct runs *rs, enum run_purpose purpose);
 /* One of this purpose is at work. */
 bool runs_has(const struct runs *rs, enum run_purpose purpose);
 
-/* Gives it to the runner under a new number; param (of which only kv counts) is released. */
-int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct event *param);
-/* Runs the VirtualMachine agent as spec says; param (its kv) is released. */
-int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct event *param);
+/* Gives it to the runner under a new number; param is released, here and below. */
+int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
+/* Runs the VirtualMachine agent as spec says. */
+int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
 /* Has the agent compare all of the VM with its definition, and the next one follow as well (follow.h). */
 void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-               struct event *param);
+               struct params *param);
 /* Runs it for one VM; r->uuid and r->id are set. */
 int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char *action, uint32_t timeout_ms,
-                 struct event *param);
+                 struct params *param);
+/* The same, with a spec that has the action, the timeout, and whatever else the action needs. */
+int run_vm_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                struct params *param);
 /* Has the agent look at one VM as it is defined, for r, which is taken over. It changes nothing, so neither
  * the inventory nor the VM's next job waits for it. */
 void run_vm_look(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-                 struct event *param);
-/* Runs the SharedVolume agent for a volume; param (its kv) is released. */
+                 struct params *param);
+/* Runs the SharedVolume agent for a volume. */
 int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, const char *action,
-                     uint32_t timeout_ms, struct event *param);
-/* What of an agent's output goes into the journal becomes kv of r->result. */
+                     uint32_t timeout_ms, struct params *param);
+/* Adds the results that go TO_JOB (common/agent_protocol.h) to r->result. */
 void run_keep_output(struct runs *rs, struct run *r, const struct run_result *res);
 
 #endif

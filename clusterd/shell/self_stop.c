@@ -81,7 +81,7 @@ void self_stop_done(struct self_stop *s, struct run *r, const struct run_result 
 {
     char state[32];
 
-    if (res->started && res->code == 0 && output_value(res->output, "state", state, sizeof state) &&
+    if (res->started && res->code == 0 && output_value(res->output, RESULT_state, state, sizeof state) &&
         strcmp(state, "paused") == 0) {
         buf_raw(&s->paused, r->uuid, UUID_LEN);
     }
@@ -93,12 +93,11 @@ void self_stop_done(struct self_stop *s, struct run *r, const struct run_result 
 static void halt(struct self_stop *s, const struct vm *vm)
 {
     struct run *r = run_new(s->runs, RUN_SELF_STOP);
-    struct event param;
+    struct params param = {0};
 
     if (r == NULL) {
         return;
     }
-    event_init(&param, EV_NONE);
     base_log(s->base, LOG_L_WARNING, "no quorum: VM '%s' is paused", vm->name);
     if (run_vm_agent(s->runs, r, vm, "pause", left_ms(s, ASK_PERCENT, 100), &param) != 0) {
         run_free(s->runs, r);
@@ -108,17 +107,16 @@ static void halt(struct self_stop *s, const struct vm *vm)
 static void stop(struct self_stop *s, const struct vm *vm)
 {
     struct run *r = run_new(s->runs, RUN_SELF_STOP);
-    struct event param;
+    struct params param = {0};
     uint32_t timeout = s->forced ? left_ms(s, 100, 1000) : left_ms(s, ASK_PERCENT, 100);
 
     if (r == NULL) {
         return;
     }
     s->inventory->ends_vms = true;
-    event_init(&param, EV_NONE);
     r->force = s->forced;
     if (r->force) {
-        base_put(s->base, &param, "force", "1");
+        params_put(&param, VM_PARAM(force), "1");
     }
     base_log(s->base, LOG_L_WARNING, "no quorum: VM '%s' is %s", vm->name, r->force ? "killed" : "shut down");
     if (run_vm_agent(s->runs, r, vm, "stop", timeout, &param) != 0) {

@@ -315,7 +315,7 @@ void shell_settle(struct shell *sh)
         fence_probe_consider(&sh->fence_probe); /* a query gives way before a fence starts */
         jobs_start(&sh->jobs);
         jobs_cancel(&sh->jobs);
-        runs_share(&sh->runs);
+        jobs_share_networks(&sh->jobs);
         places_consider(&sh->places);
         images_consider(&sh->images);
         networks_consider(&sh->networks);

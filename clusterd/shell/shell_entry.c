@@ -1,6 +1,6 @@
-/* shell_entry.c - the entry points: what comes in, what an operator orders, what views ask. */
+/* shell_entry.c - the entry points: what comes in, and what an operator orders. */
 #include "shell/shell.h"
-#include "shell/live.h"
+#include "shell/agent_output.h"
 #include "shell/shell_impl.h"
 
 #include <inttypes.h>
@@ -292,6 +292,24 @@ void shell_run_done(struct shell *sh, uint64_t id, const struct run_result *res)
     shell_settle(sh);
 }
 
+/* The agent has done something so that a live migration ends: everybody is told, once. */
+static void live_step(struct shell *sh, const struct run *r, const char *text)
+{
+    struct event e;
+
+    if (sh->replica.st->level < event_level(EV_VM_STEP)) {
+        return;
+    }
+    event_init(&e, EV_VM_STEP);
+    e.node = sh->base.cfg.self;
+    e.id = r->job.op;
+    (void)snprintf(e.subject, sizeof e.subject, "%s", r->job.subject);
+    if (event_set_text(&e, text) != 0 || propose(&sh->proposals, &e, 0) != 0) {
+        base_log(&sh->base, LOG_L_WARNING, "VM '%s': %s", r->job.subject, text);
+    }
+    event_fini(&e);
+}
+
 /* "0.42 remaining=BYTES total=BYTES dirty=BYTES pass=N"; what follows the fraction may be missing. Or "step:
  * TEXT", of a live migration. */
 static void run_progress(struct shell *sh, const struct run *r, const char *text)
@@ -304,7 +322,7 @@ static void run_progress(struct shell *sh, const struct run *r, const char *text
     double fraction = strtod(text, &end);
 
     if (strncmp(text, step, sizeof step - 1) == 0) {
-        live_step(&sh->base, &sh->proposals, r, text + sizeof step - 1);
+        live_step(sh, r, text + sizeof step - 1);
         return;
     }
     if (end == text || !(fraction >= 0 && fraction <= 1)) {
@@ -323,15 +341,16 @@ static void run_progress(struct shell *sh, const struct run *r, const char *text
 
 void shell_run_line(struct shell *sh, uint64_t id, const char *line)
 {
-    static const char progress[] = "progress: ";
+    size_t len = strlen(line);
+    const char *progress = line_value(line, &len, RESULT_progress);
     struct run *r;
 
-    if (strncmp(line, progress, sizeof progress - 1) != 0 || !shell_enter(sh)) {
+    if (progress == NULL || !shell_enter(sh)) {
         return;
     }
     r = run_find(&sh->runs, id);
     if (r != NULL && r->job.op != 0) {
-        run_progress(sh, r, line + sizeof progress - 1);
+        run_progress(sh, r, progress);
     }
     shell_settle(sh);
 }
@@ -472,137 +491,4 @@ void shell_leave(struct shell *sh)
         departure_begin(&sh->departure);
         shell_settle(sh);
     }
-}
-
-/* ---- what views ask ---- */
-
-bool shell_may_exit(const struct shell *sh)
-{
-    return sh->departure.may_exit || sh->base.failed;
-}
-
-bool shell_outdated(const struct shell *sh)
-{
-    return sh->base.outdated;
-}
-
-const struct state *shell_state(const struct shell *sh)
-{
-    return sh->replica.st;
-}
-
-const char *shell_cluster(const struct shell *sh)
-{
-    return sh->base.cfg.cluster;
-}
-
-const struct journal *shell_journal(const struct shell *sh)
-{
-    return sh->replica.j;
-}
-
-void shell_world(const struct shell *sh, struct world *w)
-{
-    presence_world(&sh->presence, w);
-}
-
-bool shell_quorate(const struct shell *sh, char *why, size_t size)
-{
-    return status_quorate(&sh->status, why, size);
-}
-
-const char *shell_alarm(const struct shell *sh)
-{
-    return sh->digest.why;
-}
-
-const struct err *shell_odd_quorum(const struct shell *sh)
-{
-    return sh->base.cfg.odd_quorum.rc != 0 ? &sh->base.cfg.odd_quorum : NULL;
-}
-
-const char *shell_trail_error(const struct shell *sh)
-{
-    return trail_error(&sh->trail);
-}
-
-const struct err *shell_refusal(const struct shell *sh, uint32_t node)
-{
-    return presence_refusal(&sh->presence, node);
-}
-
-uint32_t shell_slow_ring_ms(const struct shell *sh)
-{
-    return lease_slow_ring_ms(&sh->lease);
-}
-
-const char *shell_vms_end(const struct shell *sh)
-{
-    return self_stop_says(&sh->self_stop);
-}
-
-uint32_t shell_ring_ms(const struct shell *sh)
-{
-    return sh->base.p.msg.ring_ms(sh->base.p.msg.ctx);
-}
-
-bool shell_has_arbiter(const struct shell *sh)
-{
-    return sh->base.cfg.arbiter;
-}
-
-bool shell_is_removed(const struct shell *sh)
-{
-    return replica_is_removed(&sh->replica);
-}
-
-int64_t shell_gone_ms(const struct shell *sh, uint32_t node)
-{
-    return sh->presence.peer[node].gone_wall_ms;
-}
-
-node_set shell_witness_writers(const struct shell *sh)
-{
-    return sh->presence.writing;
-}
-
-double shell_progress(const struct shell *sh, uint64_t op)
-{
-    return progress_of(&sh->progress, op);
-}
-
-bool shell_progress_bytes(const struct shell *sh, uint64_t op, uint64_t *remaining, uint64_t *total,
-                          uint64_t *rate)
-{
-    struct progress_bytes b = progress_bytes_of(&sh->progress, op);
-
-    *remaining = b.remaining;
-    *total = b.total;
-    *rate = b.rate;
-    return b.total != 0;
-}
-
-int64_t shell_progress_time(const struct shell *sh, uint64_t op)
-{
-    return progress_time_of(&sh->progress, op);
-}
-
-const struct progress_live *shell_progress_live(const struct shell *sh, uint64_t op)
-{
-    return progress_live_of(&sh->progress, op);
-}
-
-bool shell_witness(const struct shell *sh, struct journal_witness_status *status, struct err *err)
-{
-    journal_witness_status(sh->replica.j, status);
-    *err = sh->witness.error;
-    if (err->rc == 0 && status->why[0] != '\0') {
-        err_set(err, RC_FAILED, "%s", status->why);
-    }
-    return replica_known(&sh->replica)->witness.index != 0;
-}
-
-void shell_tally(const struct shell *sh, struct tally *out)
-{
-    counts_get(&sh->counts, out);
 }

@@ -6,6 +6,7 @@
  *
  *   settings        what this daemon is and may use
  *   agent_output    what an agent prints: lines, some of them `key: value`
+ *   params          the parameters of a program
  *   listing         which VMs are on this host, as an agent prints it
  *   noted           a number for each of some VMs
  *   base            what every module has: settings, ports, the time, the log, the end after a failure
@@ -44,12 +45,13 @@
  *   inventory       which VMs this node has (C3)
  *   guests          whether the guests of VMs are up
  *   job             a job that runs here, and its end
- *   live            … which moves a VM while it runs
+ *   job_params      … and the parameters of its agent
  *   fencing         … which switches a node off
  *   fence_probe     fence devices are queried until they are verified (N5)
  *   alerting        … which tells people of something
  *   cancel          … whose operation was cancelled (L2)
  *   jobs            starts the jobs of this node, and ends what nobody waits for (C2)
+ *   job_result      what follows when a program of a job has ended
  *   self_stop       ends this node's VMs when its lease is over (S2)
  *   watchdog        … and is petted until then (W1)
  *
@@ -63,6 +65,7 @@
  *   shell_impl      this file
  *   shell           puts them together; the loop
  *   shell_entry     the entry points
+ *   shell_query     read-only access, for views
  */
 #ifndef CLUSTERD_SHELL_SHELL_IMPL_H
 #define CLUSTERD_SHELL_SHELL_IMPL_H
@@ -77,6 +80,8 @@
 #include "shell/fence_probe.h"
 #include "shell/guests.h"
 #include "shell/images.h"
+#include "shell/job_params.h"
+#include "shell/job_result.h"
 #include "shell/jobs.h"
 #include "shell/members.h"
 #include "shell/networks.h"

@@ -22,44 +22,44 @@ void volume_checks_fini(struct volume_checks *vc)
 
 /* ---- parameters of agents ---- */
 
-static void put_cluster(struct volume_checks *vc, struct event *param)
+static void put_cluster(struct volume_checks *vc, const char *name, struct params *param)
 {
     struct journal_status status;
 
     journal_status(vc->replica->j, &status);
-    base_put(vc->base, param, "cluster_id", "%016llx%016llx", (unsigned long long)status.cluster.hi,
-             (unsigned long long)status.cluster.lo);
+    params_put(param, name, "%016llx%016llx", (unsigned long long)status.cluster.hi,
+               (unsigned long long)status.cluster.lo);
 }
 
 void volume_checks_put(struct volume_checks *vc, const struct volume *v, const struct job *job,
-                       struct event *param)
+                       struct params *param)
 {
     bool accepted = job != NULL && identity_accepts(v, job);
 
     if (vc->replica->st->level < IDENTITY_LEVEL) {
         return;
     }
-    put_cluster(vc, param);
-    base_put(vc->base, param, "cluster", "%s", vc->base->cfg.cluster);
+    put_cluster(vc, VOLUME_PARAM(cluster_id), param);
+    params_put(param, VOLUME_PARAM(cluster), "%s", vc->base->cfg.cluster);
     if (accepted) {
-        base_put(vc->base, param, "owner", "take");
+        params_put(param, VOLUME_PARAM(owner), "take");
         return;
     }
-    base_put(vc->base, param, "nonce", "%llu", (unsigned long long)v->id.current);
-    base_put(vc->base, param, "storage_id", "%s", v->id.storage);
+    params_put(param, VOLUME_PARAM(nonce), "%llu", (unsigned long long)v->id.current);
+    params_put(param, VOLUME_PARAM(storage_id), "%s", v->id.storage);
     /* D9: that VM would open its disks before this node has verified the new mount. */
     if (volume_awaits_arrival(vc->replica->st, v, vc->base->cfg.self)) {
-        base_put(vc->base, param, "hold_arrivals", "1");
+        params_put(param, VOLUME_PARAM(hold_arrivals), "1");
     }
     if (v->removing) {
-        base_put(vc->base, param, "owner", "release");
+        params_put(param, VOLUME_PARAM(owner), "release");
     } else if (v->size_bytes == 0) {
-        base_put(vc->base, param, "owner", "check");
+        params_put(param, VOLUME_PARAM(owner), "check");
     }
 }
 
 void volume_checks_put_vm(struct volume_checks *vc, const struct vm *vm, enum job_kind kind,
-                          struct event *param)
+                          struct params *param)
 {
     static const bool uses_disks[JOB_KINDS] = {
         [JOB_START] = true,   [JOB_RESTORE] = true, [JOB_RESUME] = true, [JOB_SAVE] = true,
@@ -79,8 +79,8 @@ void volume_checks_put_vm(struct volume_checks *vc, const struct vm *vm, enum jo
         }
     }
     if (len > 0) {
-        put_cluster(vc, param);
-        base_put(vc->base, param, "nonces", "%s", list);
+        put_cluster(vc, VM_PARAM(cluster_id), param);
+        params_put(param, VM_PARAM(nonces), "%s", list);
     }
 }
 
@@ -119,7 +119,7 @@ static void verify(struct volume_checks *vc, const struct volume *v, enum nonce_
                    const char *key)
 {
     struct run *r = run_new(vc->runs, RUN_VERIFY);
-    struct event param;
+    struct params param = {0};
 
     if (r == NULL) {
         return;
@@ -127,12 +127,11 @@ static void verify(struct volume_checks *vc, const struct volume *v, enum nonce_
     (void)snprintf(r->job.subject, sizeof r->job.subject, "%s", v->name);
     r->result.num = step;
     r->result.index = nonce;
-    event_init(&param, EV_NONE);
     volume_checks_put(vc, v, NULL, &param);
     if (key != NULL) {
-        base_put(vc->base, &param, key, "%llu", (unsigned long long)nonce);
+        params_put(&param, key, "%llu", (unsigned long long)nonce);
     }
-    base_put(vc->base, &param, "node_id", "%u", vc->base->cfg.self);
+    params_put(&param, VOLUME_PARAM(node_id), "%u", vc->base->cfg.self);
     if (run_volume_agent(vc->runs, r, v, "verify", VERIFY_MS, &param) != 0) {
         const struct run_result res = {.reason = "the SharedVolume agent could not be started"};
 
@@ -186,9 +185,9 @@ static void consider(struct volume_checks *vc, const struct volume *v, struct vo
     if (v->id.writer == self && !v->id.written && c->written != v->id.pending) {
         c->written = c->read = v->id.pending;
         c->read_ms = vc->base->now + 2 * period_ms(vc);
-        verify(vc, v, NONCE_WRITTEN, v->id.pending, "write_nonce");
+        verify(vc, v, NONCE_WRITTEN, v->id.pending, VOLUME_PARAM(write_nonce));
     } else if (expected > c->read || vc->base->now >= c->read_ms) {
-        const char *key = expected > c->read ? "await_nonce" : NULL;
+        const char *key = expected > c->read ? VOLUME_PARAM(await_nonce) : NULL;
 
         c->read = expected;
         c->read_ms = vc->base->now + 2 * period_ms(vc);
@@ -295,11 +294,11 @@ static bool read_result(struct volume_checks *vc, const struct volume *v, const 
     bool ran = res->started && !res->timed_out && res->code == 0, wrote = e->num == NONCE_WRITTEN;
     char value[32];
 
-    if (ran && output_value(res->output, "remounted", value, sizeof value)) {
+    if (ran && output_value(res->output, RESULT_remounted, value, sizeof value)) {
         e->num = NONCE_REMOUNTED;
-    } else if (ran && output_value(res->output, "full", value, sizeof value)) {
+    } else if (ran && output_value(res->output, RESULT_full, value, sizeof value)) {
         e->num = NONCE_FULL;
-    } else if (ran && output_value(res->output, "nonce", value, sizeof value)) {
+    } else if (ran && output_value(res->output, RESULT_nonce, value, sizeof value)) {
         e->id = number_of(value, 0);
         return wrote || nonce_is_news(v, vc->base->cfg.self, e->index, e->id);
     } else {

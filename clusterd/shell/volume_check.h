@@ -38,9 +38,9 @@ void volume_checks_done(struct volume_checks *vc, struct run *r, const struct ru
 /* Adds the parameters by which the SharedVolume agent recognises the volume's storage. job: NULL for a
  * monitor or a mount outside of a job. */
 void volume_checks_put(struct volume_checks *vc, const struct volume *v, const struct job *job,
-                       struct event *param);
+                       struct params *param);
 /* Adds the parameters by which the VirtualMachine agent checks the VM's volumes immediately before a job. */
 void volume_checks_put_vm(struct volume_checks *vc, const struct vm *vm, enum job_kind kind,
-                          struct event *param);
+                          struct params *param);
 
 #endif

@@ -33,9 +33,8 @@ static bool is_looked_at(const struct volumes *vs, const struct volume *v, enum 
  */
 static int look(struct volumes *vs, struct run *r, const struct volume *v)
 {
-    struct event param;
+    struct params param = {0};
 
-    event_init(&param, EV_NONE);
     volume_checks_put(vs->checks, v, NULL, &param);
     return run_volume_agent(vs->runs, r, v, "monitor", AGENT_LOOK_MS, &param);
 }
@@ -76,17 +75,16 @@ static bool waits(const struct volumes *vs, const struct volume *v)
 
 static void seek(struct volumes *vs, const struct volume *v)
 {
-    struct event param;
+    struct params param = {0};
     struct run *r = is_looked_at(vs, v, RUN_SEEK) ? NULL : run_new(vs->runs, RUN_SEEK);
 
     if (r == NULL) {
         return;
     }
     (void)snprintf(r->job.subject, sizeof r->job.subject, "%s", v->name);
-    event_init(&param, EV_NONE);
-    base_put(vs->base, &param, "source", "%s", v->source);
+    params_put(&param, VOLUME_PARAM(source), "%s", v->source);
     if (v->size_bytes != 0) {
-        base_put(vs->base, &param, "known", "1");
+        params_put(&param, VOLUME_PARAM(known), "1");
     }
     volume_checks_put(vs->checks, v, NULL, &param);
     if (run_volume_agent(vs->runs, r, v, "mount", SEEK_MOST_MS, &param) != 0) {

@@ -19,10 +19,9 @@ bool writes_are_left(const struct writes *w, const struct vm *vm)
 
 int writes_sync(struct writes *w, struct run *r, const struct vm *vm)
 {
-    struct event param;
+    struct params param = {0};
 
     r->index = w->replica->applied;
-    event_init(&param, EV_NONE);
     return run_vm_agent(w->runs, r, vm, "sync", AGENT_LOOK_MS, &param);
 }
 

@@ -46,11 +46,6 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
     if (event_get(a->e, "network") != NULL) { /* another one than was decided on */
         network_taken(a->s, j->op, event_get(a->e, "network"));
     }
-    if (event_get(a->e, "transport") != NULL && state_op(a->s, j->op) != NULL) {
-        struct op *o = state_op(a->s, j->op);
-
-        text_copy(o->transport, sizeof o->transport, event_get(a->e, "transport"));
-    }
     if (a->e->num == 0 && a->e->obs == OBS_ABSENT) {
         if (to != NULL && n != NULL && n->state != NODE_OFFLINE) {
             to->obs = (j->flags & EVF_PAUSED) != 0 ? OBS_PAUSED : OBS_RUNNING;
@@ -217,6 +212,18 @@ static enum obs_state left_there(const struct apply *a, const struct vm *vm, con
     return j->kind == JOB_MIGRATE && a->e->num == 0 ? a->e->obs : loss_hides(a->s, vm, j->node, a->e->obs);
 }
 
+static void store_op_results(struct apply *a, const struct job *j)
+{
+    struct op *o = state_op(a->s, j->op);
+
+#define X(key, job, ops, since, size)                                                                        \
+    if (o != NULL && j->kind == (job) && a->s->level >= (since) && event_get(a->e, #key) != NULL) {          \
+        text_copy(o->key, sizeof o->key, event_get(a->e, #key));                                             \
+    }
+    OPERATION_RESULTS(X)
+#undef X
+}
+
 static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
 {
     /* C1: something has changed since this look was decided, say the other end has spoken: it may be older.
@@ -228,6 +235,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
 
     vm->job = 0;
     vm->changed = a->index;
+    store_op_results(a, j);
     if (j->kind == JOB_MIGRATE) {
         result_migrate(a, vm, j);
     } else if (j->kind == JOB_SAVE) {

@@ -156,8 +156,13 @@ void c_op(struct codec *c, struct op *o)
         c_u32(c, &o->still_ms);
         c_i64(c, &o->job_ms);
         c_u32(c, &o->stood_ms);
-        C_STR(c, o->transport);
     }
+#define X(key, job, ops, since, size)                                                                        \
+    if (c->level >= (since)) {                                                                               \
+        C_STR(c, o->key);                                                                                    \
+    }
+    OPERATION_RESULTS(X)
+#undef X
 }
 
 void c_job(struct codec *c, struct job *j)

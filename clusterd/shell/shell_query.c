@@ -1,0 +1,134 @@
+/* shell_query.c - read-only access to the shell, for views. */
+#include "shell/shell.h"
+#include "shell/shell_impl.h"
+
+bool shell_may_exit(const struct shell *sh)
+{
+    return sh->departure.may_exit || sh->base.failed;
+}
+
+bool shell_outdated(const struct shell *sh)
+{
+    return sh->base.outdated;
+}
+
+const struct state *shell_state(const struct shell *sh)
+{
+    return sh->replica.st;
+}
+
+const char *shell_cluster(const struct shell *sh)
+{
+    return sh->base.cfg.cluster;
+}
+
+const struct journal *shell_journal(const struct shell *sh)
+{
+    return sh->replica.j;
+}
+
+void shell_world(const struct shell *sh, struct world *w)
+{
+    presence_world(&sh->presence, w);
+}
+
+bool shell_quorate(const struct shell *sh, char *why, size_t size)
+{
+    return status_quorate(&sh->status, why, size);
+}
+
+const char *shell_alarm(const struct shell *sh)
+{
+    return sh->digest.why;
+}
+
+const struct err *shell_odd_quorum(const struct shell *sh)
+{
+    return sh->base.cfg.odd_quorum.rc != 0 ? &sh->base.cfg.odd_quorum : NULL;
+}
+
+const char *shell_trail_error(const struct shell *sh)
+{
+    return trail_error(&sh->trail);
+}
+
+const struct err *shell_refusal(const struct shell *sh, uint32_t node)
+{
+    return presence_refusal(&sh->presence, node);
+}
+
+uint32_t shell_slow_ring_ms(const struct shell *sh)
+{
+    return lease_slow_ring_ms(&sh->lease);
+}
+
+const char *shell_vms_end(const struct shell *sh)
+{
+    return self_stop_says(&sh->self_stop);
+}
+
+uint32_t shell_ring_ms(const struct shell *sh)
+{
+    return sh->base.p.msg.ring_ms(sh->base.p.msg.ctx);
+}
+
+bool shell_has_arbiter(const struct shell *sh)
+{
+    return sh->base.cfg.arbiter;
+}
+
+bool shell_is_removed(const struct shell *sh)
+{
+    return replica_is_removed(&sh->replica);
+}
+
+int64_t shell_gone_ms(const struct shell *sh, uint32_t node)
+{
+    return sh->presence.peer[node].gone_wall_ms;
+}
+
+node_set shell_witness_writers(const struct shell *sh)
+{
+    return sh->presence.writing;
+}
+
+double shell_progress(const struct shell *sh, uint64_t op)
+{
+    return progress_of(&sh->progress, op);
+}
+
+bool shell_progress_bytes(const struct shell *sh, uint64_t op, uint64_t *remaining, uint64_t *total,
+                          uint64_t *rate)
+{
+    struct progress_bytes b = progress_bytes_of(&sh->progress, op);
+
+    *remaining = b.remaining;
+    *total = b.total;
+    *rate = b.rate;
+    return b.total != 0;
+}
+
+int64_t shell_progress_time(const struct shell *sh, uint64_t op)
+{
+    return progress_time_of(&sh->progress, op);
+}
+
+const struct progress_live *shell_progress_live(const struct shell *sh, uint64_t op)
+{
+    return progress_live_of(&sh->progress, op);
+}
+
+bool shell_witness(const struct shell *sh, struct journal_witness_status *status, struct err *err)
+{
+    journal_witness_status(sh->replica.j, status);
+    *err = sh->witness.error;
+    if (err->rc == 0 && status->why[0] != '\0') {
+        err_set(err, RC_FAILED, "%s", status->why);
+    }
+    return replica_known(&sh->replica)->witness.index != 0;
+}
+
+void shell_tally(const struct shell *sh, struct tally *out)
+{
+    counts_get(&sh->counts, out);
+}
