@@ -39,6 +39,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/persist.c clusterd/shell/persist.h \
 	clusterd/shell/places.c clusterd/shell/places.h \
 	clusterd/shell/presence.c clusterd/shell/presence.h \
+	clusterd/shell/probe.c clusterd/shell/probe.h \
 	clusterd/shell/processors.c clusterd/shell/processors.h \
 	clusterd/shell/progress.c clusterd/shell/progress.h \
 	clusterd/shell/proposals.c clusterd/shell/proposals.h \

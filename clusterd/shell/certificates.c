@@ -18,13 +18,6 @@ static struct hash list_hash(const struct certificates *c)
     return list[0] != '\0' ? hash_bytes(zero, list, strlen(list)) : zero;
 }
 
-static bool may_look(const struct certificates *c)
-{
-    return c->replica->st->level >= event_level(EV_NODE_CERTIFICATE) && !c->base->leaving &&
-           !runs_has(c->runs, RUN_CERTIFICATES) && replica_self(c->replica) != NULL &&
-           replica_is_current(c->replica);
-}
-
 /* VMs may go by TLS alone. */
 static bool must_have(const struct certificates *c)
 {
@@ -36,16 +29,14 @@ static bool is_due(const struct certificates *c)
     return c->base->now >= c->look_ms || !hash_eq(c->refused, list_hash(c)) || c->needed != must_have(c);
 }
 
-void certificates_consider(struct certificates *c)
+static void certificates_consider(void *module)
 {
+    struct certificates *c = module;
     struct run_spec spec = {.agent = "host", .action = "certificates", .timeout_ms = LOOK_MS};
     struct params none = {0};
     struct run *r;
 
-    if (c->base->leaving) {
-        runs_cancel(c->runs, RUN_CERTIFICATES); /* N2: the end waits for all that runs */
-    }
-    if (!may_look(c) || !is_due(c) || (r = run_new(c->runs, RUN_CERTIFICATES)) == NULL) {
+    if (!is_due(c) || (r = run_new(c->runs, RUN_CERTIFICATES)) == NULL) {
         return;
     }
     c->refused = list_hash(c);
@@ -57,9 +48,11 @@ void certificates_consider(struct certificates *c)
     }
 }
 
-uint64_t certificates_next_ms(const struct certificates *c)
+static uint64_t certificates_next_ms(const void *module)
 {
-    return !may_look(c) ? NEVER : is_due(c) ? c->base->now : c->look_ms;
+    const struct certificates *c = module;
+
+    return is_due(c) ? c->base->now : c->look_ms;
 }
 
 /* Better told now than by the first VM that cannot move. */
@@ -82,8 +75,9 @@ static void judge_tls(const struct certificates *c, const char *serials, char tr
     }
 }
 
-void certificates_done(struct certificates *c, struct run *r, const struct run_result *res)
+static void certificates_done(void *module, struct run *r, const struct run_result *res)
 {
+    struct certificates *c = module;
     const struct node *self = replica_self(c->replica);
     char serials[sizeof self->serials] = "", trouble[TEXT_SIZE] = "";
     bool no_tls = false;
@@ -113,3 +107,12 @@ void certificates_done(struct certificates *c, struct run *r, const struct run_r
     event_fini(&e);
     run_free(c->runs, r);
 }
+
+const struct probe certificates_probe = {
+    .fact = EV_NODE_CERTIFICATE,
+    .purpose = RUN_CERTIFICATES,
+    .one_at_a_time = true,
+    .consider = certificates_consider,
+    .next_ms = certificates_next_ms,
+    .done = certificates_done,
+};

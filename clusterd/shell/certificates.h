@@ -5,8 +5,7 @@
 #ifndef CLUSTERD_SHELL_CERTIFICATES_H
 #define CLUSTERD_SHELL_CERTIFICATES_H
 
-#include "shell/proposals.h"
-#include "shell/runs.h"
+#include "shell/probe.h"
 
 #define CERTIFICATES_FIRST_MS 60000 /* after a start, at which they are looked at anyway (host/certificates.c) */
 
@@ -20,8 +19,6 @@ struct certificates {
     bool needed;         /* VMs could move by TLS alone then */
 };
 
-void certificates_consider(struct certificates *c);
-uint64_t certificates_next_ms(const struct certificates *c);
-void certificates_done(struct certificates *c, struct run *r, const struct run_result *res);
+extern const struct probe certificates_probe;
 
 #endif

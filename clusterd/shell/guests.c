@@ -16,8 +16,10 @@
 #define ASK_MS        90000 /* libvirt gives each agent 5 s, and five are asked at the same time */
 #define BY_ITSELF     5     /* packets a second: a kernel answers ARP and pings, though nothing else lives */
 
-void guests_fini(struct guests *g)
+static void guests_fini(void *module)
 {
+    struct guests *g = module;
+
     free(g->seen);
 }
 
@@ -123,21 +125,13 @@ static void ask(struct guests *g)
     }
 }
 
-static bool may_ask(const struct guests *g)
+/* Has those asked that are due, all of them at once. */
+static void guests_consider(void *module)
 {
-    return g->replica->st->level >= event_level(EV_VM_GUEST) && !g->base->leaving &&
-           !runs_has(g->runs, RUN_GUESTS) && replica_self(g->replica) != NULL &&
-           replica_is_current(g->replica);
-}
-
-void guests_consider(struct guests *g)
-{
+    struct guests *g = module;
     uint64_t next = NEVER;
 
-    if (g->base->leaving) {
-        runs_cancel(g->runs, RUN_GUESTS); /* N2: the end waits for all that runs */
-    }
-    if (!may_ask(g) || g->base->now < g->look_ms) {
+    if (g->base->now < g->look_ms) {
         return;
     }
     take_stock(g);
@@ -153,13 +147,18 @@ void guests_consider(struct guests *g)
     }
 }
 
-uint64_t guests_next_ms(const struct guests *g)
+static uint64_t guests_next_ms(const void *module)
 {
-    return may_ask(g) ? g->look_ms : NEVER;
+    const struct guests *g = module;
+
+    return g->look_ms;
 }
 
-void guests_applied(struct guests *g, const struct event *e)
+/* An entry was applied: a VM may have come. */
+static void guests_applied(void *module, const struct event *e)
 {
+    struct guests *g = module;
+
     if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_LEVEL) &&
         g->look_ms > g->base->now + SOON_MS) {
         g->look_ms = g->base->now + SOON_MS;
@@ -216,29 +215,24 @@ static enum guest_state judge(struct guests *g, struct guest_seen *v, const stru
 static void tell(struct guests *g, const struct guest_seen *v, const struct vm *vm, enum guest_state is)
 {
     char text[200];
-    struct event e;
+    const struct event e = {.kind = EV_VM_GUEST, .index = g->index, .num = is};
 
     if (is == vm->guest && (is != GUEST_HANGS || guest_hangs(vm))) {
         return;
     }
-    event_init(&e, EV_VM_GUEST);
-    e.node = g->base->cfg.self;
-    e.index = g->index;
-    e.num = is;
-    snprintf(e.subject, sizeof e.subject, "%s", vm->name);
     snprintf(text, sizeof text,
              "its agent has answered before, and for %" PRIu64
              " s neither that nor its disks, its network or "
              "its display say anything",
              (g->base->now - v->lived_ms) / 1000);
-    if ((is == GUEST_HANGS && event_set_text(&e, text) != 0) || propose(g->proposals, &e, 0) != 0) {
+    if (propose_about(g->proposals, vm->name, &e, is == GUEST_HANGS ? text : NULL) != 0) {
         base_fail(g->base, "how the guest of VM '%s' is cannot be kept", vm->name);
     }
-    event_fini(&e);
 }
 
-void guests_done(struct guests *g, struct run *r, const struct run_result *res)
+static void guests_done(void *module, struct run *r, const struct run_result *res)
 {
+    struct guests *g = module;
     const char *at = res->output, *line;
     size_t len;
 
@@ -260,3 +254,14 @@ void guests_done(struct guests *g, struct run *r, const struct run_result *res)
     }
     run_free(g->runs, r);
 }
+
+const struct probe guests_probe = {
+    .fact = EV_VM_GUEST,
+    .purpose = RUN_GUESTS,
+    .one_at_a_time = true,
+    .consider = guests_consider,
+    .next_ms = guests_next_ms,
+    .applied = guests_applied,
+    .done = guests_done,
+    .fini = guests_fini,
+};

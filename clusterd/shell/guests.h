@@ -6,8 +6,7 @@
 #ifndef CLUSTERD_SHELL_GUESTS_H
 #define CLUSTERD_SHELL_GUESTS_H
 
-#include "shell/proposals.h"
-#include "shell/runs.h"
+#include "shell/probe.h"
 
 /* What was seen of one. */
 struct guest_seen {
@@ -37,12 +36,6 @@ struct guests {
     uint64_t index;   /* applied when the look that runs began */
 };
 
-void guests_fini(struct guests *g);
-/* Has those asked that are due, all of them at once. */
-void guests_consider(struct guests *g);
-uint64_t guests_next_ms(const struct guests *g);
-/* An entry was applied: a VM may have come. */
-void guests_applied(struct guests *g, const struct event *e);
-void guests_done(struct guests *g, struct run *r, const struct run_result *res);
+extern const struct probe guests_probe;
 
 #endif

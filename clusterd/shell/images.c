@@ -13,8 +13,10 @@
 #define NO_VM        "00000000-0000-0000-0000-000000000000"
 #define IMAGES_RETRY 2 /* noted instead of a situation, which is odd: examine it in the next round */
 
-void images_fini(struct image_watch *im)
+static void images_fini(void *module)
 {
+    struct image_watch *im = module;
+
     noted_fini(&im->examined);
 }
 
@@ -123,12 +125,6 @@ static void watch(struct image_watch *im)
     buf_fini(&list);
 }
 
-static bool may_look(const struct image_watch *im)
-{
-    return im->replica->st->level >= IMAGES_LEVEL && !im->base->leaving &&
-           replica_self(im->replica) != NULL && replica_is_current(im->replica);
-}
-
 /* Returns whether some VM is this node's to examine, now or later. */
 static bool examine_due(struct image_watch *im)
 {
@@ -156,14 +152,12 @@ static bool examine_due(struct image_watch *im)
     return any;
 }
 
-void images_consider(struct image_watch *im)
+static void images_consider(void *module)
 {
+    struct image_watch *im = module;
     bool round = im->base->now >= im->watch_ms;
 
-    if (im->base->leaving) {
-        runs_cancel(im->runs, RUN_IMAGES); /* N2: the daemon's exit waits for every agent */
-    }
-    if (!may_look(im) || (im->base->now < im->look_ms && !round)) {
+    if (im->base->now < im->look_ms && !round) {
         return;
     }
     for (unsigned i = im->examined.vms; round && i-- > 0;) {
@@ -182,13 +176,19 @@ void images_consider(struct image_watch *im)
     }
 }
 
-uint64_t images_next_ms(const struct image_watch *im)
+static uint64_t images_next_ms(const void *module)
 {
-    return !may_look(im) ? NEVER : im->look_ms < im->watch_ms ? im->look_ms : im->watch_ms;
+    const struct image_watch *im = module;
+
+    return im->look_ms < im->watch_ms ? im->look_ms : im->watch_ms;
 }
 
-void images_applied(struct image_watch *im)
+/* An entry was applied: a VM may have arrived or stopped. */
+static void images_applied(void *module, const struct event *e)
 {
+    struct image_watch *im = module;
+
+    (void)e;
     look_soon(im);
 }
 
@@ -197,21 +197,15 @@ void images_applied(struct image_watch *im)
 static void tell(struct image_watch *im, const struct run *r, const struct vm *vm, const char *record,
                  bool sealed)
 {
-    struct event e;
+    const struct event e = {.kind = EV_VM_IMAGES, .index = r->index, .num = sealed};
 
     if (vm->images.learned && vm->images.launches == 0 && vm->images.sealed == sealed &&
         strcmp(vm->images.record, record) == 0) {
         return;
     }
-    event_init(&e, EV_VM_IMAGES);
-    e.node = im->base->cfg.self;
-    e.index = r->index;
-    e.num = sealed;
-    snprintf(e.subject, sizeof e.subject, "%s", vm->name);
-    if (event_set_text(&e, record) != 0 || propose(im->proposals, &e, 0) != 0) {
+    if (propose_about(im->proposals, vm->name, &e, record) != 0) {
         base_fail(im->base, "cannot record the images of VM '%s'", vm->name);
     }
-    event_fini(&e);
 }
 
 /* False: the output has no complete record, or the VM has changed since the agent began. */
@@ -254,8 +248,9 @@ void images_told(struct image_watch *im, const struct run *r, const struct run_r
     }
 }
 
-void images_done(struct image_watch *im, struct run *r, const struct run_result *res)
+static void images_done(void *module, struct run *r, const struct run_result *res)
 {
+    struct image_watch *im = module;
     const struct vm *vm = state_vm(im->replica->st, r->job.subject);
     const char *at = res->started ? res->output : "", *line, *value;
     char uuid[40];
@@ -282,3 +277,13 @@ void images_done(struct image_watch *im, struct run *r, const struct run_result 
     look_soon(im);
     run_free(im->runs, r);
 }
+
+const struct probe images_probe = {
+    .fact = EV_VM_IMAGES,
+    .purpose = RUN_IMAGES,
+    .consider = images_consider,
+    .next_ms = images_next_ms,
+    .applied = images_applied,
+    .done = images_done,
+    .fini = images_fini,
+};

@@ -9,6 +9,7 @@
 #define CLUSTERD_SHELL_IMAGES_H
 
 #include "shell/follow.h"
+#include "shell/probe.h"
 
 struct image_watch {
     struct base *base;
@@ -21,14 +22,9 @@ struct image_watch {
     uint64_t watch_ms;     /* when to compare all files with their records; NEVER: no VM is here */
 };
 
-void images_fini(struct image_watch *im);
-void images_consider(struct image_watch *im);
-uint64_t images_next_ms(const struct image_watch *im);
-/* An entry was applied: a VM may have arrived or stopped. */
-void images_applied(struct image_watch *im);
+extern const struct probe images_probe;
+
 /* Any agent has ended: proposes the record that it has printed, before the result of its job. */
 void images_told(struct image_watch *im, const struct run *r, const struct run_result *res);
-/* A run of RUN_IMAGES has ended. */
-void images_done(struct image_watch *im, struct run *r, const struct run_result *res);
 
 #endif

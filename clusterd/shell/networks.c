@@ -8,8 +8,7 @@
 
 static bool may_look(const struct networks *n)
 {
-    return n->base->cfg.networks.find != NULL && n->replica->st->networks > 0 && !n->base->leaving &&
-           replica_self(n->replica) != NULL && replica_is_current(n->replica);
+    return n->base->cfg.networks.find != NULL && n->replica->st->networks > 0;
 }
 
 /* It was said to be down, and is up: since when. The place is the network's own, until another takes it. */
@@ -46,8 +45,9 @@ static void look(struct networks *n, unsigned place, struct event *e)
     }
 }
 
-void networks_consider(struct networks *n)
+static void networks_consider(void *module)
 {
+    struct networks *n = module;
     struct event e;
 
     if (!may_look(n) || n->base->now < n->look_ms || proposal_waits(n->proposals, EV_NODE_NETWORKS)) {
@@ -65,7 +65,15 @@ void networks_consider(struct networks *n)
     event_fini(&e);
 }
 
-uint64_t networks_next_ms(const struct networks *n)
+static uint64_t networks_next_ms(const void *module)
 {
+    const struct networks *n = module;
+
     return may_look(n) && !proposal_waits(n->proposals, EV_NODE_NETWORKS) ? n->look_ms : NEVER;
 }
+
+const struct probe networks_probe = {
+    .fact = EV_NODE_NETWORKS,
+    .consider = networks_consider,
+    .next_ms = networks_next_ms,
+};

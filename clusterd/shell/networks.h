@@ -7,7 +7,7 @@
 #ifndef CLUSTERD_SHELL_NETWORKS_H
 #define CLUSTERD_SHELL_NETWORKS_H
 
-#include "shell/proposals.h"
+#include "shell/probe.h"
 
 struct networks {
     struct base *base;
@@ -19,7 +19,6 @@ struct networks {
     char up_of[NETWORKS_KEPT][NAME_SIZE]; /* … of which network */
 };
 
-void networks_consider(struct networks *n);
-uint64_t networks_next_ms(const struct networks *n);
+extern const struct probe networks_probe;
 
 #endif

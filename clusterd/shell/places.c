@@ -11,8 +11,10 @@
 #define LOOKS_AT_ONE  2      /* they are in nobody's way */
 #define DEVICE_ROUNDS 10
 
-void places_fini(struct places *p)
+static void places_fini(void *module)
 {
+    struct places *p = module;
+
     free(p->due);
     free(p->known);
     bridges_fini(&p->bridges);
@@ -120,12 +122,6 @@ static unsigned looking(const struct places *p)
     return n;
 }
 
-static bool may_look(const struct places *p)
-{
-    return !p->base->leaving && replica_self(p->replica) != NULL && replica_is_current(p->replica) &&
-           p->replica->st->level >= event_level(EV_VM_HOST);
-}
-
 /* What was there before this daemon was looked at by the one before, unless something of it is a host's. */
 static void begin(struct places *p)
 {
@@ -156,16 +152,11 @@ static void has_changed(void *arg, const struct vm *vm)
     add_due(arg, vm);
 }
 
-void places_consider(struct places *p)
+static void places_consider(void *module)
 {
+    struct places *p = module;
     const struct state *st = p->replica->st;
 
-    if (p->base->leaving) {
-        runs_cancel(p->runs, RUN_PLACES); /* N2: a storage path that hangs would make its end late */
-    }
-    if (!may_look(p)) {
-        return;
-    }
     begin(p);
     bridges_look(&p->bridges, p->base, st, has_changed, p); /* REQ-L10 */
     for (unsigned i = 0; p->base->now >= p->look_ms && i < st->vms; i++) {
@@ -186,15 +177,18 @@ void places_consider(struct places *p)
     }
 }
 
-uint64_t places_next_ms(const struct places *p)
+static uint64_t places_next_ms(const void *module)
 {
+    const struct places *p = module;
     uint64_t bridges_ms = bridges_next_ms(&p->bridges, p->base);
 
-    return !may_look(p) ? NEVER : bridges_ms < p->look_ms ? bridges_ms : p->look_ms;
+    return bridges_ms < p->look_ms ? bridges_ms : p->look_ms;
 }
 
-void places_applied(struct places *p, const struct event *e)
+/* An entry was applied: definitions that it has changed are looked at. */
+static void places_applied(void *module, const struct event *e)
 {
+    struct places *p = module;
     const struct state *st = p->replica->st;
 
     for (unsigned i = 0; p->began && i < (st->touched_all ? st->vms : st->touches); i++) {
@@ -208,7 +202,7 @@ void places_applied(struct places *p, const struct event *e)
 
 void places_doubt(struct places *p, const struct vm *vm)
 {
-    if (may_look(p)) {
+    if (probe_may_run(&places_probe, p->runs)) {
         add_due(p, vm);
     }
 }
@@ -233,22 +227,18 @@ static bool read_output(const struct run_result *res, unsigned level, struct eve
 static void tell_unknown(struct places *p, const struct vm *vm, const char *reason)
 {
     char text[TEXT_SIZE];
-    struct event e;
+    const struct event e = {.kind = EV_VM_HOST, .num = 1};
 
-    event_init(&e, EV_VM_HOST);
-    e.node = p->base->cfg.self;
-    e.num = 1;
-    snprintf(e.subject, sizeof e.subject, "%s", vm->name);
     snprintf(text, sizeof text, "which disk it has is not known: %.300s", reason);
-    if ((vm_hosts_silent(p->replica->st, vm) & NODE_BIT(e.node)) != 0 &&
-        (event_set_text(&e, text) != 0 || propose(p->proposals, &e, 0) != 0)) {
+    if ((vm_hosts_silent(p->replica->st, vm) & NODE_BIT(p->base->cfg.self)) != 0 &&
+        propose_about(p->proposals, vm->name, &e, text) != 0) {
         base_fail(p->base, "what VM '%s' takes from this host cannot be told", vm->name);
     }
-    event_fini(&e);
 }
 
-void places_done(struct places *p, struct run *r, const struct run_result *res)
+static void places_done(void *module, struct run *r, const struct run_result *res)
 {
+    struct places *p = module;
     const struct vm *vm = state_vm(p->replica->st, r->job.subject);
     struct event e;
 
@@ -270,3 +260,13 @@ void places_done(struct places *p, struct run *r, const struct run_result *res)
     event_fini(&e);
     run_free(p->runs, r);
 }
+
+const struct probe places_probe = {
+    .fact = EV_VM_HOST,
+    .purpose = RUN_PLACES,
+    .consider = places_consider,
+    .next_ms = places_next_ms,
+    .applied = places_applied,
+    .done = places_done,
+    .fini = places_fini,
+};

@@ -10,8 +10,7 @@
 #define CLUSTERD_SHELL_PLACES_H
 
 #include "shell/bridges.h"
-#include "shell/proposals.h"
-#include "shell/runs.h"
+#include "shell/probe.h"
 
 struct places {
     struct base *base;
@@ -28,13 +27,9 @@ struct places {
     bool began; /* the definitions that this daemon found at its start are in it */
 };
 
-void places_fini(struct places *p);
-void places_consider(struct places *p);
-uint64_t places_next_ms(const struct places *p);
-/* An entry was applied: definitions that it has changed are looked at. */
-void places_applied(struct places *p, const struct event *e);
+extern const struct probe places_probe;
+
 /* The VM could not be started here: is all of it still there? */
 void places_doubt(struct places *p, const struct vm *vm);
-void places_done(struct places *p, struct run *r, const struct run_result *res);
 
 #endif

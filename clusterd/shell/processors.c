@@ -14,13 +14,6 @@
 #define UUID_SIZE  37
 #define WORDS_SIZE EVENT_VALUE_MAX
 
-static bool may_look(const struct processors *p)
-{
-    return p->replica->st->level >= event_level(EV_NODE_PROCESSOR) && !p->base->leaving &&
-           !runs_has(p->runs, RUN_PROCESSORS) && replica_self(p->replica) != NULL &&
-           replica_is_current(p->replica);
-}
-
 /* Its claim when it runs here and nobody knows which features it uses. */
 static const struct claim *unknown_here(const struct processors *p, const struct vm *vm)
 {
@@ -48,18 +41,16 @@ static unsigned list_vms(const struct processors *p, uint64_t index, char *out, 
     return n;
 }
 
-void processors_consider(struct processors *p)
+static void processors_consider(void *module)
 {
+    struct processors *p = module;
     struct run_spec spec = {.agent = "VirtualMachine", .action = "processors", .timeout_ms = LOOK_MS};
     char list[ASKED_MAX * UUID_SIZE + 1];
     struct params param = {0};
     struct run *r;
     bool whole = p->base->now >= p->whole_ms;
 
-    if (p->base->leaving) {
-        runs_cancel(p->runs, RUN_PROCESSORS); /* N2: the end waits for all that runs */
-    }
-    if (!may_look(p) || (!whole && p->base->now < p->look_ms)) {
+    if (!whole && p->base->now < p->look_ms) {
         return;
     }
     p->look_ms = NEVER;
@@ -78,13 +69,18 @@ void processors_consider(struct processors *p)
     }
 }
 
-uint64_t processors_next_ms(const struct processors *p)
+static uint64_t processors_next_ms(const void *module)
 {
-    return !may_look(p) ? NEVER : p->look_ms < p->whole_ms ? p->look_ms : p->whole_ms;
+    const struct processors *p = module;
+
+    return p->look_ms < p->whole_ms ? p->look_ms : p->whole_ms;
 }
 
-void processors_applied(struct processors *p, const struct event *e)
+/* An entry was applied: a VM may have come. */
+static void processors_applied(void *module, const struct event *e)
 {
+    struct processors *p = module;
+
     if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_LEVEL) &&
         p->look_ms > p->base->now + SOON_MS) {
         p->look_ms = p->base->now + SOON_MS;
@@ -163,8 +159,9 @@ static void take_line(struct processors *p, uint64_t index, const char *line, st
     }
 }
 
-void processors_done(struct processors *p, struct run *r, const struct run_result *res)
+static void processors_done(void *module, struct run *r, const struct run_result *res)
 {
+    struct processors *p = module;
     const char *at = res->output, *line;
     struct lists lists = {"", ""};
     char text[1025];
@@ -180,3 +177,13 @@ void processors_done(struct processors *p, struct run *r, const struct run_resul
     }
     run_free(p->runs, r);
 }
+
+const struct probe processors_probe = {
+    .fact = EV_NODE_PROCESSOR,
+    .purpose = RUN_PROCESSORS,
+    .one_at_a_time = true,
+    .consider = processors_consider,
+    .next_ms = processors_next_ms,
+    .applied = processors_applied,
+    .done = processors_done,
+};

@@ -5,8 +5,7 @@
 #ifndef CLUSTERD_SHELL_PROCESSORS_H
 #define CLUSTERD_SHELL_PROCESSORS_H
 
-#include "shell/proposals.h"
-#include "shell/runs.h"
+#include "shell/probe.h"
 
 #define PROCESSORS_FIRST_MS 3000 /* after a start, when VMs may wait for theirs */
 
@@ -20,10 +19,6 @@ struct processors {
     uint64_t index;    /* applied when that began */
 };
 
-void processors_consider(struct processors *p);
-uint64_t processors_next_ms(const struct processors *p);
-/* An entry was applied: a VM may have come. */
-void processors_applied(struct processors *p, const struct event *e);
-void processors_done(struct processors *p, struct run *r, const struct run_result *res);
+extern const struct probe processors_probe;
 
 #endif

@@ -2,8 +2,11 @@
 
 #include "config.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/cleanup.h"
 
 #define WINDOW     64    /* of the proposals that wait so many are under way */
 #define RESEND_MS  300   /* they are sent again when nothing came back for so long */
@@ -47,6 +50,16 @@ int propose(struct proposals *q, struct event *e, uint64_t request)
     q->queue_end = &p->next;
     q->queued++;
     return 0;
+}
+
+int propose_about(struct proposals *q, const char *subject, const struct event *fact, const char *text)
+{
+    CLEANUP(event_fini) struct event e = *fact;
+    int rc = text != NULL ? event_set_text(&e, text) : 0;
+
+    e.node = q->base->cfg.self;
+    (void)snprintf(e.subject, sizeof e.subject, "%s", subject);
+    return rc != 0 ? rc : propose(q, &e, 0);
 }
 
 bool proposal_waits(const struct proposals *q, enum event_kind kind)

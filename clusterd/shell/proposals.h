@@ -41,6 +41,8 @@ void proposals_init(struct proposals *q, struct base *base, struct replica *repl
 void proposals_fini(struct proposals *q);
 /* Gives e (borrowed) its number and queues it. request: 0, or the command's. */
 int propose(struct proposals *q, struct event *e, uint64_t request);
+/* Proposes `fact` as this node's, with this subject and text (NULL: none). It must have no text or pairs. */
+int propose_about(struct proposals *q, const char *subject, const struct event *fact, const char *text);
 /* One of this kind is not seen committed yet. */
 bool proposal_waits(const struct proposals *q, enum event_kind kind);
 /* Sends what is due; announces this session when the state does not know it. True when something was done. */

@@ -7,6 +7,76 @@
 
 #define TURNS_MAX 1000 /* of the loop in one call: then the caller comes again */
 
+/* ---- probes ---- */
+
+enum probe_stage { BEFORE_INVENTORY, AFTER_INVENTORY };
+
+static const struct probe_row {
+    const struct probe *probe;
+    size_t offset; /* of its struct in the shell */
+    enum probe_stage stage;
+} probes[] = {
+    {&places_probe, offsetof(struct shell, places), BEFORE_INVENTORY},
+    {&images_probe, offsetof(struct shell, images), BEFORE_INVENTORY},
+    {&networks_probe, offsetof(struct shell, networks), BEFORE_INVENTORY},
+    {&guests_probe, offsetof(struct shell, guests), AFTER_INVENTORY},
+    {&certificates_probe, offsetof(struct shell, certificates), AFTER_INVENTORY},
+    {&processors_probe, offsetof(struct shell, processors), AFTER_INVENTORY},
+    {NULL, 0, AFTER_INVENTORY},
+};
+
+static void probes_consider(struct shell *sh, enum probe_stage stage)
+{
+    for (const struct probe_row *row = probes; row->probe != NULL; row++) {
+        if (row->stage == stage) {
+            probe_consider(row->probe, &sh->runs, (char *)sh + row->offset);
+        }
+    }
+}
+
+static uint64_t probes_next_ms(const struct shell *sh)
+{
+    uint64_t next = NEVER;
+
+    for (const struct probe_row *row = probes; row->probe != NULL; row++) {
+        if (probe_may_run(row->probe, &sh->runs)) {
+            uint64_t due = row->probe->next_ms((const char *)sh + row->offset);
+
+            next = due < next ? due : next;
+        }
+    }
+    return next;
+}
+
+static void probes_applied(struct shell *sh, const struct event *e)
+{
+    for (const struct probe_row *row = probes; row->probe != NULL; row++) {
+        if (row->probe->applied != NULL) {
+            row->probe->applied((char *)sh + row->offset, e);
+        }
+    }
+}
+
+void shell_probe_done(struct shell *sh, struct run *r, const struct run_result *res)
+{
+    const struct probe_row *row = probes;
+
+    while (row->probe != NULL && (row->probe->done == NULL || row->probe->purpose != r->purpose)) {
+        row++;
+    }
+    assert(row->probe != NULL);
+    row->probe->done((char *)sh + row->offset, r, res);
+}
+
+static void probes_fini(struct shell *sh)
+{
+    for (const struct probe_row *row = probes; row->probe != NULL; row++) {
+        if (row->probe->fini != NULL) {
+            row->probe->fini((char *)sh + row->offset);
+        }
+    }
+}
+
 /* ---- what the journal brings is of interest to the modules above it ---- */
 
 static void on_applied(void *ctx, const struct event *e, const struct applied *a)
@@ -18,10 +88,7 @@ static void on_applied(void *ctx, const struct event *e, const struct applied *a
     inventory_applied(&sh->inventory, e, a);
     volume_checks_applied(&sh->volume_checks, e, a);
     volumes_applied(&sh->volumes, e, a);
-    places_applied(&sh->places, e);
-    images_applied(&sh->images);
-    guests_applied(&sh->guests, e);
-    processors_applied(&sh->processors, e);
+    probes_applied(sh, e);
     intake_applied(&sh->intake, e, a);
     decider_applied(&sh->decider, e, a);
     proposals_applied(&sh->proposals, e, a);
@@ -262,11 +329,9 @@ void shell_free(struct shell *sh)
         deadlines_fini(&sh->deadlines);
         remote_fini(&sh->remote);
         follow_fini(&sh->follow);
-        images_fini(&sh->images);
+        probes_fini(sh);
         firmware_fini(&sh->firmware);
-        places_fini(&sh->places);
         volume_checks_fini(&sh->volume_checks);
-        guests_fini(&sh->guests);
         fence_probe_fini(&sh->fence_probe);
         self_stop_fini(&sh->self_stop);
         writes_fini(&sh->writes);
@@ -316,13 +381,9 @@ void shell_settle(struct shell *sh)
         jobs_start(&sh->jobs);
         jobs_cancel(&sh->jobs);
         jobs_share_networks(&sh->jobs);
-        places_consider(&sh->places);
-        images_consider(&sh->images);
-        networks_consider(&sh->networks);
+        probes_consider(sh, BEFORE_INVENTORY);
         inventory_consider(&sh->inventory);
-        guests_consider(&sh->guests);
-        certificates_consider(&sh->certificates);
-        processors_consider(&sh->processors);
+        probes_consider(sh, AFTER_INVENTORY);
         volumes_consider(&sh->volumes);
         volume_checks_consider(&sh->volume_checks);
         remote_consider(&sh->remote);
@@ -353,16 +414,11 @@ uint64_t shell_next_ms(const struct shell *sh)
         decider_next_ms(&sh->decider),
         deadlines_next_ms(&sh->deadlines),
         inventory_next_ms(&sh->inventory),
-        guests_next_ms(&sh->guests),
+        probes_next_ms(sh),
         fence_probe_next_ms(&sh->fence_probe),
-        certificates_next_ms(&sh->certificates),
-        processors_next_ms(&sh->processors),
         volumes_next_ms(&sh->volumes),
         volume_checks_next_ms(&sh->volume_checks),
         remote_next_ms(&sh->remote),
-        places_next_ms(&sh->places),
-        images_next_ms(&sh->images),
-        networks_next_ms(&sh->networks),
         pulse_next_ms(&sh->pulse),
         self_stop_next_ms(&sh->self_stop),
         watchdog_next_ms(&sh->watchdog),

@@ -235,15 +235,9 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
     case RUN_FOLLOW:
         follow_done(&sh->follow, r, res);
         break;
-    case RUN_IMAGES:
-        images_done(&sh->images, r, res);
-        break;
     case RUN_FIRMWARE:
         firmware_done(&sh->firmware, r, res);
         inventory_ask(&sh->inventory, true); /* the VM's first start may wait for this node's word */
-        break;
-    case RUN_PLACES:
-        places_done(&sh->places, r, res);
         break;
     case RUN_SYNC:
         if (writes_synced(&sh->writes, r, res)) {
@@ -260,14 +254,12 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
     case RUN_SEEK:
         volumes_sought(&sh->volumes, r, res);
         break;
+    case RUN_PLACES:
+    case RUN_IMAGES:
     case RUN_GUESTS:
-        guests_done(&sh->guests, r, res);
-        break;
     case RUN_CERTIFICATES:
-        certificates_done(&sh->certificates, r, res);
-        break;
     case RUN_PROCESSORS:
-        processors_done(&sh->processors, r, res);
+        shell_probe_done(sh, r, res);
         break;
     case RUN_HOST:
         remote_done(&sh->remote, r, res);
@@ -295,19 +287,14 @@ void shell_run_done(struct shell *sh, uint64_t id, const struct run_result *res)
 /* The agent has done something so that a live migration ends: everybody is told, once. */
 static void live_step(struct shell *sh, const struct run *r, const char *text)
 {
-    struct event e;
+    const struct event e = {.kind = EV_VM_STEP, .id = r->job.op};
 
     if (sh->replica.st->level < event_level(EV_VM_STEP)) {
         return;
     }
-    event_init(&e, EV_VM_STEP);
-    e.node = sh->base.cfg.self;
-    e.id = r->job.op;
-    (void)snprintf(e.subject, sizeof e.subject, "%s", r->job.subject);
-    if (event_set_text(&e, text) != 0 || propose(&sh->proposals, &e, 0) != 0) {
+    if (propose_about(&sh->proposals, r->job.subject, &e, text) != 0) {
         base_log(&sh->base, LOG_L_WARNING, "VM '%s': %s", r->job.subject, text);
     }
-    event_fini(&e);
 }
 
 /* "0.42 remaining=BYTES total=BYTES dirty=BYTES pass=N"; what follows the fraction may be missing. Or "step:

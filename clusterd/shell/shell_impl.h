@@ -30,6 +30,7 @@
  *   status          why there is no open term, for people
  *
  *   runs            programs that run for the shell
+ *   probe           what the periodic checks of this host have in common
  *   remote          what another node is asked about its host
  *   follow          the definitions of VMs that run here follow them
  *   images          which image files VMs have, and whether one is lost (D10, D11)
@@ -140,5 +141,7 @@ struct shell {
 /* An entry point begins, false: nothing is done any more; and ends: does everything that can be done now. */
 bool shell_enter(struct shell *sh);
 void shell_settle(struct shell *sh);
+/* A program of a probe has ended. */
+void shell_probe_done(struct shell *sh, struct run *r, const struct run_result *res);
 
 #endif
