@@ -10,6 +10,7 @@
 
 #include "core/state_edit.h"
 #include "journal/internal.h"
+#include "shell/agent_output.h"
 #include "tests/unit/shell_kit.h"
 
 /* ---------------------------------------------------------------------------------------------------- jobs
@@ -137,18 +138,49 @@ static void a_volume_start_holds_late_arrivals(void **state)
 
     (void)state;
     for (uint32_t from = 0; from <= 2; from += 2) {
-        struct event param;
+        struct params param = {0};
 
         kit_add_vm(&k);
         v = state_volume(k.sh->replica.st, "v");
         v->id.has_nonce = true;
         state_vm(k.sh->replica.st, "web")->claim[0].from = from;
-        event_init(&param, EV_NONE);
         volume_checks_put(k.sh->volumes.checks, v, NULL, &param);
-        assert_int_equal(event_get(&param, "hold_arrivals") != NULL, from != 0);
-        event_fini(&param);
+        assert_int_equal(params_has(&param, "hold_arrivals"), from != 0);
+        params_fini(&param);
         kit_close(&k);
     }
+}
+
+/* Compares the pairs of e with "key=value key=value ", and empties e. */
+static void expect_pairs(struct event *e, const char *expected)
+{
+    char text[200] = "";
+    size_t len = 0;
+
+    for (unsigned i = 0; i < e->kvs && len < sizeof text; i++) {
+        len += (size_t)snprintf(text + len, sizeof text - len, "%s=%s ", e->kv[i].key, e->kv[i].value);
+    }
+    assert_string_equal(text, expected);
+    event_fini(e);
+}
+
+static void the_table_selects_results_for_the_journal(void **state)
+{
+    const char *output =
+        "transport: tls\nbusy: too long for it\nbegun: yes\nbehind: a\nbegun: no\nstate: absent\n"
+        "unlisted: 1\nbehind: b\nlock: \nown: /x\nfiles: 7\n";
+    struct event e = {0};
+
+    (void)state;
+    assert_int_equal(output_copy(output, TO_JOB, 6, &e), 0);
+    expect_pairs(&e, "behind=a behind=b begun=no transport=tls ");
+    assert_int_equal(output_copy(output, TO_JOB, 5, &e), 0); /* A13 */
+    expect_pairs(&e, "behind=a behind=b begun=no ");
+    assert_int_equal(output_copy(output, TO_HOST, 6, &e), 0);
+    expect_pairs(&e, "files=7 own=/x ");
+    assert_int_equal(line_copy("image: /a", 9, TO_DEFINITION, &e), 0);
+    assert_int_equal(line_copy("begun: no", 9, TO_DEFINITION, &e), 0);
+    expect_pairs(&e, "disk=/a ");
 }
 
 static const struct volume *volume(const struct kit *k)
@@ -1011,6 +1043,7 @@ int main(void)
         cmocka_unit_test(a_job_runs_once_and_its_state_line_counts),
         cmocka_unit_test(a_volume_is_made_once),
         cmocka_unit_test(a_volume_start_holds_late_arrivals),
+        cmocka_unit_test(the_table_selects_results_for_the_journal),
         cmocka_unit_test(a_volume_that_has_died_is_started_anew),
         cmocka_unit_test(the_room_on_a_volume_is_told_when_it_has_changed),
         cmocka_unit_test(near_its_end_a_volume_tells_more),
