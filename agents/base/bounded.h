@@ -31,7 +31,7 @@ enum bounded_late {
 struct bounded_last {
     int (*fn)(void);
     long ms;
-    bool without_lock; /* vm_change(): also when another agent holds the VM's lock */
+    bool without_lock; /* vm/action.h: also when another agent holds the VM's lock */
 };
 
 /*

@@ -694,21 +694,24 @@ static int make_all(struct action *a, const struct domain *d)
     return rc;
 }
 
+static void say_state(const struct action *a)
+{
+    if (a->dom != NULL) {
+        ocf_say("state: %s", virt_state_word(virt_state(a->dom)));
+    }
+}
+
 static int make_disks(struct action *a)
 {
-    int rc;
+    int rc = make_all(a, a->dom != NULL ? &a->live : &vm.domain);
 
-    if (a->dom == NULL) {
-        return make_all(a, &vm.domain);
-    }
-    rc = vm_load_live(a->dom, &a->live, &a->error);
-    rc = rc == RC_OK ? make_all(a, &a->live) : rc;
-    ocf_say("state: %s", virt_state_word(virt_state(a->dom)));
+    say_state(a);
     return rc;
 }
 
 static int unmet_make_disks(struct action *a, enum action_unmet what)
 {
+    say_state(a);
     return what == UNMET_LOOKUP
                ? err_set(&a->error, RC_FAILED, "libvirt does not tell whether it runs: %s", virt_why())
                : action_unmet(a, what);
@@ -719,7 +722,7 @@ const struct action_row action_make_disks = {
     .timeout_s = 120,
     .description = "makes a logical volume for each disk that moves to an LVM group, as `paths` says; they "
                    "are active nowhere.",
-    .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK | NEEDS_DOMAIN,
+    .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK | NEEDS_LIVE_XML,
     .failure = "its disks get no logical volumes",
     .unmet = unmet_make_disks,
     .run = make_disks,

@@ -21,114 +21,10 @@
 static const struct action_row *const *all_rows;
 static struct action current;
 static int lock_fd = -1;
-static int (*change)(void);
 
 static bool needs(const struct action *a, unsigned need)
 {
     return (a->row.needs & need) == need;
-}
-
-/* ---- the lock ---- */
-
-void action_note_lock(void)
-{
-    lock_note(lock_fd, ocf_action());
-}
-
-/*
- * Before a VM is moved: one that was asked to shut down, by a stop that was called off since (S2), may do so
- * all the same. Of its end the other host would know only that the guest shut down, as if its owner had
- * wanted it off. So this waits for that end, a minute at most. OCF_SUCCESS: it runs on; else fails, as it has
- * ended.
- */
-static int vm_outlast_stop(void)
-{
-    long until = ocf_now_ms() + ocf_left_ms() / 2;
-    char note[128];
-    struct qemu q;
-    time_t noted;
-
-    while (lock_last(ocf_get("lock_dir"), vm.uuid, note, sizeof note, &noted) && strstr(note, "(stop)") &&
-           labs(time(NULL) - noted) < ASKED_S && ocf_now_ms() < until) {
-        int found = qemu_get(vm.uuid, &q);
-
-        if (found == 0) {
-            ocf_say("begun: no");
-            return ocf_fail(
-                OCF_ERR_GENERIC,
-                "VM '%s': cannot %s it: it does not run on this host, where it was asked to shut down",
-                vm.name, ocf_action());
-        }
-        if (found < 0 || qemu_began(q.pid) >= noted) {
-            break; /* that was an earlier life, and it has come back by a migration */
-        }
-        ocf_sleep_ms(LOOK_MS);
-    }
-    return OCF_SUCCESS;
-}
-
-/* D9: the storage may have been replaced since the cluster verified it. A read that fails delays a launch,
- * but does not hold up a VM that already exists here. */
-static int check_volumes(void)
-{
-    struct err e = ERR_INIT;
-    int rc = volume_id_check_all(ocf_get("volume_dir"), ocf_get("cluster_id"), ocf_get("nonces"), &e);
-    bool absent = rc != RC_OK && qemu_find(vm.uuid) == 0;
-
-    if (rc != RC_REFUSED && !absent) {
-        return OCF_SUCCESS;
-    }
-    if (rc == RC_REFUSED) {
-        ocf_say("different: yes");
-    }
-    if (absent) {
-        ocf_say("begun: no");
-    }
-    return ocf_fail_err(OCF_ERR_GENERIC, &e);
-}
-
-static int locked(void)
-{
-    int rc = check_volumes();
-
-    if (rc != OCF_SUCCESS) {
-        return rc;
-    }
-    action_note_lock();
-    return change();
-}
-
-/*
- * Runs an action that changes the VM: takes its lock (C3), makes sure that whoever launched us still lives,
- * then runs fn in a child that inherits the lock and is left behind with it when libvirtd hangs.
- */
-static int vm_change(int (*fn)(void), const struct bounded_last *last)
-{
-    long wait_ms = ocf_left_ms() / 2 < LOCK_WAIT_MS ? ocf_left_ms() / 2 : LOCK_WAIT_MS;
-    struct err e = ERR_INIT;
-    long launcher = ocf_int("launcher");
-
-    lock_fd = lock_take(ocf_get("lock_dir"), vm.uuid, wait_ms, &e);
-    if (lock_fd < 0) {
-        if (last && last->without_lock) {
-            (void)last->fn();
-        }
-        err_wrap(&e, "%s of VM '%s'", ocf_action(), vm.name);
-        return ocf_fail_err(OCF_ERR_GENERIC, &e);
-    }
-    lock_note(lock_fd, ocf_action());
-    /*
-     * C3: between the daemon's fork and our lock nobody can see us. If the daemon has died in that time, its
-     * successor may have found the lock free and called the VM absent; so only now, with the lock, it counts
-     * that it lives.
-     */
-    if (launcher && getppid() != launcher) {
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "%s of VM '%s': process %ld, which launched it, has ended; nothing was done",
-                        ocf_action(), vm.name, launcher);
-    }
-    change = fn;
-    return bounded_run(locked, BOUNDED_LEAVE, "libvirtd", last);
 }
 
 /* ---- in the child ---- */
@@ -230,6 +126,108 @@ static int execute(void)
     return rc;
 }
 
+/* ---- the lock ---- */
+
+void action_note_lock(void)
+{
+    lock_note(lock_fd, ocf_action());
+}
+
+/*
+ * Before a VM is moved: one that was asked to shut down, by a stop that was called off since (S2), may do so
+ * all the same. Of its end the other host would know only that the guest shut down, as if its owner had
+ * wanted it off. So this waits for that end, a minute at most. OCF_SUCCESS: it runs on; else fails, as it has
+ * ended.
+ */
+static int await_pending_stop(void)
+{
+    long until = ocf_now_ms() + ocf_left_ms() / 2;
+    char note[128];
+    struct qemu q;
+    time_t noted;
+
+    while (lock_last(ocf_get("lock_dir"), vm.uuid, note, sizeof note, &noted) && strstr(note, "(stop)") &&
+           labs(time(NULL) - noted) < ASKED_S && ocf_now_ms() < until) {
+        int found = qemu_get(vm.uuid, &q);
+
+        if (found == 0) {
+            ocf_say("begun: no");
+            return ocf_fail(
+                OCF_ERR_GENERIC,
+                "VM '%s': cannot %s it: it does not run on this host, where it was asked to shut down",
+                vm.name, ocf_action());
+        }
+        if (found < 0 || qemu_began(q.pid) >= noted) {
+            break; /* that was an earlier life, and it has come back by a migration */
+        }
+        ocf_sleep_ms(LOOK_MS);
+    }
+    return OCF_SUCCESS;
+}
+
+/* D9: the storage may have been replaced since the cluster verified it. A read that fails delays a launch,
+ * but does not hold up a VM that already exists here. */
+static int check_volumes(void)
+{
+    struct err e = ERR_INIT;
+    int rc = volume_id_check_all(ocf_get("volume_dir"), ocf_get("cluster_id"), ocf_get("nonces"), &e);
+    bool absent = rc != RC_OK && qemu_find(vm.uuid) == 0;
+
+    if (rc != RC_REFUSED && !absent) {
+        return OCF_SUCCESS;
+    }
+    if (rc == RC_REFUSED) {
+        ocf_say("different: yes");
+    }
+    if (absent) {
+        ocf_say("begun: no");
+    }
+    return ocf_fail_err(OCF_ERR_GENERIC, &e);
+}
+
+static int execute_locked(void)
+{
+    int rc = check_volumes();
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    action_note_lock();
+    return execute();
+}
+
+/*
+ * Runs an action that changes the VM: takes its lock (C3), makes sure that whoever launched us still lives,
+ * then runs it in a child that inherits the lock and is left behind with it when libvirtd hangs.
+ */
+static int run_locked(const struct bounded_last *last)
+{
+    long wait_ms = ocf_left_ms() / 2 < LOCK_WAIT_MS ? ocf_left_ms() / 2 : LOCK_WAIT_MS;
+    struct err e = ERR_INIT;
+    long launcher = ocf_int("launcher");
+
+    lock_fd = lock_take(ocf_get("lock_dir"), vm.uuid, wait_ms, &e);
+    if (lock_fd < 0) {
+        if (last && last->without_lock) {
+            (void)last->fn();
+        }
+        err_wrap(&e, "%s of VM '%s'", ocf_action(), vm.name);
+        return ocf_fail_err(OCF_ERR_GENERIC, &e);
+    }
+    lock_note(lock_fd, ocf_action());
+    /*
+     * C3: between the daemon's fork and our lock nobody can see us. If the daemon has died in that time, its
+     * successor may have found the lock free and called the VM absent; so only now, with the lock, it counts
+     * that it lives.
+     */
+    if (launcher && getppid() != launcher) {
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "%s of VM '%s': process %ld, which launched it, has ended; nothing was done",
+                        ocf_action(), vm.name, launcher);
+    }
+    return bounded_run(execute_locked, BOUNDED_LEAVE, "libvirtd", last);
+}
+
 /* ---- in the agent ---- */
 
 /* Returns like a row's prepare(). */
@@ -262,7 +260,7 @@ static int supervise(struct action *a)
         bounded_by_silence_if_long(row->silence_ms, row->hangs);
     }
     if (needs(a, NEEDS_LOCK)) {
-        return vm_change(execute, row->last_resort.fn != NULL ? &row->last_resort : NULL);
+        return run_locked(row->last_resort.fn != NULL ? &row->last_resort : NULL);
     }
     if (row->hangs != NULL) {
         return bounded_run(execute, BOUNDED_KILL, row->hangs, NULL);
@@ -281,7 +279,7 @@ static int perform(struct action *a)
     if (needs(a, NEEDS_LAUNCHER)) {
         (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     }
-    if (needs(a, NEEDS_NO_PENDING_STOP) && vm_outlast_stop() != OCF_SUCCESS) {
+    if (needs(a, NEEDS_NO_PENDING_STOP) && await_pending_stop() != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
     }
     rc = supervise(a);

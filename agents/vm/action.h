@@ -132,7 +132,7 @@ int action_unmet(struct action *a, enum action_unmet what);
  */
 int action_unmet_launch(struct action *a, enum action_unmet what);
 
-/* Records in the VM's lock that this action is working now, for vm_outlast_stop() and cause.h. */
+/* Records in the VM's lock that this action is working now, for NEEDS_NO_PENDING_STOP and cause.h. */
 void action_note_lock(void);
 
 #endif
