@@ -5,6 +5,7 @@ libreplica_a_SOURCES = \
 	agents/replica/address.c agents/replica/address.h \
 	agents/replica/boot_test.c agents/replica/boot_test.h \
 	agents/replica/capture.c agents/replica/capture.h \
+	agents/replica/clock.h \
 	agents/replica/compatibility.c agents/replica/compatibility.h \
 	agents/replica/cycle.c agents/replica/cycle.h \
 	agents/replica/cycle_impl.h \

@@ -18,18 +18,22 @@
 
 #include "base/files.h"
 #include "base/program.h"
+#include "common/cleanup.h"
 #include "common/json.h"
+#include "common/json_access.h"
 #include "common/rc.h"
 #include "domain/adapt.h"
 #include "domain/domain.h"
 #include "domain/firmware.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
+#include "replica/clock.h"
 #include "replica/cycle.h"
 #include "replica/definition.h"
 #include "replica/disk.h"
 #include "replica/firmware_disks.h"
 #include "replica/message.h"
+#include "replica/notes.h"
 #include "replica/store.h"
 #include "replica/store_impl.h"
 #include "volume/volume.h"
@@ -51,7 +55,7 @@ int backup_open(const struct sender *s, bool make, struct store *store, struct e
 
 int send_state(struct sender *s, struct sent *out, struct err *e)
 {
-    struct store store;
+    CLEANUP(store_close) struct store store = STORE_INIT;
     int rc;
 
     memset(out, 0, sizeof *out);
@@ -62,7 +66,6 @@ int send_state(struct sender *s, struct sent *out, struct err *e)
                              .newest = store.newest,
                              .coming = store.coming,
                              .parts = store.parts};
-        store_close(&store);
     }
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
@@ -71,7 +74,7 @@ int send_state(struct sender *s, struct sent *out, struct err *e)
 static int copy_rest(const struct sender *s, int from, const char *path, uint64_t at, uint64_t size,
                      struct err *e)
 {
-    int to = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    AUTO_CLOSE int to = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     off_t next = (off_t)at;
     ssize_t n = 1;
 
@@ -83,9 +86,6 @@ static int copy_rest(const struct sender *s, int from, const char *path, uint64_
     if (to < 0 || n < 0 || (uint64_t)next < size) {
         (void)err_set(e, RC_IO, "cannot write '%s': %s", path, n == 0 ? "it is cut short" : strerror(errno));
     }
-    if (to >= 0) {
-        (void)close(to);
-    }
     return to >= 0 && (uint64_t)next >= size ? RC_OK : RC_IO;
 }
 
@@ -93,7 +93,7 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
                void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
 {
     off_t size = lseek(fd, 0, SEEK_END);
-    struct store store;
+    CLEANUP(store_close) struct store store = STORE_INIT;
     char path[4096];
     uint64_t at = 0;
     int rc = backup_open(s, true, &store, e);
@@ -111,32 +111,22 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     if (rc == RC_OK && store_is_due(&store)) {
         rc = store_apply(&store, e);
     }
-    store_close(&store);
     return rc;
 }
 
 int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
               struct err *e)
 {
-    struct store store;
+    CLEANUP(store_close) struct store store = STORE_INIT;
     int rc = backup_open(s, false, &store, e);
 
-    if (rc == RC_OK) {
-        rc = store_sums(&store, disk, first, n, out, e);
-        store_close(&store);
-    }
-    return rc;
+    return rc == RC_OK ? store_sums(&store, disk, first, n, out, e) : rc;
 }
 
 #define LOCKS   "/run/clusterd/backups"
 #define AGAIN_S 2
 #define BAR_MS  500   /* on a terminal one line is redrawn so often, … */
 #define LINE_MS 30000 /* … elsewhere another one comes */
-
-static void put(struct json_object *o, const char *key, struct json_object *value)
-{
-    (void)json_object_object_add(o, key, value);
-}
 
 /* ---- what is seen meanwhile ---- */
 
@@ -146,14 +136,6 @@ static struct {
     bool quiet, drawn;
     int64_t said_ms;
 } now; /* sender.alive() has no argument */
-
-static int64_t now_ms(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
 
 static void wipe(void)
 {
@@ -167,10 +149,10 @@ static void show(void)
 {
     bool bar = isatty(STDERR_FILENO) == 1;
 
-    if (now.quiet || !now.news.copying || now_ms() - now.said_ms < (bar ? BAR_MS : LINE_MS)) {
+    if (now.quiet || !now.news.copying || monotonic_ms() - now.said_ms < (bar ? BAR_MS : LINE_MS)) {
         return;
     }
-    now.said_ms = now_ms();
+    now.said_ms = monotonic_ms();
     now.drawn = bar;
     (void)fprintf(stderr, "%s%s: %.1f of %.1f GiB of its disks are read%s", bar ? "\r" : "", now.name,
                   (double)now.news.bytes / (1 << 30), (double)now.news.of / (1 << 30), bar ? "\033[K" : "\n");
@@ -185,7 +167,7 @@ static bool waits(const struct err *e, int64_t until, char said[512])
         (void)snprintf(said, 512, "%s", e->msg);
     }
     (void)sleep(AGAIN_S);
-    return now_ms() < until;
+    return monotonic_ms() < until;
 }
 
 /* ---- making one ---- */
@@ -230,7 +212,7 @@ static int read_wish(struct backup *b, struct json_object *request, struct err *
 static int run(struct backup *b, struct err *e)
 {
     char said[512] = "";
-    int64_t until = now_ms() + b->wait_ms;
+    int64_t until = monotonic_ms() + b->wait_ms;
     int rc;
 
     do {
@@ -239,26 +221,16 @@ static int run(struct backup *b, struct err *e)
         *e = (struct err)ERR_INIT;
         now.news = (struct cycle_news){.may_copy = true};
         rc = cycle_run(&b->to, &now.news, e);
-        until = now.news.bytes > before ? now_ms() + b->wait_ms : until;
+        until = now.news.bytes > before ? monotonic_ms() + b->wait_ms : until;
     } while (rc == RC_BUSY && waits(e, until, said));
     wipe();
     return rc;
 }
 
-/* As they are now; a point has none of its own. */
-static int keep_settings(const char *folder, struct json_object *request, struct err *e)
-{
-    const char *text = json_object_to_json_string(json_object_object_get(request, "settings"));
-    char path[STORE_PATH + 16];
-
-    (void)snprintf(path, sizeof path, "%s/settings.json", folder);
-    return files_replace(path, text, strlen(text), 0600, e);
-}
-
 /* All of it comes into the images, which any program can read then, and older points go. */
 static int finish(const struct backup *b, struct json_object *result, struct err *e)
 {
-    struct store s;
+    CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = backup_open(&b->to, false, &s, e);
 
     if (rc != RC_OK) {
@@ -271,13 +243,12 @@ static int finish(const struct backup *b, struct json_object *result, struct err
     if (rc == RC_OK && s.points > 0) {
         const struct store_point *p = &s.point[s.points - 1];
 
-        put(result, "folder", json_object_new_string(s.folder));
-        put(result, "time_ms", json_object_new_int64(p->time_ms));
-        put(result, "quiesced", json_object_new_boolean(p->quiesced));
-        put(result, "copied", json_object_new_boolean(now.news.copying));
-        put(result, "points", json_object_new_int64(s.points));
+        put_text(result, "folder", s.folder);
+        put_int(result, "time_ms", p->time_ms);
+        put_bool(result, "quiesced", p->quiesced);
+        put_bool(result, "copied", now.news.copying);
+        put_int(result, "points", s.points);
     }
-    store_close(&s);
     return rc;
 }
 
@@ -290,7 +261,8 @@ int backup_make(struct json_object *request, struct json_object *result, struct 
         lock = lock_take(LOCKS, b->vm.uuid, b->wait_ms, e);
         rc = lock >= 0 ? run(b, e) : lock;
         rc = rc == RC_OK ? finish(b, result, e) : rc;
-        rc = rc == RC_OK ? keep_settings(b->site.folder, request, e) : rc;
+        /* The settings as they are now; a point has none of its own. */
+        rc = rc == RC_OK ? notes_save_settings(b->site.folder, get_json(request, "settings"), e) : rc;
         if (lock >= 0) {
             (void)close(lock);
         }
@@ -311,7 +283,7 @@ static struct json_object *images_of(struct store *s, uint64_t point)
     for (unsigned i = 0; l != NULL && i < l->disks; i++) {
         store_image(s, &l->disk[i], path);
         if (firmware_disk_file(l->disk[i].name) == NULL) {
-            (void)json_object_array_add(list, json_object_new_string(path));
+            append_text(list, path);
         }
     }
     return list;
@@ -322,7 +294,7 @@ static struct json_object *first_disk(const struct store *s)
 {
     const struct layer *newest = store_layer(s, 0);
     const char *xml = newest != NULL ? store_xml_at(s, newest) : NULL;
-    struct domain d = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     struct json_object *path = NULL;
 
     if (xml != NULL && domain_load(xml, strlen(xml), "the definition", &d, NULL) == RC_OK) {
@@ -330,7 +302,6 @@ static struct json_object *first_disk(const struct store *s)
             path = d.disks[i].writable ? json_object_new_string(d.disks[i].source) : NULL;
         }
     }
-    domain_fini(&d);
     return path;
 }
 
@@ -338,32 +309,31 @@ static struct json_object *describe(struct store *s)
 {
     struct json_object *o = json_object_new_object(), *points = json_object_new_array();
 
-    put(o, "vm", json_object_new_string(s->name));
-    put(o, "uuid", json_object_new_string(s->uuid));
-    put(o, "folder", json_object_new_string(s->folder));
-    put(o, "disk", first_disk(s));
+    put_text(o, "vm", s->name);
+    put_text(o, "uuid", s->uuid);
+    put_text(o, "folder", s->folder);
+    put_json(o, "disk", first_disk(s));
     for (unsigned i = 0; i < s->points; i++) {
         struct json_object *p = json_object_new_object();
 
-        put(p, "point", json_object_new_int64((int64_t)s->point[i].point));
-        put(p, "time_ms", json_object_new_int64(s->point[i].time_ms));
-        put(p, "quiesced", json_object_new_boolean(s->point[i].quiesced));
-        put(p, "images", images_of(s, s->point[i].point));
-        (void)json_object_array_add(points, p);
+        put_int(p, "point", (int64_t)s->point[i].point);
+        put_int(p, "time_ms", s->point[i].time_ms);
+        put_bool(p, "quiesced", s->point[i].quiesced);
+        put_json(p, "images", images_of(s, s->point[i].point));
+        append_json(points, p);
     }
-    put(o, "points", points);
+    put_json(o, "points", points);
     return o;
 }
 
 static bool add_folder(struct json_object *list, const char *path, struct err *e)
 {
-    struct store s;
+    CLEANUP(store_close) struct store s = STORE_INIT;
 
     if (store_look(&s, path, e) != RC_OK) {
         return false;
     }
-    (void)json_object_array_add(list, describe(&s));
-    store_close(&s);
+    append_json(list, describe(&s));
     return true;
 }
 
@@ -371,11 +341,11 @@ int backup_look(struct json_object *request, struct json_object *result, struct 
 {
     const char *dir = message_text(request, "dir");
     struct json_object *list = json_object_new_array();
-    DIR *d = opendir(dir);
+    AUTO_CLOSEDIR DIR *d = opendir(dir);
     const struct dirent *f;
     char path[STORE_PATH];
 
-    put(result, "backups", list);
+    put_json(result, "backups", list);
     if (d == NULL) {
         return err_set(e, errno == ENOENT ? RC_NOT_FOUND : RC_IO, "cannot read '%s': %s", dir,
                        strerror(errno));
@@ -388,15 +358,13 @@ int backup_look(struct json_object *request, struct json_object *result, struct 
             }
         }
     }
-    (void)closedir(d);
     return RC_OK;
 }
 
 /* ---- restoring ---- */
 
-#define SETTINGS_MAX 65536
-#define X(text)      ((const xmlChar *)(text))
-#define MIB(n)       ((uint64_t)(n) >> 20)
+#define X(text) ((const xmlChar *)(text))
+#define MIB(n)  ((uint64_t)(n) >> 20)
 
 struct restore {
     struct store store;
@@ -437,7 +405,7 @@ static void set_child(xmlNode *root, const char *name, const char *text)
 /* Another VM than the one that it was made of: it has addresses of its own as well. */
 static int make_another(struct domain *d, struct err *e)
 {
-    struct buf uuid = BUF_INIT;
+    CLEANUP(buf_fini) struct buf uuid = BUF_INIT;
     int rc = files_read("/proc/sys/kernel/random/uuid", 64, &uuid, e);
 
     if (rc == RC_OK) {
@@ -452,7 +420,6 @@ static int make_another(struct domain *d, struct err *e)
             xml_drop(mac);
         }
     }
-    buf_fini(&uuid);
     return rc;
 }
 
@@ -565,7 +532,7 @@ static int copy_disk(struct restore *r, const struct domain_disk *k, struct err 
         return err_set(e, RC_IO, "cannot make '%s': %s", k->file, strerror(errno));
     }
     (void)close(fd);
-    (void)json_object_array_add(r->files, json_object_new_string(k->file));
+    append_text(r->files, k->file);
     if (!r->quiet) {
         (void)fprintf(stderr, "%s: %s comes to '%s'\n", r->name, k->target, k->file);
     }
@@ -621,26 +588,11 @@ static void drop_files(const struct restore *r)
     for (size_t i = 0; i < json_object_array_length(r->files); i++) {
         char path[STORE_PATH];
 
-        (void)snprintf(path, sizeof path, "%s",
-                       json_object_get_string(json_object_array_get_idx(r->files, i)));
+        (void)snprintf(path, sizeof path, "%s", text_at(r->files, i));
         (void)unlink(path);
         *strrchr(path, '/') = '\0';
         (void)rmdir(path); /* the VM's folder, if nothing else is there */
     }
-}
-
-static struct json_object *read_settings(const char *folder)
-{
-    struct json_object *settings = NULL;
-    struct buf b = BUF_INIT;
-    char path[STORE_PATH + 16];
-
-    (void)snprintf(path, sizeof path, "%s/settings.json", folder);
-    if (files_read(path, SETTINGS_MAX, &b, NULL) == RC_OK) {
-        settings = json_tokener_parse((const char *)b.data);
-    }
-    buf_fini(&b);
-    return settings;
 }
 
 static void on_end(int sig)
@@ -674,10 +626,10 @@ int backup_restore(struct json_object *request, struct json_object *result, stru
         outlive_signals();
         rc = bring(r, message_number(request, "point"), e);
         if (rc == RC_OK) {
-            (void)json_object_object_add(result, "xml", json_object_new_string(r->domain.xml));
-            (void)json_object_object_add(result, "settings", read_settings(r->store.folder));
-            (void)json_object_object_add(result, "said", json_lines(&r->said));
-            (void)json_object_object_add(result, "files", json_object_get(r->files));
+            put_text(result, "xml", r->domain.xml);
+            put_json(result, "settings", notes_read(r->store.folder, NOTES_SETTINGS));
+            put_json(result, "said", json_lines(&r->said));
+            put_json(result, "files", json_object_get(r->files));
         } else {
             drop_files(r);
         }

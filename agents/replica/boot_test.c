@@ -10,8 +10,11 @@
 
 #include "base/files.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/json.h"
+#include "common/json_access.h"
 #include "common/rc.h"
+#include "replica/clock.h"
 #include "replica/definition.h"
 #include "replica/firmware_disks.h"
 #include "replica/notes.h"
@@ -30,14 +33,6 @@ struct copy {
     char replica[PATH], folder[PATH];
     char name[NAME_SIZE]; /* of the VM */
 };
-
-static int64_t now_ms(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 /* ---- which one ---- */
 
@@ -61,15 +56,9 @@ static bool copy_of(struct copy *c, const struct boot_tester *p, const struct wo
 /* Something whole is there, and still received. */
 static bool is_whole(const char *folder)
 {
-    struct store s;
-    bool whole;
+    CLEANUP(store_close) struct store s = STORE_INIT;
 
-    if (store_look(&s, folder, NULL) != RC_OK) {
-        return false;
-    }
-    whole = s.state == STORE_RECEIVING && s.points > 0;
-    store_close(&s);
-    return whole;
+    return store_look(&s, folder, NULL) == RC_OK && s.state == STORE_RECEIVING && s.points > 0;
 }
 
 static int64_t due_ms(const struct proof *p)
@@ -90,8 +79,8 @@ static DIR *open_folder(const struct work_site *site, const char *what)
 /* The one that is due for the longest time; false: none is. */
 static bool find_due(const struct boot_tester *p, const struct work_site *site, struct copy *found)
 {
-    int64_t first = now_ms() + 1;
-    DIR *d = open_folder(site, "replicas");
+    int64_t first = realtime_ms() + 1;
+    AUTO_CLOSEDIR DIR *d = open_folder(site, "replicas");
     const struct dirent *f;
     struct proof proof;
     struct copy c;
@@ -107,9 +96,6 @@ static bool find_due(const struct boot_tester *p, const struct work_site *site, 
             }
         }
     }
-    if (d != NULL) {
-        (void)closedir(d);
-    }
     return any;
 }
 
@@ -118,62 +104,51 @@ static bool find_due(const struct boot_tester *p, const struct work_site *site, 
 static int ask(const struct copy *c, const char *command, struct json_object *args,
                struct json_object **answer, struct err *e)
 {
-    struct json_object *any = NULL;
-    int rc;
+    AUTO_JSON struct json_object *any = NULL;
 
-    message_put_text(args, "vm", c->name);
-    rc = c->p->daemon->call(c->p->daemon->ctx, command, args, answer != NULL ? answer : &any, e);
-    json_object_put(any);
-    return rc;
+    put_text(args, "vm", c->name);
+    return c->p->daemon->call(c->p->daemon->ctx, command, args, answer != NULL ? answer : &any, e);
 }
 
 /* As `vm show` has it, owned by the caller; NULL: the cluster has none of that name that is ours. */
 static struct json_object *show(const struct copy *c)
 {
-    struct json_object *vm = NULL, *disks = NULL;
+    AUTO_JSON struct json_object *vm = NULL;
+    struct json_object *disks;
     const char *disk;
 
     if (ask(c, "vm show", json_object_new_object(), &vm, NULL) != RC_OK) {
-        json_object_put(vm);
         return NULL;
     }
-    (void)json_object_object_get_ex(vm, "disks", &disks);
-    disk = json_object_is_type(disks, json_type_array) && json_object_array_length(disks) > 0
-               ? json_object_get_string(json_object_array_get_idx(disks, 0))
-               : "";
+    disks = get_json(vm, "disks");
+    disk = list_length(disks) > 0 ? text_at(disks, 0) : "";
     if (strncmp(disk, c->folder, strlen(c->folder)) != 0) {
-        json_object_put(vm);
         return NULL;
     }
-    return vm;
+    return STEAL(vm);
 }
 
 static bool is_busy(struct json_object *vm)
 {
-    struct json_object *op = NULL;
-
-    return json_object_object_get_ex(vm, "operation", &op) && op != NULL;
+    return get_json(vm, "operation") != NULL;
 }
 
 static int add(const struct copy *c, const char *xml, struct err *e)
 {
-    struct json_object *args = json_object_new_object(), *set = json_object_new_object(), *answer = NULL;
-    int rc;
+    struct json_object *args = json_object_new_object(), *set = json_object_new_object();
 
-    message_put_text(args, "name", c->name);
-    message_put_text(args, "xml", xml);
-    message_put_text(set, "priority", "none");
-    (void)json_object_object_add(args, "set", set);
-    rc = c->p->daemon->call(c->p->daemon->ctx, "vm add", args, &answer, e);
-    json_object_put(answer);
-    return rc;
+    put_text(args, "name", c->name);
+    put_text(args, "xml", xml);
+    put_text(set, "priority", "none");
+    put_json(args, "set", set);
+    return daemon_command(c->p->daemon, "vm add", args, e);
 }
 
 /* ---- its end ---- */
 
 static void remove_console(const struct copy *c)
 {
-    DIR *d = opendir(c->folder);
+    AUTO_CLOSEDIR DIR *d = opendir(c->folder);
     const struct dirent *f;
     char path[PATH + 256];
 
@@ -183,18 +158,16 @@ static void remove_console(const struct copy *c)
             (void)unlink(path);
         }
     }
-    if (d != NULL) {
-        (void)closedir(d);
-    }
 }
 
 static int end_vm(const struct copy *c, struct err *e)
 {
-    struct json_object *vm = show(c), *args = json_object_new_object();
-    struct json_object *disks = json_object_get(json_object_object_get(vm, "disks"));
+    struct json_object *vm = show(c);
+    AUTO_JSON struct json_object *args = json_object_new_object();
+    AUTO_JSON struct json_object *disks = json_object_get(get_json(vm, "disks"));
     int rc = RC_OK;
 
-    message_put_flag(args, "force", true);
+    put_bool(args, "force", true);
     if (vm != NULL) { /* where it is off already this is refused, and does no harm */
         (void)ask(c, "vm stop", json_object_get(args), NULL, NULL);
     }
@@ -210,8 +183,6 @@ static int end_vm(const struct copy *c, struct err *e)
     if (vm == NULL || rc == RC_OK) {
         copy_firmware_delete(disks);
     }
-    json_object_put(disks);
-    json_object_put(args);
     json_object_put(vm);
     return vm == NULL || rc == RC_OK ? RC_OK : err_set(e, rc, "the copy '%s' does not end", c->name);
 }
@@ -242,16 +213,13 @@ static int end_copy(const struct copy *c, struct err *e)
 /* Of a process that was killed, or of another node that did this before. */
 static int end_leftovers(const struct boot_tester *p, const struct work_site *site, struct err *e)
 {
-    DIR *d = open_folder(site, "replica-proofs");
+    AUTO_CLOSEDIR DIR *d = open_folder(site, "replica-proofs");
     const struct dirent *f;
     struct copy c;
     int rc = RC_OK;
 
     while (d != NULL && rc == RC_OK && (f = readdir(d)) != NULL) {
         rc = copy_of(&c, p, site, f->d_name) ? end_copy(&c, e) : RC_OK;
-    }
-    if (d != NULL) {
-        (void)closedir(d);
     }
     return rc;
 }
@@ -260,7 +228,9 @@ static int end_leftovers(const struct boot_tester *p, const struct work_site *si
 
 static int begin_copy(const struct copy *c, struct err *e)
 {
-    char *xml = NULL, *adapted = NULL, console[PATH + 16];
+    AUTO_FREE char *xml = NULL;
+    AUTO_FREE char *adapted = NULL;
+    char console[PATH + 16];
     struct store s;
     int rc = store_open(&s, c->replica, false, e);
 
@@ -273,8 +243,6 @@ static int begin_copy(const struct copy *c, struct err *e)
         adapted = adapt_for_proof(xml, console, e);
         rc = adapted != NULL ? add(c, adapted, e) : RC_BAD_INPUT;
     }
-    free(adapted);
-    free(xml);
     return rc;
 }
 
@@ -282,7 +250,7 @@ static int begin_copy(const struct copy *c, struct err *e)
  */
 static bool read_console(const struct copy *c, char last[200])
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[PATH + 16];
     bool login = false;
     size_t n = 0;
@@ -301,21 +269,19 @@ static bool read_console(const struct copy *c, char last[200])
             }
         }
     }
-    buf_fini(&b);
     return login;
 }
 
 /* Twice in a row: what waits for a moment only needs no room. */
 static bool is_in_the_way(const struct copy *c, unsigned *times)
 {
-    struct work w = {.sites = 0};
+    CLEANUP(work_fini) struct work w = {.sites = 0};
     const struct work_site *site;
 
     if (work_ask(c->p->daemon, &w, NULL) == RC_OK) {
         site = work_site(&w, c->site->name);
         *times = site != NULL && site->prove ? 0 : *times + 1;
     }
-    work_fini(&w);
     return *times > 1;
 }
 
@@ -323,9 +289,8 @@ static bool is_in_the_way(const struct copy *c, unsigned *times)
 static void judge_end(struct json_object *vm, bool ran, struct proof *proof)
 {
     const char *error = message_text(vm, "error");
-    struct json_object *ended = NULL;
+    struct json_object *ended = get_json(vm, "ended");
 
-    (void)json_object_object_get_ex(vm, "ended", &ended);
     if (ran) {
         (void)snprintf(proof->error, sizeof proof->error, "it ended before it was up%s%s",
                        message_text(ended, "text")[0] != '\0' ? ": " : "", message_text(ended, "text"));
@@ -380,7 +345,7 @@ static void watch(const struct copy *c, struct proof *proof)
     bool ran = false, known = false;
 
     for (unsigned i = 0; i < PROVE_LOOKS && !known; i++) {
-        struct json_object *vm;
+        AUTO_JSON struct json_object *vm = NULL;
 
         c->p->rest();
         if (is_in_the_way(c, &needed)) {
@@ -390,7 +355,6 @@ static void watch(const struct copy *c, struct proof *proof)
         }
         vm = show(c);
         known = look(c, vm, &ran, proof);
-        json_object_put(vm);
     }
     if (!known) {
         say_silent(c, proof);
@@ -399,7 +363,7 @@ static void watch(const struct copy *c, struct proof *proof)
 
 static void try(const struct copy *c, struct proof *proof)
 {
-    int64_t begin = now_ms();
+    int64_t begin = realtime_ms();
     struct err e = ERR_INIT;
     int rc = begin_copy(c, &e);
 
@@ -416,7 +380,7 @@ static void try(const struct copy *c, struct proof *proof)
     } else {
         (void)snprintf(proof->error, sizeof proof->error, "%s", e.msg);
     }
-    proof->tried_ms = now_ms();
+    proof->tried_ms = realtime_ms();
     if (proof->by[0] != '\0') {
         proof->proven_ms = proof->tried_ms;
         proof->took_ms = proof->tried_ms - begin;
@@ -428,9 +392,9 @@ static void try(const struct copy *c, struct proof *proof)
 
 static void report(const struct boot_tester *p, const struct work_site *site)
 {
-    struct json_object *args = json_object_new_object(), *answer = NULL;
-    DIR *d = open_folder(site, "replicas");
-    int64_t proven_ms = now_ms(), tried_ms = 0;
+    struct json_object *args = json_object_new_object();
+    AUTO_CLOSEDIR DIR *d = open_folder(site, "replicas");
+    int64_t proven_ms = realtime_ms(), tried_ms = 0;
     unsigned replicas = 0, unproven = 0;
     const struct dirent *f;
     char text[700] = "";
@@ -453,17 +417,12 @@ static void report(const struct boot_tester *p, const struct work_site *site)
             }
         }
     }
-    if (d != NULL) {
-        (void)closedir(d);
-    }
-    message_put_text(args, "site", site->name);
+    put_text(args, "site", site->name);
     message_put_number(args, "replicas", replicas);
     message_put_number(args, "unproven", unproven);
     message_put_number(args, "proven", (uint64_t)proven_ms);
-    message_put_text(args, "text", text);
-    (void)p->daemon->call(p->daemon->ctx, "site report", args, &answer,
-                          NULL); /* the next proof says it again */
-    json_object_put(answer);
+    put_text(args, "text", text);
+    (void)daemon_command(p->daemon, "site report", args, NULL); /* the next proof says it again */
 }
 
 int boot_test_next(const struct boot_tester *p, const struct work_site *site, struct err *e)

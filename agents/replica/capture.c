@@ -17,8 +17,11 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "common/cleanup.h"
 #include "common/err.h"
+#include "common/json_access.h"
 #include "common/rc.h"
+#include "replica/clock.h"
 #include "volume/volume.h"
 
 /* ---- the fleece image ---- */
@@ -83,16 +86,14 @@ static int write_image(int fd, uint64_t size)
  */
 static int fleece_make(const char *path, uint64_t size, uid_t uid, gid_t gid, struct err *e)
 {
-    int fd, rc = RC_OK;
+    int rc = RC_OK;
+    AUTO_CLOSE int fd = -1;
 
     (void)unlink(path);
     fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0 || write_image(fd, size) < 0 || fchown(fd, uid, gid) < 0) {
         rc = err_set(e, RC_IO, "cannot make '%s': %s", path, strerror(errno));
         (void)unlink(path);
-    }
-    if (fd >= 0) {
-        (void)close(fd);
     }
     return rc;
 }
@@ -131,7 +132,7 @@ static int or_busy(int rc, struct err *e)
 static int capture_check_moves(const struct capture *c, struct err *e)
 {
     static const char *const still[] = {"", "none", "completed", "failed", "cancelled"};
-    struct json_object *m;
+    AUTO_JSON struct json_object *m = NULL;
     bool moves;
     int rc;
 
@@ -144,7 +145,6 @@ static int capture_check_moves(const struct capture *c, struct err *e)
     for (size_t i = 0; i < sizeof still / sizeof *still; i++) {
         moves = moves && strcmp(qmp_text(m, "status"), still[i]) != 0;
     }
-    (void)json_object_put(m);
     return moves ? err_set(e, RC_BUSY, "the VM is being moved or saved") : rc;
 }
 
@@ -201,13 +201,12 @@ static bool is_ours(const char *name)
 /* How many jobs of ours there are, or a negative code. */
 static int count_jobs(const struct capture *c, struct err *e)
 {
-    struct json_object *jobs;
+    AUTO_JSON struct json_object *jobs = NULL;
     int rc = qmp_call(c->qmp, "query-block-jobs", NULL, &jobs, e), n = 0;
 
     for (size_t i = 0; rc == RC_OK && i < json_object_array_length(jobs); i++) {
         n += is_ours(qmp_text(json_object_array_get_idx(jobs, i), "device"));
     }
-    (void)json_object_put(jobs);
     return rc == RC_OK ? n : rc;
 }
 
@@ -307,9 +306,8 @@ static int make_mark(const struct capture *c, struct err *e)
         const struct mark_disk *d = &c->disks->disk[i];
 
         name_job(job, d);
-        (void)json_object_array_add(
-            steps, qmp_action("blockdev-backup",
-                              qmp_object("job-id:s device:s target:s sync:s", job, d->node, job, "none")));
+        append_json(steps, qmp_action("blockdev-backup", qmp_object("job-id:s device:s target:s sync:s", job,
+                                                                    d->node, job, "none")));
     }
     if (c->freeze != NULL) {
         c->freeze(c->ctx, true);
@@ -332,8 +330,8 @@ static int export(const struct capture *c, const struct mark_disk *d, struct err
         struct json_object *list = json_object_new_array();
 
         mark_name(mark, c->since, d);
-        (void)json_object_array_add(list, qmp_object("node:s name:s", d->node, mark));
-        (void)json_object_object_add(args, "bitmaps", list);
+        append_json(list, qmp_object("node:s name:s", d->node, mark));
+        put_json(args, "bitmaps", list);
     }
     return qmp_call(c->qmp, "block-export-add", args, NULL, e);
 }
@@ -391,15 +389,10 @@ int capture_end(struct capture *c, struct err *e)
 static bool is_heard(const char *path)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool heard;
+    AUTO_CLOSE int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     (void)snprintf(to.sun_path, sizeof to.sun_path, "%s", path);
-    heard = fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof to) == 0;
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return heard;
+    return fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof to) == 0;
 }
 
 /* Files are made before what is in QEMU, and removed after it. */
@@ -453,7 +446,7 @@ struct reading {
     uint8_t *data; /* READ_MAX bytes */
     struct extent extent[EXTENTS];
     size_t extents;
-    long looked_ms;
+    int64_t looked_ms;
 };
 
 static int fail(const struct reading *r, struct err *e)
@@ -499,12 +492,9 @@ static int heard(void *arg, const char *context, uint64_t offset, uint32_t *entr
 /* Whoever wants to move the VM, and whoever writes to the volume, comes first. */
 static int look_around(struct reading *r, struct err *e)
 {
-    struct timespec now;
+    int64_t ms = monotonic_ms();
     struct statvfs fs;
-    long ms;
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    ms = now.tv_sec * 1000 + now.tv_nsec / 1000000;
     if (ms - r->looked_ms < LOOK_MS) {
         return RC_OK;
     }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "domain/size.h"
 #include "domain/xml_read.h"
@@ -70,7 +71,8 @@ static void name_lost(const struct domain *was, const struct domain *is, struct 
 
 static int ask_host(const char *raw, const char *xml, uint64_t *memory_mib, struct errs *all)
 {
-    struct domain was = {.tree = NULL}, is = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain was = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain is = {.tree = NULL};
     struct remote here;
     struct err *e = errs_next(all);
     int rc = domain_load(raw, strlen(raw), "the definition from the other site", &was, e);
@@ -87,8 +89,6 @@ static int ask_host(const char *raw, const char *xml, uint64_t *memory_mib, stru
         }
         remote_close(&here);
     }
-    domain_fini(&was);
-    domain_fini(&is);
     return rc;
 }
 
@@ -109,7 +109,8 @@ int compatibility_check(struct store *s, struct json_object *networks, uint64_t 
 {
     struct placed_disk *image = calloc(DELTA_DISKS_MAX, sizeof *image);
     struct errs all = {.n = 0};
-    char *judged = NULL, *xml = NULL;
+    AUTO_FREE char *judged = NULL;
+    AUTO_FREE char *xml = NULL;
     const char *raw = NULL;
     unsigned images = 0;
     int rc = image != NULL ? store_images(s, 0, image, &images, &raw, e)
@@ -122,7 +123,5 @@ int compatibility_check(struct store *s, struct json_object *networks, uint64_t 
         rc = all.n > 0 ? join(&all, e) : rc;
     }
     free(image);
-    free(judged);
-    free(xml);
     return rc;
 }

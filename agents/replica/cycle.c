@@ -10,8 +10,10 @@
 #include "base/files.h"
 #include "base/virt.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "move/save.h"
+#include "replica/clock.h"
 #include "replica/cycle_impl.h"
 #include "replica/source.h"
 #include "volume/volume.h"
@@ -20,21 +22,13 @@
 #define PATIENT_S 300
 #define AGAIN_S   5
 
-int64_t cycle_now(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 /*
  * A number that no point and no mark has had.
  * The time, so that they grow over all nodes; and more than the greatest, should a clock have gone back.
  */
 static uint64_t cycle_number(struct cycle *c)
 {
-    uint64_t now = (uint64_t)cycle_now();
+    uint64_t now = (uint64_t)realtime_ms();
 
     c->number = now > c->number ? now : c->number + 1;
     return c->number;
@@ -69,7 +63,7 @@ static int cycle_head(struct cycle *c, uint64_t point, struct err *e)
     memset(&c->head, 0, sizeof c->head);
     c->head.point = point;
     c->head.base = c->base;
-    c->head.time_ms = cycle_now();
+    c->head.time_ms = realtime_ms();
     for (unsigned i = 0; i < d->disks; i++) {
         add_disk(&c->head, d->disk[i].name, d->disk[i].size);
     }
@@ -81,11 +75,6 @@ static int cycle_head(struct cycle *c, uint64_t point, struct err *e)
 }
 
 /* ---- over the line ---- */
-
-static bool is_line(int rc)
-{
-    return rc == RC_UNREACHABLE || rc == RC_TIMED_OUT;
-}
 
 /* Else the scheduler takes it for one that hangs. */
 static void cycle_moves(const struct cycle *c)
@@ -99,7 +88,7 @@ static void cycle_moves(const struct cycle *c)
  * while. *waited: 0 at first. */
 static bool cycle_waits(const struct cycle *c, int rc, int *waited)
 {
-    if (!is_line(rc) || *waited >= PATIENT_S) {
+    if (!wire_is_down(rc) || *waited >= PATIENT_S) {
         return false;
     }
     cycle_moves(c);
@@ -166,7 +155,7 @@ static int put(void *ctx, unsigned disk, uint64_t offset, const void *data, uint
 /* The other site keeps this one as a recovery point, and the guest can hold its file systems still for it. */
 static bool will_stay(const struct cycle *c)
 {
-    return c->vm->agent && (is_backup(c) || store_keeps(c->figures.point_ms, cycle_now()));
+    return c->vm->agent && (is_backup(c) || store_keeps(c->figures.point_ms, realtime_ms()));
 }
 
 /* They are small, and come whole with each point. */
@@ -513,7 +502,7 @@ static int send_leftovers(struct cycle *c, struct err *e)
 {
     int rc = cycle_send(c, false, e);
 
-    if (is_line(rc) || rc == RC_BUSY || rc == RC_DENIED) {
+    if (wire_is_down(rc) || rc == RC_BUSY || rc == RC_DENIED) {
         return rc;
     }
     spool_drop(&c->spool);
@@ -603,7 +592,7 @@ static void say_all_is_there(struct cycle *c)
 /* H1: the save that waits for this cycle, before which the VM writes no more; 0: it runs. */
 static int64_t stands_still(struct cycle *c)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4200];
     int64_t tag = 0;
 
@@ -613,7 +602,6 @@ static int64_t stands_still(struct cycle *c)
         tag = strtoll((const char *)b.data, NULL, 10);
         c->vm->agent = false; /* nor does it answer */
     }
-    buf_fini(&b);
     return tag;
 }
 
@@ -660,7 +648,7 @@ int cycle_run(struct sender *to, struct cycle_news *news, struct err *e)
     struct cycle *c = calloc(1, sizeof *c);
     struct source vm = {.conn = NULL};
     struct err own = ERR_INIT;
-    int64_t begin = cycle_now();
+    int64_t begin = realtime_ms();
     int rc;
 
     e = e != NULL ? e : &own;
@@ -678,9 +666,9 @@ int cycle_run(struct sender *to, struct cycle_news *news, struct err *e)
         news->point_ms = c->figures.point_ms;
         rc = run(c, e);
         if (rc == RC_OK) {
-            figures_done(&c->figures, begin, cycle_now(), c->bytes);
+            figures_done(&c->figures, begin, realtime_ms(), c->bytes);
         } else {
-            figures_failed(&c->figures, cycle_now(), to->vm->every_ms);
+            figures_failed(&c->figures, realtime_ms(), to->vm->every_ms);
             count_pending(c);
         }
         figures_write(&c->figures, c->spool.folder, to->backup);

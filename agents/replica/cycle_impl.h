@@ -36,6 +36,4 @@ struct cycle {
 /* The whole of it, for a VM that is open. */
 int cycle_turn(struct cycle *c, struct err *e);
 
-int64_t cycle_now(void); /* ms since 1970 */
-
 #endif

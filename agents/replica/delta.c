@@ -9,6 +9,7 @@
 #include <xxhash.h>
 #include <zstd.h>
 
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "replica/delta_format.h"
 
@@ -246,7 +247,7 @@ static int flush(struct delta_writer *w, struct err *e)
 int delta_begin(struct delta_writer **out, int fd, const struct delta_head *head, struct err *e)
 {
     struct delta_writer *w = calloc(1, sizeof *w);
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
     *out = NULL;
     if (w != NULL) {
@@ -260,11 +261,9 @@ int delta_begin(struct delta_writer **out, int fd, const struct delta_head *head
         w->at = w->head_at + (off_t)b.len;
     }
     if (w == NULL || w->zstd == NULL || w->packed == NULL || b.failed) {
-        buf_fini(&b);
         delta_abandon(w);
         return err_set(e, RC_NO_MEMORY, "there is no memory left");
     }
-    buf_fini(&b);
     if (w->head_at < 0) {
         delta_abandon(w);
         return err_set(e, RC_IO, "cannot write the changes: %s", strerror(errno));
@@ -341,7 +340,7 @@ void delta_size(const struct delta_writer *w, uint64_t *stored, uint64_t *change
 int delta_end(struct delta_writer *w, bool last, struct err *e)
 {
     struct delta_record end = {.kind = DELTA_END, .offset = w->records};
-    struct buf head = BUF_INIT;
+    CLEANUP(buf_fini) struct buf head = BUF_INIT;
     int rc;
 
     w->head.last = last;
@@ -353,7 +352,6 @@ int delta_end(struct delta_writer *w, bool last, struct err *e)
         rc = head.failed ? err_set(e, RC_NO_MEMORY, "there is no memory left")
                          : write_at(w->fd, head.data, head.len, w->head_at, e);
     }
-    buf_fini(&head);
     delta_abandon(w);
     return rc;
 }

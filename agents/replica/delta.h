@@ -16,6 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/cleanup.h"
 #include "common/err.h"
 
 #define DELTA_BLOCK     65536
@@ -70,6 +71,8 @@ int delta_open(struct delta_reader **out, int fd, struct delta_head *head, struc
 /* 1 and *x; 0 at the sound end; or a negative code. */
 int delta_next(struct delta_reader *r, struct delta_extent *x, struct err *e);
 void delta_close(struct delta_reader *r);
+DEFINE_CLEANUP(cleanup_delta, struct delta_reader *, delta_close)
+#define AUTO_DELTA CLEANUP(cleanup_delta)
 /* Reads all of it: whether it is whole. */
 int delta_check(int fd, struct delta_head *head, struct err *e);
 

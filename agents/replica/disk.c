@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/program.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "disk/image.h"
 
@@ -187,14 +188,10 @@ int disk_close(struct disk *d, struct err *e)
 /* qemu-img flushes what it writes; this does not rest on its cache mode. */
 int image_sync(const char *path, struct err *e)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    int rc =
-        fd >= 0 && fsync(fd) == 0 ? RC_OK : err_set(e, RC_IO, "cannot sync '%s': %s", path, strerror(errno));
+    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return rc;
+    return fd >= 0 && fsync(fd) == 0 ? RC_OK
+                                     : err_set(e, RC_IO, "cannot sync '%s': %s", path, strerror(errno));
 }
 
 int image_make(const char *path, uint64_t size, const char *below, struct err *e)

@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "base/ocf.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 
 #define FOLDER      "/.wishes"
@@ -28,13 +30,6 @@ static void folder_of(const char *site, char out[4096])
 static void path_of(const char *site, const char *uuid, const char *end, char out[4096])
 {
     (void)snprintf(out, 4096, "%.3900s" FOLDER "/%.40s%s", site, uuid, end);
-}
-
-static void rest(long ms)
-{
-    const struct timespec t = {ms / 1000, ms % 1000 * 1000000};
-
-    (void)nanosleep(&t, NULL);
 }
 
 /* ---- the command ---- */
@@ -69,7 +64,7 @@ void failover_request_remove(const char *site, const char *uuid)
 /* What the file has now; "": there is none. */
 static void look(const char *site, const char *uuid, char text[TEXT])
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4096];
 
     path_of(site, uuid, "", path);
@@ -77,7 +72,6 @@ static void look(const char *site, const char *uuid, char text[TEXT])
     if (files_read(path, TEXT - 1, &b, NULL) == RC_OK) {
         (void)snprintf(text, TEXT, "%s", (const char *)b.data);
     }
-    buf_fini(&b);
 }
 
 unsigned failover_request_list(const char *site, struct wish out[WISHES_MAX])
@@ -100,7 +94,7 @@ unsigned failover_request_list(const char *site, struct wish out[WISHES_MAX])
     if (d != NULL) {
         (void)closedir(d);
     }
-    rest(SEEK_MS);
+    ocf_sleep_ms(SEEK_MS);
     for (unsigned i = 0; i < n; i++) {
         look(site, out[i].uuid, now);
         if (now[0] != '\0' && strcmp(now, was[i]) != 0 &&
@@ -118,7 +112,7 @@ bool failover_request_is_active(const char *site, const char *uuid, long ms)
 
     look(site, uuid, was);
     for (long waited = 0; waited < ms; waited += WISH_BEAT_MS / 2) {
-        rest(WISH_BEAT_MS / 2);
+        ocf_sleep_ms(WISH_BEAT_MS / 2);
         look(site, uuid, now);
         if (now[0] != '\0' && strcmp(now, was) != 0) {
             return true;
@@ -143,7 +137,7 @@ void failover_request_set_status(const char *site, const char *uuid, const char 
 
 int64_t failover_request_status(const char *site, const char *uuid, char text[WISH_SAID])
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int64_t when = 0;
     char path[4096];
     struct stat st;
@@ -154,6 +148,5 @@ int64_t failover_request_status(const char *site, const char *uuid, char text[WI
         (void)snprintf(text, WISH_SAID, "%s", (const char *)b.data);
         when = (int64_t)st.st_mtim.tv_sec * 1000 + st.st_mtim.tv_nsec / 1000000;
     }
-    buf_fini(&b);
     return when;
 }

@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "common/cleanup.h"
+#include "common/json_access.h"
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "replica/delta.h"
@@ -41,7 +43,8 @@ const char *firmware_disk_file(const char *name)
 static int add(struct firmware_disks *f, const char *name, const char *path, struct err *e)
 {
     static const uint8_t zeros[DELTA_BLOCK];
-    struct buf file = BUF_INIT, *to = &f->disk[f->disks].data;
+    CLEANUP(buf_fini) struct buf file = BUF_INIT;
+    struct buf *to = &f->disk[f->disks].data;
     int rc = files_read(path, FILE_MAX, &file, e);
 
     if (rc == RC_OK) {
@@ -51,7 +54,6 @@ static int add(struct firmware_disks *f, const char *name, const char *path, str
         f->disk[f->disks++].name = name;
         rc = to->failed ? err_set(e, RC_NO_MEMORY, "there is no memory left") : RC_OK;
     }
-    buf_fini(&file);
     return rc == RC_NOT_FOUND ? RC_OK : rc; /* the VM has not started yet, or never will need it */
 }
 
@@ -70,16 +72,14 @@ static int add_tpm(struct firmware_disks *f, const struct domain *d, struct err 
 
 int firmware_disks_read(struct firmware_disks *f, const char *definition, struct err *e)
 {
-    struct domain d = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     int rc = domain_load(definition, strlen(definition), "the VM's definition", &d, e);
 
     memset(f, 0, sizeof *f);
     if (rc == RC_OK && firmware_variables(&d)[0] == '/') {
         rc = add(f, "uefi", firmware_variables(&d), e);
     }
-    rc = rc == RC_OK ? add_tpm(f, &d, e) : rc;
-    domain_fini(&d);
-    return rc;
+    return rc == RC_OK ? add_tpm(f, &d, e) : rc;
 }
 
 void firmware_disks_fini(struct firmware_disks *f)
@@ -197,7 +197,7 @@ int store_firmware(const struct placed_disk *disk, unsigned disks, const struct 
 /* A folder in it stays, and then so does this one. */
 static void delete_folder(const char *folder)
 {
-    DIR *d = opendir(folder);
+    AUTO_CLOSEDIR DIR *d = opendir(folder);
     const struct dirent *f;
     char path[FIRMWARE_PATH_SIZE + 256];
 
@@ -205,19 +205,16 @@ static void delete_folder(const char *folder)
         (void)snprintf(path, sizeof path, "%s/%s", folder, f->d_name);
         (void)unlink(path);
     }
-    if (d != NULL) {
-        (void)closedir(d);
-    }
     (void)rmdir(folder);
 }
 
 void copy_firmware_delete(struct json_object *disks)
 {
-    size_t n = json_object_is_type(disks, json_type_array) ? json_object_array_length(disks) : 0;
+    size_t n = list_length(disks);
     char folder[FIRMWARE_PATH_SIZE], tpm[FIRMWARE_PATH_SIZE + sizeof FIRMWARE_TPM];
 
     for (size_t i = 0; i < n; i++) {
-        const char *path = json_object_get_string(json_object_array_get_idx(disks, i));
+        const char *path = text_at(disks, i);
 
         if (path != NULL && firmware_folder(path, folder)) {
             (void)snprintf(tpm, sizeof tpm, "%s" FIRMWARE_TPM, folder);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/json_access.h"
 #include "common/rc.h"
 
 #define PREFIX "clusterd-"
@@ -158,7 +159,7 @@ static struct json_object *bitmap(const char *node, uint64_t number, const struc
 
 static void step(struct json_object *steps, const char *type, struct json_object *data)
 {
-    (void)json_object_array_add(steps, qmp_action(type, data));
+    append_json(steps, qmp_action(type, data));
 }
 
 /* The disk's mark of that number; NULL: there is none, or something was written since that none has counted.
@@ -192,7 +193,7 @@ static bool merge(const struct mark_disk *d, const struct mark *keep, struct jso
         const struct mark *m = &d->mark[i];
 
         if (m != keep && m->number >= keep->number) {
-            (void)json_object_array_add(from, bitmap(m->node, m->number, d));
+            append_json(from, bitmap(m->node, m->number, d));
         }
     }
     if (json_object_array_length(from) == 0) {
@@ -285,8 +286,8 @@ void marks_steps(const struct mark_disks *d, uint64_t since, uint64_t number, st
         const struct mark_disk *disk = &d->disk[i];
         struct json_object *new = bitmap(disk->node, number, disk);
 
-        (void)json_object_object_add(new, "granularity", json_object_new_int(DELTA_BLOCK));
-        (void)json_object_object_add(new, "persistent", json_object_new_boolean(disk->keeps));
+        put_json(new, "granularity", json_object_new_int(DELTA_BLOCK));
+        put_bool(new, "persistent", disk->keeps);
         step(steps, "block-dirty-bitmap-add", new);
         if (since > 0) {
             step(steps, "block-dirty-bitmap-disable", bitmap(disk->node, since, disk));

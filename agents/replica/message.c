@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/json_access.h"
 #include "common/rc.h"
 
 #define DEPTH_MAX 8 /* of the JSON */
@@ -14,32 +15,22 @@ struct json_object *message_new(const char *type)
 {
     struct json_object *m = json_object_new_object();
 
-    message_put_text(m, "type", type);
+    put_text(m, "type", type);
     return m;
-}
-
-void message_put_text(struct json_object *m, const char *key, const char *value)
-{
-    (void)json_object_object_add(m, key, json_object_new_string(value));
 }
 
 void message_put_number(struct json_object *m, const char *key, uint64_t value)
 {
-    (void)json_object_object_add(m, key, json_object_new_int64((int64_t)value));
-}
-
-void message_put_flag(struct json_object *m, const char *key, bool value)
-{
-    (void)json_object_object_add(m, key, json_object_new_boolean(value));
+    put_int(m, key, (int64_t)value);
 }
 
 struct json_object *message_of_error(const struct err *e)
 {
     struct json_object *m = message_new("error");
 
-    message_put_text(m, "code", rc_key(e->rc));
-    message_put_text(m, "message", e->msg);
-    message_put_text(m, "hint", e->hint);
+    put_text(m, "code", rc_key(e->rc));
+    put_text(m, "message", e->msg);
+    put_text(m, "hint", e->hint);
     return m;
 }
 
@@ -58,26 +49,16 @@ int message_error(struct json_object *m, struct err *e)
 
 /* ---- to read ---- */
 
-static struct json_object *member(struct json_object *m, const char *key, enum json_type type)
-{
-    struct json_object *value = NULL;
-
-    return json_object_is_type(m, json_type_object) && json_object_object_get_ex(m, key, &value) &&
-                   json_object_is_type(value, type)
-               ? value
-               : NULL;
-}
-
 const char *message_text(struct json_object *m, const char *key)
 {
-    struct json_object *value = member(m, key, json_type_string);
+    struct json_object *value = get_typed(m, key, json_type_string);
 
     return value != NULL ? json_object_get_string(value) : "";
 }
 
 uint64_t message_number(struct json_object *m, const char *key)
 {
-    struct json_object *value = member(m, key, json_type_int);
+    struct json_object *value = get_typed(m, key, json_type_int);
     int64_t n = value != NULL ? json_object_get_int64(value) : 0;
 
     return n > 0 ? (uint64_t)n : 0;
@@ -85,7 +66,7 @@ uint64_t message_number(struct json_object *m, const char *key)
 
 bool message_flag(struct json_object *m, const char *key)
 {
-    return json_object_get_boolean(member(m, key, json_type_boolean));
+    return json_object_get_boolean(get_typed(m, key, json_type_boolean));
 }
 
 bool message_is(struct json_object *m, const char *type)
@@ -221,7 +202,7 @@ int request_read(struct json_object *m, struct request *r, struct err *e)
     r->points = small_number(m, "points");
     r->count = small_number(m, "count");
     read_switch(m, r);
-    r->pending = member(m, "pending", json_type_int) != NULL ? (int64_t)message_number(m, "pending") : -1;
+    r->pending = get_typed(m, "pending", json_type_int) != NULL ? (int64_t)message_number(m, "pending") : -1;
     if (guest_address_valid(message_text(m, "address"))) {
         (void)snprintf(r->address, sizeof r->address, "%s", message_text(m, "address"));
     }

@@ -7,13 +7,13 @@
 #ifndef CLUSTERD_REPLICA_MESSAGE_H
 #define CLUSTERD_REPLICA_MESSAGE_H
 
-#include <json-c/json.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "common/err.h"
 #include "common/guest_address.h"
+#include "common/json_access.h"
 #include "common/name.h"
 
 #define MESSAGE_HEAD     4             /* bytes of the length before it */
@@ -22,9 +22,7 @@
 
 /* {"type": TYPE}, owned by the caller; NULL: no memory. */
 struct json_object *message_new(const char *type);
-void message_put_text(struct json_object *m, const char *key, const char *value);
 void message_put_number(struct json_object *m, const char *key, uint64_t value);
-void message_put_flag(struct json_object *m, const char *key, bool value);
 /* An error as the other site reads it, and back: RC_OK when m is none. */
 struct json_object *message_of_error(const struct err *e);
 int message_error(struct json_object *m, struct err *e);

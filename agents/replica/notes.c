@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "common/cleanup.h"
+#include "common/json_access.h"
 #include "common/rc.h"
 #include "replica/message.h"
 
@@ -35,21 +37,22 @@ static void notes_replace(const char *folder, const char *name, struct json_obje
     (void)json_object_put(o);
 }
 
-static struct json_object *read_note(const char *folder, const char *name)
+struct json_object *notes_read(const char *folder, const char *name)
 {
-    struct buf b = BUF_INIT;
-    struct json_object *o;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4200];
 
     (void)snprintf(path, sizeof path, "%s/%s", folder, name);
-    o = files_read(path, FILE_MAX, &b, NULL) == RC_OK ? json_tokener_parse((const char *)b.data) : NULL;
-    buf_fini(&b);
-    return o;
+    return files_read(path, FILE_MAX, &b, NULL) == RC_OK ? json_tokener_parse((const char *)b.data) : NULL;
 }
 
-static void put_number(struct json_object *o, const char *key, int64_t n)
+int notes_save_settings(const char *folder, struct json_object *settings, struct err *e)
 {
-    (void)json_object_object_add(o, key, json_object_new_int64(n));
+    const char *text = json_object_to_json_string(settings);
+    char path[4200];
+
+    (void)snprintf(path, sizeof path, "%.4096s/" NOTES_SETTINGS, folder);
+    return files_replace(path, text, strlen(text), 0600, e);
 }
 
 /* ---- whether it comes up ---- */
@@ -58,18 +61,18 @@ struct json_object *proof_json(const struct proof *p)
 {
     struct json_object *o = json_object_new_object();
 
-    put_number(o, "proven_ms", p->proven_ms);
-    put_number(o, "tried_ms", p->tried_ms);
-    put_number(o, "took_ms", p->took_ms);
-    message_put_text(o, "by", p->by);
-    message_put_text(o, "error", p->error);
-    message_put_text(o, "waits", p->waits);
+    put_int(o, "proven_ms", p->proven_ms);
+    put_int(o, "tried_ms", p->tried_ms);
+    put_int(o, "took_ms", p->took_ms);
+    put_text(o, "by", p->by);
+    put_text(o, "error", p->error);
+    put_text(o, "waits", p->waits);
     return o;
 }
 
 void proof_read(struct proof *p, const char *folder)
 {
-    struct json_object *o = read_note(folder, PROOF);
+    AUTO_JSON struct json_object *o = notes_read(folder, PROOF);
 
     *p = (struct proof){.proven_ms = (int64_t)message_number(o, "proven_ms"),
                         .tried_ms = (int64_t)message_number(o, "tried_ms"),
@@ -77,7 +80,6 @@ void proof_read(struct proof *p, const char *folder)
     (void)snprintf(p->by, sizeof p->by, "%s", message_text(o, "by"));
     (void)snprintf(p->error, sizeof p->error, "%s", message_text(o, "error"));
     (void)snprintf(p->waits, sizeof p->waits, "%s", message_text(o, "waits"));
-    (void)json_object_put(o);
 }
 
 void proof_write(const struct proof *p, const char *folder)
@@ -99,18 +101,18 @@ struct json_object *last_word_json(const struct last_word *w)
 {
     struct json_object *o = json_object_new_object();
 
-    put_number(o, "heard_ms", w->heard_ms);
-    put_number(o, "since_ms", w->since_ms);
+    put_int(o, "heard_ms", w->heard_ms);
+    put_int(o, "since_ms", w->since_ms);
     if (w->pending_bytes >= 0) {
-        put_number(o, "pending_bytes", w->pending_bytes);
+        put_int(o, "pending_bytes", w->pending_bytes);
     }
-    message_put_text(o, "address", w->address);
+    put_text(o, "address", w->address);
     return o;
 }
 
 void last_word_read(struct last_word *w, const char *folder)
 {
-    struct json_object *o = read_note(folder, WORD);
+    AUTO_JSON struct json_object *o = notes_read(folder, WORD);
     bool counted =
         json_object_is_type(o, json_type_object) && json_object_object_get_ex(o, "pending_bytes", NULL);
 
@@ -118,7 +120,6 @@ void last_word_read(struct last_word *w, const char *folder)
                             .since_ms = (int64_t)message_number(o, "since_ms"),
                             .pending_bytes = counted ? (int64_t)message_number(o, "pending_bytes") : -1};
     (void)snprintf(w->address, sizeof w->address, "%s", message_text(o, "address"));
-    (void)json_object_put(o);
 }
 
 void last_word_write(const struct last_word *w, const char *folder)
@@ -155,20 +156,12 @@ static const char *name_of(bool backup)
 
 void figures_read(struct figures *f, const char *folder, bool backup)
 {
-    struct buf b = BUF_INIT;
-    struct json_object *o, *value;
-    char path[4200];
+    AUTO_JSON struct json_object *o = notes_read(folder, name_of(backup));
 
     memset(f, 0, sizeof *f);
-    (void)snprintf(path, sizeof path, "%s/%s", folder, name_of(backup));
-    o = files_read(path, FILE_MAX, &b, NULL) == RC_OK ? json_tokener_parse((const char *)b.data) : NULL;
-    for (size_t i = 0; i < MEMBERS && json_object_is_type(o, json_type_object); i++) {
-        if (json_object_object_get_ex(o, members[i].name, &value)) {
-            *(int64_t *)((char *)f + members[i].at) = json_object_get_int64(value);
-        }
+    for (size_t i = 0; i < MEMBERS; i++) {
+        *(int64_t *)((char *)f + members[i].at) = json_object_get_int64(get_json(o, members[i].name));
     }
-    (void)json_object_put(o);
-    buf_fini(&b);
 }
 
 void figures_write(const struct figures *f, const char *folder, bool backup)
@@ -176,8 +169,7 @@ void figures_write(const struct figures *f, const char *folder, bool backup)
     struct json_object *o = json_object_new_object();
 
     for (size_t i = 0; i < MEMBERS; i++) {
-        (void)json_object_object_add(
-            o, members[i].name, json_object_new_int64(*(const int64_t *)((const char *)f + members[i].at)));
+        put_int(o, members[i].name, *(const int64_t *)((const char *)f + members[i].at));
     }
     notes_replace(folder, name_of(backup), o);
 }

@@ -9,7 +9,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/err.h"
 #include "common/guest_address.h"
+
+#define NOTES_SETTINGS "settings.json" /* the VM's settings in the cluster, as `vm show` has them */
+
+/* The JSON in a small file, owned by the caller. NULL if the file is missing or damaged. */
+struct json_object *notes_read(const char *folder, const char *name);
+/* Replaces NOTES_SETTINGS durably. */
+int notes_save_settings(const char *folder, struct json_object *settings, struct err *e);
 
 struct proof { /* times are ms since 1970; 0: never */
     int64_t proven_ms, tried_ms;

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
+#include "common/json_access.h"
 #include "common/rc.h"
 
 static int send_by_libvirt(void *ctx, const char *command, char **answer, struct err *e)
@@ -32,7 +34,8 @@ void qmp_of_domain(struct qmp *q, virDomainPtr dom)
 /* An answer is {"return": …} or {"error": {"class": …, "desc": …}}. */
 static int read_answer(const char *command, const char *text, struct json_object **result, struct err *e)
 {
-    struct json_object *answer = json_tokener_parse(text), *value;
+    AUTO_JSON struct json_object *answer = json_tokener_parse(text);
+    struct json_object *value;
     int rc = RC_OK;
 
     if (json_object_object_get_ex(answer, "return", &value)) {
@@ -44,28 +47,24 @@ static int read_answer(const char *command, const char *text, struct json_object
         rc = err_set(e, RC_FAILED, "QEMU refuses '%s': %s", command,
                      value != NULL ? json_object_get_string(value) : "it does not say why");
     }
-    (void)json_object_put(answer);
     return rc;
 }
 
 int qmp_call(const struct qmp *q, const char *command, struct json_object *args, struct json_object **result,
              struct err *e)
 {
-    struct json_object *o = qmp_object("execute:s", command);
-    char *answer = NULL;
+    AUTO_JSON struct json_object *o = qmp_object("execute:s", command);
+    AUTO_FREE char *answer = NULL;
     int rc;
 
     if (result != NULL) {
         *result = NULL;
     }
     if (args != NULL) {
-        (void)json_object_object_add(o, "arguments", args);
+        put_json(o, "arguments", args);
     }
     rc = q->send(q->ctx, json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN), &answer, e);
-    rc = rc == RC_OK ? read_answer(command, answer, result, e) : rc;
-    free(answer);
-    (void)json_object_put(o);
-    return rc;
+    return rc == RC_OK ? read_answer(command, answer, result, e) : rc;
 }
 
 struct json_object *qmp_object(const char *members, ...)
@@ -90,7 +89,7 @@ struct json_object *qmp_object(const char *members, ...)
         default:
             value = va_arg(args, struct json_object *);
         }
-        (void)json_object_object_add(o, name, value);
+        put_json(o, name, value);
     }
     va_end(args);
     return o;

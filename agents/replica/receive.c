@@ -11,7 +11,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/rc.h"
+#include "replica/clock.h"
 #include "replica/failover_request.h"
 #include "replica/notes.h"
 #include "replica/store.h"
@@ -42,30 +44,14 @@ struct receiver {
 
 /* ---- who may speak ---- */
 
-static time_t now_s(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return t.tv_sec;
-}
-
-static int64_t now_ms(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_REALTIME, &t);
-    return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
-
 /* A site that was removed meanwhile is not served any more. */
 static int look_up(struct receiver *r, struct err *e)
 {
     int rc = RC_OK;
 
-    if (r->site == NULL || now_s() - r->asked > FRESH_S) {
+    if (r->site == NULL || monotonic_ms() / 1000 - r->asked > FRESH_S) {
         rc = work_ask(r->daemon, &r->work, e);
-        r->asked = now_s();
+        r->asked = monotonic_ms() / 1000;
         r->site = rc == RC_OK ? work_peer(&r->work, r->peer) : NULL;
     }
     return rc;
@@ -75,17 +61,16 @@ static int look_up(struct receiver *r, struct err *e)
 static int pair(struct receiver *r, const char *secret, struct err *e)
 {
     const struct work_site *site = work_secret(&r->work, secret);
-    struct json_object *args, *answer = NULL;
+    struct json_object *args;
     int rc;
 
     if (site == NULL) {
         return RC_OK;
     }
     args = json_object_new_object();
-    message_put_text(args, "site", site->name);
-    message_put_text(args, "peer", r->peer);
-    rc = r->daemon->call(r->daemon->ctx, "replica pair", args, &answer, e);
-    json_object_put(answer);
+    put_text(args, "site", site->name);
+    put_text(args, "peer", r->peer);
+    rc = daemon_command(r->daemon, "replica pair", args, e);
     return rc == RC_OK ? look_up(r, e) : rc;
 }
 
@@ -101,7 +86,8 @@ static int check_version(struct json_object *hello, struct err *e)
 
 static int answer_hello(struct receiver *r, struct err *e)
 {
-    struct json_object *hello = NULL, *welcome;
+    AUTO_JSON struct json_object *hello = NULL;
+    struct json_object *welcome;
     int rc = wire_receive(r->wire, &hello, NULL, NULL, HELLO_MS, e);
 
     if (rc == RC_OK && !message_is(hello, "hello")) {
@@ -110,7 +96,6 @@ static int answer_hello(struct receiver *r, struct err *e)
     rc = rc == RC_OK ? check_version(hello, e) : rc;
     rc = rc == RC_OK ? look_up(r, e) : rc;
     rc = rc == RC_OK && r->site == NULL ? pair(r, message_text(hello, "secret"), e) : rc;
-    json_object_put(hello);
     if (rc != RC_OK) {
         return rc;
     }
@@ -125,7 +110,7 @@ static int answer_hello(struct receiver *r, struct err *e)
     }
     welcome = message_new("welcome");
     message_put_number(welcome, "version", WIRE_VERSION);
-    message_put_text(welcome, "cluster", r->work.cluster);
+    put_text(welcome, "cluster", r->work.cluster);
     return wire_send(r->wire, welcome, NULL, e);
 }
 
@@ -180,7 +165,7 @@ static void note_word(const struct store *s, const struct request *q)
 
     last_word_read(&w, s->folder);
     if (q->pending >= 0) {
-        w.heard_ms = now_ms();
+        w.heard_ms = realtime_ms();
         w.since_ms = s->points > 0 ? s->point[s->points - 1].time_ms : 0;
         w.pending_bytes = q->pending;
     }
@@ -194,22 +179,22 @@ static void put_proof(struct json_object *answer, const char *folder)
 
     proof_read(&p, folder);
     message_put_number(answer, "proven", (uint64_t)p.proven_ms);
-    message_put_text(answer, "unproven", p.error);
+    put_text(answer, "unproven", p.error);
 }
 
 static int answer_state(struct receiver *r, const struct request *q, struct json_object **answer,
                         struct err *e)
 {
-    struct store s = {.lock = -1};
+    CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = look(r, q, &s, e);
 
     if (rc != RC_OK && rc != RC_NOT_FOUND) {
         return rc;
     }
     *answer = message_new("state");
-    message_put_flag(*answer, "there", rc == RC_OK);
+    put_bool(*answer, "there", rc == RC_OK);
     if (rc == RC_OK) {
-        message_put_flag(*answer, "taken_over", s.state == STORE_TAKEN_OVER);
+        put_bool(*answer, "taken_over", s.state == STORE_TAKEN_OVER);
         message_put_number(*answer, "newest", s.newest);
         message_put_number(*answer, "coming", s.coming);
         message_put_number(*answer, "parts", s.parts);
@@ -217,7 +202,6 @@ static int answer_state(struct receiver *r, const struct request *q, struct json
         if (s.state == STORE_RECEIVING) {
             note_word(&s, q);
         }
-        store_close(&s);
     }
     return RC_OK;
 }
@@ -280,7 +264,7 @@ static int answer_wishes(struct receiver *r, struct json_object **answer)
                        wish[i].memory);
     }
     *answer = message_new("wishes");
-    message_put_text(*answer, "list", list);
+    put_text(*answer, "list", list);
     return RC_OK;
 }
 
@@ -309,7 +293,7 @@ static int answer_give(struct receiver *r, const struct request *q, struct json_
 {
     struct store_gift gift;
     char site[4096];
-    struct store s;
+    CLEANUP(store_close) struct store s = STORE_INIT;
     bool awaited, taken;
     int rc;
 
@@ -321,7 +305,7 @@ static int answer_give(struct receiver *r, const struct request *q, struct json_
         return rc;
     }
     taken = s.state == STORE_TAKEN_OVER;
-    gift = (struct store_gift){q->ran, q->memory, now_ms() - q->still_ms};
+    gift = (struct store_gift){q->ran, q->memory, realtime_ms() - q->still_ms};
     if (!taken && s.wish == q->wish && s.wanted != WANTED_NOT) {
         rc = q->refused || !awaited ? store_call_off(&s, e)
              : q->whole             ? store_give(&s, q->wish, &gift, e)
@@ -329,10 +313,9 @@ static int answer_give(struct receiver *r, const struct request *q, struct json_
     }
     if (rc == RC_OK) {
         *answer = message_new("given");
-        message_put_flag(*answer, "taken_over", taken);
-        message_put_flag(*answer, "called_off", !taken && (s.wish != q->wish || s.wanted == WANTED_NOT));
+        put_bool(*answer, "taken_over", taken);
+        put_bool(*answer, "called_off", !taken && (s.wish != q->wish || s.wanted == WANTED_NOT));
     }
-    store_close(&s);
     return rc;
 }
 
@@ -354,11 +337,11 @@ static int lock_file(int fd, const char *path, uint64_t at, struct err *e)
 /* The data that are still missing, to the end of the file, which has `at` bytes. */
 static int take_data(struct receiver *r, const char *path, uint64_t at, uint64_t missing, struct err *e)
 {
-    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+    AUTO_CLOSE int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
     int rc = lock_file(fd, path, at, e);
 
     while (rc == RC_OK && missing > 0) {
-        struct json_object *m = NULL;
+        AUTO_JSON struct json_object *m = NULL;
         size_t len = 0;
 
         task_alive();
@@ -371,10 +354,6 @@ static int take_data(struct receiver *r, const char *path, uint64_t at, uint64_t
                 err_set(e, RC_IO, "cannot write '%s': %s", path, errno != 0 ? strerror(errno) : "it is full");
         }
         missing -= rc == RC_OK ? len : 0;
-        json_object_put(m);
-    }
-    if (fd >= 0) {
-        (void)close(fd);
     }
     return rc;
 }
@@ -383,13 +362,12 @@ static int take_data(struct receiver *r, const char *path, uint64_t at, uint64_t
 static int take_offer(struct receiver *r, const struct request *q, char path[4096], uint64_t *at,
                       struct err *e)
 {
-    struct store s;
+    CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = open_store(r, q, q->kind == REQUEST_OFFER, &s, e);
 
     if (rc == RC_OK) {
         rc = q->kind == REQUEST_MEMORY ? store_memory_offer(&s, q->wish, q->size, path, at, e)
                                        : store_offer(&s, q->point, q->base, q->part, q->size, path, at, e);
-        store_close(&s);
     }
     return rc;
 }
@@ -398,7 +376,7 @@ static int take_offer(struct receiver *r, const struct request *q, char path[409
 static int store_delta(struct receiver *r, const struct request *q, struct err *e)
 {
     struct store_terms terms = {.every_ms = q->every_ms, .limit = q->limit};
-    struct store s;
+    CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = open_store(r, q, false, &s, e);
 
     if (rc != RC_OK) {
@@ -413,7 +391,6 @@ static int store_delta(struct receiver *r, const struct request *q, struct err *
         (void)wire_busy(r->wire, NULL);
         (void)store_apply(&s, e); /* what failed is tried again with the next one */
     }
-    store_close(&s);
     return rc;
 }
 
@@ -499,11 +476,6 @@ static int answer(struct receiver *r, const struct request *q, struct err *e)
     return m != NULL ? wire_send(r->wire, m, r->data, e) : rc;
 }
 
-static bool is_line(int rc)
-{
-    return rc == RC_UNREACHABLE || rc == RC_TIMED_OUT;
-}
-
 /* One request after the other. What is wrong with one does not end the line. */
 static int answer_all(struct receiver *r, struct err *e)
 {
@@ -515,12 +487,12 @@ static int answer_all(struct receiver *r, struct err *e)
         task_alive();
         rc = wire_receive(r->wire, &m, NULL, NULL, IDLE_MS, e);
         if (rc != RC_OK) {
-            return is_line(rc) ? RC_OK : rc;
+            return wire_is_down(rc) ? RC_OK : rc;
         }
         rc = request_read(m, &q, e);
         json_object_put(m);
         rc = rc == RC_OK ? answer(r, &q, e) : rc;
-        if (rc != RC_OK && !is_line(rc)) {
+        if (rc != RC_OK && !wire_is_down(rc)) {
             rc = wire_send(r->wire, message_of_error(e), NULL, e);
         }
         if (rc != RC_OK) {
@@ -541,7 +513,7 @@ int receive_serve(int fd, const struct daemon *daemon, const char *pki, struct e
     rc = wire_accept(&r.wire, pki, fd, r.peer, HELLO_MS, e);
     if (rc == RC_OK) {
         rc = answer_hello(&r, e);
-        if (rc != RC_OK && !is_line(rc)) {
+        if (rc != RC_OK && !wire_is_down(rc)) {
             (void)wire_send(r.wire, message_of_error(e), NULL, NULL);
         }
     }

@@ -17,8 +17,10 @@
 #include <unistd.h>
 
 #include "common/call.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "replica/boot_test.h"
+#include "replica/clock.h"
 #include "replica/cycle.h"
 #include "replica/receive.h"
 #include "replica/schedule.h"
@@ -174,14 +176,6 @@ static void say(int level, const char *fmt, ...)
     (void)fprintf(stderr, "<%d>%s\n", level, text);
 }
 
-static int64_t now_ms(clockid_t clock)
-{
-    struct timespec t;
-
-    (void)clock_gettime(clock, &t);
-    return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
-
 /* The connection ends with the answer: no process that is begun later may hold it. */
 static int call(void *ctx, const char *command, struct json_object *args, struct json_object **result,
                 struct err *e)
@@ -220,26 +214,16 @@ static int serve(struct task *t, void *ctx)
     begin_task(line->r);
     rc = receive_serve(line->fd, &line->r->daemon, PKI_DIR, &e);
     if (rc != RC_OK) { /* lines die every day, and the deltas go on on the next one */
-        say(rc == RC_UNREACHABLE || rc == RC_TIMED_OUT ? LOG_INFO : LOG_WARNING, "%s", e.msg);
+        say(wire_is_down(rc) ? LOG_INFO : LOG_WARNING, "%s", e.msg);
     }
     return rc;
-}
-
-/* Of a VM that is off: libvirt has none. NULL: t->news says why. */
-static struct json_object *ask_definition(struct replicator *r, struct task *t)
-{
-    struct json_object *args = json_object_new_object(), *answer = NULL;
-
-    message_put_text(args, "vm", t->name);
-    message_put_flag(args, "xml", true);
-    return r->daemon.call(r->daemon.ctx, "vm show", args, &answer, &t->news.err) == RC_OK ? answer : NULL;
 }
 
 static int run_cycle(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
     const struct work_vm *vm = schedule_vm(&r->work, t->uuid);
-    struct json_object *definition = NULL;
+    AUTO_JSON struct json_object *definition = NULL;
     struct sender to;
     int rc;
 
@@ -251,7 +235,8 @@ static int run_cycle(struct task *t, void *ctx)
         send_end(&to);
         return rc;
     }
-    if (vm->off && (definition = ask_definition(r, t)) == NULL) {
+    /* libvirt has no definition of a VM that is off. */
+    if (vm->off && (definition = daemon_show_vm(&r->daemon, t->name, &t->news.err)) == NULL) {
         return t->news.err.rc;
     }
     if (vm->off) { /* as it starts the next time */
@@ -259,7 +244,6 @@ static int run_cycle(struct task *t, void *ctx)
         to.definition = to.definition[0] != '\0' ? to.definition : message_text(definition, "xml");
     }
     rc = cycle_run(&to, &t->news, &t->news.err);
-    json_object_put(definition);
     t->paired = to.paired;
     t->taken_over = to.taken_over;
     send_end(&to);
@@ -328,7 +312,7 @@ static int prove_replicas(struct task *t, void *ctx)
 
 static void begin_proof(struct replicator *r)
 {
-    int64_t now = now_ms(CLOCK_MONOTONIC);
+    int64_t now = monotonic_ms();
     bool wanted = false;
     struct task *t;
 
@@ -357,7 +341,7 @@ static void begin(struct replicator *r, enum task_kind kind, const struct work_v
     (void)snprintf(t->uuid, sizeof t->uuid, "%s", vm->uuid);
     (void)snprintf(t->name, sizeof t->name, "%s", vm->name);
     (void)snprintf(t->site, sizeof t->site, "%s", vm->site);
-    t->begin = now_ms(CLOCK_MONOTONIC);
+    t->begin = monotonic_ms();
     t->asked = vm->asked;
     t->news.may_copy = schedule_may_copy(&r->schedule);
     turn->sync = vm->sync;
@@ -372,11 +356,9 @@ static void begin(struct replicator *r, enum task_kind kind, const struct work_v
 
 static int tell(struct replicator *r, const char *command, struct json_object *args)
 {
-    struct json_object *answer = NULL;
     struct err e = ERR_INIT;
-    int rc = r->daemon.call(r->daemon.ctx, command, args, &answer, &e);
+    int rc = daemon_command(&r->daemon, command, args, &e);
 
-    json_object_put(answer);
     if (rc != RC_OK && strcmp(r->refusal, e.msg) != 0) {
         say(LOG_WARNING, "clusterd does not take '%s': %s", command, e.msg);
     }
@@ -391,8 +373,8 @@ static void tell_paired(struct replicator *r, const char *name)
 
     if (site != NULL && site->secret[0] != '\0') {
         args = json_object_new_object();
-        message_put_text(args, "site", site->name);
-        message_put_text(args, "peer", site->peer);
+        put_text(args, "site", site->name);
+        put_text(args, "peer", site->peer);
         (void)tell(r, "replica pair", args);
     }
 }
@@ -401,8 +383,8 @@ static void tell_taken_over(struct replicator *r, const struct task *t)
 {
     struct json_object *args = json_object_new_object();
 
-    message_put_text(args, "vm", t->name);
-    message_put_flag(args, "taken_over", t->taken_over);
+    put_text(args, "vm", t->name);
+    put_bool(args, "taken_over", t->taken_over);
     message_put_number(args, "asked", t->asked);
     (void)tell(r, "replica report", args);
 }
@@ -411,7 +393,7 @@ static void tell_proven(struct replicator *r, const struct turn *t, const struct
 {
     struct json_object *args = json_object_new_object();
 
-    message_put_text(args, "vm", vm->name);
+    put_text(args, "vm", vm->name);
     message_put_number(args, "proven", (uint64_t)t->proven_ms);
     (void)tell(r, "replica report", args);
 }
@@ -426,13 +408,13 @@ static void tell_health(struct replicator *r)
         if (vm != NULL && t->proven_ms > vm->proven_ms) {
             tell_proven(r, t, vm);
         }
-        if (vm == NULL || !schedule_judge(t, vm, now_ms(CLOCK_MONOTONIC))) {
+        if (vm == NULL || !schedule_judge(t, vm, monotonic_ms())) {
             continue;
         }
         args = json_object_new_object();
-        message_put_text(args, "vm", vm->name);
-        message_put_text(args, "state", t->state);
-        message_put_text(args, "text", t->text);
+        put_text(args, "vm", vm->name);
+        put_text(args, "state", t->state);
+        put_text(args, "text", t->text);
         if (tell(r, "replica report", args) == RC_OK) {
             (void)snprintf(t->told_state, sizeof t->told_state, "%s", t->state);
             (void)snprintf(t->told_text, sizeof t->told_text, "%s", t->text);
@@ -455,7 +437,7 @@ static void end_task(struct replicator *r, struct task *t)
 {
     const struct work_vm *vm = schedule_vm(&r->work, t->uuid);
     struct turn *turn = schedule_find(&r->schedule, t->uuid);
-    int64_t age = t->news.point_ms > 0 ? now_ms(CLOCK_REALTIME) - t->news.point_ms : -1;
+    int64_t age = t->news.point_ms > 0 ? realtime_ms() - t->news.point_ms : -1;
 
     if (t->paired) {
         tell_paired(r, t->site);
@@ -467,7 +449,7 @@ static void end_task(struct replicator *r, struct task *t)
         tell_taken_over(r, t);
     }
     if (t->kind == TASK_ASK && turn != NULL) {
-        schedule_asked(turn, vm, t->rc, &t->news.err, now_ms(CLOCK_MONOTONIC));
+        schedule_asked(turn, vm, t->rc, &t->news.err, monotonic_ms());
         r->soon = r->soon || (t->open && !turn->wanted && vm != NULL && vm->off && !turn->whole);
         turn->wanted = t->open;
     }
@@ -481,7 +463,7 @@ static void end_task(struct replicator *r, struct task *t)
             turn->proven_ms = t->news.proven_ms;
             (void)snprintf(turn->unproven, sizeof turn->unproven, "%s", t->news.unproven);
         }
-        schedule_ended(turn, vm, t->rc, &t->news.err, age, t->begin, now_ms(CLOCK_MONOTONIC));
+        schedule_ended(turn, vm, t->rc, &t->news.err, age, t->begin, monotonic_ms());
         r->soon = r->soon || (vm != NULL && vm->wish != 0 && t->rc == RC_OK);
     }
     t->kind = TASK_NONE;
@@ -516,7 +498,7 @@ static void keep_port(struct replicator *r)
 
 static void begin_due(struct replicator *r)
 {
-    int64_t now = now_ms(CLOCK_MONOTONIC);
+    int64_t now = monotonic_ms();
     struct turn *next;
 
     for (unsigned i = 0; i < r->work.vms; i++) {
@@ -555,7 +537,7 @@ static void see_cycles(struct replicator *r)
 static void hold_first_copies(struct replicator *r)
 {
     for (unsigned i = 0; i < r->work.vms; i++) {
-        r->work.vm[i].paused = r->work.vm[i].paused || r->work.vm[i].begin_ms > now_ms(CLOCK_REALTIME);
+        r->work.vm[i].paused = r->work.vm[i].paused || r->work.vm[i].begin_ms > realtime_ms();
     }
 }
 
@@ -569,10 +551,10 @@ static void tick(struct replicator *r)
     }
     r->quiet = rc;
     hold_first_copies(r);
-    if (rc == RC_OK && schedule_update(&r->schedule, &r->work, now_ms(CLOCK_MONOTONIC)) == RC_OK) {
+    if (rc == RC_OK && schedule_update(&r->schedule, &r->work, monotonic_ms()) == RC_OK) {
         keep_port(r);
         see_cycles(r);
-        sites_keep(&r->sites, now_ms(CLOCK_MONOTONIC));
+        sites_keep(&r->sites, monotonic_ms());
         begin_proof(r);
         begin_due(r);
         tell_health(r);
@@ -627,12 +609,12 @@ static int run(struct replicator *r)
 
     for (;;) {
         struct pollfd p[2] = {{r->signals, POLLIN, 0}, {r->listener, POLLIN, 0}};
-        int64_t now = now_ms(CLOCK_MONOTONIC);
+        int64_t now = monotonic_ms();
 
         if (now >= next || r->soon) {
             r->soon = false;
             tick(r);
-            next = now_ms(CLOCK_MONOTONIC) + tick_ms(r);
+            next = monotonic_ms() + tick_ms(r);
             continue;
         }
         (void)poll(p, 2, (int)(next - now));

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/rc.h"
 
 #define CONNECT_MS  15000
@@ -62,26 +63,21 @@ static int hear(struct sender *s, const char *wanted, struct json_object **answe
     return rc;
 }
 
-static bool is_line(int rc)
-{
-    return rc == RC_UNREACHABLE || rc == RC_TIMED_OUT;
-}
-
 static int say_hello(struct sender *s, struct err *e)
 {
-    struct json_object *m = message_new("hello"), *answer = NULL;
+    struct json_object *m = message_new("hello");
+    AUTO_JSON struct json_object *answer = NULL;
     int rc;
 
     message_put_number(m, "version", WIRE_VERSION);
     message_put_number(m, "oldest", WIRE_OLDEST);
-    message_put_text(m, "cluster", s->work->cluster);
+    put_text(m, "cluster", s->work->cluster);
     if (s->site->secret[0] != '\0') {
-        message_put_text(m, "secret", s->site->secret);
+        put_text(m, "secret", s->site->secret);
     }
     rc = wire_send(s->wire, m, NULL, e);
     rc = rc == RC_OK ? hear(s, "welcome", &answer, NULL, NULL, e) : rc;
     s->paired = s->paired || (rc == RC_OK && s->site->secret[0] != '\0');
-    json_object_put(answer);
     return rc;
 }
 
@@ -138,7 +134,7 @@ static int open_line(struct sender *s, struct err *e)
         if (rc == RC_OK) {
             return RC_OK;
         }
-        all.rc = is_line(rc) ? all.rc : rc;
+        all.rc = wire_is_down(rc) ? all.rc : rc;
         (void)snprintf(all.hint, sizeof all.hint, "%s", one.hint);
         (void)snprintf(all.msg + used, sizeof all.msg - used, "%s%s: %s", i > 0 ? "; " : "", address,
                        one.msg);
@@ -157,8 +153,8 @@ static struct json_object *about(const struct sender *s, const char *type)
 {
     struct json_object *m = message_new(type);
 
-    message_put_text(m, "vm", s->vm->uuid);
-    message_put_text(m, "name", s->vm->name);
+    put_text(m, "vm", s->vm->uuid);
+    put_text(m, "name", s->vm->name);
     return m;
 }
 
@@ -186,13 +182,14 @@ static int ask(struct sender *s, struct json_object *m, const char *wanted, stru
 
 int send_state(struct sender *s, struct sent *out, struct err *e)
 {
-    struct json_object *question = about(s, "state"), *m = NULL;
+    struct json_object *question = about(s, "state");
+    AUTO_JSON struct json_object *m = NULL;
     int rc;
 
     if (s->pending >= 0) {
         message_put_number(question, "pending", (uint64_t)s->pending);
     }
-    message_put_text(question, "address", s->vm->address);
+    put_text(question, "address", s->vm->address);
     rc = ask(s, question, "state", &m, NULL, NULL, e);
 
     *out = (struct sent){.there = message_flag(m, "there"),
@@ -203,7 +200,6 @@ int send_state(struct sender *s, struct sent *out, struct err *e)
                          .proven_ms = (int64_t)message_number(m, "proven")};
     (void)snprintf(out->unproven, sizeof out->unproven, "%s", message_text(m, "unproven"));
     s->taken_over = out->taken_over;
-    json_object_put(m);
     return rc;
 }
 
@@ -211,7 +207,7 @@ int send_state(struct sender *s, struct sent *out, struct err *e)
 
 int send_wishes(struct sender *s, struct wish out[WISHES_MAX], unsigned *n, struct err *e)
 {
-    struct json_object *m = NULL;
+    AUTO_JSON struct json_object *m = NULL;
     int rc = ask(s, message_new("wishes"), "wishes", &m, NULL, NULL, e), used = 0, memory = 0;
     const char *list = message_text(m, "list");
 
@@ -222,27 +218,26 @@ int send_wishes(struct sender *s, struct wish out[WISHES_MAX], unsigned *n, stru
         list += used;
         (*n)++;
     }
-    json_object_put(m);
     return rc;
 }
 
 int send_gift(struct sender *s, const struct gift *g, enum given *said, struct err *e)
 {
-    struct json_object *m = about(s, "give"), *answer = NULL;
+    struct json_object *m = about(s, "give");
+    AUTO_JSON struct json_object *answer = NULL;
     int rc;
 
     message_put_number(m, "wish", g->wish);
-    message_put_flag(m, "whole", g->whole);
-    message_put_flag(m, "refused", g->refused);
-    message_put_flag(m, "ran", g->ran);
-    message_put_flag(m, "memory", g->memory);
+    put_bool(m, "whole", g->whole);
+    put_bool(m, "refused", g->refused);
+    put_bool(m, "ran", g->ran);
+    put_bool(m, "memory", g->memory);
     message_put_number(m, "still_ms", (uint64_t)g->still_ms);
-    message_put_text(m, "text", g->text);
+    put_text(m, "text", g->text);
     rc = ask(s, m, "given", &answer, NULL, NULL, e);
     *said = message_flag(answer, "taken_over")   ? GIVEN_TAKEN
             : message_flag(answer, "called_off") ? GIVEN_CALLED_OFF
                                                  : GIVEN_OPEN;
-    json_object_put(answer);
     return rc;
 }
 
@@ -261,15 +256,15 @@ static uint64_t read_u64(const uint8_t *p)
 static int ask_sums(struct sender *s, const char *disk, uint64_t first, size_t n, uint8_t *data,
                     struct block_sum *out, struct err *e)
 {
-    struct json_object *m = about(s, "sums"), *answer = NULL;
+    struct json_object *m = about(s, "sums");
+    AUTO_JSON struct json_object *answer = NULL;
     size_t len = 0;
     int rc;
 
-    message_put_text(m, "disk", disk);
+    put_text(m, "disk", disk);
     message_put_number(m, "first", first);
     message_put_number(m, "count", n);
     rc = ask(s, m, "sums", &answer, data, &len, e);
-    json_object_put(answer);
     if (rc == RC_OK && len != 16 * n) {
         return err_set(e, RC_FAILED, "the other site has sent %zu checksums instead of %zu", len / 16, n);
     }
@@ -430,7 +425,7 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     message_put_number(m, "base", head->base);
     message_put_number(m, "part", head->part);
     message_put_number(m, "points", s->vm->points);
-    message_put_text(m, "priority", s->vm->priority);
+    put_text(m, "priority", s->vm->priority);
     message_put_number(m, "every_ms", s->vm->every_ms);
     message_put_number(m, "limit", s->vm->limit);
     return send_file(s, m, fd, progress, ctx, e);
@@ -441,7 +436,7 @@ int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct
     struct json_object *m = about(s, "memory");
 
     message_put_number(m, "wish", wish);
-    message_put_text(m, "sum", sum);
+    put_text(m, "sum", sum);
     return send_file(s, m, fd, NULL, NULL, e);
 }
 
@@ -450,8 +445,8 @@ int send_come(struct sender *s, const char *networks, bool dry, void (*say)(cons
     struct json_object *m = about(s, "come"), *answer = NULL;
     int rc;
 
-    message_put_text(m, "networks", networks);
-    message_put_flag(m, "dry", dry);
+    put_text(m, "networks", networks);
+    put_bool(m, "dry", dry);
     rc = ask(s, m, "said", &answer, NULL, NULL, e);
     while (rc == RC_OK && !message_flag(answer, "came")) {
         if (message_text(answer, "text")[0] != '\0') {

@@ -18,6 +18,7 @@
 #include "base/qemu.h"
 #include "base/virt.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/image_list.h"
 #include "common/rc.h"
 #include "domain/domain.h"
@@ -88,8 +89,8 @@ static bool has_agent(const struct domain *d)
 
 static int read_disks(struct source *s, const char *only, struct err *e)
 {
-    char *live = virDomainGetXMLDesc(s->dom, 0);
-    struct domain d = {.tree = NULL};
+    AUTO_FREE char *live = virDomainGetXMLDesc(s->dom, 0);
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     int rc = live != NULL ? domain_load(live, strlen(live), "the running domain's XML", &d, e)
                           : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
 
@@ -106,16 +107,14 @@ static int read_disks(struct source *s, const char *only, struct err *e)
                      *only != '\0' ? only : "any");
     }
     s->agent = rc == RC_OK && has_agent(&d);
-    domain_fini(&d);
-    free(live);
     return rc;
 }
 
 /* What the other site can start it from: the running VM's TPM is a connection to an emulator of this host. */
 static int read_definition(struct source *s, struct err *e)
 {
-    char *xml = virDomainGetXMLDesc(s->dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
-    struct domain d = {.tree = NULL};
+    AUTO_FREE char *xml = virDomainGetXMLDesc(s->dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     int rc = xml != NULL ? domain_load(xml, strlen(xml), "the domain's XML", &d, e)
                          : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
 
@@ -123,8 +122,6 @@ static int read_definition(struct source *s, struct err *e)
         rc = domain_renew(&d);
     }
     s->xml = rc == RC_OK ? strdup(d.xml) : NULL;
-    domain_fini(&d);
-    free(xml);
     if (rc == RC_OK && (s->xml == NULL || strlen(s->xml) >= DELTA_XML_MAX)) {
         return err_set(e, RC_REFUSED, "its definition has more than %u bytes", DELTA_XML_MAX);
     }
@@ -136,7 +133,7 @@ static int read_definition(struct source *s, struct err *e)
 /* The user that it runs as is asked for nowhere: a host may have its own for each VM. */
 static int find_user(struct source *s, struct err *e)
 {
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[300], process[64];
     struct stat st;
     int rc;
@@ -147,7 +144,6 @@ static int find_user(struct source *s, struct err *e)
         (void)snprintf(process, sizeof process, "/proc/%ld", strtol((const char *)b.data, NULL, 10));
         rc = stat(process, &st) == 0 ? RC_OK : err_set(e, RC_NOT_FOUND, "its QEMU has ended");
     }
-    buf_fini(&b);
     if (rc == RC_OK) {
         s->capture.uid = st.st_uid;
         s->capture.gid = st.st_gid;
@@ -225,7 +221,7 @@ static struct offline *mark_images(const struct domain *d)
     for (size_t i = 0; r != NULL && i < d->n_disks; i++) {
         struct offline_image *image = &r->image[r->n];
         struct stat st;
-        int fd;
+        AUTO_CLOSE int fd = -1;
 
         if (d->disks[i].below != 0 || !d->disks[i].writable ||
             strlen(d->disks[i].file) >= sizeof image->path) {
@@ -238,9 +234,6 @@ static struct offline *mark_images(const struct domain *d)
             image->mtime = st.st_mtim;
             image->marked = mknod(image->mark, S_IFREG | 0644, 0) == 0;
             r->n++;
-        }
-        if (fd >= 0) {
-            (void)close(fd);
         }
     }
     return r;
@@ -323,15 +316,12 @@ static char *make_domain(const struct domain *d)
 /* libvirt ends it when this connection does, whatever happens to this process. */
 static int start_paused(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_STRING_BUFLEN], struct err *e)
 {
-    virDomainPtr dom = virDomainCreateXML(conn, xml, VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY);
-    int rc = dom != NULL && virDomainGetUUIDString(dom, uuid) == 0
-                 ? RC_OK
-                 : err_set(e, RC_BUSY, "the disks of the VM, which is off, cannot be opened: %s", virt_why());
+    AUTO_DOMAIN virDomainPtr dom =
+        virDomainCreateXML(conn, xml, VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY);
 
-    if (dom != NULL) {
-        (void)virDomainFree(dom);
-    }
-    return rc;
+    return dom != NULL && virDomainGetUUIDString(dom, uuid) == 0
+               ? RC_OK
+               : err_set(e, RC_BUSY, "the disks of the VM, which is off, cannot be opened: %s", virt_why());
 }
 
 int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,
@@ -339,7 +329,7 @@ int source_open_offline(struct source *s, const char *definition, const char *on
 {
     struct offline *offline = NULL;
     char *xml = NULL;
-    struct domain d = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     virConnectPtr conn = NULL;
     int rc = domain_load(definition, strlen(definition), "the VM's definition", &d, e);
 
@@ -357,7 +347,6 @@ int source_open_offline(struct source *s, const char *definition, const char *on
         s->xml = strdup(definition);
         rc = s->xml != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "there is no memory left");
     }
-    domain_fini(&d);
     free(xml);
     return rc;
 }

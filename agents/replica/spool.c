@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "volume/volume.h"
 
@@ -160,7 +161,7 @@ int spool_finish(struct spool *s, bool last, struct err *e)
 static void each_file(const struct spool *s,
                       void (*see)(void *ctx, const char *path, uint64_t point, uint32_t part), void *ctx)
 {
-    DIR *dir = opendir(s->folder);
+    AUTO_CLOSEDIR DIR *dir = opendir(s->folder);
     const struct dirent *d;
     uint64_t point;
     uint32_t part;
@@ -177,9 +178,6 @@ static void each_file(const struct spool *s,
             (void)snprintf(path, sizeof path, "%s/%s", s->folder, d->d_name);
             see(ctx, path, point, part);
         }
-    }
-    if (dir != NULL) {
-        (void)closedir(dir);
     }
 }
 

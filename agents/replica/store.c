@@ -14,9 +14,12 @@
 #include "base/files.h"
 #include "base/program.h"
 #include "common/buf.h"
+#include "common/cleanup.h"
 #include "common/json.h"
+#include "common/json_access.h"
 #include "common/name.h"
 #include "common/rc.h"
+#include "replica/message.h"
 #include "replica/store_impl.h"
 #include "volume/volume.h"
 
@@ -157,10 +160,10 @@ static bool is_applied(const struct store *s, const struct waiting *w)
 static bool read_head(const struct store *s, const char *name, struct waiting *w)
 {
     static struct delta_head head;
-    struct delta_reader *r = NULL;
+    AUTO_DELTA struct delta_reader *r = NULL;
     char path[STORE_PATH];
     bool sound = false;
-    int fd;
+    AUTO_CLOSE int fd = -1;
 
     store_path(s, path, "%s", name);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -170,10 +173,6 @@ static bool read_head(const struct store *s, const char *name, struct waiting *w
         w->last = head.last;
         w->quiesced = head.quiesced;
         w->time_ms = head.time_ms;
-        delta_close(r);
-    }
-    if (fd >= 0) {
-        (void)close(fd);
     }
     return sound;
 }
@@ -189,7 +188,7 @@ static int in_order(const void *a, const void *b)
 static int list_waiting(struct store *s, struct err *e)
 {
     struct store_has *h = s->has;
-    DIR *d = opendir(s->folder);
+    AUTO_CLOSEDIR DIR *d = opendir(s->folder);
     const struct dirent *f;
 
     if (d == NULL) {
@@ -205,7 +204,6 @@ static int list_waiting(struct store *s, struct err *e)
             h->waiting[h->waitings++] = w;
         }
     }
-    (void)closedir(d);
     qsort(h->waiting, h->waitings, sizeof *h->waiting, in_order);
     return RC_OK;
 }
@@ -251,7 +249,7 @@ static bool is_needed(const struct store *s, const char *name)
 
 void store_sweep(struct store *s)
 {
-    DIR *d = opendir(s->folder);
+    AUTO_CLOSEDIR DIR *d = opendir(s->folder);
     const struct dirent *f;
     char path[STORE_PATH];
 
@@ -260,9 +258,6 @@ void store_sweep(struct store *s)
             store_path(s, path, "%s", f->d_name);
             (void)unlink(path); /* else the next sweep does */
         }
-    }
-    if (d != NULL) {
-        (void)closedir(d);
     }
 }
 
@@ -302,28 +297,16 @@ void store_drop_layer(struct store *s, unsigned i)
 
 static uint64_t number(struct json_object *o, const char *name)
 {
-    struct json_object *v = json_object_object_get(o, name);
+    struct json_object *v = get_json(o, name);
 
     return json_object_is_type(v, json_type_int) ? json_object_get_uint64(v) : 0;
 }
 
-static bool yes(struct json_object *o, const char *name)
-{
-    return json_object_get_boolean(json_object_object_get(o, name));
-}
-
-static const char *text(struct json_object *o, const char *name)
-{
-    struct json_object *v = json_object_object_get(o, name);
-
-    return json_object_is_type(v, json_type_string) ? json_object_get_string(v) : "";
-}
-
 static struct json_object *list(struct json_object *o, const char *name, size_t *n)
 {
-    struct json_object *v = json_object_object_get(o, name);
+    struct json_object *v = get_json(o, name);
 
-    *n = json_object_is_type(v, json_type_array) ? json_object_array_length(v) : 0;
+    *n = list_length(v);
     return v;
 }
 
@@ -338,7 +321,7 @@ static bool read_disks(struct layer *l, struct json_object *o)
     for (size_t i = 0; i < n; i++) {
         struct json_object *d = json_object_array_get_idx(all, i);
         struct layer_disk *to = &l->disk[l->disks++];
-        const char *name = text(d, "name");
+        const char *name = message_text(d, "name");
 
         if (*name == '\0' || strchr(name, '/') != NULL || strlen(name) >= sizeof to->name) {
             return false;
@@ -346,7 +329,7 @@ static bool read_disks(struct layer *l, struct json_object *o)
         memcpy(to->name, name, strlen(name) + 1);
         to->size = number(d, "size");
         to->image = (uint32_t)number(d, "image");
-        to->below = yes(d, "below");
+        to->below = get_bool(d, "below");
     }
     return true;
 }
@@ -354,15 +337,15 @@ static bool read_disks(struct layer *l, struct json_object *o)
 static struct layer *read_layer(struct json_object *o)
 {
     struct layer *l = calloc(1, sizeof *l);
-    const char *xml = text(o, "xml");
+    const char *xml = message_text(o, "xml");
 
     if (l == NULL) {
         return NULL;
     }
     l->at = (struct store_point){.point = number(o, "point"),
                                  .time_ms = (int64_t)number(o, "time_ms"),
-                                 .quiesced = yes(o, "quiesced"),
-                                 .kept = yes(o, "kept")};
+                                 .quiesced = get_bool(o, "quiesced"),
+                                 .kept = get_bool(o, "kept")};
     l->coming = number(o, "coming");
     l->parts = (uint32_t)number(o, "parts");
     l->xml = *xml ? strdup(xml) : NULL;
@@ -380,7 +363,7 @@ static bool read_tests(struct store_has *h, struct json_object *doc, unsigned *t
 
     for (size_t i = 0; i < n && n <= STORE_TESTS_MAX; i++) {
         struct json_object *t = json_object_array_get_idx(all, i);
-        const char *folder = text(t, "folder");
+        const char *folder = message_text(t, "folder");
 
         if (strlen(folder) >= STORE_PATH) {
             return false;
@@ -394,21 +377,21 @@ static bool read_tests(struct store_has *h, struct json_object *doc, unsigned *t
 
 static void read_switch(struct store *s, struct json_object *doc)
 {
-    const char *wanted = text(doc, "wanted");
+    const char *wanted = message_text(doc, "wanted");
 
     s->wanted = strcmp(wanted, "given") == 0 ? WANTED_GIVEN : *wanted != '\0' ? WANTED : WANTED_NOT;
     s->wish = number(doc, "wish");
-    s->ran = yes(doc, "ran");
+    s->ran = get_bool(doc, "ran");
     s->still_ms = (int64_t)number(doc, "still_ms");
-    (void)snprintf(s->memory, sizeof s->memory, "%s", text(doc, "memory"));
-    (void)snprintf(s->terms.priority, sizeof s->terms.priority, "%s", text(doc, "priority"));
+    (void)snprintf(s->memory, sizeof s->memory, "%s", message_text(doc, "memory"));
+    (void)snprintf(s->terms.priority, sizeof s->terms.priority, "%s", message_text(doc, "priority"));
     s->terms.every_ms = (uint32_t)number(doc, "every_ms");
     s->terms.limit = number(doc, "limit");
 }
 
 static bool read_all(struct store *s, struct json_object *doc)
 {
-    struct json_object *own = json_object_object_get(doc, "own");
+    struct json_object *own = get_json(doc, "own");
     struct store_has *h = s->has;
     size_t n;
     struct json_object *layers = list(doc, "layers", &n);
@@ -416,7 +399,7 @@ static bool read_all(struct store *s, struct json_object *doc)
     if (n > STORE_LAYERS_MAX || number(doc, "version") == 0) {
         return false;
     }
-    s->state = strcmp(text(doc, "state"), "taken-over") == 0 ? STORE_TAKEN_OVER : STORE_RECEIVING;
+    s->state = strcmp(message_text(doc, "state"), "taken-over") == 0 ? STORE_TAKEN_OVER : STORE_RECEIVING;
     s->keep = (uint32_t)number(doc, "keep");
     read_switch(s, doc);
     h->image = (uint32_t)number(doc, "image");
@@ -434,8 +417,8 @@ static bool read_all(struct store *s, struct json_object *doc)
 /* RC_NOT_FOUND: there is none */
 static int store_load(struct store *s, struct err *e)
 {
-    struct buf b = BUF_INIT;
-    struct json_object *doc = NULL;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    AUTO_JSON struct json_object *doc = NULL;
     char path[STORE_PATH];
     int rc;
 
@@ -451,8 +434,6 @@ static int store_load(struct store *s, struct err *e)
             err_hint(e, "move the folder away: then the replica begins anew");
         }
     }
-    json_object_put(doc);
-    buf_fini(&b);
     return rc;
 }
 
@@ -471,20 +452,15 @@ void store_read_again(struct store *s)
 
 /* ---- writing replica.json ---- */
 
-static void put(struct json_object *o, const char *name, struct json_object *value)
-{
-    (void)json_object_object_add(o, name, value);
-}
-
 static void put_number(struct json_object *o, const char *name, uint64_t n)
 {
-    put(o, name, json_object_new_uint64(n));
+    put_json(o, name, json_object_new_uint64(n));
 }
 
 static void put_yes(struct json_object *o, const char *name, bool is)
 {
     if (is) {
-        put(o, name, json_object_new_boolean(true));
+        put_bool(o, name, true);
     }
 }
 
@@ -503,15 +479,15 @@ static struct json_object *write_layer(const struct layer *l)
     for (unsigned i = 0; i < l->disks; i++) {
         struct json_object *d = json_object_new_object();
 
-        put(d, "name", json_object_new_string(l->disk[i].name));
+        put_text(d, "name", l->disk[i].name);
         put_number(d, "size", l->disk[i].size);
         put_number(d, "image", l->disk[i].image);
         put_yes(d, "below", l->disk[i].below);
-        (void)json_object_array_add(disks, d);
+        append_json(disks, d);
     }
-    put(o, "disks", disks);
+    put_json(o, "disks", disks);
     if (l->xml != NULL) {
-        put(o, "xml", json_object_new_string(l->xml));
+        put_text(o, "xml", l->xml);
     }
     return o;
 }
@@ -519,15 +495,15 @@ static struct json_object *write_layer(const struct layer *l)
 static void write_switch(const struct store *s, struct json_object *doc)
 {
     if (s->wanted != WANTED_NOT) {
-        put(doc, "wanted", json_object_new_string(s->wanted == WANTED_GIVEN ? "given" : "yes"));
+        put_text(doc, "wanted", s->wanted == WANTED_GIVEN ? "given" : "yes");
     }
     put_number(doc, "wish", s->wish);
     put_yes(doc, "ran", s->ran);
     if (s->memory[0] != '\0') {
         put_number(doc, "still_ms", (uint64_t)s->still_ms);
-        put(doc, "memory", json_object_new_string(s->memory));
+        put_text(doc, "memory", s->memory);
     }
-    put(doc, "priority", json_object_new_string(s->terms.priority));
+    put_text(doc, "priority", s->terms.priority);
     put_number(doc, "every_ms", s->terms.every_ms);
     put_number(doc, "limit", s->terms.limit);
 }
@@ -539,40 +515,37 @@ static struct json_object *write_all(const struct store *s)
                        *tests = json_object_new_array();
 
     put_number(doc, "version", STORE_VERSION);
-    put(doc, "state", json_object_new_string(s->state == STORE_TAKEN_OVER ? "taken-over" : "receiving"));
+    put_text(doc, "state", s->state == STORE_TAKEN_OVER ? "taken-over" : "receiving");
     put_number(doc, "keep", s->keep);
     write_switch(s, doc);
     put_number(doc, "image", h->image);
     for (unsigned i = 0; i < h->layers; i++) {
-        (void)json_object_array_add(layers, write_layer(h->layer[i]));
+        append_json(layers, write_layer(h->layer[i]));
     }
-    put(doc, "layers", layers);
+    put_json(doc, "layers", layers);
     if (h->own != NULL) {
-        put(doc, "own", write_layer(h->own));
+        put_json(doc, "own", write_layer(h->own));
     }
     for (unsigned i = 0; i < s->tests; i++) {
         struct json_object *t = json_object_new_object();
 
-        put(t, "folder", json_object_new_string(h->test[i].folder));
+        put_text(t, "folder", h->test[i].folder);
         put_number(t, "point", h->test[i].point);
-        (void)json_object_array_add(tests, t);
+        append_json(tests, t);
     }
-    put(doc, "tests", tests);
+    put_json(doc, "tests", tests);
     return doc;
 }
 
 int store_save(struct store *s, struct err *e)
 {
-    struct json_object *doc = write_all(s);
+    AUTO_JSON struct json_object *doc = write_all(s);
     const char *text_of = json_object_to_json_string_ext(doc, JSON_C_TO_STRING_PRETTY);
     char path[STORE_PATH];
-    int rc;
 
     store_path(s, path, "replica.json");
-    rc = text_of != NULL ? files_replace(path, text_of, strlen(text_of), 0600, e)
-                         : err_set(e, RC_NO_MEMORY, "there is no memory left");
-    json_object_put(doc);
-    return rc;
+    return text_of != NULL ? files_replace(path, text_of, strlen(text_of), 0600, e)
+                           : err_set(e, RC_NO_MEMORY, "there is no memory left");
 }
 
 /* ---- opening ---- */
@@ -697,7 +670,7 @@ void store_close(struct store *s)
 /* The entry of a site's folder that ends with the UUID. */
 static bool find_entry(const char *folder, const char *uuid, char out[256])
 {
-    DIR *d = opendir(folder);
+    AUTO_CLOSEDIR DIR *d = opendir(folder);
     const struct dirent *f;
     bool found = false;
 
@@ -708,9 +681,6 @@ static bool find_entry(const char *folder, const char *uuid, char out[256])
         if (found) {
             (void)snprintf(out, 256, "%s", f->d_name);
         }
-    }
-    if (d != NULL) {
-        (void)closedir(d);
     }
     return found;
 }

@@ -74,6 +74,9 @@ struct store {
     struct store_has *has;
 };
 
+/* A store that is not open; store_close() may be called on it, and after a failed open. */
+#define STORE_INIT ((struct store){.lock = -1})
+
 /* Opens a replica and takes its lock; make: also one that is not there yet. RC_BUSY names who has it;
  * RC_NOT_FOUND: there is none. */
 int store_open(struct store *s, const char *folder, bool make, struct err *e);

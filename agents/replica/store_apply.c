@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "replica/disk.h"
 #include "replica/store_impl.h"
@@ -198,7 +199,7 @@ static int note(struct store *s, struct layer *l, const struct delta_head *d, st
 static int write_delta(struct writing *w, int fd, struct err *e)
 {
     static struct delta_head head;
-    struct delta_reader *r = NULL;
+    AUTO_DELTA struct delta_reader *r = NULL;
     struct delta_extent x;
     int rc = delta_open(&r, fd, &head, e);
 
@@ -210,7 +211,6 @@ static int write_delta(struct writing *w, int fd, struct err *e)
     while (rc == RC_OK && (rc = delta_next(r, &x, e)) > 0) {
         rc = write_extent(w, &x, e);
     }
-    delta_close(r);
     return rc == RC_OK ? note(w->s, w->on, &head, e) : rc;
 }
 
@@ -224,7 +224,8 @@ static void name_delta(const struct store *s, const struct waiting *w, char path
 static int write_waiting(struct writing *w, const struct waiting *one, struct err *e)
 {
     char path[STORE_PATH];
-    int fd, rc;
+    int rc;
+    AUTO_CLOSE int fd = -1;
 
     name_delta(w->s, one, path);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -232,7 +233,6 @@ static int write_waiting(struct writing *w, const struct waiting *one, struct er
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
     }
     rc = write_delta(w, fd, e);
-    (void)close(fd);
     if (rc != RC_OK) {
         err_wrap(e, "applying '%s'", path);
     }

@@ -14,6 +14,7 @@
 
 #include "base/files.h"
 #include "base/program.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "disk/image.h"
 #include "replica/disk.h"
@@ -432,13 +433,12 @@ int store_seed(struct store *s, const char *disk, const char *file, struct err *
 bool store_follow(const char *folder, char out[STORE_PATH])
 {
     char path[STORE_PATH + 16];
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     bool moved;
 
     (void)snprintf(path, sizeof path, "%.*s/" MOVED, STORE_PATH - 1, folder);
     moved = files_read(path, STORE_PATH - 1, &b, NULL) == RC_OK && b.len > 0 && b.data[0] == '/';
     (void)snprintf(out, STORE_PATH, "%.*s", moved ? (int)b.len : 0, moved ? (const char *)b.data : "");
-    buf_fini(&b);
     return moved;
 }
 
@@ -512,7 +512,7 @@ static int copy_folder(const struct store *s, const char *to, struct err *e)
 
 static void clear_folder(const char *folder)
 {
-    DIR *d = opendir(folder);
+    AUTO_CLOSEDIR DIR *d = opendir(folder);
     char path[STORE_PATH + 300];
     const struct dirent *f;
 
@@ -521,9 +521,6 @@ static void clear_folder(const char *folder)
             (void)snprintf(path, sizeof path, "%s/%s", folder, f->d_name);
             (void)unlink(path);
         }
-    }
-    if (d != NULL) {
-        (void)closedir(d);
     }
 }
 

@@ -9,9 +9,11 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "disk/state.h"
 #include "domain/domain.h"
+#include "replica/clock.h"
 #include "replica/store_impl.h"
 
 /* ---- the VM's memory ---- */
@@ -113,7 +115,7 @@ static int name_place(const struct store *s, char out[STORE_PATH], struct err *e
 /* What ties it to the VM as it is here. */
 static int describe(const struct store *s, const char *path, const char *xml, struct state *st, struct err *e)
 {
-    struct domain d = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     time_t now = time(NULL);
     struct tm tm;
     struct stat file;
@@ -129,46 +131,36 @@ static int describe(const struct store *s, const char *path, const char *xml, st
     if (rc == RC_OK && !state_hash(s->memory, &st->checksum)) {
         rc = err_set(e, RC_CORRUPT, "'%.40s' is no checksum", s->memory);
     }
-    rc = rc == RC_OK ? state_look_at_disks(&d, st, e) : rc;
-    domain_fini(&d);
-    return rc;
+    return rc == RC_OK ? state_look_at_disks(&d, st, e) : rc;
 }
 
 static int write_meta(const struct state *st, const char *place, struct err *e)
 {
     char path[STORE_PATH + 8];
-    struct buf b = BUF_INIT;
-    int rc;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
     (void)snprintf(path, sizeof path, "%s.meta", place);
     state_format(st, &b);
-    rc = b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : files_replace(path, b.data, b.len, 0600, e);
-    buf_fini(&b);
-    return rc;
+    return b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : files_replace(path, b.data, b.len, 0600, e);
 }
 
 /* It was placed before, and nobody has spent it. */
 static bool is_placed(const struct store *s, const char *place)
 {
     char path[STORE_PATH + 8];
-    struct buf b = BUF_INIT;
-    struct state st;
-    bool is;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    CLEANUP(state_fini) struct state st = {0};
 
     (void)snprintf(path, sizeof path, "%s.meta", place);
-    state_init(&st);
-    is = access(place, F_OK) == 0 && files_read(path, STATE_META_MAX, &b, NULL) == RC_OK &&
-         state_parse((const char *)b.data, b.len, &st, NULL) == RC_OK &&
-         strtoull(st.tag, NULL, 10) == s->wish;
-    state_fini(&st);
-    buf_fini(&b);
-    return is;
+    return access(place, F_OK) == 0 && files_read(path, STATE_META_MAX, &b, NULL) == RC_OK &&
+           state_parse((const char *)b.data, b.len, &st, NULL) == RC_OK &&
+           strtoull(st.tag, NULL, 10) == s->wish;
 }
 
 int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct err *e)
 {
     char path[STORE_PATH], place[STORE_PATH];
-    struct state st;
+    CLEANUP(state_fini) struct state st = {0};
     int rc;
 
     *tag = 0;
@@ -181,14 +173,12 @@ int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct e
         *tag = rc == RC_OK && is_placed(s, place) ? s->wish : 0;
         return rc;
     }
-    state_init(&st);
     rc = describe(s, path, xml, &st, e);
     rc = rc == RC_OK ? write_meta(&st, place, e) : rc;
     if (rc == RC_OK && rename(path, place) < 0) {
         rc = err_set(e, RC_IO, "cannot move '%s' to '%s': %s", path, place, strerror(errno));
     }
     *tag = rc == RC_OK ? s->wish : 0;
-    state_fini(&st);
     return rc;
 }
 
@@ -208,7 +198,6 @@ static int become(struct store *s, enum store_wanted wanted, struct err *e)
 
 int store_wish(struct store *s, struct err *e)
 {
-    struct timespec now;
     uint64_t ms;
     int rc = store_writable(s, e);
 
@@ -218,8 +207,7 @@ int store_wish(struct store *s, struct err *e)
     if (s->points == 0) {
         return err_set(e, RC_NOT_FOUND, "the replica of '%s' has no whole point yet", s->name);
     }
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    ms = (uint64_t)realtime_ms();
     store_memory_forget(s);
     s->wish = ms > s->wish ? ms : s->wish + 1; /* none is used twice */
     return become(s, WANTED, e);

@@ -11,6 +11,7 @@
 
 #include "base/files.h"
 #include "base/ocf.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "replica/store_impl.h"
 #include "volume/volume.h"
@@ -32,7 +33,7 @@
 static uint64_t size_of_folder(int at, const char *name)
 {
     int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
+    AUTO_CLOSEDIR DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
     const struct dirent *f;
     uint64_t sum = 0;
     struct stat st;
@@ -43,9 +44,6 @@ static uint64_t size_of_folder(int at, const char *name)
             continue;
         }
         sum += S_ISDIR(st.st_mode) ? size_of_folder(fd, f->d_name) : (uint64_t)st.st_blocks * 512;
-    }
-    if (d != NULL) {
-        (void)closedir(d);
     }
     return sum;
 }
@@ -235,7 +233,7 @@ static int judge(const struct store *s, int fd, uint64_t point, uint32_t part, s
                  struct err *e)
 {
     static struct delta_head h;
-    struct delta_reader *r = NULL;
+    AUTO_DELTA struct delta_reader *r = NULL;
     int rc = delta_open(&r, fd, &h, e);
 
     if (rc != RC_OK) {
@@ -248,7 +246,6 @@ static int judge(const struct store *s, int fd, uint64_t point, uint32_t part, s
     rc = rc == RC_OK ? check_order(s, h.point, h.base, h.part, e) : rc;
     rc = rc == RC_OK ? check_disks(&h, e) : rc;
     rc = rc == RC_OK ? read_through(r, &h, &w->bytes, e) : rc;
-    delta_close(r);
     return rc == RC_OK ? store_room(s, w->bytes, e) : rc;
 }
 

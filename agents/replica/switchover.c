@@ -10,10 +10,13 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "common/cleanup.h"
+#include "common/json_access.h"
 #include "common/rc.h"
 #include "disk/state.h"
 #include "domain/domain.h"
-#include "replica/cycle_impl.h"
+#include "replica/clock.h"
+#include "replica/notes.h"
 #include "replica/send.h"
 #include "replica/store.h"
 #include "replica/tasks.h"
@@ -65,16 +68,15 @@ static bool is_definite(int rc)
 static int hand_over(struct sender *to, const struct daemon *daemon, struct answered *known,
                      const struct wish *w, struct err *e)
 {
-    struct json_object *args = json_object_new_object(), *answer = NULL;
+    struct json_object *args = json_object_new_object();
     struct err why = ERR_INIT;
     int rc;
 
-    message_put_text(args, "uuid", w->uuid);
-    message_put_text(args, "site", to->site->name);
+    put_text(args, "uuid", w->uuid);
+    put_text(args, "site", to->site->name);
     message_put_number(args, "wish", w->number);
-    message_put_flag(args, "memory", w->memory);
-    rc = daemon->call(daemon->ctx, "replica give", args, &answer, &why);
-    json_object_put(answer);
+    put_bool(args, "memory", w->memory);
+    rc = daemon_command(daemon, "replica give", args, &why);
     if (!is_definite(rc)) {
         return RC_OK;
     }
@@ -117,7 +119,7 @@ static int64_t stands_still_ms(const struct work_vm *vm)
     int64_t ms;
 
     read_figures(vm, &f);
-    ms = cycle_now() - f.point_ms;
+    ms = realtime_ms() - f.point_ms;
     return f.point_ms > 0 && ms > 0 ? ms : 0;
 }
 
@@ -172,12 +174,12 @@ static int check_still(const struct work_vm *vm, struct err *e)
 int switchover_send_memory(struct sender *to, struct err *e)
 {
     const struct work_vm *vm = to->vm;
-    struct buf b = BUF_INIT;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4200], sum[33];
-    struct state st;
-    int fd, rc = check_still(vm, e);
+    CLEANUP(state_fini) struct state st = {0};
+    int rc = check_still(vm, e);
+    AUTO_CLOSE int fd = -1;
 
-    state_init(&st);
     (void)snprintf(path, sizeof path, "%.4096s.meta", vm->memory);
     rc = rc == RC_OK ? files_read(path, STATE_META_MAX, &b, e) : rc;
     rc = rc == RC_OK ? state_parse((const char *)b.data, b.len, &st, e) : rc;
@@ -189,11 +191,6 @@ int switchover_send_memory(struct sender *to, struct err *e)
         hash_hex(st.checksum, sum);
         rc = send_memory(to, fd, vm->wish, sum, e);
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    state_fini(&st);
-    buf_fini(&b);
     return rc;
 }
 
@@ -215,7 +212,7 @@ static struct json_object *transcript; /* all that was */
 
 static void show_output(const char *text)
 {
-    (void)json_object_array_add(transcript, json_object_new_string(text));
+    append_text(transcript, text);
     if (!is_quiet) {
         (void)fprintf(stderr, "%s\n", text);
     }
@@ -224,9 +221,9 @@ static void show_output(const char *text)
 static int request_move(struct json_object *request, struct err *e)
 {
     struct work_vm vm = {.name = ""};
-    struct work work = {.port = 0};
+    CLEANUP(work_fini) struct work work = {.port = 0};
     struct sender to;
-    int rc = work_read(&work, json_object_object_get(request, "work"), e);
+    int rc = work_read(&work, get_json(request, "work"), e);
 
     if (rc == RC_OK) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", message_text(request, "vm"));
@@ -236,14 +233,14 @@ static int request_move(struct json_object *request, struct err *e)
         rc = send_come(&to, message_text(request, "networks"), message_flag(request, "dry"), show_output, e);
         send_end(&to);
     }
-    work_fini(&work);
     return rc;
 }
 
 int switchover_move_main(void)
 {
-    struct json_object *request = json_object_from_fd(STDIN_FILENO), *answer = json_object_new_object(),
-                       *result;
+    AUTO_JSON struct json_object *request = json_object_from_fd(STDIN_FILENO);
+    AUTO_JSON struct json_object *answer = json_object_new_object();
+    struct json_object *result;
     struct err e = ERR_INIT;
     int rc;
 
@@ -252,16 +249,14 @@ int switchover_move_main(void)
     transcript = json_object_new_array();
     rc = request != NULL ? request_move(request, &e)
                          : err_set(&e, RC_BAD_INPUT, "the request is no JSON object");
-    (void)json_object_object_add(answer, "rc", json_object_new_int(rc));
+    put_json(answer, "rc", json_object_new_int(rc));
     result = rc == RC_OK ? json_object_new_object() : message_of_error(&e);
     if (rc == RC_OK) {
-        (void)json_object_object_add(result, "said", json_object_get(transcript));
+        put_json(result, "said", json_object_get(transcript));
     }
-    (void)json_object_object_add(answer, rc == RC_OK ? "result" : "error", result);
+    put_json(answer, rc == RC_OK ? "result" : "error", result);
     (void)puts(json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN));
     json_object_put(transcript);
-    json_object_put(answer);
-    json_object_put(request);
     return rc == RC_OK ? 0 : 1;
 }
 
@@ -323,8 +318,8 @@ static int send_output(struct wire *wire, const char *text, bool came, struct er
 {
     struct json_object *m = message_new("said");
 
-    message_put_text(m, "text", text);
-    message_put_flag(m, "came", came);
+    put_text(m, "text", text);
+    put_bool(m, "came", came);
     return wire_send(wire, m, NULL, e);
 }
 
@@ -406,21 +401,10 @@ int switchover_serve_move(struct wire *wire, const struct work_site *site, const
 
 #define COPIED "old-disks-copied"
 
-/* As clusterd has it, with its definition. Owned by the caller; NULL: there is none. */
-static struct json_object *ask_vm(const struct daemon *d, const char *name)
-{
-    struct json_object *args = json_object_new_object(), *vm = NULL;
-    struct err e = ERR_INIT;
-
-    message_put_text(args, "vm", name);
-    message_put_flag(args, "xml", true);
-    return d->call(d->ctx, "vm show", args, &vm, &e) == RC_OK ? vm : NULL;
-}
-
 /* It is off, and that site has taken it over: RC_OK. */
 static int check_theirs(struct json_object *vm, const char *uuid, const char *site, struct err *e)
 {
-    struct json_object *replica = json_object_object_get(vm, "replica");
+    struct json_object *replica = get_json(vm, "replica");
     const char *state = message_text(replica, "state");
 
     if (strcmp(message_text(vm, "uuid"), uuid) != 0 || strcmp(message_text(replica, "site"), site) != 0) {
@@ -437,40 +421,29 @@ static int check_theirs(struct json_object *vm, const char *uuid, const char *si
 /* H1: nothing that it had written here is missing there. */
 static bool is_planned(struct json_object *vm)
 {
-    return message_flag(json_object_object_get(vm, "replica"), "planned");
-}
-
-/* For the next time that it comes here. */
-static int keep_settings(const char *folder, struct json_object *vm, struct err *e)
-{
-    const char *text = json_object_to_json_string(json_object_object_get(vm, "settings"));
-    char path[4200];
-
-    (void)snprintf(path, sizeof path, "%.4096s/settings.json", folder);
-    return files_replace(path, text, strlen(text), 0600, e);
+    return message_flag(get_json(vm, "replica"), "planned");
 }
 
 /* This cluster gives the VM up first: nobody starts it from images that are received. */
 static int receive_again(const struct daemon *d, struct store *s, const char *name, struct json_object *vm,
                          struct err *e)
 {
-    struct json_object *args = json_object_new_object(), *answer = NULL;
-    int rc = keep_settings(s->folder, vm, e);
+    struct json_object *args;
+    int rc = notes_save_settings(s->folder, get_json(vm, "settings"), e); /* for the next failover */
 
-    message_put_text(args, "vm", name);
     if (rc != RC_OK) {
-        json_object_put(args);
         return rc;
     }
-    rc = d->call(d->ctx, "vm remove", args, &answer, e);
-    json_object_put(answer);
+    args = json_object_new_object();
+    put_text(args, "vm", name);
+    rc = daemon_command(d, "vm remove", args, e);
     return rc == RC_OK ? store_receive_again(s, e) : rc;
 }
 
 /* A disk that cannot be copied is sent as a whole. */
 static void copy_disks(struct store *s, const char *xml)
 {
-    struct domain dom = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain dom = {.tree = NULL};
     int rc = domain_load(xml, strlen(xml), "the VM's definition", &dom, NULL);
 
     for (size_t i = 0; rc == RC_OK && i < dom.n_disks; i++) {
@@ -481,7 +454,6 @@ static void copy_disks(struct store *s, const char *xml)
             (void)store_seed(s, disk->target, disk->source, NULL);
         }
     }
-    domain_fini(&dom);
 }
 
 /*
@@ -510,8 +482,9 @@ static int begin_copy(struct store *s, struct json_object *vm, struct err *e)
 int switchover_prepare_failback(const struct daemon *d, const struct work_site *site, const struct request *q,
                                 const char *folder, struct err *e)
 {
-    struct json_object *vm = ask_vm(d, q->name);
-    struct store s = {.lock = -1};
+    struct err ignored = ERR_INIT;
+    AUTO_JSON struct json_object *vm = daemon_show_vm(d, q->name, &ignored);
+    CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = vm != NULL ? check_theirs(vm, q->vm, site->name, e) : RC_NOT_FOUND;
 
     rc = rc == RC_OK ? store_open(&s, folder, true, e) : rc;
@@ -520,8 +493,6 @@ int switchover_prepare_failback(const struct daemon *d, const struct work_site *
         rc = s.state == STORE_RECEIVING ? begin_copy(&s, vm, e)
              : is_planned(vm)           ? receive_again(d, &s, q->name, vm, e)
                                         : RC_NOT_FOUND; /* somebody may want what is here alone */
-        store_close(&s);
     }
-    json_object_put(vm);
     return rc;
 }

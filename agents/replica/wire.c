@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
+#include "replica/clock.h"
 
 /* ---- TCP connections ---- */
 
@@ -273,14 +274,6 @@ struct wire {
     bool is_busy, answers; /* answers: it is the side that was connected to */
 };
 
-static int64_t now_ms(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
-
 /* ---- waits ---- */
 
 static int dead(struct err *e, const char *why)
@@ -292,7 +285,7 @@ static int dead(struct err *e, const char *why)
 static int await(int fd, short events, int64_t until)
 {
     struct pollfd p = {fd, events, 0};
-    int64_t left = until - now_ms();
+    int64_t left = until - monotonic_ms();
     int rc = poll(&p, 1, left > 0 ? (int)left : 0);
 
     return rc > 0 || (rc < 0 && errno == EINTR) ? RC_OK : rc == 0 ? RC_TIMED_OUT : RC_IO;
@@ -414,7 +407,7 @@ static int greet(struct wire **out, const char *pki, int fd, const char *peer, i
 int wire_connect(struct wire **out, const char *pki, const char *address, const char peer[WIRE_FINGERPRINT],
                  long ms, struct err *e)
 {
-    int64_t until = now_ms() + ms;
+    int64_t until = monotonic_ms() + ms;
     const char *why = NULL;
     int fd = dial(address, ms, &why);
 
@@ -436,7 +429,7 @@ int wire_accept(struct wire **out, const char *pki, int fd, char peer[WIRE_FINGE
     configure(fd);
     if (rc == RC_OK) {
         gnutls_certificate_server_set_request((*out)->tls, GNUTLS_CERT_REQUEST);
-        rc = shake_hands(*out, now_ms() + ms, e);
+        rc = shake_hands(*out, monotonic_ms() + ms, e);
     }
     if (rc == RC_OK) {
         rc = identity_judge((*out)->tls, peer, e);
@@ -455,10 +448,10 @@ int wire_accept(struct wire **out, const char *pki, int fd, char peer[WIRE_FINGE
 static void linger(int fd)
 {
     char rest[4096];
-    int64_t until = now_ms() + LINGER_MS;
+    int64_t until = monotonic_ms() + LINGER_MS;
 
     (void)shutdown(fd, SHUT_WR);
-    while (await(fd, POLLIN, until) == RC_OK && read(fd, rest, sizeof rest) > 0 && now_ms() < until) {
+    while (await(fd, POLLIN, until) == RC_OK && read(fd, rest, sizeof rest) > 0 && monotonic_ms() < until) {
     }
 }
 
@@ -492,7 +485,7 @@ void wire_close(struct wire *w)
 static int put(struct wire *w, const uint8_t *data, size_t len, struct err *e)
 {
     while (len > 0) {
-        int64_t until = now_ms() + WIRE_SILENT_MS;
+        int64_t until = monotonic_ms() + WIRE_SILENT_MS;
         ssize_t n = gnutls_record_send(w->tls, data, len);
         int rc;
 
@@ -533,7 +526,7 @@ int wire_send(struct wire *w, struct json_object *message, const void *data, str
 static int get(struct wire *w, void *to, size_t len, int64_t first, struct err *e)
 {
     uint8_t *data = to;
-    int64_t until = now_ms() + first;
+    int64_t until = monotonic_ms() + first;
     bool begun = false;
 
     while (len > 0) {
@@ -547,7 +540,7 @@ static int get(struct wire *w, void *to, size_t len, int64_t first, struct err *
             data += n;
             len -= (size_t)n;
             begun = true;
-            until = now_ms() + WIRE_SILENT_MS;
+            until = monotonic_ms() + WIRE_SILENT_MS;
         }
     }
     return RC_OK;

@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/rc.h"
 #include "pki/pki.h"
 #include "replica/message.h"
 
@@ -27,6 +28,12 @@
 #define WIRE_FINGERPRINT PKI_FINGERPRINT
 
 struct wire;
+
+/* Whether the code reports a failure of the connection, rather than of a request. */
+static inline bool wire_is_down(int rc)
+{
+    return rc == RC_UNREACHABLE || rc == RC_TIMED_OUT;
+}
 
 /*
  * Connects to "HOST", "HOST:PORT", "[IPV6]:PORT" or a bare IPv6 address, as the host whose ca.pem, host.pem

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "common/json.h"
+#include "common/json_access.h"
 #include "common/rc.h"
 
 /* False: it is longer than there is room, so it would name something else. */
@@ -62,29 +64,22 @@ static bool read_vm(struct json_object *o, struct work_vm *v)
            text(o, "folder", v->folder, sizeof v->folder);
 }
 
-static size_t length(struct json_object *list)
-{
-    return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
-}
-
 int work_read(struct work *w, struct json_object *answer, struct err *e)
 {
-    struct json_object *sites = NULL, *vms = NULL;
+    struct json_object *sites = get_json(answer, "sites"), *vms = get_json(answer, "vms");
     uint64_t port = message_number(answer, "port");
 
     memset(w, 0, sizeof *w);
-    (void)json_object_object_get_ex(answer, "sites", &sites);
-    (void)json_object_object_get_ex(answer, "vms", &vms);
     (void)text(answer, "cluster", w->cluster, sizeof w->cluster);
     w->port = port > 0 && port <= UINT16_MAX ? (uint16_t)port : WIRE_PORT;
-    for (size_t i = 0; i < length(sites) && w->sites < WORK_SITES_MAX; i++) {
+    for (size_t i = 0; i < list_length(sites) && w->sites < WORK_SITES_MAX; i++) {
         w->sites += read_site(json_object_array_get_idx(sites, i), &w->site[w->sites]);
     }
-    w->vm = calloc(length(vms) + 1, sizeof *w->vm);
+    w->vm = calloc(list_length(vms) + 1, sizeof *w->vm);
     if (w->vm == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    for (size_t i = 0; i < length(vms); i++) {
+    for (size_t i = 0; i < list_length(vms); i++) {
         w->vms += read_vm(json_object_array_get_idx(vms, i), &w->vm[w->vms]);
     }
     return RC_OK;
@@ -135,9 +130,25 @@ const struct work_site *work_secret(const struct work *w, const char *secret)
     return NULL;
 }
 
+int daemon_command(const struct daemon *d, const char *command, struct json_object *args, struct err *e)
+{
+    AUTO_JSON struct json_object *answer = NULL;
+
+    return d->call(d->ctx, command, args, &answer, e);
+}
+
+struct json_object *daemon_show_vm(const struct daemon *d, const char *name, struct err *e)
+{
+    struct json_object *args = json_object_new_object(), *vm = NULL;
+
+    put_text(args, "vm", name);
+    put_bool(args, "xml", true);
+    return d->call(d->ctx, "vm show", args, &vm, e) == RC_OK ? vm : NULL;
+}
+
 int work_ask(const struct daemon *d, struct work *w, struct err *e)
 {
-    struct json_object *answer = NULL;
+    AUTO_JSON struct json_object *answer = NULL;
     struct work next;
     int rc = d->call(d->ctx, "replica work", NULL, &answer, e);
 
@@ -148,6 +159,5 @@ int work_ask(const struct daemon *d, struct work *w, struct err *e)
             *w = next;
         }
     }
-    json_object_put(answer);
     return rc;
 }

@@ -105,7 +105,12 @@ struct daemon {
     void *ctx;
 };
 
-/* Asks for it; an older *w is given up only for a new one. */
+/* Runs a command whose answer is not needed. Takes args over. */
+int daemon_command(const struct daemon *d, const char *command, struct json_object *args, struct err *e);
+/* The answer to `vm show`, with the VM's definition. Owned by the caller; NULL: e says why. */
+struct json_object *daemon_show_vm(const struct daemon *d, const char *name, struct err *e);
+
+/* Asks for the work; an older *w is given up only for a new one. */
 int work_ask(const struct daemon *d, struct work *w, struct err *e);
 /* Members that are missing are as if empty; what is too long or of another type is left out with its site or
  * VM. work_fini() in any case. */

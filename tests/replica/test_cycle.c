@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
+#include "replica/clock.h"
 #include "replica/cycle_impl.h"
 #include "tests/replica/machine.h"
 
@@ -443,9 +444,9 @@ static void test_killed_anywhere(void **state)
     (void)state;
     cycle_ok();
     guest_writes();
-    begin = cycle_now();
+    begin = realtime_ms();
     cycle_ok();
-    takes = (unsigned)(cycle_now() - begin) * 1000;
+    takes = (unsigned)(realtime_ms() - begin) * 1000;
     for (unsigned i = 0; i < moments; i++) {
         uint64_t before = site->at[site->now].newest;
 

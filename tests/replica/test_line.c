@@ -105,12 +105,12 @@ static struct json_object *show_vm(void)
         "</uuid><devices><disk type='file' device='disk'><source file='%s'/><target dev='vda'/></disk>"
         "</devices></domain>",
         site.disk);
-    message_put_text(vm, "uuid", UUID);
-    message_put_text(vm, "state", "stopped");
-    message_put_text(vm, "xml", xml);
-    message_put_text(replica, "site", site.name);
-    message_put_text(replica, "state", "taken-over");
-    message_put_flag(replica, "planned", true);
+    put_text(vm, "uuid", UUID);
+    put_text(vm, "state", "stopped");
+    put_text(vm, "xml", xml);
+    put_text(replica, "site", site.name);
+    put_text(replica, "state", "taken-over");
+    put_bool(replica, "planned", true);
     (void)json_object_object_add(vm, "replica", replica);
     return vm;
 }
@@ -137,10 +137,10 @@ static int call(void *ctx, const char *command, struct json_object *args, struct
         struct json_object *list = json_object_new_array(), *one = json_object_new_object();
 
         assert_string_equal(command, "replica work");
-        message_put_text(one, "name", site.name);
-        message_put_text(one, "peer", site.peer);
-        message_put_text(one, "secret_hash", site.hash);
-        message_put_text(one, "folder", VOLUME);
+        put_text(one, "name", site.name);
+        put_text(one, "peer", site.peer);
+        put_text(one, "secret_hash", site.hash);
+        put_text(one, "folder", VOLUME);
         if (site.accepted) {
             (void)json_object_array_add(list, json_object_get(one));
         }
@@ -461,7 +461,7 @@ static int greet(int port, const char *type, unsigned oldest, struct err *e)
     assert_int_equal(wire_connect(&w, paris, address, berlin_ca, 5000, e), RC_OK);
     message_put_number(m, "version", 99);
     message_put_number(m, "oldest", oldest);
-    message_put_text(m, "secret", SECRET);
+    put_text(m, "secret", SECRET);
     assert_int_equal(wire_send(w, m, NULL, e), RC_OK);
     m = NULL;
     assert_int_equal(wire_receive(w, &m, NULL, NULL, 5000, e), RC_OK);

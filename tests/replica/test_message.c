@@ -111,7 +111,7 @@ static void errors_cross_the_line(void **state)
 
     /* A code of a newer version, and no error at all. */
     m = message_new("error");
-    message_put_text(m, "code", "tired");
+    put_text(m, "code", "tired");
     assert_int_equal(message_error(m, &back), RC_FAILED);
     json_object_put(m);
     m = message_new("done");

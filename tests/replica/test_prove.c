@@ -55,9 +55,9 @@ static int show(struct json_object **result)
     }
     vm.running = vm.running && !(vm.ends && vm.looks > 1);
     *result = json_object_new_object();
-    message_put_text(*result, "state", vm.running ? "running" : "stopped");
-    message_put_text(*result, "error", "no node can take it");
-    message_put_text(*result, "guest", up && vm.console == NULL ? "answers" : "");
+    put_text(*result, "state", vm.running ? "running" : "stopped");
+    put_text(*result, "error", "no node can take it");
+    put_text(*result, "guest", up && vm.console == NULL ? "answers" : "");
     (void)json_object_array_add(disks, json_object_new_string(vm.disk));
     (void)json_object_array_add(disks, json_object_new_string(tpm));
     (void)json_object_object_add(*result, "disks", disks);
@@ -124,8 +124,8 @@ static struct json_object *work(void)
     struct json_object *answer = json_object_new_object(), *sites = json_object_new_array();
     struct json_object *one = json_object_new_object();
 
-    message_put_text(one, "name", "paris");
-    message_put_flag(one, "prove", vm.calm);
+    put_text(one, "name", "paris");
+    put_bool(one, "prove", vm.calm);
     (void)json_object_array_add(sites, one);
     (void)json_object_object_add(answer, "sites", sites);
     return answer;

@@ -146,7 +146,7 @@ static int ask(struct wire *w, unsigned seed, size_t len, long ms, struct err *e
 
     message_put_number(m, "seed", seed);
     message_put_number(m, "bytes", len);
-    message_put_text(m, "later", "a member of a newer version");
+    put_text(m, "later", "a member of a newer version");
     fill(data, len, seed);
     rc = wire_send(w, m, data, e);
     free(data);
