@@ -445,7 +445,7 @@ int issue(struct json_object *request, struct json_object *result, struct err *e
     const char *cluster = get_text(request, "cluster");
     struct json_object *hosts = get_json(request, "hosts"), *all = json_object_new_object();
     size_t n = list_length(hosts);
-    CLEANUP(pki_fini) struct pki_pair ca = {NULL, NULL};
+    struct pki_pair ca = {NULL, NULL};
     int rc = cluster != NULL ? put_authkey(get_bool(request, "new_key"), result, err)
                              : err_set(err, RC_BAD_INPUT, "the request names no cluster");
 
@@ -459,6 +459,7 @@ int issue(struct json_object *request, struct json_object *result, struct err *e
     for (size_t i = 0; i < n && rc == RC_OK; i++) {
         rc = put_host(&ca, json_object_array_get_idx(hosts, i), all, err);
     }
+    pki_fini(&ca);
     return rc;
 }
 

@@ -396,7 +396,7 @@ static int put_crls(const struct pki_pair *ca, const char *list, bool *changed, 
 int pki_refuse_revoked(struct json_object *result, struct err *err)
 {
     static const char done[] = "refused"; /* what was revoked at the last time, and by which authority */
-    CLEANUP(pki_fini) struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")};
+    struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")};
     char *host = read_pem(PKI_DIR, "host.pem"), *list = read_pem(PKI_DIR, "revoked"), by[PKI_FINGERPRINT];
     char *was = read_pem(PKI_DIR, done), *now = NULL;
     bool changed = false;
@@ -415,6 +415,7 @@ int pki_refuse_revoked(struct json_object *result, struct err *err)
     free(was);
     free(list);
     free(host);
+    pki_fini(&ca);
     return rc;
 }
 
@@ -452,9 +453,10 @@ static bool is_enough(const char *ca, const struct pki_pair *own, const struct p
 static int pki_install(const struct pki_pair *ca, const struct pki_pair *offered, struct json_object *result,
                        struct err *err)
 {
-    CLEANUP(pki_fini) struct pki_pair own = {0};
+    struct pki_pair own;
     char path[256];
     bool enough;
+    int rc;
 
     if (find_foreign(path, sizeof path)) {
         configure_note(result,
@@ -465,16 +467,17 @@ static int pki_install(const struct pki_pair *ca, const struct pki_pair *offered
     }
     read_own(&own);
     enough = is_enough(ca->cert, &own, offered);
-    return install(ca, enough ? &own : offered, !enough,
-                   "libvirt and QEMU have this host's certificate of the cluster", result, err);
+    rc = install(ca, enough ? &own : offered, !enough,
+                 "libvirt and QEMU have this host's certificate of the cluster", result, err);
+    pki_fini(&own);
+    return rc;
 }
 
 int pki_renew(const char *name, const char *const *addresses, unsigned n, struct json_object *result,
               struct err *err)
 {
-    CLEANUP(pki_fini) struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")};
-    CLEANUP(pki_fini) struct pki_pair fresh = {NULL, NULL};
-    CLEANUP(pki_fini) struct pki_pair own = {0};
+    struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")}, own,
+                    fresh = {NULL, NULL};
     int rc = RC_OK;
 
     read_own(&own);
@@ -489,6 +492,9 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
             rc = pki_install(&ca, &fresh, result, err);
         }
     }
+    pki_fini(&fresh);
+    pki_fini(&own);
+    pki_fini(&ca);
     return rc;
 }
 
@@ -496,8 +502,7 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
  * interrupted has something left to repeat. */
 static int trust(const char *other, struct json_object *result, struct err *err)
 {
-    CLEANUP(pki_fini) struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), NULL};
-    CLEANUP(pki_fini) struct pki_pair own = {0};
+    struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), NULL}, own;
     bool changed = false, one = other[0] == '\0';
     char path[256];
     int rc = RC_OK;
@@ -515,6 +520,8 @@ static int trust(const char *other, struct json_object *result, struct err *err)
             rc = err_set(err, RC_IO, "cannot remove '" PKI_DIR "/" OTHER "': %s", strerror(errno));
         }
     }
+    pki_fini(&own);
+    pki_fini(&ca);
     return rc;
 }
 
@@ -528,8 +535,8 @@ static char *member(struct json_object *pki, const char *key)
 int configure_pki(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct json_object *pki = NULL, *other = NULL;
-    CLEANUP(pki_fini) struct pki_pair host = {0};
-    CLEANUP(pki_fini) struct pki_pair ca = {0};
+    struct pki_pair ca, host;
+    int rc;
 
     if (json_object_object_get_ex(request, "trust", &other)) {
         return json_object_is_type(other, json_type_string)
@@ -541,7 +548,10 @@ int configure_pki(struct json_object *request, struct json_object *result, struc
     }
     ca = (struct pki_pair){member(pki, "ca"), member(pki, "ca_key")};
     host = (struct pki_pair){member(pki, "cert"), member(pki, "key")};
-    return ca.cert == NULL || host.cert == NULL || host.key == NULL
-               ? err_set(err, RC_BAD_INPUT, "'pki' needs ca, cert and key")
-               : pki_install(&ca, &host, result, err);
+    rc = ca.cert == NULL || host.cert == NULL || host.key == NULL
+             ? err_set(err, RC_BAD_INPUT, "'pki' needs ca, cert and key")
+             : pki_install(&ca, &host, result, err);
+    pki_fini(&ca);
+    pki_fini(&host);
+    return rc;
 }

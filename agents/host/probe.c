@@ -51,7 +51,7 @@ int64_t probe_clock_us(void)
 #define NAMES_MAX (PROBE_PEERS * 2)
 #define ADDRESS   64
 
-/* Never freed: a look-up that does not end writes into it. */
+/* In static storage: a look-up that does not end writes into it. */
 struct names {
     struct gaicb ask[NAMES_MAX], *list[NAMES_MAX];
     const char *host[NAMES_MAX]; /* the peers' names; borrowed, like those to look up */
@@ -61,9 +61,10 @@ struct names {
 static struct names *names_look_up(struct json_object *peers)
 {
     static const struct addrinfo how = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    struct names *all = calloc(1, sizeof *all);
+    static struct names names_of_peers;
+    struct names *all = &names_of_peers;
 
-    for (size_t i = 0; all != NULL && peers != NULL && i < json_object_array_length(peers); i++) {
+    for (size_t i = 0; peers != NULL && i < json_object_array_length(peers); i++) {
         struct json_object *peer = json_object_array_get_idx(peers, i), *names = get_json(peer, "names");
 
         for (size_t k = 0; k < list_length(names) && all->n < NAMES_MAX; k++) {
@@ -73,7 +74,7 @@ static struct names *names_look_up(struct json_object *peers)
             all->n++;
         }
     }
-    if (all != NULL && all->n > 0 && getaddrinfo_a(GAI_NOWAIT, all->list, all->n, NULL) != 0) {
+    if (all->n > 0 && getaddrinfo_a(GAI_NOWAIT, all->list, all->n, NULL) != 0) {
         all->n = 0;
     }
     return all;
@@ -96,7 +97,7 @@ static struct json_object *names_found(struct names *all, int64_t until_ms)
 {
     struct json_object *list = json_object_new_array();
 
-    for (int i = 0; all != NULL && i < all->n; i++) {
+    for (int i = 0; i < all->n; i++) {
         struct json_object *o = json_object_new_object();
         const struct gaicb *one = all->list[i];
         int64_t left;

@@ -121,8 +121,8 @@ static int open_line(struct sender *s, struct err *e)
     if (n == 0 || s->site->peer[0] == '\0') {
         return err_set(e, RC_NOT_FOUND, "there is no way to site '%s'", s->vm->site);
     }
-    for (const char *p = s->vm->uuid; *p != '\0'; p++) {
-        first += (unsigned char)*p;
+    for (size_t i = 0; s->vm->uuid[i] != '\0'; i++) {
+        first += (unsigned char)s->vm->uuid[i];
     }
     for (unsigned i = 0; i < n; i++) {
         size_t used = strlen(all.msg);

@@ -81,7 +81,7 @@ static int write_stamp(const struct volume *v)
     } else {
         rc = files_read(v->stamp, sizeof text, &b, &e);
     }
-    if (rc == RC_OK && (b.len != (size_t)n || memcmp(b.data, text, b.len) != 0)) {
+    if (rc == RC_OK && (b.data == NULL || b.len != (size_t)n || memcmp(b.data, text, b.len) != 0)) {
         rc = err_set(&e, RC_IO, "'%s' does not read as it was written", v->stamp);
     }
     if (rc != RC_OK) {

@@ -149,10 +149,13 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
     struct disks *d = calloc(1, sizeof *d);
     CLEANUP(buf_fini) struct buf rows = BUF_INIT;
     char uuid[64] = "", *text, *row;
-    int rc = d == NULL ? err_set(e, RC_NO_MEMORY, "out of memory")
-                       : report("lvs", "lv_uuid,lv_attr,devices", path, &rows, e);
+    int rc;
 
     out[0] = '\0';
+    if (d == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    rc = report("lvs", "lv_uuid,lv_attr,devices", path, &rows, e);
     text = (char *)rows.data;
     while (rc == RC_OK && (row = next_row(&text)) != NULL) { /* one for each segment */
         const char *attributes;
