@@ -608,7 +608,7 @@ static int copy_all(struct copy_files *c, const struct paths *names, struct err 
 
 static int copy(struct action *a)
 {
-    CLEANUP(copy_files_fini) struct copy_files c = {.v = NULL};
+    struct copy_files c = {.v = NULL};
     struct err e = ERR_INIT;
     long began = ocf_now_ms();
     int rc = check_off(&e);
@@ -622,6 +622,7 @@ static int copy(struct action *a)
     } else {
         copy_files_drop(&c);
     }
+    copy_files_fini(&c);
     return rc == RC_OK ? OCF_SUCCESS : fail(&e);
 }
 

@@ -548,12 +548,13 @@ static int renamed(virConnectPtr conn, const struct state *st, char **xml)
 /* Paused: it is resumed only once "consumed" is committed (C6). */
 static int restore_file(virConnectPtr conn, const struct state *st)
 {
-    AUTO_FREE char *xml = NULL;
+    char *xml;
     int rc = renamed(conn, st, &xml);
 
     if (rc == OCF_SUCCESS && virDomainRestoreFlags(conn, f.file, xml, VIR_DOMAIN_SAVE_PAUSED) < 0) {
         rc = vm_fail_start("restore it");
     }
+    free(xml);
     return rc;
 }
 

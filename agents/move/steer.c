@@ -121,8 +121,7 @@ static json_object *ask_qemu(virDomainPtr dom, const char *command)
  */
 static void measure_dirty(struct steer *s)
 {
-    AUTO_JSON json_object *answer = NULL;
-    json_object *rate = NULL;
+    json_object *answer, *rate = NULL;
 
     if (!s->asked) {
         answer = ask_qemu(s->dom, "{\"execute\":\"calc-dirty-rate\",\"arguments\":{\"calc-time\":1}}");
@@ -133,6 +132,7 @@ static void measure_dirty(struct steer *s)
             s->dirty = (unsigned long long)json_object_get_int64(rate) * MIB + 1;
         }
     }
+    json_object_put(answer);
 }
 
 /* QEMU slows a guest step by step, from one pass to the next; this is its next one. */
