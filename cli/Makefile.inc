@@ -41,10 +41,12 @@ libcli_a_SOURCES = \
 	cli/cmd/volume.c \
 	cli/cmd/witness.c \
 	cli/complete.c \
-	cli/config/diff.c cli/config/diff.h \
-	cli/config/file.c cli/config/model.c cli/config/model.h \
-	cli/config/network.c cli/config/network.h \
-	cli/config/site.c cli/config/site.h \
+	cli/config/cluster.c \
+	cli/config/diff.c cli/config/diff.h cli/config/diff_site.c \
+	cli/config/domain.c \
+	cli/config/export.c \
+	cli/config/file.c \
+	cli/config/model.c cli/config/model.h \
 	cli/editor.c cli/editor.h \
 	cli/fence_agent.c cli/fence_agent.h \
 	cli/volume_agents.c cli/volume_agents.h \
@@ -86,7 +88,7 @@ libcli_a_SOURCES = \
 	cli/setup/next.c cli/setup/next.h \
 	cli/setup/secrets.c cli/setup/secrets.h \
 	cli/setup/setup.c cli/setup/setup.h \
-	cli/shown.c cli/shown.h \
+	cli/replica_runner.c cli/replica_runner.h \
 	cli/ssh.c cli/ssh.h \
 	cli/storage.c cli/storage.h \
 	cli/validate/cluster.c cli/validate/cluster.h \

@@ -71,9 +71,9 @@ static void complete_choices(const char *choices, const char *prefix)
     }
 }
 
-static void complete_options(const struct command_arg *first, const char *prefix)
+static void complete_options(const struct command *command, const char *prefix)
 {
-    EACH_ARG(first, a)
+    EACH_ARG(command, a)
     {
         if (a->option != NULL) {
             candidate(a->option, prefix, "--");
@@ -84,7 +84,7 @@ static void complete_options(const struct command_arg *first, const char *prefix
 /* The option whose value comes after this word, or NULL. */
 static const struct command_arg *option_before(const struct command *m, const char *word)
 {
-    EACH_ARG(m->arg, a)
+    EACH_ARG(m, a)
     {
         if (a->option != NULL && a->value != NULL && strncmp(word, "--", 2) == 0 &&
             strcmp(word + 2, a->option) == 0) {
@@ -104,8 +104,8 @@ static void complete_command(struct cli *c, const struct command *m, char **word
         args += strncmp(word[i], "--", 2) != 0;
     }
     if (a == NULL && strncmp(prefix, "--", 2) == 0) {
-        complete_options(m->arg, prefix);
-        complete_options(command_global_options, prefix);
+        complete_options(m, prefix);
+        complete_options(&command_globals, prefix);
         return;
     }
     a = a != NULL ? a : command_word(m, args);

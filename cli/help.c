@@ -35,7 +35,7 @@ static void append(char *out, size_t size, const char *fmt, ...)
 void help_words(const struct command *m, char *out, size_t size)
 {
     out[0] = '\0';
-    EACH_ARG(m->arg, a)
+    EACH_ARG(m, a)
     {
         if (a->word != NULL && a->word[0] != '\0') {
             append(out, size, "%s%s", out[0] != '\0' ? " " : "", a->word);
@@ -50,7 +50,7 @@ void help_usage(const struct command *m, char *out, size_t size)
     help_words(m, words, sizeof words);
     out[0] = '\0';
     append(out, size, "clusterctl %s%s%s", m->name, words[0] != '\0' ? " " : "", words);
-    EACH_ARG(m->arg, a)
+    EACH_ARG(m, a)
     {
         const char *value = a->choices && !a->many ? a->choices : a->value;
         bool needed = (a->needed & ON_LINE) != 0;
@@ -119,7 +119,7 @@ static void option_entry(const struct command_arg *a)
 const struct option_row *help_keys(const struct command *m, unsigned *n)
 {
     *n = 0;
-    EACH_ARG(m->arg, a)
+    EACH_ARG(m, a)
     {
         if (a->word != NULL && a->type == ARG_SETTINGS) {
             return vm_setting_rows(n);
@@ -168,11 +168,11 @@ static void print_keys(const struct command *m)
     }
 }
 
-static void print_options(const char *title, const struct command_arg *first)
+static void print_options(const char *title, const struct command *command)
 {
     bool any = false;
 
-    EACH_ARG(first, a)
+    EACH_ARG(command, a)
     {
         if (a->option != NULL) {
             printf("%s", any ? "" : title);
@@ -190,7 +190,7 @@ void help_main(void)
             entry(m->name, m->summary);
         }
     }
-    print_options("\noptions of all commands:\n", command_global_options);
+    print_options("\noptions of all commands:\n", &command_globals);
     printf("\n`clusterctl COMMAND --help` explains a command.\n");
 }
 
@@ -216,7 +216,7 @@ void help_command(const struct command *m)
         wrap(m->details, 0, 0);
     }
     print_keys(m);
-    print_options("\noptions:\n", m->arg);
+    print_options("\noptions:\n", m);
     printf("\nexit status:");
     for (size_t i = 0, col = 13; i < sizeof exit_codes / sizeof exit_codes[0]; i++) {
         col += strlen(exit_codes[i]) + 2;

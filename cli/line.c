@@ -11,9 +11,9 @@ bool line_is_help(const char *word)
     return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0;
 }
 
-static const struct command_arg *find_option(const struct command_arg *first, const char *name, size_t len)
+static const struct command_arg *find_option(const struct command *command, const char *name, size_t len)
 {
-    EACH_ARG(first, a)
+    EACH_ARG(command, a)
     {
         if (a->option != NULL && strlen(a->option) == len && memcmp(a->option, name, len) == 0) {
             return a;
@@ -40,8 +40,8 @@ static int usage(struct cli *c, const char *fmt, ...)
 
 const char *cli_value(const struct cli *c, const char *name)
 {
-    const struct command_arg *a = find_option(c->command->arg, name, strlen(name));
-    const char *value = a != NULL ? c->value[a - c->command->arg] : NULL;
+    const struct command_arg *a = find_option(c->command, name, strlen(name));
+    const char *value = a != NULL ? c->value[command_arg_index(c->command, a)] : NULL;
 
     return value == NULL && a != NULL ? a->dflt : value;
 }
@@ -73,9 +73,9 @@ static int set_global(struct cli *c, struct line *l, const char *name, const cha
     return 0;
 }
 
-static unsigned add_options(const struct command_arg *first, const char **known, unsigned n)
+static unsigned add_options(const struct command *command, const char **known, unsigned n)
 {
-    EACH_ARG(first, a)
+    EACH_ARG(command, a)
     {
         if (a->option != NULL) {
             known[n++] = a->option;
@@ -87,11 +87,11 @@ static unsigned add_options(const struct command_arg *first, const char **known,
 static int unknown_option(struct cli *c, const char *name)
 {
     const char *known[COMMAND_ARGS_MAX + 8];
-    unsigned n = c->command != NULL ? add_options(c->command->arg, known, 0) : 0;
+    unsigned n = c->command != NULL ? add_options(c->command, known, 0) : 0;
     const char *near;
     char hint[400];
 
-    n = add_options(command_global_options, known, n);
+    n = add_options(&command_globals, known, n);
     near = nearest(name, known, n);
     if (near == NULL) {
         return usage(c, "there is no option --%s", name);
@@ -103,7 +103,7 @@ static int unknown_option(struct cli *c, const char *name)
 /* The last one counts; those of an option that may be repeated are "a,b,c". */
 static int set_value(struct cli *c, const struct command_arg *o, const char *value)
 {
-    size_t i = (size_t)(o - c->command->arg), size;
+    size_t i = command_arg_index(c->command, o), size;
     char *joined;
 
     if (!o->many || c->value[i] == NULL) {
@@ -136,11 +136,11 @@ static int read_option(struct cli *c, struct line *l, char **word, unsigned n, u
 {
     const char *name = word[0] + 2, *value = strchr(name, '=');
     size_t len = value ? (size_t)(value - name) : strlen(name);
-    const struct command_arg *o = c->command != NULL ? find_option(c->command->arg, name, len) : NULL;
+    const struct command_arg *o = c->command != NULL ? find_option(c->command, name, len) : NULL;
     bool global = o == NULL;
 
     if (global) {
-        o = find_option(command_global_options, name, len);
+        o = find_option(&command_globals, name, len);
     }
     if (o == NULL) {
         char bare[64];
@@ -202,7 +202,7 @@ static char *among_words(const struct cli *c, char **word, unsigned used)
 {
     const char *name = word[0] + 2;
     const struct command_arg *o =
-        c->command != NULL ? find_option(c->command->arg, name, strcspn(name, "=")) : NULL;
+        c->command != NULL ? find_option(c->command, name, strcspn(name, "=")) : NULL;
 
     return o == NULL || !o->among ? NULL : used == 2 ? word[1] : strchr(word[0], '=') + 1;
 }
@@ -250,7 +250,7 @@ int line_check(struct cli *c)
     if (c->json && c->xml) {
         return usage(c, "--json and --xml exclude each other");
     }
-    EACH_ARG(c->command->arg, a)
+    EACH_ARG(c->command, a)
     {
         needed += a->word != NULL && (a->needed & ON_LINE) != 0;
     }
@@ -265,9 +265,10 @@ int line_check(struct cli *c)
             return usage(c, "'%s' has no place for '%s'", c->command->name, c->arg[i]);
         }
     }
-    EACH_ARG(c->command->arg, a)
+    EACH_ARG(c->command, a)
     {
-        if (a->option != NULL && (a->needed & ON_LINE) != 0 && c->value[a - c->command->arg] == NULL) {
+        if (a->option != NULL && (a->needed & ON_LINE) != 0 &&
+            c->value[command_arg_index(c->command, a)] == NULL) {
             return usage(c, "'%s' needs --%s", c->command->name, a->option);
         }
     }

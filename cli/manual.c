@@ -66,9 +66,9 @@ static void man_option(const struct command_arg *o)
     printf(".RE\n");
 }
 
-static void man_options(const struct command_arg *first)
+static void man_options(const struct command *command)
 {
-    EACH_ARG(first, a)
+    EACH_ARG(command, a)
     {
         if (a->option != NULL) {
             man_option(a);
@@ -106,13 +106,13 @@ static void man_command(const struct command *m)
         man_details(m->details);
     }
     man_keys(m);
-    man_options(m->arg);
+    man_options(m);
 }
 
 void manual_print(void)
 {
     printf(".SS options of all commands\n");
-    man_options(command_global_options);
+    man_options(&command_globals);
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
         printf(".SS ");
         man_line(g->summary);

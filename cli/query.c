@@ -56,6 +56,16 @@ int query_print(struct cli *c, const char *command, struct json_object *args, co
     return rc;
 }
 
+struct json_object *query_words(const struct cli *c, unsigned from)
+{
+    struct json_object *words = json_object_new_array();
+
+    for (unsigned i = from; i < c->args; i++) {
+        (void)json_object_array_add(words, json_object_new_string(c->arg[i]));
+    }
+    return words;
+}
+
 struct json_object *query_pairs(struct cli *c, unsigned from)
 {
     struct json_object *pairs = json_object_new_object();
@@ -162,6 +172,39 @@ int query_duration(struct cli *c, const char *option, const char *key, struct js
         (void)json_object_object_add(args, key, json_object_new_int64(ms));
     }
     return 0;
+}
+
+static int query_option(struct cli *c, const struct command_arg *a, struct json_object *args)
+{
+    const char *text = cli_value(c, a->option);
+
+    if (a->type == ARG_RATE) {
+        return query_rate(c, a->option, a->key, args);
+    }
+    if (a->type == ARG_DURATION) {
+        return query_duration(c, a->option, a->key, args);
+    }
+    if (text != NULL) {
+        (void)json_object_object_add(args, a->key,
+                                     a->type == ARG_FLAG    ? json_object_new_boolean(true)
+                                     : a->type == ARG_NODES ? query_split(text)
+                                                            : json_object_new_string(text));
+    }
+    return 0;
+}
+
+int query_fields(struct cli *c, const struct object_type *type, struct json_object *args)
+{
+    int rc = 0;
+
+    EACH_FIELD(type, f)
+    {
+        if (rc == 0 && f->arg.option != NULL && f->arg.key != NULL &&
+            field_is_argument(type, f, c->command->name)) {
+            rc = query_option(c, &f->arg, args);
+        }
+    }
+    return rc;
 }
 
 bool query_time(const char *text, int64_t *ms)

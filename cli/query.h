@@ -5,6 +5,8 @@
 #define CLI_QUERY_H
 
 #include "cli.h"
+#include "common/json.h"
+#include "core/objects/field.h"
 
 /* Asks, and prints the document as JSON or XML, or through text(). args are taken over. what, for the error:
  * "cannot WHAT". element as for output_document. */
@@ -17,6 +19,8 @@ int query_get(struct cli *c, const char *command, struct json_object *args, stru
  * for people. what: as above; NULL: made of the command, which is "OBJECT VERB". */
 int query_change(struct cli *c, const char *command, struct json_object *args, const char *member,
                  const char *what, const char *text);
+/* The arguments from the n-th on, as an array (owned by the caller). */
+struct json_object *query_words(const struct cli *c, unsigned from);
 /* "KEY=VALUE" arguments from the n-th on, as an object (owned by the caller); NULL with the error printed. */
 struct json_object *query_pairs(struct cli *c, unsigned from);
 /* The "KEY=VALUE,…" of an option, where it was given, as member `key` of args: an object of texts. One key
@@ -27,6 +31,9 @@ int query_option_pairs(struct cli *c, const char *option, const char *key, const
 int query_rate(struct cli *c, const char *option, const char *key, struct json_object *args);
 /* The duration of an option, where it was given, as member `key`: milliseconds. The same. */
 int query_duration(struct cli *c, const char *option, const char *key, struct json_object *args);
+/* Adds the options that the command has from a field table to its request, where they were given. 0, or the
+ * code of the printed error. */
+int query_fields(struct cli *c, const struct object_type *type, struct json_object *args);
 /* "10m", "2h", "3d", "90s": so long ago; "2026-01-31", "2026-01-31 14:00", "…T14:00:00Z": that time (local
  * without Z), in milliseconds since 1970. False: it is none. */
 bool query_time(const char *text, int64_t *ms);

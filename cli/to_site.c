@@ -7,7 +7,7 @@
 #include "output/output.h"
 #include "query.h"
 #include "received.h"
-#include "shown.h"
+#include "replica_runner.h"
 
 #define LOOK_MS        1000
 #define NOTHING_TO_ASK 2 /* judge(): that site has nothing of the VM yet */

@@ -40,27 +40,18 @@ static int run_list(struct cli *c)
 
 static int run_add(struct cli *c)
 {
-    static const char *const options[] = {"program", "mail", "recipient"};
-    struct json_object *pairs, *args;
+    AUTO_JSON struct json_object *args = client_args("alert", c->arg[0], NULL), *pairs = NULL;
     char text[160];
     int rc = parameters_read(c, &pairs);
 
+    rc = rc != 0 ? rc : query_fields(c, &alert_type, args);
     if (rc != 0) {
         return rc;
     }
-    args = client_args("alert", c->arg[0], NULL);
-    for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
-        if (cli_value(c, options[i]) != NULL) {
-            (void)json_object_object_add(args, options[i], json_object_new_string(cli_value(c, options[i])));
-        }
-    }
-    if (cli_value(c, "kind") != NULL) {
-        (void)json_object_object_add(args, "kinds", json_object_new_string(cli_value(c, "kind")));
-    }
-    (void)json_object_object_add(args, "set", pairs);
+    (void)json_object_object_add(args, "set", STEAL(pairs));
     (void)json_object_object_add(args, "replace", json_object_new_boolean(cli_flag(c, "replace")));
     (void)snprintf(text, sizeof text, "added; try it: clusterctl alert test %.64s", c->arg[0]);
-    return query_change(c, "alert add", args, "alert", NULL, text);
+    return query_change(c, "alert add", STEAL(args), "alert", NULL, text);
 }
 
 static int run_remove(struct cli *c)

@@ -14,7 +14,7 @@
 #include "output/output.h"
 #include "query.h"
 #include "received.h"
-#include "shown.h"
+#include "replica_runner.h"
 
 #define WAIT_MS  600000 /* for others who are at work on the VM, unless --timeout says otherwise */
 #define LOOK_MS  30000

@@ -158,27 +158,23 @@ static int check_agent(struct cli *c)
 
 static int run_add(struct cli *c)
 {
-    struct json_object *pairs, *args, *result;
+    AUTO_JSON struct json_object *args = client_args("fence", c->arg[0], NULL), *pairs = NULL, *result = NULL;
     char what[128];
     int rc = parameters_read(c, &pairs);
 
     rc = rc != 0 ? rc : check_agent(c);
     rc = rc != 0 || cli_flag(c, "force") ? rc : check(c, pairs);
+    rc = rc != 0 ? rc : query_fields(c, &fence_type, args);
     if (rc != 0) {
-        json_object_put(pairs);
         return rc;
     }
     if (!c->json && !c->xml) {
         tell_reach(c, pairs);
     }
-    args =
-        client_args("fence", c->arg[0], "agent", cli_value(c, "agent"), "level", cli_value(c, "level"), NULL);
-    (void)json_object_object_add(args, "nodes", query_split(cli_value(c, "nodes")));
-    (void)json_object_object_add(args, "set", pairs);
+    (void)json_object_object_add(args, "set", STEAL(pairs));
     (void)json_object_object_add(args, "replace", json_object_new_boolean(cli_flag(c, "replace")));
     (void)snprintf(what, sizeof what, "add fence device '%.64s'", c->arg[0]);
-    rc = query_get(c, "fence add", args, &result, what);
-    json_object_put(result);
+    rc = query_get(c, "fence add", STEAL(args), &result, what);
     if (rc == 0) {
         struct json_object *document = client_args("fence", c->arg[0], NULL);
 
@@ -210,23 +206,12 @@ static int run_remove(struct cli *c)
     int rc = cli_confirm(
         c, "Fence device '%s' and its parameters are forgotten; a node without one cannot be fenced.",
         c->arg[0]);
-    struct json_object *result, *document;
     char what[128];
 
-    if (rc != 0) {
-        return rc;
-    }
     (void)snprintf(what, sizeof what, "remove fence device '%.64s'", c->arg[0]);
-    rc = query_get(c, "fence remove", client_args("fence", c->arg[0], NULL), &result, what);
-    json_object_put(result);
-    if (rc == 0) {
-        document = client_args("removed", c->arg[0], NULL);
-        if (!output_document(c, document, NULL)) {
-            printf("%s: removed\n", c->arg[0]);
-        }
-        json_object_put(document);
-    }
-    return rc;
+    return rc != 0 ? rc
+                   : query_change(c, "fence remove", client_args("fence", c->arg[0], NULL), "removed", what,
+                                  "removed");
 }
 
 const struct cli_handler cmd_fence[] = {

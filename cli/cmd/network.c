@@ -66,16 +66,12 @@ static int run_list(struct cli *c)
 
 static int run_add(struct cli *c)
 {
-    struct json_object *args = client_args("network", c->arg[0], "subnet", cli_value(c, "subnet"), "roles",
-                                           cli_value(c, "role"), "order", cli_value(c, "order"), NULL);
-    int rc = query_rate(c, "limit", "limit", args);
+    AUTO_JSON struct json_object *args = client_args("network", c->arg[0], NULL);
+    int rc = query_fields(c, &network_type, args);
 
-    if (rc != 0) {
-        json_object_put(args);
-        return rc;
-    }
-    return query_change(c, "network add", args, "network", NULL,
-                        "is known; which nodes have it: clusterctl network list");
+    return rc != 0 ? rc
+                   : query_change(c, "network add", STEAL(args), "network", NULL,
+                                  "is known; which nodes have it: clusterctl network list");
 }
 
 static int run_remove(struct cli *c)

@@ -266,18 +266,7 @@ static int run_show(struct cli *c)
 static int change(struct cli *c, const char *command, struct json_object *args, const char *what,
                   const char *text)
 {
-    struct json_object *result, *document;
-    int rc = query_get(c, command, args, &result, what);
-
-    json_object_put(result);
-    if (rc == 0) {
-        document = client_args("replica", c->arg[0], NULL);
-        if (!output_document(c, document, NULL)) {
-            printf("%s: %s\n", c->arg[0], text);
-        }
-        json_object_put(document);
-    }
-    return rc;
+    return query_change(c, command, args, "replica", what, text);
 }
 
 static void put_text(struct json_object *args, const char *key, const char *text)

@@ -56,34 +56,21 @@ static struct json_object *newest(struct cli *c, const char *kind)
 
 static int run_add(struct cli *c)
 {
-    struct json_object *args = client_args("kind", c->arg[0], NULL), *vms = json_object_new_array();
-    struct json_object *result, *rule;
-    const char *possible = cli_value(c, "possible"), *preferred = cli_value(c, "preferred");
+    AUTO_JSON struct json_object *args = client_args("kind", c->arg[0], NULL), *result = NULL, *rule = NULL;
     int rc;
 
-    for (unsigned i = 1; i < c->args; i++) {
-        (void)json_object_array_add(vms, json_object_new_string(c->arg[i]));
-    }
-    (void)json_object_object_add(args, "vms", vms);
-    if (possible != NULL) {
-        (void)json_object_object_add(args, "possible", query_split(possible));
-    }
-    if (preferred != NULL) {
-        (void)json_object_object_add(args, "preferred", query_split(preferred));
-    }
-    rc = query_get(c, "rule add", args, &result, "add the rule");
-    json_object_put(result);
+    (void)json_object_object_add(args, "vms", query_words(c, 1));
+    rc = query_fields(c, &rule_type, args);
+    rc = rc != 0 ? rc : query_get(c, "rule add", STEAL(args), &result, "add the rule");
     rule = rc == 0 ? newest(c, c->arg[0]) : NULL;
     if (rule != NULL) {
-        struct json_object *document = json_object_new_object();
+        AUTO_JSON struct json_object *document = json_object_new_object();
 
         (void)json_object_object_add(document, "rule", json_object_get(rule));
         if (!output_document(c, document, NULL)) {
             printf("rule %s: added\n", out_text(rule, "id"));
         }
-        json_object_put(document);
     }
-    json_object_put(rule);
     return rc;
 }
 

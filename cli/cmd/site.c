@@ -118,23 +118,17 @@ static bool is_known(struct json_object *sites, const char *name)
 
 static int run_accept(struct cli *c)
 {
-    struct json_object *args = client_args("site", c->arg[0], "volume", cli_value(c, "volume"), NULL);
-    struct json_object *list = NULL, *result = NULL, *request = json_object_new_object();
+    AUTO_JSON struct json_object *args = client_args("site", c->arg[0], NULL);
+    AUTO_JSON struct json_object *list = NULL, *result = NULL, *request = json_object_new_object();
     struct asked key = {.host = "this host", .way = ASK_HERE, .request = request};
     bool known = false;
-    int rc = query_rate(c, "share", "share", args);
+    int rc = query_fields(c, &site_type, args);
 
     rc = rc != 0 ? rc : query_get(c, "site list", NULL, &list, "look at the sites");
     if (rc == 0) {
         ask_hosts("site-key", &key, 1, KEY_MS);
         rc = key.result != NULL ? 0 : cli_fail(c, &key.err, "cannot make a key");
         known = is_known(out_get(list, "sites"), c->arg[0]);
-    }
-    if (cli_flag(c, "prove")) {
-        (void)json_object_object_add(args, "prove", json_object_new_boolean(true));
-    }
-    if (cli_flag(c, "moves")) {
-        (void)json_object_object_add(args, "moves", json_object_new_boolean(true));
     }
     if (rc == 0 && !known) {
         (void)json_object_object_add(args, "hash", json_object_new_string(out_text(key.result, "hash")));
@@ -145,11 +139,7 @@ static int run_accept(struct cli *c)
     if (rc == 0) {
         print_accepted(c, out_get(list, "here"), key.result, !known);
     }
-    json_object_put(args);
-    json_object_put(request);
-    json_object_put(list);
     json_object_put(key.result);
-    json_object_put(result);
     return rc;
 }
 
@@ -157,11 +147,14 @@ static int run_accept(struct cli *c)
 
 static int run_add(struct cli *c)
 {
-    struct json_object *args = client_args("site", c->arg[0], "addresses", cli_value(c, "address"), NULL);
+    AUTO_JSON struct json_object *args = client_args("site", c->arg[0], NULL);
     const char *key = cli_value(c, "key");
+    int rc = query_fields(c, &site_type, args);
 
+    if (rc != 0) {
+        return rc;
+    }
     if (key != NULL && (strlen(key) <= FINGERPRINT + 1 || key[FINGERPRINT] != '-')) {
-        json_object_put(args);
         return cli_refuse(c, RC_USAGE, "there: clusterctl site accept NAME --volume VOLUME prints one",
                           "this is not a whole key");
     }
@@ -169,7 +162,7 @@ static int run_add(struct cli *c)
         (void)json_object_object_add(args, "peer", json_object_new_string_len(key, FINGERPRINT));
         (void)json_object_object_add(args, "secret", json_object_new_string(key + FINGERPRINT + 1));
     }
-    return query_change(c, "site add", args, "site", "add the site",
+    return query_change(c, "site add", STEAL(args), "site", "add the site",
                         "is known; replicate a VM there: clusterctl replica add VM --to SITE");
 }
 

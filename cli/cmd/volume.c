@@ -193,31 +193,23 @@ static void say_missing(struct json_object *volume)
 
 static int run_add(struct cli *c)
 {
-    struct json_object *volume = NULL, *result, *document, *args, *agents = json_object_new_array();
+    AUTO_JSON struct json_object *args = client_args("volume", c->arg[0], NULL), *agents = query_words(c, 1);
+    AUTO_JSON struct json_object *volume = NULL, *result = NULL, *document = NULL;
     char what[128];
-    int rc;
+    int rc = volume_agents_check(c, agents);
 
     (void)snprintf(what, sizeof what, "add volume '%.64s'", c->arg[0]);
-    args = client_args("volume", c->arg[0], "type", cli_value(c, "type"), "source", cli_value(c, "source"),
-                       "secret", cli_value(c, "secret"), NULL);
-    for (unsigned i = 1; i < c->args; i++) {
-        (void)json_object_array_add(agents, json_object_new_string(c->arg[i]));
-    }
-    rc = volume_agents_check(c, agents);
+    rc = rc != 0 ? rc : query_fields(c, &volume_type, args);
     if (rc != 0) {
-        json_object_put(agents);
-        json_object_put(args);
         return rc;
     }
     if (c->args > 1) { /* an older daemon knows no agents */
-        (void)json_object_object_add(args, "agents", json_object_get(agents));
+        (void)json_object_object_add(args, "agents", STEAL(agents));
     }
-    json_object_put(agents);
     if (cli_flag(c, "force")) {
         (void)json_object_object_add(args, "force", json_object_new_boolean(true));
     }
-    rc = query_get(c, "volume add", args, &result, what);
-    json_object_put(result);
+    rc = query_get(c, "volume add", STEAL(args), &result, what);
     rc = rc != 0 ? rc : wait_online(c, c->arg[0], &volume);
     if (rc == 0) {
         document = json_object_new_object();
@@ -228,9 +220,7 @@ static int run_add(struct cli *c)
             say_missing(volume);
             say_cost(out_text(volume, "path"));
         }
-        json_object_put(document);
     }
-    json_object_put(volume);
     return rc;
 }
 

@@ -6,10 +6,6 @@
 #include <string.h>
 
 #include "client.h"
-#include "common/json.h"
-#include "config/model.h"
-#include "config/network.h"
-#include "config/site.h"
 #include "core/options.h"
 #include "order.h"
 #include "output/output.h"
@@ -72,6 +68,77 @@ static struct json_object *forced(void)
     return args;
 }
 
+/* ---- objects, by their field tables ---- */
+
+/* The value of a field as a request has it; NULL: it is not sent. */
+static struct json_object *argument(const struct field *f, struct json_object *value)
+{
+    if (value == NULL || (json_object_is_type(value, json_type_array) && out_length(value) == 0)) {
+        return NULL;
+    }
+    if (f->arg.type == ARG_FLAG) {
+        return json_object_new_boolean(true);
+    }
+    return f->element != NULL && f->arg.type == ARG_TEXT ? config_join(value) : json_object_get(value);
+}
+
+struct json_object *diff_with_fields(struct json_object *args, const struct object_type *type,
+                                     const char *command, struct json_object *o)
+{
+    EACH_FIELD(type, f)
+    {
+        bool sent = (f->use & IN_CONFIG) != 0 && field_is_argument(type, f, command);
+        struct json_object *value = sent ? argument(f, out_get(o, field_name(f))) : NULL;
+
+        if (value != NULL) {
+            config_put(args, f->arg.key, value);
+        }
+    }
+    return args;
+}
+
+bool diff_settings_differ(const struct object_type *type, const char *command, struct json_object *a,
+                          struct json_object *b)
+{
+    EACH_FIELD(type, f)
+    {
+        if (f->use == SETTING && field_is_argument(type, f, command) &&
+            !json_object_equal(out_get(a, field_name(f)), out_get(b, field_name(f)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Calls add() for each object that is new or differs. */
+static void diff_added(struct changes *d, struct json_object *now, struct json_object *wanted,
+                       const char *list,
+                       void (*add)(struct changes *d, const char *name, struct json_object *o, bool replace))
+{
+    JSON_EACH(out_get(wanted, list), it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+        struct json_object *w = json_object_iter_peek_value(&it), *n = out_get(out_get(now, list), name);
+
+        if (n == NULL || !json_object_equal(n, w)) {
+            add(d, name, w, n != NULL);
+        }
+    }
+}
+
+static void diff_removed(struct changes *d, struct json_object *now, struct json_object *wanted,
+                         const struct config_part *part, const char *noun, const char *command)
+{
+    JSON_EACH(out_get(now, part->list), it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+
+        if (out_get(out_get(wanted, part->list), name) == NULL) {
+            (void)diff_change(d, '-', noun, name, command, client_args(part->element, name, NULL));
+        }
+    }
+}
+
 /* ---- options and settings ---- */
 
 /* Each row's value in both; a key that a model does not have is at its default. vm NULL: options. */
@@ -108,19 +175,15 @@ static void diff_pairs(struct changes *d, const char *vm, struct json_object *no
     }
 }
 
-/* ---- volumes and fence devices ---- */
+/* ---- volumes, networks, fence devices and alerts ---- */
 
 static void volume_add(struct changes *d, const char *name, struct json_object *v)
 {
-    struct change *c = diff_change(d, '+', "volume", name, "volume add",
-                                   client_args("volume", name, "type", out_text(v, "type"), "source",
-                                               json_object_get_string(out_get(v, "source")), "secret",
-                                               json_object_get_string(out_get(v, "secret")), NULL));
+    struct json_object *args =
+        diff_with_fields(client_args("volume", name, NULL), &volume_type, "volume add", v);
 
-    if (out_get(v, "agents") != NULL) {
-        (void)json_object_object_add(c->args, "agents", json_object_get(out_get(v, "agents")));
-    }
-    say(c, "%s %s", out_text(v, "type"), out_text(v, "source"));
+    say(diff_change(d, '+', "volume", name, "volume add", args), "%s %s", out_text(v, "type"),
+        out_text(v, "source"));
 }
 
 /* How fast disks may be copied to it; without one it is as the cluster has it. */
@@ -146,8 +209,7 @@ static void diff_volumes(struct changes *d, struct json_object *now, struct json
 
         if (n == NULL) {
             volume_add(d, name, w);
-        } else if (strcmp(out_text(n, "source"), out_text(w, "source")) != 0 ||
-                   strcmp(out_text(n, "type"), out_text(w, "type")) != 0) {
+        } else if (diff_settings_differ(&volume_type, "volume add", n, w)) {
             struct change *c = diff_change(d, '~', "volume", name, NULL, NULL);
 
             say(c, "source %s -> %s", out_text(n, "source"), out_text(w, "source"));
@@ -179,86 +241,37 @@ static void diff_witness(struct changes *d, struct json_object *now, struct json
     }
 }
 
+static void network_add(struct changes *d, const char *name, struct json_object *n, bool replace)
+{
+    struct json_object *args = client_args("network", name, "order", "0", "limit", "0", NULL);
+
+    (void)diff_with_fields(args, &network_type, "network add", n);
+    say(diff_change(d, replace ? '~' : '+', "network", name, "network add", args), "%s for %s",
+        out_text(n, "subnet"), out_text(n, "roles"));
+}
+
 /* One that is there is replaced in one step: without it its nodes could not be fenced, or by half (S3). */
 static void fence_add(struct changes *d, const char *name, struct json_object *f, bool replace)
 {
     struct json_object *args =
-        client_args("fence", name, "agent", out_text(f, "agent"), "level", out_text(f, "level"), NULL);
-    struct change *c;
+        diff_with_fields(client_args("fence", name, NULL), &fence_type, "fence add", f);
 
-    (void)json_object_object_add(args, "nodes", json_object_get(out_get(f, "nodes")));
-    (void)json_object_object_add(args, "set", json_object_get(out_get(f, "parameters")));
     if (replace) {
-        (void)json_object_object_add(args, "replace", json_object_new_boolean(true));
+        config_put(args, "replace", json_object_new_boolean(true));
     }
-    c = diff_change(d, replace ? '~' : '+', "fence device", name, "fence add", args);
-    say(c, "%s for %s", out_text(f, "agent"), out_join(out_get(f, "nodes")));
-}
-
-static void fence_remove(struct changes *d, const char *name)
-{
-    (void)diff_change(d, '-', "fence device", name, "fence remove", client_args("fence", name, NULL));
-}
-
-static void diff_fences(struct changes *d, struct json_object *now, struct json_object *wanted)
-{
-    JSON_EACH(wanted, it)
-    {
-        const char *name = json_object_iter_peek_name(&it);
-        struct json_object *w = json_object_iter_peek_value(&it), *n = out_get(now, name);
-
-        if (n == NULL || !json_object_equal(n, w)) {
-            fence_add(d, name, w, n != NULL);
-        }
-    }
-}
-
-static void alert_add(struct changes *d, const char *name, struct json_object *al, bool replace)
-{
-    static const char *const members[] = {"mail", "program", "recipient"};
-    struct json_object *args = client_args("alert", name, NULL);
-    const char *kinds = out_join(out_get(al, "kinds"));
-    char list[1024];
-    size_t len = 0;
-
-    for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
-        if (!out_is_null(al, members[i])) {
-            (void)json_object_object_add(args, members[i], json_object_new_string(out_text(al, members[i])));
-        }
-    }
-    for (const char *c = kinds; *c != '\0' && len + 1 < sizeof list; c++) {
-        if (*c != ' ') { /* "node, vm" */
-            list[len++] = *c;
-        }
-    }
-    list[len] = '\0';
-    (void)json_object_object_add(args, "kinds", json_object_new_string(list));
-    (void)json_object_object_add(args, "set", json_object_get(out_get(al, "parameters")));
-    (void)json_object_object_add(args, "replace", json_object_new_boolean(replace));
-    say(diff_change(d, replace ? '~' : '+', "alert", name, "alert add", args), "%s for %s",
-        out_is_null(al, "mail") ? out_text(al, "program") : out_text(al, "mail"), list);
+    say(diff_change(d, replace ? '~' : '+', "fence device", name, "fence add", args), "%s for %s",
+        out_text(f, "agent"), out_join(out_get(f, "nodes")));
 }
 
 /* In one step as well: nothing is missed, and what it has still to tell stays. */
-static void diff_alerts(struct changes *d, struct json_object *now, struct json_object *wanted)
+static void alert_add(struct changes *d, const char *name, struct json_object *al, bool replace)
 {
-    JSON_EACH(wanted, it)
-    {
-        const char *name = json_object_iter_peek_name(&it);
-        struct json_object *w = json_object_iter_peek_value(&it), *n = out_get(now, name);
+    struct json_object *args =
+        diff_with_fields(client_args("alert", name, NULL), &alert_type, "alert add", al);
 
-        if (n == NULL || !json_object_equal(n, w)) {
-            alert_add(d, name, w, n != NULL);
-        }
-    }
-    JSON_EACH(now, it)
-    {
-        const char *name = json_object_iter_peek_name(&it);
-
-        if (out_get(wanted, name) == NULL) {
-            (void)diff_change(d, '-', "alert", name, "alert remove", client_args("alert", name, NULL));
-        }
-    }
+    config_put(args, "replace", json_object_new_boolean(replace));
+    say(diff_change(d, replace ? '~' : '+', "alert", name, "alert add", args), "%s for %s",
+        out_is_null(al, "mail") ? out_text(al, "program") : out_text(al, "mail"), out_text(args, "kinds"));
 }
 
 /* ---- VMs ---- */
@@ -475,8 +488,6 @@ static void diff_rules_removed(struct changes *d, struct json_object *now, struc
 /* After the VMs are there, and before they start. */
 static void diff_rules_added(struct changes *d, struct json_object *now, struct json_object *wanted)
 {
-    static const char *const lists[] = {"vms", "possible", "preferred"};
-
     JSON_EACH(out_get(wanted, "rules"), it)
     {
         const char *text = json_object_iter_peek_name(&it);
@@ -485,37 +496,13 @@ static void diff_rules_added(struct changes *d, struct json_object *now, struct 
         if (out_get(out_get(now, "rules"), text) != NULL && !rule_leaves(r, now, wanted)) {
             continue;
         }
-        args = client_args("kind", out_text(r, "kind"), NULL);
-        for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
-            if (out_length(out_get(r, lists[i])) > 0) {
-                (void)json_object_object_add(args, lists[i], json_object_get(out_get(r, lists[i])));
-            }
-        }
+        args = diff_with_fields(json_object_new_object(), &rule_type, "rule add", r);
         say(diff_change(d, '+', "rule", out_text(r, "kind"), "rule add", args), "%s",
             text + strlen(out_text(r, "kind")) + 1);
     }
 }
 
-/* Last: the VMs have left the volumes by then. */
-static void diff_removals(struct changes *d, struct json_object *now, struct json_object *wanted)
-{
-    JSON_EACH(out_get(now, "fences"), it)
-    {
-        if (out_get(out_get(wanted, "fences"), json_object_iter_peek_name(&it)) == NULL) {
-            fence_remove(d, json_object_iter_peek_name(&it));
-        }
-    }
-    JSON_EACH(out_get(now, "volumes"), it)
-    {
-        const char *name = json_object_iter_peek_name(&it);
-
-        if (out_get(out_get(wanted, "volumes"), name) == NULL) {
-            (void)diff_change(d, '-', "volume", name, "volume remove", client_args("volume", name, NULL));
-        }
-    }
-}
-
-static bool vm_leaves(const char *name, struct json_object *now, struct json_object *wanted)
+bool diff_vm_leaves(const char *name, struct json_object *now, struct json_object *wanted)
 {
     struct json_object *w = out_get(out_get(wanted, "vms"), name);
 
@@ -529,18 +516,23 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
     diff_pairs(d, NULL, out_get(now, "options"), out_get(wanted, "options"));
     diff_volumes(d, out_get(now, "volumes"), out_get(wanted, "volumes"));
     diff_witness(d, now, wanted);
-    diff_networks(d, now, wanted);
+    /* Networks that go come first, for another may get their subnets. */
+    diff_removed(d, now, wanted, &config_networks, "network", "network remove");
+    diff_added(d, now, wanted, "networks", network_add);
     diff_sites(d, now, wanted);
-    diff_fences(d, out_get(now, "fences"), out_get(wanted, "fences"));
-    diff_alerts(d, out_get(now, "alerts"), out_get(wanted, "alerts"));
+    diff_added(d, now, wanted, "fences", fence_add);
+    diff_added(d, now, wanted, "alerts", alert_add);
+    diff_removed(d, now, wanted, &config_alerts, "alert", "alert remove");
     diff_rules_removed(d, now, wanted);
-    diff_replicas_removed(d, now, wanted, vm_leaves);
+    diff_replicas_removed(d, now, wanted);
     diff_vms_removed(d, out_get(now, "vms"), out_get(wanted, "vms"), states);
     diff_vms(d, out_get(now, "vms"), out_get(wanted, "vms"));
     diff_order(d, out_get(now, "vms"), out_get(wanted, "vms"));
     diff_rules_added(d, now, wanted);
-    diff_replicas(d, now, wanted, vm_leaves);
+    diff_replicas(d, now, wanted);
     diff_vms_wanted(d, out_get(now, "vms"), out_get(wanted, "vms"));
-    diff_sites_removed(d, now, wanted);
-    diff_removals(d, now, wanted);
+    diff_removed(d, now, wanted, &config_sites, "site", "site remove");
+    diff_removed(d, now, wanted, &config_fences, "fence device", "fence remove");
+    /* Last: the VMs have left the volumes by then. */
+    diff_removed(d, now, wanted, &config_volumes, "volume", "volume remove");
 }

@@ -4,7 +4,7 @@
 #ifndef CLI_CONFIG_DIFF_H
 #define CLI_CONFIG_DIFF_H
 
-#include "cli.h"
+#include "config/model.h"
 
 struct change {
     char sign;       /* '+' added, '-' removed, '~' changed, '>' started, stopped or saved */
@@ -28,8 +28,23 @@ struct changes {
 void diff_make(struct changes *d, struct json_object *now, struct json_object *wanted,
                struct json_object *states);
 void diff_fini(struct changes *d);
+
+/* ---- shared by diff.c and diff_site.c ---- */
+
 /* One more; args are taken over. Valid until the next one. */
 struct change *diff_change(struct changes *d, char sign, const char *object, const char *name,
                            const char *command, struct json_object *args);
+/* Adds the fields of the object `o` that are arguments of the command to args, and returns args. */
+struct json_object *diff_with_fields(struct json_object *args, const struct object_type *type,
+                                     const char *command, struct json_object *o);
+/* True if two objects differ in a SETTING that is an argument of the command. */
+bool diff_settings_differ(const struct object_type *type, const char *command, struct json_object *a,
+                          struct json_object *b);
+/* Whether the VM is removed, maybe to be added anew. */
+bool diff_vm_leaves(const char *name, struct json_object *now, struct json_object *wanted);
+/* The individual commands, each at its place: before VMs and volumes go, after VMs have come. */
+void diff_sites(struct changes *d, struct json_object *now, struct json_object *wanted);
+void diff_replicas_removed(struct changes *d, struct json_object *now, struct json_object *wanted);
+void diff_replicas(struct changes *d, struct json_object *now, struct json_object *wanted);
 
 #endif

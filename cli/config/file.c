@@ -1,6 +1,4 @@
 #include "config/model.h"
-#include "config/network.h"
-#include "config/site.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -12,7 +10,6 @@
 
 #include "domain/admit.h"
 #include "domain/xml_read.h"
-#include "common/json.h"
 #include "common/ocf_agents.h"
 #include "configuration_rng.h"
 #include "core/alert.h"
@@ -23,6 +20,9 @@
 #include "read_file.h"
 
 #define X(text) ((const xmlChar *)(text))
+
+DEFINE_CLEANUP(cleanup_attribute, char *, xmlFree)
+#define AUTO_ATTRIBUTE CLEANUP(cleanup_attribute)
 
 struct loader {
     struct cli *c;
@@ -68,7 +68,7 @@ static void fail_at(struct loader *l, const xmlNode *n, const char *fmt, ...)
 static struct json_object *new_object(struct loader *l, const xmlNode *n, const char *part)
 {
     struct json_object *objects = out_get(l->model, part), *o = NULL;
-    char *name = attribute(n, "name");
+    AUTO_ATTRIBUTE char *name = attribute(n, "name");
 
     if (out_get(objects, name) != NULL) {
         fail_at(l, n, "there are two of the name '%s' in <%s>", name, part);
@@ -76,7 +76,6 @@ static struct json_object *new_object(struct loader *l, const xmlNode *n, const 
         o = json_object_new_object();
         config_put(objects, name, o);
     }
-    xmlFree(name);
     return o;
 }
 
@@ -84,7 +83,7 @@ static struct json_object *new_object(struct loader *l, const xmlNode *n, const 
  */
 static void load_option(struct loader *l, const xmlNode *n, struct json_object *pairs, bool of_vm)
 {
-    char *key = attribute(n, "name"), *value = attribute(n, "value");
+    AUTO_ATTRIBUTE char *key = attribute(n, "name"), *value = attribute(n, "value");
     struct options options;
     struct vm_settings settings;
     const void *base = of_vm ? (const void *)&settings : &options;
@@ -113,16 +112,13 @@ static void load_option(struct loader *l, const xmlNode *n, struct json_object *
             config_put_text(pairs, key, text);
         }
     }
-    xmlFree(key);
-    xmlFree(value);
 }
 
 static void copy_attribute(struct json_object *o, const xmlNode *n, const char *name, const char *otherwise)
 {
-    char *value = attribute(n, name);
+    AUTO_ATTRIBUTE char *value = attribute(n, name);
 
     config_put_text(o, name, value ? value : otherwise);
-    xmlFree(value);
 }
 
 /* The names and parameters of a volume's agents, as `volume list` has them. */
@@ -131,37 +127,56 @@ static struct json_object *load_agents(xmlNode *volume)
     struct json_object *words = json_object_new_array();
 
     for (xmlNode *n = next_element(volume->children); n != NULL; n = next_element(n->next)) {
-        char *agent = attribute(n, "name");
+        AUTO_ATTRIBUTE char *agent = attribute(n, "name");
 
         (void)json_object_array_add(words, json_object_new_string(agent != NULL ? agent : ""));
-        xmlFree(agent);
         for (xmlNode *p = next_element(n->children); p != NULL; p = next_element(p->next)) {
-            char *name = attribute(p, "name"), *value = attribute(p, "value"), pair[OCF_AGENTS_SIZE];
+            AUTO_ATTRIBUTE char *name = attribute(p, "name"), *value = attribute(p, "value");
+            char pair[OCF_AGENTS_SIZE];
 
             (void)snprintf(pair, sizeof pair, "%s=%s", name != NULL ? name : "", value != NULL ? value : "");
             (void)json_object_array_add(words, json_object_new_string(pair));
-            xmlFree(name);
-            xmlFree(value);
         }
     }
     return words;
 }
 
-static void load_volume(struct loader *l, xmlNode *n)
+/* The child elements of one name: their names, or pairs of name and value. */
+static struct json_object *load_list(xmlNode *parent, const char *element, bool pairs)
 {
-    struct json_object *o = new_object(l, n, "volumes");
+    struct json_object *items = pairs ? json_object_new_object() : json_object_new_array();
 
-    if (o != NULL) {
-        copy_attribute(o, n, "type", "directory");
-        copy_attribute(o, n, "source", "");
-        if (xmlHasProp(n, X("secret")) != NULL) {
-            copy_attribute(o, n, "secret", "");
+    for (xmlNode *n = next_element(parent->children); n != NULL; n = next_element(n->next)) {
+        AUTO_ATTRIBUTE char *name = attribute(n, "name"), *value = attribute(n, "value");
+
+        if (is_element(n, element) && pairs) {
+            config_put_text(items, name, value);
+        } else if (is_element(n, element)) {
+            (void)json_object_array_add(items, json_object_new_string(name));
         }
-        if (xmlHasProp(n, X("limit")) != NULL) {
-            copy_attribute(o, n, "limit", "0");
-        }
-        if (next_element(n->children) != NULL) {
-            config_put(o, "agents", load_agents(n));
+    }
+    return items;
+}
+
+static void load_field(struct json_object *o, const struct field *f, xmlNode *n)
+{
+    if (f->element == NULL) {
+        AUTO_ATTRIBUTE char *value = attribute(n, field_name(f));
+
+        config_put_value(o, f, value);
+    } else if (f->arg.type == ARG_TEXTS) {
+        config_put_list(o, f, load_agents(n));
+    } else {
+        config_put_list(o, f, load_list(n, f->element, f->arg.type == ARG_PAIRS));
+    }
+}
+
+static void load_fields(struct json_object *o, const struct object_type *type, xmlNode *n)
+{
+    EACH_FIELD(type, f)
+    {
+        if ((f->use & IN_CONFIG) != 0) {
+            load_field(o, f, n);
         }
     }
 }
@@ -194,35 +209,15 @@ static void check_fence(struct loader *l, const xmlNode *n, const char *agent, s
     free(node);
 }
 
-static void load_fence(struct loader *l, xmlNode *fence)
+static void finish_fence(struct loader *l, xmlNode *fence, struct json_object *o)
 {
-    struct json_object *o = new_object(l, fence, "fences"), *nodes, *parameters;
-    char level[24];
+    char level[24] = "1";
 
-    if (o == NULL) {
-        return;
+    if (!out_is_null(o, "level")) {
+        (void)snprintf(level, sizeof level, "%ld", strtol(out_text(o, "level"), NULL, 10)); /* "01" is 1 */
     }
-    nodes = json_object_new_array();
-    parameters = json_object_new_object();
-    copy_attribute(o, fence, "agent", "");
-    copy_attribute(o, fence, "level", "1");
-    (void)snprintf(level, sizeof level, "%ld", strtol(out_text(o, "level"), NULL, 10)); /* "01" is 1 */
     config_put_text(o, "level", level);
-    config_put(o, "nodes", nodes);
-    config_put(o, "parameters", parameters);
-    for (xmlNode *n = next_element(fence->children); n != NULL; n = next_element(n->next)) {
-        char *name = attribute(n, "name"), *value = attribute(n, "value");
-
-        if (is_element(n, "node")) {
-            (void)json_object_array_add(nodes, json_object_new_string(name));
-        } else {
-            config_put_text(parameters, name, value);
-        }
-        xmlFree(name);
-        xmlFree(value);
-    }
-    config_sort(nodes);
-    check_fence(l, fence, out_text(o, "agent"), nodes, parameters);
+    check_fence(l, fence, out_text(o, "agent"), out_get(o, "nodes"), out_get(o, "parameters"));
 }
 
 /* The text of one element, as a document of its own (owned by the caller). */
@@ -350,11 +345,10 @@ static void check_domain(struct loader *l, const xmlNode *n, const char *name, c
 static void load_vm(struct loader *l, xmlNode *vm)
 {
     struct json_object *o = new_object(l, vm, "vms"), *settings = json_object_new_object();
-    char *name = attribute(vm, "name");
+    AUTO_ATTRIBUTE char *name = attribute(vm, "name");
 
     if (o == NULL) {
         json_object_put(settings);
-        xmlFree(name);
         return;
     }
     copy_attribute(o, vm, "wanted", "stopped");
@@ -373,30 +367,19 @@ static void load_vm(struct loader *l, xmlNode *vm)
             free(text);
         }
     }
-    xmlFree(name);
-}
-
-static struct json_object *rule_list(struct json_object *rule, const xmlNode *n)
-{
-    return out_get(rule, is_element(n, "vm") ? "vms" : (const char *)n->name);
 }
 
 static void load_rule(struct loader *l, xmlNode *rule)
 {
     struct json_object *o = json_object_new_object();
 
-    copy_attribute(o, rule, "kind", "");
-    config_put(o, "vms", json_object_new_array());
-    config_put(o, "possible", json_object_new_array());
-    config_put(o, "preferred", json_object_new_array());
+    load_fields(o, &rule_type, rule);
     for (xmlNode *n = next_element(rule->children); n != NULL; n = next_element(n->next)) {
-        char *name = attribute(n, "name");
+        AUTO_ATTRIBUTE char *name = attribute(n, "name");
 
         if (is_element(n, "vm") && out_get(out_get(l->model, "vms"), name) == NULL && l->err.rc == 0) {
             fail_at(l, n, "there is no VM '%s' in <vms>, which stands before <rules>", name);
         }
-        (void)json_object_array_add(rule_list(o, n), json_object_new_string(name));
-        xmlFree(name);
     }
     if (!config_put_rule(out_get(l->model, "rules"), o) && l->err.rc == 0) {
         fail_at(l, rule, "that rule is there twice");
@@ -405,86 +388,69 @@ static void load_rule(struct loader *l, xmlNode *rule)
 
 static void load_origin(struct loader *l, xmlNode *origin)
 {
-    struct json_object *o = json_object_new_object(), *nodes = json_object_new_array(),
-                       *resources = json_object_new_array();
+    struct json_object *o = json_object_new_object();
 
     copy_attribute(o, origin, "manager", "");
-    for (xmlNode *n = next_element(origin->children); n != NULL; n = next_element(n->next)) {
-        char *name = attribute(n, "name");
-
-        (void)json_object_array_add(is_element(n, "node") ? nodes : resources, json_object_new_string(name));
-        xmlFree(name);
-    }
-    config_put(o, "nodes", nodes);
-    config_put(o, "resources", resources);
+    config_put(o, "nodes", load_list(origin, "node", false));
+    config_put(o, "resources", load_list(origin, "resource", false));
     config_put(l->model, "origin", o);
 }
 
-static void load_alert(struct loader *l, xmlNode *alert)
+static void finish_alert(struct loader *l, xmlNode *alert, struct json_object *o)
 {
-    static const char *const members[] = {"mail", "program", "recipient"};
-    struct json_object *o = new_object(l, alert, "alerts"), *kinds, *parameters;
-
-    if (o == NULL) {
-        return;
-    }
-    kinds = json_object_new_array();
-    parameters = json_object_new_object();
-    for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
-        if (xmlHasProp(alert, X(members[i])) != NULL) {
-            copy_attribute(o, alert, members[i], "");
-        }
-    }
-    config_put(o, "kinds", kinds);
-    config_put(o, "parameters", parameters);
     for (xmlNode *n = next_element(alert->children); n != NULL; n = next_element(n->next)) {
-        char *name = attribute(n, "name"), *value = attribute(n, "value");
+        AUTO_ATTRIBUTE char *name = attribute(n, "name");
         uint32_t class = 0;
 
-        if (is_element(n, "parameter")) {
-            config_put_text(parameters, name, value);
-        } else if (alert_kind(name, &class) == 0 && class == 0) {
+        if (is_element(n, "kind") && alert_kind(name, &class) == 0 && class == 0) {
             fail_at(l, n, "'%s' is no kind of event", name);
             err_hint(&l->err, "%s", ALERT_KINDS_HINT);
-        } else {
-            (void)json_object_array_add(kinds, json_object_new_string(name));
         }
-        xmlFree(name);
-        xmlFree(value);
     }
-    if (json_object_array_length(kinds) == 0) {
-        (void)json_object_array_add(kinds, json_object_new_string("problem"));
+    if (out_length(out_get(o, "kinds")) == 0) {
+        (void)json_object_array_add(out_get(o, "kinds"), json_object_new_string("problem"));
     }
-    config_sort(kinds);
 }
 
-/* A site, or the replica of a VM at one. */
-static void load_site(struct loader *l, xmlNode *n)
+static void finish_site(struct loader *l, xmlNode *n, struct json_object *o)
 {
-    bool replica = is_element(n, "replica");
-    struct json_object *o = new_object(l, n, replica ? "replicas" : "sites");
-    char *name = attribute(n, "name");
-
-    if (o != NULL) {
-        config_read_site(o, n);
-    }
-    if (o != NULL && replica && out_get(out_get(l->model, "vms"), name) == NULL) {
-        fail_at(l, n, "there is no VM '%s' to replicate", name);
-    } else if (o != NULL && replica && out_get(out_get(l->model, "sites"), out_text(o, "site")) == NULL) {
-        fail_at(l, n, "there is no site '%s'", out_text(o, "site"));
-    } else if (o != NULL && !out_is_null(o, "volume") &&
-               out_get(out_get(l->model, "volumes"), out_text(o, "volume")) == NULL) {
+    if (!out_is_null(o, "volume") && out_get(out_get(l->model, "volumes"), out_text(o, "volume")) == NULL) {
         fail_at(l, n, "there is no volume '%s' for replicas", out_text(o, "volume"));
     }
-    xmlFree(name);
 }
 
-static void load_network(struct loader *l, xmlNode *n)
+static void finish_replica(struct loader *l, xmlNode *n, struct json_object *o)
 {
-    struct json_object *o = new_object(l, n, "networks");
+    AUTO_ATTRIBUTE char *name = attribute(n, "name");
 
-    if (o != NULL) {
-        config_read_network(o, n);
+    if (out_get(out_get(l->model, "vms"), name) == NULL) {
+        fail_at(l, n, "there is no VM '%s' to replicate", name);
+    } else if (out_get(out_get(l->model, "sites"), out_text(o, "site")) == NULL) {
+        fail_at(l, n, "there is no site '%s'", out_text(o, "site"));
+    }
+}
+
+/* An object that has a name and a field table. */
+static void load_object(struct loader *l, xmlNode *n)
+{
+    static const struct {
+        const struct config_part *part;
+        void (*finish)(struct loader *l, xmlNode *n, struct json_object *o); /* its own defaults and checks */
+    } kinds[] = {
+        {&config_volumes, NULL},      {&config_fences, finish_fence},     {&config_alerts, finish_alert},
+        {&config_sites, finish_site}, {&config_replicas, finish_replica}, {&config_networks, NULL},
+    };
+
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        const struct config_part *part = kinds[i].part;
+        struct json_object *o = is_element(n, part->element) ? new_object(l, n, part->list) : NULL;
+
+        if (o != NULL) {
+            load_fields(o, part->type, n);
+        }
+        if (o != NULL && kinds[i].finish != NULL) {
+            kinds[i].finish(l, n, o);
+        }
     }
 }
 
@@ -499,14 +465,12 @@ static void check_order(struct loader *l, const xmlNode *vms)
 
 static void load_witness(struct loader *l, xmlNode *witness)
 {
-    char *volume = attribute(witness, "volume"), *device = attribute(witness, "device");
+    AUTO_ATTRIBUTE char *volume = attribute(witness, "volume"), *device = attribute(witness, "device");
 
     if (volume != NULL && out_get(out_get(l->model, "volumes"), volume) == NULL) {
         fail_at(l, witness, "the witness is on volume '%s', which the document lacks", volume);
     }
     config_put_text(l->model, "witness", volume != NULL ? volume : device);
-    xmlFree(volume);
-    xmlFree(device);
 }
 
 static void load(struct loader *l, xmlNode *root)
@@ -524,20 +488,12 @@ static void load(struct loader *l, xmlNode *root)
              n = next_element(n->next)) {
             if (is_element(n, "option")) {
                 load_option(l, n, out_get(l->model, "options"), false);
-            } else if (is_element(n, "volume")) {
-                load_volume(l, n);
-            } else if (is_element(n, "fence")) {
-                load_fence(l, n);
             } else if (is_element(n, "rule")) {
                 load_rule(l, n);
-            } else if (is_element(n, "alert")) {
-                load_alert(l, n);
-            } else if (is_element(n, "network")) {
-                load_network(l, n);
-            } else if (is_element(n, "site") || is_element(n, "replica")) {
-                load_site(l, n);
-            } else {
+            } else if (is_element(n, "vm")) {
                 load_vm(l, n);
+            } else {
+                load_object(l, n);
             }
         }
         if (is_element(part, "vms")) {

@@ -1,7 +1,9 @@
 #include "commands/commands.h"
 
-#include <stddef.h>
+#include <assert.h>
 #include <string.h>
+
+#include "core/objects/field.h"
 
 static const struct command *find_in(const struct command *list, const char *name)
 {
@@ -23,9 +25,57 @@ const struct command *command_find(const char *name)
     return found;
 }
 
+/* Lists the arguments, with those of a field table in place of its entry. The caller zeroes the list. */
+static void list_args(const struct command *command, const struct command_arg *list[COMMAND_ARGS_MAX])
+{
+    unsigned n = 0;
+
+    for (const struct command_arg *a = command->arg; a->word || a->option || a->key || a->fields; a++) {
+        if (a->fields == NULL) {
+            assert(n + 1 < COMMAND_ARGS_MAX);
+            list[n++] = a;
+            continue;
+        }
+        EACH_FIELD(a->fields, f)
+        {
+            if (field_is_argument(a->fields, f, command->name)) {
+                assert(n + 1 < COMMAND_ARGS_MAX);
+                list[n++] = &f->arg;
+            }
+        }
+    }
+}
+
+static unsigned position(const struct command_arg *const *list, const struct command_arg *a)
+{
+    unsigned i = 0;
+
+    while (list[i] != NULL && list[i] != a) {
+        i++;
+    }
+    assert(list[i] != NULL);
+    return i;
+}
+
+const struct command_arg *command_arg_next(const struct command *command, const struct command_arg *a)
+{
+    const struct command_arg *list[COMMAND_ARGS_MAX] = {NULL};
+
+    list_args(command, list);
+    return list[a == NULL ? 0 : position(list, a) + 1];
+}
+
+unsigned command_arg_index(const struct command *command, const struct command_arg *a)
+{
+    const struct command_arg *list[COMMAND_ARGS_MAX] = {NULL};
+
+    list_args(command, list);
+    return position(list, a);
+}
+
 const struct command_arg *command_key(const struct command *command, const char *key)
 {
-    EACH_ARG(command->arg, a)
+    EACH_ARG(command, a)
     {
         if (a->key != NULL && strcmp(a->key, key) == 0) {
             return a;
@@ -36,7 +86,7 @@ const struct command_arg *command_key(const struct command *command, const char 
 
 const struct command_arg *command_word(const struct command *command, unsigned i)
 {
-    EACH_ARG(command->arg, a)
+    EACH_ARG(command, a)
     {
         if (a->word != NULL && (i == 0 || a->many)) {
             return a;

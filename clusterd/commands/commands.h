@@ -21,6 +21,9 @@
  *    (EV_CMD_… in core/event.h).
  * 4. `make`, then `tests/cli/man --update` in the build's folder: the manual page has it too.
  *
+ * The arguments that set the fields of an object, such as those of `network add`, are in the table of its
+ * type (core/objects/field.h). An entry {.fields = &network_type} stands for them.
+ *
  * tests/cli/test_table fails, with the name, while a row lacks a handler or a handler its row.
  *
  * Clients and daemons of different versions talk to each other. What a request may contain stays: its name,
@@ -30,59 +33,11 @@
 #ifndef CLUSTERD_COMMANDS_COMMANDS_H
 #define CLUSTERD_COMMANDS_COMMANDS_H
 
-#include <stdbool.h>
+#include "core/objects/argument.h"
+
+#include <stddef.h>
 
 #define COMMAND_ARGS_MAX 20 /* one less, for the last is empty */
-
-/* What an argument is: how a request has it, and what the command line completes it with. */
-enum arg_type {
-    ARG_FLAG,     /* true or false; an option without a value */
-    ARG_WORD,     /* one of `choices` */
-    ARG_NUMBER,   /* whole, up to 2^53; as a number or as digits */
-    ARG_DURATION, /* "1h30m"; a number of ms in the request */
-    ARG_RATE, /* "100M", "1.5GiB/s" (common/rate.h); a number of bytes a second in the request, 0: no limit */
-    ARG_TIME, /* "2026-01-31 14:00"; a number of ms since 1970 in the request */
-    ARG_TEXT, /* up to EVENT_VALUE_MAX bytes, without control characters */
-    ARG_TEXTS, /* a list of such texts, in the order given */
-    ARG_PATH,  /* such a text */
-    ARG_FILE,  /* a file; the request has what is in it, up to EVENT_TEXT_MAX bytes */
-    ARG_NAME,  /* for something new */
-    ARG_VM,    /* the name of one, as the next five */
-    ARG_VOLUME,
-    ARG_FENCE,
-    ARG_ALERT,
-    ARG_SITE,
-    ARG_NETWORK,
-    ARG_VMS,      /* a list of at least one */
-    ARG_NODE,     /* the name of a node that the cluster has */
-    ARG_NODES,    /* a list of at least one */
-    ARG_ANY_NODE, /* a text: also a node that was removed, or has never come */
-    ARG_MEMBERS,  /* a list of at least one, also of those in corosync's list that have never come */
-    ARG_OP,       /* the number of an operation */
-    ARG_RULE,     /* the number of a rule */
-    ARG_PAIRS,    /* KEY=VALUE: an object of texts */
-    ARG_OPTIONS,  /* such pairs: options of the cluster */
-    ARG_SETTINGS, /* such pairs: settings of a VM */
-};
-
-/* Where an argument has to be given. */
-enum arg_needed { ON_LINE = 1, IN_REQUEST = 2, ALWAYS = ON_LINE | IN_REQUEST };
-
-/* An argument of the command line (`word` or `option`), of the request (`key`), or of both. */
-struct command_arg {
-    const char *word;   /* one after the command's name, as its usage shows it; "": shown by the one before */
-    const char *option; /* "node" of --node */
-    const char *value;  /* what the option's value is called: "NODE"; NULL for a flag */
-    const char *key;    /* its name in the request; NULL: the client's own */
-    enum arg_type type;
-    const char *choices; /* "a|b" */
-    const char *dflt;    /* of an option: what the client takes, and sends, when it is not given */
-    const char *help;    /* of an option */
-    bool many;       /* the last word may be repeated; so may an option, its values are joined by commas */
-    bool among;      /* an option: its value stands among the words as well, whose order counts */
-    unsigned needed; /* enum arg_needed */
-    bool secret;     /* of the request: what it asks for is for root alone */
-};
 
 struct command {
     const char *name;    /* "vm start" */
@@ -102,11 +57,17 @@ struct command_group {
 extern const struct command_group command_groups[]; /* in the order of the help; ends with NULL commands */
 /* Requests that clusterctl makes for other commands: rows without a summary; ends with a NULL name. */
 extern const struct command command_requests[];
-extern const struct command_arg command_global_options[]; /* of all commands; ends with a NULL option */
+extern const struct command command_globals; /* its arguments are the options of all commands */
 
-/* Each argument of a list, from its first on: EACH_ARG(command->arg, a) { … } */
-#define EACH_ARG(first, a)                                                                                   \
-    for (const struct command_arg *a = (first); a->word != NULL || a->option != NULL || a->key != NULL; a++)
+/* The argument after `a`, including those from a field table; the first one if `a` is NULL. NULL at the end.
+ */
+const struct command_arg *command_arg_next(const struct command *command, const struct command_arg *a);
+/* The position of one of the command's arguments: below COMMAND_ARGS_MAX. */
+unsigned command_arg_index(const struct command *command, const struct command_arg *a);
+
+#define EACH_ARG(command, a)                                                                                 \
+    for (const struct command_arg *a = command_arg_next(command, NULL); a != NULL;                           \
+         a = command_arg_next(command, a))
 
 /* NULL when there is none. */
 const struct command *command_find(const char *name);

@@ -1,12 +1,12 @@
 /* table.c - each command, described once. commands.h says what a row means, and how to add one. */
 #include "commands/commands.h"
 
-#include <stddef.h>
+#include "core/objects/field.h"
 
 /* An argument's members stand in one line, and its help in the next where it is long. */
 /* clang-format off */
 
-const struct command_arg command_global_options[] = {
+const struct command command_globals = {.arg = {
     {.option = "json", .help = "print JSON, for programs"},
     {.option = "xml", .help = "print XML (status.rng describes it)"},
     {.option = "no-wait", .help = "do not wait for the end of what was begun"},
@@ -15,8 +15,7 @@ const struct command_arg command_global_options[] = {
     {.option = "yes", .help = "do not ask before something is destroyed"},
     {.option = "help", .help = "explain the command"},
     {.option = "version", .help = "print the version"},
-    {.option = NULL},
-};
+}};
 
 static const struct command status[] = {
     {.name = "status", .look = true,
@@ -386,13 +385,7 @@ static const struct command rule[] = {
                 "wish. A VM that runs against a new rule is left where it is; explain vm says so. After a "
                 "crash, or the loss of its host, one that is to be together with others comes back without "
                 "them if it cannot beside them. A rule that contradicts another is refused.",
-     .arg = {{.word = "apart VM VM…|together VM VM…|owners VM", .type = ARG_WORD,
-              .choices = "apart|together|owners", .key = "kind", .needed = ALWAYS},
-             {.word = "", .type = ARG_VMS, .many = true, .key = "vms", .needed = ALWAYS},
-             {.option = "possible", .value = "NODE,…", .type = ARG_NODES, .key = "possible",
-              .help = "the only nodes that may have the VM"},
-             {.option = "preferred", .value = "NODE,…", .type = ARG_NODES, .key = "preferred",
-              .help = "the nodes that are taken first"}}},
+     .arg = {{.fields = &rule_type}}},
     {.name = "rule remove",
      .summary = "forget a rule",
      .arg = {{.word = "RULE", .type = ARG_RULE, .key = "rule", .needed = ALWAYS}}},
@@ -428,16 +421,7 @@ static const struct command volume[] = {
                 "ocf:heartbeat:LVM-activate vgname=v7 vg_access_mode=system_id --agent ocf:heartbeat:Filesystem "
                 "device=/dev/v7/fs fstype=xfs",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "volume", .needed = ALWAYS},
-             {.word = "[KEY=VALUE…]", .type = ARG_TEXTS, .many = true, .key = "agents"},
-             {.option = "type", .value = "TYPE", .type = ARG_WORD, .choices = "directory|device|network|exclusive",
-              .key = "type", .dflt = "directory", .needed = IN_REQUEST,
-              .help = "what PATH has: files, block devices, a server's disks, or a file system for one node at a time (directory)"},
-             {.option = "agent", .value = "AGENT", .type = ARG_TEXT, .among = true,
-              .help = "an OCF agent that mounts it, its parameters behind it: ocf:heartbeat:Filesystem fstype=xfs"},
-             {.option = "source", .value = "PATH", .type = ARG_PATH, .key = "source", .needed = ALWAYS,
-              .help = "a directory, at the same path on every node"},
-             {.option = "secret", .value = "UUID", .type = ARG_TEXT, .key = "secret",
-              .help = "libvirt's secret for the server (type network)"},
+             {.fields = &volume_type},
              {.option = "force", .key = "force", .help = "even if the storage belongs to another cluster"}}},
     {.name = "volume accept",
      .summary = "use the storage of a volume that was restored on purpose",
@@ -511,13 +495,7 @@ static const struct command fence[] = {
                 "start elsewhere that have all their files there, after no_quorum_timeout_ms. Each node registers "
                 "its key by itself after it has booted.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "fence", .needed = ALWAYS},
-             {.word = "[KEY=VALUE…]", .type = ARG_PAIRS, .many = true, .key = "set"},
-             {.option = "agent", .value = "AGENT", .type = ARG_TEXT, .key = "agent", .needed = ALWAYS,
-              .help = "the agent, e.g. fence_ipmilan"},
-             {.option = "nodes", .value = "NODE,…", .type = ARG_NODES, .key = "nodes", .needed = ALWAYS,
-              .help = "the nodes that it can switch off"},
-             {.option = "level", .value = "L", .type = ARG_NUMBER, .key = "level",
-              .help = "1 to 9 (1): lower ones are tried first, those of one level together"},
+             {.fields = &fence_type},
              {.option = "from-file", .value = "KEY=FILE", .type = ARG_TEXT, .many = true,
               .help = "read the value of KEY from FILE (-: standard input), because all users can see a command line"},
              {.option = "replace", .key = "replace",
@@ -555,15 +533,7 @@ static const struct command alert[] = {
                 "A kind is problem (what somebody should be woken for), node, fencing, vm, volume, quorum, or "
                 "one that clusterctl events prints, such as vm-migrate.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "alert", .needed = ALWAYS},
-             {.word = "[KEY=VALUE…]", .type = ARG_PAIRS, .many = true, .key = "set"},
-             {.option = "mail", .value = "ADDRESS", .type = ARG_TEXT, .key = "mail",
-              .help = "a mail goes there, by the host's sendmail"},
-             {.option = "program", .value = "FILE", .type = ARG_PATH, .key = "program",
-              .help = "this program is run"},
-             {.option = "recipient", .value = "TEXT", .type = ARG_TEXT, .key = "recipient",
-              .help = "whom the program is to tell, in its own terms"},
-             {.option = "kind", .value = "KIND,…", .type = ARG_TEXT, .many = true, .key = "kinds",
-              .help = "of what (problem)"},
+             {.fields = &alert_type},
              {.option = "from-file", .value = "KEY=FILE", .type = ARG_TEXT, .many = true,
               .help = "read the value of KEY from FILE (-: standard input), because all users can see a command line"},
              {.option = "replace", .key = "replace",
@@ -587,15 +557,7 @@ static const struct command network[] = {
                 "by corosync's addresses. Of networks with another role the cluster watches the links. Repeated "
                 "for a network that is known, it says all of it anew.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "network", .needed = ALWAYS},
-             {.option = "subnet", .value = "CIDR", .type = ARG_TEXT, .key = "subnet", .needed = ALWAYS,
-              .help = "such as 10.9.0.0/24 or fd00:9::/64"},
-             {.option = "role", .value = "ROLE,…", .type = ARG_WORD, .many = true, .key = "roles",
-              .choices = "migration|storage|clients|heartbeat|management", .needed = ALWAYS,
-              .help = "what it is for: migration, storage, clients, heartbeat, management"},
-             {.option = "order", .value = "N", .type = ARG_NUMBER, .key = "order",
-              .help = "migrations take the lowest first (default: 0)"},
-             {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
-              .help = "all migrations there share so much: 500M (MiB/s), 1G, 8Gbit/s"}}},
+             {.fields = &network_type}}},
     {.name = "network remove",
      .summary = "forget what a subnet is for",
      .details = "Migrations that are under way there go on.",
@@ -612,14 +574,7 @@ static const struct command site[] = {
                 "there, and what opens this one's firewall. The key lets one cluster in, and is worthless after "
                 "that. Repeated for one that is known already, it changes the volume, the share, --prove and --moves.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "site", .needed = ALWAYS},
-             {.option = "volume", .value = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS,
-              .help = "the volume for its replicas"},
-             {.option = "share", .value = "SIZE", .type = ARG_RATE, .key = "share",
-              .help = "they may take so much of it, such as 500G (default: any)"},
-             {.option = "prove", .key = "prove",
-              .help = "start a copy of each once a day, cut off from all networks, to see that it comes up"},
-             {.option = "moves", .key = "moves",
-              .help = "its operators may move running VMs here: clusterctl vm migrate --to-site"},
+             {.fields = &site_type},
              /* from what this host makes of its own; or from a configuration: */
              {.key = "hash", .type = ARG_TEXT},
              {.key = "peer", .type = ARG_TEXT}}},
@@ -628,8 +583,7 @@ static const struct command site[] = {
      .details = "`clusterctl site accept` has printed this command there. A cluster that sends its own replicas "
                 "here is known already, and needs no key once it accepts this one.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "site", .needed = ALWAYS},
-             {.option = "address", .value = "ADDRESS,…", .type = ARG_TEXT, .many = true, .key = "addresses",
-              .needed = ALWAYS, .help = "of its nodes, each with :PORT if that is not 5414"},
+             {.fields = &site_type},
              {.option = "key", .value = "KEY", .type = ARG_TEXT, .help = "what it has printed"},
              /* from --key: */
              {.key = "peer", .type = ARG_TEXT},

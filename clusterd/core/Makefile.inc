@@ -33,7 +33,9 @@ libcore_a_SOURCES = \
 	clusterd/core/choose_network.c \
 	clusterd/core/cancel.c clusterd/core/cancel.h \
 	clusterd/core/claim.c \
-	clusterd/core/codec/codec.h clusterd/core/codec/field.c clusterd/core/codec/object.c clusterd/core/codec/vm.c \
+	clusterd/core/codec/codec.h clusterd/core/codec/field.c clusterd/core/codec/object.c \
+	clusterd/core/objects/argument.h clusterd/core/objects/field.c clusterd/core/objects/field.h \
+	clusterd/core/objects/tables.c clusterd/core/objects/vm.c \
 	clusterd/core/copy.c clusterd/core/copy.h \
 	clusterd/core/copy_group.c \
 	clusterd/core/core.h \

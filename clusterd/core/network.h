@@ -12,22 +12,15 @@
 
 #define NETWORK_LIMIT_MIN (UINT64_C(1) << 20) /* libvirt counts in MiB a second */
 
-/* X(bit, word) */
-#define NETWORK_ROLES(X)                                                                                     \
-    X(ROLE_MIGRATION, 1u, "migration")                                                                       \
-    X(ROLE_STORAGE, 2u, "storage")                                                                           \
-    X(ROLE_CLIENTS, 4u, "clients")                                                                           \
-    X(ROLE_HEARTBEAT, 8u, "heartbeat")                                                                       \
-    X(ROLE_MANAGEMENT, 16u, "management")
-
+/* The bits of enum network_role, from the lowest. */
+#define NETWORK_ROLES "migration|storage|clients|heartbeat|management"
 enum network_role {
-#define X(role, bit, word) role = (int)(bit),
-    NETWORK_ROLES(X)
-#undef X
+    ROLE_MIGRATION = 1,
+    ROLE_STORAGE = 2,
+    ROLE_CLIENTS = 4,
+    ROLE_HEARTBEAT = 8,
+    ROLE_MANAGEMENT = 16
 };
-
-/* The roles as words, "migration,storage". */
-void network_roles_text(uint32_t roles, char out[TEXT_SIZE]);
 
 /* ---- apply/network.c ---- */
 

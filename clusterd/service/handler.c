@@ -1,5 +1,6 @@
 #include "service/handler.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -119,6 +120,11 @@ int fill_word(struct call *c, const char *arg)
     return word == NULL ? 0 : event_put(&c->event, arg, word);
 }
 
+int fill_number(struct call *c, const char *arg)
+{
+    return arg_get(c, arg) == NULL ? 0 : event_putf(&c->event, arg, "%" PRIu64, arg_number(c, arg, 0));
+}
+
 int fill_pairs(struct call *c, const char *arg, const char *prefix)
 {
     struct json_object *pairs;
@@ -141,7 +147,8 @@ int fill_pairs(struct call *c, const char *arg, const char *prefix)
     return 0;
 }
 
-int fill_nodes(struct call *c, const char *arg)
+/* The nodes of a list, as the ids that the core reads. */
+static int fill_nodes(struct call *c, const char *arg)
 {
     struct json_object *nodes = arg_get(c, arg);
     char ids[NODES_MAX * 4] = "";
@@ -154,6 +161,55 @@ int fill_nodes(struct call *c, const char *arg)
                                 state_node_by_name(c->view.s, name)->id);
     }
     return event_put(&c->event, arg, ids);
+}
+
+static int check_field(struct call *c, const struct field *f)
+{
+    const char *key = f->arg.key;
+    bool text = f->storage == STORED_TEXT;
+    uint64_t value = text ? strlen(arg_text(c, key)) : arg_number(c, key, 0);
+
+    if (f->level > c->view.s->level) {
+        return refuse_level(c->err, key, f->level, c->view.s->level);
+    }
+    if (f->max != 0 && (value < f->min || value > f->max)) {
+        return err_set(c->err, RC_USAGE, "'%s' must be %" PRIu64 " to %" PRIu64 "%s", key, f->min, f->max,
+                       text ? " bytes long" : "");
+    }
+    return 0;
+}
+
+static int fill_field(struct call *c, const struct field *f)
+{
+    const struct command_arg *a = &f->arg;
+
+    if (a->type == ARG_FLAG && !arg_flag(c, a->key)) {
+        return 0;
+    }
+    if (check_field(c, f) != 0) {
+        return c->err->rc;
+    }
+    if (a->type == ARG_FLAG) {
+        return event_put(&c->event, a->key, "1");
+    }
+    if (a->type == ARG_NODES) {
+        return fill_nodes(c, a->key);
+    }
+    return field_is_number(f) ? fill_number(c, a->key) : fill_word(c, a->key);
+}
+
+int fill_fields(struct call *c, const struct object_type *type)
+{
+    int rc = 0;
+
+    EACH_FIELD(type, f)
+    {
+        if (rc == 0 && (f->use & IN_EVENT) != 0 && field_is_argument(type, f, c->command->name) &&
+            arg_get(c, f->arg.key) != NULL) {
+            rc = fill_field(c, f);
+        }
+    }
+    return rc;
 }
 
 int fill_subject(struct call *c, struct json_object **result)

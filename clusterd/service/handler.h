@@ -62,6 +62,9 @@ uint32_t arg_member_id(const struct call *c, const char *text);
 int fill_subject(struct call *c, struct json_object **result);
 /* An argument, where it was given, as a pair. */
 int fill_word(struct call *c, const char *arg);
+int fill_number(struct call *c, const char *arg);
+/* Each IN_EVENT field that the request has. Refuses one that is out of range or above the cluster's level. */
+int fill_fields(struct call *c, const struct object_type *type);
 /* serve_node.c: the time that a drain has. */
 int fill_by(struct call *c);
 /* What the core needs of a domain XML that was admitted; else c->all has what is in the way. of: the VM that
@@ -84,8 +87,6 @@ int fill_arrival(struct call *c, const struct domain_vm *d);
 
 /* Each pair of an argument, as PREFIXkey. */
 int fill_pairs(struct call *c, const char *arg, const char *prefix);
-/* The nodes of a list, as the ids that the core reads. */
-int fill_nodes(struct call *c, const char *arg);
 
 /* ---- keep_times.c: once the event is filled; 0, or c->all has each order of times that it would break ----
  */

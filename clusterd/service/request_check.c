@@ -240,7 +240,7 @@ int request_check(struct call *c)
             return rc;
         }
     }
-    EACH_ARG(c->command->arg, a)
+    EACH_ARG(c->command, a)
     {
         if (a->key != NULL && (a->needed & IN_REQUEST) != 0 &&
             !json_object_object_get_ex(c->args, a->key, NULL)) {

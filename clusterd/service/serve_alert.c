@@ -36,15 +36,14 @@ static int fill_kinds(struct call *c)
 
 static int c_alert_add(struct call *c, struct json_object **result)
 {
-    static const char *const words[] = {"program", "mail", "recipient"};
-    int rc = fill_subject(c, result);
+    int rc = fill_fields(c, &alert_type);
 
-    for (size_t i = 0; i < sizeof words / sizeof words[0] && rc == 0; i++) {
-        rc = fill_word(c, words[i]);
-    }
+    (void)fill_subject(c, result);
     if (arg_flag(c, "replace")) {
         c->event.flags |= EVF_FORCE;
     }
+    rc = rc != 0 ? rc : fill_word(c, "mail");
+    rc = rc != 0 ? rc : fill_word(c, "recipient");
     rc = rc != 0 ? rc : fill_kinds(c);
     return rc != 0 ? rc : fill_pairs(c, "set", "param.");
 }

@@ -64,8 +64,7 @@ static int c_fence_add(struct call *c, struct json_object **result)
         rc = c->view.s->level < 2 ? refuse_level(c->err, "replace", 2, c->view.s->level) : 0;
     }
     rc = rc != 0 ? rc : check_level(c);
-    rc = rc != 0 ? rc : event_put(&c->event, "agent", agent);
-    rc = rc != 0 ? rc : fill_nodes(c, "nodes");
+    rc = rc != 0 ? rc : fill_fields(c, &fence_type);
     return rc != 0 ? rc : fill_pairs(c, "set", "param.");
 }
 

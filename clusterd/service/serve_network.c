@@ -7,21 +7,10 @@ static int q_network_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int fill_number(struct call *c, const char *arg)
-{
-    return arg_get(c, arg) == NULL
-               ? 0
-               : event_putf(&c->event, arg, "%llu", (unsigned long long)arg_number(c, arg, 0));
-}
-
 static int c_network_add(struct call *c, struct json_object **result)
 {
-    int rc = fill_subject(c, result);
-
-    rc = rc != 0 ? rc : fill_word(c, "subnet");
-    rc = rc != 0 ? rc : fill_word(c, "roles");
-    rc = rc != 0 ? rc : fill_number(c, "order");
-    return rc != 0 ? rc : fill_number(c, "limit");
+    (void)fill_subject(c, result);
+    return fill_fields(c, &network_type);
 }
 
 const struct handler network_handlers[] = {

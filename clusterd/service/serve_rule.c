@@ -21,13 +21,8 @@ static int c_rule_add(struct call *c, struct json_object **result)
     for (size_t i = 0; i < json_object_array_length(vms) && rc == 0; i++) {
         rc = event_put(&c->event, "vm", json_object_get_string(json_object_array_get_idx(vms, i)));
     }
-    if (rc == 0 && arg_get(c, "possible") != NULL) {
-        rc = fill_nodes(c, "possible");
-    }
-    if (rc == 0 && arg_get(c, "preferred") != NULL) {
-        rc = fill_nodes(c, "preferred");
-    }
-    return rc == 0 ? 0 : err_set(c->err, rc, "a rule has at most %d VMs", RULE_VMS_MAX);
+    rc = rc != 0 ? rc : fill_fields(c, &rule_type);
+    return rc == 0 || c->err->rc != 0 ? rc : err_set(c->err, rc, "a rule has at most %d VMs", RULE_VMS_MAX);
 }
 
 static int c_rule_remove(struct call *c, struct json_object **result)

@@ -38,13 +38,6 @@ static int q_site_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int fill_number(struct call *c, const char *arg)
-{
-    return arg_get(c, arg) == NULL
-               ? 0
-               : event_putf(&c->event, arg, "%llu", (unsigned long long)arg_number(c, arg, 0));
-}
-
 /* What stays out of the log. */
 static int fill_secret(struct call *c, const char *arg, const char *as)
 {
@@ -55,10 +48,7 @@ static int c_site_accept(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
-    rc = rc != 0 ? rc : fill_word(c, "volume");
-    rc = rc != 0 ? rc : fill_number(c, "share");
-    rc = rc != 0 || !arg_flag(c, "prove") ? rc : event_put(&c->event, "prove", "1");
-    rc = rc != 0 || !arg_flag(c, "moves") ? rc : event_put(&c->event, "moves", "1");
+    rc = rc != 0 ? rc : fill_fields(c, &site_type);
     rc = rc != 0 ? rc : fill_word(c, "peer");
     return rc != 0 ? rc : fill_secret(c, "hash", "param.hash");
 }
@@ -67,7 +57,7 @@ static int c_site_add(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
-    rc = rc != 0 ? rc : fill_word(c, "addresses");
+    rc = rc != 0 ? rc : fill_fields(c, &site_type);
     rc = rc != 0 ? rc : fill_word(c, "peer");
     return rc != 0 ? rc : fill_secret(c, "secret", "param.secret");
 }
@@ -113,7 +103,7 @@ static int fill_how(struct call *c)
         rc = fill_number(c, numbers[i]);
     }
     for (size_t i = 0; i < sizeof texts / sizeof texts[0] && rc == 0; i++) {
-        rc = arg_text(c, texts[i]) != NULL ? event_put(&c->event, texts[i], arg_text(c, texts[i])) : 0;
+        rc = fill_word(c, texts[i]);
     }
     return rc;
 }

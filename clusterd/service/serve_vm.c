@@ -361,9 +361,7 @@ static int c_vm_add(struct call *c, struct json_object **result)
 
     (void)result;
     rc = rc == 0 && c->view.s->level >= IMAGES_LEVEL ? fill_word(c, "images") : rc;
-    return rc != 0 || arg_get(c, "saved") == NULL
-               ? rc
-               : event_putf(&c->event, "saved", "%llu", (unsigned long long)arg_number(c, "saved", 0));
+    return rc != 0 ? rc : fill_number(c, "saved");
 }
 
 /* Room is kept for nodes that may be lost. Where it is gone already, say because one is lost, a start is not
@@ -424,9 +422,7 @@ static int c_vm_leave(struct call *c, struct json_object **result)
     rc = rc != 0 ? rc : fill_word(c, "pool");
     rc = rc != 0 || !arg_flag(c, "keep") ? rc : event_put(&c->event, "keep", "yes");
     rc = rc != 0 || !arg_flag(c, "check") ? rc : event_put(&c->event, "check", "yes");
-    if (rc == 0 && arg_get(c, "limit") != NULL) {
-        rc = event_putf(&c->event, "limit", "%llu", (unsigned long long)arg_number(c, "limit", 0));
-    }
+    rc = rc != 0 ? rc : fill_number(c, "limit");
     return rc != 0 ? rc : fill_pairs(c, "networks", "network.");
 }
 

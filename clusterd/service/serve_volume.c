@@ -84,8 +84,7 @@ static int c_volume_add(struct call *c, struct json_object **result)
         return RC_USAGE;
     }
     c->event.flags |= arg_flag(c, "force") ? EVF_FORCE : 0;
-    rc = fill_word(c, "type");
-    rc = rc != 0 ? rc : fill_word(c, "source");
+    rc = fill_fields(c, &volume_type);
     rc = rc != 0 ? rc : fill_secret(c);
     rc = rc != 0 ? rc : fill_agents(c);
     return rc != 0 ? rc : event_putf(&c->event, "path", "%s/%s", c->ctx->volume_dir, c->event.subject);

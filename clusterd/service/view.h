@@ -7,6 +7,7 @@
 #define CLUSTERD_SERVICE_VIEW_H
 
 #include "core/core.h"
+#include "core/objects/field.h"
 #include "ports/ports.h"
 #include "shell/shell.h"
 

@@ -35,8 +35,7 @@ struct json_object *view_alert(const struct view *v, const struct alert *al, boo
         view_put(params, key,
                  json_object_new_string(secrets ? value : secret_shown(SECRET_ALERT, key, value)));
     }
-    view_put_text(o, "name", al->name);
-    view_put_text(o, "program", al->program);
+    view_put_fields(v, o, &alert_type, al);
     view_put_text(o, "mail", mail ? al->recipient : NULL);
     /* The recipient of a program can be a secret, such as the URL of a webhook. */
     view_put_text(o, "recipient",

@@ -18,6 +18,9 @@ void view_put_bool(struct json_object *o, const char *key, bool value);
 void view_put_text(struct json_object *o, const char *key, const char *value);
 void view_put_id(struct json_object *o, const char *key, uint64_t id);
 void view_put_time(struct json_object *o, const char *key, int64_t ms);
+/* Adds the IN_JSON fields of an object in the order of its table, except those that `o` has already. */
+void view_put_fields(const struct view *v, struct json_object *o, const struct object_type *type,
+                     const void *object);
 struct json_object *view_text(const char *text, size_t len);
 struct json_object *view_node_name(const struct view *v, uint32_t id);
 struct json_object *view_node_names(const struct view *v, node_set set);

@@ -6,19 +6,6 @@
 #include "core/network.h"
 #include "service/view_impl.h"
 
-static struct json_object *roles(const struct network *n)
-{
-    struct json_object *list = json_object_new_array();
-    char text[TEXT_SIZE], word[NAME_SIZE];
-    const char *at = text;
-
-    network_roles_text(n->roles, text);
-    while (list_next(&at, word)) {
-        (void)json_object_array_add(list, json_object_new_string(word));
-    }
-    return list;
-}
-
 /* What a node has there: "up", "down", "missing", or "unknown" before it has said so. */
 static const char *state_of(const struct network *n, uint32_t id)
 {
@@ -45,11 +32,7 @@ static struct json_object *view_network(const struct view *v, const struct netwo
         view_put_text(place, "state", state_of(n, id));
         (void)json_object_array_add(nodes, place);
     }
-    view_put_text(o, "name", n->name);
-    view_put_text(o, "subnet", n->subnet);
-    view_put(o, "roles", roles(n));
-    view_put_int(o, "order", n->order);
-    view_put_int(o, "limit", n->limit);
+    view_put_fields(v, o, &network_type, n);
     view_put(o, "nodes", nodes);
     return o;
 }
@@ -83,7 +66,7 @@ void view_network_problems(const struct view *v, struct json_object *list)
         const struct network *n = v->s->network[i];
         node_set down = in_state(v, n, "down"), missing = in_state(v, n, "missing");
 
-        network_roles_text(n->roles, text);
+        choices_text(NETWORK_ROLES, n->roles, text);
         if (down != 0) {
             view_put_problem(list, n->name, "look at its cable, its switch port and its interface there",
                              "network '%s' (%s) is down on %s", n->name, text,

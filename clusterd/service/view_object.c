@@ -26,9 +26,7 @@ static void node_more(const struct view *v, const struct node *n, struct json_ob
     }
     view_put(o, "vm_names", vms);
     view_put(o, "fences", fences);
-    view_put_text(o, "boot", n->boot);
-    view_put_int(o, "feature_level", n->feature_level);
-    view_put_id(o, "loss", n->loss);
+    view_put_fields(v, o, &node_type, n);
     view_put(o, "takeover_ms", n->armed_ms != 0 ? json_object_new_int64(core_takeover_ms(v->s, n)) : NULL);
     view_put_int(o, "fence_tries", n->fence_tries);
     view_put_bool(o, "unsteady", n->unsteady);
@@ -179,8 +177,7 @@ static void vm_more(const struct view *v, const struct vm *vm, struct json_objec
     view_put_text(o, "abroad", vm->abroad != ABROAD_NO ? vm->abroad_uri : NULL);
     view_put_text(o, "abroad_why", vm->abroad_text);
     view_put(o, "replica", view_replica(v, vm));
-    view_put_int(o, "tries", vm->tries);
-    view_put_int(o, "restarts", vm->restarts);
+    view_put_fields(v, o, &vm_type, vm);
     if (core_explain_vm(v->s, &v->world, vm->name, &b) == 0 && !b.failed && b.len > 0) {
         view_put(o, "why", view_text((const char *)b.data, b.len));
     } else {
@@ -289,7 +286,7 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
         view_put_text(o, "secret", vol->secret);
     }
     view_put_text(o, "error", vol->error);
-    view_put_int(o, "limit", vol->limit);
+    view_put_fields(v, o, &volume_type, vol);
     if (volume_is_exclusive(vol)) {
         view_put(o, "agents", agents_of(v, vol));
         view_put(o, "may_be_mounted_on", view_node_names(v, vol->held));
@@ -333,10 +330,7 @@ struct json_object *view_fence(const struct view *v, const struct fence_device *
 {
     struct json_object *o = json_object_new_object(), *params = json_object_new_object();
 
-    view_put_text(o, "name", f->name);
-    view_put_text(o, "agent", f->agent);
-    view_put(o, "nodes", view_node_names(v, f->nodes));
-    view_put_int(o, "level", f->level);
+    view_put_fields(v, o, &fence_type, f);
     view_put_verified(v, f, o);
     for (unsigned i = 0; i < f->params; i++) {
         const char *value = f->param[i].value;
@@ -359,7 +353,6 @@ struct json_object *view_rule(const struct view *v, const struct rule *r)
     view_put_id(o, "id", r->id);
     view_put_text(o, "kind", rule_kind_key(r->kind));
     view_put(o, "vms", vms);
-    view_put(o, "possible", view_node_names(v, r->possible));
-    view_put(o, "preferred", view_node_names(v, r->preferred));
+    view_put_fields(v, o, &rule_type, r);
     return o;
 }

@@ -147,6 +147,56 @@ struct json_object *view_node_names(const struct view *v, node_set set)
     return names;
 }
 
+static void put_choices(struct json_object *o, const struct field *f, uint32_t value)
+{
+    char text[TEXT_SIZE], word[NAME_SIZE];
+    struct json_object *list;
+
+    choices_text(f->arg.choices, f->arg.many ? value : UINT32_C(1) << value, text);
+    if (!f->arg.many) {
+        view_put_text(o, field_name(f), text);
+        return;
+    }
+    list = json_object_new_array();
+    for (const char *at = text; list_next(&at, word);) {
+        (void)json_object_array_add(list, json_object_new_string(word));
+    }
+    put_constant(o, field_name(f), list);
+}
+
+static void put_field(const struct view *v, struct json_object *o, const struct field *f, const void *object)
+{
+    const char *key = field_name(f);
+    uint64_t value = f->storage != STORED_TEXT ? field_number(f, object) : 0;
+
+    if (f->storage == STORED_TEXT) {
+        view_put_text(o, key, (const char *)object + f->offset);
+    } else if (f->storage == STORED_BOOL) {
+        view_put_bool(o, key, value != 0);
+    } else if (f->arg.type == ARG_WORD) {
+        put_choices(o, f, (uint32_t)value);
+    } else if (f->arg.type == ARG_NODES) {
+        put_constant(o, key, view_node_names(v, value));
+    } else if (f->arg.type == ARG_TIME) {
+        view_put_time(o, key, (int64_t)value);
+    } else if (f->arg.type == ARG_OP || f->arg.type == ARG_RULE) {
+        view_put_id(o, key, value);
+    } else {
+        view_put_int(o, key, value);
+    }
+}
+
+void view_put_fields(const struct view *v, struct json_object *o, const struct object_type *type,
+                     const void *object)
+{
+    EACH_FIELD(type, f)
+    {
+        if ((f->use & IN_JSON) != 0 && !json_object_object_get_ex(o, field_name(f), NULL)) {
+            put_field(v, o, f, object);
+        }
+    }
+}
+
 const char *view_names_text(const struct view *v, node_set set, char *out, size_t size)
 {
     size_t len = 0;

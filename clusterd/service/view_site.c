@@ -36,8 +36,7 @@ struct json_object *view_site(const struct view *v, const struct site *site)
     view_put_text(o, "folder", vol != NULL ? vol->path : NULL);
     view_put_int(o, "share", site->share);
     view_put_bool(o, "paired", site->peer[0] != '\0' && site->secret[0] == '\0');
-    view_put_bool(o, "prove", site->prove);
-    view_put_bool(o, "moves", site->moves);
+    view_put_fields(v, o, &site_type, site);
     put_sent(v, site, o);
     view_put_int(o, "received", site->received);
     view_put_time(o, "received_proven", site->proven_ms);
@@ -85,13 +84,7 @@ struct json_object *view_replica(const struct view *v, const struct vm *vm)
     view_put_text(o, "state", state_of(r));
     view_put_text(o, "text", r->taken_over ? NULL : r->text); /* of a cycle, and there are none any more */
     view_put_time(o, "since", r->since_ms);
-    view_put_int(o, "every_ms", r->every_ms);
-    view_put_int(o, "points", r->points);
-    view_put_int(o, "limit", r->limit);
-    view_put_text(o, "hours", r->hours);
-    view_put_text(o, "address", r->address);
-    view_put_time(o, "begins", r->begin_ms);
-    view_put_time(o, "proven", r->proven_ms);
+    view_put_fields(v, o, &replica_type, r);
     view_put_text(o, "disks", r->disks);
     view_put_bool(o, "asked", r->asked != 0);
     view_put_bool(o, "planned", r->taken_over && r->wish != 0);

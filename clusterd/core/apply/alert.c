@@ -133,7 +133,7 @@ static int take_target(struct apply *a, struct alert *al)
     if (recipient != NULL && strlen(recipient) >= PATH_SIZE) {
         return reject(a, RC_USAGE, "the recipient of alert '%s' is too long", al->name);
     }
-    text_copy(al->program, sizeof al->program, program);
+    fields_apply(&alert_type, alert_type.command, a->e, a->s->level, al);
     text_copy(al->recipient, sizeof al->recipient, mail != NULL ? mail : recipient);
     return 0;
 }

@@ -6,6 +6,7 @@
 #define CLUSTERD_CORE_APPLY_H
 
 #include "core/core.h"
+#include "core/objects/field.h"
 #include "core/placement/placement.h"
 #include "core/state_edit.h"
 

@@ -133,8 +133,7 @@ int cmd_fence_add(struct apply *a)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     text_copy(f->name, sizeof f->name, a->e->subject);
-    text_copy(f->agent, sizeof f->agent, agent);
-    f->nodes = nodes;
+    fields_apply(&fence_type, fence_type.command, a->e, a->s->level, f);
     f->level = (uint32_t)a->e->num;
     rc = fence_fill(f, a->e);
     if (rc == 0 && check_params(a, f) == 0 && check_disk_fence(a, f, old) == 0) {

@@ -6,49 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct {
-    uint32_t bit;
-    const char *word;
-} roles[] = {
-#define X(role, bit, word) {bit, word},
-    NETWORK_ROLES(X)
-#undef X
-};
-#define ROLES (sizeof roles / sizeof roles[0])
-
-void network_roles_text(uint32_t set, char out[TEXT_SIZE])
-{
-    size_t len = 0;
-
-    out[0] = '\0';
-    for (size_t i = 0; i < ROLES; i++) {
-        if ((set & roles[i].bit) != 0) {
-            text_format(out + len, TEXT_SIZE - len, "%s%s", len > 0 ? "," : "", roles[i].word);
-            len = strlen(out);
-        }
-    }
-}
-
-/* "migration,storage" as bits; 0: some word is no role. */
-static uint32_t roles_parse(const char *text)
-{
-    char word[NAME_SIZE];
-    uint32_t set = 0;
-
-    while (text != NULL && list_next(&text, word)) {
-        uint32_t bit = 0;
-
-        for (size_t i = 0; i < ROLES; i++) {
-            bit |= strcmp(roles[i].word, word) == 0 ? roles[i].bit : 0;
-        }
-        if (bit == 0) {
-            return 0;
-        }
-        set |= bit;
-    }
-    return text != NULL && *text == '\0' ? set : 0;
-}
-
 /* Where no other host can be: 127.0.0.0/8, ::1; and where an address means nothing without its interface. */
 static bool is_of_one_host(const struct subnet *net)
 {
@@ -136,7 +93,7 @@ static void forget_node(struct network *n, uint32_t node)
 int cmd_network_add(struct apply *a)
 {
     uint64_t limit = event_get_u64(a->e, "limit", 0), order = event_get_u64(a->e, "order", 0);
-    uint32_t set = roles_parse(event_get(a->e, "roles"));
+    uint32_t set = choices_parse(NETWORK_ROLES, event_get(a->e, "roles"));
     char subnet[SUBNET_SIZE] = "";
     struct network *n;
 
@@ -153,10 +110,8 @@ int cmd_network_add(struct apply *a)
     for (uint32_t id = 1; id <= NODES_MAX && strcmp(n->subnet, subnet) != 0; id++) {
         forget_node(n, id); /* they say where they are in the new one */
     }
-    text_copy(n->subnet, sizeof n->subnet, subnet);
-    n->roles = set;
-    n->order = (uint32_t)order;
-    n->limit = limit;
+    fields_apply(&network_type, network_type.command, a->e, a->s->level, n);
+    text_copy(n->subnet, sizeof n->subnet, subnet); /* in its canonical form */
     return 0;
 }
 

@@ -215,22 +215,21 @@ static int rule_vms(struct apply *a, struct rule *r)
     return 0;
 }
 
-/* The nodes under a key, which must be there; 0 without the key. */
-static int rule_nodes(struct apply *a, const char *key, node_set *set)
+/* The nodes under a key must be there. */
+static int check_nodes(struct apply *a, const char *key, node_set set)
 {
     const char *text = event_get(a->e, key);
     node_set leaving;
 
-    *set = nodes_parse(text);
-    if (text != NULL && *set == 0) {
+    if (text != NULL && set == 0) {
         return reject(a, RC_BAD_INPUT, "'%.100s' is no list of nodes", text);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if ((*set & NODE_BIT(id)) != 0 && state_node(a->s, id) == NULL) {
+        if ((set & NODE_BIT(id)) != 0 && state_node(a->s, id) == NULL) {
             return reject(a, RC_NOT_FOUND, "there is no node %u", id);
         }
     }
-    leaving = *set & state_leaving(a->s);
+    leaving = set & state_leaving(a->s);
     return leaving == 0 ? 0
                         : reject(a, RC_REFUSED, "node '%s' is being removed",
                                  a->s->node[__builtin_ctzll(leaving) + 1].name);
@@ -252,7 +251,8 @@ static int rule_fill(struct apply *a, struct rule *r)
     if (r->vm == NULL) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
-    if (rule_nodes(a, "possible", &r->possible) != 0 || rule_nodes(a, "preferred", &r->preferred) != 0 ||
+    fields_apply(&rule_type, rule_type.command, a->e, a->s->level, r);
+    if (check_nodes(a, "possible", r->possible) != 0 || check_nodes(a, "preferred", r->preferred) != 0 ||
         rule_vms(a, r) != 0) {
         return a->out->rc;
     }

@@ -131,11 +131,8 @@ int cmd_site_accept(struct apply *a)
         return a->out->rc;
     }
     take_peer(site, peer);
-    text_copy(site->volume, sizeof site->volume, volume);
+    fields_apply(&site_type, "site accept", a->e, a->s->level, site);
     text_copy(site->secret_hash, sizeof site->secret_hash, is_known(site) ? "" : hash);
-    site->share = event_get_u64(a->e, "share", 0);
-    site->prove = event_get_u64(a->e, "prove", 0) != 0;
-    site->moves = event_get_u64(a->e, "moves", 0) != 0;
     if (!site->prove) {
         take_proofs(site, 0, 0, 0, "");
     }
@@ -162,7 +159,7 @@ int cmd_site_add(struct apply *a)
         return a->out->rc;
     }
     take_peer(site, peer);
-    text_copy(site->addresses, sizeof site->addresses, addresses);
+    fields_apply(&site_type, "site add", a->e, a->s->level, site);
     if (secret != NULL) {
         text_copy(site->secret, sizeof site->secret, secret);
     }

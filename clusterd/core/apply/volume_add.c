@@ -160,8 +160,8 @@ int cmd_volume_add(struct apply *a)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     text_copy(v->name, sizeof v->name, a->e->subject);
-    text_copy(v->type, sizeof v->type, type);
-    text_copy(v->source, sizeof v->source, source);
+    fields_apply(&volume_type, volume_type.command, a->e, a->s->level, v);
+    text_copy(v->source, sizeof v->source, source); /* in its canonical form */
     text_copy(v->path, sizeof v->path, volume_has_files(v) ? path : source);
     if (strcmp(v->type, "network") == 0) {
         text_copy(v->secret, sizeof v->secret, event_get(a->e, "secret"));

@@ -1,10 +1,11 @@
 /*
- * codec.h - the state's parts as bytes. One function a structure serves both directions, so that writing and
- * reading cannot drift apart. For codec/state.c, which puts them together.
+ * codec.h - the state's parts as bytes. One table or function a structure serves both directions, so that
+ * writing and reading cannot drift apart. For codec/state.c, which puts them together.
  */
 #ifndef CLUSTERD_CORE_CODEC_H
 #define CLUSTERD_CORE_CODEC_H
 
+#include "core/objects/field.h"
 #include "core/state_edit.h"
 
 /* Writes when w is set, else reads. */
@@ -30,30 +31,21 @@ void c_node_id(struct codec *c, uint32_t *id);
 void c_option(struct codec *c, uint32_t *v, unsigned level);
 /* Makes room for what is about to be read. */
 void *c_alloc(struct codec *c, size_t n, size_t size);
+/* An object by its table: the fields that the level has. */
+void c_fields(struct codec *c, const struct object_type *type, void *object);
 
 #define C_ENUM(c, field, type, count) ((field) = (type)c_range((c), (unsigned)(field), (count)))
 #define C_STR(c, array)               c_str((c), (array), sizeof(array))
 
-/* ---- codec/vm.c ---- */
-void c_vm(struct codec *c, struct vm *vm);
-
 /* ---- codec/images.c ---- */
-void c_images(struct codec *c, struct vm_images *v);
 void c_removed(struct codec *c, struct state *s);
 
 /* ---- codec/object.c ---- */
 /* What there is once: term and index, the witness, the options; and all nodes. */
 void c_head(struct codec *c, struct state *s);
-void c_volume(struct codec *c, struct volume *v);
-void c_fence(struct codec *c, struct fence_device *f);
 void c_op(struct codec *c, struct op *o);
 void c_job(struct codec *c, struct job *j);
-void c_alert(struct codec *c, struct alert *al);
 void c_notice(struct codec *c, struct notice *n);
-void c_site(struct codec *c, struct site *site);
-void c_network(struct codec *c, struct network *n);
 void c_processor(struct codec *c, struct processor *p);
-/* Its VMs stand there by name; the caller reads them. */
-void c_rule(struct codec *c, struct rule *r);
 
 #endif

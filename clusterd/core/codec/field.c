@@ -95,3 +95,29 @@ void *c_alloc(struct codec *c, size_t n, size_t size)
     }
     return p;
 }
+
+void c_fields(struct codec *c, const struct object_type *type, void *object)
+{
+    const struct field *end = type->field + type->fields;
+
+    for (const struct field *f = type->field; f < end; f++) {
+        void *at = (char *)object + f->offset;
+
+        if (f->level > c->level) {
+            continue;
+        }
+        if (f->storage == STORED_64) {
+            c_u64(c, at);
+        } else if (f->storage == STORED_TEXT) {
+            c_str(c, at, f->size);
+        } else if (f->storage == STORED_BOOL) {
+            c_bool(c, at);
+        } else if (f->storage == STORED_32 && f->range != 0) {
+            *(uint32_t *)at = c_range(c, *(uint32_t *)at, f->range);
+        } else if (f->storage == STORED_32) {
+            c_u32(c, at);
+        } else if (f->codec != NULL) {
+            f->codec(c, object);
+        }
+    }
+}

@@ -2,8 +2,9 @@
  * codec/state.c - the state as bytes, for snapshots and digests.
  *
  * A state is written as its feature level has it (A13), and the level is the format's number: what a later
- * level added stands behind `c->level >= N`. So a node of an older build reads what a newer one writes for as
- * long as the level is not raised, and the digests of both are the same.
+ * level added has that level in its row (objects/field.h), or stands behind `c->level >= N`. So a node of an
+ * older build reads what a newer one writes for as long as the level is not raised, and the digests of both
+ * are the same.
  */
 #include "core/codec/codec.h"
 #include "core/processor.h"
@@ -33,16 +34,16 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
     c_removed(&c, &head);
     buf_u32(b, s->vms);
     for (unsigned i = 0; i < s->vms; i++) {
-        c_vm(&c, s->vm[i]);
+        c_fields(&c, &vm_type, s->vm[i]);
         digest_piece(b, digest);
     }
     buf_u32(b, s->volumes);
     for (unsigned i = 0; i < s->volumes; i++) {
-        c_volume(&c, s->volume[i]);
+        c_fields(&c, &volume_type, s->volume[i]);
     }
     buf_u32(b, s->fences);
     for (unsigned i = 0; i < s->fences; i++) {
-        c_fence(&c, s->fence[i]);
+        c_fields(&c, &fence_type, s->fence[i]);
     }
     buf_u32(b, s->ops);
     for (unsigned i = 0; i < s->ops; i++) {
@@ -55,7 +56,7 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
     if (c.level >= 2) {
         buf_u32(b, s->rules);
         for (unsigned i = 0; i < s->rules; i++) {
-            c_rule(&c, s->rule[i]);
+            c_fields(&c, &rule_type, s->rule[i]);
             for (unsigned k = 0; k < s->rule[i]->vms; k++) {
                 buf_str(b, s->rule[i]->vm[k]->name);
             }
@@ -64,7 +65,7 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
     if (c.level >= 5) {
         buf_u32(b, s->alerts);
         for (unsigned i = 0; i < s->alerts; i++) {
-            c_alert(&c, s->alert[i]);
+            c_fields(&c, &alert_type, s->alert[i]);
         }
         buf_u32(b, s->notices);
         for (unsigned i = 0; i < s->notices; i++) {
@@ -74,7 +75,7 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
     if (c.level >= 6) {
         buf_u32(b, s->sites);
         for (unsigned i = 0; i < s->sites; i++) {
-            c_site(&c, s->site[i]);
+            c_fields(&c, &site_type, s->site[i]);
         }
         buf_u32(b, s->processors);
         for (unsigned i = 0; i < s->processors; i++) {
@@ -82,7 +83,7 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
         }
         buf_u32(b, s->networks);
         for (unsigned i = 0; i < s->networks; i++) {
-            c_network(&c, s->network[i]);
+            c_fields(&c, &network_type, s->network[i]);
         }
     }
     digest_piece(b, digest);
@@ -116,7 +117,7 @@ static void read_vms(struct state *s, struct codec *c)
             return;
         }
         vm_settings_init(&vm->set); /* for what the level does not have */
-        c_vm(c, vm);
+        c_fields(c, &vm_type, vm);
         if (c->r->bad || state_vm(s, vm->name) != NULL || state_vm_by_uuid(s, vm->uuid) != NULL ||
             state_add_vm(s, vm) != 0) {
             vm_free(vm);
@@ -136,7 +137,7 @@ static void read_volumes(struct state *s, struct codec *c)
             c->r->bad = true;
             return;
         }
-        c_volume(c, v);
+        c_fields(c, &volume_type, v);
         if (c->r->bad || state_volume(s, v->name) != NULL || state_add_volume(s, v) != 0) {
             free(v);
             c->r->bad = true;
@@ -155,7 +156,7 @@ static void read_fences(struct state *s, struct codec *c)
             c->r->bad = true;
             return;
         }
-        c_fence(c, f);
+        c_fields(c, &fence_type, f);
         if (c->r->bad || state_fence(s, f->name) != NULL || state_add_fence(s, f) != 0) {
             fence_free(f);
             c->r->bad = true;
@@ -225,7 +226,7 @@ static void read_rules(struct state *s, struct codec *c)
             c->r->bad = true;
             return;
         }
-        c_rule(c, r);
+        c_fields(c, &rule_type, r);
         if (c->r->bad || (s->rules > 0 && s->rule[s->rules - 1]->id >= r->id) || !read_rule_vms(s, c, r) ||
             state_add_rule(s, r) != 0) {
             rule_free(r);
@@ -245,7 +246,7 @@ static void read_alerts(struct state *s, struct codec *c)
             c->r->bad = true;
             return;
         }
-        c_alert(c, al);
+        c_fields(c, &alert_type, al);
         if (c->r->bad || state_alert(s, al->name) != NULL || state_add_alert(s, al) != 0) {
             alert_free(al);
             c->r->bad = true;
@@ -279,7 +280,7 @@ static void read_sites(struct state *s, struct codec *c)
             c->r->bad = true;
             return;
         }
-        c_site(c, site);
+        c_fields(c, &site_type, site);
         if (c->r->bad || state_site(s, site->name) != NULL || state_add_site(s, site) != 0) {
             free(site);
             c->r->bad = true;
@@ -298,7 +299,7 @@ static void read_networks(struct state *s, struct codec *c)
             c->r->bad = true;
             return;
         }
-        c_network(c, net);
+        c_fields(c, &network_type, net);
         if (c->r->bad || state_network(s, net->name) != NULL || state_add_network(s, net) != 0) {
             free(net);
             c->r->bad = true;

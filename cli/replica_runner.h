@@ -1,8 +1,8 @@
 /*
- * shown.h - actions of the program `replicas` that take long: people see what it says meanwhile.
+ * replica_runner.h - actions of the program `replicas` that take long: people see what it says meanwhile.
  */
-#ifndef CLI_SHOWN_H
-#define CLI_SHOWN_H
+#ifndef CLI_REPLICA_RUNNER_H
+#define CLI_REPLICA_RUNNER_H
 
 #include "cli.h"
 

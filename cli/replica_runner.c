@@ -1,4 +1,4 @@
-#include "shown.h"
+#include "replica_runner.h"
 
 #include <errno.h>
 #include <signal.h>

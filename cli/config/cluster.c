@@ -1,0 +1,178 @@
+/* cluster.c - reads the configuration of the running cluster. */
+#include "config/model.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "client.h"
+#include "core/options.h"
+#include "output/output.h"
+#include "query.h"
+
+#define WHAT "read the cluster's configuration"
+
+static int get_options(struct cli *c, struct json_object *model)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    int rc = query_get(c, "option list", NULL, &result, WHAT);
+    struct json_object *list = out_get(result, "options");
+
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        if (strcmp(out_text(o, "value"), out_text(o, "default")) != 0) {
+            config_put_text(out_get(model, "options"), out_text(o, "key"), out_text(o, "value"));
+        }
+    }
+    return rc;
+}
+
+/* listed: the object as `OBJECT list` has it. */
+static void get_field(struct json_object *o, const struct field *f, struct json_object *listed)
+{
+    const char *name = field_name(f);
+    struct json_object *value = out_get(listed, name);
+
+    if (f->element != NULL) {
+        config_put_list(o, f, value != NULL ? json_object_get(value) : json_object_new_array());
+    } else if (json_object_is_type(value, json_type_array)) {
+        AUTO_JSON struct json_object *words = config_join(value);
+
+        config_put_value(o, f, json_object_get_string(words));
+    } else if (f->storage == STORED_BOOL) {
+        config_put_value(o, f, json_object_get_boolean(value) ? "yes" : NULL);
+    } else if (value != NULL) {
+        config_put_value(o, f, out_text(listed, name));
+    }
+}
+
+static void get_object(struct json_object *objects, const struct config_part *part,
+                       struct json_object *listed)
+{
+    struct json_object *o = json_object_new_object();
+
+    EACH_FIELD(part->type, f)
+    {
+        if ((f->use & IN_CONFIG) != 0) {
+            get_field(o, f, listed);
+        }
+    }
+    if (part == &config_rules) {
+        config_put(o, "id", json_object_get(out_get(listed, "id")));
+        (void)config_put_rule(objects, o);
+    } else if (part == &config_replicas) {
+        if (strcmp(out_text(listed, "state"), "paused") == 0) {
+            config_put_text(o, "paused", "yes");
+        }
+        config_put(objects, out_text(listed, "vm"), o);
+    } else {
+        config_put(objects, out_text(listed, "name"), o);
+    }
+}
+
+static int get_part(struct cli *c, struct json_object *model, const struct config_part *part)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    struct json_object *args = json_object_new_object(), *list;
+    struct err err = ERR_INIT;
+    char command[NAME_SIZE];
+    int rc;
+
+    (void)snprintf(command, sizeof command, "%s list", part->element);
+    if (part->secrets) {
+        config_put(args, "secrets", json_object_new_boolean(true));
+    }
+    rc = client_call(c, command, args, &result, &err);
+    if (rc != 0 && !(rc == RC_USAGE && part->optional)) {
+        return cli_fail(c, &err, "cannot " WHAT);
+    }
+    list = out_get(result, part->list);
+    for (size_t i = 0; i < out_length(list); i++) {
+        get_object(out_get(model, part->list), part, json_object_array_get_idx(list, i));
+    }
+    return 0;
+}
+
+/* One of an older daemon is null. */
+static int get_witness(struct cli *c, struct json_object *model)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    int rc = query_get(c, "quorum", NULL, &result, WHAT);
+    struct json_object *w = out_get(result, "witness");
+
+    if (w != NULL && strcmp(out_text(w, "state"), "removing") != 0) {
+        config_put_text(model, "witness", out_text(w, out_is_null(w, "volume") ? "device" : "volume"));
+    }
+    return rc;
+}
+
+/* The settings that differ from their default. */
+static struct json_object *changed_settings(struct json_object *all)
+{
+    struct json_object *changed = json_object_new_object();
+    struct vm_settings dflt;
+    char text[OPTION_TEXT_SIZE];
+    unsigned n;
+    const struct option_row *rows = vm_setting_rows(&n);
+
+    vm_settings_init(&dflt);
+    for (unsigned i = 0; i < n; i++) {
+        option_text(&rows[i], &dflt, text, sizeof text);
+        if (out_get(all, rows[i].key) != NULL && strcmp(out_text(all, rows[i].key), text) != 0) {
+            config_put_text(changed, rows[i].key, out_text(all, rows[i].key));
+        }
+    }
+    return changed;
+}
+
+static int get_vm(struct cli *c, struct json_object *model, const char *name, struct json_object *states)
+{
+    AUTO_JSON struct json_object *vm = NULL;
+    struct json_object *args = client_args("vm", name, NULL), *o;
+    int rc;
+
+    config_put(args, "xml", json_object_new_boolean(true));
+    rc = query_get(c, "vm show", args, &vm, WHAT);
+    if (rc != 0) {
+        return rc;
+    }
+    o = json_object_new_object();
+    config_put_text(o, "wanted", out_text(vm, "wanted"));
+    config_put(o, "settings", changed_settings(out_get(vm, "settings")));
+    config_put_text(o, "xml", json_object_get_string(out_get(vm, "xml")));
+    config_put(out_get(model, "vms"), name, o);
+    if (states != NULL) {
+        config_put_text(states, name, out_text(vm, "state"));
+    }
+    return 0;
+}
+
+static int get_vms(struct cli *c, struct json_object *model, struct json_object *states)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    int rc = query_get(c, "vm list", NULL, &result, WHAT);
+    struct json_object *list = out_get(result, "vms");
+
+    for (size_t i = 0; rc == 0 && i < out_length(list); i++) {
+        rc = get_vm(c, model, out_text(json_object_array_get_idx(list, i), "name"), states);
+    }
+    return rc;
+}
+
+int config_from_cluster(struct cli *c, struct json_object *states, struct json_object **model)
+{
+    AUTO_JSON struct json_object *m = config_new();
+    int rc = get_options(c, m);
+
+    rc = rc != 0 ? rc : get_part(c, m, &config_volumes);
+    rc = rc != 0 ? rc : get_witness(c, m);
+    rc = rc != 0 ? rc : get_part(c, m, &config_fences);
+    rc = rc != 0 ? rc : get_vms(c, m, states);
+    rc = rc != 0 ? rc : get_part(c, m, &config_rules);
+    rc = rc != 0 ? rc : get_part(c, m, &config_alerts);
+    rc = rc != 0 ? rc : get_part(c, m, &config_sites);
+    rc = rc != 0 ? rc : get_part(c, m, &config_replicas);
+    rc = rc != 0 ? rc : get_part(c, m, &config_networks);
+    *model = rc == 0 ? STEAL(m) : NULL;
+    return rc;
+}

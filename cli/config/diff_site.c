@@ -1,0 +1,132 @@
+/* diff_site.c - the commands that change sites and replicas from one configuration to another. */
+#include "config/diff.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "client.h"
+#include "output/output.h"
+
+static const char *value(struct json_object *o, const char *key, const char *otherwise)
+{
+    return out_is_null(o, key) ? otherwise : out_text(o, key);
+}
+
+static bool differs(struct json_object *a, struct json_object *b, const char *key)
+{
+    return strcmp(value(a, key, ""), value(b, key, "")) != 0;
+}
+
+/* One of the two directions of a site: where its replicas come to, or ours go. */
+static void diff_way(struct changes *d, const char *name, struct json_object *now, struct json_object *wanted,
+                     const char *member, const char *command)
+{
+    struct json_object *args;
+    struct change *c;
+
+    if (!diff_settings_differ(&site_type, command, now, wanted)) {
+        return;
+    }
+    args = client_args("site", name, "peer", value(wanted, "authority", NULL), "share",
+                       strcmp(member, "volume") == 0 ? "0" : NULL, NULL);
+    c = diff_change(d, now != NULL ? '~' : '+', "site", name, command,
+                    diff_with_fields(args, &site_type, command, wanted));
+    (void)snprintf(c->text, sizeof c->text, "%s %s -> %s", member, value(now, member, "none"),
+                   value(wanted, member, "none"));
+    if (out_is_null(wanted, member)) {
+        (void)snprintf(
+            c->refusal, sizeof c->refusal,
+            "that cannot be taken back by itself: clusterctl site remove %s, then apply this again", name);
+    } else if (out_is_null(wanted, "authority")) {
+        (void)snprintf(
+            c->refusal, sizeof c->refusal,
+            "the document has no authority of it: make it known by a key (clusterctl site accept)");
+    }
+}
+
+void diff_sites(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    JSON_EACH(out_get(wanted, "sites"), it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+        struct json_object *w = json_object_iter_peek_value(&it), *n = out_get(out_get(now, "sites"), name);
+
+        diff_way(d, name, n, w, "addresses", "site add");
+        diff_way(d, name, n, w, "volume", "site accept");
+    }
+}
+
+/* What cannot be changed while it lasts. */
+static bool begins_anew(struct json_object *now, struct json_object *wanted)
+{
+    return wanted != NULL && (differs(now, wanted, "site") || differs(now, wanted, "disks"));
+}
+
+void diff_replicas_removed(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    JSON_EACH(out_get(now, "replicas"), it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+        struct json_object *n = json_object_iter_peek_value(&it),
+                           *w = out_get(out_get(wanted, "replicas"), name);
+
+        if (w == NULL || begins_anew(n, w) || diff_vm_leaves(name, now, wanted)) {
+            diff_change(d, '-', "replica", name, "replica remove", client_args("vm", name, NULL))->anew =
+                w != NULL;
+        }
+    }
+}
+
+static bool is_kept_otherwise(struct json_object *now, struct json_object *wanted)
+{
+    static const char *const how[] = {"every_ms", "points", "limit", "hours", "address"};
+
+    for (size_t i = 0; i < sizeof how / sizeof how[0]; i++) {
+        if (differs(now, wanted, how[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void diff_paused(struct changes *d, const char *name, struct json_object *now,
+                        struct json_object *wanted)
+{
+    if (differs(now, wanted, "paused")) {
+        (void)diff_change(d, '~', "replica", name,
+                          out_is_null(wanted, "paused") ? "replica resume" : "replica pause",
+                          client_args("vm", name, NULL));
+    }
+}
+
+void diff_replicas(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    JSON_EACH(out_get(wanted, "replicas"), it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+        struct json_object *w = json_object_iter_peek_value(&it),
+                           *n = out_get(out_get(now, "replicas"), name);
+        struct json_object *args;
+        struct change *c;
+
+        if (n != NULL && (begins_anew(n, w) || diff_vm_leaves(name, now, wanted))) {
+            n = NULL;
+        }
+        if (n == NULL || is_kept_otherwise(n, w)) {
+            args = client_args("vm", name, "points", value(w, "points", "0"), "limit", value(w, "limit", "0"),
+                               "hours", value(w, "hours", ""), "address", value(w, "address", ""), "every_ms",
+                               value(w, "every_ms", NULL), NULL);
+            if (n == NULL) {
+                (void)json_object_object_add(args, "site", json_object_new_string(value(w, "site", "")));
+            }
+            if (n == NULL && !out_is_null(w, "disks")) {
+                (void)json_object_object_add(args, "disks", json_object_new_string(out_text(w, "disks")));
+            }
+            c = diff_change(d, n == NULL ? '+' : '~', "replica", name,
+                            n == NULL ? "replica add" : "replica set", args);
+            (void)snprintf(c->text, sizeof c->text, "to %s every %lld s", out_text(w, "site"),
+                           (long long)out_int(w, "every_ms") / 1000);
+        }
+        diff_paused(d, name, n, w);
+    }
+}

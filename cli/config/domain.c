@@ -1,0 +1,131 @@
+/* domain.c - compares the domain XML of a configuration file with that of the cluster. */
+#include "config/model.h"
+
+#include <string.h>
+
+#include <libxml/c14n.h>
+#include <libxml/tree.h>
+
+#include "domain/domain.h"
+#include "domain/firmware.h"
+#include "domain/xml_read.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+/* White space between elements goes, so that the whole document can be indented anew. */
+/* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
+static void strip_blanks(xmlNode *n)
+{
+    xmlNode *child = n->children, *next;
+
+    for (; child != NULL; child = next) {
+        next = child->next;
+        if (xmlIsBlankNode(child) && (child->prev != NULL || child->next != NULL)) {
+            xmlUnlinkNode(child);
+            xmlFreeNode(child);
+        } else if (child->type == XML_ELEMENT_NODE) {
+            strip_blanks(child);
+        }
+    }
+}
+
+xmlDoc *config_parse_domain(const char *text)
+{
+    xmlDoc *doc = xml_read(text, strlen(text), "domain XML", NULL);
+
+    if (doc != NULL) {
+        strip_blanks(xmlDocGetRootElement(doc));
+    }
+    return doc;
+}
+
+static xmlNode *find_uuid(xmlDoc *doc)
+{
+    for (xmlNode *n = xmlDocGetRootElement(doc)->children; n != NULL; n = n->next) {
+        if (n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, X("uuid"))) {
+            return n;
+        }
+    }
+    return NULL;
+}
+
+static void drop_uuid(xmlDoc *doc)
+{
+    xmlNode *n = find_uuid(doc);
+
+    if (n != NULL) {
+        xmlUnlinkNode(n);
+        xmlFreeNode(n);
+    }
+}
+
+/* The cluster keeps a uuid as domain_uuid() writes it; an empty one is none. */
+static void tidy_uuid(xmlDoc *doc)
+{
+    xmlNode *n = find_uuid(doc);
+    xmlChar *text = n ? xmlNodeGetContent(n) : NULL;
+    char uuid[40];
+
+    if (text != NULL && domain_uuid((const char *)text, uuid)) {
+        xmlNodeSetContent(n, X(uuid));
+    } else {
+        drop_uuid(doc);
+    }
+    xmlFree(text);
+}
+
+static xmlNode *next_card(xmlNode *n)
+{
+    while (n != NULL && (n->type != XML_ELEMENT_NODE || !xmlStrEqual(n->name, X("interface")))) {
+        n = n->next;
+    }
+    return n;
+}
+
+/* Where only one of two cards has a MAC address, the cluster has drawn it. */
+static void drop_drawn_macs(xmlDoc *x, xmlDoc *y)
+{
+    xmlNode *dx = xml_child(xmlDocGetRootElement(x), "devices", true),
+            *dy = xml_child(xmlDocGetRootElement(y), "devices", true);
+    xmlNode *a = next_card(dx ? dx->children : NULL), *b = next_card(dy ? dy->children : NULL);
+
+    for (; a != NULL && b != NULL; a = next_card(a->next), b = next_card(b->next)) {
+        xmlNode *mac_a = xml_child(a, "mac", true), *mac_b = xml_child(b, "mac", true);
+        bool named_a = mac_a != NULL && xmlHasProp(mac_a, X("address")) != NULL,
+             named_b = mac_b != NULL && xmlHasProp(mac_b, X("address")) != NULL;
+
+        if (named_a != named_b) {
+            xmlUnlinkNode(mac_a);
+            xmlFreeNode(mac_a);
+            xmlUnlinkNode(mac_b);
+            xmlFreeNode(mac_b);
+        }
+    }
+}
+
+bool config_same_domain(const char *a, const char *b)
+{
+    xmlDoc *x = config_parse_domain(a), *y = config_parse_domain(b);
+    xmlChar *text_x = NULL, *text_y = NULL;
+    bool same = false;
+
+    if (x != NULL && y != NULL) {
+        tidy_uuid(x);
+        tidy_uuid(y);
+        if (find_uuid(x) == NULL || find_uuid(y) == NULL) {
+            drop_uuid(x);
+            drop_uuid(y);
+        }
+        drop_drawn_macs(x, y);
+        firmware_strip(x);
+        firmware_strip(y);
+        same = xmlC14NDocDumpMemory(x, NULL, XML_C14N_1_0, NULL, 1, &text_x) >= 0 &&
+               xmlC14NDocDumpMemory(y, NULL, XML_C14N_1_0, NULL, 1, &text_y) >= 0 &&
+               xmlStrEqual(text_x, text_y);
+    }
+    xmlFree(text_x);
+    xmlFree(text_y);
+    xmlFreeDoc(x);
+    xmlFreeDoc(y);
+    return same;
+}

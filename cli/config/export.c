@@ -1,0 +1,185 @@
+/* export.c - writes a configuration as an XML document. */
+#include "config/model.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <libxml/tree.h>
+
+#include "common/ocf_agents.h"
+#include "core/options.h"
+#include "output/output.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+static xmlNode *add(xmlNode *parent, const char *element, const char *name, const char *value)
+{
+    xmlNode *n = xmlNewChild(parent, NULL, X(element), NULL);
+
+    if (n == NULL) {
+        abort();
+    }
+    if (name != NULL) {
+        (void)xmlNewProp(n, X("name"), X(name));
+    }
+    if (value != NULL) {
+        (void)xmlNewProp(n, X("value"), X(value));
+    }
+    return n;
+}
+
+static void add_pairs(xmlNode *parent, const char *element, struct json_object *pairs)
+{
+    JSON_EACH(pairs, it)
+    {
+        (void)add(parent, element, json_object_iter_peek_name(&it),
+                  json_object_get_string(json_object_iter_peek_value(&it)));
+    }
+}
+
+static void add_names(xmlNode *parent, const char *element, struct json_object *names)
+{
+    for (size_t i = 0; i < out_length(names); i++) {
+        (void)add(parent, element, json_object_get_string(json_object_array_get_idx(names, i)), NULL);
+    }
+}
+
+/* A name and behind it its parameters, and so on. */
+static void add_agents(xmlNode *volume, struct json_object *words)
+{
+    xmlNode *agent = NULL;
+
+    for (size_t i = 0; i < out_length(words); i++) {
+        const char *word = json_object_get_string(json_object_array_get_idx(words, i));
+        const char *value = strchr(word, '=');
+        char key[128];
+
+        if (ocf_agents_is_name(word) || agent == NULL) {
+            agent = add(volume, "agent", word, NULL);
+            continue;
+        }
+        (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(word, "="), word);
+        (void)add(agent, "parameter", key, value != NULL ? value + 1 : "");
+    }
+}
+
+static void add_attribute(xmlNode *n, struct json_object *o, const char *name)
+{
+    if (!out_is_null(o, name) && xmlHasProp(n, X(name)) == NULL) {
+        (void)xmlNewProp(n, X(name), X(out_text(o, name)));
+    }
+}
+
+static void add_field(xmlNode *n, const struct field *f, struct json_object *o)
+{
+    struct json_object *value = out_get(o, field_name(f));
+
+    if (f->element == NULL) {
+        add_attribute(n, o, field_name(f));
+    } else if (f->arg.type == ARG_PAIRS) {
+        add_pairs(n, f->element, value);
+    } else if (f->arg.type == ARG_TEXTS) {
+        add_agents(n, value);
+    } else {
+        add_names(n, f->element, value);
+    }
+}
+
+static void add_part(xmlNode *root, struct json_object *model, const struct config_part *part)
+{
+    struct json_object *objects = out_get(model, part->list);
+    xmlNode *list;
+    char name[NAME_SIZE];
+
+    if (part->optional && json_object_object_length(objects) == 0) {
+        return;
+    }
+    list = add(root, part->list, NULL, NULL);
+    JSON_EACH(objects, it)
+    {
+        struct json_object *o = json_object_iter_peek_value(&it);
+        xmlNode *n =
+            add(list, part->element, part != &config_rules ? json_object_iter_peek_name(&it) : NULL, NULL);
+
+        for (const char *at = part->first; at != NULL && list_next(&at, name);) {
+            add_attribute(n, o, name);
+        }
+        EACH_FIELD(part->type, f)
+        {
+            if ((f->use & IN_CONFIG) != 0) {
+                add_field(n, f, o);
+            }
+        }
+    }
+}
+
+static void add_vms(xmlNode *root, struct json_object *vms)
+{
+    xmlNode *list = add(root, "vms", NULL, NULL);
+
+    JSON_EACH(vms, it)
+    {
+        struct json_object *o = json_object_iter_peek_value(&it);
+        xmlNode *n = add(list, "vm", json_object_iter_peek_name(&it), NULL);
+        xmlDoc *domain = config_parse_domain(json_object_get_string(out_get(o, "xml")));
+
+        (void)xmlNewProp(n, X("wanted"), X(out_text(o, "wanted")));
+        add_pairs(n, "setting", out_get(o, "settings"));
+        if (domain != NULL) {
+            (void)xmlAddChild(n, xmlDocCopyNode(xmlDocGetRootElement(domain), root->doc, 1));
+            xmlFreeDoc(domain);
+        }
+    }
+}
+
+static void add_origin(xmlNode *root, struct json_object *origin)
+{
+    xmlNode *n = add(root, "origin", NULL, NULL);
+
+    (void)xmlNewProp(n, X("manager"), X(out_text(origin, "manager")));
+    add_names(n, "node", out_get(origin, "nodes"));
+    add_names(n, "resource", out_get(origin, "resources"));
+}
+
+char *config_to_xml(struct json_object *model, const char *cluster)
+{
+    xmlDoc *doc = xmlNewDoc(X("1.0"));
+    xmlNode *root = xmlNewNode(NULL, X("configuration"));
+    xmlChar *mem = NULL;
+    char *text;
+    int size = 0;
+
+    if (doc == NULL || root == NULL) {
+        abort();
+    }
+    (void)xmlDocSetRootElement(doc, root);
+    (void)xmlNewProp(root, X("version"), X("1"));
+    (void)xmlNewProp(root, X("cluster"), X(cluster));
+    if (out_get(model, "origin") != NULL) {
+        add_origin(root, out_get(model, "origin"));
+    }
+    add_pairs(add(root, "options", NULL, NULL), "option", out_get(model, "options"));
+    add_part(root, model, &config_volumes);
+    if (out_get(model, "witness") != NULL) {
+        const char *place = out_text(model, "witness");
+
+        (void)xmlNewProp(add(root, "witness", NULL, NULL), X(place[0] == '/' ? "device" : "volume"),
+                         X(place));
+    }
+    add_part(root, model, &config_fences);
+    add_vms(root, out_get(model, "vms"));
+    add_part(root, model, &config_rules);
+    add_part(root, model, &config_alerts);
+    add_part(root, model, &config_sites);
+    add_part(root, model, &config_replicas);
+    add_part(root, model, &config_networks);
+    xmlDocDumpFormatMemoryEnc(doc, &mem, &size, "UTF-8", 1);
+    text = mem ? strdup((const char *)mem) : NULL;
+    xmlFree(mem);
+    xmlFreeDoc(doc);
+    if (text == NULL) {
+        abort();
+    }
+    return text;
+}

@@ -1,0 +1,320 @@
+/* tables.c - the fields of networks, volumes, fence devices, alerts, rules, sites and nodes (field.h). */
+#include "core/codec/codec.h"
+#include "core/network.h"
+
+/* ---- fields that are lists ---- */
+
+static void c_network_addresses(struct codec *c, void *object)
+{
+    struct network *n = object;
+
+    for (unsigned id = 1; id <= NODES_MAX; id++) {
+        if ((n->told & NODE_BIT(id)) != 0) {
+            C_STR(c, n->address[id]);
+        }
+    }
+}
+
+static void c_volume_proven(struct codec *c, void *object)
+{
+    struct volume *v = object;
+
+    for (unsigned id = 1; id <= NODES_MAX; id++) {
+        c_u64(c, &v->proven[id]);
+    }
+}
+
+static void c_volume_losses(struct codec *c, void *object)
+{
+    struct volume *v = object;
+
+    for (unsigned id = 1; id <= NODES_MAX; id++) {
+        if ((v->lost & NODE_BIT(id)) != 0) {
+            c_u64(c, &v->lost_at[id]);
+            c_i64(c, &v->lost_ms[id]);
+        }
+    }
+}
+
+static void c_params(struct codec *c, unsigned *params, struct kv **param)
+{
+    *params = c_range(c, *params, EVENT_KV_MAX + 1);
+    if (c->r != NULL) {
+        *param = c_alloc(c, *params, sizeof **param);
+        if (*param == NULL) {
+            *params = 0;
+        }
+    }
+    for (unsigned i = 0; i < *params; i++) {
+        c_dup(c, &(*param)[i].key, 2 * NAME_SIZE); /* a renamed node may have a longer name */
+        c_dup(c, &(*param)[i].value, EVENT_VALUE_MAX);
+    }
+}
+
+static void c_fence_params(struct codec *c, void *object)
+{
+    struct fence_device *f = object;
+
+    c_params(c, &f->params, &f->param);
+}
+
+static void c_alert_params(struct codec *c, void *object)
+{
+    struct alert *al = object;
+
+    c_params(c, &al->params, &al->param);
+}
+
+static void c_node_losses(struct codec *c, void *object)
+{
+    struct node *n = object;
+
+    for (unsigned i = 0; i < LOSSES_KEPT; i++) {
+        c_i64(c, &n->lost_ms[i]);
+    }
+}
+
+/* ---- the tables: a row's first line is the field, and the next ones are its argument ---- */
+
+/* clang-format off */
+
+static const struct field network_fields[] = {
+    {MEMBER(network, name), .use = IN_JSON, .name = "name"},
+    {MEMBER(network, subnet), .use = SETTING,
+     .arg = {.option = "subnet", .value = "CIDR", .type = ARG_TEXT, .key = "subnet", .needed = ALWAYS,
+             .help = "such as 10.9.0.0/24 or fd00:9::/64"}},
+    {MEMBER(network, roles), .use = SETTING,
+     .arg = {.option = "role", .value = "ROLE,…", .type = ARG_WORD, .many = true, .key = "roles",
+             .choices = NETWORK_ROLES, .needed = ALWAYS,
+             .help = "what it is for: migration, storage, clients, heartbeat, management"}},
+    {MEMBER(network, order), .use = SETTING,
+     .arg = {.option = "order", .value = "N", .type = ARG_NUMBER, .key = "order",
+             .help = "migrations take the lowest first (default: 0)"}},
+    {MEMBER(network, limit), .use = SETTING,
+     .arg = {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
+             .help = "all migrations there share so much: 500M (MiB/s), 1G, 8Gbit/s"}},
+    {MEMBER(network, told)},
+    {MEMBER(network, up)},
+    {.codec = c_network_addresses},
+};
+const struct object_type network_type = {"network add", network_fields, sizeof network_fields / sizeof network_fields[0]};
+
+static const struct field volume_fields[] = {
+    {MEMBER(volume, name), .use = IN_JSON, .name = "name"},
+    {MEMBER(volume, type), .use = SETTING,
+     .arg = {.option = "type", .value = "TYPE", .type = ARG_WORD, .choices = "directory|device|network|exclusive",
+             .key = "type", .dflt = "directory", .needed = IN_REQUEST,
+             .help = "what PATH has: files, block devices, a server's disks, or a file system for one node at a time (directory)"}},
+    /* Not a field: its values go among the words, which become `agents`. */
+    {.arg = {.option = "agent", .value = "AGENT", .type = ARG_TEXT, .among = true,
+             .help = "an OCF agent that mounts it, its parameters behind it: ocf:heartbeat:Filesystem fstype=xfs"}},
+    {MEMBER(volume, source), .use = SETTING,
+     .arg = {.option = "source", .value = "PATH", .type = ARG_PATH, .key = "source", .needed = ALWAYS,
+             .help = "a directory, at the same path on every node"}},
+    {MEMBER(volume, path)},
+    {MEMBER(volume, online)},
+    {MEMBER(volume, busy)},
+    {MEMBER(volume, wait)},
+    {.codec = c_volume_proven},
+    {MEMBER(volume, prover), .range = NODES_MAX + 1},
+    {MEMBER(volume, holding)},
+    {MEMBER(volume, refused)},
+    {MEMBER(volume, granted)},
+    {MEMBER(volume, unproven)},
+    {MEMBER(volume, size_bytes)},
+    {MEMBER(volume, free_bytes)},
+    {MEMBER(volume, removing)},
+    {MEMBER(volume, error)},
+    {MEMBER(volume, failed), .level = 2},
+    {MEMBER(volume, limit), .level = 4, .use = IN_JSON | IN_CONFIG, .name = "limit"}, /* by `volume set` */
+    {MEMBER(volume, copy_rate), .level = 4},
+    {MEMBER(volume, drains_to), .level = 4},
+    {MEMBER(volume, drain_limit), .level = 4},
+    {MEMBER(volume, luns), .level = 6},
+    {MEMBER(volume, on_luns), .level = 6},
+    {MEMBER(volume, starts), .level = 6},
+    {MEMBER(volume, starts_since), .level = 6},
+    {MEMBER(volume, starts_ms), .level = 6},
+    {MEMBER(volume, secret), .level = 6, .use = IN_CONFIG,
+     .arg = {.option = "secret", .value = "UUID", .type = ARG_TEXT, .key = "secret",
+             .help = "libvirt's secret for the server (type network)"}},
+    {MEMBER(volume, agents), .level = 6, .use = IN_CONFIG, .element = "agent",
+     .arg = {.word = "[KEY=VALUE…]", .type = ARG_TEXTS, .many = true, .key = "agents"}},
+    {MEMBER(volume, held), .level = 6},
+    {MEMBER(volume, unsure), .level = 6},
+    {MEMBER(volume, lost), .level = 6},
+    {MEMBER(volume, lost_long), .level = 6},
+    {MEMBER(volume, written), .level = 6},
+    {MEMBER(volume, dead), .level = 6},
+    {.codec = c_volume_losses, .level = 6},
+    {MEMBER(volume, id.has_nonce), .level = 7},
+    {MEMBER(volume, id.current), .level = 7},
+    {MEMBER(volume, id.pending), .level = 7},
+    {MEMBER(volume, id.writer), .level = 7, .range = NODES_MAX + 1},
+    {MEMBER(volume, id.written), .level = 7},
+    {MEMBER(volume, id.full), .level = 7},
+    {MEMBER(volume, id.disputed), .level = 7},
+    {MEMBER(volume, id.eligible), .level = 7},
+    {MEMBER(volume, id.dissent), .level = 7},
+    {MEMBER(volume, id.unverified), .level = 7},
+    {MEMBER(volume, id.unknown), .level = 7},
+    {MEMBER(volume, id.different), .level = 7},
+    {MEMBER(volume, id.accepted), .level = 7},
+    {MEMBER(volume, id.accepted_at), .level = 7},
+    {MEMBER(volume, id.storage), .level = 7},
+    {MEMBER(volume, id.owner), .level = 7},
+    {MEMBER(volume, id.error), .level = 7},
+};
+const struct object_type volume_type = {"volume add", volume_fields, sizeof volume_fields / sizeof volume_fields[0]};
+
+static const struct field fence_fields[] = {
+    {MEMBER(fence_device, name), .use = IN_JSON, .name = "name"},
+    {MEMBER(fence_device, agent), .use = SETTING,
+     .arg = {.option = "agent", .value = "AGENT", .type = ARG_TEXT, .key = "agent", .needed = ALWAYS,
+             .help = "the agent, e.g. fence_ipmilan"}},
+    {MEMBER(fence_device, nodes), .use = SETTING, .element = "node",
+     .arg = {.option = "nodes", .value = "NODE,…", .type = ARG_NODES, .key = "nodes", .needed = ALWAYS,
+             .help = "the nodes that it can switch off"}},
+    {MEMBER(fence_device, level), .use = IN_JSON | IN_CONFIG, /* the event has it as its num */
+     .arg = {.option = "level", .value = "L", .type = ARG_NUMBER, .key = "level",
+             .help = "1 to 9 (1): lower ones are tried first, those of one level together"}},
+    {.codec = c_fence_params, .use = IN_CONFIG, .name = "parameters", .element = "parameter",
+     .arg = {.word = "[KEY=VALUE…]", .type = ARG_PAIRS, .many = true, .key = "set"}},
+    {MEMBER(fence_device, tested), .level = 2},
+    {MEMBER(fence_device, error), .level = 2},
+    {MEMBER(fence_device, keyed), .level = 6},
+    {MEMBER(fence_device, busy), .level = 6},
+    {MEMBER(fence_device, failed), .level = 6},
+    {MEMBER(fence_device, wait), .level = 6},
+    {MEMBER(fence_device, cut), .level = 6},
+    {MEMBER(fence_device, added), .level = 7},
+    {MEMBER(fence_device, verified), .level = 7},
+    {MEMBER(fence_device, said_off), .level = 7},
+    {MEMBER(fence_device, said_off_at), .level = 7},
+    {MEMBER(fence_device, refuted), .level = 7},
+};
+const struct object_type fence_type = {"fence add", fence_fields, sizeof fence_fields / sizeof fence_fields[0]};
+
+static const struct field alert_fields[] = {
+    {MEMBER(alert, name), .use = IN_JSON, .name = "name"},
+    {.use = IN_CONFIG, /* stored as a recipient without a program */
+     .arg = {.option = "mail", .value = "ADDRESS", .type = ARG_TEXT, .key = "mail",
+             .help = "a mail goes there, by the host's sendmail"}},
+    {MEMBER(alert, program), .use = SETTING,
+     .arg = {.option = "program", .value = "FILE", .type = ARG_PATH, .key = "program",
+             .help = "this program is run"}},
+    {MEMBER(alert, recipient), .use = IN_CONFIG, /* view_alert() masks it */
+     .arg = {.option = "recipient", .value = "TEXT", .type = ARG_TEXT, .key = "recipient",
+             .help = "whom the program is to tell, in its own terms"}},
+    {.use = IN_CONFIG, .element = "kind", /* stored as classes and events */
+     .arg = {.option = "kind", .value = "KIND,…", .type = ARG_TEXT, .many = true, .key = "kinds",
+             .help = "of what (problem)"}},
+    {.codec = c_alert_params, .use = IN_CONFIG, .name = "parameters", .element = "parameter",
+     .arg = {.word = "[KEY=VALUE…]", .type = ARG_PAIRS, .many = true, .key = "set"}},
+    {MEMBER(alert, classes)},
+    {MEMBER(alert, events[0])},
+    {MEMBER(alert, events[1])},
+    {MEMBER(alert, told)},
+    {MEMBER(alert, missed)},
+    {MEMBER(alert, tries)},
+    {MEMBER(alert, wait)},
+    {MEMBER(alert, error)},
+};
+const struct object_type alert_type = {"alert add", alert_fields, sizeof alert_fields / sizeof alert_fields[0]};
+
+static const struct field rule_fields[] = {
+    {MEMBER(rule, id), .use = IN_JSON, .name = "id", .arg = {.type = ARG_RULE}},
+    {MEMBER(rule, kind), .range = RULE_KINDS, .use = IN_JSON | IN_CONFIG,
+     .arg = {.word = "apart VM VM…|together VM VM…|owners VM", .type = ARG_WORD,
+             .choices = "apart|together|owners", .key = "kind", .needed = ALWAYS}},
+    {.use = IN_CONFIG, .element = "vm", /* codec/state.c stores their names after the rule */
+     .arg = {.word = "", .type = ARG_VMS, .many = true, .key = "vms", .needed = ALWAYS}},
+    {MEMBER(rule, possible), .use = SETTING, .element = "possible",
+     .arg = {.option = "possible", .value = "NODE,…", .type = ARG_NODES, .key = "possible",
+             .help = "the only nodes that may have the VM"}},
+    {MEMBER(rule, preferred), .use = SETTING, .element = "preferred",
+     .arg = {.option = "preferred", .value = "NODE,…", .type = ARG_NODES, .key = "preferred",
+             .help = "the nodes that are taken first"}},
+    {MEMBER(rule, vms), .range = RULE_VMS_MAX + 1},
+};
+const struct object_type rule_type = {"rule add", rule_fields, sizeof rule_fields / sizeof rule_fields[0]};
+
+static const struct field site_fields[] = {
+    {MEMBER(site, name), .use = IN_JSON, .name = "name"},
+    {MEMBER(site, addresses), .use = SETTING,
+     .arg = {.option = "address", .value = "ADDRESS,…", .type = ARG_TEXT, .many = true, .key = "addresses",
+             .needed = ALWAYS, .help = "of its nodes, each with :PORT if that is not 5414"}},
+    {MEMBER(site, peer), .use = IN_JSON | IN_CONFIG, .name = "authority"},
+    {MEMBER(site, secret)},
+    {MEMBER(site, secret_hash)},
+    {MEMBER(site, volume), .use = SETTING, .command = "site accept",
+     .arg = {.option = "volume", .value = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS,
+             .help = "the volume for its replicas"}},
+    {MEMBER(site, share), .use = SETTING, .command = "site accept",
+     .arg = {.option = "share", .value = "SIZE", .type = ARG_RATE, .key = "share",
+             .help = "they may take so much of it, such as 500G (default: any)"}},
+    {MEMBER(site, prove), .use = SETTING, .command = "site accept",
+     .arg = {.option = "prove", .key = "prove",
+             .help = "start a copy of each once a day, cut off from all networks, to see that it comes up"}},
+    {MEMBER(site, moves), .use = SETTING, .command = "site accept",
+     .arg = {.option = "moves", .key = "moves",
+             .help = "its operators may move running VMs here: clusterctl vm migrate --to-site"}},
+    {MEMBER(site, received)},
+    {MEMBER(site, unproven)},
+    {MEMBER(site, unproven_text)},
+    {MEMBER(site, proven_ms)},
+};
+const struct object_type site_type = {"site add", site_fields, sizeof site_fields / sizeof site_fields[0]};
+
+/* IN_JSON: in `node show`. */
+static const struct field node_fields[] = {
+    {MEMBER(node, name)},
+    {MEMBER(node, state), .range = NODE_STATES},
+    {MEMBER(node, mode), .range = MODE_DRAINED + 1},
+    {MEMBER(node, session)},
+    {MEMBER(node, seq)},
+    {MEMBER(node, boot), .use = IN_JSON, .name = "boot"},
+    {MEMBER(node, memory_mib)},
+    {MEMBER(node, cpus)},
+    {MEMBER(node, feature_level), .use = IN_JSON, .name = "feature_level"},
+    {MEMBER(node, inventory_term)},
+    {MEMBER(node, loss), .use = IN_JSON, .name = "loss", .arg = {.type = ARG_OP}},
+    {MEMBER(node, fence_tries)},
+    {MEMBER(node, fence_wait)},
+    {MEMBER(node, fence_wanted)},
+    {MEMBER(node, fenced)},
+    {MEMBER(node, error)},
+    {MEMBER(node, op)},
+    {MEMBER(node, given_up), .level = 2},
+    {MEMBER(node, outcast), .level = 2},
+    {MEMBER(node, address), .level = 2},
+    {MEMBER(node, until_boot), .level = 2},
+    {MEMBER(node, unlisted), .level = 2},
+    {MEMBER(node, stopped), .level = 2},
+    {MEMBER(node, userspace), .level = 3},
+    {.codec = c_node_losses, .level = 6},
+    {MEMBER(node, patience), .level = 6, .range = PATIENCES},
+    {MEMBER(node, unsteady), .level = 6},
+    {MEMBER(node, armed_ms), .level = 6},
+    {MEMBER(node, watchdog_ms), .level = 6},
+    {MEMBER(node, ended), .level = 6},
+    {MEMBER(node, booted), .level = 6},
+    {MEMBER(node, pace.line_kib_s), .level = 6},
+    {MEMBER(node, pace.one_kib_s), .level = 6},
+    {MEMBER(node, pace.begin_ms), .level = 6},
+    {MEMBER(node, pace.kib), .level = 6},
+    {MEMBER(node, pace.dirty_kib_s), .level = 6},
+    {MEMBER(node, pace.save_kib_s), .level = 6},
+    {MEMBER(node, pace.restore_kib_s), .level = 6},
+    {MEMBER(node, pace.peak_kib_s), .level = 6},
+    {MEMBER(node, pace.unseen), .level = 6},
+    {MEMBER(node, home_later), .level = 6},
+    {MEMBER(node, no_live), .level = 6},
+    {MEMBER(node, processor), .level = 6},
+    {MEMBER(node, serials), .level = 6},
+    {MEMBER(node, certificate), .level = 6},
+    {MEMBER(node, no_tls), .level = 6},
+};
+const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
+
+/* clang-format on */

@@ -1,0 +1,314 @@
+/* vm.c - the fields of a VM and of its replica (field.h). A VM's settings have their table in options.h. */
+#include "core/codec/codec.h"
+#include "core/images.h"
+
+/* ---- fields that are lists or nested structures ---- */
+
+static void c_list(struct codec *c, char text[OPTION_TEXT_SIZE], unsigned level)
+{
+    if (c->level >= level) {
+        c_str(c, text, OPTION_TEXT_SIZE);
+    }
+}
+
+static void c_settings(struct codec *c, void *object)
+{
+    struct vm_settings *set = &((struct vm *)object)->set;
+
+#define X(field, dflt, min, max, level, help) c_option(c, &set->field, level);
+    VM_NUMBERS(X)
+#undef X
+#define X(field, dflt, choices, level, help) c_option(c, &set->field, level);
+    VM_WORDS(X)
+#undef X
+#define X(field, level, help) c_list(c, set->field, level);
+    VM_LISTS(X)
+#undef X
+    if (set->priority > PRIO_HIGH || set->migration > MIG_NONE) {
+        if (c->r != NULL) {
+            c->r->bad = true;
+        }
+    }
+}
+
+static void c_hash(struct codec *c, struct hash *h)
+{
+    c_u64(c, &h->lo);
+    c_u64(c, &h->hi);
+}
+
+static void c_disks(struct codec *c, unsigned *n, char (**disk)[PATH_SIZE])
+{
+    *n = c_range(c, *n, DISKS_MAX + 1);
+    if (c->r != NULL) {
+        *disk = c_alloc(c, *n, sizeof **disk);
+    }
+    for (unsigned i = 0; *disk != NULL && i < *n; i++) {
+        C_STR(c, (*disk)[i]);
+    }
+}
+
+static void c_networks(struct codec *c, unsigned *n, char (**network)[NAME_SIZE])
+{
+    *n = c_range(c, *n, NETWORKS_MAX + 1);
+    if (c->r != NULL) {
+        *network = c_alloc(c, *n, sizeof **network);
+    }
+    for (unsigned i = 0; *network != NULL && i < *n; i++) {
+        C_STR(c, (*network)[i]);
+    }
+}
+
+static void c_definition(struct codec *c, void *object)
+{
+    struct vm *vm = object;
+
+    c_dup(c, &vm->xml, EVENT_TEXT_MAX);
+    c_hash(c, &vm->xml_hash);
+    c_u64(c, &vm->memory_mib);
+    c_u32(c, &vm->cpus);
+    c_disks(c, &vm->disks, &vm->disk);
+    c_networks(c, &vm->networks, &vm->network);
+}
+
+/* C1: the nodes where it may exist. */
+static void c_claims(struct codec *c, void *object)
+{
+    struct vm *vm = object;
+
+    vm->claims = c_range(c, vm->claims, CLAIMS_MAX + 1);
+    for (unsigned i = 0; i < vm->claims; i++) {
+        c_node_id(c, &vm->claim[i].node);
+        c_u64(c, &vm->claim[i].index);
+        C_ENUM(c, vm->claim[i].obs, enum obs_state, OBS_COUNT);
+        c_node_id(c, &vm->claim[i].from);
+        if (c->level >= 2) {
+            c_bool(c, &vm->claim[i].half);
+            c_bool(c, &vm->claim[i].ran);
+            c_u64(c, &vm->claim[i].arrived);
+        }
+        if (c->level >= 6) {
+            c_bool(c, &vm->claim[i].halted);
+            c_bool(c, &vm->claim[i].unflushed);
+        }
+        if (c->level >= 7) {
+            c_u32(c, &vm->claim[i].stale_resumes);
+        }
+        if (c->r != NULL && vm->claim[i].node == 0) {
+            c->r->bad = true;
+        }
+    }
+    c_u64(c, &vm->unseen);
+}
+
+/* Stores whether a structure exists. Returns it, newly allocated when reading; NULL if it does not exist. */
+static void *c_optional(struct codec *c, void *structure, size_t size)
+{
+    bool exists = structure != NULL;
+
+    c_bool(c, &exists);
+    return exists && c->r != NULL ? c_alloc(c, 1, size) : structure;
+}
+
+static void c_next(struct codec *c, void *object)
+{
+    struct vm *vm = object;
+    struct vm_next *d = vm->next = c_optional(c, vm->next, sizeof *d);
+
+    if (d == NULL) {
+        return;
+    }
+    c_dup(c, &d->xml, EVENT_TEXT_MAX);
+    c_hash(c, &d->xml_hash);
+    c_u64(c, &d->memory_mib);
+    c_u32(c, &d->cpus);
+    c_disks(c, &d->disks, &d->disk);
+    c_networks(c, &d->networks, &d->network);
+    c_hash(c, &d->based_on);
+    C_STR(c, d->left);
+    c_u32(c, &d->after);
+}
+
+/* By node, those that have any. */
+static void c_files(struct codec *c, void *object)
+{
+    struct vm *vm = object;
+    node_set set = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX && vm->files != NULL; id++) {
+        set |= vm->files[id] != 0 ? NODE_BIT(id) : 0;
+    }
+    c_u64(c, &set);
+    if (set != 0 && c->r != NULL) {
+        vm->files = c_alloc(c, NODES_MAX + 1, sizeof *vm->files);
+    }
+    for (node_set left = set; vm->files != NULL && left != 0; left &= left - 1) {
+        c_u64(c, &vm->files[__builtin_ctzll(left) + 1]);
+    }
+}
+
+static void c_copy(struct codec *c, void *object)
+{
+    struct vm *vm = object;
+    struct vm_copy *v = vm->copy = c_optional(c, vm->copy, sizeof *v);
+
+    if (v == NULL) {
+        return;
+    }
+    v->files = c_range(c, v->files, COPIES_MAX + 1);
+    if (c->r != NULL) {
+        v->file = c_alloc(c, v->files, sizeof *v->file);
+    }
+    for (unsigned i = 0; v->file != NULL && i < v->files; i++) {
+        C_STR(c, v->file[i].from);
+        C_STR(c, v->file[i].to);
+        v->file[i].is = c_range(c, v->file[i].is, COPIED_ENDS);
+    }
+    c_u64(c, &v->tag);
+    c_bool(c, &v->unsettled);
+    c_bool(c, &v->begun);
+    c_bool(c, &v->keep);
+    c_bool(c, &v->quick);
+    c_u64(c, &v->limit);
+    c_node_id(c, &v->agent_on);
+    c_u32(c, &v->tries);
+    c_bool(c, &v->wait);
+    C_STR(c, v->error);
+}
+
+static void c_away(struct codec *c, void *object)
+{
+    struct vm *vm = object;
+    struct vm_away *w = vm->away = c_optional(c, vm->away, sizeof *w);
+
+    if (w == NULL) {
+        return;
+    }
+    C_STR(c, w->networks);
+    C_STR(c, w->pool);
+    C_STR(c, w->host);
+    c_u64(c, &w->tag);
+    c_u64(c, &w->limit);
+    c_bool(c, &w->keep);
+    c_bool(c, &w->check);
+}
+
+static void c_replica(struct codec *c, void *object)
+{
+    struct vm *vm = object;
+
+    vm->replica = c_optional(c, vm->replica, sizeof *vm->replica);
+    if (vm->replica != NULL) {
+        c_fields(c, &replica_type, vm->replica);
+    }
+}
+
+static void c_image_record(struct codec *c, void *object)
+{
+    struct vm *vm = object;
+    bool recorded = vm->images.record != NULL;
+
+    c_bool(c, &recorded);
+    if (recorded) {
+        c_dup(c, &vm->images.record, IMAGE_RECORD_MAX);
+    }
+}
+
+/* ---- the tables ---- */
+
+/* clang-format off */
+
+/* IN_JSON: in `vm show`. */
+static const struct field vm_fields[] = {
+    {MEMBER(vm, name)},
+    {MEMBER(vm, uuid)},
+    {.codec = c_definition},
+    {.codec = c_settings},
+    {MEMBER(vm, wanted), .range = WANT_PAUSED + 1},
+    {MEMBER(vm, owner), .range = NODES_MAX + 1},
+    {MEMBER(vm, home), .range = NODES_MAX + 1},
+    {.codec = c_claims},
+    {MEMBER(vm, saved.tag)},
+    {MEMBER(vm, saved.consumed)},
+    {MEMBER(vm, saved.path)},
+    {MEMBER(vm, op)},
+    {MEMBER(vm, job)},
+    {MEMBER(vm, wait)},
+    {MEMBER(vm, tries), .use = IN_JSON, .name = "tries"},
+    {MEMBER(vm, restarts), .use = IN_JSON, .name = "restarts"},
+    {MEMBER(vm, restart_since_ms)},
+    {MEMBER(vm, changed)},
+    {MEMBER(vm, error)},
+    {MEMBER(vm, conflicts), .level = 2},
+    {MEMBER(vm, unclear_looks), .level = 2},
+    {MEMBER(vm, nodes_lost_in_start), .level = 2},
+    {MEMBER(vm, ended), .level = 2},
+    {MEMBER(vm, disk_only_on), .level = 2, .range = NODES_MAX + 1},
+    {.codec = c_next, .level = 3},
+    {MEMBER(vm, restart), .level = 3},
+    {MEMBER(vm, stuck_live), .level = 3},
+    {MEMBER(vm, found), .level = 3},
+    {MEMBER(vm, suspended), .level = 3},
+    {MEMBER(vm, end.time_ms), .level = 3},
+    {MEMBER(vm, end.node), .level = 3, .range = NODES_MAX + 1},
+    {MEMBER(vm, end.cause), .level = 3},
+    {MEMBER(vm, end.text), .level = 3},
+    {MEMBER(vm, lacks), .level = 3},
+    {MEMBER(vm, lacks_what), .level = 3},
+    {MEMBER(vm, tied), .level = 3},
+    {MEMBER(vm, fixed), .level = 3},
+    {.codec = c_files, .level = 3},
+    {MEMBER(vm, files_ran), .level = 3},
+    {.codec = c_copy, .level = 4},
+    {MEMBER(vm, abroad), .level = 4, .range = ABROADS},
+    {MEMBER(vm, abroad_uri), .level = 4},
+    {MEMBER(vm, abroad_text), .level = 4},
+    {MEMBER(vm, stays), .level = 4},
+    {MEMBER(vm, abroad_limit), .level = 4},
+    {.codec = c_away, .level = 4},
+    {MEMBER(vm, told_down), .level = 5},
+    {MEMBER(vm, guest), .level = 6, .range = GUESTS},
+    {MEMBER(vm, has_agent), .level = 6},
+    {MEMBER(vm, guest_at), .level = 6},
+    {MEMBER(vm, guest_ms), .level = 6},
+    {.codec = c_replica, .level = 6},
+    {MEMBER(vm, pace.kib), .level = 6},
+    {MEMBER(vm, pace.dirty_kib_s), .level = 6},
+    {MEMBER(vm, pace.still_ms), .level = 6},
+    {MEMBER(vm, processor), .level = 6},
+    {MEMBER(vm, cpu_model), .level = 6},
+    {.codec = c_image_record, .level = IMAGES_LEVEL},
+    {MEMBER(vm, images.learned), .level = IMAGES_LEVEL},
+    {MEMBER(vm, images.sealed), .level = IMAGES_LEVEL},
+    {MEMBER(vm, images.launches), .level = IMAGES_LEVEL},
+    {MEMBER(vm, images.changed), .level = IMAGES_LEVEL},
+    {MEMBER(vm, images.lost_on), .level = IMAGES_LEVEL, .range = NODES_MAX + 1},
+    {MEMBER(vm, images.lost_claim), .level = IMAGES_LEVEL},
+    {MEMBER(vm, images.refusal), .level = IMAGES_LEVEL},
+};
+const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
+
+/* Its arguments are in commands/table.c, because `replica add` and `replica set` describe them differently. */
+static const struct field replica_fields[] = {
+    {MEMBER(vm_replica, site), .use = IN_JSON | IN_CONFIG, .name = "site"},
+    {MEMBER(vm_replica, disks), .use = IN_CONFIG, .name = "disks"},
+    {MEMBER(vm_replica, every_ms), .use = IN_JSON | IN_CONFIG, .name = "every_ms"},
+    {MEMBER(vm_replica, points), .use = IN_JSON | IN_CONFIG, .name = "points"},
+    {MEMBER(vm_replica, limit), .use = IN_JSON | IN_CONFIG, .name = "limit"},
+    {MEMBER(vm_replica, hours), .use = IN_JSON | IN_CONFIG, .name = "hours"},
+    {MEMBER(vm_replica, address), .use = IN_JSON | IN_CONFIG, .name = "address"},
+    {MEMBER(vm_replica, begin_ms), .use = IN_JSON, .name = "begins", .arg = {.type = ARG_TIME}},
+    {MEMBER(vm_replica, proven_ms), .use = IN_JSON, .name = "proven", .arg = {.type = ARG_TIME}},
+    {MEMBER(vm_replica, paused), .use = IN_CONFIG, .name = "paused"},
+    {MEMBER(vm_replica, sync)},
+    {MEMBER(vm_replica, health), .range = REPLICA_HEALTHS},
+    {MEMBER(vm_replica, since_ms)},
+    {MEMBER(vm_replica, text)},
+    {MEMBER(vm_replica, asked)},
+    {MEMBER(vm_replica, taken_over)},
+    {MEMBER(vm_replica, wish)},
+    {MEMBER(vm_replica, ran)},
+};
+const struct object_type replica_type = {"replica add", replica_fields, sizeof replica_fields / sizeof replica_fields[0]};
+
+/* clang-format on */
