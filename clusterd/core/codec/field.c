@@ -1,6 +1,7 @@
 /* field.c - single fields of the state, to bytes and back. */
 #include "core/codec/codec.h"
 
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -96,28 +97,72 @@ void *c_alloc(struct codec *c, size_t n, size_t size)
     return p;
 }
 
+static void c_field(struct codec *c, const struct field *f, void *object)
+{
+    void *at = (char *)object + f->offset;
+
+    switch (f->storage) {
+    case STORED_NOT:
+        if (f->codec != NULL) {
+            f->codec(c, object);
+        }
+        break;
+    case STORED_BOOL:
+        c_bool(c, at);
+        break;
+    case STORED_32:
+        if (f->range != 0) {
+            *(uint32_t *)at = c_range(c, *(uint32_t *)at, f->range);
+        } else {
+            c_u32(c, at);
+        }
+        break;
+    case STORED_64:
+        c_u64(c, at);
+        break;
+    case STORED_TEXT:
+        c_str(c, at, f->size);
+        break;
+    }
+}
+
+/* Writes a number, a flag or an empty text as c_field() would, but without calls: most fields are such, and
+ * every digest writes all of them. False: it is another field, or the buffer has to grow. */
+static bool write_short(struct buf *b, const struct field *f, const void *object)
+{
+    const void *at = (const char *)object + f->offset;
+    uint64_t value = 0;
+    size_t size = sizeof(uint32_t);
+
+    if (b->failed || b->cap - b->len < sizeof value) {
+        return false;
+    }
+    if (f->storage == STORED_64) {
+        value = *(const uint64_t *)at;
+        size = sizeof value;
+    } else if (f->storage == STORED_32) {
+        value = *(const uint32_t *)at;
+    } else if (f->storage == STORED_BOOL) {
+        value = *(const bool *)at;
+        size = 1;
+    } else if (f->storage != STORED_TEXT || *(const char *)at != '\0') {
+        return false;
+    }
+    value = htole64(value);
+    memcpy(b->data + b->len, &value, sizeof value);
+    b->len += size;
+    return true;
+}
+
 void c_fields(struct codec *c, const struct object_type *type, void *object)
 {
     const struct field *end = type->field + type->fields;
+    const unsigned level = c->level;
+    struct buf *b = c->w;
 
     for (const struct field *f = type->field; f < end; f++) {
-        void *at = (char *)object + f->offset;
-
-        if (f->level > c->level) {
-            continue;
-        }
-        if (f->storage == STORED_64) {
-            c_u64(c, at);
-        } else if (f->storage == STORED_TEXT) {
-            c_str(c, at, f->size);
-        } else if (f->storage == STORED_BOOL) {
-            c_bool(c, at);
-        } else if (f->storage == STORED_32 && f->range != 0) {
-            *(uint32_t *)at = c_range(c, *(uint32_t *)at, f->range);
-        } else if (f->storage == STORED_32) {
-            c_u32(c, at);
-        } else if (f->codec != NULL) {
-            f->codec(c, object);
+        if (f->level <= level && (b == NULL || !write_short(b, f, object))) {
+            c_field(c, f, object);
         }
     }
 }
