@@ -1,6 +1,6 @@
-# What the released version (commit c52f9d1) offered and stored works for ever. Both run tests/cli/cluster.
+# What the releases (commits c52f9d1 and 4088aa94) offered and stored keeps working. Both tests run tests/cli/cluster.
 TESTS += tests/compat/store tests/compat/command-line
 EXTRA_DIST += tests/compat/store tests/compat/level1.tar.xz tests/compat/level2.tar.xz tests/compat/level6.tar.xz \
-	tests/compat/make-store \
-	tests/compat/command-line tests/compat/commands tests/compat/commands.json tests/compat/parameters.json \
-	tests/compat/small.xml tests/compat/desk.py
+	tests/compat/make-store tests/compat/desk.py \
+	tests/compat/command-line tests/compat/output_keys.py tests/compat/sandbox.py tests/compat/mock \
+	tests/compat/c52f9d1 tests/compat/4088aa94

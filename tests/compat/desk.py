@@ -11,26 +11,28 @@ LISTS = ("vm", "volume", "fence", "rule", "option")
 PATIENCE_S = 30
 
 
-def in_own_network(env="COMPAT_UNSHARED"):
-    """Runs this program again in a network of its own: clusterctl finds its cluster by a name that only one has."""
+def in_own_network(*namespaces, env="COMPAT_UNSHARED"):
+    """Runs this program again in a network of its own: clusterctl finds its cluster by a name that only one has.
+    namespaces: further options of unshare."""
     if env not in os.environ:
         how = ["-n"] if os.getuid() == 0 else ["-r", "-n"]
         os.environ[env] = "1"
-        os.execvp("unshare", ["unshare", *how, sys.executable, *sys.argv])
+        os.execvp("unshare", ["unshare", *how, *namespaces, sys.executable, *sys.argv])
 
 
 class Desk:
-    """The cluster whose stores are in FOLDER, run by the build in BUILD. alone: only this host is ever heard."""
+    """The cluster whose stores are in FOLDER, run by the build in BUILD. alone: only this host is ever heard.
+    new: the cluster is not created yet, and node3 is absent."""
 
-    def __init__(self, build, folder, alone=None):
+    def __init__(self, build, folder, alone=None, new=False):
         self.build = build
         read, write = os.pipe()
         self.orders = os.fdopen(write, "w")
         first = [f"off {host}" for host in HOSTS if host != alone] + [f"talk {alone}"] if alone else []
         self._order(*first)  # they wait for it, so that it has heard nobody else
         # At the end its journals are as a power cut leaves them.
-        self.process = subprocess.Popen([f"{build}/tests/cli/cluster", folder], stdin=read, stdout=subprocess.PIPE,
-                                        text=True)
+        self.process = subprocess.Popen([f"{build}/tests/cli/cluster", folder, *["new"] * new], stdin=read,
+                                        stdout=subprocess.PIPE, text=True)
         os.close(read)
         for word in ["ok"] * len(first) or ["ready"]:
             self._expect(word)
