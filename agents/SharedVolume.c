@@ -70,6 +70,7 @@ static int identify(void)
     v.name = ocf_get("name");
     driver = find_driver();
     v.source = ocf_get("source");
+    v.agents = ocf_get("agents");
     v.location = *v.source != '\0' ? v.source : ocf_get("path");
     if (gethostname(v.node, sizeof v.node - 1) < 0 || *ocf_get("node")) {
         (void)snprintf(v.node, sizeof v.node, "%s", ocf_get("node"));

@@ -14,6 +14,8 @@
 /* The volume that the agent acts on. */
 struct volume {
     const char *name, *source;
+    /* common/ocf_agents.h. Kept here, because running these agents clears the parameters of this one. */
+    const char *agents;
     const char *location; /* of a volume that is not mounted: its source, or else the parameter `path` */
     char path[PATH_MAX];  /* where it is mounted */
     char node[256];

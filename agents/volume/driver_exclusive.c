@@ -42,7 +42,7 @@ struct links {
 /* What the cluster has checked when the volume was added (ocf_agents_check). */
 static int read_links(const struct volume *v, struct links *l)
 {
-    const char *at = ocf_get("agents");
+    const char *at = v->agents;
     struct err e = ERR_INIT;
 
     memset(l, 0, sizeof *l);
