@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "client.h"
-#include "common/json.h"
 #include "output/output.h"
 #include "query.h"
 #include "received.h"
@@ -73,7 +72,7 @@ int arrival_point(struct cli *c, struct json_object *of, const char *kind, const
 
 int arrival_find(struct cli *c, const char *name, struct json_object **replica, struct json_object **point)
 {
-    struct json_object *sites = NULL, *received = NULL;
+    AUTO_JSON struct json_object *sites = NULL, *received = NULL;
     int rc = query_get(c, "site list", NULL, &sites, "look at the sites");
 
     *replica = *point = NULL;
@@ -86,8 +85,6 @@ int arrival_find(struct cli *c, const char *name, struct json_object **replica, 
                            point);
     }
     *replica = rc == 0 ? json_object_get(*replica) : NULL;
-    json_object_put(received);
-    json_object_put(sites);
     return rc;
 }
 
@@ -112,7 +109,7 @@ static struct json_object *known_settings(struct json_object *settings)
         struct json_object *value = json_object_iter_peek_value(&it);
 
         if (value != NULL) {
-            (void)json_object_object_add(set, json_object_iter_peek_name(&it), json_object_get(value));
+            put_json(set, json_object_iter_peek_name(&it), json_object_get(value));
         }
     }
     return set;
@@ -120,21 +117,19 @@ static struct json_object *known_settings(struct json_object *settings)
 
 int arrival_add(struct cli *c, const char *name, struct json_object *answer, struct json_object *settings)
 {
-    struct json_object *args =
-        client_args("name", name, "xml", json_object_get_string(out_get(answer, "xml")), NULL);
-    struct json_object *result = NULL;
+    struct json_object *args = client_args("name", name, "xml", get_text(answer, "xml"), NULL);
+    AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
     int rc;
 
-    (void)json_object_object_add(args, "set", known_settings(settings));
+    put_json(args, "set", known_settings(settings));
     if (out_get(answer, "saved") != NULL) { /* it goes on with its memory */
-        (void)json_object_object_add(args, "saved", json_object_get(out_get(answer, "saved")));
+        put_json(args, "saved", json_object_get(out_get(answer, "saved")));
     }
     rc = client_call(c, "vm add", args, &result, &err);
     if (rc != 0) {
         rc = cli_fail_all(c, &err, result, "cannot add the VM to this cluster");
     }
-    json_object_put(result);
     return rc;
 }
 
@@ -145,7 +140,7 @@ int arrival_run(struct cli *c, const char *command, const char *verb, const char
     int rc;
 
     if (force) {
-        (void)json_object_object_add(args, "force", json_object_new_boolean(true));
+        put_bool(args, "force", true);
     }
     batch_init(&b, c, verb);
     (void)batch_send(&b, command, name, args);
@@ -158,6 +153,6 @@ struct json_object *arrival_request(struct json_object *replica, struct json_obj
 {
     struct json_object *o = client_args("folder", out_text(replica, "folder"), NULL);
 
-    (void)json_object_object_add(o, "point", json_object_new_int64(out_int(point, "point")));
+    put_int(o, "point", out_int(point, "point"));
     return o;
 }

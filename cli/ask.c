@@ -276,14 +276,14 @@ int ask_node(struct cli *c, const char *action, const char *node)
 
     json_object_put(request);
     answer = json_object_new_object();
-    (void)json_object_object_add(answer, "rc", json_object_new_int(rc));
+    put_json(answer, "rc", json_object_new_int(rc));
     if (rc == 0) {
-        (void)json_object_object_add(answer, "result", result);
+        put_json(answer, "result", result);
     } else {
         err_wrap(&err, "%s gave no answer", node);
         error =
             client_args("code", rc_key(rc), "message", err.msg, "hint", err.hint[0] ? err.hint : NULL, NULL);
-        (void)json_object_object_add(answer, "error", error);
+        put_json(answer, "error", error);
         json_object_put(result);
     }
     (void)puts(json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN));

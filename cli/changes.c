@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "common/json.h"
-
 /* By what the elements of a list are told apart; NULL: the member changes as a whole. */
 static const char *key_of(const char *member)
 {
@@ -19,20 +17,12 @@ static const char *key_of(const char *member)
     return NULL;
 }
 
-static struct json_object *member(struct json_object *o, const char *name)
-{
-    struct json_object *value = NULL;
-
-    (void)json_object_object_get_ex(o, name, &value);
-    return value;
-}
-
 static struct json_object *take_whole(struct json_object *known, const char *name, struct json_object *now)
 {
-    if (json_object_object_get_ex(known, name, NULL) && json_object_equal(member(known, name), now)) {
+    if (json_object_object_get_ex(known, name, NULL) && json_object_equal(get_json(known, name), now)) {
         return NULL;
     }
-    (void)json_object_object_add(known, name, json_object_get(now));
+    put_json(known, name, json_object_get(now));
     return json_object_get(now);
 }
 
@@ -40,35 +30,33 @@ static struct json_object *take_whole(struct json_object *known, const char *nam
 static struct json_object *take_list(struct json_object *known, const char *name, struct json_object *now,
                                      bool some)
 {
-    struct json_object *before = json_object_get(member(known, name)), *change = NULL;
-    struct json_object *set = json_object_new_array(), *gone = json_object_new_array();
+    struct json_object *before = json_object_get(get_json(known, name)), *change = NULL;
+    AUTO_JSON struct json_object *set = json_object_new_array(), *gone = json_object_new_array();
     struct json_object *after = some && before != NULL ? json_object_get(before) : json_object_new_object();
 
     for (size_t i = 0; i < json_object_array_length(now); i++) {
         struct json_object *element = json_object_array_get_idx(now, i);
-        const char *key = json_object_get_string(member(element, key_of(name)));
+        const char *key = json_object_get_string(get_json(element, key_of(name)));
 
-        if (!json_object_equal(member(before, key), element)) {
-            (void)json_object_array_add(set, json_object_get(element));
+        if (!json_object_equal(get_json(before, key), element)) {
+            append_json(set, json_object_get(element));
         }
-        (void)json_object_object_add(after, key, json_object_get(element));
+        put_json(after, key, json_object_get(element));
     }
     JSON_EACH(before, it)
     {
         const char *key = json_object_iter_peek_name(&it);
 
         if (!json_object_object_get_ex(after, key, NULL)) {
-            (void)json_object_array_add(gone, json_object_new_string(key));
+            append_text(gone, key);
         }
     }
-    (void)json_object_object_add(known, name, after);
+    put_json(known, name, after);
     if (json_object_array_length(set) + json_object_array_length(gone) > 0) {
         change = json_object_new_object();
-        (void)json_object_object_add(change, "set", json_object_get(set));
-        (void)json_object_object_add(change, "gone", json_object_get(gone));
+        put_json(change, "set", json_object_get(set));
+        put_json(change, "gone", json_object_get(gone));
     }
-    json_object_put(set);
-    json_object_put(gone);
     json_object_put(before);
     return change;
 }
@@ -87,7 +75,7 @@ struct json_object *changes_take(struct json_object *known, struct json_object *
 
         if (change != NULL) {
             changes = changes ? changes : json_object_new_object();
-            (void)json_object_object_add(changes, name, change);
+            put_json(changes, name, change);
         }
     }
     return changes;

@@ -7,7 +7,8 @@
 #ifndef CLI_CHANGES_H
 #define CLI_CHANGES_H
 
-#include <json-c/json.h>
+#include "common/json_access.h"
+
 #include <stdbool.h>
 
 /* What is new or other in status, as a line of `status --changes` has it (owned by the caller), or NULL when

@@ -10,9 +10,9 @@
 
 #include "commands/commands.h"
 #include "common/err.h"
+#include "common/json_access.h"
 #include "common/rc.h"
 
-#include <json-c/json.h>
 #include <stdbool.h>
 #include <stddef.h>
 

@@ -45,7 +45,7 @@ struct json_object *client_args(const char *key, ...)
         const char *value = va_arg(ap, const char *);
 
         if (value != NULL) {
-            (void)json_object_object_add(o, key, json_object_new_string(value));
+            put_text(o, key, value);
         }
     }
     va_end(ap);

@@ -8,7 +8,6 @@
 
 #include "ask.h"
 #include "client.h"
-#include "common/json.h"
 #include "output/output.h"
 
 #define DEADLINE_MS 30000
@@ -41,7 +40,7 @@ static void add(struct json_object *o, const char *key, xmlChar *text)
     if (text != NULL && to != (char *)text) {
         to -= to[-1] == ' ';
         *to = '\0';
-        (void)json_object_object_add(o, key, json_object_new_string((char *)text));
+        put_text(o, key, (char *)text);
     }
     xmlFree(text);
 }
@@ -70,18 +69,17 @@ static struct json_object *read_parameter(xmlNode *from)
     add_attribute(o, "type", content, "type");
     add_attribute(o, "default", content, "default");
     add_attribute(o, "replaces", from, "obsoletes");
-    (void)json_object_object_add(o, "required", json_object_new_boolean(is_set(from, "required")));
-    (void)json_object_object_add(o, "deprecated", json_object_new_boolean(is_set(from, "deprecated")));
+    put_bool(o, "required", is_set(from, "required"));
+    put_bool(o, "deprecated", is_set(from, "deprecated"));
     for (xmlNode *n = content != NULL ? content->children : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "option") == 0) {
-            struct json_object *choice = json_object_new_object();
+            AUTO_JSON struct json_object *choice = json_object_new_object();
 
             add_attribute(choice, "value", n, "value");
-            (void)json_object_array_add(choices, json_object_get(out_get(choice, "value")));
-            json_object_put(choice);
+            append_json(choices, json_object_get(out_get(choice, "value")));
         }
     }
-    (void)json_object_object_add(o, "choices", choices);
+    put_json(o, "choices", choices);
     return o;
 }
 
@@ -101,10 +99,10 @@ struct json_object *fence_agent_read(const char *metadata)
         add(o, "description", text != NULL ? xmlNodeGetContent(text) : NULL);
         for (xmlNode *n = parameters->children; n != NULL; n = n->next) {
             if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "parameter") == 0) {
-                (void)json_object_array_add(list, read_parameter(n));
+                append_json(list, read_parameter(n));
             }
         }
-        (void)json_object_object_add(o, "parameters", list);
+        put_json(o, "parameters", list);
     }
     xmlFreeDoc(doc);
     return o;
@@ -137,7 +135,7 @@ struct json_object *fence_agent_ask(const char *agent, struct err *err)
         if (read == NULL) {
             (void)err_set(err, RC_FAILED, "agent '%.63s' describes itself in no known form", agent);
         } else { /* an agent of several names says only one of them */
-            (void)json_object_object_add(read, "agent", json_object_new_string(agent));
+            put_text(read, "agent", agent);
         }
     }
     json_object_put(answer);
@@ -160,13 +158,13 @@ struct json_object *fence_agents_ask(struct err *err)
 void fence_agent_suggest(const char *agent, struct err *err)
 {
     struct err none = ERR_INIT;
-    struct json_object *agents =
+    AUTO_JSON struct json_object *agents =
         err->rc == RC_NOT_FOUND ? ask_all(is_ocf(agent) ? "ocf-agents" : "fence-agents", &none) : NULL;
     const char *known[KNOWN_MAX], *near;
     unsigned n = 0;
 
     while (n < out_length(agents) && n < KNOWN_MAX) {
-        known[n] = json_object_get_string(json_object_array_get_idx(agents, n));
+        known[n] = text_at(agents, n);
         n++;
     }
     near = nearest(agent, known, n);
@@ -176,7 +174,6 @@ void fence_agent_suggest(const char *agent, struct err *err)
         err_hint(err, is_ocf(agent) ? "ls /usr/lib/ocf/resource.d/* lists those of this host"
                                     : "clusterctl fence agents lists those of this host");
     }
-    json_object_put(agents);
 }
 
 /* ---- checking ---- */

@@ -48,14 +48,14 @@ int images_name(struct cli *c, struct domain *d)
 
 static void add_reason(struct json_object *reasons, const char *text)
 {
-    (void)json_object_array_add(reasons, json_object_new_string(out_clean(text)));
+    append_text(reasons, out_clean(text));
 }
 
 /* The agent has named both files already. */
 static bool is_said(struct json_object *reasons, const char *a, const char *b)
 {
     for (size_t i = 0; i < out_length(reasons); i++) {
-        const char *text = json_object_get_string(json_object_array_get_idx(reasons, i));
+        const char *text = text_at(reasons, i);
 
         if (strstr(text, a) != NULL && strstr(text, b) != NULL) {
             return true;
@@ -115,14 +115,14 @@ static void read_lines(char *output, struct json_object *args, struct json_objec
         }
     }
     if (len > 0) {
-        (void)json_object_object_add(args, "images", json_object_new_string(known));
+        put_text(args, "images", known);
     }
 }
 
 struct json_object *images_objections(struct cli *c, struct json_object *args)
 {
     struct json_object *reasons = json_object_new_array(), *last = NULL;
-    const char *xml = json_object_get_string(out_get(args, "xml"));
+    const char *xml = get_text(args, "xml");
     struct err err = ERR_INIT;
     struct domain d;
     char *output;
@@ -133,13 +133,12 @@ struct json_object *images_objections(struct cli *c, struct json_object *args)
     /* An older daemon does not know this request, and has recorded nothing. */
     if (client_call(c, "vm images", client_args("uuid", d.uuid, NULL), &last, &err) == 0 &&
         images_name(c, &d) == 0 && domain_renew(&d) == 0) {
-        output = libvirt_check_images(c, d.xml, json_object_get_string(out_get(last, "images")),
-                                      out_bool(last, "sealed"));
+        output = libvirt_check_images(c, d.xml, get_text(last, "images"), out_bool(last, "sealed"));
         if (output != NULL) {
             read_lines(output, args, reasons);
         }
         free(output);
-        compare_disks(&d, json_object_get_string(out_get(last, "xml")), reasons);
+        compare_disks(&d, get_text(last, "xml"), reasons);
     }
     json_object_put(last);
     domain_fini(&d);
@@ -152,7 +151,7 @@ int images_confirm(struct cli *c, const char *vm, struct json_object *reasons)
     int rc = 0;
 
     for (size_t i = 0; i < out_length(reasons); i++) {
-        const char *text = json_object_get_string(json_object_array_get_idx(reasons, i));
+        const char *text = text_at(reasons, i);
 
         buf_raw(&b, "; ", i > 0 ? 2 : 0);
         buf_raw(&b, text, strlen(text));

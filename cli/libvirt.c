@@ -150,7 +150,7 @@ static int choose_uri(struct cli *c, struct json_object *how, const char *node)
     }
     if (status == 0 && uri != NULL) {
         uri[strcspn(uri, "\n")] = '\0';
-        (void)json_object_object_add(how, "uri", json_object_new_string(uri));
+        put_text(how, "uri", uri);
     }
     free(uri);
     if (out >= 0) {
@@ -177,11 +177,11 @@ int libvirt_find(struct cli *c, const char *node, struct json_object **how)
 int libvirt_dump(struct cli *c, const char *node, const char *vm, size_t max, char **xml, size_t *len)
 {
     bool uri = libvirt_is_uri(node);
-    struct json_object *how = NULL;
+    AUTO_JSON struct json_object *how = NULL;
     int rc = libvirt_find(c, uri ? NULL : node, &how);
 
     if (rc == 0 && uri) {
-        (void)json_object_object_add(how, "uri", json_object_new_string(node));
+        put_text(how, "uri", node);
     }
     *xml = NULL;
     *len = 0;
@@ -190,7 +190,6 @@ int libvirt_dump(struct cli *c, const char *node, const char *vm, size_t max, ch
         free(*xml);
         *xml = NULL;
     }
-    json_object_put(how);
     return rc;
 }
 
@@ -215,7 +214,7 @@ bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const cha
                      char **kept)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;
-    struct json_object *how = NULL;
+    AUTO_JSON struct json_object *how = NULL;
     struct err e = ERR_INIT;
     char why[TEXT_MAX] = "the agent cannot be run", *text = NULL;
     pid_t pid = 0;
@@ -232,7 +231,6 @@ bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const cha
     }
     *kept = status == 0 && text != NULL ? read_kept(text, host) : strdup(why);
     free(text);
-    json_object_put(how);
     if (out >= 0) {
         (void)close(out);
     }
@@ -261,7 +259,7 @@ char *libvirt_check_images(struct cli *c, const char *xml, const char *images, b
 {
     int fd[] = {memfd_create("reason", MFD_CLOEXEC), give_text("OCF_RESKEY_config", xml),
                 give_text("OCF_RESKEY_images", images != NULL ? images : ""), -1};
-    struct json_object *how = NULL;
+    AUTO_JSON struct json_object *how = NULL;
     struct err e = ERR_INIT;
     char *text = NULL;
     int status = -1;
@@ -286,7 +284,6 @@ char *libvirt_check_images(struct cli *c, const char *xml, const char *images, b
     }
     (void)unsetenv("OCF_RESKEY_config");
     (void)unsetenv("OCF_RESKEY_images");
-    json_object_put(how);
     if (status != 0) {
         free(text);
         return NULL;

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/json.h"
 #include "core/options.h"
 #include "output/output.h"
 
@@ -14,7 +13,7 @@ struct order {
 /* A VM leaves the list before those that it starts after are looked at: a circle ends there. */
 static void place(struct order *o, const char *name)
 {
-    const char *at = json_object_get_string(out_get(o->after, name));
+    const char *at = get_text(o->after, name);
     char first[NAME_SIZE];
 
     if (out_get(o->left, name) == NULL) {
@@ -24,7 +23,7 @@ static void place(struct order *o, const char *name)
     while (at != NULL && list_next(&at, first)) {
         place(o, first);
     }
-    (void)json_object_array_add(o->out, json_object_new_string(name));
+    append_text(o->out, name);
 }
 
 struct json_object *order_names(struct json_object *names, struct json_object *after)
@@ -32,11 +31,10 @@ struct json_object *order_names(struct json_object *names, struct json_object *a
     struct order o = {json_object_new_object(), after, json_object_new_array()};
 
     for (size_t i = 0; i < out_length(names); i++) {
-        (void)json_object_object_add(o.left, json_object_get_string(json_object_array_get_idx(names, i)),
-                                     json_object_new_boolean(true));
+        put_bool(o.left, text_at(names, i), true);
     }
     for (size_t i = 0; i < out_length(names); i++) {
-        place(&o, json_object_get_string(json_object_array_get_idx(names, i)));
+        place(&o, text_at(names, i));
     }
     json_object_put(names);
     json_object_put(after);
@@ -46,7 +44,7 @@ struct json_object *order_names(struct json_object *names, struct json_object *a
 
 const char *order_after(struct json_object *vm)
 {
-    const char *list = json_object_get_string(out_get(out_get(vm, "settings"), "start_after"));
+    const char *list = get_text(out_get(vm, "settings"), "start_after");
 
     return list != NULL ? list : "";
 }
@@ -57,7 +55,7 @@ static bool leads_to(struct json_object *vms, const char *from, const char *goal
     const char *at = order_after(out_get(vms, from));
     char first[NAME_SIZE];
 
-    (void)json_object_object_add(been, from, json_object_new_boolean(true));
+    put_bool(been, from, true);
     while (list_next(&at, first)) {
         if (strcmp(first, goal) == 0 || (out_get(been, first) == NULL && leads_to(vms, first, goal, been))) {
             return true;
@@ -73,7 +71,7 @@ bool order_is_wrong(struct json_object *vms, char *why, size_t size)
     {
         const char *name = json_object_iter_peek_name(&it);
         const char *at = order_after(json_object_iter_peek_value(&it));
-        struct json_object *been = json_object_new_object();
+        AUTO_JSON struct json_object *been = json_object_new_object();
         char first[NAME_SIZE];
 
         while (why[0] == '\0' && list_next(&at, first)) {
@@ -84,7 +82,6 @@ bool order_is_wrong(struct json_object *vms, char *why, size_t size)
                                first);
             }
         }
-        json_object_put(been);
     }
     return why[0] != '\0';
 }
@@ -97,8 +94,7 @@ struct json_object *order_listed(struct json_object *names, struct json_object *
         struct json_object *vm = json_object_array_get_idx(vms, i);
 
         if (!out_is_null(vm, "start_after")) {
-            (void)json_object_object_add(after, out_text(vm, "name"),
-                                         json_object_get(out_get(vm, "start_after")));
+            put_json(after, out_text(vm, "name"), json_object_get(out_get(vm, "start_after")));
         }
     }
     return order_names(names, after);

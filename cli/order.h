@@ -2,7 +2,8 @@
 #ifndef CLUSTERCTL_ORDER_H
 #define CLUSTERCTL_ORDER_H
 
-#include <json-c/json.h>
+#include "common/json_access.h"
+
 #include <stdbool.h>
 
 /* The names, each behind those of them that it starts after; after: each VM's start_after, or nothing. Takes

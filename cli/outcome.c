@@ -25,11 +25,11 @@ void outcome_error(struct batch *b, const char *name, const struct err *err)
         return;
     }
     e = json_object_new_object();
-    (void)json_object_object_add(e, "name", name ? json_object_new_string(name) : NULL);
-    (void)json_object_object_add(e, "code", json_object_new_string(rc_key(err->rc)));
-    (void)json_object_object_add(e, "message", json_object_new_string(msg));
-    (void)json_object_object_add(e, "hint", err->hint[0] ? json_object_new_string(err->hint) : NULL);
-    (void)json_object_array_add(b->errors, e);
+    put_json(e, "name", name ? json_object_new_string(name) : NULL);
+    put_text(e, "code", rc_key(err->rc));
+    put_text(e, "message", msg);
+    put_json(e, "hint", err->hint[0] ? json_object_new_string(err->hint) : NULL);
+    append_json(b->errors, e);
 }
 
 bool outcome_needs_confirmation(struct json_object *op)
@@ -68,24 +68,22 @@ void outcome_judge(struct batch *b)
 
 void outcome_print(struct batch *b, bool several, struct json_object *extra)
 {
-    struct json_object *document = extra ? extra : json_object_new_object();
+    AUTO_JSON struct json_object *document = extra ? extra : json_object_new_object();
     size_t n = json_object_array_length(b->ops);
 
     if (several) {
-        (void)json_object_object_add(document, "operations", json_object_get(b->ops));
-        (void)json_object_object_add(document, "errors", json_object_get(b->errors));
+        put_json(document, "operations", json_object_get(b->ops));
+        put_json(document, "errors", json_object_get(b->errors));
     } else if (n > 0) {
-        (void)json_object_object_add(document, "operation",
-                                     json_object_get(json_object_array_get_idx(b->ops, 0)));
+        put_json(document, "operation", json_object_get(json_object_array_get_idx(b->ops, 0)));
     }
     if (!several && json_object_array_length(b->errors) > 0) {
         struct json_object *e = json_object_array_get_idx(b->errors, 0);
 
         json_object_object_del(e, "name");
-        (void)json_object_object_add(document, "error", json_object_get(e));
+        put_json(document, "error", json_object_get(e));
     }
     (void)output_document(b->c, document, NULL);
-    json_object_put(document);
 }
 
 void outcome_begun(struct batch *b)

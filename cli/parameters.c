@@ -5,7 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/json.h"
 #include "core/event.h"
 #include "output/output.h"
 #include "query.h"
@@ -48,7 +47,7 @@ static int read_value(struct cli *c, const char *key, const char *path, struct j
                         "cannot read parameter '%s' from '%s': %s", key, path,
                         line == 0 ? "the first line is empty" : "the file is not a single line of text");
     } else {
-        (void)json_object_object_add(pairs, key, json_object_new_string_len(text + skip, (int)line));
+        put_json(pairs, key, json_object_new_string_len(text + skip, (int)line));
     }
     free(text);
     return rc;
@@ -86,7 +85,7 @@ static int read_values(struct cli *c, struct json_object *files, struct json_obj
 
 int parameters_read(struct cli *c, struct json_object **pairs)
 {
-    struct json_object *options = json_object_new_object();
+    AUTO_JSON struct json_object *options = json_object_new_object();
     int rc = query_option_pairs(c, "from-file", "files", "write it as KEY=FILE, or KEY=- for standard input",
                                 options);
 
@@ -100,6 +99,5 @@ int parameters_read(struct cli *c, struct json_object **pairs)
         json_object_put(*pairs);
         *pairs = NULL;
     }
-    json_object_put(options);
     return rc;
 }

@@ -12,7 +12,7 @@ struct json_object *plan_names(const struct cli *c)
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < c->args; i++) {
-        (void)json_object_array_add(list, json_object_new_string(c->arg[i]));
+        append_text(list, c->arg[i]);
     }
     return list;
 }

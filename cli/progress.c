@@ -130,7 +130,7 @@ static bool fails_again(struct progress *p, struct json_object *op)
     if (out_get(p->said, key) != NULL) {
         return true;
     }
-    (void)json_object_object_add(p->said, key, json_object_new_boolean(true));
+    put_bool(p->said, key, true);
     return false;
 }
 
@@ -149,11 +149,11 @@ static void say(struct progress *p, struct json_object *op, const char *indent)
         if (indent[0] == '\0' || !fails_again(p, op)) {
             say_end(op, indent);
         }
-        (void)json_object_object_add(p->said, id, json_object_new_boolean(true));
+        put_bool(p->said, id, true);
     } else if (!p->bar && said == NULL && strcmp(out_text(op, "state"), "running") == 0) {
         progress_describe(op, what, sizeof what);
         printf("%s%s: running (operation %s)\n", indent, what, id);
-        (void)json_object_object_add(p->said, id, json_object_new_boolean(false));
+        put_bool(p->said, id, false);
     }
     (void)fflush(stdout);
 }
@@ -167,13 +167,13 @@ static void say_once(struct progress *p, const char *indent, const char *who, co
 
     (void)snprintf(key, sizeof key, "%.64s %s: %.500s", who, what, text);
     if (out_get(p->said, key) == NULL) {
-        (void)json_object_object_add(p->said, key, json_object_new_int64(now));
+        put_int(p->said, key, now);
     }
     since = json_object_get_int64(out_get(p->said, key));
     if (!p->quiet && since >= 0 && now - since >= after_ms) {
         progress_wipe(p);
         printf("%s%s: %s%s%s: %s\n", indent, who, colour(COLOUR_YELLOW), what, colour(COLOUR_NONE), text);
-        (void)json_object_object_add(p->said, key, json_object_new_int64(-1));
+        put_int(p->said, key, -1);
     }
 }
 
@@ -193,8 +193,7 @@ static void say_steps(struct progress *p, struct json_object *op, const char *in
     struct json_object *list = out_get(op, "steps");
 
     for (size_t i = 0; i < out_length(list); i++) {
-        say_once(p, indent, out_text(op, "vm"), "step",
-                 json_object_get_string(json_object_array_get_idx(list, i)), 0);
+        say_once(p, indent, out_text(op, "vm"), "step", text_at(list, i), 0);
     }
 }
 

@@ -46,13 +46,12 @@ int query_change(struct cli *c, const char *command, struct json_object *args, c
 int query_print(struct cli *c, const char *command, struct json_object *args, const char *element,
                 void (*text)(struct json_object *document), const char *what)
 {
-    struct json_object *result;
+    AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, command, args, &result, what);
 
     if (rc == 0 && !output_document(c, result, element)) {
         text(result);
     }
-    json_object_put(result);
     return rc;
 }
 
@@ -61,7 +60,7 @@ struct json_object *query_words(const struct cli *c, unsigned from)
     struct json_object *words = json_object_new_array();
 
     for (unsigned i = from; i < c->args; i++) {
-        (void)json_object_array_add(words, json_object_new_string(c->arg[i]));
+        append_text(words, c->arg[i]);
     }
     return words;
 }
@@ -80,7 +79,7 @@ struct json_object *query_pairs(struct cli *c, unsigned from)
             return NULL;
         }
         (void)snprintf(key, sizeof key, "%.*s", (int)(value - c->arg[i]), c->arg[i]);
-        (void)json_object_object_add(pairs, key, json_object_new_string(value + 1));
+        put_text(pairs, key, value + 1);
     }
     return pairs;
 }
@@ -98,7 +97,7 @@ int query_option_pairs(struct cli *c, const char *option, const char *key, const
     pairs = json_object_new_object();
     list = query_split(text);
     for (size_t i = 0; i < out_length(list) && rc == 0; i++) {
-        const char *pair = json_object_get_string(json_object_array_get_idx(list, i));
+        const char *pair = text_at(list, i);
         const char *value = strchr(pair, '=');
         char name[128];
 
@@ -110,10 +109,10 @@ int query_option_pairs(struct cli *c, const char *option, const char *key, const
         if (out_get(pairs, name) != NULL) {
             rc = cli_refuse(c, RC_USAGE, NULL, "--%s names '%.64s' twice", option, name);
         }
-        (void)json_object_object_add(pairs, name, json_object_new_string(value + 1));
+        put_text(pairs, name, value + 1);
     }
     json_object_put(list);
-    (void)json_object_object_add(args, key, pairs);
+    put_json(args, key, pairs);
     return rc;
 }
 
@@ -128,7 +127,7 @@ int query_rate(struct cli *c, const char *option, const char *key, struct json_o
     if (!rate_parse(text, &rate)) {
         return cli_refuse(c, RC_USAGE, RATE_HELP, "'%.64s' is no rate for --%s", text, option);
     }
-    (void)json_object_object_add(args, key, json_object_new_int64((int64_t)rate));
+    put_int(args, key, (int64_t)rate);
     return 0;
 }
 
@@ -169,7 +168,7 @@ int query_duration(struct cli *c, const char *option, const char *key, struct js
         return cli_refuse(c, RC_USAGE, "90s, 30m, 1h30m, 2d, …", "'%.64s' is no duration", text);
     }
     if (ms != 0) {
-        (void)json_object_object_add(args, key, json_object_new_int64(ms));
+        put_int(args, key, ms);
     }
     return 0;
 }
@@ -185,10 +184,10 @@ static int query_option(struct cli *c, const struct command_arg *a, struct json_
         return query_duration(c, a->option, a->key, args);
     }
     if (text != NULL) {
-        (void)json_object_object_add(args, a->key,
-                                     a->type == ARG_FLAG    ? json_object_new_boolean(true)
-                                     : a->type == ARG_NODES ? query_split(text)
-                                                            : json_object_new_string(text));
+        put_json(args, a->key,
+                 a->type == ARG_FLAG    ? json_object_new_boolean(true)
+                 : a->type == ARG_NODES ? query_split(text)
+                                        : json_object_new_string(text));
     }
     return 0;
 }
@@ -246,7 +245,7 @@ struct json_object *query_split(const char *text)
     while (*text != '\0') {
         size_t n = strcspn(text, ",");
 
-        (void)json_object_array_add(list, json_object_new_string_len(text, (int)n));
+        append_json(list, json_object_new_string_len(text, (int)n));
         text += n + (text[n] == ',');
     }
     return list;

@@ -5,7 +5,6 @@
 #define CLI_QUERY_H
 
 #include "cli.h"
-#include "common/json.h"
 #include "core/objects/field.h"
 
 /* Asks, and prints the document as JSON or XML, or through text(). args are taken over. what, for the error:

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/json.h"
 #include "output/output.h"
 
 #define LOOK_MS 3000
@@ -27,10 +26,10 @@ static struct json_object *about(struct json_object *volumes, const char *path)
 
     if (o == NULL) {
         o = json_object_new_object();
-        (void)json_object_object_add(o, "volume", json_object_new_string(path));
-        (void)json_object_object_add(o, "vms", json_object_new_array());
-        (void)json_object_object_add(o, "sites", json_object_new_array());
-        (void)json_object_object_add(volumes, path, o);
+        put_text(o, "volume", path);
+        put_json(o, "vms", json_object_new_array());
+        put_json(o, "sites", json_object_new_array());
+        put_json(volumes, path, o);
     }
     return o;
 }
@@ -42,8 +41,7 @@ static void add_all(struct json_object *volumes, struct json_object *list, const
         struct json_object *o = json_object_array_get_idx(list, i);
 
         if (!out_is_null(o, "folder")) {
-            (void)json_object_array_add(out_get(about(volumes, out_text(o, "folder")), member),
-                                        json_object_new_string(out_text(o, key)));
+            append_text(out_get(about(volumes, out_text(o, "folder")), member), out_text(o, key));
         }
     }
 }
@@ -57,11 +55,11 @@ static void take(struct json_object *answer, struct json_object *replicas, struc
         struct json_object *figures = out_get(out_get(answer, "figures"), out_text(r, "uuid"));
 
         if (figures != NULL) {
-            (void)json_object_object_add(r, "figures", json_object_get(figures));
+            put_json(r, "figures", json_object_get(figures));
         }
     }
     for (size_t i = 0; i < out_length(list); i++) {
-        (void)json_object_array_add(received, json_object_get(json_object_array_get_idx(list, i)));
+        append_json(received, json_object_get(json_object_array_get_idx(list, i)));
     }
 }
 
@@ -72,7 +70,7 @@ struct json_object *replicas_look(struct json_object *replicas, struct json_obje
     unsigned n = 0;
 
     for (size_t i = 0; i < out_length(replicas); i++) {
-        (void)json_object_object_add(json_object_array_get_idx(replicas, i), "figures", NULL);
+        put_json(json_object_array_get_idx(replicas, i), "figures", NULL);
     }
     add_all(volumes, replicas, "vms", "uuid");
     add_all(volumes, sites, "sites", "name");

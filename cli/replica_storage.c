@@ -23,7 +23,7 @@ static struct json_object *list_sites(struct cli *c)
 
 bool replica_storage_is_meant(struct cli *c)
 {
-    struct json_object *vm, *sites, *received;
+    AUTO_JSON struct json_object *vm = NULL, *sites = NULL, *received = NULL;
     bool is = false;
 
     if (c->args != 1 || cli_value(c, "storage") == NULL) {
@@ -35,9 +35,6 @@ bool replica_storage_is_meant(struct cli *c)
     for (size_t i = 0; i < out_length(received); i++) {
         is = is || strcmp(out_text(json_object_array_get_idx(received, i), "vm"), c->arg[0]) == 0;
     }
-    json_object_put(received);
-    json_object_put(sites);
-    json_object_put(vm);
     return is;
 }
 
@@ -61,7 +58,8 @@ static void name_home(struct cli *c, struct json_object *replica, char *out, siz
 int replica_storage_move(struct cli *c)
 {
     const char *name = c->arg[0], *volume = cli_value(c, "storage");
-    struct json_object *replica = NULL, *point, *found = NULL, *args, *answer = NULL;
+    AUTO_JSON struct json_object *replica = NULL, *found = NULL, *args = NULL, *answer = NULL;
+    struct json_object *point;
     struct err err = ERR_INIT;
     char home[4200];
     int rc = arrival_find(c, name, &replica, &point);
@@ -81,13 +79,9 @@ int replica_storage_move(struct cli *c)
         rc = replicas_call("move", args, MOVE_MS, &answer, &err) == 0
                  ? 0
                  : cli_fail(c, &err, "cannot move the replica");
-        json_object_put(args);
     }
     if (rc == 0 && !cli_flag(c, "dry-run")) {
         cli_note(c, "%s: is there, and goes on being received", name);
     }
-    json_object_put(answer);
-    json_object_put(found);
-    json_object_put(replica);
     return rc;
 }

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "client.h"
-#include "common/json.h"
 #include "measure.h"
 #include "output/output.h"
 #include "plan_text.h"
@@ -44,12 +43,12 @@ static void add_data(struct json_object *plan)
         size_t n = out_length(files) < FILES_MAX ? out_length(files) : FILES_MAX;
 
         for (size_t k = 0; k < n; k++) {
-            path[k] = json_object_get_string(out_get(json_object_array_get_idx(files, k), "path"));
+            path[k] = get_text(json_object_array_get_idx(files, k), "path");
         }
         measure_files(path, n, bytes);
         for (size_t k = 0; k < n; k++) {
-            (void)json_object_object_add(json_object_array_get_idx(files, k), "data_bytes",
-                                         bytes[k] >= 0 ? json_object_new_int64(bytes[k]) : NULL);
+            put_json(json_object_array_get_idx(files, k), "data_bytes",
+                     bytes[k] >= 0 ? json_object_new_int64(bytes[k]) : NULL);
         }
         if (n == out_length(files)) {
             drop_absent(files, bytes);
@@ -98,9 +97,8 @@ static void add_needs(struct json_object *plan, struct json_object *room)
             seconds += rate != 0 ? (double)part / (double)rate : 0;
             sum += part;
         }
-        (void)json_object_object_add(v, "needed_bytes", known ? json_object_new_int64(sum) : NULL);
-        (void)json_object_object_add(
-            v, "expected_s", known && timed ? json_object_new_int64((int64_t)(seconds + 0.999)) : NULL);
+        put_json(v, "needed_bytes", known ? json_object_new_int64(sum) : NULL);
+        put_json(v, "expected_s", known && timed ? json_object_new_int64((int64_t)(seconds + 0.999)) : NULL);
     }
 }
 
@@ -192,7 +190,7 @@ int storage_plan(struct cli *c, struct json_object *options)
     struct json_object *result, *plan, *room;
     int rc;
 
-    (void)json_object_object_add(options, "vms", plan_names(c));
+    put_json(options, "vms", plan_names(c));
     rc = query_get(c, "vm migrate plan", options, &result, "plan the move of the disks");
     if (rc != 0) {
         return rc;
@@ -220,8 +218,7 @@ static struct json_object *with_options(struct json_object *args, struct json_ob
 {
     JSON_EACH(options, it)
     {
-        (void)json_object_object_add(args, json_object_iter_peek_name(&it),
-                                     json_object_get(json_object_iter_peek_value(&it)));
+        put_json(args, json_object_iter_peek_name(&it), json_object_get(json_object_iter_peek_value(&it)));
     }
     return args;
 }
@@ -235,9 +232,8 @@ static void note_what_stays(struct json_object *plan, struct json_object *notes)
         struct json_object *f = json_object_array_get_idx(files, i);
 
         if (!out_is_null(f, "stays")) {
-            (void)json_object_array_add(notes,
-                                        client_args("vm", out_text(row, "vm"), "path", out_text(f, "path"),
-                                                    "stays", out_text(f, "stays"), NULL));
+            append_json(notes, client_args("vm", out_text(row, "vm"), "path", out_text(f, "path"), "stays",
+                                           out_text(f, "stays"), NULL));
         }
     }
 }
@@ -261,11 +257,11 @@ void storage_print_left(struct json_object *vm, const char *becomes)
         struct json_object *f = json_object_array_get_idx(moving, i);
 
         if (strcmp(out_text(f, "state"), "copied") == 0) {
-            (void)json_object_array_add(files, client_args("path", out_text(f, "from"), NULL));
+            append_json(files, client_args("path", out_text(f, "from"), NULL));
         }
     }
-    (void)json_object_object_add(row, "files", files);
-    (void)json_object_array_add(rows, row);
+    put_json(row, "files", files);
+    append_json(rows, row);
     add_data(rows);
     for (size_t i = 0; i < out_length(files); i++) {
         printf("%s: '%s' %s\n", out_text(vm, "name"),
@@ -277,13 +273,12 @@ void storage_print_left(struct json_object *vm, const char *becomes)
 static void print_left(struct cli *c)
 {
     for (unsigned i = 0; i < c->args && !c->json && !c->xml && !c->no_wait; i++) {
-        struct json_object *vm = NULL;
+        AUTO_JSON struct json_object *vm = NULL;
         struct err err = ERR_INIT;
 
         if (client_call(c, "vm show", client_args("vm", c->arg[i], NULL), &vm, &err) == 0) {
             storage_print_left(vm, "could not be deleted yet; it is tried again");
         }
-        json_object_put(vm);
     }
 }
 
@@ -296,7 +291,7 @@ static struct json_object *needs_of(struct cli *c, const char *vm, struct json_o
     struct json_object *needs = json_object_new_object(), *result = NULL, *room;
     struct err err = ERR_INIT;
 
-    (void)json_object_object_add(args, "vms", query_split(vm));
+    put_json(args, "vms", query_split(vm));
     (void)client_call(c, "vm migrate plan", args, &result, &err);
     room = out_get(result, "room");
     note_what_stays(out_get(result, "plan"), notes);
@@ -306,8 +301,7 @@ static struct json_object *needs_of(struct cli *c, const char *vm, struct json_o
         struct json_object *v = json_object_array_get_idx(room, i);
 
         if (!out_is_null(v, "needed_bytes")) {
-            (void)json_object_object_add(needs, out_text(v, "volume"),
-                                         json_object_new_string(out_text(v, "needed_bytes")));
+            put_text(needs, out_text(v, "volume"), out_text(v, "needed_bytes"));
         }
     }
     json_object_put(result);
@@ -316,7 +310,7 @@ static struct json_object *needs_of(struct cli *c, const char *vm, struct json_o
 
 int storage_move(struct cli *c, struct json_object *options)
 {
-    struct json_object *notes = json_object_new_array();
+    AUTO_JSON struct json_object *notes = json_object_new_array();
     struct batch b;
     int rc;
 
@@ -324,7 +318,7 @@ int storage_move(struct cli *c, struct json_object *options)
     for (unsigned i = 0; i < c->args && !b.cut; i++) {
         struct json_object *args = with_options(client_args("vm", c->arg[i], NULL), options);
 
-        (void)json_object_object_add(args, "bytes", needs_of(c, c->arg[i], options, notes));
+        put_json(args, "bytes", needs_of(c, c->arg[i], options, notes));
         (void)batch_send(&b, "vm migrate", c->arg[i], args);
     }
     rc = batch_finish(&b, c->args != 1, NULL);
@@ -332,7 +326,6 @@ int storage_move(struct cli *c, struct json_object *options)
         print_notes(c, notes);
         print_left(c);
     }
-    json_object_put(notes);
     batch_fini(&b);
     json_object_put(options);
     return rc;

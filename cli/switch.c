@@ -122,7 +122,8 @@ static int check_room(struct cli *c, const char *name, int64_t needs_mib)
 
 int switch_check(struct cli *c, struct json_object *replica)
 {
-    struct json_object *args = client_args("folder", out_text(replica, "folder"), NULL), *answer = NULL;
+    AUTO_JSON struct json_object *args = client_args("folder", out_text(replica, "folder"), NULL),
+                                 *answer = NULL;
     struct err err = ERR_INIT;
     int rc = query_option_pairs(c, "network", "networks", "write OLD=NEW: --network br0=lan", args);
 
@@ -130,51 +131,46 @@ int switch_check(struct cli *c, struct json_object *replica)
         rc = cli_fail(c, &err, "VM '%s' stays at site '%s'", out_text(replica, "vm"),
                       out_text(replica, "site"));
     }
-    rc = rc != 0 ? rc : check_room(c, out_text(replica, "vm"), out_int(answer, "memory_mib"));
-    json_object_put(answer);
-    json_object_put(args);
-    return rc;
+    return rc != 0 ? rc : check_room(c, out_text(replica, "vm"), out_int(answer, "memory_mib"));
 }
 
 int switch_ask(struct cli *c, struct json_object *replica, struct switched *out)
 {
     struct asking a = {.c = c, .name = out_text(replica, "vm"), .site = out_text(replica, "site")};
-    struct json_object *answer = NULL;
+    AUTO_JSON struct json_object *answer = NULL;
     struct err err = ERR_INIT;
     int rc;
 
     *out = (struct switched){0, true, 0};
     a.request = client_args("folder", out_text(replica, "folder"), NULL);
-    (void)json_object_object_add(a.request, "memory", json_object_new_boolean(cli_flag(c, "live")));
+    put_bool(a.request, "memory", cli_flag(c, "live"));
     a.begun = client_now_ms();
     rc = switch_call(c, "wish", a.request, &answer, &err);
     if (rc != 0) {
         rc = cli_fail(c, &err, "cannot ask for VM '%s'", a.name);
     } else {
-        (void)json_object_object_add(a.request, "wish", json_object_get(out_get(answer, "wish")));
+        put_json(a.request, "wish", json_object_get(out_get(answer, "wish")));
         cli_note(c, "%s: asking site '%s' for it", a.name, a.site);
         rc = await(&a, out);
         if (out->wish == 0) {
             switch_end(c, replica, false);
         }
     }
-    json_object_put(answer);
     json_object_put(a.request);
     return rc;
 }
 
 void switch_end(struct cli *c, struct json_object *replica, bool taken)
 {
-    struct json_object *args = client_args("folder", out_text(replica, "folder"), NULL), *answer = NULL;
+    AUTO_JSON struct json_object *args = client_args("folder", out_text(replica, "folder"), NULL),
+                                 *answer = NULL;
     struct err err = ERR_INIT;
 
-    (void)json_object_object_add(args, "taken", json_object_new_boolean(taken));
+    put_bool(args, "taken", taken);
     if (switch_call(c, "unwish", args, &answer, &err) != 0) {
         cli_note(c, "%s: site '%s' cannot be told that this was called off: %s", out_text(replica, "vm"),
                  out_text(replica, "site"), err.msg);
     }
-    json_object_put(answer);
-    json_object_put(args);
 }
 
 /* ---- and back ---- */
@@ -214,7 +210,7 @@ void switch_reverse(struct cli *c, struct json_object *replica)
     args = client_args("vm", name, "site", site, NULL);
     for (size_t i = 0; i < sizeof how / sizeof how[0]; i++) {
         if (out_int(replica, how[i][0]) > 0) {
-            (void)json_object_object_add(args, how[i][1], json_object_get(out_get(replica, how[i][0])));
+            put_json(args, how[i][1], json_object_get(out_get(replica, how[i][0])));
         }
     }
     if (client_call(c, "replica add", args, &result, &err) == 0) {

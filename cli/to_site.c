@@ -50,11 +50,10 @@ static int add_replica(const struct leaver *l)
 /* The figures of its cycles, which the replica gets as a member; borrowed from it. */
 static struct json_object *figures_of(struct json_object *replica)
 {
-    struct json_object *list = json_object_new_array();
+    AUTO_JSON struct json_object *list = json_object_new_array();
 
-    (void)json_object_array_add(list, json_object_get(replica));
+    append_json(list, json_object_get(replica));
     json_object_put(replicas_look(list, NULL));
-    json_object_put(list);
     return out_get(replica, "figures");
 }
 
@@ -138,10 +137,9 @@ static int wait_for_copy(struct leaver *l)
     int rc = 1;
 
     while (rc == 1) {
-        struct json_object *vm = show(l);
+        AUTO_JSON struct json_object *vm = show(l);
 
         rc = vm != NULL ? judge(l, vm) : RC_NOT_FOUND;
-        json_object_put(vm);
         if (rc == 1) {
             client_pause(l->c, LOOK_MS);
         }
@@ -157,16 +155,16 @@ static int go(struct leaver *l, struct json_object *moved)
     struct err err = ERR_INIT;
     int rc = query_get(l->c, "replica work", NULL, &work, "look at the sites");
 
-    (void)json_object_object_add(request, "work", work);
-    (void)json_object_object_add(request, "dry", json_object_new_boolean(cli_flag(l->c, "dry-run")));
-    (void)json_object_object_add(request, "quiet", json_object_new_boolean(l->c->json || l->c->xml));
+    put_json(request, "work", work);
+    put_bool(request, "dry", cli_flag(l->c, "dry-run"));
+    put_bool(request, "quiet", l->c->json || l->c->xml);
     if (rc == 0 && shown_run(l->c, "go", request, NULL, &result, &err) != 0) {
         rc = cli_fail(l->c, &err, "VM '%s' has not gone to site '%s'", l->name, l->site);
     }
     if (rc == 0) {
-        (void)json_object_object_add(result, "vm", json_object_new_string(l->name));
-        (void)json_object_object_add(result, "site", json_object_new_string(l->site));
-        (void)json_object_array_add(moved, json_object_get(result));
+        put_text(result, "vm", l->name);
+        put_text(result, "site", l->site);
+        append_json(moved, json_object_get(result));
     }
     json_object_put(result);
     json_object_put(request);
@@ -210,7 +208,7 @@ int to_site_move(struct cli *c)
 
         first = first != 0 ? first : one;
     }
-    (void)json_object_object_add(document, cli_flag(c, "dry-run") ? "asked" : "moved", moved);
+    put_json(document, cli_flag(c, "dry-run") ? "asked" : "moved", moved);
     if (first == 0) {
         (void)output_document(c, document, NULL);
     }

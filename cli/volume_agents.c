@@ -25,7 +25,7 @@ static void check_agent(struct cli *c, const char *name, struct json_object *pai
         return;
     }
     /* The volume has its own place, and says it to the agent. */
-    (void)json_object_object_add(pairs, "directory", json_object_new_string("/"));
+    put_text(pairs, "directory", "/");
     fence_agent_check(agent, pairs, wrong, &odd);
     for (unsigned i = 0; i < odd.n && wrong->n == 0; i++) {
         if (strstr(odd.v[i].msg, "'directory'") == NULL) {
@@ -43,14 +43,13 @@ int volume_agents_check(struct cli *c, struct json_object *words)
     const char *name = NULL;
 
     for (size_t i = 0; i <= out_length(words); i++) {
-        const char *word =
-            i < out_length(words) ? json_object_get_string(json_object_array_get_idx(words, i)) : NULL;
+        const char *word = i < out_length(words) ? text_at(words, i) : NULL;
         const char *value = word != NULL ? strchr(word, '=') : NULL;
         char key[128];
 
         if (word != NULL && !ocf_agents_is_name(word)) { /* what is neither, the daemon refuses */
             (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(word, "="), word);
-            (void)json_object_object_add(pairs, key, json_object_new_string(value != NULL ? value + 1 : ""));
+            put_text(pairs, key, value != NULL ? value + 1 : "");
             continue;
         }
         if (name != NULL) {

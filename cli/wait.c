@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "client.h"
-#include "common/json.h"
 #include "outcome.h"
 #include "output/output.h"
 #include "progress.h"
@@ -71,8 +70,8 @@ void batch_fini(struct batch *b)
 
 void batch_add(struct batch *b, const char *name, struct json_object *op)
 {
-    (void)json_object_array_add(b->ops, json_object_get(op));
-    (void)json_object_array_add(b->names, name ? json_object_new_string(name) : NULL);
+    append_json(b->ops, json_object_get(op));
+    append_json(b->names, name ? json_object_new_string(name) : NULL);
 }
 
 /* ---- the watch ---- */
@@ -129,9 +128,9 @@ static int judge_forgotten(struct watch *w, struct json_object *op, struct err *
     (void)snprintf(why, sizeof why, "clusterd does not know any more how it ended%s%s",
                    vm ? "; the VM is " : "", vm ? out_text(vm, "state") : "");
     (void)strftime(now, sizeof now, "%Y-%m-%dT%H:%M:%S.000Z", gmtime_r(&t, &tm));
-    (void)json_object_object_add(op, "state", json_object_new_string(done ? "done" : "failed"));
-    (void)json_object_object_add(op, "error", done ? NULL : json_object_new_string(why));
-    (void)json_object_object_add(op, "ended", json_object_new_string(now));
+    put_text(op, "state", done ? "done" : "failed");
+    put_json(op, "error", done ? NULL : json_object_new_string(why));
+    put_text(op, "ended", now);
     json_object_put(vm);
     return 0;
 }
@@ -192,7 +191,7 @@ static struct json_object *index_of(struct json_object *list, const char *key)
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
-        (void)json_object_object_add(index, out_text(o, key), json_object_get(o));
+        put_json(index, out_text(o, key), json_object_get(o));
     }
     return index;
 }
@@ -200,11 +199,12 @@ static struct json_object *index_of(struct json_object *list, const char *key)
 /* What ended while commands are still sent: after the last one the daemon may have forgotten it. */
 static void look_between(struct watch *w)
 {
-    struct json_object *args = json_object_new_object(), *result = NULL, *index;
+    struct json_object *args = json_object_new_object();
+    AUTO_JSON struct json_object *result = NULL, *index = NULL;
     struct err err = ERR_INIT;
 
     w->sent = 0;
-    (void)json_object_object_add(args, "all", json_object_new_boolean(true));
+    put_bool(args, "all", true);
     (void)client_call(w->b->c, "ops list", args, &result, &err);
     index = index_of(out_get(result, "operations"), "id");
     for (size_t i = 0; i < json_object_array_length(w->b->ops); i++) {
@@ -216,23 +216,21 @@ static void look_between(struct watch *w)
             progress_say(&w->progress, now);
         }
     }
-    json_object_put(index);
-    json_object_put(result);
 }
 
 /* again: a refusal may pass. */
 static int send_one(struct batch *b, const char *command, const char *name, struct json_object *args,
                     bool again)
 {
-    struct json_object *result = NULL;
+    AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
     int rc = client_call(b->c, command, json_object_get(args), &result, &err);
 
     if (rc == RC_REFUSED && again) {
         struct json_object *entry = client_args("command", command, "name", name, NULL);
 
-        (void)json_object_object_add(entry, "args", json_object_get(args));
-        (void)json_object_array_add(b->later, entry);
+        put_json(entry, "args", json_object_get(args));
+        append_json(b->later, entry);
         rc = 0;
     } else if (rc != 0) {
         outcome_error(b, name, &err);
@@ -240,7 +238,6 @@ static int send_one(struct batch *b, const char *command, const char *name, stru
         batch_add(b, name, out_get(result, "operation"));
     }
     json_object_put(args);
-    json_object_put(result);
     return rc;
 }
 
@@ -251,7 +248,7 @@ static bool goes_along(const struct batch *b, const char *name)
         struct json_object *vms = out_get(json_object_array_get_idx(b->ops, i), "vms");
 
         for (size_t k = 0; k < out_length(vms); k++) {
-            if (strcmp(json_object_get_string(json_object_array_get_idx(vms, k)), name) == 0) {
+            if (strcmp(text_at(vms, k), name) == 0) {
                 return true;
             }
         }
@@ -295,18 +292,18 @@ static int send_again(struct watch *w, struct err *err)
     b->later = json_object_new_array();
     for (size_t i = 0; i < out_length(entries); i++) {
         struct json_object *entry = json_object_array_get_idx(entries, i);
-        const char *name = json_object_get_string(out_get(entry, "name"));
+        const char *name = get_text(entry, "name");
         struct json_object *vm = out_get(vms, name);
 
         if (vm == NULL || !b->wants(vm)) {
             continue; /* what was busy with it has done it */
         }
         if (out_is_null(vm, "operation") && !interrupted) {
-            (void)send_one(b, json_object_get_string(out_get(entry, "command")), name,
-                           json_object_get(out_get(entry, "args")), false);
+            (void)send_one(b, get_text(entry, "command"), name, json_object_get(out_get(entry, "args")),
+                           false);
         } else {
             progress_say_busy(&w->progress, name);
-            (void)json_object_array_add(b->later, json_object_get(entry));
+            append_json(b->later, json_object_get(entry));
         }
     }
     json_object_put(entries);
@@ -389,9 +386,9 @@ static bool confirm_starts(struct batch *b)
             cli_confirm(b->c, "VM '%s': %s.", out_text(op, "vm"), out_text(op, "error")) != 0) {
             continue;
         }
-        args = client_args("vm", out_text(op, "vm"), "node", json_object_get_string(out_get(op, "to")), NULL);
-        (void)json_object_object_add(args, "confirm_images", json_object_new_boolean(true));
-        (void)json_object_object_add(args, "use_spare", json_object_new_boolean(true)); /* it had a place */
+        args = client_args("vm", out_text(op, "vm"), "node", get_text(op, "to"), NULL);
+        put_bool(args, "confirm_images", true);
+        put_bool(args, "use_spare", true); /* it had a place */
         if (b->c->yes) {
             cli_note(b->c, "warning: VM '%s': %s", out_text(op, "vm"), out_text(op, "error"));
         }

@@ -117,9 +117,9 @@ static struct json_object *make_request(const char *where)
     char path[600];
 
     (void)snprintf(path, sizeof path, "%s%s", where[0] == '/' ? "" : VOLUME_DIR "/", where);
-    (void)json_object_array_add(topics, json_object_new_string("witness"));
-    config_put(request, "topics", topics);
-    config_put_text(request, "path", path);
+    append_text(topics, "witness");
+    put_json(request, "topics", topics);
+    put_text(request, "path", path);
     return request;
 }
 
@@ -133,7 +133,7 @@ int witness_check_place(struct cli *c, const char *where)
     p.asked = calloc(out_length(nodes) + 1, sizeof *p.asked);
     for (size_t i = 0; i < out_length(nodes) && p.asked != NULL; i++) {
         struct json_object *n = json_object_array_get_idx(nodes, i);
-        const char *name = json_object_get_string(out_get(n, "name"));
+        const char *name = get_text(n, "name");
 
         if (strcmp(out_text(n, "state"), "online") == 0) {
             p.asked[p.n++] = (struct asked){

@@ -48,8 +48,8 @@ static int run_add(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    (void)json_object_object_add(args, "set", STEAL(pairs));
-    (void)json_object_object_add(args, "replace", json_object_new_boolean(cli_flag(c, "replace")));
+    put_json(args, "set", STEAL(pairs));
+    put_bool(args, "replace", cli_flag(c, "replace"));
     (void)snprintf(text, sizeof text, "added; try it: clusterctl alert test %.64s", c->arg[0]);
     return query_change(c, "alert add", STEAL(args), "alert", NULL, text);
 }
@@ -82,18 +82,17 @@ static int run_test(struct cli *c)
 {
     const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
     int64_t until = client_now_ms() + TEST_MS;
-    struct json_object *result, *o, *document;
+    AUTO_JSON struct json_object *result = NULL, *document = NULL;
     int rc = query_get(c, "alert test", client_args("alert", c->arg[0], NULL), &result, "test the alert");
     char what[128];
 
-    json_object_put(result);
     while (rc == 0 && !c->no_wait) {
-        o = look(c);
+        AUTO_JSON struct json_object *o = look(c);
+
         if (o == NULL) {
             return RC_FAILED;
         }
         if (out_int(o, "waiting") == 0) {
-            json_object_put(o);
             break;
         }
         if (!out_is_null(o, "error") || client_now_ms() > until) {
@@ -101,7 +100,6 @@ static int run_test(struct cli *c)
             rc = cli_refuse(c, RC_FAILED, "it is tried again by itself", "%s: %s", what,
                             out_is_null(o, "error") ? "it has not ended yet" : out_text(o, "error"));
         }
-        json_object_put(o);
         (void)nanosleep(&pause, NULL);
     }
     if (rc == 0) {
@@ -109,7 +107,6 @@ static int run_test(struct cli *c)
         if (!output_document(c, document, NULL)) {
             printf("%s: %s\n", c->arg[0], c->no_wait ? "is being told" : "was told");
         }
-        json_object_put(document);
     }
     return rc;
 }

@@ -32,13 +32,12 @@ static int run_disarm(struct cli *c)
 
 static int run_arm(struct cli *c)
 {
-    struct json_object *result = NULL;
+    AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, "arm", NULL, &result, "resume high availability");
 
     if (rc == 0 && !output_document(c, result, NULL)) {
         printf("the cluster is armed: what was lost meanwhile is fenced and recovered now\n");
     }
-    json_object_put(result);
     return rc;
 }
 

@@ -22,11 +22,6 @@
 #define POLL_MS  1000
 #define KEEP_MAX 255 /* as store.h has it */
 
-static void put(struct json_object *o, const char *key, struct json_object *value)
-{
-    (void)json_object_object_add(o, key, value);
-}
-
 /* ---- what both need ---- */
 
 /* The folder that the operator means, wherever he stands. 0, or the printed error's code. */
@@ -74,7 +69,7 @@ static int get_vm(struct cli *c, struct json_object **vm)
 {
     struct json_object *args = client_args("vm", c->arg[0], NULL);
 
-    put(args, "xml", json_object_new_boolean(true));
+    put_bool(args, "xml", true);
     return query_get(c, "vm show", args, vm, "look at the VM");
 }
 
@@ -88,11 +83,10 @@ static bool is_off(struct json_object *vm)
 /* The disks of a VM that is to start are let go at once. Where nobody answers, nothing can start it. */
 static bool is_still_off(struct cli *c)
 {
-    struct json_object *vm = NULL;
+    AUTO_JSON struct json_object *vm = NULL;
     struct err err = ERR_INIT;
     bool off = client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, &err) != 0 || is_off(vm);
 
-    json_object_put(vm);
     return off;
 }
 
@@ -128,10 +122,10 @@ static struct json_object *make_request(struct cli *c, struct json_object *vm, c
     struct json_object *o = client_args("name", c->arg[0], "uuid", out_text(vm, "uuid"), "volume", volume,
                                         "dir", dir, "definition", is_off(vm) ? xml : NULL, NULL);
 
-    put(o, "keep", json_object_new_int64(keep != NULL ? strtol(keep, NULL, 10) : 0));
-    put(o, "wait_ms", json_object_new_int64(c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS));
-    put(o, "quiet", json_object_new_boolean(c->json || c->xml));
-    put(o, "settings", json_object_get(out_get(vm, "settings")));
+    put_int(o, "keep", keep != NULL ? strtol(keep, NULL, 10) : 0);
+    put_int(o, "wait_ms", c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS);
+    put_bool(o, "quiet", c->json || c->xml);
+    put_json(o, "settings", json_object_get(out_get(vm, "settings")));
     return o;
 }
 
@@ -174,14 +168,14 @@ static void print_backup(struct cli *c, struct json_object *result)
 /* One try. *again: the VM was started meanwhile. */
 static int back_up(struct cli *c, struct json_object *volumes, const char *dir, bool *again)
 {
-    struct json_object *vm = NULL, *result = NULL, *volume, *request;
+    AUTO_JSON struct json_object *vm = NULL, *result = NULL;
+    struct json_object *volume, *request;
     struct err err = ERR_INIT;
     int rc = wait_settled(c, &vm);
 
-    volume =
-        rc == 0 && out_length(out_get(vm, "disks")) > 0
-            ? volume_of(volumes, json_object_get_string(json_object_array_get_idx(out_get(vm, "disks"), 0)))
-            : NULL;
+    volume = rc == 0 && out_length(out_get(vm, "disks")) > 0
+                 ? volume_of(volumes, text_at(out_get(vm, "disks"), 0))
+                 : NULL;
     if (rc == 0 && volume == NULL) {
         rc = cli_refuse(c, RC_REFUSED, NULL, "VM '%s' has no disk on a volume", c->arg[0]);
     }
@@ -201,8 +195,6 @@ static int back_up(struct cli *c, struct json_object *volumes, const char *dir, 
     } else {
         *again = false;
     }
-    json_object_put(result);
-    json_object_put(vm);
     return rc;
 }
 
@@ -219,7 +211,7 @@ static int check_keep(struct cli *c)
 
 static int run_backup(struct cli *c)
 {
-    struct json_object *volumes = NULL;
+    AUTO_JSON struct json_object *volumes = NULL;
     char dir[PATH_MAX];
     bool again = false;
     int rc = check_keep(c);
@@ -234,7 +226,6 @@ static int run_backup(struct cli *c)
             }
         } while (again);
     }
-    json_object_put(volumes);
     return rc;
 }
 
@@ -286,11 +277,10 @@ static void print_list(struct json_object *backups)
 /* In the cluster there is a VM of that name. */
 static bool has_vm(struct cli *c, const char *name)
 {
-    struct json_object *vm = NULL;
+    AUTO_JSON struct json_object *vm = NULL;
     struct err err = ERR_INIT;
     bool has = client_call(c, "vm show", client_args("vm", name, NULL), &vm, &err) != RC_NOT_FOUND;
 
-    json_object_put(vm);
     return has;
 }
 
@@ -324,7 +314,7 @@ static int find_volume(struct cli *c, struct json_object *volumes, struct json_o
 static void drop_files(struct json_object *files)
 {
     for (size_t i = 0; i < out_length(files); i++) {
-        (void)unlink(json_object_get_string(json_object_array_get_idx(files, i)));
+        (void)unlink(text_at(files, i));
     }
 }
 
@@ -351,7 +341,7 @@ static void print_restore(const char *name, struct json_object *point, bool copy
 
     tell_time(out_int(point, "time_ms"), when);
     for (size_t i = 0; i < out_length(said); i++) {
-        printf("%s: %s\n", name, json_object_get_string(json_object_array_get_idx(said, i)));
+        printf("%s: %s\n", name, text_at(said, i));
     }
     if (copy) {
         printf("%s: it is another VM than the one that is here: its network cards have new addresses, and no "
@@ -378,17 +368,17 @@ static int restore(struct cli *c, struct json_object *backup, struct json_object
     }
     request = client_args("folder", out_text(backup, "folder"), "name", name, "volume",
                           out_text(volume, "path"), NULL);
-    put(request, "point", json_object_new_int64(out_int(point, "point")));
-    put(request, "copy", json_object_new_boolean(copy));
-    put(request, "quiet", json_object_new_boolean(c->json || c->xml));
+    put_int(request, "point", out_int(point, "point"));
+    put_bool(request, "copy", copy);
+    put_bool(request, "quiet", c->json || c->xml);
     rc = shown_run(c, "restore", request, NULL, &answer, &err);
     rc = rc != 0 ? cli_fail(c, &err, "cannot restore VM '%s'", name) : add_vm(c, name, copy, answer);
     if (rc == 0) {
         json_object_object_del(answer, "xml");
         json_object_object_del(answer, "settings");
-        put(answer, "vm", json_object_new_string(name));
-        put(answer, "time_ms", json_object_new_int64(out_int(point, "time_ms")));
-        put(answer, "copy", json_object_new_boolean(copy));
+        put_text(answer, "vm", name);
+        put_int(answer, "time_ms", out_int(point, "time_ms"));
+        put_bool(answer, "copy", copy);
     }
     if (rc == 0 && !output_document(c, answer, "restored")) {
         print_restore(name, point, copy, answer);
@@ -400,7 +390,8 @@ static int restore(struct cli *c, struct json_object *backup, struct json_object
 
 static int run_restore(struct cli *c)
 {
-    struct json_object *found = NULL, *volumes = NULL, *backup = NULL, *point = NULL, *volume, *request;
+    AUTO_JSON struct json_object *request = NULL, *found = NULL, *volumes = NULL;
+    struct json_object *backup = NULL, *point = NULL, *volume;
     struct err err = ERR_INIT;
     char dir[PATH_MAX];
     int rc = find_folder(c, c->arg[0], dir);
@@ -411,12 +402,10 @@ static int run_restore(struct cli *c)
     request = client_args("dir", dir, NULL);
     rc = replicas_call("backups", request, LOOK_MS, &found, &err);
     rc = rc != 0 ? cli_fail(c, &err, "cannot look for backups") : 0;
-    json_object_put(request);
     if (rc == 0 && cli_flag(c, "list")) {
         if (!output_document(c, found, NULL)) {
             print_list(out_get(found, "backups"));
         }
-        json_object_put(found);
         return 0;
     }
     rc = rc != 0 ? rc : choose(c, out_get(found, "backups"), dir, &backup);
@@ -425,10 +414,7 @@ static int run_restore(struct cli *c)
     }
     rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "look at the volumes");
     rc = rc != 0 ? rc : find_volume(c, out_get(volumes, "volumes"), backup, &volume);
-    rc = rc != 0 ? rc : restore(c, backup, point, volume);
-    json_object_put(volumes);
-    json_object_put(found);
-    return rc;
+    return rc != 0 ? rc : restore(c, backup, point, volume);
 }
 
 const struct cli_handler cmd_backup[] = {

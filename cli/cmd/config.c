@@ -98,7 +98,7 @@ static int print_model(struct cli *c, struct json_object *model, const char *clu
 
 static int run_export(struct cli *c)
 {
-    struct json_object *status, *model = NULL;
+    AUTO_JSON struct json_object *status = NULL, *model = NULL;
     int rc = query_get(c, "quorum", NULL, &status, "export the configuration");
 
     rc = rc != 0 ? rc : check_state(c, status);
@@ -112,8 +112,6 @@ static int run_export(struct cli *c)
     } else if (rc == 0) {
         rc = print_model(c, model, out_text(status, "name"));
     }
-    json_object_put(model);
-    json_object_put(status);
     return rc;
 }
 
@@ -126,7 +124,7 @@ static void print_remark(struct json_object *remark)
     struct listing list = LISTING_INIT;
 
     for (size_t i = 0; i < out_length(names); i++) {
-        listing_add(&list, "%s", out_clean(json_object_get_string(json_object_array_get_idx(names, i))));
+        listing_add(&list, "%s", out_clean(text_at(names, i)));
     }
     (void)fprintf(stderr, "  %s: %s\n", listing_text(&list), out_text(remark, "text"));
     if (!out_is_null(remark, "remedy")) {
@@ -158,14 +156,15 @@ static void print_remarks(struct json_object *remarks)
 
 static int run_import(struct cli *c)
 {
-    struct json_object *model = NULL, *remarks = NULL, *document;
+    AUTO_JSON struct json_object *model = NULL, *remarks = NULL;
+    struct json_object *document;
     char name[64], *text;
     int rc = import_pacemaker(c, c->arg[1], cli_value(c, "root"), &model, &remarks, name);
 
     if (rc == 0 && (c->json || c->xml)) {
         text = config_to_xml(model, name);
         document = client_args("configuration", text, NULL);
-        (void)json_object_object_add(document, "remarks", json_object_get(remarks));
+        put_json(document, "remarks", json_object_get(remarks));
         (void)output_document(c, document, NULL);
         json_object_put(document);
         free(text);
@@ -174,8 +173,6 @@ static int run_import(struct cli *c)
         (void)fflush(stdout);
         print_remarks(remarks);
     }
-    json_object_put(model);
-    json_object_put(remarks);
     return rc;
 }
 
@@ -204,8 +201,8 @@ static int run_check(struct cli *c)
 /* 0 and the difference (diff_fini), or a code with the error printed. apply: it is to be made. */
 static int make_diff(struct cli *c, struct changes *d, bool apply)
 {
-    struct json_object *wanted = config_from_file(c, c->arg[0]), *states = json_object_new_object(),
-                       *now = NULL;
+    AUTO_JSON struct json_object *wanted = config_from_file(c, c->arg[0]), *states = json_object_new_object(),
+                                 *now = NULL;
     int rc = wanted ? 0 : RC_BAD_INPUT;
 
     memset(d, 0, sizeof *d);
@@ -223,9 +220,6 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
             d->v[i].stale = images_objections(c, d->v[i].args);
         }
     }
-    json_object_put(now);
-    json_object_put(wanted);
-    json_object_put(states);
     return rc;
 }
 
@@ -240,10 +234,10 @@ static void print_change(const struct change *x)
            x->sign, x->sign == '-' ? colour(COLOUR_NONE) : "", x->object, x->name, x->text[0] ? ": " : "",
            x->text);
     for (size_t i = 0; i < out_length(x->adapted); i++) {
-        printf("    %s\n", out_clean(json_object_get_string(json_object_array_get_idx(x->adapted, i))));
+        printf("    %s\n", out_clean(text_at(x->adapted, i)));
     }
     for (size_t i = 0; i < out_length(x->stale); i++) {
-        printf("    warning: %s\n", json_object_get_string(json_object_array_get_idx(x->stale, i)));
+        printf("    warning: %s\n", text_at(x->stale, i));
     }
     if (x->refusal[0] != '\0') {
         printf("    cannot be done: %s\n", x->refusal);
@@ -260,20 +254,20 @@ static struct json_object *changes_document(const struct changes *d)
                         "text", d->v[i].text, "refused", d->v[i].refusal[0] ? d->v[i].refusal : NULL, NULL);
 
         if (d->v[i].adapted != NULL) {
-            (void)json_object_object_add(o, "adapted", json_object_get(d->v[i].adapted));
+            put_json(o, "adapted", json_object_get(d->v[i].adapted));
         }
         if (out_length(d->v[i].stale) > 0) {
-            (void)json_object_object_add(o, "warnings", json_object_get(d->v[i].stale));
+            put_json(o, "warnings", json_object_get(d->v[i].stale));
         }
-        (void)json_object_array_add(list, o);
+        append_json(list, o);
     }
-    (void)json_object_object_add(document, "changes", list);
+    put_json(document, "changes", list);
     return document;
 }
 
 static void print_diff(const struct cli *c, const struct changes *d)
 {
-    struct json_object *document = changes_document(d);
+    AUTO_JSON struct json_object *document = changes_document(d);
 
     if (!output_document(c, document, NULL)) {
         for (unsigned i = 0; i < d->n; i++) {
@@ -283,7 +277,6 @@ static void print_diff(const struct cli *c, const struct changes *d)
             printf("no difference\n");
         }
     }
-    json_object_put(document);
 }
 
 static int run_diff(struct cli *c)
@@ -324,7 +317,7 @@ static void add_removals(struct json_object *list, const struct changes *d, cons
 
         if (x->sign == '-' && x->anew == anew && (object == NULL || strcmp(x->object, object) == 0)) {
             (void)snprintf(what, sizeof what, "%s %s%s", x->object, name, anew ? " (and adds it anew)" : "");
-            (void)json_object_array_add(list, json_object_new_string(what));
+            append_text(list, what);
         }
     }
 }
@@ -333,7 +326,7 @@ static void add_removals(struct json_object *list, const struct changes *d, cons
 static int confirm_removals(struct cli *c, const struct changes *d)
 {
     static const char *const objects[] = {"VM", "replica", "fence device", "volume", "alert", "site", "rule"};
-    struct json_object *list = json_object_new_array();
+    AUTO_JSON struct json_object *list = json_object_new_array();
     int rc = 0;
 
     for (size_t i = 0; i < sizeof objects / sizeof objects[0]; i++) {
@@ -343,7 +336,6 @@ static int confirm_removals(struct cli *c, const struct changes *d)
     if (out_length(list) > 0) {
         rc = cli_confirm(c, "This removes %s.", out_join(list));
     }
-    json_object_put(list);
     return rc;
 }
 

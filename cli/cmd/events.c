@@ -40,7 +40,7 @@ static struct json_object *ask(struct cli *c, struct json_object *args, const ch
 {
     struct json_object *result, *list = NULL;
 
-    (void)json_object_object_add(args, key, json_object_new_int64(index));
+    put_int(args, key, index);
     *rc = query_get(c, "events", json_object_get(args), &result, "read the events");
     if (*rc == 0) {
         list = json_object_get(out_get(result, "events"));
@@ -64,7 +64,7 @@ static struct json_object *collect(struct cli *c, struct json_object *args, bool
     do {
         page = ask(c, args, "before_index", more, &more, rc);
         for (size_t i = out_length(page); i-- > 0 && (all || n < PAGE); n++) {
-            (void)json_object_array_add(newest_first, json_object_get(json_object_array_get_idx(page, i)));
+            append_json(newest_first, json_object_get(json_object_array_get_idx(page, i)));
         }
         json_object_put(page);
     } while (*rc == 0 && more > 1 && n < (all ? EVENTS_MAX : PAGE));
@@ -72,7 +72,7 @@ static struct json_object *collect(struct cli *c, struct json_object *args, bool
         cli_note(c, "older events are left out%s", all ? "" : ": --since T shows more");
     }
     while (n-- > 0) {
-        (void)json_object_array_add(list, json_object_get(json_object_array_get_idx(newest_first, n)));
+        append_json(list, json_object_get(json_object_array_get_idx(newest_first, n)));
     }
     json_object_put(newest_first);
     if (*rc != 0) {
@@ -85,11 +85,10 @@ static struct json_object *collect(struct cli *c, struct json_object *args, bool
 static int print_events(struct cli *c, struct json_object *list, int64_t *after)
 {
     if (c->xml) {
-        struct json_object *document = json_object_new_object();
+        AUTO_JSON struct json_object *document = json_object_new_object();
 
-        (void)json_object_object_add(document, "events", json_object_get(list));
+        put_json(document, "events", json_object_get(list));
         (void)output_document(c, document, NULL);
-        json_object_put(document);
     }
     for (size_t i = 0; i < out_length(list); i++) {
         *after = index_at(list, i) > *after ? index_at(list, i) : *after;
@@ -122,15 +121,13 @@ static int follow(struct cli *c, struct json_object *args, int64_t after)
 /* The newest entry of the trail: who follows need not be told of older ones, whichever match. */
 static int newest(struct cli *c, int64_t *index)
 {
-    struct json_object *args = json_object_new_object(), *list;
+    AUTO_JSON struct json_object *args = json_object_new_object(), *list = NULL;
     int64_t more;
     int rc;
 
-    (void)json_object_object_add(args, "limit", json_object_new_int(1));
+    put_json(args, "limit", json_object_new_int(1));
     list = ask(c, args, "before_index", 0, &more, &rc);
     *index = out_length(list) > 0 ? index_at(list, 0) : 0;
-    json_object_put(list);
-    json_object_put(args);
     return rc;
 }
 
@@ -153,25 +150,22 @@ static int run_recoveries(struct cli *c, int64_t since)
 
 static int run_events(struct cli *c)
 {
-    struct json_object *args = client_args("vm", cli_value(c, "vm"), "node", cli_value(c, "node"), "search",
-                                           cli_value(c, "search"), NULL);
+    AUTO_JSON struct json_object *args = client_args("vm", cli_value(c, "vm"), "node", cli_value(c, "node"),
+                                                     "search", cli_value(c, "search"), NULL);
     const char *since = cli_value(c, "since");
     struct json_object *list = NULL;
     int64_t ms = 0, after = 0;
     int rc = 0;
 
     if (since != NULL && !query_time(since, &ms)) {
-        json_object_put(args);
         return cli_refuse(c, RC_USAGE, QUERY_TIME_HELP, "'%s' is no time", since);
     }
     if (c->xml && cli_flag(c, "follow")) {
-        json_object_put(args);
         return cli_refuse(c, RC_USAGE, "--json prints one object a line",
                           "--xml and --follow exclude each other");
     }
-    (void)json_object_object_add(args, "since_ms", json_object_new_int64(ms));
+    put_int(args, "since_ms", ms);
     if (cli_flag(c, "recoveries")) {
-        json_object_put(args);
         return run_recoveries(c, ms);
     }
     rc = cli_flag(c, "follow") ? newest(c, &after) : 0;
@@ -181,7 +175,6 @@ static int run_events(struct cli *c)
     if (rc == 0 && cli_flag(c, "follow")) {
         rc = follow(c, args, after);
     }
-    json_object_put(args);
     return rc;
 }
 

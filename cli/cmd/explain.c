@@ -12,22 +12,20 @@
 /* What clusterd says, and as the last line how its last recovery went. */
 static int run(struct cli *c, const char *command, const char *node, const char *vm, const char *what)
 {
-    struct json_object *document = NULL;
+    AUTO_JSON struct json_object *document = NULL;
     char *last = NULL, *text;
     int rc;
 
     rc = query_get(c, command, client_args("vm", vm, "node", node, NULL), &document, what);
     last = rc == 0 ? recoveries_last(c, node, vm) : NULL;
-    if (last != NULL &&
-        asprintf(&text, "%s%s\n", json_object_get_string(out_get(document, "text")), last) >= 0) {
-        (void)json_object_object_add(document, "text", json_object_new_string(text));
+    if (last != NULL && asprintf(&text, "%s%s\n", get_text(document, "text"), last) >= 0) {
+        put_text(document, "text", text);
         free(text);
     }
     free(last);
     if (rc == 0 && !output_document(c, document, NULL)) {
         printf("%s", out_text(document, "text"));
     }
-    json_object_put(document);
     return rc;
 }
 

@@ -36,8 +36,7 @@ static void moment(int64_t ms, char *out, size_t size)
 static bool is_from(struct json_object *vm, const char *folder)
 {
     struct json_object *disks = out_get(vm, "disks");
-    const char *disk =
-        out_length(disks) > 0 ? json_object_get_string(json_object_array_get_idx(disks, 0)) : NULL;
+    const char *disk = out_length(disks) > 0 ? text_at(disks, 0) : NULL;
 
     return disk != NULL && strncmp(disk, folder, strlen(folder)) == 0 && disk[strlen(folder)] == '/';
 }
@@ -177,15 +176,15 @@ static void hold_on(bool hold)
 static int take_over(struct cli *c, struct json_object *replica, struct json_object *point,
                      const struct switched *got, struct json_object *old)
 {
-    struct json_object *args = arrival_request(replica, got->wish != 0 ? NULL : point), *answer = NULL,
-                       *settings;
+    AUTO_JSON struct json_object *args = arrival_request(replica, got->wish != 0 ? NULL : point),
+                                 *answer = NULL, *settings = NULL;
     const char *name = out_text(replica, "vm");
     struct err err = ERR_INIT;
     int rc = query_option_pairs(c, "network", "networks", "write OLD=NEW: --network br0=lan", args);
     bool taken;
 
     hold_on(true);
-    (void)json_object_object_add(args, "wish", json_object_new_int64(got->wish));
+    put_int(args, "wish", got->wish);
     if (rc == 0 && switch_call(c, "take-over", args, &answer, &err) != 0) {
         rc = cli_fail(c, &err, "cannot take VM '%s' over", name);
     }
@@ -195,11 +194,7 @@ static int take_over(struct cli *c, struct json_object *replica, struct json_obj
     }
     rc = rc != 0 ? rc : make_room(c, name, old);
     settings = settings_of(replica, answer, old);
-    rc = rc != 0 ? rc : arrival_add(c, name, answer, settings);
-    json_object_put(settings);
-    json_object_put(args);
-    json_object_put(answer);
-    return rc;
+    return rc != 0 ? rc : arrival_add(c, name, answer, settings);
 }
 
 /* Another site has taken it over from this one. */
@@ -269,17 +264,16 @@ static void reverse(struct failover *f)
 /* It begins to start, and the next one is asked for. */
 static int begin_start(struct failover *f, const char *name)
 {
-    struct json_object *result = NULL;
+    AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
     int rc = client_call(f->c, "vm start", client_args("vm", name, NULL), &result, &err);
 
     if (rc != 0) {
         rc = cli_fail(f->c, &err, "cannot start VM '%s'", name);
     } else {
-        (void)json_object_array_add(f->names, json_object_new_string(name));
-        (void)json_object_array_add(f->ops, json_object_get(out_get(result, "operation")));
+        append_text(f->names, name);
+        append_json(f->ops, json_object_get(out_get(result, "operation")));
     }
-    json_object_put(result);
     return rc;
 }
 
@@ -325,7 +319,7 @@ static int list_all(struct cli *c, struct json_object **list)
                             out_text(o, "site"));
         }
         site = out_text(o, "site");
-        (void)json_object_array_add(*list, json_object_get(o));
+        append_json(*list, json_object_get(o));
     }
     json_object_array_sort(*list, by_priority);
     json_object_put(received);
@@ -336,7 +330,7 @@ static int list_all(struct cli *c, struct json_object **list)
 /* One after the other, the most important first: each is down for its own switch alone. */
 static int bring_all(struct failover *f)
 {
-    struct json_object *list = NULL;
+    AUTO_JSON struct json_object *list = NULL;
     struct batch b;
     int rc = list_all(f->c, &list);
 
@@ -352,14 +346,12 @@ static int bring_all(struct failover *f)
     if (rc == 0 && out_length(list) == 0) {
         cli_note(f->c, "there is no replica that could be started here");
     }
-    json_object_put(list);
     if (rc != 0) {
         return rc;
     }
     batch_init(&b, f->c, "start VM");
     for (size_t i = 0; i < out_length(f->names); i++) {
-        batch_add(&b, json_object_get_string(json_object_array_get_idx(f->names, i)),
-                  json_object_array_get_idx(f->ops, i));
+        batch_add(&b, text_at(f->names, i), json_object_array_get_idx(f->ops, i));
     }
     rc = batch_finish(&b, true, NULL);
     batch_fini(&b);
@@ -369,10 +361,9 @@ static int bring_all(struct failover *f)
 /* Its memory is of no use here: no node could restore it. (One that only waits for room has met no error.) */
 static bool is_unfit(struct cli *c, const char *name)
 {
-    struct json_object *vm = arrival_show(c, name);
+    AUTO_JSON struct json_object *vm = arrival_show(c, name);
     bool unfit = !out_is_null(vm, "saved_state") && !out_is_null(vm, "error");
 
-    json_object_put(vm);
     return unfit;
 }
 

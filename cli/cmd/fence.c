@@ -7,7 +7,6 @@
 #include "query.h"
 #include "wait.h"
 
-#include "common/json.h"
 #include "core/fence/fence.h"
 
 #include <inttypes.h>
@@ -69,7 +68,7 @@ static int check(struct cli *c, struct json_object *pairs)
     const char *name = cli_value(c, "agent");
     struct err err = ERR_INIT;
     struct errs wrong = {0}, odd = {0};
-    struct json_object *agent = fence_agent_ask(name, &err);
+    AUTO_JSON struct json_object *agent = fence_agent_ask(name, &err);
     int rc = 0;
 
     if (agent != NULL) {
@@ -86,7 +85,6 @@ static int check(struct cli *c, struct json_object *pairs)
     if (wrong.n > 0) {
         rc = cli_fail_errs(c, &wrong, "cannot add fence device '%.64s'", c->arg[0]);
     }
-    json_object_put(agent);
     return rc;
 }
 
@@ -171,12 +169,12 @@ static int run_add(struct cli *c)
     if (!c->json && !c->xml) {
         tell_reach(c, pairs);
     }
-    (void)json_object_object_add(args, "set", STEAL(pairs));
-    (void)json_object_object_add(args, "replace", json_object_new_boolean(cli_flag(c, "replace")));
+    put_json(args, "set", STEAL(pairs));
+    put_bool(args, "replace", cli_flag(c, "replace"));
     (void)snprintf(what, sizeof what, "add fence device '%.64s'", c->arg[0]);
     rc = query_get(c, "fence add", STEAL(args), &result, what);
     if (rc == 0) {
-        struct json_object *document = client_args("fence", c->arg[0], NULL);
+        AUTO_JSON struct json_object *document = client_args("fence", c->arg[0], NULL);
 
         if (!output_document(c, document, NULL) && c->no_wait) {
             printf("%s: added; try it: clusterctl fence test %s\n", c->arg[0], c->arg[0]);
@@ -184,7 +182,6 @@ static int run_add(struct cli *c)
             printf("%s: added\n", c->arg[0]);
             try_out(c);
         }
-        json_object_put(document);
     }
     return rc;
 }

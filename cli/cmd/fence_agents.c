@@ -16,10 +16,10 @@ static int run_agents(struct cli *c)
         return cli_fail(c, &err, "cannot list the fence agents");
     }
     document = json_object_new_object();
-    (void)json_object_object_add(document, "agents", agents);
+    put_json(document, "agents", agents);
     if (!output_document(c, document, NULL)) {
         for (size_t i = 0; i < out_length(agents); i++) {
-            printf("%s\n", out_clean(json_object_get_string(json_object_array_get_idx(agents, i))));
+            printf("%s\n", out_clean(text_at(agents, i)));
         }
         if (out_length(agents) == 0) {
             cli_note(c, "this host has no fence agents: install the package fence-agents");

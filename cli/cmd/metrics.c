@@ -19,10 +19,10 @@ static struct json_object *up_family(bool up)
                     "Whether clusterd answers on this node. If not, this is all that the node tells.", NULL);
     struct json_object *sample = json_object_new_object(), *samples = json_object_new_array();
 
-    (void)json_object_object_add(sample, "labels", json_object_new_object());
-    (void)json_object_object_add(sample, "value", json_object_new_int(up));
-    (void)json_object_array_add(samples, sample);
-    (void)json_object_object_add(f, "samples", samples);
+    put_json(sample, "labels", json_object_new_object());
+    put_json(sample, "value", json_object_new_int(up));
+    append_json(samples, sample);
+    put_json(f, "samples", samples);
     return f;
 }
 
@@ -32,11 +32,11 @@ static struct json_object *document(struct json_object *answer)
     struct json_object *o = json_object_new_object(), *list = json_object_new_array();
     struct json_object *families = out_get(answer, "metrics");
 
-    (void)json_object_array_add(list, up_family(answer != NULL));
+    append_json(list, up_family(answer != NULL));
     for (size_t i = 0; i < out_length(families); i++) {
-        (void)json_object_array_add(list, json_object_get(json_object_array_get_idx(families, i)));
+        append_json(list, json_object_get(json_object_array_get_idx(families, i)));
     }
-    (void)json_object_object_add(o, "metrics", list);
+    put_json(o, "metrics", list);
     return o;
 }
 
@@ -71,7 +71,7 @@ static int write_file(struct cli *c, const char *path, struct json_object *famil
 static int run_metrics(struct cli *c)
 {
     const char *path = cli_value(c, "output");
-    struct json_object *answer = NULL, *o;
+    AUTO_JSON struct json_object *answer = NULL, *o = NULL;
     struct err err = ERR_INIT;
     int rc = client_call(c, "metrics", NULL, &answer, &err), written = 0;
 
@@ -82,8 +82,6 @@ static int run_metrics(struct cli *c)
         metrics_write(stdout, out_get(o, "metrics"));
         written = fflush(stdout) == 0 ? 0 : RC_IO;
     }
-    json_object_put(o);
-    json_object_put(answer);
     if (rc != 0) { /* said beside the document, which is whole all the same */
         (void)fprintf(stderr, "clusterctl: %s\n", err.msg);
         return rc;

@@ -63,7 +63,7 @@ static struct json_object *drain_args(struct cli *c, int64_t by_ms)
     struct json_object *args = client_args("mode", mode(c), "blocked", cli_value(c, "blocked"), NULL);
 
     if (by_ms != 0) {
-        (void)json_object_object_add(args, "by_ms", json_object_new_int64(by_ms));
+        put_int(args, "by_ms", by_ms);
     }
     return args;
 }
@@ -72,20 +72,19 @@ static struct json_object *plan_args(struct cli *c, int64_t by_ms)
 {
     struct json_object *args = drain_args(c, by_ms);
 
-    (void)json_object_object_add(args, "nodes", plan_names(c));
+    put_json(args, "nodes", plan_names(c));
     return args;
 }
 
 static int run_drain(struct cli *c)
 {
-    struct json_object *time = json_object_new_object();
+    AUTO_JSON struct json_object *time = json_object_new_object();
     struct batch b;
     int rc = exclusive(c, "live", "quick");
     int64_t by_ms;
 
     rc = rc != 0 ? rc : query_duration(c, "by", "by_ms", time);
     by_ms = out_int(time, "by_ms");
-    json_object_put(time);
     if (rc != 0 || cli_flag(c, "dry-run")) {
         return rc != 0 ? rc : plan_print(c, "node drain plan", plan_args(c, by_ms), "plan the drain");
     }
@@ -96,9 +95,9 @@ static int run_drain(struct cli *c)
     for (unsigned i = 0; i < c->args; i++) {
         struct json_object *args = drain_args(c, by_ms);
 
-        (void)json_object_object_add(args, "node", json_object_new_string(c->arg[i]));
+        put_text(args, "node", c->arg[i]);
         if (cli_flag(c, "until-boot")) {
-            (void)json_object_object_add(args, "until", json_object_new_string("boot"));
+            put_text(args, "until", "boot");
         }
         (void)batch_send(&b, "node drain", c->arg[i], args);
     }
@@ -135,7 +134,7 @@ static int run_set(struct cli *c)
         return RC_USAGE;
     }
     args = client_args("node", c->arg[0], NULL);
-    (void)json_object_object_add(args, "set", pairs);
+    put_json(args, "set", pairs);
     (void)snprintf(what, sizeof what, "change node '%.64s'", c->arg[0]);
     rc = query_get(c, "node set", args, &result, what);
     if (rc == 0 && !output_document(c, result, NULL)) {
@@ -203,7 +202,7 @@ static int run_confirm(struct cli *c)
         "run twice and their disks are destroyed.",
         c->arg[0]);
 
-    (void)json_object_object_add(args, "force", json_object_new_boolean(cli_flag(c, "force")));
+    put_bool(args, "force", cli_flag(c, "force"));
     if (rc != 0) {
         json_object_put(args);
         return rc;

@@ -21,7 +21,7 @@ static int run_list(struct cli *c)
 {
     struct json_object *args = json_object_new_object();
 
-    (void)json_object_object_add(args, "all", json_object_new_boolean(cli_flag(c, "all")));
+    put_bool(args, "all", cli_flag(c, "all"));
     return query_print(c, "ops list", args, NULL, print_list, "list the operations");
 }
 
@@ -58,7 +58,7 @@ static int run_wait(struct cli *c)
     batch_init(&b, c, "wait for operation");
     rc = all ? add_all(c, &b) : 0;
     for (unsigned i = 0; i < c->args && rc == 0; i++) {
-        struct json_object *op = NULL;
+        AUTO_JSON struct json_object *op = NULL;
         char what[128];
 
         (void)snprintf(what, sizeof what, "wait for operation '%.32s'", c->arg[i]);
@@ -66,7 +66,6 @@ static int run_wait(struct cli *c)
         if (rc == 0) {
             batch_add(&b, c->arg[i], op);
         }
-        json_object_put(op);
     }
     if (rc == 0) {
         b.verb = "finish operation";
@@ -78,7 +77,7 @@ static int run_wait(struct cli *c)
 
 static int run_cancel(struct cli *c)
 {
-    struct json_object *result;
+    AUTO_JSON struct json_object *result = NULL;
     char what[128];
     int rc;
 
@@ -91,7 +90,6 @@ static int run_cancel(struct cli *c)
             printf("operation %s: %s\n", c->arg[0], out_text(out_get(result, "operation"), "cancelling"));
         }
     }
-    json_object_put(result);
     return rc;
 }
 

@@ -1,7 +1,6 @@
 /* option.c - settings of the whole cluster. */
 #include "cli.h"
 #include "client.h"
-#include "common/json.h"
 #include "output/output.h"
 #include "query.h"
 
@@ -87,9 +86,9 @@ static int run_set(struct cli *c)
         return RC_USAGE;
     }
     args = json_object_new_object();
-    (void)json_object_object_add(args, "set", json_object_get(pairs));
+    put_json(args, "set", json_object_get(pairs));
     if (cli_flag(c, "force")) {
-        (void)json_object_object_add(args, "force", json_object_new_boolean(true));
+        put_bool(args, "force", true);
     }
     rc = query_get(c, "option set", args, &result, "change the options");
     json_object_put(result);

@@ -122,7 +122,7 @@ static int find_absent(struct cli *c, struct json_object *q, struct json_object 
 
         if (is_gone(m)) {
             voter = voter || out_int(m, "votes") > 0;
-            (void)json_object_array_add(names, json_object_new_string(out_text(m, "name")));
+            append_text(names, out_text(m, "name"));
         }
     }
     return voter
@@ -152,7 +152,7 @@ static void add_sign(struct life *l, const char *node, const char *words)
         const char *text = json_object_get_string(name);
 
         if ((node == NULL || strcmp(node, text) == 0) && !out_has(l->alive, text)) {
-            (void)json_object_array_add(l->alive, json_object_get(name));
+            append_json(l->alive, json_object_get(name));
             news = true;
         }
     }
@@ -229,7 +229,7 @@ static int check_life(struct cli *c, const struct life *l)
         c,
         "no VM starts until each of them is fenced, has rebooted and rejoined, or is confirmed to be off: "
         "clusterctl node confirm-down %s",
-        json_object_get_string(json_object_array_get_idx(l->alive, 0)));
+        text_at(l->alive, 0));
     return 0;
 }
 
@@ -273,13 +273,13 @@ static int prepare_force(struct cli *c, struct json_object *q, struct json_objec
     struct life l = {.absent = json_object_new_array(), .alive = json_object_new_array()};
     int rc = find_absent(c, q, l.absent);
 
-    (void)json_object_object_add(args, "nodes", l.absent);
+    put_json(args, "nodes", l.absent);
     if (rc == 0) {
         find_life(c, q, &l);
         rc = check_life(c, &l);
     }
     for (size_t i = 0; i < out_length(l.absent) && rc == 0; i++) {
-        const char *name = json_object_get_string(json_object_array_get_idx(l.absent, i));
+        const char *name = text_at(l.absent, i);
 
         rc = confirm_down(c, name, out_has(l.alive, name));
     }
@@ -287,7 +287,7 @@ static int prepare_force(struct cli *c, struct json_object *q, struct json_objec
         say_what(c, q, l.absent);
     }
     if (out_length(l.alive) > 0) {
-        (void)json_object_object_add(args, "alive", json_object_get(l.alive));
+        put_json(args, "alive", json_object_get(l.alive));
     }
     json_object_put(l.alive);
     return rc;

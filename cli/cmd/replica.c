@@ -137,19 +137,16 @@ static void print_list(struct json_object *document)
 
 static int run_list(struct cli *c)
 {
-    struct json_object *result = NULL, *sites = NULL;
+    AUTO_JSON struct json_object *result = NULL, *sites = NULL;
     int rc = query_get(c, "replica list", NULL, &result, "list the replicas");
 
     rc = rc != 0 ? rc : query_get(c, "site list", NULL, &sites, "list the sites");
     if (rc == 0) {
-        (void)json_object_object_add(result, "received",
-                                     replicas_look(out_get(result, "replicas"), out_get(sites, "sites")));
+        put_json(result, "received", replicas_look(out_get(result, "replicas"), out_get(sites, "sites")));
         if (!output_document(c, result, NULL)) {
             print_list(result);
         }
     }
-    json_object_put(result);
-    json_object_put(sites);
     return rc;
 }
 
@@ -238,26 +235,22 @@ static int show_received(struct cli *c)
 
 static int run_show(struct cli *c)
 {
-    struct json_object *result = NULL, *list = json_object_new_array();
+    AUTO_JSON struct json_object *result = NULL, *list = json_object_new_array();
     struct err err = ERR_INIT;
     int rc = client_call(c, "replica show", client_args("vm", c->arg[0], NULL), &result, &err);
 
     if (rc == RC_NOT_FOUND && show_received(c) == 0) {
-        json_object_put(list);
-        json_object_put(result);
         return 0;
     }
     rc = rc == 0 ? 0 : cli_fail(c, &err, "cannot show the replica");
 
     if (rc == 0) {
-        (void)json_object_array_add(list, json_object_get(result));
+        append_json(list, json_object_get(result));
         json_object_put(replicas_look(list, NULL));
         if (!output_document(c, result, "replica")) {
             print_show(result);
         }
     }
-    json_object_put(list);
-    json_object_put(result);
     return rc;
 }
 
@@ -267,11 +260,6 @@ static int change(struct cli *c, const char *command, struct json_object *args, 
                   const char *text)
 {
     return query_change(c, command, args, "replica", what, text);
-}
-
-static void put_text(struct json_object *args, const char *key, const char *text)
-{
-    (void)json_object_object_add(args, key, json_object_new_string(text));
 }
 
 /* "10M,22:00-06:00=100M" */
@@ -287,7 +275,7 @@ static int fill_limit(struct cli *c, struct json_object *args)
     if (!rate_hours_parse(text, &rate, hours)) {
         return cli_refuse(c, RC_USAGE, RATE_HOURS_HELP, "'%.200s' is no rate for --limit", text);
     }
-    (void)json_object_object_add(args, "limit", json_object_new_int64((int64_t)rate));
+    put_int(args, "limit", (int64_t)rate);
     put_text(args, "hours", hours);
     return 0;
 }
@@ -312,7 +300,7 @@ static int fill_how(struct cli *c, struct json_object *args)
     int rc = query_duration(c, "every", "every_ms", args);
 
     if (cli_value(c, "points") != NULL) {
-        (void)json_object_object_add(args, "points", json_object_new_string(cli_value(c, "points")));
+        put_text(args, "points", cli_value(c, "points"));
     }
     rc = rc != 0 ? rc : fill_limit(c, args);
     return rc != 0 ? rc : fill_address(c, args);
@@ -350,22 +338,21 @@ static int fill_begin(struct cli *c, struct json_object *args)
         return cli_refuse(c, RC_USAGE, "write 22:00, or '2026-01-31 20:00'", "'%.64s' is no time to come",
                           text);
     }
-    (void)json_object_object_add(args, "begin_ms", json_object_new_int64(ms));
+    put_int(args, "begin_ms", ms);
     return 0;
 }
 
 static int run_add(struct cli *c)
 {
-    struct json_object *args =
+    AUTO_JSON struct json_object *args =
         client_args("vm", c->arg[0], "site", cli_value(c, "to"), "disks", cli_value(c, "disks"), NULL);
     int rc = fill_how(c, args);
 
     rc = rc != 0 ? rc : fill_begin(c, args);
     if (rc != 0) {
-        json_object_put(args);
         return rc;
     }
-    return change(c, "replica add", args, "replicate the VM",
+    return change(c, "replica add", STEAL(args), "replicate the VM",
                   cli_value(c, "at") != NULL
                       ? "its first copy begins then; clusterctl replica sync begins it at once"
                       : "its first copy begins; clusterctl replica list shows how it gets on");
@@ -373,25 +360,23 @@ static int run_add(struct cli *c)
 
 static int run_set(struct cli *c)
 {
-    struct json_object *args = client_args("vm", c->arg[0], NULL);
+    AUTO_JSON struct json_object *args = client_args("vm", c->arg[0], NULL);
     int rc = fill_how(c, args);
 
     if (rc == 0 && json_object_object_length(args) == 1) {
         rc = cli_refuse(c, RC_USAGE, "--every, --points, --limit or --address", "nothing is to change");
     }
     if (rc != 0) {
-        json_object_put(args);
         return rc;
     }
-    return change(c, "replica set", args, "change the replica", "changed");
+    return change(c, "replica set", STEAL(args), "change the replica", "changed");
 }
 
 static bool is_paused(struct cli *c)
 {
-    struct json_object *vm = arrival_show(c, c->arg[0]);
+    AUTO_JSON struct json_object *vm = arrival_show(c, c->arg[0]);
     bool paused = strcmp(out_text(out_get(vm, "replica"), "state"), "paused") == 0;
 
-    json_object_put(vm);
     return paused;
 }
 
@@ -418,7 +403,7 @@ static int run_remove(struct cli *c)
     struct json_object *args = client_args("vm", c->arg[0], NULL);
 
     if (cli_flag(c, "force")) {
-        (void)json_object_object_add(args, "force", json_object_new_boolean(true));
+        put_bool(args, "force", true);
     }
     return change(c, "replica remove", args, "end the replication",
                   "is replicated no more; what the other site has of it stays there");

@@ -59,14 +59,14 @@ static int run_add(struct cli *c)
     AUTO_JSON struct json_object *args = client_args("kind", c->arg[0], NULL), *result = NULL, *rule = NULL;
     int rc;
 
-    (void)json_object_object_add(args, "vms", query_words(c, 1));
+    put_json(args, "vms", query_words(c, 1));
     rc = query_fields(c, &rule_type, args);
     rc = rc != 0 ? rc : query_get(c, "rule add", STEAL(args), &result, "add the rule");
     rule = rc == 0 ? newest(c, c->arg[0]) : NULL;
     if (rule != NULL) {
         AUTO_JSON struct json_object *document = json_object_new_object();
 
-        (void)json_object_object_add(document, "rule", json_object_get(rule));
+        put_json(document, "rule", json_object_get(rule));
         if (!output_document(c, document, NULL)) {
             printf("rule %s: added\n", out_text(rule, "id"));
         }

@@ -4,7 +4,6 @@
 
 #include "cli.h"
 #include "client.h"
-#include "common/json.h"
 #include "output/output.h"
 #include "query.h"
 #include "received.h"
@@ -48,9 +47,9 @@ static int find_folder(struct cli *c, struct json_object **folder)
 
 static int seed_disk(struct cli *c, struct json_object *folder, const char *disk, const char *file)
 {
-    struct json_object *args =
+    AUTO_JSON struct json_object *args =
         client_args("folder", json_object_get_string(folder), "disk", disk, "file", file, NULL);
-    struct json_object *result = NULL;
+    AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
     int rc = 0;
 
@@ -58,14 +57,12 @@ static int seed_disk(struct cli *c, struct json_object *folder, const char *disk
     if (replicas_call("seed", args, SEED_MS, &result, &err) != 0) {
         rc = cli_fail(c, &err, "cannot begin the replica of VM '%s' with that disk", c->arg[0]);
     }
-    json_object_put(args);
-    json_object_put(result);
     return rc;
 }
 
 static int run_seed(struct cli *c)
 {
-    struct json_object *folder = NULL, *args = json_object_new_object();
+    AUTO_JSON struct json_object *folder = NULL, *args = json_object_new_object();
     int rc = query_option_pairs(c, "disk", "disks", "write DISK=PATH: --disk vda=/mnt/web1.img", args);
 
     rc = rc == 0 ? find_folder(c, &folder) : rc;
@@ -75,19 +72,16 @@ static int run_seed(struct cli *c)
                                  json_object_get_string(json_object_iter_peek_value(&it)))
                      : rc;
     }
-    json_object_put(folder);
-    json_object_put(args);
     return rc;
 }
 
 /* A replica that is written while the VM runs from it would be lost, and the VM with it. */
 static int check_gone(struct cli *c)
 {
-    struct json_object *vm = NULL;
+    AUTO_JSON struct json_object *vm = NULL;
     struct err err = ERR_INIT;
     int rc = client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, &err);
 
-    json_object_put(vm);
     if (rc == 0) {
         return cli_refuse(c, RC_REFUSED, "when it runs at its own site again: clusterctl vm remove VM",
                           "this cluster still has the VM '%s'", c->arg[0]);

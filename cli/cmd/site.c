@@ -70,7 +70,7 @@ static void join_addresses(struct json_object *here, char *out, size_t size)
 
     out[0] = '\0';
     for (size_t i = 0; i < out_length(list) && len < size; i++) {
-        const char *address = json_object_get_string(json_object_array_get_idx(list, i));
+        const char *address = text_at(list, i);
         bool six = strchr(address, ':') != NULL && port != DEFAULT_PORT;
 
         len += (size_t)snprintf(out + len, size - len, "%s%s%s%s", i > 0 ? "," : "", six ? "[" : "", address,
@@ -85,7 +85,7 @@ static void join_addresses(struct json_object *here, char *out, size_t size)
 static void print_accepted(struct cli *c, struct json_object *here, struct json_object *key, bool secret)
 {
     char addresses[1024], text[160] = "";
-    struct json_object *document;
+    AUTO_JSON struct json_object *document = NULL;
 
     join_addresses(here, addresses, sizeof addresses);
     if (secret) {
@@ -100,7 +100,6 @@ static void print_accepted(struct cli *c, struct json_object *here, struct json_
                secret ? "The key is shown only now, and lets one cluster in.\n\n" : "");
         print_firewall(out_get(key, "firewalls"), (int)out_int(here, "port"));
     }
-    json_object_put(document);
 }
 
 /* Whether it has shown its authority already: then it needs no key. */
@@ -131,7 +130,7 @@ static int run_accept(struct cli *c)
         known = is_known(out_get(list, "sites"), c->arg[0]);
     }
     if (rc == 0 && !known) {
-        (void)json_object_object_add(args, "hash", json_object_new_string(out_text(key.result, "hash")));
+        put_text(args, "hash", out_text(key.result, "hash"));
     }
     if (rc == 0) {
         rc = query_get(c, "site accept", json_object_get(args), &result, "accept the site");
@@ -159,8 +158,8 @@ static int run_add(struct cli *c)
                           "this is not a whole key");
     }
     if (key != NULL) {
-        (void)json_object_object_add(args, "peer", json_object_new_string_len(key, FINGERPRINT));
-        (void)json_object_object_add(args, "secret", json_object_new_string(key + FINGERPRINT + 1));
+        put_json(args, "peer", json_object_new_string_len(key, FINGERPRINT));
+        put_text(args, "secret", key + FINGERPRINT + 1);
     }
     return query_change(c, "site add", STEAL(args), "site", "add the site",
                         "is known; replicate a VM there: clusterctl replica add VM --to SITE");

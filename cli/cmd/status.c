@@ -155,14 +155,13 @@ static bool is_left(const struct changes *ch, int ms)
 /* Prints {"key": value}, which it takes over, as a line. */
 static bool put_line(const char *key, struct json_object *value)
 {
-    struct json_object *line = json_object_new_object();
+    AUTO_JSON struct json_object *line = json_object_new_object();
     bool good;
 
-    (void)json_object_object_add(line, key, value);
+    put_json(line, key, value);
     good = puts(json_object_to_json_string_ext(line, JSON_C_TO_STRING_PLAIN |
                                                          JSON_C_TO_STRING_NOSLASHESCAPE)) >= 0 &&
            fflush(stdout) == 0;
-    json_object_put(line);
     return good;
 }
 
@@ -214,7 +213,7 @@ static int print_changes(struct cli *c)
         int64_t before = client_now_ms();
 
         if (ch.stamp != NULL) {
-            (void)json_object_object_add(args, "after", json_object_get(ch.stamp));
+            put_json(args, "after", json_object_get(ch.stamp));
         }
         rc = client_call(c, "status news", args, &news, &err);
         ms = (client_now_ms() - before) * CHANGES_SHARE;

@@ -33,7 +33,7 @@ static int end_test(struct cli *c, const char *name, struct json_object *args)
         rc = rc != 0 ? rc
                      : query_get(c, "vm remove", client_args("vm", name, NULL), &result, "remove the copy");
     }
-    (void)json_object_object_add(args, "disks", json_object_get(out_get(there, "disks")));
+    put_json(args, "disks", json_object_get(out_get(there, "disks")));
     json_object_put(there);
     json_object_put(result);
     result = NULL;
@@ -49,19 +49,17 @@ static int end_test(struct cli *c, const char *name, struct json_object *args)
 
 static int begin_test(struct cli *c, const char *name, struct json_object *args)
 {
-    struct json_object *answer = NULL, *settings = client_args("priority", "none", NULL);
+    AUTO_JSON struct json_object *answer = NULL, *settings = client_args("priority", "none", NULL);
     struct err err = ERR_INIT;
     int rc = 0;
 
     if (cli_value(c, "network") != NULL) {
-        (void)json_object_object_add(args, "network", json_object_new_string(cli_value(c, "network")));
+        put_text(args, "network", cli_value(c, "network"));
     }
     if (replicas_call("test", args, COPY_MS, &answer, &err) != 0) {
         rc = cli_fail(c, &err, "cannot make a copy of VM '%s'", c->arg[0]);
     }
     rc = rc != 0 ? rc : arrival_add(c, name, answer, settings);
-    json_object_put(answer);
-    json_object_put(settings);
     rc = rc != 0 ? rc : arrival_run(c, "vm start", "start VM", name, false);
     if (rc == 0) {
         cli_note(c, "%s: look at it with clusterctl vm console %s; then: clusterctl replica test --end %s",
@@ -82,7 +80,7 @@ static int run_test(struct cli *c)
     (void)snprintf(name, sizeof name, "%.58s-test", c->arg[0]);
     copy_folder(replica, name, folder, sizeof folder);
     args = arrival_request(replica, point);
-    (void)json_object_object_add(args, "copy", json_object_new_string(folder));
+    put_text(args, "copy", folder);
     rc = cli_flag(c, "end") ? end_test(c, name, args) : begin_test(c, name, args);
     json_object_put(args);
     json_object_put(replica);

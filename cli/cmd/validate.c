@@ -8,14 +8,13 @@
 
 static int report(struct cli *c, const struct validation *v)
 {
-    struct json_object *document = report_document(v);
+    AUTO_JSON struct json_object *document = report_document(v);
     const char *path = cli_value(c, "html");
     int rc = path != NULL ? report_write(c, document, path) : 0;
 
     if (!output_document(c, document, "validation")) {
         report_print(document, cli_flag(c, "all"));
     }
-    json_object_put(document);
     return rc != 0 ? rc : findings_verdict(&v->findings) == FAILED ? RC_FAILED : 0;
 }
 

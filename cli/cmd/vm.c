@@ -12,8 +12,6 @@
 #include "to_site.h"
 #include "wait.h"
 
-#include "common/json.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -114,16 +112,14 @@ static int run_show(struct cli *c)
 
     (void)snprintf(what, sizeof what, "show VM '%.64s'", c->arg[0]);
     if (cli_flag(c, "domain")) {
-        struct json_object *vm;
+        AUTO_JSON struct json_object *vm = NULL;
         int rc;
 
-        (void)json_object_object_add(args, "xml", json_object_new_boolean(true));
+        put_bool(args, "xml", true);
         rc = query_get(c, "vm show", args, &vm, what);
         if (rc == 0 && !output_document(c, vm, "vm")) {
-            printf("%s",
-                   json_object_get_string(out_get(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml")));
+            printf("%s", get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml"));
         }
-        json_object_put(vm);
         return rc;
     }
     return query_print(c, "vm show", args, "vm", print_vm, what);
@@ -134,14 +130,11 @@ static int run_show(struct cli *c)
 /* A command about one object that begins no operation. */
 static int plain(struct cli *c, const char *command, struct json_object *args, const char *verb)
 {
-    struct json_object *result;
+    AUTO_JSON struct json_object *result = NULL;
     char what[128];
-    int rc;
 
     (void)snprintf(what, sizeof what, "%s VM '%.64s'", verb, c->arg[0]);
-    rc = query_get(c, command, args, &result, what);
-    json_object_put(result);
-    return rc;
+    return query_get(c, command, args, &result, what);
 }
 
 /* The folder where the VM's firmware keeps what it does; "": it has none. */
@@ -151,7 +144,7 @@ static void find_firmware(struct json_object *vm, char folder[FIRMWARE_PATH_SIZE
 
     folder[0] = '\0';
     for (size_t i = 0; i < out_length(disks) && folder[0] == '\0'; i++) {
-        const char *path = json_object_get_string(json_object_array_get_idx(disks, i));
+        const char *path = text_at(disks, i);
 
         if (!firmware_folder(path, folder)) {
             folder[0] = '\0';
@@ -173,7 +166,7 @@ static int run_remove(struct cli *c)
     }
     rc = rc != 0 ? rc : plain(c, "vm remove", client_args("vm", c->arg[0], NULL), "remove");
     if (rc == 0) {
-        struct json_object *document = client_args("removed", c->arg[0], NULL);
+        AUTO_JSON struct json_object *document = client_args("removed", c->arg[0], NULL);
 
         if (!output_document(c, document, NULL)) {
             printf("%s: removed from the cluster; its disks are where they were, with their snapshots\n",
@@ -184,7 +177,6 @@ static int run_remove(struct cli *c)
             }
             storage_print_left(vm, "is an old file of it that could not be deleted, and stays");
         }
-        json_object_put(document);
     }
     json_object_put(vm);
     return rc;
@@ -236,7 +228,7 @@ static void add_names(struct json_object *names, struct json_object *vms, wants_
         struct json_object *vm = json_object_array_get_idx(vms, i);
 
         if (wants(vm)) {
-            (void)json_object_array_add(names, json_object_get(out_get(vm, "name")));
+            append_json(names, json_object_get(out_get(vm, "name")));
         }
     }
 }
@@ -248,13 +240,13 @@ static void send_each(struct batch *b, const char *command, struct json_object *
     size_t n = out_length(names), sent = 0;
 
     for (; sent < n && !b->cut; sent++) {
-        const char *name = json_object_get_string(json_object_array_get_idx(names, sent));
+        const char *name = text_at(names, sent);
         struct json_object *args = client_args("vm", name, NULL);
 
         JSON_EACH(options, it)
         {
-            (void)json_object_object_add(args, json_object_iter_peek_name(&it),
-                                         json_object_get(json_object_iter_peek_value(&it)));
+            put_json(args, json_object_iter_peek_name(&it),
+                     json_object_get(json_object_iter_peek_value(&it)));
         }
         (void)batch_send(b, command, name, args);
     }
@@ -302,10 +294,10 @@ static int run_start(struct cli *c)
     json_object_put(list);
     options = client_args("node", cli_value(c, "node"), NULL);
     if (cli_flag(c, "use-spare")) { /* a clusterd of an older version does not know it */
-        (void)json_object_object_add(options, "use_spare", json_object_new_boolean(true));
+        put_bool(options, "use_spare", true);
     }
     if (cli_flag(c, "force")) {
-        (void)json_object_object_add(options, "force", json_object_new_boolean(true));
+        put_bool(options, "force", true);
     }
     return for_each(c, "vm start", "start VM", names, options);
 }
@@ -322,8 +314,8 @@ static struct json_object *stop_options(bool force, bool save)
 {
     struct json_object *options = json_object_new_object();
 
-    (void)json_object_object_add(options, "force", json_object_new_boolean(force));
-    (void)json_object_object_add(options, "save", json_object_new_boolean(save));
+    put_bool(options, "force", force);
+    put_bool(options, "save", save);
     return options;
 }
 
@@ -331,9 +323,9 @@ static struct json_object *stop_options(bool force, bool save)
  * have no memory to save. */
 static int stop_all(struct cli *c, bool force, bool save)
 {
-    struct json_object *list, *first = json_object_new_array(), *then = json_object_new_array(),
-                              *all = json_object_new_array(), *plain = stop_options(force, false),
-                              *options = stop_options(force, save);
+    AUTO_JSON struct json_object *list = NULL, *first = json_object_new_array(),
+                                 *then = json_object_new_array(), *all = json_object_new_array(),
+                                 *plain = stop_options(force, false), *options = stop_options(force, save);
     struct batch b;
     int rc = query_get(c, "vm list", NULL, &list, "list the VMs");
 
@@ -354,12 +346,6 @@ static int stop_all(struct cli *c, bool force, bool save)
         rc = batch_finish(&b, true, NULL);
         batch_fini(&b);
     }
-    json_object_put(list);
-    json_object_put(first);
-    json_object_put(then);
-    json_object_put(all);
-    json_object_put(plain);
-    json_object_put(options);
     return rc;
 }
 
@@ -415,7 +401,7 @@ static int migrate_options(struct cli *c, struct json_object *options)
     rc = rc != 0 ? rc
                  : query_option_pairs(c, "network", "networks", "write OLD=NEW: --network br0=lan", options);
     if (cli_flag(c, "keep")) {
-        (void)json_object_object_add(options, "keep", json_object_new_boolean(true));
+        put_bool(options, "keep", true);
     }
     return rc != 0 ? rc : query_rate(c, "limit", "limit", options);
 }
@@ -437,11 +423,11 @@ static int move_vms(struct cli *c)
         return cli_flag(c, "dry-run") ? storage_plan(c, options) : storage_move(c, options);
     }
     if (cli_flag(c, "dry-run") && cli_flag(c, "to-host")) { /* only a node can ask that host */
-        (void)json_object_object_add(options, "check", json_object_new_boolean(true));
+        put_bool(options, "check", true);
         return for_each(c, "vm migrate", "look whether it can go there: VM", plan_names(c), options);
     }
     if (cli_flag(c, "dry-run")) {
-        (void)json_object_object_add(options, "vms", plan_names(c));
+        put_json(options, "vms", plan_names(c));
         return plan_print(c, "vm migrate plan", options, "plan the migration");
     }
     return for_each(c, "vm migrate", "migrate VM", plan_names(c), options);

@@ -10,7 +10,6 @@
 #include "read_file.h"
 #include "wait.h"
 
-#include "common/json.h"
 #include "domain/admit.h"
 
 #include <stdio.h>
@@ -109,13 +108,12 @@ static struct json_object *add_args(struct cli *c, const struct addition *a)
     struct json_object *args = client_args("name", cli_value(c, "name"), NULL);
     const char *cache = cli_flag(c, "host-cache") ? "accept" : NULL;
 
-    (void)json_object_object_add(args, "xml", json_object_new_string_len(a->xml, (int)a->len));
-    (void)json_object_object_add(
-        args, "set", client_args("priority", cli_value(c, "priority"), "host_cache", cache, NULL));
+    put_json(args, "xml", json_object_new_string_len(a->xml, (int)a->len));
+    put_json(args, "set", client_args("priority", cli_value(c, "priority"), "host_cache", cache, NULL));
     if (a->install) {
-        (void)json_object_object_add(args, "install", json_object_new_boolean(true));
+        put_bool(args, "install", true);
     }
-    (void)json_object_object_add(args, "start", json_object_new_boolean(cli_flag(c, "start")));
+    put_bool(args, "start", cli_flag(c, "start"));
     return args;
 }
 
@@ -139,10 +137,10 @@ static int add_arrival(struct cli *c, struct json_object *args)
                           "--storage VOLUME is missing: to where are its disks to come?");
     }
     (void)json_object_object_del(args, "start");
-    (void)json_object_object_add(args, "from_uri", json_object_new_string(cli_value(c, "from")));
-    (void)json_object_object_add(args, "storage", json_object_new_string(cli_value(c, "storage")));
+    put_text(args, "from_uri", cli_value(c, "from"));
+    put_text(args, "storage", cli_value(c, "storage"));
     if (cli_flag(c, "to")) {
-        (void)json_object_object_add(args, "to", json_object_new_string(cli_value(c, "to")));
+        put_text(args, "to", cli_value(c, "to"));
     }
     rc = query_option_pairs(c, "network", "networks", "write OLD=NEW: --network br0=lan", args);
     return rc != 0 ? rc : query_rate(c, "limit", "limit", args);
@@ -179,7 +177,7 @@ static void say_added(struct cli *c, const struct addition *a, struct json_objec
         printf("%s: added\n", a->name);
     }
     for (size_t i = 0; i < out_length(adapted); i++) {
-        printf("%s: %s\n", a->name, out_clean(json_object_get_string(json_object_array_get_idx(adapted, i))));
+        printf("%s: %s\n", a->name, out_clean(text_at(adapted, i)));
     }
     if (a->install) {
         printf("%s: its first start installs it, by the first of the file's documents; once its guest "
@@ -256,10 +254,10 @@ static int finish_add(struct cli *c, const struct addition *a, struct json_objec
         say_added(c, a, adapted, vm);
     }
     if (vm != NULL) {
-        (void)json_object_object_add(extra, "vm", vm);
+        put_json(extra, "vm", vm);
     }
     if (adapted != NULL) {
-        (void)json_object_object_add(extra, "adapted", json_object_get(adapted));
+        put_json(extra, "adapted", json_object_get(adapted));
     }
     rc = batch_finish(&b, false, extra);
     if (rc == 0 && arrives(c)) {
@@ -284,11 +282,10 @@ static int read_domain(struct cli *c, struct addition *a)
 /* D10: one that runs already, or brings its disks along, has no older image to start from. */
 static int confirm_images(struct cli *c, const struct addition *a, struct json_object *args)
 {
-    struct json_object *reasons = a->runs || arrives(c) || a->seen.n > 0 ? NULL : images_objections(c, args);
-    int rc = images_confirm(c, a->name, reasons);
+    AUTO_JSON struct json_object *reasons =
+        a->runs || arrives(c) || a->seen.n > 0 ? NULL : images_objections(c, args);
 
-    json_object_put(reasons);
-    return rc;
+    return images_confirm(c, a->name, reasons);
 }
 
 static int run_add(struct cli *c)

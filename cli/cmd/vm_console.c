@@ -26,7 +26,7 @@ static int get_vm(struct cli *c, struct json_object **vm)
     struct json_object *args = client_args("vm", c->arg[0], NULL);
     char what[128];
 
-    (void)json_object_object_add(args, "xml", json_object_new_boolean(true));
+    put_bool(args, "xml", true);
     (void)snprintf(what, sizeof what, "open the console of VM '%.64s'", c->arg[0]);
     return query_get(c, "vm show", args, vm, what);
 }
@@ -124,7 +124,7 @@ static void say_where(struct cli *c, const char *node)
 
 static int run_console(struct cli *c)
 {
-    struct json_object *vm, *libvirt = NULL;
+    AUTO_JSON struct json_object *vm = NULL, *libvirt = NULL;
     int rc = get_vm(c, &vm);
 
     rc = rc != 0 ? rc : check(c, vm);
@@ -137,8 +137,6 @@ static int run_console(struct cli *c)
         (void)fprintf(stderr, "\n");
         say_where(c, out_text(vm, "node"));
     }
-    json_object_put(libvirt);
-    json_object_put(vm);
     return rc;
 }
 

@@ -29,7 +29,7 @@ static int get_vm(struct cli *c, struct json_object **vm)
     struct json_object *args = client_args("vm", c->arg[0], NULL);
     char what[128];
 
-    (void)json_object_object_add(args, "xml", json_object_new_boolean(true));
+    put_bool(args, "xml", true);
     (void)snprintf(what, sizeof what, "change VM '%.64s'", c->arg[0]);
     return query_get(c, "vm show", args, vm, what);
 }
@@ -105,7 +105,7 @@ static int print_vm(struct cli *c)
     struct json_object *document = json_object_new_object(), *vm;
     int rc = query_get(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, "show the VM");
 
-    (void)json_object_object_add(document, "vm", vm);
+    put_json(document, "vm", vm);
     if (rc == 0) {
         (void)output_document(c, document, NULL);
     }
@@ -121,7 +121,7 @@ static int wait_for(struct cli *c, struct json_object *answer)
     int rc;
 
     if (adapted != NULL) {
-        (void)json_object_object_add(extra, "adapted", json_object_get(adapted));
+        put_json(extra, "adapted", json_object_get(adapted));
     }
     batch_init(&b, c, "update VM");
     batch_add(&b, c->arg[0], out_get(answer, "operation"));
@@ -138,8 +138,7 @@ static int finish(struct cli *c, struct json_object *was, struct json_object *an
     int rc;
 
     for (size_t i = 0; i < out_length(adapted) && !quiet; i++) {
-        printf("%s: %s\n", c->arg[0],
-               out_clean(json_object_get_string(json_object_array_get_idx(adapted, i))));
+        printf("%s: %s\n", c->arg[0], out_clean(text_at(adapted, i)));
     }
     rc = runs ? wait_for(c, answer) : quiet ? print_vm(c) : 0;
     if (!quiet && !(runs && c->no_wait) && get_settled(c, &vm) == 0) {
@@ -164,7 +163,7 @@ static int run_set(struct cli *c)
         return rc;
     }
     args = client_args("vm", c->arg[0], NULL);
-    (void)json_object_object_add(args, "set", pairs);
+    put_json(args, "set", pairs);
     (void)snprintf(what, sizeof what, "change VM '%.64s'", c->arg[0]);
     rc = query_get(c, "vm set", args, &answer, what);
     for (unsigned i = 1; rc == 0 && !c->json && !c->xml && i < c->args; i++) {
@@ -221,7 +220,7 @@ static int send_edit(struct cli *c, struct json_object *vm, const char *xml, siz
     }
     hash_hex(hash_bytes((struct hash){0, 0}, was, strlen(was)), hash);
     args = client_args("vm", c->arg[0], "was", hash, NULL);
-    (void)json_object_object_add(args, "xml", json_object_new_string_len(xml, (int)len));
+    put_json(args, "xml", json_object_new_string_len(xml, (int)len));
     rc = client_call(c, "vm edit", args, &answer, &err);
     *taken = rc == 0;
     if (rc != 0) {
@@ -304,14 +303,13 @@ static int edit_text(struct cli *c, struct json_object *vm)
 
 static int run_edit(struct cli *c)
 {
-    struct json_object *vm;
+    AUTO_JSON struct json_object *vm = NULL;
     bool taken;
     int rc = get_vm(c, &vm);
 
     if (rc == 0) {
         rc = cli_flag(c, "file") ? edit_file(c, vm, cli_value(c, "file"), &taken) : edit_text(c, vm);
     }
-    json_object_put(vm);
     return rc;
 }
 

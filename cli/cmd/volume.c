@@ -117,11 +117,10 @@ static size_t count_active(struct cli *c, struct json_object *names)
 /* D9: a refused volume is not left behind. It was mounted nowhere, so its removal takes a moment. */
 static int refuse_owned(struct cli *c, const char *name, struct json_object *volume)
 {
-    struct json_object *result = NULL;
+    AUTO_JSON struct json_object *result = NULL;
     char hint[1024];
     int rc = query_get(c, "volume remove", client_args("volume", name, NULL), &result, "remove the volume");
 
-    json_object_put(result);
     (void)snprintf(hint, sizeof hint,
                    "remove the volume from that cluster first. If that cluster no longer exists, repeat the "
                    "command with --force: clusterctl volume add %s --force --type %s --source %s%s",
@@ -204,16 +203,16 @@ static int run_add(struct cli *c)
         return rc;
     }
     if (c->args > 1) { /* an older daemon knows no agents */
-        (void)json_object_object_add(args, "agents", STEAL(agents));
+        put_json(args, "agents", STEAL(agents));
     }
     if (cli_flag(c, "force")) {
-        (void)json_object_object_add(args, "force", json_object_new_boolean(true));
+        put_bool(args, "force", true);
     }
     rc = query_get(c, "volume add", STEAL(args), &result, what);
     rc = rc != 0 ? rc : wait_online(c, c->arg[0], &volume);
     if (rc == 0) {
         document = json_object_new_object();
-        (void)json_object_object_add(document, "volume", json_object_get(volume));
+        put_json(document, "volume", json_object_get(volume));
         if (!output_document(c, document, NULL)) {
             printf("%s: added, online on %s, path %s\n", c->arg[0], out_join(out_get(volume, "nodes")),
                    out_text(volume, "path"));
@@ -248,7 +247,7 @@ static int wait_accepted(struct cli *c, const char *name, struct json_object **v
 
 static int run_accept(struct cli *c)
 {
-    struct json_object *result = NULL, *volume = NULL;
+    AUTO_JSON struct json_object *result = NULL, *volume = NULL;
     const char *name = c->arg[0];
     char what[128];
     int rc =
@@ -262,7 +261,6 @@ static int run_accept(struct cli *c)
         rc = query_get(c, "volume accept", client_args("volume", name, "node", cli_value(c, "node"), NULL),
                        &result, what);
     }
-    json_object_put(result);
     rc = rc != 0 ? rc : wait_accepted(c, name, &volume);
     if (rc == 0 && (c->json || c->xml)) {
         rc = run_show(c);
@@ -273,7 +271,6 @@ static int run_accept(struct cli *c)
                    out_join(out_get(volume, "missing_on")));
         }
     }
-    json_object_put(volume);
     return rc;
 }
 
@@ -287,7 +284,7 @@ static int run_set(struct cli *c)
         return RC_USAGE;
     }
     args = client_args("volume", c->arg[0], NULL);
-    (void)json_object_object_add(args, "set", pairs);
+    put_json(args, "set", pairs);
     (void)snprintf(what, sizeof what, "change volume '%.64s'", c->arg[0]);
     rc = query_get(c, "volume set", args, &result, what);
     json_object_put(result);

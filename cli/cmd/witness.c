@@ -82,7 +82,8 @@ static int wait_for_vote(struct cli *c)
     long max = c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS, ailing = 0;
 
     for (long waited = 0;; waited += POLL_MS) {
-        struct json_object *q = NULL, *w;
+        AUTO_JSON struct json_object *q = NULL;
+        struct json_object *w;
         int rc = query_get(c, "quorum", NULL, &q, "show the witness");
 
         w = out_get(q, "witness");
@@ -93,16 +94,13 @@ static int wait_for_vote(struct cli *c)
             if (rc == 0 && !output_document(c, q, NULL)) {
                 witness_print(w);
             }
-            json_object_put(q);
             return rc;
         }
         ailing = out_is_null(w, "problem") ? 0 : ailing + POLL_MS;
         if (ailing >= PROBLEM_MS || waited >= max) {
             rc = no_vote(c, w, ailing >= PROBLEM_MS ? RC_FAILED : RC_TIMED_OUT);
-            json_object_put(q);
             return rc;
         }
-        json_object_put(q);
         client_pause(c, POLL_MS);
     }
 }
@@ -110,13 +108,12 @@ static int wait_for_vote(struct cli *c)
 static int add(struct cli *c, const char *where)
 {
     bool device = where[0] == '/';
-    struct json_object *result = NULL;
+    AUTO_JSON struct json_object *result = NULL;
     int rc = witness_check_place(c, where);
 
     rc = rc != 0 ? rc
                  : query_get(c, "quorum witness add", client_args(device ? "path" : "volume", where, NULL),
                              &result, "add the witness");
-    json_object_put(result);
     return rc != 0 ? rc : wait_for_vote(c);
 }
 
@@ -127,7 +124,7 @@ static int wait_until_gone(struct cli *c)
     long max = c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS;
 
     for (long waited = 0;; waited += POLL_MS) {
-        struct json_object *q = NULL;
+        AUTO_JSON struct json_object *q = NULL;
         int rc = query_get(c, "quorum", NULL, &q, "show the votes");
         bool over = rc != 0 || c->no_wait || out_is_null(q, "witness");
 
@@ -138,7 +135,6 @@ static int wait_until_gone(struct cli *c)
         } else if (over && rc == 0 && !output_document(c, q, NULL)) {
             printf("the witness is removed\n");
         }
-        json_object_put(q);
         if (over) {
             return rc;
         }
@@ -148,10 +144,9 @@ static int wait_until_gone(struct cli *c)
 
 static int remove_it(struct cli *c)
 {
-    struct json_object *result = NULL;
+    AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, "quorum witness remove", NULL, &result, "remove the witness");
 
-    json_object_put(result);
     return rc != 0 ? rc : wait_until_gone(c);
 }
 

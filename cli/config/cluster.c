@@ -21,7 +21,7 @@ static int get_options(struct cli *c, struct json_object *model)
         struct json_object *o = json_object_array_get_idx(list, i);
 
         if (strcmp(out_text(o, "value"), out_text(o, "default")) != 0) {
-            config_put_text(out_get(model, "options"), out_text(o, "key"), out_text(o, "value"));
+            put_text(out_get(model, "options"), out_text(o, "key"), out_text(o, "value"));
         }
     }
     return rc;
@@ -58,15 +58,15 @@ static void get_object(struct json_object *objects, const struct config_part *pa
         }
     }
     if (part == &config_rules) {
-        config_put(o, "id", json_object_get(out_get(listed, "id")));
+        put_json(o, "id", json_object_get(out_get(listed, "id")));
         (void)config_put_rule(objects, o);
     } else if (part == &config_replicas) {
         if (strcmp(out_text(listed, "state"), "paused") == 0) {
-            config_put_text(o, "paused", "yes");
+            put_text(o, "paused", "yes");
         }
-        config_put(objects, out_text(listed, "vm"), o);
+        put_json(objects, out_text(listed, "vm"), o);
     } else {
-        config_put(objects, out_text(listed, "name"), o);
+        put_json(objects, out_text(listed, "name"), o);
     }
 }
 
@@ -80,7 +80,7 @@ static int get_part(struct cli *c, struct json_object *model, const struct confi
 
     (void)snprintf(command, sizeof command, "%s list", part->element);
     if (part->secrets) {
-        config_put(args, "secrets", json_object_new_boolean(true));
+        put_bool(args, "secrets", true);
     }
     rc = client_call(c, command, args, &result, &err);
     if (rc != 0 && !(rc == RC_USAGE && part->optional)) {
@@ -101,7 +101,7 @@ static int get_witness(struct cli *c, struct json_object *model)
     struct json_object *w = out_get(result, "witness");
 
     if (w != NULL && strcmp(out_text(w, "state"), "removing") != 0) {
-        config_put_text(model, "witness", out_text(w, out_is_null(w, "volume") ? "device" : "volume"));
+        put_text(model, "witness", out_text(w, out_is_null(w, "volume") ? "device" : "volume"));
     }
     return rc;
 }
@@ -119,7 +119,7 @@ static struct json_object *changed_settings(struct json_object *all)
     for (unsigned i = 0; i < n; i++) {
         option_text(&rows[i], &dflt, text, sizeof text);
         if (out_get(all, rows[i].key) != NULL && strcmp(out_text(all, rows[i].key), text) != 0) {
-            config_put_text(changed, rows[i].key, out_text(all, rows[i].key));
+            put_text(changed, rows[i].key, out_text(all, rows[i].key));
         }
     }
     return changed;
@@ -131,18 +131,18 @@ static int get_vm(struct cli *c, struct json_object *model, const char *name, st
     struct json_object *args = client_args("vm", name, NULL), *o;
     int rc;
 
-    config_put(args, "xml", json_object_new_boolean(true));
+    put_bool(args, "xml", true);
     rc = query_get(c, "vm show", args, &vm, WHAT);
     if (rc != 0) {
         return rc;
     }
     o = json_object_new_object();
-    config_put_text(o, "wanted", out_text(vm, "wanted"));
-    config_put(o, "settings", changed_settings(out_get(vm, "settings")));
-    config_put_text(o, "xml", json_object_get_string(out_get(vm, "xml")));
-    config_put(out_get(model, "vms"), name, o);
+    put_text(o, "wanted", out_text(vm, "wanted"));
+    put_json(o, "settings", changed_settings(out_get(vm, "settings")));
+    put_text(o, "xml", get_text(vm, "xml"));
+    put_json(out_get(model, "vms"), name, o);
     if (states != NULL) {
-        config_put_text(states, name, out_text(vm, "state"));
+        put_text(states, name, out_text(vm, "state"));
     }
     return 0;
 }

@@ -55,7 +55,7 @@ static void say(struct change *c, const char *fmt, ...)
 
 static struct json_object *with_pair(struct json_object *args, const char *key, const char *value)
 {
-    (void)json_object_object_add(args, "set", client_args(key, value, NULL));
+    put_json(args, "set", client_args(key, value, NULL));
     return args;
 }
 
@@ -64,7 +64,7 @@ static struct json_object *forced(void)
 {
     struct json_object *args = json_object_new_object();
 
-    (void)json_object_object_add(args, "force", json_object_new_boolean(true));
+    put_bool(args, "force", true);
     return args;
 }
 
@@ -91,7 +91,7 @@ struct json_object *diff_with_fields(struct json_object *args, const struct obje
         struct json_object *value = sent ? argument(f, out_get(o, field_name(f))) : NULL;
 
         if (value != NULL) {
-            config_put(args, f->arg.key, value);
+            put_json(args, f->arg.key, value);
         }
     }
     return args;
@@ -257,7 +257,7 @@ static void fence_add(struct changes *d, const char *name, struct json_object *f
         diff_with_fields(client_args("fence", name, NULL), &fence_type, "fence add", f);
 
     if (replace) {
-        config_put(args, "replace", json_object_new_boolean(true));
+        put_bool(args, "replace", true);
     }
     say(diff_change(d, replace ? '~' : '+', "fence device", name, "fence add", args), "%s for %s",
         out_text(f, "agent"), out_join(out_get(f, "nodes")));
@@ -269,7 +269,7 @@ static void alert_add(struct changes *d, const char *name, struct json_object *a
     struct json_object *args =
         diff_with_fields(client_args("alert", name, NULL), &alert_type, "alert add", al);
 
-    config_put(args, "replace", json_object_new_boolean(replace));
+    put_bool(args, "replace", replace);
     say(diff_change(d, replace ? '~' : '+', "alert", name, "alert add", args), "%s for %s",
         out_is_null(al, "mail") ? out_text(al, "program") : out_text(al, "mail"), out_text(args, "kinds"));
 }
@@ -296,18 +296,17 @@ static void vm_remove(struct changes *d, const char *name, struct json_object *s
 
 static void vm_add(struct changes *d, const char *name, struct json_object *vm)
 {
-    struct json_object *args = client_args("xml", json_object_get_string(out_get(vm, "xml")), NULL);
+    struct json_object *args = client_args("xml", get_text(vm, "xml"), NULL);
     struct json_object *set = json_object_new_object();
     struct change *c;
 
     JSON_EACH(out_get(vm, "settings"), it)
     {
         if (strcmp(json_object_iter_peek_name(&it), "start_after") != 0) { /* diff_order() */
-            (void)json_object_object_add(set, json_object_iter_peek_name(&it),
-                                         json_object_get(json_object_iter_peek_value(&it)));
+            put_json(set, json_object_iter_peek_name(&it), json_object_get(json_object_iter_peek_value(&it)));
         }
     }
-    (void)json_object_object_add(args, "set", set);
+    put_json(args, "set", set);
     c = diff_change(d, '+', "VM", name, "vm add", args);
     c->adapted = json_object_get(out_get(vm, "adapted"));
     say(c, "wanted %s", out_text(vm, "wanted"));
@@ -326,7 +325,7 @@ static void diff_wanted(struct changes *d, const char *name, const char *now, co
     } else if (strcmp(wanted, "running") == 0) {
         say(diff_change(d, '>', "VM", name, "vm start", args), "start");
     } else if (strcmp(wanted, "saved") == 0) {
-        (void)json_object_object_add(args, "save", json_object_new_boolean(true));
+        put_bool(args, "save", true);
         say(diff_change(d, '>', "VM", name, "vm stop", args), "save");
     } else if (strcmp(now, "running") == 0) {
         say(diff_change(d, '>', "VM", name, "vm stop", args), "stop");
@@ -343,11 +342,11 @@ static void diff_wanted(struct changes *d, const char *name, const char *now, co
 /* The cluster has a domain as the file does, or as `vm add` would make it of that. */
 static bool same_domain(struct json_object *now, struct json_object *wanted)
 {
-    const char *xml = json_object_get_string(out_get(now, "xml"));
+    const char *xml = get_text(now, "xml");
 
-    return now != NULL && (config_same_domain(xml, json_object_get_string(out_get(wanted, "xml"))) ||
-                           (out_get(wanted, "fitted") != NULL &&
-                            config_same_domain(xml, json_object_get_string(out_get(wanted, "fitted")))));
+    return now != NULL &&
+           (config_same_domain(xml, get_text(wanted, "xml")) ||
+            (out_get(wanted, "fitted") != NULL && config_same_domain(xml, get_text(wanted, "fitted"))));
 }
 
 /* Before any is added: a VM that only gets another name has the disks of one that is there. */
@@ -405,9 +404,8 @@ static struct json_object *in_order(struct json_object *wanted)
 
     JSON_EACH(wanted, it)
     {
-        (void)json_object_array_add(names, json_object_new_string(json_object_iter_peek_name(&it)));
-        config_put_text(after, json_object_iter_peek_name(&it),
-                        order_after(json_object_iter_peek_value(&it)));
+        append_text(names, json_object_iter_peek_name(&it));
+        put_text(after, json_object_iter_peek_name(&it), order_after(json_object_iter_peek_value(&it)));
     }
     return order_names(names, after);
 }
@@ -416,10 +414,10 @@ static struct json_object *in_order(struct json_object *wanted)
  * then, so the old order makes no circle with the new one. */
 static void diff_order(struct changes *d, struct json_object *now, struct json_object *wanted)
 {
-    struct json_object *names = in_order(wanted);
+    AUTO_JSON struct json_object *names = in_order(wanted);
 
     for (size_t i = 0; i < out_length(names); i++) {
-        const char *name = json_object_get_string(json_object_array_get_idx(names, i));
+        const char *name = text_at(names, i);
         struct json_object *w = out_get(wanted, name), *n = out_get(now, name);
         const char *to = order_after(w), *from = same_domain(n, w) ? order_after(n) : "";
 
@@ -431,20 +429,18 @@ static void diff_order(struct changes *d, struct json_object *now, struct json_o
             say(c, "start_after: %s -> %s", from[0] ? from : "none", to[0] ? to : "none");
         }
     }
-    json_object_put(names);
 }
 
 static void diff_vms_wanted(struct changes *d, struct json_object *now, struct json_object *wanted)
 {
-    struct json_object *names = in_order(wanted);
+    AUTO_JSON struct json_object *names = in_order(wanted);
 
     for (size_t i = 0; i < out_length(names); i++) {
-        const char *name = json_object_get_string(json_object_array_get_idx(names, i));
+        const char *name = text_at(names, i);
         struct json_object *w = out_get(wanted, name), *n = out_get(now, name);
 
         diff_wanted(d, name, same_domain(n, w) ? out_text(n, "wanted") : "stopped", out_text(w, "wanted"));
     }
-    json_object_put(names);
 }
 
 /* ---- rules ---- */
@@ -455,7 +451,7 @@ static bool rule_leaves(struct json_object *rule, struct json_object *now, struc
     struct json_object *vms = out_get(rule, "vms");
 
     for (size_t i = 0; i < out_length(vms); i++) {
-        const char *name = json_object_get_string(json_object_array_get_idx(vms, i));
+        const char *name = text_at(vms, i);
         struct json_object *n = out_get(out_get(now, "vms"), name),
                            *w = out_get(out_get(wanted, "vms"), name);
 

@@ -117,10 +117,10 @@ void diff_replicas(struct changes *d, struct json_object *now, struct json_objec
                                "hours", value(w, "hours", ""), "address", value(w, "address", ""), "every_ms",
                                value(w, "every_ms", NULL), NULL);
             if (n == NULL) {
-                (void)json_object_object_add(args, "site", json_object_new_string(value(w, "site", "")));
+                put_text(args, "site", value(w, "site", ""));
             }
             if (n == NULL && !out_is_null(w, "disks")) {
-                (void)json_object_object_add(args, "disks", json_object_new_string(out_text(w, "disks")));
+                put_text(args, "disks", out_text(w, "disks"));
             }
             c = diff_change(d, n == NULL ? '+' : '~', "replica", name,
                             n == NULL ? "replica add" : "replica set", args);

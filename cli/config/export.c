@@ -41,7 +41,7 @@ static void add_pairs(xmlNode *parent, const char *element, struct json_object *
 static void add_names(xmlNode *parent, const char *element, struct json_object *names)
 {
     for (size_t i = 0; i < out_length(names); i++) {
-        (void)add(parent, element, json_object_get_string(json_object_array_get_idx(names, i)), NULL);
+        (void)add(parent, element, text_at(names, i), NULL);
     }
 }
 
@@ -51,7 +51,7 @@ static void add_agents(xmlNode *volume, struct json_object *words)
     xmlNode *agent = NULL;
 
     for (size_t i = 0; i < out_length(words); i++) {
-        const char *word = json_object_get_string(json_object_array_get_idx(words, i));
+        const char *word = text_at(words, i);
         const char *value = strchr(word, '=');
         char key[128];
 
@@ -122,7 +122,7 @@ static void add_vms(xmlNode *root, struct json_object *vms)
     {
         struct json_object *o = json_object_iter_peek_value(&it);
         xmlNode *n = add(list, "vm", json_object_iter_peek_name(&it), NULL);
-        xmlDoc *domain = config_parse_domain(json_object_get_string(out_get(o, "xml")));
+        xmlDoc *domain = config_parse_domain(get_text(o, "xml"));
 
         (void)xmlNewProp(n, X("wanted"), X(out_text(o, "wanted")));
         add_pairs(n, "setting", out_get(o, "settings"));

@@ -74,7 +74,7 @@ static struct json_object *new_object(struct loader *l, const xmlNode *n, const 
         fail_at(l, n, "there are two of the name '%s' in <%s>", name, part);
     } else {
         o = json_object_new_object();
-        config_put(objects, name, o);
+        put_json(objects, name, o);
     }
     return o;
 }
@@ -109,7 +109,7 @@ static void load_option(struct loader *l, const xmlNode *n, struct json_object *
     } else {
         option_text(&row[i], base, text, sizeof text);
         if (strcmp(text, dflt) != 0) {
-            config_put_text(pairs, key, text);
+            put_text(pairs, key, text);
         }
     }
 }
@@ -118,7 +118,7 @@ static void copy_attribute(struct json_object *o, const xmlNode *n, const char *
 {
     AUTO_ATTRIBUTE char *value = attribute(n, name);
 
-    config_put_text(o, name, value ? value : otherwise);
+    put_text(o, name, value ? value : otherwise);
 }
 
 /* The names and parameters of a volume's agents, as `volume list` has them. */
@@ -129,13 +129,13 @@ static struct json_object *load_agents(xmlNode *volume)
     for (xmlNode *n = next_element(volume->children); n != NULL; n = next_element(n->next)) {
         AUTO_ATTRIBUTE char *agent = attribute(n, "name");
 
-        (void)json_object_array_add(words, json_object_new_string(agent != NULL ? agent : ""));
+        append_text(words, agent != NULL ? agent : "");
         for (xmlNode *p = next_element(n->children); p != NULL; p = next_element(p->next)) {
             AUTO_ATTRIBUTE char *name = attribute(p, "name"), *value = attribute(p, "value");
             char pair[OCF_AGENTS_SIZE];
 
             (void)snprintf(pair, sizeof pair, "%s=%s", name != NULL ? name : "", value != NULL ? value : "");
-            (void)json_object_array_add(words, json_object_new_string(pair));
+            append_text(words, pair);
         }
     }
     return words;
@@ -150,9 +150,9 @@ static struct json_object *load_list(xmlNode *parent, const char *element, bool 
         AUTO_ATTRIBUTE char *name = attribute(n, "name"), *value = attribute(n, "value");
 
         if (is_element(n, element) && pairs) {
-            config_put_text(items, name, value);
+            put_text(items, name, value);
         } else if (is_element(n, element)) {
-            (void)json_object_array_add(items, json_object_new_string(name));
+            append_text(items, name);
         }
     }
     return items;
@@ -193,7 +193,7 @@ static void check_fence(struct loader *l, const xmlNode *n, const char *agent, s
         abort();
     }
     for (size_t i = 0; i < out_length(nodes); i++) {
-        node[i] = json_object_get_string(json_object_array_get_idx(nodes, i));
+        node[i] = text_at(nodes, i);
     }
     event_init(&e, EV_CMD_FENCE_ADD);
     JSON_EACH(parameters, it)
@@ -216,7 +216,7 @@ static void finish_fence(struct loader *l, xmlNode *fence, struct json_object *o
     if (!out_is_null(o, "level")) {
         (void)snprintf(level, sizeof level, "%ld", strtol(out_text(o, "level"), NULL, 10)); /* "01" is 1 */
     }
-    config_put_text(o, "level", level);
+    put_text(o, "level", level);
     check_fence(l, fence, out_text(o, "agent"), out_get(o, "nodes"), out_get(o, "parameters"));
 }
 
@@ -253,7 +253,7 @@ static int check_disks(struct loader *l, const struct domain_vm *d, struct err *
             rc = err_set(err, RC_BAD_INPUT, "disk '%s' is one of VM '%s'", path, out_text(l->disks, path));
             err_hint(err, "two VMs must not write to one image: give it a copy of its own");
         } else if (d->disk[i].writable) {
-            config_put_text(l->disks, path, d->name);
+            put_text(l->disks, path, d->name);
         }
     }
     return rc;
@@ -271,7 +271,7 @@ static void check_place(struct loader *l, const struct admission *in, const stru
         (void)errs_keep(all, err_set(errs_next(all), RC_BAD_INPUT, "its UUID is that of VM '%s'",
                                      out_text(l->uuids, d->uuid)));
     }
-    config_put_text(l->uuids, d->uuid, name);
+    put_text(l->uuids, d->uuid, name);
     (void)errs_keep(all, check_disks(l, d, errs_next(all)));
 }
 
@@ -281,11 +281,11 @@ static void keep_fitted(const struct domain_vm *d, struct json_object *vm)
     struct errs unfit = {.n = 0};
 
     if (domain_check_devices(&d->domain, &unfit) != 0) {
-        config_put_text(vm, "unfit", unfit.v[0].msg);
+        put_text(vm, "unfit", unfit.v[0].msg);
     }
     if (d->adapted.len > 0) {
-        config_put_text(vm, "fitted", d->domain.xml);
-        config_put(vm, "adapted", json_lines(&d->adapted));
+        put_text(vm, "fitted", d->domain.xml);
+        put_json(vm, "adapted", json_lines(&d->adapted));
     }
 }
 
@@ -324,8 +324,7 @@ static void check_domain(struct loader *l, const xmlNode *n, const char *name, c
     {
         struct json_object *v = json_object_iter_peek_value(&it);
 
-        volume[in.volumes++] = (struct domain_volume){json_object_iter_peek_name(&it),
-                                                      json_object_get_string(out_get(v, "source")),
+        volume[in.volumes++] = (struct domain_volume){json_object_iter_peek_name(&it), get_text(v, "source"),
                                                       strcmp(out_text(v, "type"), "directory") != 0};
     }
     (void)domain_admit(d, text, strlen(text), &in, &all);
@@ -352,7 +351,7 @@ static void load_vm(struct loader *l, xmlNode *vm)
         return;
     }
     copy_attribute(o, vm, "wanted", "stopped");
-    config_put(o, "settings", settings);
+    put_json(o, "settings", settings);
     for (xmlNode *n = next_element(vm->children); n != NULL && l->err.rc == 0; n = next_element(n->next)) {
         if (is_element(n, "setting")) {
             load_option(l, n, settings, true);
@@ -363,7 +362,7 @@ static void load_vm(struct loader *l, xmlNode *vm)
                 abort();
             }
             check_domain(l, n, name, text, o);
-            config_put_text(o, "xml", text);
+            put_text(o, "xml", text);
             free(text);
         }
     }
@@ -391,9 +390,9 @@ static void load_origin(struct loader *l, xmlNode *origin)
     struct json_object *o = json_object_new_object();
 
     copy_attribute(o, origin, "manager", "");
-    config_put(o, "nodes", load_list(origin, "node", false));
-    config_put(o, "resources", load_list(origin, "resource", false));
-    config_put(l->model, "origin", o);
+    put_json(o, "nodes", load_list(origin, "node", false));
+    put_json(o, "resources", load_list(origin, "resource", false));
+    put_json(l->model, "origin", o);
 }
 
 static void finish_alert(struct loader *l, xmlNode *alert, struct json_object *o)
@@ -408,7 +407,7 @@ static void finish_alert(struct loader *l, xmlNode *alert, struct json_object *o
         }
     }
     if (out_length(out_get(o, "kinds")) == 0) {
-        (void)json_object_array_add(out_get(o, "kinds"), json_object_new_string("problem"));
+        append_text(out_get(o, "kinds"), "problem");
     }
 }
 
@@ -470,7 +469,7 @@ static void load_witness(struct loader *l, xmlNode *witness)
     if (volume != NULL && out_get(out_get(l->model, "volumes"), volume) == NULL) {
         fail_at(l, witness, "the witness is on volume '%s', which the document lacks", volume);
     }
-    config_put_text(l->model, "witness", volume != NULL ? volume : device);
+    put_text(l->model, "witness", volume != NULL ? volume : device);
 }
 
 static void load(struct loader *l, xmlNode *root)

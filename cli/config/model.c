@@ -18,16 +18,6 @@ const struct config_part config_replicas = {&replica_type, "replicas", "replica"
                                             .first = "site,every_ms,points,limit,disks,paused"};
 const struct config_part config_networks = {&network_type, "networks", "network", .optional = true};
 
-void config_put(struct json_object *o, const char *key, struct json_object *value)
-{
-    (void)json_object_object_add(o, key, value);
-}
-
-void config_put_text(struct json_object *o, const char *key, const char *value)
-{
-    config_put(o, key, json_object_new_string(value));
-}
-
 struct json_object *config_new(void)
 {
     static const char *const parts[] = {"options", "volumes", "fences",   "vms",     "rules",
@@ -35,7 +25,7 @@ struct json_object *config_new(void)
     struct json_object *model = json_object_new_object();
 
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        config_put(model, parts[i], json_object_new_object());
+        put_json(model, parts[i], json_object_new_object());
     }
     return model;
 }
@@ -45,8 +35,7 @@ static void append_names(char *out, size_t size, const char *before, struct json
     for (size_t i = 0; i < out_length(names); i++) {
         size_t len = strlen(out);
 
-        (void)snprintf(out + len, size - len, "%s%s", i ? " " : before,
-                       json_object_get_string(json_object_array_get_idx(names, i)));
+        (void)snprintf(out + len, size - len, "%s%s", i ? " " : before, text_at(names, i));
     }
 }
 
@@ -89,7 +78,7 @@ bool config_put_rule(struct json_object *rules, struct json_object *rule)
     }
     is_new = out_get(rules, name) == NULL;
     if (is_new) {
-        config_put(rules, name, rule);
+        put_json(rules, name, rule);
     } else {
         json_object_put(rule);
     }
@@ -102,7 +91,7 @@ struct json_object *config_join(struct json_object *words)
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
     for (size_t i = 0; i < out_length(words); i++) {
-        const char *word = json_object_get_string(json_object_array_get_idx(words, i));
+        const char *word = text_at(words, i);
 
         if (i > 0) {
             buf_u8(&b, ',');
@@ -130,7 +119,7 @@ static bool is_default(const struct field *f, const char *text)
 void config_put_value(struct json_object *o, const struct field *f, const char *text)
 {
     if (text != NULL && !is_default(f, text)) {
-        config_put_text(o, field_name(f), text);
+        put_text(o, field_name(f), text);
     }
 }
 
@@ -139,5 +128,5 @@ void config_put_list(struct json_object *o, const struct field *f, struct json_o
     if (f->arg.type != ARG_PAIRS && f->arg.type != ARG_TEXTS) {
         sort_names(items);
     }
-    config_put(o, field_name(f), items);
+    put_json(o, field_name(f), items);
 }

@@ -22,7 +22,6 @@
 #define CLI_CONFIG_MODEL_H
 
 #include "cli.h"
-#include "common/json.h"
 #include "core/objects/field.h"
 
 #define CONFIG_FILE_MAX (64u << 20)
@@ -42,10 +41,8 @@ extern const struct config_part config_volumes, config_fences, config_rules, con
 
 /* Puts a rule (taken over) into a model's rules; false: it is there already. */
 bool config_put_rule(struct json_object *rules, struct json_object *rule);
-/* An empty model, and its members. */
+/* An empty model. */
 struct json_object *config_new(void);
-void config_put(struct json_object *o, const char *key, struct json_object *value);
-void config_put_text(struct json_object *o, const char *key, const char *value);
 /* Sets a field that is an attribute, unless text is NULL or the default. */
 void config_put_value(struct json_object *o, const struct field *f, const char *text);
 /* Sets a field that is a list (taken over). Names are sorted, because their order means nothing. */

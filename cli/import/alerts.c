@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "common/json.h"
 #include "common/name.h"
 #include "config/model.h"
 #include "output/output.h"
@@ -17,7 +16,7 @@ static struct json_object *alert_kinds(struct json_object *selected)
 
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         if (out_length(selected) == 0 || out_has(selected, kinds[i][0])) {
-            (void)json_object_array_add(list, json_object_new_string(kinds[i][1]));
+            append_text(list, kinds[i][1]);
         }
     }
     return list;
@@ -25,7 +24,7 @@ static struct json_object *alert_kinds(struct json_object *selected)
 
 static bool is_plain_alert(struct json_object *a)
 {
-    const char *path = import_text(a, "path"), *recipient = import_text(a, "recipient");
+    const char *path = get_text(a, "path"), *recipient = get_text(a, "recipient");
 
     JSON_EACH(out_get(a, "parameters"), it)
     {
@@ -54,13 +53,13 @@ static void put_alert(struct import *im, struct json_object *a)
     }
     import_name(id, alerts, name);
     o = json_object_new_object();
-    config_put_text(o, "program", import_text(a, "path"));
-    if (import_text(a, "recipient") != NULL) {
-        config_put_text(o, "recipient", import_text(a, "recipient"));
+    put_text(o, "program", get_text(a, "path"));
+    if (get_text(a, "recipient") != NULL) {
+        put_text(o, "recipient", get_text(a, "recipient"));
     }
-    config_put(o, "kinds", kinds);
-    config_put(o, "parameters", json_object_get(out_get(a, "parameters")));
-    config_put(alerts, name, o);
+    put_json(o, "kinds", kinds);
+    put_json(o, "parameters", json_object_get(out_get(a, "parameters")));
+    put_json(alerts, name, o);
 }
 
 void import_alerts(struct import *im)

@@ -18,7 +18,7 @@
 void cib_put(struct json_object *o, const char *key, const char *text)
 {
     if (text != NULL) {
-        (void)json_object_object_add(o, key, json_object_new_string(text));
+        put_text(o, key, text);
     }
 }
 
@@ -184,7 +184,7 @@ static void read_properties(struct cib *c)
                         FALSE, NULL);
     }
     cib_put(c->facts, "name", g_hash_table_lookup(set, "cluster-name"));
-    (void)json_object_object_add(c->facts, "properties", cib_pairs(set));
+    put_json(c->facts, "properties", cib_pairs(set));
     g_hash_table_destroy(set);
 }
 
@@ -260,13 +260,13 @@ int main(void)
     facts = text != NULL ? read_text(text, len, &err) : NULL;
     free(text);
     if (facts != NULL) {
-        (void)json_object_object_add(answer, "result", facts);
+        put_json(answer, "result", facts);
     } else {
         error = json_object_new_object();
         cib_put(error, "code", rc_key(err.rc));
         cib_put(error, "message", err.msg);
         cib_put(error, "hint", err.hint);
-        (void)json_object_object_add(answer, "error", error);
+        put_json(answer, "error", error);
     }
     (void)fputs(json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN), stdout);
     (void)json_object_put(answer);

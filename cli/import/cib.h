@@ -26,7 +26,8 @@
 #ifndef CLI_IMPORT_CIB_H
 #define CLI_IMPORT_CIB_H
 
-#include <json-c/json.h>
+#include "common/json_access.h"
+
 #include <stdbool.h>
 
 #include <crm/common/xml.h>

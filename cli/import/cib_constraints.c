@@ -17,7 +17,7 @@ static struct json_object *members(struct cib *c, const char *id)
 
 static void append(struct cib *c, const char *part, struct json_object *o)
 {
-    (void)json_object_array_add(json_object_object_get(c->facts, part), o);
+    append_json(json_object_object_get(c->facts, part), o);
 }
 
 static bool is_false(const char *value)
@@ -40,7 +40,7 @@ static void add_score(struct json_object *scores, const char *node, int score)
     } else if (before >= CRM_SCORE_INFINITY || score >= CRM_SCORE_INFINITY || sum > CRM_SCORE_INFINITY) {
         sum = CRM_SCORE_INFINITY;
     }
-    (void)json_object_object_add(scores, node, json_object_new_int((int)sum));
+    put_json(scores, node, json_object_new_int((int)sum));
 }
 
 /* One rule gives each node that fits it a score, its own or that of a node's attribute. */
@@ -90,8 +90,8 @@ static void put_location(struct cib *c, xmlNode *n, struct json_object *resource
     cib_put(o, "id", cib_attribute(n, "id"));
     cib_put(o, "role", role);
     cib_put(o, "discovery", cib_attribute(n, "resource-discovery"));
-    (void)json_object_object_add(o, "resources", resources);
-    (void)json_object_object_add(o, "scores", scores);
+    put_json(o, "resources", resources);
+    put_json(o, "scores", scores);
     append(c, "locations", o);
 }
 
@@ -144,7 +144,7 @@ static struct json_object *begin(struct cib *c, const char *part, const xmlNode 
     struct json_object *o = json_object_new_object();
 
     cib_put(o, "id", cib_attribute(n, "id"));
-    (void)json_object_object_add(o, "sets", json_object_new_array());
+    put_json(o, "sets", json_object_new_array());
     append(c, part, o);
     return json_object_object_get(o, "sets");
 }
@@ -155,7 +155,7 @@ static struct json_object *begin_colocation(struct cib *c, const xmlNode *n, con
                        *list = json_object_object_get(c->facts, "colocations");
     struct json_object *o = json_object_array_get_idx(list, json_object_array_length(list) - 1);
 
-    (void)json_object_object_add(o, "score", json_object_new_int(score != NULL ? char2score(score) : 0));
+    put_json(o, "score", json_object_new_int(score != NULL ? char2score(score) : 0));
     cib_put(o, "attribute", cib_attribute(n, "node-attribute"));
     return sets;
 }
@@ -167,7 +167,7 @@ static void add_refs(struct cib *c, const xmlNode *set, bool apart, struct json_
 
     for (xmlNode *r = first_named_child(set, "resource_ref"); r != NULL; r = crm_next_same_xml(r)) {
         if (apart) {
-            (void)json_object_array_add(sets, members(c, cib_attribute(r, "id")));
+            append_json(sets, members(c, cib_attribute(r, "id")));
         } else {
             cib_members(c, cib_attribute(r, "id"), all);
         }
@@ -175,7 +175,7 @@ static void add_refs(struct cib *c, const xmlNode *set, bool apart, struct json_
     if (apart) {
         json_object_put(all);
     } else {
-        (void)json_object_array_add(sets, all);
+        append_json(sets, all);
     }
 }
 
@@ -208,8 +208,8 @@ static void colocate(struct cib *c, xmlNode *n)
 
     if (cib_attribute(n, "rsc") != NULL) {
         sets = begin_colocation(c, n, score);
-        (void)json_object_array_add(sets, members(c, cib_attribute(n, "rsc")));
-        (void)json_object_array_add(sets, members(c, cib_attribute(n, "with-rsc")));
+        append_json(sets, members(c, cib_attribute(n, "rsc")));
+        append_json(sets, members(c, cib_attribute(n, "with-rsc")));
     } else {
         colocate_sets(c, n, score != NULL ? score : "INFINITY");
     }
@@ -220,8 +220,8 @@ static void order(struct cib *c, xmlNode *n)
     struct json_object *sets = begin(c, "orders", n);
 
     if (cib_attribute(n, "first") != NULL) {
-        (void)json_object_array_add(sets, members(c, cib_attribute(n, "first")));
-        (void)json_object_array_add(sets, members(c, cib_attribute(n, "then")));
+        append_json(sets, members(c, cib_attribute(n, "first")));
+        append_json(sets, members(c, cib_attribute(n, "then")));
     }
     for (xmlNode *s = first_named_child(n, "resource_set"); s != NULL; s = crm_next_same_xml(s)) {
         xmlNode *set = expand_idref(s, c->set->input);
@@ -241,7 +241,7 @@ static void ticket(struct cib *c, xmlNode *n)
     }
     cib_put(o, "id", cib_attribute(n, "id"));
     cib_put(o, "ticket", cib_attribute(n, "ticket"));
-    (void)json_object_object_add(o, "resources", all);
+    put_json(o, "resources", all);
     append(c, "tickets", o);
 }
 
@@ -267,7 +267,7 @@ void cib_constraints(struct cib *c)
     xmlNode *all = first_named_child(first_named_child(c->set->input, "configuration"), "constraints");
 
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        (void)json_object_object_add(c->facts, kinds[i].part, json_object_new_array());
+        put_json(c->facts, kinds[i].part, json_object_new_array());
         for (xmlNode *n = first_named_child(all, kinds[i].element); n != NULL; n = crm_next_same_xml(n)) {
             if (holds(c, n)) {
                 kinds[i].read(c, n);
@@ -349,11 +349,11 @@ static void put_level(struct cib *c, const xmlNode *n, const pe_node_t *node)
     o = json_object_new_object();
     list = json_object_new_array();
     cib_put(o, "node", node->details->uname);
-    (void)json_object_object_add(o, "level", json_object_new_int((int)strtol(index, NULL, 10)));
+    put_json(o, "level", json_object_new_int((int)strtol(index, NULL, 10)));
     for (char **d = id; *d != NULL; d++) {
-        (void)json_object_array_add(list, json_object_new_string(g_strstrip(*d)));
+        append_text(list, g_strstrip(*d));
     }
-    (void)json_object_object_add(o, "devices", list);
+    put_json(o, "devices", list);
     append(c, "levels", o);
     g_strfreev(id);
 }
@@ -362,8 +362,8 @@ void cib_levels(struct cib *c)
 {
     xmlNode *all = first_named_child(first_named_child(c->set->input, "configuration"), "fencing-topology");
 
-    (void)json_object_object_add(c->facts, "levels", json_object_new_array());
-    (void)json_object_object_add(c->facts, "ambiguous_levels", json_object_new_array());
+    put_json(c->facts, "levels", json_object_new_array());
+    put_json(c->facts, "ambiguous_levels", json_object_new_array());
     for (GList *i = c->set->nodes; i != NULL; i = i->next) {
         const pe_node_t *node = i->data;
         const xmlNode *chosen = chosen_target(all, node);
@@ -407,14 +407,14 @@ static void put_alert(struct cib *c, xmlNode *alert, xmlNode *recipient)
 
     for (xmlNode *k = select != NULL ? select->children : NULL; k != NULL; k = k->next) {
         if (k->type == XML_ELEMENT_NODE) {
-            (void)json_object_array_add(kinds, json_object_new_string((const char *)k->name));
+            append_text(kinds, (const char *)k->name);
         }
     }
     cib_put(o, "id", cib_attribute(alert, "id"));
     cib_put(o, "path", cib_attribute(alert, "path"));
     cib_put(o, "recipient", cib_attribute(recipient, "value"));
-    (void)json_object_object_add(o, "kinds", kinds);
-    (void)json_object_object_add(o, "parameters", alert_pairs(c, alert, recipient));
+    put_json(o, "kinds", kinds);
+    put_json(o, "parameters", alert_pairs(c, alert, recipient));
     append(c, "alerts", o);
 }
 
@@ -423,7 +423,7 @@ void cib_alerts(struct cib *c)
     xmlNode *configuration = first_named_child(c->set->input, "configuration"),
             *all = first_named_child(configuration, "alerts");
 
-    (void)json_object_object_add(c->facts, "alerts", json_object_new_array());
+    put_json(c->facts, "alerts", json_object_new_array());
     for (xmlNode *n = first_named_child(all, "alert"); n != NULL; n = crm_next_same_xml(n)) {
         xmlNode *r = first_named_child(n, "recipient");
 
@@ -433,6 +433,6 @@ void cib_alerts(struct cib *c)
         } while (r != NULL);
     }
     if (first_named_child(configuration, "acls") != NULL) {
-        (void)json_object_object_add(c->facts, "acls", json_object_new_boolean(true));
+        put_bool(c->facts, "acls", true);
     }
 }

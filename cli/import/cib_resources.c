@@ -20,17 +20,17 @@ void cib_nodes(struct cib *c)
         if (n->details->type == node_remote) {
             const pe_resource_t *connection = n->details->remote_rsc;
 
-            (void)json_object_object_add(o, "remote", json_object_new_boolean(true));
+            put_bool(o, "remote", true);
             cib_put(o, "guest",
                     connection != NULL && connection->container != NULL ? xml_id(connection->container)
                                                                         : NULL);
         }
         if (n->details->standby) {
-            (void)json_object_object_add(o, "standby", json_object_new_boolean(true));
+            put_bool(o, "standby", true);
         }
-        (void)json_object_array_add(list, o);
+        append_json(list, o);
     }
-    (void)json_object_object_add(c->facts, "nodes", list);
+    put_json(c->facts, "nodes", list);
 }
 
 /* ---- operations ---- */
@@ -61,7 +61,7 @@ static void put_timeout(struct cib *c, const pe_resource_t *r, const char *actio
     }
     value = value != NULL ? value : g_hash_table_lookup(meta, "timeout");
     if (value != NULL) {
-        (void)json_object_object_add(o, action, json_object_new_int64(crm_parse_interval_spec(value)));
+        put_int(o, action, crm_parse_interval_spec(value));
     }
     g_hash_table_destroy(meta);
 }
@@ -90,12 +90,12 @@ static void put_single(struct cib *c, pe_resource_t *r, const char *group, const
     cib_put(o, "type", cib_attribute(r->xml, "type"));
     cib_put(o, "group", group);
     cib_put(o, "clone", clone);
-    (void)json_object_object_add(o, "managed", json_object_new_boolean((r->flags & pe_rsc_managed) != 0));
-    (void)json_object_object_add(o, "parameters", cib_pairs(pe_rsc_params(r, NULL, c->set)));
-    (void)json_object_object_add(o, "meta", cib_pairs(r->meta));
-    (void)json_object_object_add(o, "utilization", cib_pairs(r->utilization));
-    (void)json_object_object_add(o, "timeouts", timeouts(c, r));
-    (void)json_object_array_add(list, o);
+    put_bool(o, "managed", (r->flags & pe_rsc_managed) != 0);
+    put_json(o, "parameters", cib_pairs(pe_rsc_params(r, NULL, c->set)));
+    put_json(o, "meta", cib_pairs(r->meta));
+    put_json(o, "utilization", cib_pairs(r->utilization));
+    put_json(o, "timeouts", timeouts(c, r));
+    append_json(list, o);
 }
 
 /* Of a clone's instances the first has all that the others have. */
@@ -126,7 +126,7 @@ void cib_resources(struct cib *c)
     for (GList *i = c->set->resources; i != NULL; i = i->next) {
         put(c, i->data, NULL, NULL, list);
     }
-    (void)json_object_object_add(c->facts, "resources", list);
+    put_json(c->facts, "resources", list);
 }
 
 /* ---- what an ID means ---- */
@@ -134,7 +134,7 @@ void cib_resources(struct cib *c)
 static bool has(struct json_object *list, const char *id)
 {
     for (size_t i = 0; i < json_object_array_length(list); i++) {
-        if (strcmp(json_object_get_string(json_object_array_get_idx(list, i)), id) == 0) {
+        if (strcmp(text_at(list, i), id) == 0) {
             return true;
         }
     }
@@ -145,7 +145,7 @@ static void add_single(const pe_resource_t *r, struct json_object *list)
 {
     if (r->variant == pe_native || r->variant == pe_container) {
         if (!has(list, xml_id(r))) {
-            (void)json_object_array_add(list, json_object_new_string(xml_id(r)));
+            append_text(list, xml_id(r));
         }
         return;
     }

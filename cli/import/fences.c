@@ -6,7 +6,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/json.h"
 #include "common/name.h"
 #include "config/model.h"
 #include "core/fence/fence.h"
@@ -25,7 +24,7 @@ static const char *add_node(struct import *im, const char *id, struct json_objec
     if (node == NULL && len > 0) {
         import_say(im, REMARK_DIFFERS, id, NULL, "it is also for '%.*s', which is no node", (int)len, name);
     } else if (node != NULL && !out_has(nodes, node)) {
-        (void)json_object_array_add(nodes, json_object_new_string(node));
+        append_text(nodes, node);
     }
     return node;
 }
@@ -46,7 +45,7 @@ static void read_map(struct import *im, const char *id, const char *map, const c
             (void)snprintf(port, sizeof port, "%.*s", (int)value, map);
             (void)snprintf(own, sizeof own, "%s.%s", key, node != NULL ? node : "");
             if (node != NULL) {
-                config_put_text(pairs, own, port);
+                put_text(pairs, own, port);
             }
             map += value;
         }
@@ -113,7 +112,7 @@ static bool is_own(const char *key)
 /* By which parameter the agent learns which outlet or machine is meant; NULL: by none. */
 static const char *target_key(const char *agent, struct json_object *parameters)
 {
-    const char *key = import_text(parameters, "pcmk_host_argument");
+    const char *key = get_text(parameters, "pcmk_host_argument");
 
     if (key != NULL) {
         return strcmp(key, "none") == 0 ? NULL : key;
@@ -144,7 +143,7 @@ static void copy_parameters(struct json_object *from, struct json_object *to)
                    *value = json_object_get_string(json_object_iter_peek_value(&it));
 
         if (!is_own(key) && value != NULL) {
-            config_put_text(to, key, value);
+            put_text(to, key, value);
         }
     }
 }
@@ -160,11 +159,11 @@ static void name_targets(const char *agent, const char *key, struct json_object 
         return;
     }
     for (size_t i = 0; i < out_length(nodes); i++) {
-        const char *node = json_object_get_string(json_object_array_get_idx(nodes, i));
+        const char *node = text_at(nodes, i);
 
         (void)snprintf(own, sizeof own, "%s.%s", key, node);
         if (out_get(pairs, own) == NULL) {
-            config_put_text(pairs, own, node);
+            put_text(pairs, own, node);
         }
     }
 }
@@ -181,7 +180,7 @@ static struct json_object *pairs_for(struct json_object *pairs, struct json_obje
         const char *key = json_object_iter_peek_name(&it), *dot = strchr(key, '.');
 
         if (dot == NULL || out_has(nodes, dot + 1)) {
-            config_put(own, key, json_object_get(json_object_iter_peek_value(&it)));
+            put_json(own, key, json_object_get(json_object_iter_peek_value(&it)));
         }
     }
     return own;
@@ -216,7 +215,7 @@ static bool is_right(const char *agent, struct json_object *nodes, struct json_o
         abort();
     }
     for (size_t i = 0; i < out_length(nodes); i++) {
-        node[i] = json_object_get_string(json_object_array_get_idx(nodes, i));
+        node[i] = text_at(nodes, i);
     }
     event_init(&e, EV_CMD_FENCE_ADD);
     JSON_EACH(pairs, it)
@@ -246,11 +245,11 @@ static void put_device(struct import *im, const char *id, const char *agent, int
     }
     import_name(id, fences, name);
     (void)snprintf(text, sizeof text, "%d", level < 9 ? level : 9);
-    config_put_text(o, "agent", agent);
-    config_put_text(o, "level", text);
-    config_put(o, "nodes", json_object_get(nodes));
-    config_put(o, "parameters", own);
-    config_put(fences, name, o);
+    put_text(o, "agent", agent);
+    put_text(o, "level", text);
+    put_json(o, "nodes", json_object_get(nodes));
+    put_json(o, "parameters", own);
+    put_json(fences, name, o);
 }
 
 /* A device may be at one level for one node and at another for the next; here it has one. */
@@ -258,13 +257,13 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
                        struct json_object *pairs)
 {
     for (int level = 0; level <= 9; level++) {
-        struct json_object *own = json_object_new_array();
+        AUTO_JSON struct json_object *own = json_object_new_array();
 
         for (size_t i = 0; i < out_length(nodes); i++) {
-            const char *node = json_object_get_string(json_object_array_get_idx(nodes, i));
+            const char *node = text_at(nodes, i);
 
             if (level_of(im, id, node) == level) {
-                (void)json_object_array_add(own, json_object_new_string(node));
+                append_text(own, node);
             }
         }
         if (out_length(own) > 0 && level == 0) {
@@ -273,7 +272,6 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
         } else if (out_length(own) > 0) {
             put_device(im, id, agent, level, own, pairs);
         }
-        json_object_put(own);
     }
 }
 
@@ -303,23 +301,23 @@ static const char *translate(const char *type, struct json_object *from, struct 
     }
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
         (void)json_object_object_del(pairs, words[i][0]);
-        if (import_text(from, words[i][0]) != NULL) {
-            config_put_text(pairs, words[i][1], import_text(from, words[i][0]));
+        if (get_text(from, words[i][0]) != NULL) {
+            put_text(pairs, words[i][1], get_text(from, words[i][0]));
         }
     }
     (void)json_object_object_del(pairs, "interface");
     if (import_is(from, "interface", "lanplus")) {
-        config_put_text(pairs, "lanplus", "1");
+        put_text(pairs, "lanplus", "1");
     }
     return "fence_ipmilan";
 }
 
 static void import_fence(struct import *im, struct json_object *r)
 {
-    const char *id = import_text(r, "id"), *agent = import_text(r, "type");
-    struct json_object *from = out_get(r, "parameters"), *nodes = json_object_new_array(),
-                       *pairs = json_object_new_object();
-    const char *map = import_text(from, "pcmk_host_map"), *list = import_text(from, "pcmk_host_list"),
+    const char *id = get_text(r, "id"), *agent = get_text(r, "type");
+    struct json_object *from = out_get(r, "parameters");
+    AUTO_JSON struct json_object *nodes = json_object_new_array(), *pairs = json_object_new_object();
+    const char *map = get_text(from, "pcmk_host_map"), *list = get_text(from, "pcmk_host_list"),
                *key = target_key(agent, from), *why;
 
     copy_parameters(from, pairs);
@@ -328,9 +326,9 @@ static void import_fence(struct import *im, struct json_object *r)
     if (map != NULL) {
         read_map(im, id, map, key != NULL ? key : "plug", nodes, pairs);
     }
-    read_list(im, id, list != NULL ? list : import_text(from, "hostlist"), nodes);
+    read_list(im, id, list != NULL ? list : get_text(from, "hostlist"), nodes);
     if (out_length(nodes) == 0) { /* external/ipmi's word for it */
-        read_list(im, id, import_text(from, "hostname"), nodes);
+        read_list(im, id, get_text(from, "hostname"), nodes);
     }
     if (out_length(nodes) == 0) {
         read_levels(im, id, nodes);
@@ -353,8 +351,6 @@ static void import_fence(struct import *im, struct json_object *r)
         name_targets(agent, key, nodes, pairs);
         put_levels(im, id, agent, nodes, pairs);
     }
-    json_object_put(nodes);
-    json_object_put(pairs);
 }
 
 void import_fences(struct import *im)

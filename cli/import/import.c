@@ -9,7 +9,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/json.h"
 #include "common/name.h"
 #include "config/model.h"
 #include "output/output.h"
@@ -104,8 +103,8 @@ static void note_clones(struct import *im)
     for (size_t i = 0; i < out_length(resources); i++) {
         struct json_object *r = json_object_array_get_idx(resources, i);
 
-        if (import_text(r, "clone") != NULL) {
-            config_put(im->cloned, out_text(r, "id"), NULL);
+        if (get_text(r, "clone") != NULL) {
+            put_json(im->cloned, out_text(r, "id"), NULL);
         }
     }
 }
@@ -119,20 +118,20 @@ static void put_origin(struct import *im)
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *n = json_object_array_get_idx(all, i);
 
-        if (import_text(n, "guest") == NULL) { /* no VM runs in a VM */
-            (void)json_object_array_add(nodes, json_object_get(out_get(n, "name")));
+        if (get_text(n, "guest") == NULL) { /* no VM runs in a VM */
+            append_json(nodes, json_object_get(out_get(n, "name")));
         }
     }
     JSON_EACH(im->vm_of, it)
     {
         if (json_object_iter_peek_value(&it) != NULL && import_plain(json_object_iter_peek_name(&it))) {
-            (void)json_object_array_add(resources, json_object_new_string(json_object_iter_peek_name(&it)));
+            append_text(resources, json_object_iter_peek_name(&it));
         }
     }
-    config_put_text(o, "manager", "pacemaker");
-    config_put(o, "nodes", nodes);
-    config_put(o, "resources", resources);
-    config_put(im->model, "origin", o);
+    put_text(o, "manager", "pacemaker");
+    put_json(o, "nodes", nodes);
+    put_json(o, "resources", resources);
+    put_json(im->model, "origin", o);
 }
 
 /* What no node of ours can be called, and what is no resource. */
@@ -141,7 +140,7 @@ static void drop_odd(struct import *im)
     struct json_object *nodes = out_get(im->facts, "nodes"), *resources = out_get(im->facts, "resources");
 
     for (size_t i = out_length(nodes); i-- > 0;) {
-        const char *name = import_text(json_object_array_get_idx(nodes, i), "name");
+        const char *name = get_text(json_object_array_get_idx(nodes, i), "name");
 
         if (name == NULL || !name_valid(name)) {
             import_say(im, REMARK_TO_DO, name != NULL ? name : "a node",
@@ -153,8 +152,8 @@ static void drop_odd(struct import *im)
     for (size_t i = out_length(resources); i-- > 0;) {
         struct json_object *r = json_object_array_get_idx(resources, i);
 
-        if (import_text(r, "id") == NULL || import_text(r, "class") == NULL ||
-            (import_text(r, "type") == NULL && !import_is(r, "class", "bundle"))) {
+        if (get_text(r, "id") == NULL || get_text(r, "class") == NULL ||
+            (get_text(r, "type") == NULL && !import_is(r, "class", "bundle"))) {
             (void)json_object_array_del_idx(resources, i, 1);
         }
     }
@@ -169,7 +168,7 @@ void import_facts(struct json_object *facts, const char *root, struct json_objec
                         .vm_of = json_object_new_object(),
                         .cloned = json_object_new_object(),
                         .remark = json_object_new_object()};
-    const char *cluster = import_text(facts, "name");
+    const char *cluster = get_text(facts, "name");
 
     drop_odd(&im);
     note_clones(&im);

@@ -35,8 +35,6 @@ void import_say(struct import *im, enum remark kind, const char *name, const cha
  */
 struct json_object *import_remarks(struct import *im);
 
-/* A member's text; NULL: there is none. */
-const char *import_text(struct json_object *o, const char *key);
 bool import_is(struct json_object *o, const char *key, const char *value);
 /* Pacemaker's words for true; a missing one is `otherwise`. */
 bool import_true(struct json_object *o, const char *key, bool otherwise);

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/json.h"
 #include "config/model.h"
 #include "core/options.h"
 #include "output/output.h"
@@ -21,7 +20,7 @@ static void say_nodes(struct import *im)
         struct json_object *n = json_object_array_get_idx(nodes, i);
         const char *name = out_text(n, "name");
 
-        if (import_text(n, "guest") != NULL) {
+        if (get_text(n, "guest") != NULL) {
             import_say(im, REMARK_LEFT_OUT, name, "let systemd in the guest start them",
                        "Pacemaker runs resources in this guest (remote-node)");
             continue;
@@ -36,7 +35,7 @@ static void say_nodes(struct import *im)
             import_say(im, REMARK_DIFFERS, name, "clusterctl node drain NODE keeps VMs from it",
                        "it is in standby now, and will take VMs");
         }
-        (void)json_object_array_add(members, json_object_new_string(name));
+        append_text(members, name);
     }
     (void)snprintf(hosts, sizeof hosts, "%s", out_join(members));
     import_say(im, REMARK_TO_DO, "nodes", "docs/from-pacemaker.md has the steps",
@@ -63,7 +62,7 @@ static void raise_option(struct import *im, const char *key, int64_t value)
 
         if (strcmp(row[i].key, key) == 0 && value > now) {
             (void)snprintf(text, sizeof text, "%lld", (long long)(value < row[i].max ? value : row[i].max));
-            config_put_text(options, key, text);
+            put_text(options, key, text);
         }
     }
 }
@@ -72,7 +71,7 @@ static void raise_option(struct import *im, const char *key, int64_t value)
  */
 static const char *fencing_key(struct json_object *properties, const char *key, const char *old_key)
 {
-    return import_text(properties, key) != NULL ? key : old_key;
+    return get_text(properties, key) != NULL ? key : old_key;
 }
 
 /* A device that needs longer than others. */
@@ -83,13 +82,13 @@ static void raise_fence_timeout(struct import *im)
 
     raise_option(
         im, "fence_timeout_ms",
-        import_ms(import_text(properties, fencing_key(properties, "fencing-timeout", "stonith-timeout"))));
+        import_ms(get_text(properties, fencing_key(properties, "fencing-timeout", "stonith-timeout"))));
     for (size_t i = 0; i < out_length(resources); i++) {
         struct json_object *r = json_object_array_get_idx(resources, i), *p = out_get(r, "parameters");
 
         if (import_is(r, "class", "stonith")) {
-            raise_option(im, "fence_timeout_ms", import_ms(import_text(p, "pcmk_off_timeout")));
-            raise_option(im, "fence_timeout_ms", import_ms(import_text(p, "pcmk_reboot_timeout")));
+            raise_option(im, "fence_timeout_ms", import_ms(get_text(p, "pcmk_off_timeout")));
+            raise_option(im, "fence_timeout_ms", import_ms(get_text(p, "pcmk_reboot_timeout")));
         }
     }
 }
@@ -97,10 +96,10 @@ static void raise_fence_timeout(struct import *im)
 static void say_properties(struct import *im)
 {
     struct json_object *p = out_get(im->facts, "properties");
-    const char *policy = import_text(p, "no-quorum-policy"), *limit = import_text(p, "migration-limit"),
+    const char *policy = get_text(p, "no-quorum-policy"), *limit = get_text(p, "migration-limit"),
                *enabled_key = fencing_key(p, "fencing-enabled", "stonith-enabled"),
                *watchdog_key = fencing_key(p, "fencing-watchdog-timeout", "stonith-watchdog-timeout"),
-               *watchdog = import_text(p, watchdog_key);
+               *watchdog = get_text(p, watchdog_key);
 
     if (!import_true(p, enabled_key, true)) {
         import_say(
@@ -162,10 +161,10 @@ static void say_resource(struct import *im, struct json_object *r)
     }
     if (strcmp(class, "ocf") == 0) {
         (void)snprintf(remedy, sizeof remedy, "%s",
-                       import_text(r, "clone") != NULL
+                       get_text(r, "clone") != NULL
                            ? "where VMs need it, let systemd start it on each host"
                            : "run it in a VM, or leave it to Pacemaker on other hosts");
-    } else if (import_text(r, "clone") != NULL) {
+    } else if (get_text(r, "clone") != NULL) {
         (void)snprintf(remedy, sizeof remedy, "on each host: systemctl enable --now %.60s", type);
     } else {
         (void)snprintf(remedy, sizeof remedy, "run it in a VM, or on one host: systemctl enable --now %.60s",

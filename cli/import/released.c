@@ -11,7 +11,6 @@
 
 #include "ask.h"
 #include "client.h"
-#include "common/json.h"
 #include "config/model.h"
 #include "domain/domain.h"
 #include "output/output.h"
@@ -39,10 +38,10 @@ static enum word judge(struct json_object *answer, struct json_object *origin)
     }
     ids = json_object_new_object();
     for (size_t i = 0; i < out_length(has); i++) {
-        config_put(ids, json_object_get_string(json_object_array_get_idx(has, i)), NULL);
+        put_json(ids, text_at(has, i), NULL);
     }
     for (size_t i = 0; i < out_length(vms) && word == RELEASED; i++) {
-        if (json_object_object_get_ex(ids, json_object_get_string(json_object_array_get_idx(vms, i)), NULL)) {
+        if (json_object_object_get_ex(ids, text_at(vms, i), NULL)) {
             word = MANAGED;
         }
     }
@@ -58,13 +57,11 @@ static int find_hosts(struct cli *c, struct json_object *origin, struct json_obj
 
     *hosts = json_object_new_object();
     for (size_t i = 0; i < out_length(names); i++) {
-        config_put(*hosts, json_object_get_string(json_object_array_get_idx(names, i)),
-                   json_object_new_boolean(false));
+        put_bool(*hosts, text_at(names, i), false);
     }
     nodes = out_get(answer, "nodes");
     for (size_t i = 0; i < out_length(nodes); i++) {
-        config_put(*hosts, import_text(json_object_array_get_idx(nodes, i), "name"),
-                   json_object_new_boolean(true));
+        put_bool(*hosts, get_text(json_object_array_get_idx(nodes, i), "name"), true);
     }
     json_object_put(answer);
     return rc;
@@ -81,8 +78,8 @@ static void ask_all(struct json_object *hosts, struct json_object *origin, struc
     if (asked == NULL) {
         abort();
     }
-    (void)json_object_array_add(topics, json_object_new_string("pacemaker"));
-    config_put(request, "topics", topics);
+    append_text(topics, "pacemaker");
+    put_json(request, "topics", topics);
     JSON_EACH(hosts, it)
     {
         const char *host = json_object_iter_peek_name(&it);
@@ -91,7 +88,7 @@ static void ask_all(struct json_object *hosts, struct json_object *origin, struc
             asked[n++] = (struct asked){
                 .host = host, .way = ask_is_here(host) ? ASK_HERE : ASK_CLUSTER, .request = request};
         } else {
-            (void)json_object_array_add(unknown, json_object_new_string(host));
+            append_text(unknown, host);
         }
     }
     ask_hosts("inspect", asked, n, ASK_MS);
@@ -99,8 +96,7 @@ static void ask_all(struct json_object *hosts, struct json_object *origin, struc
         enum word word = judge(asked[i].result, origin);
 
         if (word != RELEASED) {
-            (void)json_object_array_add(word == MANAGED ? managed : unknown,
-                                        json_object_new_string(asked[i].host));
+            append_text(word == MANAGED ? managed : unknown, asked[i].host);
         }
         json_object_put(asked[i].result);
     }
@@ -114,7 +110,7 @@ static int check_uuids(struct cli *c, struct json_object *vms)
     JSON_EACH(vms, it)
     {
         const char *name = json_object_iter_peek_name(&it),
-                   *xml = import_text(json_object_iter_peek_value(&it), "xml");
+                   *xml = get_text(json_object_iter_peek_value(&it), "xml");
         struct err err = ERR_INIT;
         struct domain d;
         bool has;
@@ -137,8 +133,9 @@ static int check_uuids(struct cli *c, struct json_object *vms)
 
 int import_check_released(struct cli *c, struct json_object *model)
 {
-    struct json_object *origin = out_get(model, "origin"), *hosts = NULL, *managed = json_object_new_array(),
-                       *unknown = json_object_new_array();
+    struct json_object *origin = out_get(model, "origin");
+    AUTO_JSON struct json_object *hosts = NULL, *managed = json_object_new_array(),
+                                 *unknown = json_object_new_array();
     int rc = origin != NULL ? find_hosts(c, origin, &hosts) : 0;
 
     if (rc == 0 && origin != NULL) {
@@ -158,8 +155,5 @@ int import_check_released(struct cli *c, struct json_object *model)
             "run twice. It is stopped and disabled there, and no VM runs there?",
             out_join(unknown));
     }
-    json_object_put(hosts);
-    json_object_put(managed);
-    json_object_put(unknown);
     return rc;
 }

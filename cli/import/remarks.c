@@ -7,7 +7,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/json.h"
 #include "common/name.h"
 #include "config/model.h"
 #include "core/event.h"
@@ -29,16 +28,15 @@ void import_say(struct import *im, enum remark kind, const char *name, const cha
     o = out_get(im->remark, key);
     if (o == NULL) {
         o = json_object_new_object();
-        config_put_text(o, "kind", kinds[kind]);
-        config_put(o, "names", json_object_new_array());
-        config_put_text(o, "text", text);
-        config_put(o, "remedy", remedy != NULL ? json_object_new_string(remedy) : NULL);
-        config_put(im->remark, key, o);
+        put_text(o, "kind", kinds[kind]);
+        put_json(o, "names", json_object_new_array());
+        put_text(o, "text", text);
+        put_json(o, "remedy", remedy != NULL ? json_object_new_string(remedy) : NULL);
+        put_json(im->remark, key, o);
     }
     names = out_get(o, "names");
-    if (out_length(names) == 0 ||
-        strcmp(json_object_get_string(json_object_array_get_idx(names, out_length(names) - 1)), name) != 0) {
-        (void)json_object_array_add(names, json_object_new_string(name));
+    if (out_length(names) == 0 || strcmp(text_at(names, out_length(names) - 1), name) != 0) {
+        append_text(names, name);
     }
 }
 
@@ -52,21 +50,16 @@ struct json_object *import_remarks(struct import *im)
             struct json_object *o = json_object_iter_peek_value(&it);
 
             if (strcmp(out_text(o, "kind"), kinds[kind]) == 0) {
-                (void)json_object_array_add(list, json_object_get(o));
+                append_json(list, json_object_get(o));
             }
         }
     }
     return list;
 }
 
-const char *import_text(struct json_object *o, const char *key)
-{
-    return json_object_get_string(out_get(o, key));
-}
-
 bool import_is(struct json_object *o, const char *key, const char *value)
 {
-    const char *is = import_text(o, key);
+    const char *is = get_text(o, key);
 
     return is != NULL && strcasecmp(is, value) == 0;
 }
@@ -75,7 +68,7 @@ bool import_true(struct json_object *o, const char *key, bool otherwise)
 {
     static const char *const words[] = {"true", "on", "yes", "y", "1"};
 
-    if (import_text(o, key) == NULL) {
+    if (get_text(o, key) == NULL) {
         return otherwise;
     }
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
@@ -128,7 +121,7 @@ const char *import_node(struct import *im, const char *name, size_t len)
 
     for (size_t i = 0; i < out_length(nodes); i++) {
         struct json_object *n = json_object_array_get_idx(nodes, i);
-        const char *is = import_text(n, "name");
+        const char *is = get_text(n, "name");
 
         if (is != NULL && strncasecmp(is, name, len) == 0 && is[len] == '\0' && !out_bool(n, "remote")) {
             return is;

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/json.h"
 #include "config/model.h"
 #include "core/state.h"
 #include "output/output.h"
@@ -14,7 +13,7 @@
 
 static const char *vm_of(struct import *im, struct json_object *list, size_t i)
 {
-    return import_text(im->vm_of, json_object_get_string(json_object_array_get_idx(list, i)));
+    return get_text(im->vm_of, text_at(list, i));
 }
 
 /* The VMs among some resources, each once; owned by the caller. */
@@ -26,8 +25,8 @@ static struct json_object *vms_of(struct import *im, struct json_object *resourc
         const char *vm = vm_of(im, resources, i);
 
         if (vm != NULL && out_get(seen, vm) == NULL) {
-            (void)json_object_array_add(vms, json_object_new_string(vm));
-            config_put_text(seen, vm, vm);
+            append_text(vms, vm);
+            put_text(seen, vm, vm);
         }
     }
     json_object_put(seen);
@@ -39,10 +38,10 @@ static void put_rule(struct import *im, const char *kind, struct json_object *vm
 {
     struct json_object *o = json_object_new_object();
 
-    config_put_text(o, "kind", kind);
-    config_put(o, "vms", vms);
-    config_put(o, "possible", possible != NULL ? possible : json_object_new_array());
-    config_put(o, "preferred", preferred != NULL ? preferred : json_object_new_array());
+    put_text(o, "kind", kind);
+    put_json(o, "vms", vms);
+    put_json(o, "possible", possible != NULL ? possible : json_object_new_array());
+    put_json(o, "preferred", preferred != NULL ? preferred : json_object_new_array());
     (void)config_put_rule(out_get(im->model, "rules"), o);
 }
 
@@ -70,7 +69,7 @@ struct places {
 static struct json_object *member(struct json_object *o, const char *name)
 {
     if (out_get(o, name) == NULL) {
-        config_put(o, name, json_object_new_object());
+        put_json(o, name, json_object_new_object());
     }
     return out_get(o, name);
 }
@@ -84,9 +83,9 @@ static void add_location(struct places *p, const char *vm, struct json_object *l
         const char *node = json_object_iter_peek_name(&it);
         int score = json_object_get_int(json_object_iter_peek_value(&it));
 
-        config_put(sum, node, json_object_new_int(add_scores((int)out_int(sum, node), score)));
+        put_json(sum, node, json_object_new_int(add_scores((int)out_int(sum, node), score)));
         if (import_is(location, "discovery", "exclusive")) {
-            config_put(member(p->only, vm), node, NULL);
+            put_json(member(p->only, vm), node, NULL);
         }
     }
 }
@@ -100,7 +99,7 @@ static void add_locations(struct import *im, struct places *p)
                            *vms = vms_of(im, out_get(l, "resources"));
 
         for (size_t k = 0; k < out_length(vms); k++) {
-            add_location(p, json_object_get_string(json_object_array_get_idx(vms, k)), l);
+            add_location(p, text_at(vms, k), l);
         }
         if (out_length(vms) > 0 && strncmp(out_text(l, "id"), "cli-", 4) == 0) {
             import_say(im, REMARK_DIFFERS, out_text(l, "id"),
@@ -129,7 +128,7 @@ static bool has_ranks(struct json_object *possible, struct json_object *scores, 
     int other = best;
 
     for (size_t i = 0; i < out_length(possible); i++) {
-        int score = (int)out_int(scores, json_object_get_string(json_object_array_get_idx(possible, i)));
+        int score = (int)out_int(scores, text_at(possible, i));
 
         if (score != best && other != best && score != other) {
             return true;
@@ -148,7 +147,7 @@ static void put_owners(struct import *im, const char *vm, struct json_object *sc
     bool likes;
 
     for (size_t i = 0; i < out_length(possible); i++) {
-        int score = (int)out_int(scores, json_object_get_string(json_object_array_get_idx(possible, i)));
+        int score = (int)out_int(scores, text_at(possible, i));
 
         best = score > best ? score : best;
     }
@@ -156,13 +155,13 @@ static void put_owners(struct import *im, const char *vm, struct json_object *sc
         struct json_object *node = json_object_array_get_idx(possible, i);
 
         if (out_int(scores, json_object_get_string(node)) == best) {
-            (void)json_object_array_add(preferred, json_object_get(node));
+            append_json(preferred, json_object_get(node));
         }
     }
     likes = out_length(preferred) < out_length(possible);
     if (likes || out_length(possible) < members) {
         vms = json_object_new_array();
-        (void)json_object_array_add(vms, json_object_new_string(vm));
+        append_text(vms, vm);
         put_rule(im, "owners", vms, out_length(possible) < members ? json_object_get(possible) : NULL,
                  likes ? json_object_get(preferred) : NULL);
     }
@@ -182,26 +181,25 @@ static void put_all_owners(struct import *im)
     JSON_EACH(vms, it)
     {
         const char *vm = json_object_iter_peek_name(&it);
-        struct json_object *possible = json_object_new_array();
+        AUTO_JSON struct json_object *possible = json_object_new_array();
         size_t members = 0;
 
         for (size_t i = 0; i < out_length(nodes); i++) {
             struct json_object *n = json_object_array_get_idx(nodes, i);
 
             members += !out_bool(n, "remote");
-            if (!out_bool(n, "remote") && may_run(im, &p, vm, import_text(n, "name"))) {
-                (void)json_object_array_add(possible, json_object_get(out_get(n, "name")));
+            if (!out_bool(n, "remote") && may_run(im, &p, vm, get_text(n, "name"))) {
+                append_json(possible, json_object_get(out_get(n, "name")));
             }
         }
         if (out_length(possible) > 0) {
             put_owners(im, vm, out_get(p.scores, vm), possible, members);
         } else if (members > 0) {
-            config_put_text(json_object_iter_peek_value(&it), "wanted", "stopped");
+            put_text(json_object_iter_peek_value(&it), "wanted", "stopped");
             import_say(im, REMARK_DIFFERS, vm,
                        "clusterctl rule add owners VM --possible NODE,… and vm start VM",
                        "its constraints leave it no node, so it is off, and stays so");
         }
-        json_object_put(possible);
     }
     json_object_put(p.scores);
     json_object_put(p.only);
@@ -213,8 +211,8 @@ static struct json_object *both(struct json_object *a, struct json_object *b)
 {
     struct json_object *list = json_object_new_array();
 
-    (void)json_object_array_add(list, json_object_get(a));
-    (void)json_object_array_add(list, json_object_get(b));
+    append_json(list, json_object_get(a));
+    append_json(list, json_object_get(b));
     return list;
 }
 
@@ -227,7 +225,7 @@ static struct json_object *join(struct import *im, struct json_object *sets)
         struct json_object *set = json_object_array_get_idx(sets, i);
 
         for (size_t k = 0; k < out_length(set); k++) {
-            (void)json_object_array_add(all, json_object_get(json_object_array_get_idx(set, k)));
+            append_json(all, json_object_get(json_object_array_get_idx(set, k)));
         }
     }
     vms = vms_of(im, all);
@@ -239,25 +237,23 @@ static struct json_object *join(struct import *im, struct json_object *sets)
  * all of them are one. */
 static void put_apart(struct import *im, const char *id, struct json_object *sets)
 {
-    struct json_object *all = join(im, sets);
+    AUTO_JSON struct json_object *all = join(im, sets);
     size_t n = out_length(sets), single = 0, pairs = 0;
 
     for (size_t i = 0; i < n; i++) {
-        struct json_object *vms = vms_of(im, json_object_array_get_idx(sets, i));
+        AUTO_JSON struct json_object *vms = vms_of(im, json_object_array_get_idx(sets, i));
 
         single += out_length(vms) <= 1;
-        json_object_put(vms);
     }
     if (single == n) {
         put_rule(im, "apart", json_object_get(all), NULL, NULL);
-        json_object_put(all);
         return;
     }
     for (size_t i = 0; i < n; i++) {
-        struct json_object *a = vms_of(im, json_object_array_get_idx(sets, i));
+        AUTO_JSON struct json_object *a = vms_of(im, json_object_array_get_idx(sets, i));
 
         for (size_t k = i + 1; k < n; k++) {
-            struct json_object *b = vms_of(im, json_object_array_get_idx(sets, k));
+            AUTO_JSON struct json_object *b = vms_of(im, json_object_array_get_idx(sets, k));
 
             for (size_t x = 0; x < out_length(a); x++) {
                 for (size_t y = 0; y < out_length(b) && pairs < RULES_MAX; y++, pairs++) {
@@ -269,23 +265,19 @@ static void put_apart(struct import *im, const char *id, struct json_object *set
                     }
                 }
             }
-            json_object_put(b);
         }
-        json_object_put(a);
     }
     if (pairs == RULES_MAX) {
         import_say(im, REMARK_LEFT_OUT, id, "clusterctl rule add apart VM VM…",
                    "it would be more than %u rules", RULES_MAX);
     }
-    json_object_put(all);
 }
 
 /* A clone runs on many nodes: two VMs that are each with it need not be together. */
 static bool is_single(struct import *im, struct json_object *set)
 {
     for (size_t i = 0; i < out_length(set); i++) {
-        if (!json_object_object_get_ex(im->cloned, json_object_get_string(json_object_array_get_idx(set, i)),
-                                       NULL)) {
+        if (!json_object_object_get_ex(im->cloned, text_at(set, i), NULL)) {
             return true;
         }
     }
@@ -301,7 +293,7 @@ static void put_together(struct import *im, struct json_object *sets)
         struct json_object *set = i < out_length(sets) ? json_object_array_get_idx(sets, i) : NULL, *vms;
 
         if (set != NULL && is_single(im, set)) {
-            (void)json_object_array_add(chain, json_object_get(set));
+            append_json(chain, json_object_get(set));
             continue;
         }
         vms = out_length(chain) > 1 ? join(im, chain) : NULL;
@@ -322,7 +314,7 @@ static void say_other(struct import *im, const char *id, struct json_object *set
         struct json_object *set = json_object_array_get_idx(sets, i);
 
         for (size_t k = 0; k < out_length(set); k++) {
-            const char *other = json_object_get_string(json_object_array_get_idx(set, k));
+            const char *other = text_at(set, k);
 
             if (!json_object_object_get_ex(im->vm_of, other, NULL)) {
                 import_say(im, REMARK_LEFT_OUT, id, NULL,
@@ -344,7 +336,7 @@ static void put_colocation(struct import *im, struct json_object *o)
         /* it is about other things */
     } else if (out_length(vms) == 1) {
         say_other(im, id, sets, vms);
-    } else if (import_text(o, "attribute") != NULL && !import_is(o, "attribute", "#uname")) {
+    } else if (get_text(o, "attribute") != NULL && !import_is(o, "attribute", "#uname")) {
         import_say(im, REMARK_LEFT_OUT, id, "clusterctl rule add owners VM --possible NODE,…",
                    "it is about nodes with the same '%s', and rules are about single nodes",
                    out_text(o, "attribute"));
@@ -372,19 +364,19 @@ static void put_groups(struct import *im)
 
     for (size_t i = 0; i < out_length(resources); i++) {
         struct json_object *r = json_object_array_get_idx(resources, i);
-        const char *group = import_text(r, "group");
+        const char *group = get_text(r, "group");
 
         if (group == NULL) {
             continue;
         }
         if (out_get(groups, group) == NULL) {
-            config_put(groups, group, json_object_new_array());
+            put_json(groups, group, json_object_new_array());
         }
-        (void)json_object_array_add(out_get(groups, group), json_object_get(out_get(r, "id")));
+        append_json(out_get(groups, group), json_object_get(out_get(r, "id")));
     }
     JSON_EACH(groups, it)
     {
-        struct json_object *vms = vms_of(im, json_object_iter_peek_value(&it));
+        AUTO_JSON struct json_object *vms = vms_of(im, json_object_iter_peek_value(&it));
 
         if (out_length(vms) > 1 && out_length(vms) <= RULE_VMS_MAX) {
             put_rule(im, "together", json_object_get(vms), NULL, NULL);
@@ -392,7 +384,6 @@ static void put_groups(struct import *im)
                        "a higher priority starts a VM earlier",
                        "its VMs stay on one node, and do not wait for each other at a start");
         }
-        json_object_put(vms);
     }
     json_object_put(groups);
 }

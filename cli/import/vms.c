@@ -9,7 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/json.h"
 #include "config/model.h"
 #include "core/options.h"
 #include "domain/admit.h"
@@ -30,7 +29,7 @@ struct guest {
 /* Sites have agents of their own that are made of VirtualDomain, and are called so. */
 static bool is_vm(struct json_object *r)
 {
-    const char *type = import_text(r, "type");
+    const char *type = get_text(r, "type");
 
     return import_is(r, "class", "ocf") &&
            ((type != NULL && strstr(type, "VirtualDomain") != NULL) ||
@@ -45,10 +44,10 @@ static void refuse_other(struct import *im, struct json_object *r)
 
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         if (import_is(r, "class", "ocf") && import_is(r, "type", others[i])) {
-            import_say(im, REMARK_LEFT_OUT, import_text(r, "id"),
+            import_say(im, REMARK_LEFT_OUT, get_text(r, "id"),
                        "make it a VM of libvirt and QEMU, or run it inside of one",
                        "it is a guest of %s, and clusterd runs those of libvirt and QEMU alone", others[i]);
-            config_put(im->vm_of, import_text(r, "id"), NULL); /* it is told */
+            put_json(im->vm_of, get_text(r, "id"), NULL); /* it is told */
         }
     }
 }
@@ -82,14 +81,13 @@ static bool is_foreign(const char *hypervisor)
 static void load(struct import *im, struct guest *g)
 {
     struct json_object *parameters = out_get(g->resource, "parameters");
-    const char *config = import_text(parameters, "config"),
-               *hypervisor = import_text(parameters, "hypervisor");
+    const char *config = get_text(parameters, "config"), *hypervisor = get_text(parameters, "hypervisor");
     char path[PATH_MAX], remedy[PATH_MAX + 100];
 
     if (is_foreign(hypervisor)) {
         import_say(im, REMARK_LEFT_OUT, g->id, "make it a VM of libvirt and QEMU",
                    "its hypervisor is '%s', and clusterd runs VMs of QEMU alone", hypervisor);
-    } else if (import_text(g->resource, "clone") != NULL) {
+    } else if (get_text(g->resource, "clone") != NULL) {
         import_say(im, REMARK_LEFT_OUT, g->id, "add a VM for each instance: clusterctl vm add FILE",
                    "it is cloned, and a VM of clusterd runs once");
     } else if (config == NULL) {
@@ -122,7 +120,7 @@ static void put_number(struct json_object *settings, const char *key, int64_t va
             value = value < row[i].min ? row[i].min : value > row[i].max ? row[i].max : value;
             if (value != row[i].dflt) {
                 (void)snprintf(text, sizeof text, "%lld", (long long)value);
-                config_put_text(settings, key, text);
+                put_text(settings, key, text);
             }
         }
     }
@@ -165,9 +163,9 @@ static unsigned members(struct import *im)
 /* Pacemaker tries that often on each node before it gives the VM up. */
 static void put_restarts(struct import *im, struct json_object *meta, struct json_object *settings)
 {
-    const char *threshold = import_text(meta, "migration-threshold");
+    const char *threshold = get_text(meta, "migration-threshold");
     long n = threshold != NULL ? strtol(threshold, NULL, 10) : 0;
-    int64_t window = import_ms(import_text(meta, "failure-timeout"));
+    int64_t window = import_ms(get_text(meta, "failure-timeout"));
 
     if (n > 0 && n < 1000) {
         put_number(settings, "restart_limit", n * (long)members(im));
@@ -180,12 +178,12 @@ static void put_restarts(struct import *im, struct json_object *meta, struct jso
 static void put_migration(struct import *im, const char *vm, struct json_object *meta,
                           struct json_object *settings)
 {
-    if (import_text(meta, "allow-migrate") == NULL) {
+    if (get_text(meta, "allow-migrate") == NULL) {
         import_say(im, REMARK_DIFFERS, vm, "to have it as before: clusterctl vm set VM migration=none",
                    "it moves live; in Pacemaker it was shut down and started anew, for nobody had set "
                    "allow-migrate");
     } else if (!import_true(meta, "allow-migrate", false)) {
-        config_put_text(settings, "migration", "none");
+        put_text(settings, "migration", "none");
         import_say(im, REMARK_DIFFERS, vm,
                    "clusterctl vm set VM migration=auto, or drain with --blocked shutdown",
                    "it does not move while it runs (allow-migrate is false), so it stays when its node is "
@@ -228,7 +226,7 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
     };
 
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
-        const char *value = import_text(parameters, known[i].key);
+        const char *value = get_text(parameters, known[i].key);
 
         if (value != NULL && value[0] != '\0') {
             import_say(im, REMARK_DIFFERS, vm, known[i].remedy, "%s (%s)", known[i].text, known[i].key);
@@ -254,7 +252,7 @@ static struct domain_volume *volumes(struct import *im, unsigned *n)
     JSON_EACH(all, it)
     {
         list[(*n)++] = (struct domain_volume){json_object_iter_peek_name(&it),
-                                              import_text(json_object_iter_peek_value(&it), "source"), false};
+                                              get_text(json_object_iter_peek_value(&it), "source"), false};
     }
     return list;
 }
@@ -285,11 +283,11 @@ static void take(struct import *im, const struct guest *g, const struct domain_v
     struct json_object *o = json_object_new_object(), *settings = json_object_new_object(),
                        *meta = out_get(g->resource, "meta");
 
-    config_put_text(o, "wanted", wanted(im, d->name, g->resource));
-    config_put(o, "settings", settings);
-    config_put_text(o, "xml", g->xml);
+    put_text(o, "wanted", wanted(im, d->name, g->resource));
+    put_json(o, "settings", settings);
+    put_text(o, "xml", g->xml);
     if (d->host_cache) {
-        config_put_text(settings, "host_cache", "accept");
+        put_text(settings, "host_cache", "accept");
         import_say(im, REMARK_DIFFERS, d->name, "give its disks cache='none', and the VM host_cache=refuse",
                    "its disks write through their host's page cache, so it never moves live");
     }
@@ -305,8 +303,8 @@ static void take(struct import *im, const struct guest *g, const struct domain_v
             "write the one that it runs with into the document: virsh domuuid VM prints it on its host",
             "its XML has no <uuid>, and by that the cluster knows a VM that runs already");
     }
-    config_put(out_get(im->model, "vms"), d->name, o);
-    config_put_text(im->vm_of, g->id, d->name);
+    put_json(out_get(im->model, "vms"), d->name, o);
+    put_text(im->vm_of, g->id, d->name);
 }
 
 static void add(struct import *im, const struct guest *g, struct json_object *uuids)
@@ -327,7 +325,7 @@ static void add(struct import *im, const struct guest *g, struct json_object *uu
             goto out;
         }
     }
-    other = import_text(uuids, d->uuid);
+    other = get_text(uuids, d->uuid);
     if (out_get(out_get(im->model, "vms"), d->name) != NULL) {
         import_say(im, REMARK_LEFT_OUT, g->id, "give the VMs names of their own",
                    "another resource has a VM of its name, '%s'", d->name);
@@ -336,7 +334,7 @@ static void add(struct import *im, const struct guest *g, struct json_object *uu
                    "it has the UUID of VM '%s'", other);
     } else {
         take(im, g, d);
-        config_put_text(uuids, d->uuid, d->name);
+        put_text(uuids, d->uuid, d->name);
     }
 out:
     domain_vm_fini(d);
@@ -377,7 +375,7 @@ static void put_priorities(struct import *im, const struct guest *all, unsigned 
     unsigned steps = rank != NULL ? ranks(all, n, rank) : 0;
 
     for (unsigned i = 0; i < n && steps > 1; i++) {
-        const char *vm = import_text(im->vm_of, all[i].id), *word;
+        const char *vm = get_text(im->vm_of, all[i].id), *word;
         int64_t priority = strtoll(out_text(out_get(all[i].resource, "meta"), "priority"), NULL, 10);
 
         if (vm == NULL) {
@@ -385,10 +383,10 @@ static void put_priorities(struct import *im, const struct guest *all, unsigned 
         }
         word = priority == rank[steps - 1] ? "high" : steps > 2 && priority == rank[0] ? "low" : NULL;
         if (word != NULL) {
-            config_put_text(out_get(out_get(out_get(im->model, "vms"), vm), "settings"), "priority", word);
+            put_text(out_get(out_get(out_get(im->model, "vms"), vm), "settings"), "priority", word);
         }
         if (word != NULL && strcmp(word, "low") == 0) { /* else its node's drain would save and restore it */
-            config_put_text(out_get(im->model, "options"), "quick_priority", "none");
+            put_text(out_get(im->model, "options"), "quick_priority", "none");
         }
         if (word == NULL && steps > 3) {
             import_say(im, REMARK_DIFFERS, vm, NULL,
@@ -410,7 +408,7 @@ static void note_disks(const struct guest *g, struct json_object *disks)
     }
     for (size_t i = 0; i < d.n_disks; i++) {
         if (d.disks[i].writable && d.disks[i].below == 0 && d.disks[i].file[0] == '/') {
-            config_put_text(disks, d.disks[i].file, g->id);
+            put_text(disks, d.disks[i].file, g->id);
         }
     }
     domain_fini(&d);
@@ -418,8 +416,8 @@ static void note_disks(const struct guest *g, struct json_object *disks)
 
 void import_vms(struct import *im)
 {
-    struct json_object *resources = out_get(im->facts, "resources"), *disks = json_object_new_object(),
-                       *uuids = json_object_new_object();
+    struct json_object *resources = out_get(im->facts, "resources");
+    AUTO_JSON struct json_object *disks = json_object_new_object(), *uuids = json_object_new_object();
     struct guest *all = calloc(out_length(resources) + 1, sizeof *all);
     unsigned n = 0;
 
@@ -430,8 +428,8 @@ void import_vms(struct import *im)
         struct json_object *r = json_object_array_get_idx(resources, i);
 
         if (is_vm(r)) {
-            all[n] = (struct guest){.id = import_text(r, "id"), .resource = r};
-            config_put(im->vm_of, all[n].id, NULL);
+            all[n] = (struct guest){.id = get_text(r, "id"), .resource = r};
+            put_json(im->vm_of, all[n].id, NULL);
             load(im, &all[n]);
             note_disks(&all[n], disks);
             n++;
@@ -447,7 +445,5 @@ void import_vms(struct import *im)
         free(all[i].xml);
     }
     put_priorities(im, all, n);
-    json_object_put(disks);
-    json_object_put(uuids);
     free(all);
 }

@@ -9,7 +9,6 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#include "common/json.h"
 #include "config/model.h"
 #include "output/output.h"
 
@@ -33,8 +32,8 @@ static struct json_object *list_mounts(struct import *im)
     for (size_t i = 0; i < out_length(resources); i++) {
         struct json_object *r = json_object_array_get_idx(resources, i);
 
-        if (is_file_system(r) && import_text(out_get(r, "parameters"), "directory") != NULL) {
-            (void)json_object_array_add(mounts, json_object_get(r));
+        if (is_file_system(r) && get_text(out_get(r, "parameters"), "directory") != NULL) {
+            append_json(mounts, json_object_get(r));
         }
     }
     return mounts;
@@ -48,7 +47,7 @@ static struct json_object *find_mount(struct json_object *mounts, const char *pa
 
     for (size_t i = 0; i < out_length(mounts); i++) {
         struct json_object *r = json_object_array_get_idx(mounts, i);
-        const char *folder = import_text(out_get(r, "parameters"), "directory");
+        const char *folder = get_text(out_get(r, "parameters"), "directory");
 
         if (is_below(path, folder) && strlen(folder) > longest) {
             nearest = r;
@@ -109,16 +108,16 @@ static void put_volume(struct import *im, const char *folder)
     }
     import_name(base != NULL && base[1] != '\0' ? base + 1 : folder, volumes, name);
     o = json_object_new_object();
-    config_put_text(o, "type", "directory");
-    config_put_text(o, "source", folder);
-    config_put(volumes, name, o);
+    put_text(o, "type", "directory");
+    put_text(o, "source", folder);
+    put_json(volumes, name, o);
 }
 
 /* What Pacemaker mounts, each host has to mount by itself from now on. */
 static void say_mount(struct import *im, struct json_object *r)
 {
     struct json_object *p = out_get(r, "parameters");
-    const char *options = import_text(p, "options"), *type = import_text(p, "fstype");
+    const char *options = get_text(p, "options"), *type = get_text(p, "fstype");
     char remedy[1024];
 
     type = type != NULL && type[0] != '\0' ? type : "auto";
@@ -131,7 +130,7 @@ static void say_mount(struct import *im, struct json_object *r)
             ? "; its lock manager has to start at boot, too, and VMs have to be off while corosync is "
               "restarted"
             : "");
-    import_say(im, REMARK_TO_DO, import_text(r, "id"), remedy,
+    import_say(im, REMARK_TO_DO, get_text(r, "id"), remedy,
                "Pacemaker has mounted '%s', where VMs have their disks, and will not any more",
                out_text(p, "directory"));
 }
@@ -150,7 +149,7 @@ static void place(struct import *im, struct json_object *mounts, const char *pat
         return;
     }
     if (mount != NULL) {
-        config_put(im->vm_of, import_text(mount, "id"), NULL);
+        put_json(im->vm_of, get_text(mount, "id"), NULL);
     }
     if (mount != NULL && is_exclusive(p)) {
         import_say(im, REMARK_LEFT_OUT, id,
@@ -169,7 +168,7 @@ static void place(struct import *im, struct json_object *mounts, const char *pat
         *strrchr(folder, '/') = '\0';
     }
     if (folder[0] != '\0') {
-        config_put(folders, folder, NULL);
+        put_json(folders, folder, NULL);
     }
 }
 
@@ -187,7 +186,7 @@ static bool has_upper(struct json_object *folders, const char *folder)
 
 void import_volumes(struct import *im, struct json_object *disks)
 {
-    struct json_object *folders = json_object_new_object(), *mounts = list_mounts(im);
+    AUTO_JSON struct json_object *folders = json_object_new_object(), *mounts = list_mounts(im);
 
     JSON_EACH(disks, it)
     {
@@ -204,6 +203,4 @@ void import_volumes(struct import *im, struct json_object *disks)
             put_volume(im, folder);
         }
     }
-    json_object_put(folders);
-    json_object_put(mounts);
 }

@@ -7,15 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/json.h"
-
 struct json_object *output_error(const struct err *err, const char *msg)
 {
     struct json_object *e = json_object_new_object();
 
-    (void)json_object_object_add(e, "code", json_object_new_string(rc_key(err->rc)));
-    (void)json_object_object_add(e, "message", json_object_new_string(msg));
-    (void)json_object_object_add(e, "hint", err->hint[0] ? json_object_new_string(err->hint) : NULL);
+    put_text(e, "code", rc_key(err->rc));
+    put_text(e, "message", msg);
+    put_json(e, "hint", err->hint[0] ? json_object_new_string(err->hint) : NULL);
     return e;
 }
 
@@ -23,17 +21,16 @@ static struct json_object *error_document(const struct err *err, const char *msg
 {
     struct json_object *document = json_object_new_object();
 
-    (void)json_object_object_add(document, "error", output_error(err, msg));
+    put_json(document, "error", output_error(err, msg));
     return document;
 }
 
 static int fail(struct cli *c, const struct err *err, const char *msg)
 {
     if (c->json || c->xml) {
-        struct json_object *document = error_document(err, msg);
+        AUTO_JSON struct json_object *document = error_document(err, msg);
 
         (void)output_document(c, document, NULL);
-        json_object_put(document);
         return err->rc;
     }
     (void)fflush(stdout);
@@ -113,8 +110,8 @@ int cli_fail_all(struct cli *c, const struct err *err, struct json_object *cause
     document = error_document(&none, "");
     error = out_get(document, "error");
     text = json_errors_text(causes);
-    (void)json_object_object_add(error, "message", join(what, json_object_get_string(text)));
-    (void)json_object_object_add(error, "causes", json_object_get(causes));
+    put_json(error, "message", join(what, json_object_get_string(text)));
+    put_json(error, "causes", json_object_get(causes));
     (void)output_document(c, document, NULL);
     json_object_put(text);
     json_object_put(document);
@@ -123,17 +120,14 @@ int cli_fail_all(struct cli *c, const struct err *err, struct json_object *cause
 
 int cli_fail_errs(struct cli *c, const struct errs *all, const char *what, ...)
 {
-    struct json_object *causes = json_errors(all);
+    AUTO_JSON struct json_object *causes = json_errors(all);
     char text[160];
     va_list ap;
-    int rc;
 
     va_start(ap, what);
     (void)vsnprintf(text, sizeof text, what, ap);
     va_end(ap);
-    rc = cli_fail_all(c, &all->v[0], causes, text);
-    json_object_put(causes);
-    return rc;
+    return cli_fail_all(c, &all->v[0], causes, text);
 }
 
 int cli_refuse(struct cli *c, int rc, const char *hint, const char *fmt, ...)
@@ -172,7 +166,7 @@ static int unasked(struct cli *c, const struct err *err, const char *msg, const 
         return fail(c, err, msg);
     }
     document = error_document(err, msg);
-    (void)json_object_object_add(out_get(document, "error"), "question", json_object_new_string(question));
+    put_text(out_get(document, "error"), "question", question);
     (void)output_document(c, document, NULL);
     json_object_put(document);
     return err->rc;

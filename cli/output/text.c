@@ -47,7 +47,7 @@ size_t out_length(struct json_object *list)
 bool out_has(struct json_object *list, const char *text)
 {
     for (size_t i = 0; i < out_length(list); i++) {
-        const char *one = json_object_get_string(json_object_array_get_idx(list, i));
+        const char *one = text_at(list, i);
 
         if (one != NULL && strcmp(one, text) == 0) {
             return true;
@@ -109,15 +109,14 @@ const char *out_join(struct json_object *list)
     char *out;
 
     for (size_t i = 0; i < n; i++) {
-        size += strlen(json_object_get_string(json_object_array_get_idx(list, i))) + 2;
+        size += strlen(text_at(list, i)) + 2;
     }
     out = ring(size);
     if (n == 0) {
         return "-";
     }
     for (size_t i = 0, at = 0; i < n; i++) {
-        at += (size_t)snprintf(out + at, size - at, "%s%s", i ? ", " : "",
-                               json_object_get_string(json_object_array_get_idx(list, i)));
+        at += (size_t)snprintf(out + at, size - at, "%s%s", i ? ", " : "", text_at(list, i));
     }
     return out_clean(out);
 }

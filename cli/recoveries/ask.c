@@ -42,9 +42,9 @@ static int read_page(struct cli *c, const struct wish *w, struct rows *rows)
     struct json_object *args = json_object_new_object(), *result = NULL;
     int rc;
 
-    (void)json_object_object_add(args, "recoveries", json_object_new_boolean(true));
+    put_bool(args, "recoveries", true);
     if (rows->before != 0) {
-        (void)json_object_object_add(args, "before_index", json_object_new_int64(rows->before));
+        put_int(args, "before_index", rows->before);
     }
     rc = get(c, w, "events", args, &result);
     if (rc == 0) {
@@ -77,7 +77,7 @@ static struct recoveries *read_rows(const struct rows *rows)
 /* "waits: S3: it may still run on node 'node3', which is unclean" */
 static void say_why(struct cli *c, struct recoveries *r, struct json_object *vm)
 {
-    struct json_object *result = NULL;
+    AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
     char why[RECOVERY_TEXT] = "";
     const char *text;
@@ -88,7 +88,6 @@ static void say_why(struct cli *c, struct recoveries *r, struct json_object *vm)
             (void)snprintf(why, sizeof why, "%.*s", (int)strcspn(text + 8, "\n"), text + 8);
         }
     }
-    json_object_put(result);
     recoveries_waits(r, out_text(vm, "name"), out_text(vm, "owner"), why);
 }
 

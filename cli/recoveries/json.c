@@ -26,10 +26,9 @@ static const char *state_key(enum recovered_state state)
     return keys[state];
 }
 
-static void put_text(struct json_object *o, const char *key, const char *text)
+static void put_text_or_null(struct json_object *o, const char *key, const char *text)
 {
-    (void)json_object_object_add(o, key,
-                                 text != NULL && text[0] != '\0' ? json_object_new_string(text) : NULL);
+    put_json(o, key, text != NULL && text[0] != '\0' ? json_object_new_string(text) : NULL);
 }
 
 static void put_time(struct json_object *o, const char *key, int64_t ms)
@@ -43,7 +42,7 @@ static void put_time(struct json_object *o, const char *key, int64_t ms)
 
         (void)snprintf(text + len, sizeof text - len, ".%03dZ", (int)(ms % 1000));
     }
-    put_text(o, key, text);
+    put_text_or_null(o, key, text);
 }
 
 /* ---- what took longest ---- */
@@ -116,12 +115,12 @@ static void put_slowest(struct json_object *o, const struct recovery *v)
             at = times[i + 1] - times[i] > times[at + 1] - times[at] ? i : at;
         }
         slowest = json_object_new_object();
-        put_text(slowest, "part", parts[at]);
-        (void)json_object_object_add(slowest, "ms", json_object_new_int64(times[at + 1] - times[at]));
-        put_text(slowest, "vm", at <= CONFIRM ? NULL : last->vm);
-        put_text(slowest, "hint", times[at + 1] - times[at] < WORTH_MS ? NULL : remedy(v, last, at));
+        put_text_or_null(slowest, "part", parts[at]);
+        put_int(slowest, "ms", times[at + 1] - times[at]);
+        put_text_or_null(slowest, "vm", at <= CONFIRM ? NULL : last->vm);
+        put_text_or_null(slowest, "hint", times[at + 1] - times[at] < WORTH_MS ? NULL : remedy(v, last, at));
     }
-    (void)json_object_object_add(o, "slowest", slowest);
+    put_json(o, "slowest", slowest);
 }
 
 /* ---- the document ---- */
@@ -130,9 +129,9 @@ static struct json_object *part_json(const struct recovery *v, const struct reco
 {
     struct json_object *o = json_object_new_object();
 
-    put_text(o, "vm", p->vm);
-    put_text(o, "from", p->from);
-    put_text(o, "to", p->to);
+    put_text_or_null(o, "vm", p->vm);
+    put_text_or_null(o, "from", p->from);
+    put_text_or_null(o, "to", p->to);
     put_time(o, "heard", v->heard_ms);
     put_time(o, "lost", v->lost_ms);
     put_time(o, "confirmed", v->confirmed_ms);
@@ -140,10 +139,10 @@ static struct json_object *part_json(const struct recovery *v, const struct reco
     put_time(o, "started", p->started_ms);
     put_time(o, "up", p->up_ms);
     put_time(o, "guest", p->guest_ms);
-    put_text(o, "state", state_key(p->state));
-    put_text(o, "why", p->state == RECOVERED_UP || p->error[0] == '\0' ? p->place : p->error);
-    (void)json_object_object_add(o, "starts", json_object_new_int64(p->starts));
-    put_text(o, "error", p->error);
+    put_text_or_null(o, "state", state_key(p->state));
+    put_text_or_null(o, "why", p->state == RECOVERED_UP || p->error[0] == '\0' ? p->place : p->error);
+    put_int(o, "starts", p->starts);
+    put_text_or_null(o, "error", p->error);
     return o;
 }
 
@@ -164,22 +163,22 @@ static struct json_object *recovery_json(const struct recovery *v)
 {
     struct json_object *o = json_object_new_object(), *vms = json_object_new_array();
 
-    put_text(o, "node", v->node);
-    put_text(o, "vm", v->vm);
-    put_text(o, "why", v->why);
+    put_text_or_null(o, "node", v->node);
+    put_text_or_null(o, "vm", v->vm);
+    put_text_or_null(o, "why", v->why);
     put_time(o, "heard", v->heard_ms);
     put_time(o, "lost", v->lost_ms);
-    (void)json_object_object_add(o, "seen", json_object_new_boolean(!v->unseen));
+    put_bool(o, "seen", !v->unseen);
     put_time(o, "confirmed", v->confirmed_ms);
-    put_text(o, "how", how_key(v->how));
-    (void)json_object_object_add(o, "fences", json_object_new_int64(v->fences));
-    put_text(o, "error", v->error);
+    put_text_or_null(o, "how", how_key(v->how));
+    put_int(o, "fences", v->fences);
+    put_text_or_null(o, "error", v->error);
     put_time(o, "back", v->back_ms);
     put_time(o, "ended", ended_ms(v));
     put_slowest(o, v);
-    (void)json_object_object_add(o, "vms", vms);
+    put_json(o, "vms", vms);
     for (unsigned i = 0; i < v->vms; i++) {
-        (void)json_object_array_add(vms, part_json(v, &v->of[i]));
+        append_json(vms, part_json(v, &v->of[i]));
     }
     return o;
 }
@@ -199,8 +198,7 @@ static int newer_first(const void *a, const void *b)
 {
     struct json_object *const *x = a, *const *y = b;
 
-    return strcmp(json_object_get_string(json_object_object_get(*y, "lost")),
-                  json_object_get_string(json_object_object_get(*x, "lost")));
+    return strcmp(get_text(*y, "lost"), get_text(*x, "lost"));
 }
 
 struct json_object *recoveries_document(const struct recoveries *r, int64_t since_ms, const char *node,
@@ -209,10 +207,10 @@ struct json_object *recoveries_document(const struct recoveries *r, int64_t sinc
     struct json_object *document = json_object_new_object(), *list = json_object_new_array();
     const struct recovery *v;
 
-    (void)json_object_object_add(document, "recoveries", list);
+    put_json(document, "recoveries", list);
     for (unsigned i = 0; (v = recoveries_at(r, i)) != NULL; i++) {
         if (v->lost_ms >= since_ms && concerns(v, node, vm)) {
-            (void)json_object_array_add(list, recovery_json(v));
+            append_json(list, recovery_json(v));
         }
     }
     json_object_array_sort(list, newer_first);

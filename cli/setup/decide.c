@@ -152,8 +152,7 @@ static unsigned take_node(struct json_object *from, struct setup_node *n)
 
     n->id = (unsigned)out_int(from, "id");
     for (; links < out_length(list) && links < SETUP_LINKS; links++) {
-        (void)snprintf(n->address[links], sizeof n->address[links], "%s",
-                       json_object_get_string(json_object_array_get_idx(list, links)));
+        (void)snprintf(n->address[links], sizeof n->address[links], "%s", text_at(list, links));
     }
     return links;
 }

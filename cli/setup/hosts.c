@@ -71,17 +71,16 @@ static int take_answer(struct cli *c, const struct setup_node *n, struct asked *
         return cli_fail(c, &a->err, "cannot configure %s", n->name);
     }
     for (size_t i = 0; i < out_length(done); i++) {
-        cli_note(c, "%s: %s", n->name, out_clean(json_object_get_string(json_object_array_get_idx(done, i))));
+        cli_note(c, "%s: %s", n->name, out_clean(text_at(done, i)));
     }
     for (size_t i = 0; i < out_length(notes); i++) {
-        cli_note(c, "%s: left to you: %s", n->name,
-                 out_clean(json_object_get_string(json_object_array_get_idx(notes, i))));
+        cli_note(c, "%s: left to you: %s", n->name, out_clean(text_at(notes, i)));
     }
     o = json_object_new_object();
-    (void)json_object_object_add(o, "host", json_object_new_string(n->name));
-    (void)json_object_object_add(o, "done", json_object_get(done));
-    (void)json_object_object_add(o, "notes", json_object_get(notes));
-    (void)json_object_array_add(report, o);
+    put_text(o, "host", n->name);
+    put_json(o, "done", json_object_get(done));
+    put_json(o, "notes", json_object_get(notes));
+    append_json(report, o);
     return 0;
 }
 
@@ -131,8 +130,8 @@ int setup_trust(struct cli *c, const struct setup_plan *plan, const char *author
 
     for (unsigned i = 0; i < plan->nodes; i++) {
         request[i] = json_object_new_object();
-        (void)json_object_object_add(request[i], "cluster", json_object_new_string(plan->cluster));
-        (void)json_object_object_add(request[i], "trust", json_object_new_string(authority));
+        put_text(request[i], "cluster", plan->cluster);
+        put_text(request[i], "trust", authority);
     }
     return configure(c, plan, request, report);
 }
@@ -189,10 +188,9 @@ int setup_wait(struct cli *c, const struct setup_plan *plan, struct json_object 
             return 0;
         }
         if (!created && client_now_ms() - begin > ALONE_MS && needs_word(plan, *quorum)) {
-            struct json_object *answer = NULL;
+            AUTO_JSON struct json_object *answer = NULL;
 
             created = client_call(c, "cluster create", NULL, &answer, &err) == 0;
-            json_object_put(answer);
         }
         client_pause(c, POLL_MS);
     } while (client_now_ms() < until);
@@ -213,23 +211,20 @@ int setup_wait(struct cli *c, const struct setup_plan *plan, struct json_object 
 void setup_end(struct cli *c, const struct setup_plan *plan, const struct inspection *in,
                struct json_object *report, struct json_object *quorum)
 {
-    struct json_object *document = json_object_new_object(), *names = json_object_new_array(), *status = NULL,
-                       *fences = NULL;
+    AUTO_JSON struct json_object *document = json_object_new_object(), *status = NULL, *fences = NULL;
+    struct json_object *names = json_object_new_array();
 
     for (unsigned i = 0; i < plan->nodes; i++) {
-        (void)json_object_array_add(names, json_object_new_string(plan->node[i].name));
+        append_text(names, plan->node[i].name);
     }
-    (void)json_object_object_add(document, "name", json_object_new_string(plan->cluster));
-    (void)json_object_object_add(document, "nodes", names);
-    (void)json_object_object_add(document, "hosts", json_object_get(report));
+    put_text(document, "name", plan->cluster);
+    put_json(document, "nodes", names);
+    put_json(document, "hosts", json_object_get(report));
     if (!output_document(c, document, "setup")) {
         printf("cluster '%s' runs on %s: %" PRId64 " of %" PRId64 " votes are present\n", plan->cluster,
                out_join(names), out_int(quorum, "votes"), out_int(quorum, "expected_votes"));
         (void)client_call(c, "status", NULL, &status, NULL);
         (void)client_call(c, "fence list", NULL, &fences, NULL);
         next_print(plan, in, status, out_get(fences, "fences"));
-        json_object_put(fences);
     }
-    json_object_put(status);
-    json_object_put(document);
 }

@@ -68,7 +68,7 @@ static int add(struct cli *c, const struct setup_plan *plan)
 
 static int configure(struct cli *c, const struct setup_plan *plan, const struct inspection *in)
 {
-    struct json_object *report = json_object_new_array(), *quorum = NULL;
+    AUTO_JSON struct json_object *report = json_object_new_array(), *quorum = NULL;
     struct secrets secrets = {.conf = NULL};
     struct err err = ERR_INIT;
     unsigned last = plan->nodes - 1;
@@ -87,8 +87,6 @@ static int configure(struct cli *c, const struct setup_plan *plan, const struct 
         setup_end(c, plan, in, report, quorum);
     }
     secrets_fini(&secrets);
-    json_object_put(quorum);
-    json_object_put(report);
     return rc;
 }
 

@@ -61,7 +61,7 @@ static const char *find_folder(const struct setup_plan *plan, const struct inspe
     struct json_object *list = out_get(offers(in, &plan->node[0]), "folders");
 
     for (size_t i = 0; i < out_length(list); i++) {
-        const char *folder = json_object_get_string(json_object_array_get_idx(list, i));
+        const char *folder = text_at(list, i);
         bool all = strpbrk(folder, " '\"\\$`;&|<>()*?[]#~") == NULL;
 
         for (unsigned k = 1; k < plan->nodes; k++) {
@@ -91,7 +91,7 @@ static void print_vm(const struct setup_plan *plan, const struct inspection *in,
         struct json_object *vms = out_get(offers(in, &plan->node[i]), "vms");
 
         for (size_t k = 0; k < out_length(vms); k++) {
-            const char *name = json_object_get_string(json_object_array_get_idx(vms, k));
+            const char *name = text_at(vms, k);
 
             if (name_valid(name)) {
                 printf("\n%u. The first VM. libvirt on %s has '%s'; once its disks lie on a volume:\n\n"

@@ -42,21 +42,16 @@ static int take_conf(struct secrets *s, const struct setup_plan *plan, struct er
     return 0;
 }
 
-static void put(struct json_object *o, const char *key, const char *text)
-{
-    (void)json_object_object_add(o, key, json_object_new_string(text));
-}
-
 /* {"name", "addresses": […]} */
 static struct json_object *identity(const struct setup_plan *plan, const struct setup_node *node)
 {
     struct json_object *o = json_object_new_object(), *addresses = json_object_new_array();
 
     for (unsigned k = 0; k < plan->links; k++) {
-        (void)json_object_array_add(addresses, json_object_new_string(node->address[k]));
+        append_text(addresses, node->address[k]);
     }
-    put(o, "name", node->name);
-    (void)json_object_object_add(o, "addresses", addresses);
+    put_text(o, "name", node->name);
+    put_json(o, "addresses", addresses);
     return o;
 }
 
@@ -67,13 +62,13 @@ static int have_issued(struct secrets *s, const struct setup_plan *plan, struct 
 
     for (unsigned i = 0; i < plan->nodes; i++) {
         if (!plan->node[i].certified) {
-            (void)json_object_array_add(hosts, identity(plan, &plan->node[i]));
+            append_json(hosts, identity(plan, &plan->node[i]));
         }
     }
-    put(request, "cluster", plan->cluster);
-    (void)json_object_object_add(request, "new_key", json_object_new_boolean(!plan->exists));
-    (void)json_object_object_add(request, "new_ca", json_object_new_boolean(!plan->has_ca));
-    (void)json_object_object_add(request, "hosts", hosts);
+    put_text(request, "cluster", plan->cluster);
+    put_bool(request, "new_key", !plan->exists);
+    put_bool(request, "new_ca", !plan->has_ca);
+    put_json(request, "hosts", hosts);
     ask_hosts("issue", &here, 1, ISSUE_MS);
     json_object_put(request);
     s->issued = here.result;
@@ -105,15 +100,15 @@ struct json_object *secrets_request(const struct secrets *s, const struct setup_
 
     for (unsigned i = 0; i < plan->nodes; i++) {
         if (&plan->node[i] != node) {
-            (void)json_object_array_add(peers, identity(plan, &plan->node[i]));
+            append_json(peers, identity(plan, &plan->node[i]));
         }
     }
-    put(o, "cluster", plan->cluster);
-    put(o, "corosync_conf", s->conf);
-    put(o, "authkey", out_text(s->issued, "authkey"));
-    (void)json_object_object_add(o, "peers", peers);
+    put_text(o, "cluster", plan->cluster);
+    put_text(o, "corosync_conf", s->conf);
+    put_text(o, "authkey", out_text(s->issued, "authkey"));
+    put_json(o, "peers", peers);
     if (pki != NULL) { /* it has no certificate yet */
-        (void)json_object_object_add(o, "pki", json_object_get(pki));
+        put_json(o, "pki", json_object_get(pki));
     }
     return o;
 }

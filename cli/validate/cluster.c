@@ -29,16 +29,15 @@ struct json_object *cluster_status(struct cli *c)
 /* Begins the test of one: its operation, or why it cannot be tested, becomes a member. */
 static void begin_test(struct cli *c, struct json_object *fence)
 {
-    struct json_object *result = NULL;
+    AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
 
     if (client_call(c, "fence test", client_args("fence", out_text(fence, "name"), NULL), &result, &err) ==
         0) {
-        (void)json_object_object_add(fence, "test", json_object_get(out_get(result, "operation")));
+        put_json(fence, "test", json_object_get(out_get(result, "operation")));
     } else {
-        (void)json_object_object_add(fence, "untested", json_object_new_string(err.msg));
+        put_text(fence, "untested", err.msg);
     }
-    json_object_put(result);
 }
 
 /* True: it goes on. */
@@ -51,11 +50,11 @@ static bool look_at_test(struct cli *c, struct json_object *fence)
         return false;
     }
     if (client_call(c, "ops show", client_args("op", out_text(op, "id"), NULL), &now, &err) == 0) {
-        (void)json_object_object_add(fence, "test", now);
+        put_json(fence, "test", now);
         return !progress_ended(now);
     }
     (void)json_object_object_del(fence, "test");
-    (void)json_object_object_add(fence, "untested", json_object_new_string(err.msg));
+    put_text(fence, "untested", err.msg);
     return false;
 }
 
@@ -73,8 +72,7 @@ static void update_unverified(struct cli *c, struct json_object *fences)
             struct json_object *same = json_object_array_get_idx(now, k);
 
             if (strcmp(out_text(same, "name"), out_text(fence, "name")) == 0) {
-                (void)json_object_object_add(fence, "unverified",
-                                             json_object_get(out_get(same, "unverified")));
+                put_json(fence, "unverified", json_object_get(out_get(same, "unverified")));
             }
         }
     }
@@ -117,11 +115,10 @@ static struct json_object *plans(struct cli *c, struct json_object *nodes)
         }
         args = json_object_new_object();
         names = json_object_new_array();
-        (void)json_object_array_add(names, json_object_get(out_get(node, "name")));
-        (void)json_object_object_add(args, "nodes", names);
+        append_json(names, json_object_get(out_get(node, "name")));
+        put_json(args, "nodes", names);
         if (client_call(c, "node drain plan", args, &result, &err) == 0) {
-            (void)json_object_object_add(all, out_text(node, "name"),
-                                         json_object_get(out_get(result, "plan")));
+            put_json(all, out_text(node, "name"), json_object_get(out_get(result, "plan")));
         }
         json_object_put(result);
     }
@@ -149,7 +146,7 @@ static void put_model(struct json_object *models, const char *vm, const char *xm
     const char *name = mode != NULL && strncmp(mode, "host-", 5) == 0 ? mode : model;
 
     if (type != NULL && strcmp(type, "kvm") == 0 && name != NULL) {
-        (void)json_object_object_add(models, vm, json_object_new_string(name));
+        put_text(models, vm, name);
     }
     xmlFree(type);
     xmlFree(mode);
@@ -169,12 +166,12 @@ static void show_vms(struct cli *c, struct inspection *in)
         struct json_object *args = client_args("vm", vm, NULL), *result = NULL;
         struct err err = ERR_INIT;
 
-        (void)json_object_object_add(args, "xml", json_object_new_boolean(true));
+        put_bool(args, "xml", true);
         if (client_call(c, "vm show", args, &result, &err) == 0 && !out_is_null(result, "xml")) {
             struct json_object *stop = out_get(out_get(result, "settings"), "stop_timeout_ms");
 
-            put_model(in->models, vm, json_object_get_string(out_get(result, "xml")));
-            (void)json_object_object_add(in->stops, vm, json_object_new_int64(json_object_get_int64(stop)));
+            put_model(in->models, vm, get_text(result, "xml"));
+            put_int(in->stops, vm, json_object_get_int64(stop));
         }
         json_object_put(result);
     }

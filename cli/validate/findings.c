@@ -59,7 +59,7 @@ struct json_object *findings_text(const char *text)
 
 static void put(struct json_object *o, const char *key, const char *text)
 {
-    (void)json_object_object_add(o, key, findings_text(text));
+    put_json(o, key, findings_text(text));
 }
 
 void findings_topic(struct findings *f, const char *topic, const char *title)
@@ -69,8 +69,8 @@ void findings_topic(struct findings *f, const char *topic, const char *title)
     put(o, "topic", topic);
     put(o, "title", title);
     f->tests = json_object_new_array();
-    (void)json_object_object_add(o, "tests", f->tests);
-    (void)json_object_array_add(f->topics, o);
+    put_json(o, "tests", f->tests);
+    append_json(f->topics, o);
 }
 
 void findings_add(struct findings *f, enum verdict verdict, const char *host, const char *test,
@@ -90,14 +90,14 @@ void findings_add(struct findings *f, enum verdict verdict, const char *host, co
     put(o, "test", test);
     put(o, "seen", text);
     put(o, "remedy", remedy);
-    (void)json_object_array_add(f->tests, o);
+    append_json(f->tests, o);
     f->count[verdict]++;
     free(text);
 }
 
 static enum verdict verdict_of(struct json_object *test)
 {
-    const char *result = json_object_get_string(json_object_object_get(test, "result"));
+    const char *result = get_text(test, "result");
     enum verdict v = PASSED;
 
     while (v < FAILED && strcmp(verdict_word(v), result) != 0) {

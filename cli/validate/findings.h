@@ -12,7 +12,8 @@
 #ifndef CLI_FINDINGS_H
 #define CLI_FINDINGS_H
 
-#include <json-c/json.h>
+#include "common/json_access.h"
+
 #include <stdbool.h>
 
 enum verdict { PASSED, WARNING, FAILED, VERDICTS };

@@ -32,7 +32,7 @@ struct json_object *judge_facts(const struct inspected *host, const char *topic)
 
 const char *judge_text(struct json_object *o, const char *key)
 {
-    const char *text = json_object_get_string(out_get(o, key));
+    const char *text = get_text(o, key);
 
     return text != NULL ? text : "-";
 }

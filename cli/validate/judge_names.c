@@ -65,7 +65,7 @@ static const char *foreign(const struct inspected *host, struct json_object *fou
     struct json_object *list = out_get(found, "addresses");
 
     for (size_t i = 0; i < out_length(list); i++) {
-        const char *address = json_object_get_string(json_object_array_get_idx(list, i));
+        const char *address = text_at(list, i);
 
         if (!has_address(host, address)) {
             return address;

@@ -188,7 +188,7 @@ static void judge_bridges(const struct inspection *in, struct findings *f)
             struct json_object *list = out_get(judge_facts(&in->host[other], "network"), "bridges");
 
             for (size_t k = 0; k < out_length(list); k++) {
-                const char *name = json_object_get_string(json_object_array_get_idx(list, k));
+                const char *name = text_at(list, k);
 
                 listing_add(&all, "%s", name);
                 if (own != NULL && !out_has(out_get(own, "bridges"), name)) {

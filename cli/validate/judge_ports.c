@@ -40,7 +40,7 @@ static const struct firewall {
 static const struct firewall *firewall_of(const struct inspected *host)
 {
     struct json_object *list = out_get(judge_facts(host, "network"), "firewalls");
-    const char *name = out_length(list) > 0 ? json_object_get_string(json_object_array_get_idx(list, 0)) : "";
+    const char *name = out_length(list) > 0 ? text_at(list, 0) : "";
     const struct firewall *f = firewalls;
 
     while (f->name != NULL && strcmp(name, f->name) != 0) {

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/json.h"
 #include "compare.h"
 #include "output/output.h"
 
@@ -110,8 +109,7 @@ static struct json_object *all_flags(const struct inspection *in)
         struct json_object *flags = out_get(guests_of(&in->host[i]), "features");
 
         for (size_t k = 0; k < out_length(flags); k++) {
-            (void)json_object_object_add(all, json_object_get_string(json_object_array_get_idx(flags, k)),
-                                         json_object_new_boolean(true));
+            put_bool(all, text_at(flags, k), true);
         }
     }
     return all;
@@ -139,7 +137,7 @@ static unsigned missing(struct json_object *all, struct json_object *flags, char
 
 static void judge_flags(const struct inspection *in, const char *model, struct findings *f)
 {
-    struct json_object *all = all_flags(in);
+    AUTO_JSON struct json_object *all = all_flags(in);
     char names[600], remedy[300];
 
     (void)snprintf(remedy, sizeof remedy,
@@ -154,7 +152,6 @@ static void judge_flags(const struct inspection *in, const char *model, struct f
                          names);
         }
     }
-    json_object_put(all);
 }
 
 void judge_processors(const struct inspection *in, struct findings *f)

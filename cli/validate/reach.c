@@ -46,7 +46,7 @@ static struct json_object *choose(const struct inspection *in, const struct insp
         struct json_object *a = json_object_array_get_idx(all, i);
 
         if (is_its_own(in, a) && (from == NULL || has(from, "network", judge_text(a, "network")))) {
-            (void)json_object_array_add(chosen, json_object_get(out_get(a, "address")));
+            append_json(chosen, json_object_get(out_get(a, "address")));
         }
     }
     return chosen;
@@ -64,16 +64,15 @@ static struct json_object *party(const struct inspection *in, const struct inspe
         chosen = choose(in, host, NULL);
     }
     if (known != NULL) {
-        (void)json_object_array_add(names, json_object_new_string(name));
+        append_text(names, name);
     }
     if (known != NULL && strcmp(name, libvirt) != 0) {
-        (void)json_object_array_add(names, json_object_new_string(libvirt));
+        append_text(names, libvirt);
     }
-    (void)json_object_object_add(o, "name", json_object_new_string(host->host));
-    (void)json_object_object_add(o, "names", names);
-    (void)json_object_object_add(o, "addresses", chosen);
-    (void)json_object_object_add(o, "corosync",
-                                 json_object_new_boolean(out_bool(judge_facts(host, "network"), "corosync")));
+    put_text(o, "name", host->host);
+    put_json(o, "names", names);
+    put_json(o, "addresses", chosen);
+    put_bool(o, "corosync", out_bool(judge_facts(host, "network"), "corosync"));
     return o;
 }
 
@@ -81,14 +80,14 @@ struct json_object *reach_request(const struct inspection *in, const struct insp
 {
     struct json_object *o = json_object_new_object(), *peers = json_object_new_array();
 
-    (void)json_object_object_add(o, "id", json_object_new_int64(id));
-    (void)json_object_object_add(o, "seconds", json_object_new_int64(SECONDS));
-    (void)json_object_object_add(o, "self", party(in, self, NULL));
+    put_int(o, "id", id);
+    put_int(o, "seconds", SECONDS);
+    put_json(o, "self", party(in, self, NULL));
     for (unsigned i = 0; i < in->hosts; i++) {
         if (&in->host[i] != self && in->host[i].facts != NULL) {
-            (void)json_object_array_add(peers, party(in, &in->host[i], self));
+            append_json(peers, party(in, &in->host[i], self));
         }
     }
-    (void)json_object_object_add(o, "peers", peers);
+    put_json(o, "peers", peers);
     return o;
 }

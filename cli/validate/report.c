@@ -21,17 +21,16 @@ struct json_object *report_document(const struct validation *v)
 
     (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S.000Z", gmtime_r(&now, &tm));
     for (unsigned i = 0; i < v->in.hosts; i++) {
-        (void)json_object_array_add(hosts, findings_text(v->in.host[i].host));
+        append_json(hosts, findings_text(v->in.host[i].host));
     }
-    (void)json_object_object_add(o, "passed", json_object_new_int64(f->count[PASSED]));
-    (void)json_object_object_add(o, "warnings", json_object_new_int64(f->count[WARNING]));
-    (void)json_object_object_add(o, "failures", json_object_new_int64(f->count[FAILED]));
-    (void)json_object_object_add(o, "cluster",
-                                 json_object_get(out_get(out_get(v->in.status, "cluster"), "name")));
-    (void)json_object_object_add(o, "time", json_object_new_string(text));
-    (void)json_object_object_add(o, "version", json_object_new_string(PACKAGE_VERSION));
-    (void)json_object_object_add(o, "hosts", hosts);
-    (void)json_object_object_add(o, "topics", json_object_get(f->topics));
+    put_int(o, "passed", f->count[PASSED]);
+    put_int(o, "warnings", f->count[WARNING]);
+    put_int(o, "failures", f->count[FAILED]);
+    put_json(o, "cluster", json_object_get(out_get(out_get(v->in.status, "cluster"), "name")));
+    put_text(o, "time", text);
+    put_text(o, "version", PACKAGE_VERSION);
+    put_json(o, "hosts", hosts);
+    put_json(o, "topics", json_object_get(f->topics));
     return o;
 }
 

@@ -8,7 +8,6 @@
 
 #include "ask.h"
 #include "cluster.h"
-#include "common/json.h"
 #include "output/output.h"
 #include "reach.h"
 
@@ -25,7 +24,7 @@ static void say(const struct cli *c, const char *what)
 
 static const char *node_name(struct json_object *nodes, size_t i)
 {
-    return json_object_get_string(out_get(json_object_array_get_idx(nodes, i), "name"));
+    return get_text(json_object_array_get_idx(nodes, i), "name");
 }
 
 static bool is_node(const struct inspection *in, const char *host)
@@ -140,7 +139,7 @@ static struct json_object *without_nulls(struct json_object *o)
 
 void validate_inspect(struct cli *c, struct validation *v, char *const *host, unsigned hosts)
 {
-    struct json_object *request = json_object_new_object();
+    AUTO_JSON struct json_object *request = json_object_new_object();
     struct asked *asked;
     unsigned n;
 
@@ -158,7 +157,6 @@ void validate_inspect(struct cli *c, struct validation *v, char *const *host, un
         v->in.host[i].err = asked[i].err;
     }
     free(asked);
-    json_object_put(request);
 }
 
 /* ---- what they reach of each other ---- */

@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/json.h"
-
 struct json_object *arg_get(const struct call *c, const char *name)
 {
     struct json_object *o = NULL;
@@ -76,7 +74,7 @@ struct json_object *answer_wrap(const char *key, struct json_object *value)
 {
     struct json_object *o = json_object_new_object();
 
-    (void)json_object_object_add(o, key, value);
+    put_json(o, key, value);
     return o;
 }
 
@@ -106,8 +104,7 @@ int answer_explained(struct call *c, const char *key, const char *name, int rc, 
     }
     if (rc == 0) {
         *result = answer_wrap(key, json_object_new_string(name));
-        (void)json_object_object_add(*result, "text",
-                                     json_object_new_string_len((const char *)b->data, (int)b->len));
+        put_json(*result, "text", json_object_new_string_len((const char *)b->data, (int)b->len));
     }
     buf_fini(b);
     return rc;
@@ -155,7 +152,7 @@ static int fill_nodes(struct call *c, const char *arg)
     size_t len = 0;
 
     for (size_t i = 0; i < json_object_array_length(nodes) && len < sizeof ids; i++) {
-        const char *name = json_object_get_string(json_object_array_get_idx(nodes, i));
+        const char *name = text_at(nodes, i);
 
         len += (size_t)snprintf(ids + len, sizeof ids - len, "%s%u", i ? "," : "",
                                 state_node_by_name(c->view.s, name)->id);

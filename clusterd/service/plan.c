@@ -53,11 +53,10 @@ static void put_times(const struct plan *p, const char *name, struct json_object
                     *drain = o ? state_op(p->s, o->parent) : NULL;
     bool known = o != NULL && o->ends_ms != 0;
 
-    (void)json_object_object_add(row, "ends_ms", known ? json_object_new_int64(o->ends_ms) : NULL);
-    (void)json_object_object_add(row, "still_ms", known ? json_object_new_int64(o->still_ms) : NULL);
-    (void)json_object_object_add(row, "late",
-                                 json_object_new_boolean(known && drain != NULL && drain->by_ms != 0 &&
-                                                         drain->started_ms + o->ends_ms > drain->by_ms));
+    put_json(row, "ends_ms", known ? json_object_new_int64(o->ends_ms) : NULL);
+    put_json(row, "still_ms", known ? json_object_new_int64(o->still_ms) : NULL);
+    put_bool(row, "late",
+             known && drain != NULL && drain->by_ms != 0 && drain->started_ms + o->ends_ms > drain->by_ms);
 }
 
 /* hint: what would let a VM move that cannot; NULL: nothing that is known. */
@@ -66,15 +65,15 @@ static void add_hinted_row(struct plan *p, const char *vm, uint32_t from, uint32
 {
     struct json_object *row = json_object_new_object();
 
-    (void)json_object_object_add(row, "vm", json_object_new_string(vm));
-    (void)json_object_object_add(row, "from", name_or_null(p->s, from));
-    (void)json_object_object_add(row, "to", name_or_null(p->s, to));
-    (void)json_object_object_add(row, "how", how ? json_object_new_string(how) : NULL);
-    (void)json_object_object_add(row, "why", json_object_new_string(why));
-    (void)json_object_object_add(row, "refused", json_object_new_boolean(how == NULL));
-    (void)json_object_object_add(row, "hint", hint != NULL ? json_object_new_string(hint) : NULL);
+    put_text(row, "vm", vm);
+    put_json(row, "from", name_or_null(p->s, from));
+    put_json(row, "to", name_or_null(p->s, to));
+    put_json(row, "how", how ? json_object_new_string(how) : NULL);
+    put_text(row, "why", why);
+    put_bool(row, "refused", how == NULL);
+    put_json(row, "hint", hint != NULL ? json_object_new_string(hint) : NULL);
     put_times(p, vm, row);
-    (void)json_object_array_add(p->rows, row);
+    append_json(p->rows, row);
 }
 
 static void add_row(struct plan *p, const char *vm, uint32_t from, uint32_t to, const char *how,

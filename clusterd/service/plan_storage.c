@@ -50,7 +50,7 @@ static struct json_object *files_of(const struct state *s, const struct vm *vm)
         view_put_text(o, "from", from != NULL ? from->name : NULL);
         view_put_text(o, "to", to != NULL ? to->name : NULL);
         view_put_text(o, "stays", stays(vm, from, c->file[i].from, how_to));
-        (void)json_object_array_add(list, o);
+        append_json(list, o);
     }
     return list;
 }
@@ -76,7 +76,7 @@ void plan_storage(struct plan *p, const char *name)
     view_put_text(row, "hint", NULL);
     view_put_int(row, "limit", copy_limit(p->s, vm->copy));
     view_put(row, "files", files_of(p->s, vm));
-    (void)json_object_array_add(p->rows, row);
+    append_json(p->rows, row);
 }
 
 /* Each volume that one of the rows' files goes to, with its room and the rate of the last copy to it. */
@@ -102,7 +102,7 @@ struct json_object *plan_room(const struct plan *p)
             view_put_int(o, "free_bytes", v->free_bytes);
             view_put_int(o, "size_bytes", v->size_bytes);
             view_put_int(o, "copy_rate", v->copy_rate);
-            (void)json_object_array_add(list, o);
+            append_json(list, o);
         }
     }
     return list;

@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "common/ipc.h"
-#include "common/json.h"
 #include "service/view_secret.h"
 
 #define DEPTH_MAX 8 /* of nested JSON; ours needs 4 */
@@ -41,12 +40,11 @@ struct json_object *request_error(int rc, const struct err *err)
     struct json_object *o = json_object_new_object(), *e = json_object_new_object();
     const char *msg = err != NULL && err->msg[0] != '\0' ? err->msg : "it failed, and nobody said why";
 
-    (void)json_object_object_add(o, "rc", json_object_new_int(rc));
-    (void)json_object_object_add(e, "code", json_object_new_string(rc_key(rc)));
-    (void)json_object_object_add(e, "message", json_object_new_string(msg));
-    (void)json_object_object_add(
-        e, "hint", err != NULL && err->hint[0] != '\0' ? json_object_new_string(err->hint) : NULL);
-    (void)json_object_object_add(o, "error", e);
+    put_json(o, "rc", json_object_new_int(rc));
+    put_text(e, "code", rc_key(rc));
+    put_text(e, "message", msg);
+    put_json(e, "hint", err != NULL && err->hint[0] != '\0' ? json_object_new_string(err->hint) : NULL);
+    put_json(o, "error", e);
     return o;
 }
 
@@ -56,9 +54,9 @@ struct json_object *request_errors(const struct errs *all)
 
     if (all->n > 1 && json_object_object_get_ex(o, "error", &error)) {
         causes = json_errors(all);
-        (void)json_object_object_add(error, "message", json_errors_text(causes));
-        (void)json_object_object_add(error, "hint", NULL);
-        (void)json_object_object_add(error, "causes", causes);
+        put_json(error, "message", json_errors_text(causes));
+        put_json(error, "hint", NULL);
+        put_json(error, "causes", causes);
     }
     return o;
 }
@@ -72,7 +70,7 @@ static void keep_adapted(struct request_ctx *ctx, uint64_t request_id, struct js
     if (adapted != NULL) {
         (void)snprintf(id, sizeof id, "%" PRIu64, request_id);
         ctx->adapted = ctx->adapted ? ctx->adapted : json_object_new_object();
-        (void)json_object_object_add(ctx->adapted, id, json_object_get(adapted));
+        put_json(ctx->adapted, id, json_object_get(adapted));
     }
 }
 
@@ -98,7 +96,7 @@ static struct json_object *succeeded(struct json_object *result)
 {
     struct json_object *o = answer_wrap("rc", json_object_new_int(0));
 
-    (void)json_object_object_add(o, "result", result ? result : json_object_new_object());
+    put_json(o, "result", result ? result : json_object_new_object());
     return o;
 }
 
@@ -125,7 +123,7 @@ struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id,
     o = op ? state_op(view.s, op) : NULL;
     result = o ? answer_wrap("operation", view_operation(&view, o, true)) : json_object_new_object();
     if (adapted != NULL) {
-        (void)json_object_object_add(result, "adapted", adapted);
+        put_json(result, "adapted", adapted);
     }
     return succeeded(result);
 }

@@ -8,7 +8,7 @@ static int q_alert_list(struct call *c, struct json_object **result)
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < c->view.s->alerts; i++) {
-        (void)json_object_array_add(list, view_alert(&c->view, c->view.s->alert[i], arg_flag(c, "secrets")));
+        append_json(list, view_alert(&c->view, c->view.s->alert[i], arg_flag(c, "secrets")));
     }
     *result = answer_wrap("alerts", list);
     return 0;

@@ -40,7 +40,7 @@ static node_set arg_members(struct call *c, const char *key)
     node_set set = 0;
 
     for (size_t i = 0; names != NULL && i < json_object_array_length(names); i++) {
-        set |= NODE_BIT(arg_member_id(c, json_object_get_string(json_object_array_get_idx(names, i))));
+        set |= NODE_BIT(arg_member_id(c, text_at(names, i)));
     }
     return set;
 }
@@ -85,7 +85,7 @@ static void add_images(const struct view *v, const struct volume *vol, bool clai
 
             if (len <= *left && vm_volume(v->s, vm->disk[k]) == vol) {
                 *left -= len;
-                (void)json_object_array_add(images, json_object_new_string(vm->disk[k] + strlen(vol->path)));
+                append_text(images, vm->disk[k] + strlen(vol->path));
             }
         }
     }
@@ -100,7 +100,7 @@ static struct json_object *life_request(const struct view *v)
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (state_node(v->s, id) != NULL && (v->world.ring & NODE_BIT(id)) == 0) {
-            (void)json_object_array_add(nodes, json_object_new_string(v->s->node[id].name));
+            append_text(nodes, v->s->node[id].name);
         }
     }
     for (unsigned i = 0; i < v->s->volumes; i++) {
@@ -114,26 +114,25 @@ static struct json_object *life_request(const struct view *v)
         images = json_object_new_array();
         add_images(v, vol, true, &left, images);
         add_images(v, vol, false, &left, images);
-        (void)json_object_object_add(o, "name", json_object_new_string(vol->name));
-        (void)json_object_object_add(o, "source", json_object_new_string(vol->source));
-        (void)json_object_object_add(o, "images", images);
-        (void)json_object_array_add(volumes, o);
+        put_text(o, "name", vol->name);
+        put_text(o, "source", vol->source);
+        put_json(o, "images", images);
+        append_json(volumes, o);
     }
-    (void)json_object_object_add(request, "nodes", nodes);
-    (void)json_object_object_add(request, "volumes", volumes);
+    put_json(request, "nodes", nodes);
+    put_json(request, "volumes", volumes);
     return request;
 }
 
 static int q_life(struct call *c, struct json_object **result)
 {
-    struct json_object *request = life_request(&c->view);
+    AUTO_JSON struct json_object *request = life_request(&c->view);
 
     (void)result;
     shell_ask(
         c->ctx->shell, c->request, c->view.world.self, "life",
         json_object_to_json_string_ext(request, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE),
         LIFE_MS);
-    json_object_put(request);
     return REQUEST_DEFERRED;
 }
 

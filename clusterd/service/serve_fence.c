@@ -10,7 +10,7 @@ static int q_fence_list(struct call *c, struct json_object **result)
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < c->view.s->fences; i++) {
-        (void)json_object_array_add(list, view_fence(&c->view, c->view.s->fence[i], arg_flag(c, "secrets")));
+        append_json(list, view_fence(&c->view, c->view.s->fence[i], arg_flag(c, "secrets")));
     }
     *result = answer_wrap("fences", list);
     return 0;
@@ -24,7 +24,7 @@ static int check_level(struct call *c)
     struct json_object *nodes = arg_get(c, "nodes");
 
     for (size_t i = 0; i < json_object_array_length(nodes) && arg_get(c, "level") == NULL; i++) {
-        const char *name = json_object_get_string(json_object_array_get_idx(nodes, i));
+        const char *name = text_at(nodes, i);
 
         for (unsigned k = 0; k < s->fences; k++) {
             if ((s->fence[k]->nodes & NODE_BIT(state_node_by_name(s, name)->id)) != 0 &&

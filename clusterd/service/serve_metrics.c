@@ -36,7 +36,7 @@ static void family(struct families *f, const char *name, const char *type, const
     view_put_text(o, "type", type);
     view_put_text(o, "help", help);
     view_put(o, "samples", f->samples);
-    (void)json_object_array_add(f->list, o);
+    append_json(f->list, o);
 }
 
 /* The cluster is a label of each sample, for one Prometheus may watch several. Returns the labels. */
@@ -48,7 +48,7 @@ static struct json_object *add(struct families *f, const char *part, struct json
     view_put_text(o, "part", part);
     view_put(o, "labels", labels);
     view_put(o, "value", value);
-    (void)json_object_array_add(f->samples, o);
+    append_json(f->samples, o);
     return labels;
 }
 
@@ -386,7 +386,7 @@ static void add_operations(struct families *f)
 
 static void add_cluster(struct families *f)
 {
-    struct json_object *problems = view_problems(f->v);
+    AUTO_JSON struct json_object *problems = view_problems(f->v);
     struct spare sp;
 
     gauge(f, "clusterd_problems", "What clusterctl status lists as problems.",
@@ -404,7 +404,6 @@ static void add_cluster(struct families *f)
     add_volumes(f);
     add_fences(f);
     add_operations(f);
-    json_object_put(problems);
 }
 
 static int q_metrics(struct call *c, struct json_object **result)

@@ -195,9 +195,9 @@ static int q_node_libvirt(struct call *c, struct json_object **result)
         return err_set(c->err, RC_FAILED, "migration_uri of clusterd.conf does not fit: '%s'", template);
     }
     *result = answer_wrap("uri", json_object_new_string(uri));
-    (void)json_object_object_add(*result, "agent", json_object_new_string(ctx->vm_agent));
+    put_text(*result, "agent", ctx->vm_agent);
     if (!here && own[0] == '\0') {
-        (void)json_object_object_add(*result, "addresses", json_object_new_string(n->address));
+        put_text(*result, "addresses", n->address);
     }
     return 0;
 }

@@ -12,7 +12,7 @@ static int q_ops_list(struct call *c, struct json_object **result)
 
     for (unsigned i = 0; i < s->ops; i++) {
         if (arg_flag(c, "all") || s->op[i].state < OPS_DONE) {
-            (void)json_object_array_add(list, view_operation(&c->view, &s->op[i], false));
+            append_json(list, view_operation(&c->view, &s->op[i], false));
         }
     }
     *result = answer_wrap("operations", list);
@@ -42,7 +42,7 @@ static int c_ops_cancel(struct call *c, struct json_object **result)
 
 static void add_row(void *list, const struct history_row *row)
 {
-    (void)json_object_array_add(list, view_event(row));
+    append_json(list, view_event(row));
 }
 
 static int q_events(struct call *c, struct json_object **result)
@@ -76,7 +76,7 @@ static int q_events(struct call *c, struct json_object **result)
         return refuse_unknown_node(c, f.node);
     }
     *result = answer_wrap("events", list);
-    (void)json_object_object_add(*result, "more", more != 0 ? json_object_new_int64((int64_t)more) : NULL);
+    put_json(*result, "more", more != 0 ? json_object_new_int64((int64_t)more) : NULL);
     return 0;
 }
 

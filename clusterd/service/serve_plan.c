@@ -36,7 +36,7 @@ static int q_plan_storage(struct call *c, struct json_object **result)
     int rc = plan_init(&p, &c->view, c->err);
 
     for (size_t i = 0; rc == 0 && i < json_object_array_length(vms); i++) {
-        const char *name = json_object_get_string(json_object_array_get_idx(vms, i));
+        const char *name = text_at(vms, i);
 
         if (plan_disks(c, &p, name) != 0) {
             plan_refused(&p, name, c->err->msg);
@@ -46,7 +46,7 @@ static int q_plan_storage(struct call *c, struct json_object **result)
     }
     if (rc == 0) {
         *result = answer_wrap("plan", json_object_get(p.rows));
-        (void)json_object_object_add(*result, "room", plan_room(&p));
+        put_json(*result, "room", plan_room(&p));
     }
     plan_fini(&p);
     return rc;
@@ -64,7 +64,7 @@ static int q_plan_migrate(struct call *c, struct json_object **result)
     }
     rc = plan_init(&p, &c->view, c->err);
     for (size_t i = 0; rc == 0 && i < json_object_array_length(vms); i++) {
-        const char *name = json_object_get_string(json_object_array_get_idx(vms, i));
+        const char *name = text_at(vms, i);
 
         event_init(&c->event, EV_CMD_VM_MIGRATE);
         (void)snprintf(c->event.subject, sizeof c->event.subject, "%s", name);
@@ -89,7 +89,7 @@ static int q_plan_drain(struct call *c, struct json_object **result)
 
     (void)json_object_object_get_ex(c->args, "nodes", &nodes);
     for (size_t i = 0; rc == 0 && i < json_object_array_length(nodes); i++) {
-        const char *name = json_object_get_string(json_object_array_get_idx(nodes, i));
+        const char *name = text_at(nodes, i);
         uint32_t id = state_node_by_name(c->view.s, name)->id;
 
         event_init(&c->event, EV_CMD_NODE_DRAIN);
@@ -99,7 +99,7 @@ static int q_plan_drain(struct call *c, struct json_object **result)
     }
     if (rc == 0) {
         *result = answer_wrap("plan", plan_finish(&p, drained));
-        (void)json_object_object_add(*result, "guess", view_guess(c->view.s, drained));
+        put_json(*result, "guess", view_guess(c->view.s, drained));
     }
     plan_fini(&p);
     return rc;

@@ -6,7 +6,7 @@ static int q_rule_list(struct call *c, struct json_object **result)
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < c->view.s->rules; i++) {
-        (void)json_object_array_add(list, view_rule(&c->view, c->view.s->rule[i]));
+        append_json(list, view_rule(&c->view, c->view.s->rule[i]));
     }
     *result = answer_wrap("rules", list);
     return 0;
@@ -19,7 +19,7 @@ static int c_rule_add(struct call *c, struct json_object **result)
 
     (void)result;
     for (size_t i = 0; i < json_object_array_length(vms) && rc == 0; i++) {
-        rc = event_put(&c->event, "vm", json_object_get_string(json_object_array_get_idx(vms, i)));
+        rc = event_put(&c->event, "vm", text_at(vms, i));
     }
     rc = rc != 0 ? rc : fill_fields(c, &rule_type);
     return rc == 0 || c->err->rc != 0 ? rc : err_set(c->err, rc, "a rule has at most %d VMs", RULE_VMS_MAX);

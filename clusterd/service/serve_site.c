@@ -19,8 +19,7 @@ static void put_addresses(const struct view *v, struct json_object *o)
         const struct node *n = state_node(v->s, id);
 
         if (n != NULL && n->address[0] != '\0') {
-            (void)json_object_array_add(
-                list, json_object_new_string_len(n->address, (int)strcspn(n->address, ",")));
+            append_json(list, json_object_new_string_len(n->address, (int)strcspn(n->address, ",")));
         }
     }
     view_put(o, "addresses", list);
@@ -70,7 +69,7 @@ static int q_replica_list(struct call *c, struct json_object **result)
 
     for (unsigned i = 0; i < c->view.s->vms; i++) {
         if (c->view.s->vm[i]->replica != NULL) {
-            (void)json_object_array_add(list, view_replica(&c->view, c->view.s->vm[i]));
+            append_json(list, view_replica(&c->view, c->view.s->vm[i]));
         }
     }
     *result = answer_wrap("replicas", list);
@@ -210,7 +209,7 @@ static void put_work_site(const struct view *v, const struct site *site, struct 
     view_put_bool(o, "hears", v->quorate && v->s->coordinator == v->world.self && has_ours(v->s, site));
     view_put_bool(o, "prove", here && is_to_prove(v, site, vol));
     view_put_bool(o, "moves", here && site->moves);
-    (void)json_object_array_add(list, o);
+    append_json(list, o);
 }
 
 /* The node that sees to the VM's replica: where it is, or would be. Of one whose node is away there is only a
@@ -284,7 +283,7 @@ static void put_work_vm(const struct view *v, const struct vm *vm, struct json_o
     view_put_int(o, "proven_ms", (uint64_t)r->proven_ms);
     view_put(o, "disks", json_object_new_string(r->disks));
     view_put(o, "folder", json_object_new_string(vol->path));
-    (void)json_object_array_add(list, o);
+    append_json(list, o);
 }
 
 static int q_replica_work(struct call *c, struct json_object **result)

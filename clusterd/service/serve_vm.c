@@ -7,7 +7,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/json.h"
 #include "core/images.h"
 #include "domain/admit.h"
 #include "domain/firmware.h"
@@ -28,9 +27,9 @@ static int q_vm_show(struct call *c, struct json_object **result)
     }
     *result = view_vm(&c->view, vm, true);
     if (arg_flag(c, "xml")) {
-        (void)json_object_object_add(*result, "xml", json_object_new_string(vm->xml));
+        put_text(*result, "xml", vm->xml);
         if (vm_next_counts(vm)) {
-            (void)json_object_object_add(*result, "next_xml", json_object_new_string(vm->next->xml));
+            put_text(*result, "next_xml", vm->next->xml);
         }
     }
     return 0;
@@ -57,8 +56,8 @@ static int q_vm_images(struct call *c, struct json_object **result)
     rc = list.failed ? err_set(c->err, RC_NO_MEMORY, "out of memory") : 0;
     if (rc == 0) {
         *result = answer_wrap("images", json_object_new_string(image_list_text(&list)));
-        (void)json_object_object_add(*result, "xml", xml != NULL ? json_object_new_string(xml) : NULL);
-        (void)json_object_object_add(*result, "sealed", json_object_new_boolean(sealed));
+        put_json(*result, "xml", xml != NULL ? json_object_new_string(xml) : NULL);
+        put_bool(*result, "sealed", sealed);
     }
     buf_fini(&list);
     return rc;

@@ -55,7 +55,7 @@ static int fill_agents(struct call *c)
     int rc;
 
     for (size_t i = 0; words != NULL && i < json_object_array_length(words); i++) {
-        const char *word = json_object_get_string(json_object_array_get_idx(words, i));
+        const char *word = text_at(words, i);
 
         buf_raw(&b, word, strlen(word));
         buf_u8(&b, '\n');

@@ -106,7 +106,7 @@ struct json_object *view_status_of(const struct view *v, struct json_object *vms
 
     for (unsigned i = 0; i < v->s->ops; i++) {
         if (v->s->op[i].state < OPS_DONE) {
-            (void)json_object_array_add(ops, view_operation(v, &v->s->op[i], false));
+            append_json(ops, view_operation(v, &v->s->op[i], false));
         }
     }
     view_put(o, "cluster", view_cluster(v));
@@ -148,7 +148,7 @@ struct json_object *view_options(const struct view *v)
             view_put_int(o, "max", rows[i].max);
         }
         view_put_text(o, "help", rows[i].help);
-        (void)json_object_array_add(list, o);
+        append_json(list, o);
     }
     return list;
 }

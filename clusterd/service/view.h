@@ -6,12 +6,11 @@
 #ifndef CLUSTERD_SERVICE_VIEW_H
 #define CLUSTERD_SERVICE_VIEW_H
 
+#include "common/json_access.h"
 #include "core/core.h"
 #include "core/objects/field.h"
 #include "ports/ports.h"
 #include "shell/shell.h"
-
-#include <json-c/json.h>
 
 /* All that a view looks at, borrowed. */
 struct view {

@@ -27,7 +27,7 @@ struct json_object *view_alert(const struct view *v, const struct alert *al, boo
     unsigned waiting = count_waiting(v->s, al);
 
     for (const char *k = alert_kind_next(al, ""); k != NULL; k = alert_kind_next(al, k)) {
-        (void)json_object_array_add(kinds, json_object_new_string(k));
+        append_text(kinds, k);
     }
     for (unsigned i = 0; i < al->params; i++) {
         const char *key = al->param[i].key, *value = al->param[i].value;

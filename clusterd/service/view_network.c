@@ -30,7 +30,7 @@ static struct json_object *view_network(const struct view *v, const struct netwo
         view_put_text(place, "name", node->name);
         view_put_text(place, "address", n->address[id]);
         view_put_text(place, "state", state_of(n, id));
-        (void)json_object_array_add(nodes, place);
+        append_json(nodes, place);
     }
     view_put_fields(v, o, &network_type, n);
     view_put(o, "nodes", nodes);
@@ -42,7 +42,7 @@ struct json_object *view_networks(const struct view *v)
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < v->s->networks; i++) {
-        (void)json_object_array_add(list, view_network(v, v->s->network[i]));
+        append_json(list, view_network(v, v->s->network[i]));
     }
     return list;
 }

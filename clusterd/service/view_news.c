@@ -121,7 +121,7 @@ static struct json_object *vms_since(const struct view *v, uint64_t index)
 
     for (unsigned i = 0; i < v->s->vms; i++) {
         if (vm_is_touched_since(v->s->vm[i], index)) {
-            (void)json_object_array_add(list, view_vm(v, v->s->vm[i], false));
+            append_json(list, view_vm(v, v->s->vm[i], false));
         }
     }
     return list;

@@ -16,12 +16,12 @@ static void node_more(const struct view *v, const struct node *n, struct json_ob
 
     for (unsigned i = 0; i < v->s->vms; i++) {
         if (vm_claim(v->s->vm[i], n->id) != NULL || v->s->vm[i]->owner == n->id) {
-            (void)json_object_array_add(vms, json_object_new_string(v->s->vm[i]->name));
+            append_text(vms, v->s->vm[i]->name);
         }
     }
     for (unsigned i = 0; i < v->s->fences; i++) {
         if ((v->s->fence[i]->nodes & NODE_BIT(n->id)) != 0) {
-            (void)json_object_array_add(fences, json_object_new_string(v->s->fence[i]->name));
+            append_text(fences, v->s->fence[i]->name);
         }
     }
     view_put(o, "vm_names", vms);
@@ -66,7 +66,7 @@ struct json_object *view_nodes(const struct view *v)
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (state_node(v->s, id) != NULL) {
-            (void)json_object_array_add(list, view_node(v, state_node(v->s, id), false));
+            append_json(list, view_node(v, state_node(v->s, id), false));
         }
     }
     return list;
@@ -95,7 +95,7 @@ static struct json_object *claims(const struct view *v, const struct vm *vm)
 
         view_put(o, "node", view_node_name(v, vm->claim[i].node));
         view_put_text(o, "observed", obs_key(vm->claim[i].obs));
-        (void)json_object_array_add(list, o);
+        append_json(list, o);
     }
     return list;
 }
@@ -105,7 +105,7 @@ static struct json_object *texts(const char *first, size_t stride, unsigned n)
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < n; i++) {
-        (void)json_object_array_add(list, json_object_new_string(first + i * stride));
+        append_text(list, first + i * stride);
     }
     return list;
 }
@@ -154,7 +154,7 @@ static struct json_object *copies(const struct vm_copy *c)
         view_put_text(o, "from", c->file[i].from);
         view_put_text(o, "to", c->file[i].to);
         view_put_text(o, "state", keys[c->file[i].is]);
-        (void)json_object_array_add(list, o);
+        append_json(list, o);
     }
     return list;
 }
@@ -212,7 +212,7 @@ struct json_object *view_vms(const struct view *v)
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < v->s->vms; i++) {
-        (void)json_object_array_add(list, view_vm(v, v->s->vm[i], false));
+        append_json(list, view_vm(v, v->s->vm[i], false));
     }
     return list;
 }
@@ -263,7 +263,7 @@ static struct json_object *agents_of(const struct view *v, const struct volume *
         if (v->read_only) {
             secret_mask_agent_line(line, sizeof line);
         }
-        (void)json_object_array_add(list, json_object_new_string(line));
+        append_text(list, line);
     }
     return list;
 }
@@ -296,7 +296,7 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
 
         for (unsigned i = 0; i < v->s->vms; i++) {
             if (view_is_on_volume(v->s, v->s->vm[i], vol)) {
-                (void)json_object_array_add(vms, json_object_new_string(v->s->vm[i]->name));
+                append_text(vms, v->s->vm[i]->name);
             }
         }
         view_put(o, "vm_names", vms);
@@ -319,7 +319,7 @@ struct json_object *view_volumes(const struct view *v)
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < v->s->volumes; i++) {
-        (void)json_object_array_add(list, view_volume(v, v->s->volume[i], false));
+        append_json(list, view_volume(v, v->s->volume[i], false));
     }
     return list;
 }
@@ -348,7 +348,7 @@ struct json_object *view_rule(const struct view *v, const struct rule *r)
     struct json_object *o = json_object_new_object(), *vms = json_object_new_array();
 
     for (unsigned i = 0; i < r->vms; i++) {
-        (void)json_object_array_add(vms, json_object_new_string(r->vm[i]->name));
+        append_text(vms, r->vm[i]->name);
     }
     view_put_id(o, "id", r->id);
     view_put_text(o, "kind", rule_kind_key(r->kind));

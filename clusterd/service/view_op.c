@@ -70,7 +70,7 @@ static void put_live(const struct view *v, const struct op *op, struct json_obje
     struct json_object *steps = json_object_new_array();
 
     for (unsigned i = 0; live != NULL && i < live->steps; i++) {
-        (void)json_object_array_add(steps, json_object_new_string(live->step[i]));
+        append_text(steps, live->step[i]);
     }
     view_put(o, "pass", runs ? json_object_new_uint64(live->pass) : NULL);
     view_put(o, "dirty_bytes_per_s", runs ? json_object_new_uint64(live->dirty) : NULL);
@@ -100,7 +100,7 @@ static struct json_object *children(const struct view *v, const struct op *op)
 
     for (unsigned i = 0; i < v->s->ops; i++) {
         if (v->s->op[i].parent == op->id) {
-            (void)json_object_array_add(list, view_operation(v, &v->s->op[i], false));
+            append_json(list, view_operation(v, &v->s->op[i], false));
         }
     }
     return list;
@@ -172,7 +172,7 @@ static struct json_object *blocked(const struct view *v, const struct op *op, st
             o = json_object_new_object();
             view_put_text(o, "vm", vm->name);
             view_put_text(o, "why", why);
-            (void)json_object_array_add(list, o);
+            append_json(list, o);
         }
     }
     return list;
@@ -192,7 +192,7 @@ static struct json_object *remedies(const struct view *v, const struct op *op, s
 
             view_put_text(o, "vm", vm->name);
             view_put_text(o, "hint", hint);
-            (void)json_object_array_add(list, o);
+            append_json(list, o);
         }
     }
     return list;
@@ -244,7 +244,7 @@ static struct json_object *staying(const struct view *v, const struct op *op)
             stays_why(v->s, vm, op, why);
             view_put_text(o, "vm", vm->name);
             view_put_text(o, "why", why);
-            (void)json_object_array_add(list, o);
+            append_json(list, o);
         }
     }
     return list;

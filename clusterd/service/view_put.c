@@ -31,7 +31,7 @@ bool view_local_time(int64_t ms, char out[32])
 
 void view_put(struct json_object *o, const char *key, struct json_object *value)
 {
-    (void)json_object_object_add(o, key, value);
+    put_json(o, key, value);
 }
 
 /* Without a copy of the key: a status has many thousands of them. */
@@ -141,7 +141,7 @@ struct json_object *view_node_names(const struct view *v, node_set set)
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if ((set & NODE_BIT(id)) != 0) {
-            (void)json_object_array_add(names, view_node_name(v, id));
+            append_json(names, view_node_name(v, id));
         }
     }
     return names;
@@ -159,7 +159,7 @@ static void put_choices(struct json_object *o, const struct field *f, uint32_t v
     }
     list = json_object_new_array();
     for (const char *at = text; list_next(&at, word);) {
-        (void)json_object_array_add(list, json_object_new_string(word));
+        append_text(list, word);
     }
     put_constant(o, field_name(f), list);
 }
@@ -229,7 +229,7 @@ void view_put_problem(struct json_object *list, const char *about, const char *h
     view_put_text(o, "about", about);
     view_put_text(o, "text", text);
     view_put_text(o, "hint", hint);
-    (void)json_object_array_add(list, o);
+    append_json(list, o);
 }
 
 bool view_is_on_volume(const struct state *s, const struct vm *vm, const struct volume *vol)

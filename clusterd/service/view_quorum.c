@@ -211,7 +211,7 @@ struct json_object *view_quorum(const struct view *v)
     if (j != NULL && v->journal != NULL) {
         journal_status(v->journal, j);
         for (size_t i = 0; i < j->n_peers; i++) {
-            (void)json_object_array_add(list, vote(v, &j->peers[i]));
+            append_json(list, vote(v, &j->peers[i]));
         }
         view_put_text(o, "role", journal_role_name(j->role));
     }

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/json.h"
 #include "common/secret.h"
 
 static void collect(const struct state *s, struct buf *list)
@@ -30,7 +29,7 @@ static void collect(const struct state *s, struct buf *list)
 
 static const char *member(struct json_object *o, const char *key)
 {
-    const char *text = json_object_get_string(json_object_object_get(o, key));
+    const char *text = get_text(o, key);
 
     return text != NULL ? text : "";
 }
@@ -52,7 +51,7 @@ static bool mask_member(struct json_object *o, const char *key, const struct buf
     if (strcmp(text, member(o, key)) == 0) {
         return false;
     }
-    (void)json_object_object_add(o, key, json_object_new_string(text));
+    put_text(o, key, text);
     return true;
 }
 

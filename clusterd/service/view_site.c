@@ -48,7 +48,7 @@ struct json_object *view_sites(const struct view *v)
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < v->s->sites; i++) {
-        (void)json_object_array_add(list, view_site(v, v->s->site[i]));
+        append_json(list, view_site(v, v->s->site[i]));
     }
     return list;
 }

@@ -18,7 +18,7 @@ static struct json_object *blocked(const struct view *v, struct vm *const *group
 
             view_put_text(o, "vm", group[i]->name);
             view_put_text(o, "why", why);
-            (void)json_object_array_add(list, o);
+            append_json(list, o);
         }
     }
     core_waits_free(waits);
@@ -32,7 +32,7 @@ void view_together(const struct view *v, const struct op *op, struct json_object
     unsigned n = first != NULL ? place_group(first, group) : 0;
 
     for (unsigned i = 0; i < n; i++) {
-        (void)json_object_array_add(names, json_object_new_string(group[i]->name));
+        append_text(names, group[i]->name);
     }
     view_put_text(o, "vm", op->subject);
     view_put(o, "vms", names);
@@ -42,7 +42,7 @@ void view_together(const struct view *v, const struct op *op, struct json_object
     parts = json_object_new_array();
     for (unsigned i = 0; i < v->s->ops; i++) {
         if (v->s->op[i].parent == op->id) {
-            (void)json_object_array_add(parts, view_operation(v, &v->s->op[i], false));
+            append_json(parts, view_operation(v, &v->s->op[i], false));
         }
     }
     view_put(o, "operations", parts);

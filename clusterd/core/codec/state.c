@@ -105,6 +105,17 @@ static unsigned read_count(struct rd *r)
     return n;
 }
 
+/* Owned by the caller. If there is no memory it is NULL, and the input counts as bad. */
+static void *read_object(struct codec *c, const struct object_type *type, size_t size)
+{
+    void *object = c_alloc(c, 1, size);
+
+    if (object != NULL) {
+        c_fields(c, type, object);
+    }
+    return object;
+}
+
 static void read_vms(struct state *s, struct codec *c)
 {
     unsigned n = read_count(c->r);
@@ -131,13 +142,8 @@ static void read_volumes(struct state *s, struct codec *c)
     unsigned n = read_count(c->r);
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
-        struct volume *v = calloc(1, sizeof *v);
+        struct volume *v = read_object(c, &volume_type, sizeof *v);
 
-        if (v == NULL) {
-            c->r->bad = true;
-            return;
-        }
-        c_fields(c, &volume_type, v);
         if (c->r->bad || state_volume(s, v->name) != NULL || state_add_volume(s, v) != 0) {
             free(v);
             c->r->bad = true;
@@ -150,13 +156,8 @@ static void read_fences(struct state *s, struct codec *c)
     unsigned n = read_count(c->r);
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
-        struct fence_device *f = calloc(1, sizeof *f);
+        struct fence_device *f = read_object(c, &fence_type, sizeof *f);
 
-        if (f == NULL) {
-            c->r->bad = true;
-            return;
-        }
-        c_fields(c, &fence_type, f);
         if (c->r->bad || state_fence(s, f->name) != NULL || state_add_fence(s, f) != 0) {
             fence_free(f);
             c->r->bad = true;
@@ -220,13 +221,8 @@ static void read_rules(struct state *s, struct codec *c)
     unsigned n = c->level >= 2 ? read_count(c->r) : 0;
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
-        struct rule *r = calloc(1, sizeof *r);
+        struct rule *r = read_object(c, &rule_type, sizeof *r);
 
-        if (r == NULL) {
-            c->r->bad = true;
-            return;
-        }
-        c_fields(c, &rule_type, r);
         if (c->r->bad || (s->rules > 0 && s->rule[s->rules - 1]->id >= r->id) || !read_rule_vms(s, c, r) ||
             state_add_rule(s, r) != 0) {
             rule_free(r);
@@ -240,13 +236,8 @@ static void read_alerts(struct state *s, struct codec *c)
     unsigned n = c->level >= 5 ? read_count(c->r) : 0;
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
-        struct alert *al = calloc(1, sizeof *al);
+        struct alert *al = read_object(c, &alert_type, sizeof *al);
 
-        if (al == NULL) {
-            c->r->bad = true;
-            return;
-        }
-        c_fields(c, &alert_type, al);
         if (c->r->bad || state_alert(s, al->name) != NULL || state_add_alert(s, al) != 0) {
             alert_free(al);
             c->r->bad = true;
@@ -274,13 +265,8 @@ static void read_sites(struct state *s, struct codec *c)
     unsigned n = c->level >= 6 ? read_count(c->r) : 0;
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
-        struct site *site = calloc(1, sizeof *site);
+        struct site *site = read_object(c, &site_type, sizeof *site);
 
-        if (site == NULL) {
-            c->r->bad = true;
-            return;
-        }
-        c_fields(c, &site_type, site);
         if (c->r->bad || state_site(s, site->name) != NULL || state_add_site(s, site) != 0) {
             free(site);
             c->r->bad = true;
@@ -293,14 +279,10 @@ static void read_networks(struct state *s, struct codec *c)
     unsigned n = c->level >= 6 ? read_count(c->r) : 0;
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
-        struct network *net = s->networks < NETWORKS_KEPT ? calloc(1, sizeof *net) : NULL;
+        struct network *net = read_object(c, &network_type, sizeof *net);
 
-        if (net == NULL) {
-            c->r->bad = true;
-            return;
-        }
-        c_fields(c, &network_type, net);
-        if (c->r->bad || state_network(s, net->name) != NULL || state_add_network(s, net) != 0) {
+        if (c->r->bad || s->networks == NETWORKS_KEPT || state_network(s, net->name) != NULL ||
+            state_add_network(s, net) != 0) {
             free(net);
             c->r->bad = true;
         }
