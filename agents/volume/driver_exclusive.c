@@ -15,6 +15,7 @@
 #include "base/ocf.h"
 #include "base/program.h"
 #include "common/ocf_agents.h"
+#include "common/rc.h"
 #include "volume/driver.h"
 #include "volume/mounts.h"
 
@@ -109,6 +110,34 @@ static void set_environment(const struct volume *v, const struct links *l, const
     }
 }
 
+/* Returns a copy of the environment's list, or NULL if out of memory. The strings are shared. */
+static char **save_environment(void)
+{
+    size_t n = 0;
+    char **saved;
+
+    while (environ != NULL && environ[n] != NULL) {
+        n++;
+    }
+    saved = calloc(n + 1, sizeof *saved);
+    for (size_t i = 0; saved != NULL && i < n; i++) {
+        saved[i] = environ[i];
+    }
+    return saved;
+}
+
+/* D9: the storage checks read this agent's own parameters after other agents have run. Frees `saved`. */
+static bool restore_environment(char **saved)
+{
+    bool ok = clearenv() == 0;
+
+    for (size_t i = 0; ok && saved[i] != NULL; i++) {
+        ok = putenv(saved[i]) == 0;
+    }
+    free(saved);
+    return ok;
+}
+
 /* Its exit status, an OCF code; -1: it did not end by itself. */
 static int run(const struct volume *v, const struct links *l, const struct link *one, const char *action,
                struct err *e)
@@ -116,11 +145,20 @@ static int run(const struct volume *v, const struct links *l, const struct link 
     const char *provider = one->name + 4, *type = strchr(provider, ':') + 1;
     char program[300];
     const char *args[] = {program, action, NULL};
+    char **saved = save_environment();
+    int code = -1;
 
     (void)snprintf(program, sizeof program, OCF_ROOT "/resource.d/%.*s/%s", (int)(type - 1 - provider),
                    provider, type);
-    set_environment(v, l, one, ocf_left_ms());
-    return program_status(args, e);
+    if (saved != NULL) {
+        set_environment(v, l, one, ocf_left_ms());
+        code = program_status(args, e);
+    }
+    if (saved == NULL || !restore_environment(saved)) {
+        (void)err_set(e, RC_NO_MEMORY, "out of memory");
+        return -1;
+    }
+    return code;
 }
 
 static int fail(const struct volume *v, const struct link *one, const char *action, int code,

@@ -78,6 +78,12 @@ def what_one_node_mounts_is_surely_unmounted():
             expect(answer.rc == 1 and "still in use on this host" in answer.reason, answer)
     for action, rc in (("stop", 0), ("monitor", 7), ("stop", 0)):
         expect(agent(1, "SharedVolume", action, **there).rc == rc, action)
+    checked = {**there, "cluster_id": "0123456789abcdef" * 2, "cluster": "lab"}
+    answer = agent(1, "SharedVolume", "start", **checked)
+    expect(answer.rc == 0 and "has_nonce: yes" in answer.out, "D9: the volume can store a nonce:", answer)
+    stale = agent(1, "SharedVolume", "start", **checked, nonce="7")
+    expect(stale.rc == 5 and "different: yes" in stale.out, "D9: this disk lacks the cluster's nonce:", stale)
+    expect(agent(1, "SharedVolume", "stop", **checked).rc == 0)
     wrong = agent(1, "SharedVolume", "start", **{**there, "agents": "ocf:heartbeat:None\n"})
     expect(wrong.rc == 5 and "ocf:heartbeat:None is not installed" in wrong.reason, wrong)
     expect(agent(1, "SharedVolume", "stop", **{**there, "agents": "ocf:heartbeat:None\n"}).rc == 0, "the disk is free")
