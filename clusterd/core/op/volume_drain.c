@@ -197,7 +197,8 @@ static bool is_busy(const struct decide *d, const struct vm *vm, const struct op
     if (vm->op != 0 || vm->job != 0) {
         return !is_held_up(d, vm, drain);
     }
-    if (vm_unheard(d, vm) != 0) {
+    if (vm_unheard(d, vm) != 0 ||
+        (vm->copy != NULL && vm->copy->agent_on != 0 && decide_unheard(d, vm->copy->agent_on) != NULL)) {
         return false;
     }
     if (vm->copy != NULL && vm->copy->tries < DRAIN_TRIES &&
