@@ -1,13 +1,15 @@
 /*
  * certificates.h - this host's certificates are looked at once a day, and when those of another one are to be
- * refused. The program `host` does the work (agents/host/certificates.c); what the others have to know is proposed.
+ * refused. The program `host` does the work (agents/host/certificates.c); what the others have to know is
+ * proposed.
  */
 #ifndef CLUSTERD_SHELL_CERTIFICATES_H
 #define CLUSTERD_SHELL_CERTIFICATES_H
 
 #include "shell/probe.h"
 
-#define CERTIFICATES_FIRST_MS 60000 /* after a start, at which they are looked at anyway (host/certificates.c) */
+/* After a start, at which they are looked at anyway (host/certificates.c). */
+#define CERTIFICATES_FIRST_MS 60000
 
 struct certificates {
     struct base *base;
