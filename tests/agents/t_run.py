@@ -1,5 +1,6 @@
 """start, stop, monitor, inventory."""
 
+import datetime
 import re
 import time
 
@@ -43,8 +44,11 @@ def start_twice_here_and_there():
 def a_guest_shuts_down_in_order():
     vm = Vm("g1").fresh(1)
     answer = vm.ok(1, "stop", CRM_meta_timeout="40000")  # while it boots: the request is sent again
-    expect("reason=shutdown" in libvirt_log(vm, 1).splitlines()[-1], libvirt_log(vm, 1)[-300:])
-    expect(1 < answer.seconds < 25, answer)
+    returned = time.time()
+    last = libvirt_log(vm, 1).splitlines()[-1]
+    expect("reason=shutdown" in last, last)
+    exited = datetime.datetime.strptime(last.split(": ")[0], "%Y-%m-%d %H:%M:%S.%f%z").timestamp()
+    expect(answer.seconds > 1 and returned - exited < 5, "it does not wait out the grace period:", last, answer)
     vm.ok(1, "stop")
     vm.ok(1, "start")
     answer = vm.ok(1, "stop", CRM_meta_timeout="4000", grace_ms="100")  # too short: by force
