@@ -840,6 +840,12 @@ struct state *state_decode(const void *data, size_t len, struct err *err);
 /* The digest covers every field (S5, A14). Zeros: out of memory. */
 struct hash state_digest(const struct state *s);
 
+/*
+ * A13: a text that core_apply() writes into the state is part of the digest, so all versions must agree on
+ * it. Up to feature level 6 it has the wording of the releases, which must never change.
+ */
+#define WORDING(s, current, released) ((s)->level >= 7 ? (current) : (released))
+
 /* What people and programs see. `node` states add "fencing"; VM states are derived. All static storage. */
 const char *node_state_key(const struct state *s, const struct node *n);
 const char *node_mode_key(enum node_mode m);

@@ -1,6 +1,7 @@
 /* view_problem_volume.c - what is wrong with volumes. */
 #include "service/view_impl.h"
 
+#include "common/units.h"
 #include "core/exclusive.h"
 #include "core/lost_path.h"
 #include "core/volume_identity.h"
@@ -9,18 +10,10 @@
 
 #define VMS_NAMED 3 /* the others are counted */
 
-static const char *size_text(uint64_t bytes, char out[32])
-{
-    double mib = (double)bytes / (1 << 20);
-
-    (void)snprintf(out, 32, mib < 1024 ? "%.0f MiB" : "%.1f GiB", mib < 1024 ? mib : mib / 1024);
-    return out;
-}
-
 /* Better told now than when VMs pause. Where no VM is, none can. */
 static void low_problem(const struct view *v, const struct volume *vol, struct json_object *list)
 {
-    char names[VMS_NAMED * (NAME_SIZE + 2) + 32] = "", left[32], size[32];
+    char names[VMS_NAMED * (NAME_SIZE + 2) + 32] = "";
     unsigned vms = 0;
     size_t len = 0;
 
@@ -38,7 +31,7 @@ static void low_problem(const struct view *v, const struct volume *vol, struct j
         view_put_problem(list, vol->name,
                          "make room there, or enlarge it: VMs that write pause when it is full",
                          "volume '%s' is nearly full: %s of %s are free; VMs on it: %s", vol->name,
-                         size_text(vol->free_bytes, left), size_text(vol->size_bytes, size), names);
+                         size_text(vol->free_bytes).text, size_text(vol->size_bytes).text, names);
     }
 }
 

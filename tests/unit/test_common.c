@@ -12,6 +12,7 @@
 #include "common/ocf_agents.h"
 #include "common/rate.h"
 #include "common/rc.h"
+#include "common/units.h"
 
 static void codec_round_trip(void **unused)
 {
@@ -203,6 +204,25 @@ static void only_ocf_agents_mount_a_volume(void **unused)
     }
 }
 
+static void durations_and_sizes_are_printed_as_people_write_them(void **unused)
+{
+    (void)unused;
+    assert_string_equal(duration_text(0).text, "0 s");
+    assert_string_equal(duration_text(300).text, "300 ms");
+    assert_string_equal(duration_text(1549).text, "1.5 s");
+    assert_string_equal(duration_text(60000).text, "1 min");
+    assert_string_equal(duration_text(90000).text, "90 s");
+    assert_string_equal(duration_text(150000).text, "2 min 30 s");
+    assert_string_equal(duration_text(3600000).text, "1 h");
+    assert_string_equal(duration_text(86400000).text, "24 h");
+    assert_string_equal(duration_text(273600000).text, "3 d 4 h");
+    assert_string_equal(size_text(512).text, "512 B");
+    assert_string_equal(size_text(UINT64_C(3) << 29).text, "1.5 GiB");
+    assert_string_equal(size_text(UINT64_MAX).text, "16 EiB");
+    assert_string_equal(mib_text(256).text, "256 MiB");
+    assert_string_equal(mib_text(21092).text, "20.6 GiB");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -213,6 +233,7 @@ int main(void)
         cmocka_unit_test(names_are_short_plain_words),
         cmocka_unit_test(rates_are_read_as_people_write_them),
         cmocka_unit_test(rates_are_short_texts),
+        cmocka_unit_test(durations_and_sizes_are_printed_as_people_write_them),
         cmocka_unit_test(only_ocf_agents_mount_a_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
