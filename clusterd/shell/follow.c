@@ -230,8 +230,8 @@ int follow_told(struct follow *d, struct run *r, const char *output)
     rc = rc == 0 ? tell(d, r, vm, &e, &next) : rc;
     if (rc != 0 && rc != RC_NOT_FOUND) {
         base_log(d->base, LOG_L_ERROR,
-                 "VM '%s' was changed while it runs (%s), and its definition cannot follow (%s): its next "
-                 "cold start would begin with the old one",
+                 "VM '%s' was changed while running (%s), but its stored definition cannot be updated (%s); "
+                 "the next cold start would use the old definition",
                  vm->name, e.why, rc_key(rc));
     }
     event_fini(&e);
@@ -275,6 +275,13 @@ static bool hear_of_snapshots(struct follow *d, const struct run *r, const char 
     return done;
 }
 
+/* The VM's definition, or the edit that waits for its next start, changed while the agent compared them. */
+static bool is_outdated(const struct run *r, const struct vm *vm)
+{
+    return !hash_eq(r->xml_hash, vm->xml_hash) || (vm->next != NULL && vm->next->after == AFTER_NOTHING &&
+                                                   !hash_eq(r->next_hash, vm->next->xml_hash));
+}
+
 void follow_done(struct follow *d, struct run *r, const struct run_result *res)
 {
     const struct vm *vm = state_vm(d->replica->st, r->job.subject);
@@ -283,10 +290,10 @@ void follow_done(struct follow *d, struct run *r, const struct run_result *res)
     bool done = hear_of_snapshots(d, r, res->output);
 
     if (!ended && (!res->started || res->timed_out || res->code != 0)) {
-        base_log(d->base, LOG_L_WARNING, "it is not known whether VM '%s' is as its definition says: %s",
+        base_log(d->base, LOG_L_WARNING, "cannot check whether VM '%s' still matches its definition: %s",
                  vm->name, res->reason);
-    } else if (!ended && !hash_eq(r->xml_hash, vm->xml_hash)) {
-        ask(d, vm, r->rev); /* it was compared with a definition that is no more */
+    } else if (!ended && is_outdated(r, vm)) {
+        ask(d, vm, r->rev);
     } else if (!ended && follow_told(d, r, res->output) == 0 && done) {
         noted_put(&d->settled, vm->uuid, settled_key(r->rev, r->xml_hash));
     }

@@ -289,6 +289,31 @@ static void the_next_definition_follows_too(void **state)
     kit_close(&k);
 }
 
+/* An edit is committed while the agent compares the VM: the result would drop that edit, so it is repeated.
+ */
+static void an_edit_during_a_comparison_is_kept(void **state)
+{
+    static const char moved[] =
+        "moved: more\nimage: /var/lib/clusterd/volumes/v/e.img\nmemory_mib: 64\ncpus: 1\nxml: <d2/>\n"
+        "disks: 5 bytes\n";
+    char hash[33];
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    hash_hex(web(&k)->xml_hash, hash);
+    kit_end(&k, begin_look(&k), 0, REV);
+    assert_int_equal(kit_command(&k, EV_CMD_VM_EDIT, "web", "<n1/>", "uuid", UUID, "memory_mib", "128",
+                                 "disk", "/var/lib/clusterd/volumes/v/d.img", "was", hash, "left", "memory",
+                                 NULL),
+                     0);
+    kit_end(&k, kit_find(&k, "disks"), 0, moved);
+    assert_string_equal(web(&k)->next->left, "memory");
+    assert_true(vm_next_counts(web(&k)));
+    assert_non_null(kit_find(&k, "disks"));
+    kit_close(&k);
+}
+
 /* ------------------------------------------------------------------------------------------------- volumes
  */
 
@@ -431,6 +456,7 @@ int main(void)
         cmocka_unit_test(an_old_look_at_disks_tells_nothing),
         cmocka_unit_test(the_whole_definition_follows),
         cmocka_unit_test(the_next_definition_follows_too),
+        cmocka_unit_test(an_edit_during_a_comparison_is_kept),
         cmocka_unit_test(a_look_that_did_not_start_fails_no_volume),
         cmocka_unit_test(the_first_that_has_a_volume_tells_its_room),
         cmocka_unit_test(storage_that_is_away_is_tried_seldom),
