@@ -7,7 +7,7 @@
  *
  * The state is built by applying what a cluster would: commands, jobs, results, inventories. Times are the
  * processor's, of the calls that are named; making the facts is not in them. Exit status 1 when a goal
- * is missed.
+ * is missed, 2 when the benchmark itself fails.
  */
 #include <malloc.h>
 #include <stdio.h>
@@ -294,11 +294,6 @@ static void build(void)
         (void)event_put(&e, "agent", "fence_ipmilan");
         (void)event_putf(&e, "nodes", "%u", id);
         fact(&e, 1);
-        e = make(EV_FENCE_SEEN, name);
-        e.node = 1;
-        e.to = id;
-        e.index = s->index;
-        fact(&e, 1);
     }
     option("starts_per_node", "256");
     (void)settle(&ignored);
@@ -555,5 +550,5 @@ int main(int argc, char **argv)
         printf("the state is broken: %s\n", wrong);
     }
     state_free(s);
-    return goals_missed > 0 || wrong != NULL;
+    return wrong != NULL ? 2 : goals_missed > 0;
 }
