@@ -70,8 +70,8 @@ static struct alert *the_alert(struct apply *a)
     struct alert *al = state_alert(a->s, a->e->subject);
 
     if (al == NULL) {
-        (void)reject(a, RC_NOT_FOUND, "there is no alert '%s'", a->e->subject);
-        advise(a, "clusterctl alert list shows them");
+        (void)reject(a, RC_NOT_FOUND, "alert '%s' does not exist", a->e->subject);
+        advise(a, "list the alerts: clusterctl alert list");
     }
     return al;
 }
@@ -82,7 +82,7 @@ static int take_kind(struct apply *a, struct alert *al, const char *word)
     uint32_t class = 0, kind = alert_kind(word, &class);
 
     if (kind == 0 && class == 0) {
-        (void)reject(a, RC_USAGE, "'%.63s' is no kind of event", word);
+        (void)reject(a, RC_USAGE, "'%.63s' is not a known event kind", word);
         advise(a, "%s", ALERT_KINDS_HINT);
         return RC_USAGE;
     }
@@ -122,13 +122,16 @@ static int take_target(struct apply *a, struct alert *al)
     const char *recipient = event_get(a->e, "recipient");
 
     if ((program == NULL) == (mail == NULL) || (mail != NULL && recipient != NULL)) {
-        return reject(a, RC_USAGE, "alert '%s' has either a program or the address of a mail", al->name);
+        return reject(
+            a, RC_USAGE,
+            "alert '%s' needs exactly one of --program and --mail; --recipient works only with --program",
+            al->name);
     }
     if (program != NULL && (program[0] != '/' || strlen(program) >= PATH_SIZE)) {
-        return reject(a, RC_USAGE, "'%.200s' is not the absolute path of a program", program);
+        return reject(a, RC_USAGE, "the program path '%.200s' is not absolute or is too long", program);
     }
     if (mail != NULL && !is_address(mail)) {
-        return reject(a, RC_USAGE, "'%.200s' is not the address of a mail", mail);
+        return reject(a, RC_USAGE, "'%.200s' is not a valid email address", mail);
     }
     if (recipient != NULL && strlen(recipient) >= PATH_SIZE) {
         return reject(a, RC_USAGE, "the recipient of alert '%s' is too long", al->name);
@@ -157,7 +160,7 @@ static int take_pairs(struct apply *a, struct alert *al)
             continue;
         }
         if (!is_variable(key)) {
-            return reject(a, RC_USAGE, "'%.63s' cannot be a variable of a program's environment", key);
+            return reject(a, RC_USAGE, "'%.63s' is invalid or reserved as an environment variable name", key);
         }
         *to = (struct kv){strdup(key), strdup(e->kv[i].value)};
         al->params++;
@@ -179,12 +182,12 @@ int cmd_alert_add(struct apply *a)
         return reject(a, RC_USAGE, "an alert needs a name");
     }
     if (old != NULL && (a->e->flags & EVF_FORCE) == 0) {
-        (void)reject(a, RC_REFUSED, "there is an alert '%s' already", old->name);
-        advise(a, "--replace puts this one in its place");
+        (void)reject(a, RC_REFUSED, "alert '%s' already exists", old->name);
+        advise(a, "to replace it, repeat the command with --replace");
         return RC_REFUSED;
     }
     if (old == NULL && a->s->alerts == ALERTS_MAX) {
-        return reject(a, RC_REFUSED, "there are %d alerts already", ALERTS_MAX);
+        return reject(a, RC_REFUSED, "the limit of %d alerts is reached", ALERTS_MAX);
     }
     al = calloc(1, sizeof *al);
     if (al == NULL) {
@@ -233,8 +236,8 @@ int cmd_alert_test(struct apply *a)
         return a->out->rc;
     }
     text_copy(n.subject, sizeof n.subject, al->name);
-    text_format(n.text, sizeof n.text, "a test of alert '%s': nothing has happened", al->name);
-    text_format(n.why, sizeof n.why, "%s asked for it", a->e->by[0] ? a->e->by : "an operator");
+    text_format(n.text, sizeof n.text, "test message for alert '%s'; no action is needed", al->name);
+    text_format(n.why, sizeof n.why, "requested by %s", a->e->by[0] ? a->e->by : "an operator");
     al->wait = false;
     memset(al->error, 0, sizeof al->error);
     return notice_add(a, &n);
@@ -245,7 +248,7 @@ int apply_vm_down(struct apply *a)
     struct vm *vm = state_vm(a->s, a->e->subject);
 
     if (vm == NULL || vm->claims != 0 || vm->wanted != WANT_RUNNING) {
-        return reject(a, RC_REFUSED, "VM '%s' is not down any more", a->e->subject);
+        return reject(a, RC_REFUSED, "VM '%s' is no longer down", a->e->subject);
     }
     vm->told_down = true;
     return 0;
@@ -259,7 +262,7 @@ int apply_alert_job(struct apply *a)
     const struct notice *n = al != NULL ? alert_next(a->s, al) : NULL;
 
     if (n == NULL || n->index != a->e->index || al->wait || alert_job(a->s, al) != NULL) {
-        return reject(a, RC_REFUSED, "alert '%s' has not to tell that now", a->e->subject);
+        return reject(a, RC_REFUSED, "this notification is not due for alert '%s'", a->e->subject);
     }
     return state_add_job(a->s, a->index, JOB_ALERT) ? 0 : reject(a, RC_NO_MEMORY, "out of memory");
 }
@@ -297,5 +300,5 @@ int deadline_alert(struct apply *a)
             return 0;
         }
     }
-    return reject(a, RC_REFUSED, "that alert does not wait any more");
+    return reject(a, RC_REFUSED, "the alert is no longer waiting for a retry");
 }

@@ -156,14 +156,17 @@ int level_raise(struct apply *a, unsigned level)
 static int apply_level(struct apply *a)
 {
     if (a->e->num <= a->s->level || a->e->num > FEATURE_LEVEL) {
-        return reject(a, RC_REFUSED, "the feature level is %u, and this clusterd knows %u", a->s->level,
-                      FEATURE_LEVEL);
+        return reject(a, RC_REFUSED,
+                      "invalid feature level change: the cluster is at level %u, and this clusterd supports "
+                      "up to level %u",
+                      a->s->level, FEATURE_LEVEL);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(a->s, id);
 
         if (n != NULL && n->feature_level < a->e->num) { /* it went back since this was decided */
-            return reject(a, RC_REFUSED, "node '%s' knows feature level %u (A13)", n->name, n->feature_level);
+            return reject(a, RC_REFUSED, "node '%s' supports only feature level %u (A13)", n->name,
+                          n->feature_level);
         }
     }
     return level_raise(a, (unsigned)a->e->num);
@@ -185,7 +188,9 @@ static bool admit(struct apply *a)
         return true; /* a new session begins */
     }
     if (n == NULL || n->session != e->session) {
-        (void)reject(a, RC_BUSY, "node %u has not joined with this session", e->origin);
+        (void)reject(a, RC_BUSY,
+                     "the clusterd that sent this request from node %u has not joined the cluster",
+                     e->origin);
         return false;
     }
     if (e->seq <= n->seq) {
@@ -193,7 +198,7 @@ static bool admit(struct apply *a)
         return false;
     }
     if (e->seq != n->seq + 1) {
-        (void)reject(a, RC_BUSY, "request %llu of node '%s' overtook request %llu",
+        (void)reject(a, RC_BUSY, "request %llu from node '%s' arrived out of order, before request %llu",
                      (unsigned long long)e->seq, n->name, (unsigned long long)n->seq + 1);
         return false;
     }
@@ -355,7 +360,7 @@ static int dispatch(struct apply *a)
     enum event_kind kind = a->e->kind;
 
     if (kind <= EV_NONE || kind >= EV_COUNT) {
-        return reject(a, RC_BAD_INPUT, "an event of unknown kind %d", (int)kind);
+        return reject(a, RC_BAD_INPUT, "unknown event kind %d", (int)kind);
     }
     return kinds[kind] != NULL ? kinds[kind](a) : apply_command(a);
 }
@@ -371,7 +376,7 @@ void core_apply(struct state *s, const struct event *e, uint64_t term, uint64_t 
     s->time_ms = e->time_ms;
     state_touch_begin(s);
     if (e->node > NODES_MAX || e->to > NODES_MAX || e->origin > NODES_MAX) {
-        (void)reject(&a, RC_BAD_INPUT, "an event names a node beyond %d", NODES_MAX);
+        (void)reject(&a, RC_BAD_INPUT, "the event has a node ID above the maximum of %d", NODES_MAX);
     } else if (!admit(&a)) {
         return;
     } else if (event_level(e->kind) > s->level && e->kind != EV_LEVEL && e->kind != EV_QUORUM_FORCED) {

@@ -155,7 +155,9 @@ int apply_job_result(struct apply *a);
 /* apply/pace.c: what a job of the VM that has ended shows of how fast it moves. */
 void pace_learn(struct apply *a, struct vm *vm, const struct job *j);
 int apply_job_overdue(struct apply *a);
-#define JOB_SILENT "the node did not report the end of the agent in time"
+#define JOB_SILENT(s)                                                                                        \
+    WORDING(s, "timed out waiting for the node to report the agent's result",                                \
+            "the node did not report the end of the agent in time")
 /* S2: as a rule its node had no quorum, and has ended it; cli/recoveries/recoveries.c reads that. */
 #define ENDED_UNHEARD "it had ended when its node was heard again"
 

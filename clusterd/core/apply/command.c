@@ -12,8 +12,8 @@ struct node *the_node(struct apply *a, uint32_t id)
     struct node *n = state_node(a->s, id);
 
     if (n == NULL) {
-        (void)reject(a, RC_NOT_FOUND, "there is no node %u", id);
-        advise(a, "clusterctl node list shows them");
+        (void)reject(a, RC_NOT_FOUND, "node %u does not exist", id);
+        advise(a, "list the nodes: clusterctl node list");
     }
     return n;
 }
@@ -41,12 +41,14 @@ static int cmd_disarm(struct apply *a)
     uint64_t ms = event_get_u64(a->e, "for_ms", 0);
 
     if (ms > DISARM_MS_MAX) {
-        return reject(a, RC_USAGE, "high availability pauses for %u days at most",
+        return reject(a, RC_USAGE, "high availability can be paused for at most %u days",
                       (unsigned)(DISARM_MS_MAX / 86400000));
     }
     if (p->index != 0 && ms != 0 && (p->ms == 0 || p->since_ms + p->ms > a->e->time_ms + (int64_t)ms)) {
-        (void)reject(a, RC_REFUSED, "N4: '%s' has paused it for longer than that", p->by);
-        advise(a, "clusterctl arm ends the pause; clusterctl status shows until when it lasts");
+        (void)reject(a, RC_REFUSED, "'%s' has already paused high availability for a longer time (N4)",
+                     p->by);
+        advise(a, "see when the pause expires (clusterctl status), or re-enable high availability now: "
+                  "clusterctl arm");
         return RC_REFUSED;
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -55,11 +57,11 @@ static int cmd_disarm(struct apply *a)
         if (n != NULL && n->state == NODE_UNCLEAN &&
             a->s->disarm.index == 0 /* else it only lasts longer */) {
             (void)reject(a, RC_REFUSED,
-                         "N4: node '%s' is %s: its VMs would stay down for as long as nothing is fenced",
-                         n->name, node_state_key(a->s, n));
+                         "node '%s' is %s, and its VMs would stay down while fencing is paused (N4)", n->name,
+                         node_state_key(a->s, n));
             advise(a,
-                   "wait for its fence, bring it back, or confirm that its power is off (clusterctl node "
-                   "confirm-down %s)",
+                   "wait until the node is fenced or rejoins; if you are sure that it is powered off: "
+                   "clusterctl node confirm-down %s",
                    n->name);
             return RC_REFUSED;
         }
@@ -75,7 +77,7 @@ static int cmd_disarm(struct apply *a)
 static int cmd_arm(struct apply *a)
 {
     if (a->s->disarm.index == 0) {
-        return reject(a, RC_REFUSED, "high availability is not paused: the cluster is armed");
+        return reject(a, RC_REFUSED, "high availability is not paused: the cluster is already armed");
     }
     memset(&a->s->disarm, 0, sizeof a->s->disarm);
     return 0;
@@ -130,5 +132,5 @@ int apply_command(struct apply *a)
             return driver->begin(a);
         }
     }
-    return reject(a, RC_BAD_INPUT, "an event of unknown kind %d", (int)a->e->kind);
+    return reject(a, RC_BAD_INPUT, "unknown event kind %d", (int)a->e->kind);
 }

@@ -264,7 +264,9 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
 
         c->unsettled = vm->claims != 0 && !untouched && !is_settled(a, vm);
         if (why == NULL && c->unsettled && j->kind == JOB_SETTLE) {
-            why = "the definition that it has there could not be committed";
+            why = WORDING(a->s,
+                          "the disk paths that the running VM uses could not be recorded in its definition",
+                          "the definition that it has there could not be committed");
         }
     }
     if (j->kind == JOB_DELETE || ((j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS) && !may_go_on(a))) {
@@ -274,7 +276,8 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
         away_has_deleted(a, vm);
     }
     if (why == NULL && j->kind == JOB_COPY && !disks_moved(vm)) { /* nor does its saved state follow then */
-        why = "the definition that names the copies was not committed";
+        why = WORDING(a->s, "the VM's definition was not updated to use the copied disks",
+                      "the definition that names the copies was not committed");
     }
     if (why != NULL) {
         note_failure(a, vm, j, why);

@@ -46,7 +46,11 @@ bool disk_fence_result(struct apply *a, struct node *n, const struct job *j)
         n->fence_tries++;
         n->fence_wait = true;
         text_format(n->error, sizeof n->error,
-                    "D7: it was lost while it registered its key for '%s', and may do so yet", k->name);
+                    WORDING(a->s,
+                            "the node was lost while registering its key for fence device '%s', so it may "
+                            "regain access to its disks (D7)",
+                            "D7: it was lost while it registered its key for '%s', and may do so yet"),
+                    k->name);
         return true;
     }
     for (k = state_fence_next(a->s, n->id, f->level, ""); k != NULL;
@@ -55,7 +59,12 @@ bool disk_fence_result(struct apply *a, struct node *n, const struct job *j)
     }
     n->fence_tries = 0; /* those that are left begin anew */
     n->fence_wait = false;
-    text_format(n->error, sizeof n->error, "its disks were cut off by '%s', and its power is on", f->name);
+    text_format(
+        n->error, sizeof n->error,
+        WORDING(a->s,
+                "fence device '%s' has blocked the node's access to its disks; the node was not powered off",
+                "its disks were cut off by '%s', and its power is on"),
+        f->name);
     free_vms(a, n);
     if (fences_of_power(a->s, n->id) == 0) {
         op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
@@ -68,7 +77,7 @@ int deadline_ended(struct apply *a)
     struct node *n = state_node(a->s, (uint32_t)a->e->id);
 
     if (n == NULL || n->state != NODE_UNCLEAN || n->loss != a->e->index || n->ended) {
-        return reject(a, RC_REFUSED, "that loss is over");
+        return reject(a, RC_REFUSED, "this timer is for a node failure that has already been handled");
     }
     n->ended = true;
     free_vms(a, n);
@@ -110,16 +119,18 @@ int check_key_job(struct apply *a, const struct fence_device *f)
     node_set bit = NODE_BIT(a->e->node);
 
     if (!fence_has_keys(a->s, f) || (f->nodes & bit) == 0 || a->e->to != a->e->node) {
-        return reject(a, RC_REFUSED, "fence device '%s' takes no key of node %u", f->name, a->e->node);
+        return reject(a, RC_REFUSED, "fence device '%s' does not use a reservation key for node %u", f->name,
+                      a->e->node);
     }
     if ((f->cut & bit) != 0) {
-        return reject(
-            a, RC_REFUSED,
-            "D7: node '%s' was cut off from its disks, and may have old writes left: it boots first",
-            a->s->node[a->e->node].name);
+        return reject(a, RC_REFUSED,
+                      "node '%s' was fenced from its disks and may still have old writes queued, so it must "
+                      "reboot first (D7)",
+                      a->s->node[a->e->node].name);
     }
     if ((f->busy & bit) != 0) {
-        return reject(a, RC_REFUSED, "node '%s' registers its key already", a->s->node[a->e->node].name);
+        return reject(a, RC_REFUSED, "node '%s' is already registering its reservation key",
+                      a->s->node[a->e->node].name);
     }
     state_fence(a->s, f->name)->busy |= bit;
     return 0;
@@ -164,7 +175,7 @@ int deadline_unkeyed(struct apply *a)
             }
         }
     }
-    return reject(a, RC_REFUSED, "that key does not wait any more");
+    return reject(a, RC_REFUSED, "the key registration is no longer waiting for a retry");
 }
 
 void disk_fence_keys_lost(struct apply *a, const char *device)
@@ -184,9 +195,10 @@ static int check_gone(struct apply *a, const struct fence_device *old)
         const struct node *n = state_node(a->s, id);
 
         if (n != NULL && (old->cut & NODE_BIT(id)) != 0 && n->state != NODE_OFFLINE) {
-            (void)reject(a, RC_REFUSED, "D7: fence device '%s' keeps node '%s' off its disks", old->name,
+            (void)reject(a, RC_REFUSED,
+                         "fence device '%s' is currently blocking disk access for node '%s' (D7)", old->name,
                          n->name);
-            advise(a, "boot that host, or switch it off and confirm that: clusterctl node confirm-down %s",
+            advise(a, "reboot that host, or power it off and then run: clusterctl node confirm-down %s",
                    n->name);
             return RC_REFUSED;
         }
@@ -204,9 +216,10 @@ int check_disk_fence(struct apply *a, const struct fence_device *f, const struct
         uint32_t on = vm->claims > 0 ? vm->claim[0].node : 0;
 
         if (on != 0 && (old == NULL || (old->keyed & NODE_BIT(on)) == 0) && vm_is_behind(a->s, vm, f, on)) {
-            (void)reject(a, RC_REFUSED, "VM '%s' runs on a disk of fence device '%s'", vm->name, f->name);
-            advise(a, "once the first node has registered its key, the others cannot write before they have: "
-                      "stop the VMs on that storage, add the device, and start them again");
+            (void)reject(a, RC_REFUSED, "VM '%s' is running on a disk that fence device '%s' controls",
+                         vm->name, f->name);
+            advise(a, "stop the VMs on that storage, add the device, then start the VMs again; once one node "
+                      "registers its key, nodes without a key cannot write");
             return RC_REFUSED;
         }
     }

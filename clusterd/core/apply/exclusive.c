@@ -43,12 +43,12 @@ static int check_start(struct apply *a, const struct volume *v)
     node_set bit = NODE_BIT(a->e->node), others = v->held & ~bit;
 
     if (others != 0) {
-        return reject(a, RC_REFUSED, "D5: volume '%s' may be mounted on node '%s'", v->name,
+        return reject(a, RC_REFUSED, "exclusive volume '%s' may still be mounted on node '%s' (D5)", v->name,
                       a->s->node[__builtin_ctzll(others) + 1].name);
     }
     if ((v->unsure & bit) != 0) {
-        return reject(a, RC_REFUSED, "D5: volume '%s' is still to be unmounted on node '%s'", v->name,
-                      a->s->node[a->e->node].name);
+        return reject(a, RC_REFUSED, "exclusive volume '%s' must first be unmounted on node '%s' (D5)",
+                      v->name, a->s->node[a->e->node].name);
     }
     return v->removing ? reject(a, RC_REFUSED, "volume '%s' is being removed", v->name) : 0;
 }
@@ -61,14 +61,17 @@ int check_exclusive_job(struct apply *a, const struct volume *v)
     case JOB_VOLUME_START:
         return check_start(a, v);
     case JOB_VOLUME_STOP: /* its agents may end whatever has a file open there */
-        return user != NULL ? reject(a, RC_REFUSED, "D5: VM '%s' may use volume '%s' on node '%s'",
-                                     user->name, v->name, a->s->node[a->e->node].name)
-                            : 0;
+        return user != NULL
+                   ? reject(a, RC_REFUSED, "VM '%s' may still be using volume '%s' on node '%s' (D5)",
+                            user->name, v->name, a->s->node[a->e->node].name)
+                   : 0;
     case JOB_VOLUME_LOOK:
         return 0;
     default:
-        return reject(a, RC_REFUSED, "D5: one node mounts volume '%s', so nothing is proven of its locks",
-                      v->name);
+        return reject(
+            a, RC_REFUSED,
+            "image locks are not tested on volume '%s', because only one node mounts it at a time (D5)",
+            v->name);
     }
 }
 
@@ -94,7 +97,9 @@ static void is_mounted(struct apply *a, struct volume *v, uint32_t node)
     node_set bit = NODE_BIT(node), others = v->online & ~bit;
 
     if (others != 0) {
-        alarm_raise(a, "D5: volume '%s' is mounted on nodes '%s' and '%s': its file system may be damaged",
+        alarm_raise(a,
+                    "exclusive volume '%s' is mounted on both node '%s' and node '%s'; its file system may "
+                    "be corrupted (D5)",
                     v->name, a->s->node[__builtin_ctzll(others) + 1].name, a->s->node[node].name);
     }
     v->held |= bit;
@@ -116,7 +121,9 @@ static void is_unmounted(struct volume *v, uint32_t node)
 void exclusive_result(struct apply *a, struct volume *v, const struct job *j)
 {
     node_set bit = NODE_BIT(j->node);
-    const char *why = a->e->kind == EV_DEADLINE ? JOB_SILENT : a->e->text ? a->e->text : "no reason given";
+    const char *why = a->e->kind == EV_DEADLINE ? JOB_SILENT(a->s)
+                      : a->e->text              ? a->e->text
+                                                : "no reason given";
     uint64_t code = a->e->kind == EV_DEADLINE ? 1 : a->e->num;
     bool gone = j->kind == JOB_VOLUME_STOP
                     ? code == 0
@@ -143,7 +150,7 @@ int check_mounted(struct apply *a, const struct vm *vm, uint32_t node)
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
         if (v != NULL && volume_is_exclusive(v) && (v->online & NODE_BIT(node)) == 0) {
-            return reject(a, RC_REFUSED, "D5: volume '%s' of VM '%s' is not mounted on node '%s'", v->name,
+            return reject(a, RC_REFUSED, "volume '%s' of VM '%s' is not mounted on node '%s' (D5)", v->name,
                           vm->name, a->s->node[node].name);
         }
     }

@@ -97,7 +97,9 @@ static void devices_changed(struct apply *a)
         struct op *o = &a->s->op[i];
 
         if (o->kind == OP_CONFIRM && o->recovery && o->state < OPS_DONE) {
-            op_finish(a, o, OPS_FAILED, "its fence devices have changed");
+            op_finish(a, o, OPS_FAILED,
+                      WORDING(a->s, "the node's fence devices were changed during the power status check",
+                              "its fence devices have changed"));
         }
     }
 }
@@ -111,21 +113,23 @@ int cmd_fence_add(struct apply *a)
 
     if (a->e->subject[0] == '\0' || agent == NULL || strncmp(agent, "fence_", 6) != 0 ||
         strlen(agent) >= NAME_SIZE || strchr(agent, '/') != NULL) {
-        return reject(a, RC_USAGE, "'%s' is no fence agent: its name begins with fence_", agent ? agent : "");
+        return reject(a, RC_USAGE, "'%s' is not a valid fence agent name, which must begin with fence_",
+                      agent ? agent : "");
     }
     if (nodes == 0) {
-        return reject(a, RC_USAGE, "fence device '%s' needs the nodes that it reaches", a->e->subject);
+        return reject(a, RC_USAGE, "fence device '%s' needs the list of nodes that it can fence (--nodes)",
+                      a->e->subject);
     }
     if (old != NULL && (a->s->level < 2 || (a->e->flags & EVF_FORCE) == 0)) {
-        (void)reject(a, RC_REFUSED, "there is a fence device '%s' already", a->e->subject);
+        (void)reject(a, RC_REFUSED, "fence device '%s' already exists", a->e->subject);
         if (a->s->level >= 2) {
-            advise(a, "--replace puts this one in its place");
+            advise(a, "to replace it, repeat the command with --replace");
         }
         return RC_REFUSED;
     }
     if (old != NULL && is_at_work(a->s, old)) {
-        (void)reject(a, RC_REFUSED, "fence device '%s' is at work", old->name);
-        advise(a, "try again in some seconds, between two tries of it");
+        (void)reject(a, RC_REFUSED, "fence device '%s' is currently fencing a node", old->name);
+        advise(a, "try again in a few seconds, when the current fencing attempt has finished");
         return RC_REFUSED;
     }
     f = calloc(1, sizeof *f);
@@ -159,11 +163,11 @@ int cmd_fence_remove(struct apply *a)
     struct fence_device *f = state_fence(a->s, a->e->subject);
 
     if (f == NULL) {
-        return reject(a, RC_NOT_FOUND, "there is no fence device '%s'", a->e->subject);
+        return reject(a, RC_NOT_FOUND, "fence device '%s' does not exist", a->e->subject);
     }
     if (is_at_work(a->s, f)) {
-        (void)reject(a, RC_REFUSED, "fence device '%s' is at work", f->name);
-        advise(a, "try again in some seconds, between two tries of it");
+        (void)reject(a, RC_REFUSED, "fence device '%s' is currently fencing a node", f->name);
+        advise(a, "try again in a few seconds, when the current fencing attempt has finished");
         return RC_REFUSED;
     }
     if (check_disk_fence(a, NULL, f) != 0) {

@@ -30,14 +30,17 @@ int apply_vm_guest(struct apply *a)
         return a->out->rc;
     }
     if (e->node != e->origin || e->num >= GUESTS) {
-        return reject(a, RC_BAD_INPUT, "only node %u can say how the guest of VM '%s' is there", e->node,
+        return reject(a, RC_BAD_INPUT, "only node %u may report its own guest status for VM '%s'", e->node,
                       vm->name);
     }
     if (c == NULL || c->obs != OBS_RUNNING || e->index < c->index) {
-        return reject(a, RC_REFUSED, "VM '%s' does not run there any more", vm->name);
+        return reject(a, RC_REFUSED, "VM '%s' is no longer running on the reporting node", vm->name);
     }
     if (e->num == GUEST_HANGS && (vm->op != 0 || vm->job != 0 || e->index < vm->changed)) {
-        return reject(a, RC_REFUSED, "VM '%s' is at work, or was since its guest was looked at", vm->name);
+        return reject(
+            a, RC_REFUSED,
+            "the hang report for VM '%s' is outdated: the VM is busy or has changed since the check",
+            vm->name);
     }
     a->s->room += vm->guest != e->num; /* VMs that start after it are placed anew, with their groups */
     vm->guest_ms = vm->guest == e->num ? vm->guest_ms : e->time_ms;
@@ -62,7 +65,8 @@ bool guest_is_reset(const struct vm *vm)
 int guest_reset(struct apply *a, struct vm *vm)
 {
     if (!guest_is_reset(vm) || a->s->disarm.index != 0) {
-        return reject(a, RC_REFUSED, "the guest of VM '%s' is not to be reset, or does not hang any more",
+        return reject(a, RC_REFUSED,
+                      "the guest of VM '%s' is no longer hung, or an automatic reset is not allowed",
                       vm->name);
     }
     vm_count_restart(a, vm);

@@ -51,7 +51,9 @@ static void vm_ended_by_itself(struct apply *a, const struct node *n, struct vm 
     }
     vm_count_restart(a, vm);
     text_copy(vm->error, sizeof vm->error,
-              a->e->kind == EV_VM_ENDED && a->e->text != NULL ? a->e->text : "its QEMU ended by itself");
+              a->e->kind == EV_VM_ENDED && a->e->text != NULL
+                  ? a->e->text
+                  : WORDING(a->s, "the VM's QEMU process exited unexpectedly", "its QEMU ended by itself"));
 }
 
 /*
@@ -119,10 +121,12 @@ static void alarm_surprise(struct apply *a, const struct node *n, const struct v
         return;
     }
     if (is_halted(how) && vm->owner != 0) {
-        alarm_raise(a, "VM '%s' stands paused on node '%s', which had counted as off: it is ended there",
+        alarm_raise(a,
+                    "VM '%s' was found paused on node '%s', which was considered powered off; this stale "
+                    "copy will be stopped",
                     vm->name, n->name);
     } else {
-        alarm_raise(a, "VM '%s' is found %s on node '%s', where the cluster did not start it", vm->name,
+        alarm_raise(a, "VM '%s' was found %s on node '%s', where the cluster did not start it", vm->name,
                     obs_key(obs_of(how)), n->name);
     }
 }
@@ -135,7 +139,8 @@ static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, c
     bool taken;
 
     if (vm->claims == CLAIMS_MAX) {
-        alarm_raise(a, "VM '%s' is found on node '%s' and on too many others", vm->name, n->name);
+        alarm_raise(a, "VM '%s' was found on node '%s' and on more other nodes than the cluster can track",
+                    vm->name, n->name);
         return;
     }
     alarm_surprise(a, n, vm, how);
@@ -223,7 +228,8 @@ int apply_vm_ended(struct apply *a)
     }
     if (n == NULL || e->origin != n->id || (n->state != NODE_JOINING && n->state != NODE_ONLINE) ||
         c == NULL || cause == NULL || vm->job != 0 || e->index < vm->changed) {
-        return reject(a, RC_REFUSED, "VM '%s' is not known to have run on node %u since", vm->name, e->node);
+        return reject(a, RC_REFUSED, "the report that VM '%s' stopped on node %u is outdated or invalid",
+                      vm->name, e->node);
     }
     /* Its owner has shut it down, or saved it to a file of his own, which a start would make worthless. */
     wished = strcmp(cause, "shutdown") == 0 || strcmp(cause, "saved") == 0;
@@ -240,7 +246,8 @@ int apply_inventory(struct apply *a)
     unsigned count;
 
     if (n == NULL || e->origin != n->id || (n->state != NODE_JOINING && n->state != NODE_ONLINE)) {
-        return reject(a, RC_REFUSED, "node %u is not there, so its inventory does not count", e->node);
+        return reject(a, RC_REFUSED, "the VM inventory of node %u is ignored, because the node is not online",
+                      e->node);
     }
     for (unsigned i = 0; i < e->kvs; i++) {
         struct vm *vm = state_vm_by_uuid(a->s, e->kv[i].key);

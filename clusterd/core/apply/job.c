@@ -66,7 +66,7 @@ static int check_executor(struct apply *a, uint32_t id)
     const struct node *n = state_node(a->s, id);
 
     if (n == NULL || n->state != NODE_ONLINE || n->inventory_term != a->s->term) {
-        return reject(a, RC_REFUSED, "node %u is not ready to carry out a job", id);
+        return reject(a, RC_REFUSED, "node %u is not ready to run jobs", id);
     }
     if (node_is_leaving(a->s, n)) {
         return reject(a, RC_REFUSED, "node '%s' is being removed", n->name);
@@ -81,22 +81,24 @@ static int check_place(struct apply *a, const struct vm *vm, uint32_t node)
     char why[TEXT_SIZE];
 
     if (f != NULL) {
-        return reject(a, RC_REFUSED, "D7: node '%s' has not registered its key with fence device '%s'",
+        return reject(a, RC_REFUSED,
+                      "node '%s' has not registered its reservation key with fence device '%s' (D7)",
                       a->s->node[node].name, f->name);
     }
     if (a->s->level >= 2 && a->s->node[node].mode == MODE_DRAINED) {
         return reject(a, RC_REFUSED, "node '%s' is drained", a->s->node[node].name);
     }
     if (a->s->level >= 7 && together_waits(a->s, vm, state_op(a->s, vm->op))) {
-        return reject(a, RC_REFUSED, "cannot move VM '%s': a VM that a rule keeps with it could not move",
+        return reject(a, RC_REFUSED,
+                      "cannot migrate VM '%s': another VM in its 'together' rule could not be migrated",
                       vm->name);
     }
     if (a->s->level >= 2 && place_barred(a->s, &a->s->used, vm, node, why) != BAR_NONE) {
-        return reject(a, RC_REFUSED, "VM '%s' cannot be on node '%s': %s", vm->name, a->s->node[node].name,
-                      why);
+        return reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name,
+                      a->s->node[node].name, why);
     }
     if ((vm_hosts_silent(a->s, vm) & NODE_BIT(node)) != 0) {
-        return reject(a, RC_REFUSED, "D1: node '%s' has not said yet which disk '%.200s' is there",
+        return reject(a, RC_REFUSED, "node '%s' has not yet reported the identity of disk '%.200s' (D1)",
                       a->s->node[node].name, vm_device(a->s, vm));
     }
     if (check_mounted(a, vm, node) != 0 || check_volumes_verified(a, vm, node) != 0) {
@@ -112,7 +114,9 @@ static bool saved_usable(const struct vm *vm)
 
 static int reject_unseen(struct apply *a, const struct vm *vm)
 {
-    return reject(a, RC_REFUSED, "C1: VM '%s' may run already on a node that has not said so yet", vm->name);
+    return reject(a, RC_REFUSED,
+                  "VM '%s' may already be running on a node that has not yet reported its VM inventory (C1)",
+                  vm->name);
 }
 
 /* S1: the VM exists on this node and on no other. C5, S6: memory that may be older than its disks is never
@@ -122,14 +126,19 @@ static int check_only_here(struct apply *a, const struct vm *vm, const struct jo
     const struct claim *c = &vm->claim[0];
 
     if (vm->claims != 1 || c->node != a->e->node) {
-        return reject(a, RC_REFUSED, "S1: VM '%s' cannot be %s: it does not exist on node %u alone", vm->name,
-                      row->past, a->e->node);
+        return reject(
+            a, RC_REFUSED,
+            "VM '%s' cannot be %s, because it is not on node %u or may also exist on another node (S1)",
+            vm->name, row->past, a->e->node);
     }
     if (row->needs == NEEDS_PAUSED_HERE && c->obs != OBS_PAUSED) {
-        return reject(a, RC_REFUSED, "C5: VM '%s' is not known to stand paused", vm->name);
+        return reject(a, RC_REFUSED, "VM '%s' is not confirmed to be paused (C5)", vm->name);
     }
     if (c->half && c->obs == OBS_PAUSED) {
-        return reject(a, RC_REFUSED, "C5: the memory of VM '%s' may be older than its disks", vm->name);
+        return reject(
+            a, RC_REFUSED,
+            "the memory of paused VM '%s' may be older than its disks, so running it could corrupt data (C5)",
+            vm->name);
     }
     return 0;
 }
@@ -154,7 +163,7 @@ static int check_claims(struct apply *a, const struct vm *vm, const struct job_r
     case NEEDS_OFF:
     case NEEDS_NOWHERE:
         if (vm->claims != 0 && !takes_received(a, vm)) {
-            return reject(a, RC_REFUSED, "S1: VM '%s' may exist on a node already", vm->name);
+            return reject(a, RC_REFUSED, "VM '%s' may already be running on a node (S1)", vm->name);
         }
         if (vm->unseen != 0) {
             return reject_unseen(a, vm);
@@ -162,7 +171,7 @@ static int check_claims(struct apply *a, const struct vm *vm, const struct job_r
         break;
     case NEEDS_NOT_AWAY:
         if ((vm->unseen | (vm_claim_set(vm) & ~NODE_BIT(a->e->node))) != 0) {
-            return reject(a, RC_REFUSED, "S1: VM '%s' may exist on another node already", vm->name);
+            return reject(a, RC_REFUSED, "VM '%s' may already be running on another node (S1)", vm->name);
         }
         break;
     case NEEDS_HERE:
@@ -184,10 +193,11 @@ static int check_launch(struct apply *a, const struct vm *vm)
     bool restore = a->e->num == JOB_RESTORE;
 
     if (restore && !saved_usable(vm) && !takes_received(a, vm)) {
-        return reject(a, RC_REFUSED, "S7: VM '%s' has no saved state to restore", vm->name);
+        return reject(a, RC_REFUSED, "VM '%s' has no saved state to restore (S7)", vm->name);
     }
     if (!restore && vm->saved.tag != 0) {
-        return reject(a, RC_REFUSED, "S7: the saved state of VM '%s' is not void yet", vm->name);
+        return reject(a, RC_REFUSED, "VM '%s' cannot be cold-started until its saved state is discarded (S7)",
+                      vm->name);
     }
     return takes_received(a, vm) ? 0 : check_place(a, vm, a->e->node); /* it has its place there */
 }
@@ -195,17 +205,22 @@ static int check_launch(struct apply *a, const struct vm *vm)
 int check_savable(struct apply *a, const struct vm *vm)
 {
     if (vm->fixed[0] != '\0') {
-        return reject(a, RC_REFUSED, "VM '%s' can neither move live nor be saved: %s", vm->name, vm->fixed);
+        return reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
     }
     if (vm_savable(a->s, vm)) {
         return 0;
     }
     if (vm_device(a->s, vm) == NULL) {
-        return reject(a, RC_REFUSED, "VM '%s' has no disk on a shared volume to save beside", vm->name);
+        return reject(a, RC_REFUSED,
+                      "VM '%s' has no disk on a shared volume, so its saved state has nowhere to be stored",
+                      vm->name);
     }
-    (void)reject(a, RC_REFUSED, "VM '%s' cannot be saved: no volume has files, and its memory would be one",
-                 vm->name);
-    advise(a, "add a volume of type directory; or move the VM live: clusterctl vm migrate %s", vm->name);
+    (void)reject(
+        a, RC_REFUSED,
+        "VM '%s' cannot be saved, because no volume of type directory exists to store its saved state",
+        vm->name);
+    advise(a, "add a volume of type directory, or use live migration: clusterctl vm migrate %s --live",
+           vm->name);
     return RC_REFUSED;
 }
 
@@ -214,7 +229,7 @@ static int check_save(struct apply *a, const struct vm *vm)
     const struct event *e = a->e;
 
     if (vm->saved.tag != 0) {
-        return reject(a, RC_REFUSED, "S7: VM '%s' has a saved state already", vm->name);
+        return reject(a, RC_REFUSED, "VM '%s' already has a saved state (S7)", vm->name);
     }
     if (check_savable(a, vm) != 0 || (e->flags & EVF_WARM) == 0) {
         return a->out->rc;
@@ -224,7 +239,7 @@ static int check_save(struct apply *a, const struct vm *vm)
         return a->out->rc;
     }
     if (e->to == e->node || check_executor(a, e->to) != 0) {
-        return reject(a, RC_REFUSED, "node %u cannot take VM '%s'", e->to, vm->name);
+        return reject(a, RC_REFUSED, "node %u is not available as the target for VM '%s'", e->to, vm->name);
     }
     return check_place(a, vm, e->to);
 }
@@ -234,19 +249,20 @@ static int check_migrate(struct apply *a, const struct vm *vm)
     const struct event *e = a->e;
 
     if (vm_stuck_live(vm) != NULL) { /* C4 */
-        return reject(a, RC_REFUSED, "VM '%s' cannot move live%s", vm->name,
-                      vm->stuck_live ? " before it has been restarted" : ", by the setting host_cache");
+        return reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated%s", vm->name,
+                      vm->stuck_live ? " until it is restarted"
+                                     : " because it has the setting host_cache=accept");
     }
     if (vm->fixed[0] != '\0') {
-        return reject(a, RC_REFUSED, "VM '%s' can neither move live nor be saved: %s", vm->name, vm->fixed);
+        return reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
     }
     if (e->to == e->node || check_executor(a, e->to) != 0) {
-        return reject(a, RC_REFUSED, "node %u cannot take VM '%s'", e->to, vm->name);
+        return reject(a, RC_REFUSED, "node %u is not available as the target for VM '%s'", e->to, vm->name);
     }
     if ((e->flags & EVF_PAUSED) == 0 && !vm_locks_proven(a->s, vm, e->node, e->to)) {
         return reject(a, RC_REFUSED,
-                      "C5: VM '%s' may only arrive paused: its disks' image locks are not proven between "
-                      "nodes %u and %u",
+                      "VM '%s' must stay paused on arrival, because image locking is not verified between "
+                      "nodes %u and %u (C5)",
                       vm->name, e->node, e->to);
     }
     return check_place(a, vm, e->to);
@@ -258,7 +274,8 @@ static int check_resume(struct apply *a, const struct vm *vm)
         return reject_unseen(a, vm);
     }
     if (saved_usable(vm)) {
-        return reject(a, RC_REFUSED, "S7: the saved state of VM '%s' is not consumed yet", vm->name);
+        return reject(a, RC_REFUSED, "VM '%s' cannot be resumed until its saved state is marked as used (S7)",
+                      vm->name);
     }
     return 0;
 }
@@ -280,11 +297,12 @@ static int check_copy(struct apply *a, const struct vm *vm)
                       a->s->node[a->e->node].name);
     }
     if (!waste && !copy_finds_devices(a->s, vm, a->e->node)) {
-        return reject(a, RC_REFUSED, "D1: '%.200s' may be another disk on node '%s' than VM '%s' has",
+        return reject(a, RC_REFUSED,
+                      "disk '%.200s' on node '%s' may not be the same disk that VM '%s' uses (D1)",
                       vm_device(a->s, vm), a->s->node[a->e->node].name, vm->name);
     }
     return vm->copy == NULL || (waste && (vm->copy->agent_on != 0 || copy_waste(a->s, vm, NULL) == 0))
-               ? reject(a, RC_REFUSED, "no file of VM '%s' is to be %s", vm->name,
+               ? reject(a, RC_REFUSED, "VM '%s' has no files waiting to be %s", vm->name,
                         waste ? "deleted" : "moved")
                : check_groups(a, vm);
 }
@@ -294,7 +312,9 @@ static int check_settled(struct apply *a, const struct vm *vm)
 {
     return vm->copy != NULL && vm->copy->unsettled && a->e->num != JOB_STOP && a->e->num != JOB_PROBE &&
                    a->e->num != JOB_SETTLE
-               ? reject(a, RC_REFUSED, "D2: which files VM '%s' has is not known yet", vm->name)
+               ? reject(a, RC_REFUSED,
+                        "it is not yet known whether VM '%s' uses its old or its new disk files (D2)",
+                        vm->name)
                : 0;
 }
 
@@ -302,10 +322,11 @@ static int check_settled(struct apply *a, const struct vm *vm)
 static int check_abroad(struct apply *a, const struct vm *vm, const struct job_row *row)
 {
     if (row->brings_up && vm_may_be_at_site(vm)) {
-        return reject(a, RC_REFUSED, "H2: VM '%s' may run at site '%s'", vm->name, vm->replica->site);
+        return reject(a, RC_REFUSED, "VM '%s' may be running at site '%s' (H2)", vm->name, vm->replica->site);
     }
     return vm->abroad != ABROAD_NO && row->brings_up && a->e->num != JOB_TAKE_OVER
-               ? reject(a, RC_REFUSED, "H1: VM '%s' may run at '%s'", vm->name, vm->abroad_uri)
+               ? reject(a, RC_REFUSED, "VM '%s' may be running on external host '%s' (H1)", vm->name,
+                        vm->abroad_uri)
                : 0;
 }
 
@@ -334,18 +355,19 @@ static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm
     bool launch = row->needs == NEEDS_NOWHERE;
 
     if (row->subject != OF_VM) {
-        return reject(a, RC_BAD_INPUT, "not a VM's job");
+        return reject(a, RC_BAD_INPUT, "this kind of job does not apply to a VM");
     }
     if (vm->job != 0) {
-        return reject(a, RC_REFUSED, "VM '%s' has a job in flight already", vm->name);
+        return reject(a, RC_REFUSED, "VM '%s' already has a job in progress", vm->name);
     }
     if ((vm->op != a->e->id || (launch && (o == NULL || o->kind == OP_STOP || o->kind == OP_SAVE))) &&
         !(launch && binds_to_recovery(a->e, o))) {
-        return reject(a, RC_REFUSED, "the operation of this job has ended, or another one has begun");
+        return reject(a, RC_REFUSED, "the operation that this job belongs to has finished or was replaced");
     }
     if (launch && o->recovery && a->s->disarm.index != 0 &&
         !saved_usable(vm)) { /* decided before the pause was known */
-        return reject(a, RC_REFUSED, "N4: high availability is paused, so VM '%s' is not started by itself",
+        return reject(a, RC_REFUSED,
+                      "VM '%s' is not started automatically, because high availability is paused (N4)",
                       vm->name);
     }
     if (launch && check_claims(a, vm, row) != 0) { /* of several reasons this is the one to tell */
@@ -425,7 +447,7 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
     struct job *j;
 
     if (vm == NULL) {
-        return reject(a, RC_NOT_FOUND, "there is no VM '%s'", e->subject);
+        return reject(a, RC_NOT_FOUND, "VM '%s' does not exist", e->subject);
     }
     if (check_vm_job(a, kind, vm) != 0) {
         return a->out->rc;
@@ -471,19 +493,20 @@ static int apply_fence_job(struct apply *a, enum job_kind kind)
     const struct node *n = state_node(a->s, e->to);
 
     if (f == NULL || (kind == JOB_FENCE && (n == NULL || (f->nodes & NODE_BIT(e->to)) == 0))) {
-        return reject(a, RC_NOT_FOUND, "fence device '%s' does not reach node %u", e->subject, e->to);
+        return reject(a, RC_NOT_FOUND, "fence device '%s' is not configured for node %u", e->subject, e->to);
     }
     if (kind == JOB_FENCE && (n->state != NODE_UNCLEAN || n->loss != e->index || e->to == e->node)) {
-        return reject(a, RC_REFUSED, "node '%s' is not lost any more", n->name); /* N1 */
+        return reject(a, RC_REFUSED, "node '%s' no longer needs to be fenced", n->name); /* N1 */
     }
     if (kind == JOB_FENCE && a->s->disarm.index != 0 && !n->fence_wanted) {
-        return reject(a, RC_REFUSED, "N4: high availability is paused, so node '%s' is not fenced", n->name);
+        return reject(a, RC_REFUSED, "node '%s' is not fenced, because high availability is paused (N4)",
+                      n->name);
     }
     for (unsigned i = 0; i < a->s->jobs; i++) {
         const struct job *j = &a->s->job[i];
 
         if (kind == JOB_FENCE && j->kind == JOB_FENCE && j->to == e->to && !j->orphan) {
-            return reject(a, RC_REFUSED, "node '%s' is being fenced already", n->name);
+            return reject(a, RC_REFUSED, "node '%s' is already being fenced", n->name);
         }
     }
     if (kind == JOB_KEY && check_key_job(a, f) != 0) {
@@ -503,16 +526,21 @@ static int apply_volume_job(struct apply *a)
     struct volume *v = state_volume(a->s, a->e->subject);
 
     if (v == NULL || (v->busy & NODE_BIT(a->e->node)) != 0) {
-        return reject(a, RC_REFUSED, "volume '%s' is gone or busy", a->e->subject);
+        return reject(a, RC_REFUSED, "volume '%s' is busy or no longer exists", a->e->subject);
     }
     if (volume_is_exclusive(v) ? check_exclusive_job(a, v) != 0 : a->e->num == JOB_VOLUME_LOOK) {
-        return a->out->rc != 0 ? a->out->rc : reject(a, RC_REFUSED, "all nodes mount volume '%s'", v->name);
+        return a->out->rc != 0
+                   ? a->out->rc
+                   : reject(
+                         a, RC_REFUSED,
+                         "this job applies only to exclusive volumes, but volume '%s' is shared by all nodes",
+                         v->name);
     }
     if (a->e->num == JOB_LOCK_HOLD && v->holding) {
-        return reject(a, RC_REFUSED, "C5: another node holds the image lock already");
+        return reject(a, RC_REFUSED, "another node already holds the lock for the image locking test (C5)");
     }
     if (a->e->num == JOB_LOCK_HOLD && volume_is_tried(a->s, v)) {
-        return reject(a, RC_REFUSED, "C5: a try of the round before would fall into the next one");
+        return reject(a, RC_REFUSED, "the previous round of the image locking test has not finished (C5)");
     }
     if (state_add_job(a->s, a->index, (enum job_kind)a->e->num) == NULL) {
         return reject(a, RC_NO_MEMORY, "out of memory");

@@ -163,7 +163,7 @@ int deadline_loss(struct apply *a)
             }
         }
     }
-    return reject(a, RC_REFUSED, "that node has the volume again, or is gone");
+    return reject(a, RC_REFUSED, "the node has regained access to the volume, or is down");
 }
 
 /* ---- open files that fail on storage that works ---- */
@@ -306,7 +306,8 @@ static bool is_spared(const struct state *s, const struct vm *vm, const struct n
         return false;
     }
     text_format(why, TEXT_SIZE,
-                v == NULL ? "VM '%s' is still there" : "VM '%s' is there, too, and waits for its volume",
+                v == NULL ? "VM '%s' is still on the node"
+                          : "VM '%s' is also on the node and is waiting for its volume to return",
                 vm->name);
     return true;
 }
@@ -316,22 +317,22 @@ bool loss_allows(const struct state *s, const struct node *n, bool fence, char w
     const struct node *other = other_trouble(s, n);
 
     if (s->disarm.index != 0) {
-        text_format(why, TEXT_SIZE, "N4: high availability is paused");
+        text_format(why, TEXT_SIZE, "high availability is paused (N4)");
     } else if (n->state != NODE_ONLINE) {
         text_format(why, TEXT_SIZE, "the node is %s", node_state_key(s, n));
     } else if (state_fences_of(s, n->id) == 0) {
-        text_format(why, TEXT_SIZE, "no fence device reaches the node");
+        text_format(why, TEXT_SIZE, "the node has no fence device");
     } else if (!fence_is_possible(s, n->id)) {
         (void)fence_node_unverified(s, n->id, why);
     } else if (other != NULL) {
-        text_format(why, TEXT_SIZE, "one node at a time: node '%s' is %s", other->name,
-                    other->state == NODE_ONLINE    ? "being emptied"
-                    : other->state == NODE_OFFLINE ? "not back from its fence"
+        text_format(why, TEXT_SIZE, "only one node is recovered at a time, and node '%s' is %s", other->name,
+                    other->state == NODE_ONLINE    ? "being drained"
+                    : other->state == NODE_OFFLINE ? "still offline after fencing"
                                                    : node_state_key(s, other));
     } else if (!keeps_quorum(s, n)) {
-        text_format(why, TEXT_SIZE, "S2: the other nodes would have no quorum");
+        text_format(why, TEXT_SIZE, "the other nodes would lose quorum (S2)");
     } else if (fence && node_holds_mounts(s, n->id)) {
-        text_format(why, TEXT_SIZE, "D5: a volume that one node mounts at a time may be mounted there");
+        text_format(why, TEXT_SIZE, "an exclusive volume may be mounted on the node (D5)");
     } else {
         for (unsigned i = 0; i < s->vms; i++) {
             if (is_spared(s, s->vm[i], n, fence, why)) {
@@ -366,12 +367,12 @@ void loss_say(const struct state *s, const struct volume *v, uint32_t node, char
         (void)snprintf(names + len, sizeof names - len, " and %u more", vms - VMS_NAMED);
     }
     if (vms == 0) {
-        text_format(out, TEXT_SIZE, "no VM there uses it");
+        text_format(out, TEXT_SIZE, "no VM on that node uses the volume");
         return;
     }
-    text_format(out, TEXT_SIZE, "VM%s %s stand%s still there%s", vms == 1 ? "" : "s", names,
-                vms == 1 ? "s" : "",
-                moving == 0     ? " until the node has it again (storage_loss=wait)"
-                : moving == vms ? ", to leave the node if that lasts (storage_loss=move)"
-                                : "; those with storage_loss=move leave the node if that lasts");
+    text_format(out, TEXT_SIZE, "VM%s %s %s stalled on that node%s", vms == 1 ? "" : "s", names,
+                vms == 1 ? "is" : "are",
+                moving == 0     ? " until the volume is available again (storage_loss=wait)"
+                : moving == vms ? " and will be moved if the outage continues (storage_loss=move)"
+                                : "; VMs with storage_loss=move will be moved if the outage continues");
 }

@@ -32,7 +32,7 @@ int apply_node_address(struct apply *a)
     const char *address = event_get(a->e, "address");
 
     if (n == NULL || n->id != a->e->origin || !address_ok(address)) {
-        return reject(a, RC_BAD_INPUT, "node %u tells no address", a->e->node);
+        return reject(a, RC_BAD_INPUT, "node %u did not report a valid address", a->e->node);
     }
     text_copy(n->address, sizeof n->address, address);
     n->userspace = a->s->level >= 3 ? event_get_u64(a->e, "userspace", 0) : 0;
@@ -45,7 +45,8 @@ int apply_node_lists(struct apply *a)
 
     if (n == NULL || n->id != a->e->origin || a->e->index < a->s->listed) {
         return reject(a, RC_REFUSED,
-                      "the corosync.conf that node %u has written is older than the members are", a->e->node);
+                      "the corosync.conf written by node %u is older than the current member list",
+                      a->e->node);
     }
     n->unlisted = false;
     return 0;
@@ -58,10 +59,11 @@ int apply_node_forgotten(struct apply *a)
     const struct node *n = state_absent(a->s);
 
     if (a->e->node == 0 || a->e->node > NODES_MAX || (a->s->lingering & NODE_BIT(a->e->node)) == 0) {
-        return reject(a, RC_REFUSED, "node %u is not one that was removed", a->e->node);
+        return reject(a, RC_REFUSED, "node %u is not a removed node that is still listed in corosync.conf",
+                      a->e->node);
     }
     if (n != NULL) {
-        return reject(a, RC_REFUSED, "A9: the corosync of node '%s', which is %s, still knows node %u",
+        return reject(a, RC_REFUSED, "node '%s' is %s, so its corosync.conf still lists removed node %u (A9)",
                       n->name, node_state_key(a->s, n), a->e->node);
     }
     a->s->lingering &= ~NODE_BIT(a->e->node);
@@ -103,7 +105,7 @@ int apply_quorum_forced(struct apply *a)
         }
         if ((a->e->id & alive & NODE_BIT(id)) != 0) {
             n->given_up = 0;
-            op_end_of_node(a, id, OP_CONFIRM, OPS_FAILED, "the node shows signs of life (A16)");
+            op_end_of_node(a, id, OP_CONFIRM, OPS_FAILED, "the node still appears to be running (A16)");
         }
         may_have |= n->state != NODE_OFFLINE ? NODE_BIT(id) : 0;
     }
@@ -128,7 +130,8 @@ int apply_node_given_up(struct apply *a)
     struct op *o;
 
     if (n == NULL || n->state != NODE_UNCLEAN || n->given_up == 0 || n->given_up != n->loss) {
-        return reject(a, RC_REFUSED, "node %u was not given up in this loss", a->e->node);
+        return reject(a, RC_REFUSED, "node %u has not been evicted by forced quorum since it was last lost",
+                      a->e->node);
     }
     o = op_begin_node(a, n, OP_CONFIRM);
     if (o == NULL) {

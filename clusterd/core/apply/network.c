@@ -20,20 +20,23 @@ static int check_subnet(struct apply *a, char text[SUBNET_SIZE])
     struct subnet net;
 
     if (given == NULL || !subnet_parse(given, &net) || net.prefix == 0) {
-        (void)reject(a, RC_USAGE, "'%.60s' is no subnet", given != NULL ? given : "");
-        advise(a, "write it as 10.9.0.0/24 or fd00:9::/64; on a node: ip -brief address");
+        (void)reject(a, RC_USAGE, "'%.60s' is not a valid subnet", given != NULL ? given : "");
+        advise(a, "use CIDR notation, such as 10.9.0.0/24 or fd00:9::/64; to list a node's addresses: ip "
+                  "-brief address");
         return RC_USAGE;
     }
     if (is_of_one_host(&net)) {
-        return reject(a, RC_USAGE, "subnet %.60s leads to no other host", given);
+        return reject(a, RC_USAGE,
+                      "subnet %.60s is a loopback or link-local range, which cannot be used between nodes",
+                      given);
     }
     subnet_text(&net, text);
     for (unsigned i = 0; i < a->s->networks; i++) {
         const struct network *other = a->s->network[i];
 
         if (strcmp(other->subnet, text) == 0 && strcmp(other->name, a->e->subject) != 0) {
-            (void)reject(a, RC_REFUSED, "network '%s' has subnet %s already", other->name, text);
-            advise(a, "a network may have several roles: --role migration,storage");
+            (void)reject(a, RC_REFUSED, "network '%s' already uses subnet %s", other->name, text);
+            advise(a, "give that network several roles instead, for example with --role migration,storage");
             return RC_REFUSED;
         }
     }
@@ -44,16 +47,16 @@ static int check_subnet(struct apply *a, char text[SUBNET_SIZE])
 static int check_use(struct apply *a, uint32_t set, uint64_t limit)
 {
     if (set == 0) {
-        (void)reject(a, RC_USAGE, "'%.100s' is no list of roles",
+        (void)reject(a, RC_USAGE, "'%.100s' is not a valid list of network roles",
                      event_get(a->e, "roles") != NULL ? event_get(a->e, "roles") : "");
-        advise(a, "the known ones: migration, storage, clients, heartbeat, management");
+        advise(a, "valid roles: migration, storage, clients, heartbeat, management");
         return RC_USAGE;
     }
     if ((set & ROLE_MIGRATION) == 0 && (limit != 0 || event_get_u64(a->e, "order", 0) != 0)) {
-        return reject(a, RC_USAGE, "order and limit are for networks with the role migration");
+        return reject(a, RC_USAGE, "--order and --limit apply only to networks with the migration role");
     }
     if (limit != 0 && limit < NETWORK_LIMIT_MIN) {
-        return reject(a, RC_USAGE, "a migration is limited to 1 MiB/s or more");
+        return reject(a, RC_USAGE, "the bandwidth limit must be at least 1 MiB/s");
     }
     return 0;
 }
@@ -67,7 +70,7 @@ static struct network *network_make(struct apply *a)
         return n;
     }
     if (a->e->subject[0] == '\0' || a->s->networks == NETWORKS_KEPT) {
-        (void)reject(a, RC_REFUSED, "a network needs a name, and there are %d networks at most",
+        (void)reject(a, RC_REFUSED, "the network name is empty, or the limit of %d networks is reached",
                      NETWORKS_KEPT);
         return NULL;
     }
@@ -101,7 +104,9 @@ int cmd_network_add(struct apply *a)
         return a->out->rc;
     }
     if (order > NETWORK_ORDER_MAX) {
-        return reject(a, RC_USAGE, "order is a number up to %d; the lowest comes first", NETWORK_ORDER_MAX);
+        return reject(a, RC_USAGE,
+                      "--order must be a number up to %d; the network with the lowest number is used first",
+                      NETWORK_ORDER_MAX);
     }
     n = network_make(a);
     if (n == NULL) {
@@ -120,8 +125,8 @@ int cmd_network_remove(struct apply *a)
     struct network *n = state_network(a->s, a->e->subject);
 
     if (n == NULL) {
-        (void)reject(a, RC_NOT_FOUND, "there is no network '%s'", a->e->subject);
-        advise(a, "clusterctl network list shows them");
+        (void)reject(a, RC_NOT_FOUND, "network '%s' does not exist", a->e->subject);
+        advise(a, "list the networks: clusterctl network list");
         return RC_NOT_FOUND;
     }
     state_remove_network(a->s, n);
@@ -154,7 +159,7 @@ int apply_node_networks(struct apply *a)
     const struct event *e = a->e;
 
     if (e->node != e->origin || state_node(a->s, e->node) == NULL) {
-        return reject(a, RC_REFUSED, "only node %u can say where it is in a network", e->node);
+        return reject(a, RC_REFUSED, "only node %u may report its own network addresses", e->node);
     }
     for (unsigned i = 0; i < e->kvs; i++) {
         struct network *n = state_network(a->s, e->kv[i].key);

@@ -154,8 +154,10 @@ bool node_has_others(const struct state *s, uint32_t node)
 static void outcast_is_back(struct apply *a, struct node *n)
 {
     if (n->state != NODE_UNCLEAN) {
-        alarm_raise(a, "A16: node '%s' was given up and confirmed down, yet it is back with the same boot",
-                    n->name);
+        alarm_raise(
+            a,
+            "node '%s' was evicted and confirmed down, but it has reappeared without having rebooted (A16)",
+            n->name);
         node_lose_again(a, n);
     }
 }
@@ -168,27 +170,27 @@ static int check_announcement(struct apply *a, const char *name, const char *boo
 
     if (e->node != e->origin || e->node == 0 || e->node > NODES_MAX || name == NULL || *name == '\0' ||
         strlen(name) >= NAME_SIZE || boot == NULL || *boot == '\0' || strlen(boot) >= sizeof n->boot) {
-        return reject(a, RC_BAD_INPUT, "node %u announces itself wrongly", e->node);
+        return reject(a, RC_BAD_INPUT, "node %u sent an invalid join request", e->node);
     }
     same = state_node_by_name(a->s, name);
     if (same != NULL && same->id != e->node) {
-        (void)reject(a, RC_REFUSED, "node %u calls itself '%s', which is the name of node %u", e->node, name,
-                     same->id);
-        advise(
-            a,
-            "give each its own name in every node's corosync.conf, then restart corosync and clusterd there");
+        (void)reject(a, RC_REFUSED, "node %u uses the name '%s', which already belongs to node %u", e->node,
+                     name, same->id);
+        advise(a, "give each node a unique name in corosync.conf on all nodes, then restart corosync and "
+                  "clusterd on the renamed node");
         return RC_REFUSED;
     }
     n = &a->s->node[e->node];
     /* N1, A1: no order of delivery is relied upon: an earlier boot's word that comes late proves nothing. */
     if (a->s->level >= 2 && event_get(e, "after") != NULL &&
         event_get_u64(e, "after", ~n->session) != n->session) {
-        return reject(a, RC_REFUSED, "node '%s' announces itself after another session than its last", name);
+        return reject(a, RC_REFUSED, "node '%s' sent an outdated join request", name);
     }
     if (level < a->s->level) {
-        (void)reject(a, RC_REFUSED, "node '%s' knows feature level %u, and the cluster has %u (A13)", name,
+        (void)reject(a, RC_REFUSED,
+                     "node '%s' supports only feature level %u, but the cluster is at level %u (A13)", name,
                      level, a->s->level);
-        advise(a, "install the version there that the other nodes have");
+        advise(a, "upgrade clusterd on that node to the version that the other nodes run");
         return RC_REFUSED;
     }
     return 0;
@@ -206,7 +208,9 @@ static void blame_launches(struct apply *a, const struct node *n)
 
         if (vm != NULL) {
             vm->nodes_lost_in_start++;
-            text_format(vm->error, sizeof vm->error, "node '%s' went down while it was started there",
+            text_format(vm->error, sizeof vm->error,
+                        WORDING(a->s, "node '%s' went down while it was starting this VM",
+                                "node '%s' went down while it was started there"),
                         n->name);
         }
     }
@@ -285,15 +289,18 @@ int apply_node_up(struct apply *a)
     evicted = a->s->level >= 7 && n->outcast && n->state != NODE_OFFLINE;
     if (n->id != 0 && n->fence_wanted && !new_boot) {
         if (node_has_others(a->s, n->id)) {
-            return reject(a, RC_REFUSED, "node '%s' is to be fenced by an operator's order", n->name);
+            return reject(a, RC_REFUSED, "node '%s' cannot rejoin, because a request to fence it is pending",
+                          n->name);
         }
         /* L2: else it would wait for ever. */
-        op_end_of_node(a, n->id, OP_FENCE, OPS_FAILED, "no other node is there that could carry it out");
+        op_end_of_node(a, n->id, OP_FENCE, OPS_FAILED,
+                       WORDING(a->s, "no other node is online to perform the fencing",
+                               "no other node is there that could carry it out"));
     }
     if (n->id != 0 && n->fenced && !new_boot) {
         alarm_raise(a,
-                    "node '%s' was confirmed fenced, yet it is back with the same boot: "
-                    "its fence device does not tell the truth",
+                    "node '%s' was reported as fenced, but it has reappeared without having rebooted; its "
+                    "fence device is unreliable",
                     n->name);
         fence_distrust(a->s, n->id); /* N5 */
     }
@@ -351,10 +358,10 @@ int apply_node_lost(struct apply *a)
 
     if (n == NULL || (n->state == NODE_OFFLINE && !(n->outcast && daemon_only)) || n->state == NODE_UNCLEAN ||
         (daemon_only && n->state == NODE_GRACE)) {
-        return reject(a, RC_REFUSED, "node %u is not there, so it cannot be lost", a->e->node);
+        return reject(a, RC_REFUSED, "node %u is already offline or lost", a->e->node);
     }
     if (n->session != a->e->id) {
-        return reject(a, RC_REFUSED, "node '%s' has come back since its loss was seen", n->name);
+        return reject(a, RC_REFUSED, "node '%s' has rejoined since it was detected as lost", n->name);
     }
     if (!daemon_only) {
         blame_launches(a, n);
@@ -371,28 +378,29 @@ int apply_node_left(struct apply *a)
     struct node *n = state_node(a->s, a->e->node);
 
     if (n == NULL || a->e->origin != n->id || (n->state != NODE_ONLINE && n->state != NODE_JOINING)) {
-        return reject(a, RC_REFUSED, "node %u is not there, so it cannot leave", a->e->node);
+        return reject(a, RC_REFUSED, "node %u cannot leave the cluster, because it is not online",
+                      a->e->node);
     }
     for (unsigned i = 0; i < a->s->vms; i++) {
         if (vm_claim(a->s->vm[i], n->id) != NULL) {
-            return reject(a, RC_REFUSED, "node '%s' is not empty: VM '%s' may run there", n->name,
+            return reject(a, RC_REFUSED, "node '%s' is not empty: VM '%s' may be running on it", n->name,
                           a->s->vm[i]->name);
         }
         /* D3: an agent of an earlier daemon may yet write files that nobody would delete any more. */
         if (a->s->level >= 6 && a->s->vm[i]->copy != NULL && a->s->vm[i]->copy->agent_on == n->id) {
-            return reject(a, RC_REFUSED, "node '%s' still has work in flight", n->name);
+            return reject(a, RC_REFUSED, "node '%s' still has jobs in progress", n->name);
         }
         if ((a->s->vm[i]->unseen & NODE_BIT(n->id)) != 0) {
-            return reject(a, RC_REFUSED, "C1: node '%s' has not said yet whether it runs VM '%s'", n->name,
-                          a->s->vm[i]->name);
+            return reject(a, RC_REFUSED, "node '%s' has not yet reported whether it is running VM '%s' (C1)",
+                          n->name, a->s->vm[i]->name);
         }
     }
     if (node_holds_mounts(a->s, n->id)) {
-        return reject(a, RC_REFUSED, "D5: node '%s' may still have a volume mounted", n->name);
+        return reject(a, RC_REFUSED, "node '%s' may still have an exclusive volume mounted (D5)", n->name);
     }
     for (unsigned i = 0; i < a->s->jobs; i++) {
         if (a->s->job[i].node == n->id) {
-            return reject(a, RC_REFUSED, "node '%s' still has work in flight", n->name);
+            return reject(a, RC_REFUSED, "node '%s' still has jobs in progress", n->name);
         }
     }
     node_down(a, n, false);
@@ -404,7 +412,8 @@ int apply_node_stopped(struct apply *a)
     struct node *n = state_node(a->s, a->e->node);
 
     if (n == NULL || a->e->origin != n->id || (n->state != NODE_ONLINE && n->state != NODE_JOINING)) {
-        return reject(a, RC_REFUSED, "node %u is not there, so it cannot be stopped", a->e->node);
+        return reject(a, RC_REFUSED, "node %u cannot be marked as stopped, because it is not online",
+                      a->e->node);
     }
     node_lose(a, n, NODE_GRACE);
     node_disarm(a, n);

@@ -74,7 +74,9 @@ void op_finish(struct apply *a, struct op *o, enum op_state st, const char *erro
         }
     }
     if (st == OPS_CANCELLED) {
-        op_cancel_parts(a, o->id, "what it was part of was cancelled");
+        op_cancel_parts(
+            a, o->id,
+            WORDING(a->s, "the parent operation was cancelled", "what it was part of was cancelled"));
     }
     if (vm != NULL && vm->op == 0) {
         copy_tidy(a->s, vm);
@@ -119,21 +121,22 @@ int apply_op_begin(struct apply *a)
         return row->driver->decided(a);
     }
     if (vm == NULL || vm->op != 0 || vm->job != 0) {
-        return reject(a, RC_REFUSED, "VM '%s' is gone or busy", e->subject);
+        return reject(a, RC_REFUSED, "VM '%s' is busy or no longer exists", e->subject);
     }
     if (e->id != 0 && (parent == NULL || parent->state >= OPS_DONE)) {
-        return reject(a, RC_REFUSED, "the operation that this one would serve has ended");
+        return reject(a, RC_REFUSED, "the parent operation has already finished");
     }
     if (row->subject != OF_VM) {
-        return reject(a, RC_BAD_INPUT, "not an operation of a VM");
+        return reject(a, RC_BAD_INPUT, "this kind of operation does not apply to a VM");
     }
     if (e->id == 0 && e->num == OP_START && a->s->disarm.index != 0 && !vm_is_saved(vm) &&
         !vm_is_halted(vm)) {
-        return reject(a, RC_REFUSED, "N4: high availability is paused, so VM '%s' is not started by itself",
+        return reject(a, RC_REFUSED,
+                      "VM '%s' is not started automatically, because high availability is paused (N4)",
                       vm->name);
     }
     if (e->num == OP_START && vm->wanted != WANT_RUNNING) { /* L2: it may be another VM of that name, too */
-        return reject(a, RC_REFUSED, "VM '%s' is not wanted running any more", vm->name);
+        return reject(a, RC_REFUSED, "the desired state of VM '%s' is no longer 'running'", vm->name);
     }
     if (e->num == OP_RESET && a->s->level >= 6 && guest_reset(a, vm) != 0) {
         return a->out->rc;
@@ -196,16 +199,18 @@ int apply_op_end(struct apply *a)
     struct vm *vm;
 
     if (o == NULL || o->state >= OPS_DONE || a->e->num < OPS_DONE || a->e->num >= OPS_STATES) {
-        return reject(a, RC_REFUSED, "that operation has ended");
+        return reject(a, RC_REFUSED, "the operation has already finished");
     }
     if (op_move_wrong(o->state, (enum op_state)a->e->num) != NULL) {
-        return reject(a, RC_BAD_INPUT, "an operation does not end like that"); /* nothing decides so */
+        return reject(
+            a, RC_BAD_INPUT,
+            "the operation cannot finish with this result in its current state"); /* nothing decides so */
     }
     vm = state_vm(a->s, o->subject);
     parent = state_op(a->s, o->parent);
     if (vm != NULL && vm->op == o->id) {
         if (vm->job != 0) {
-            return reject(a, RC_REFUSED, "that operation has a job in flight");
+            return reject(a, RC_REFUSED, "the operation still has a job in progress");
         }
         if (a->e->num != OPS_DONE) {
             /* that somebody cancelled it is no error of the VM */
@@ -253,10 +258,10 @@ int cmd_op_cancel(struct apply *a)
     struct vm *vm;
 
     if (o == NULL) {
-        return reject(a, RC_NOT_FOUND, "there is no operation %llu", (unsigned long long)a->e->id);
+        return reject(a, RC_NOT_FOUND, "operation %llu does not exist", (unsigned long long)a->e->id);
     }
     if (o->state >= OPS_DONE) {
-        return reject(a, RC_REFUSED, "operation %llu has ended", (unsigned long long)o->id);
+        return reject(a, RC_REFUSED, "operation %llu has already finished", (unsigned long long)o->id);
     }
     driver = op_row(o->kind)->driver;
     if (driver->cancel != NULL && (driver->cancel(a, o) != 0 || o->state >= OPS_DONE)) {

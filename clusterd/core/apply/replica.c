@@ -25,7 +25,7 @@ struct vm_replica *the_replica(struct apply *a, struct vm **vm)
     *vm = the_vm(a);
     if (*vm != NULL && (*vm)->replica == NULL) {
         (void)reject(a, RC_NOT_FOUND, "VM '%s' has no replica", (*vm)->name);
-        advise(a, "clusterctl replica add %s --to SITE makes one", (*vm)->name);
+        advise(a, "create a replica: clusterctl replica add %s --to SITE", (*vm)->name);
     }
     return *vm != NULL ? (*vm)->replica : NULL;
 }
@@ -45,16 +45,16 @@ static int take_settings(struct apply *a, struct vm_replica *r)
     char read[RATE_HOURS_SIZE];
 
     if (every_ms < REPLICA_EVERY_MIN_MS || every_ms > REPLICA_EVERY_MAX_MS) {
-        return reject(a, RC_USAGE, "a replica is brought up to date every 10 seconds to every day");
+        return reject(a, RC_USAGE, "the replication interval (--every) must be between 10 seconds and 1 day");
     }
     if (points > REPLICA_POINTS_MAX) {
-        return reject(a, RC_USAGE, "a replica has %d recovery points at most", REPLICA_POINTS_MAX);
+        return reject(a, RC_USAGE, "a replica can keep at most %d recovery points", REPLICA_POINTS_MAX);
     }
     if (!guest_address_ok(address)) {
-        return reject(a, RC_USAGE, "'%.200s' is no address of a guest", address);
+        return reject(a, RC_USAGE, "'%.200s' is not a valid guest IP address", address);
     }
     if (hours != NULL && hours[0] != '\0' && !rate_hours_parse(hours, &any, read)) {
-        return reject(a, RC_USAGE, "'%.200s' are no limits by hours of the day", hours);
+        return reject(a, RC_USAGE, "'%.200s' is not a valid schedule of bandwidth limits", hours);
     }
     r->every_ms = (uint32_t)every_ms;
     r->points = (uint32_t)points;
@@ -71,36 +71,47 @@ static int check_add(struct apply *a, const struct vm *vm)
     const struct site *site = name != NULL ? state_site(a->s, name) : NULL;
 
     if (vm->replica != NULL) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is replicated to site '%s' already", vm->name,
+        (void)reject(a, RC_REFUSED, "VM '%s' is already replicated to site '%s'", vm->name,
                      vm->replica->site);
-        advise(a, "clusterctl replica set %s changes how; replica remove ends it", vm->name);
+        advise(a,
+               "change the settings (clusterctl replica set %s --every TIME), or stop replicating: "
+               "clusterctl replica remove %s",
+               vm->name, vm->name);
         return RC_REFUSED;
     }
     if (site == NULL) {
-        (void)reject(a, RC_NOT_FOUND, "there is no site '%.63s'", name ? name : "");
-        advise(a, "clusterctl site list shows them, clusterctl site add makes one known");
+        (void)reject(a, RC_NOT_FOUND, "site '%.63s' does not exist", name ? name : "");
+        advise(a, "list the sites (clusterctl site list), or add this one: clusterctl site add NAME "
+                  "--address ADDRESS --key KEY");
         return RC_NOT_FOUND;
     }
     if (site->addresses[0] == '\0') {
-        (void)reject(a, RC_REFUSED, "no address of site '%s' is known: it only sends replicas here",
-                     site->name);
-        advise(a, "clusterctl site add %s --address ADDRESS, once that site accepts this one", site->name);
+        (void)reject(
+            a, RC_REFUSED,
+            "site '%s' has no address configured; it is only set up to send replicas to this cluster",
+            site->name);
+        advise(a,
+               "once that site has accepted this cluster, add its address: clusterctl site add %s --address "
+               "ADDRESS",
+               site->name);
         return RC_REFUSED;
     }
     if (vm->abroad != ABROAD_NO) {
-        return reject(a, RC_REFUSED, "H1: VM '%s' may be at '%s'", vm->name, vm->abroad_uri);
+        return reject(a, RC_REFUSED, "VM '%s' may be on external host '%s' (H1)", vm->name, vm->abroad_uri);
     }
     if (vm_exclusive(a->s, vm) != NULL) {
-        return reject(a, RC_REFUSED,
-                      "VM '%s' is on volume '%s', which one node alone mounts: it is not replicated",
-                      vm->name, vm_exclusive(a->s, vm)->name);
+        return reject(
+            a, RC_REFUSED,
+            "VM '%s' is stored on exclusive volume '%s', and VMs on exclusive volumes cannot be replicated",
+            vm->name, vm_exclusive(a->s, vm)->name);
     }
     if (vm_device(a->s, vm) != NULL) {
-        return reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is no file: only files are replicated",
+        return reject(a, RC_REFUSED,
+                      "disk '%.200s' of VM '%s' is not an image file, and only image files can be replicated",
                       vm_device(a->s, vm), vm->name);
     }
     return disks != NULL && strlen(disks) >= TARGETS_SIZE
-               ? reject(a, RC_USAGE, "these are too many disks of VM '%s'", vm->name)
+               ? reject(a, RC_USAGE, "the list of disks to replicate for VM '%s' is too long", vm->name)
                : 0;
 }
 
@@ -153,8 +164,11 @@ int cmd_replica_remove(struct apply *a)
         return a->out->rc;
     }
     if (vm_may_be_at_site(vm) && (a->e->flags & EVF_FORCE) == 0) { /* it would start by itself */
-        (void)reject(a, RC_REFUSED, "H2: VM '%s' may run at site '%s'", vm->name, r->site);
-        advise(a, "if you know that it does not: clusterctl replica remove --force %s", vm->name);
+        (void)reject(a, RC_REFUSED, "VM '%s' may be running at site '%s' (H2)", vm->name, r->site);
+        advise(
+            a,
+            "if you are sure that the VM is not running at that site: clusterctl replica remove --force %s",
+            vm->name);
         return RC_REFUSED;
     }
     free(r);
@@ -179,7 +193,7 @@ static int take_word(struct apply *a, struct vm *vm, bool taken_over)
     struct vm_replica *r = vm->replica;
 
     if (!taken_over && (r->asked == 0 || a->e->id != r->asked)) {
-        return reject(a, RC_REFUSED, "H2: nobody asks that about VM '%s' any more", vm->name);
+        return reject(a, RC_REFUSED, "this failover status report for VM '%s' is outdated (H2)", vm->name);
     }
     if (!taken_over && vm_goes_to_site(vm) && replica_take_back(a, vm) != 0) {
         return a->out->rc;
@@ -218,7 +232,7 @@ int cmd_replica_report(struct apply *a)
         health++;
     }
     if (health == REPLICA_HEALTHS) {
-        return reject(a, RC_USAGE, "'%.63s' is no state of a replica", state ? state : "");
+        return reject(a, RC_USAGE, "'%.63s' is not a valid replica state", state ? state : "");
     }
     if (health != r->health) {
         r->since_ms = a->e->time_ms;
@@ -262,12 +276,12 @@ int replica_check_start(struct apply *a, struct vm *vm)
     }
     if ((a->e->flags & EVF_FORCE) == 0) {
         (void)reject(a, RC_REFUSED,
-                     r->taken_over  ? "H2: site '%s' has taken VM '%s' over"
-                     : r->wish != 0 ? "H1: site '%s' is taking VM '%s' over"
-                                    : "H2: site '%s' has not said yet whether it has taken VM '%s' over",
+                     r->taken_over  ? "site '%s' has taken over VM '%s' (H2)"
+                     : r->wish != 0 ? "site '%s' is taking over VM '%s' (H1)"
+                                    : "site '%s' has not yet reported whether it has taken over VM '%s' (H2)",
                      r->site, vm->name);
-        advise(a, "if you know that it does not run there%s: clusterctl vm start --force %s",
-               r->taken_over || r->wish == 0 ? "" : ", and never will", vm->name);
+        advise(a, "if you are sure that the VM is not running at that site%s: clusterctl vm start --force %s",
+               r->taken_over || r->wish == 0 ? "" : " and will not start there", vm->name);
         return RC_REFUSED;
     }
     r->asked = r->wish = 0;
@@ -284,15 +298,14 @@ bool vm_waits_for_site(const struct vm *vm, char why[TEXT_SIZE])
         return false;
     }
     if (r->taken_over) {
-        text_format(why, TEXT_SIZE, "H2: site '%s' has taken it over", r->site);
+        text_format(why, TEXT_SIZE, "site '%s' has taken over the VM (H2)", r->site);
     } else if (r->wish != 0) {
-        text_format(why, TEXT_SIZE, "H1: site '%s' is taking it over", r->site);
+        text_format(why, TEXT_SIZE, "site '%s' is taking over the VM (H1)", r->site);
     } else {
-        text_format(
-            why, TEXT_SIZE,
-            "H2: all hosts were off, and site '%s' has not said yet whether it has taken it over%s%.80s; "
-            "if you know that it has not: clusterctl vm start --force %s",
-            r->site, failed ? ": " : "", failed ? r->text : "", vm->name);
+        text_format(why, TEXT_SIZE,
+                    "all nodes were down, and site '%s' has not yet reported whether it took over the "
+                    "VM%s%.80s (H2); if you are sure that it did not: clusterctl vm start --force %s",
+                    r->site, failed ? ": " : "", failed ? r->text : "", vm->name);
     }
     return true;
 }

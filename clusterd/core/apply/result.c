@@ -136,16 +136,23 @@ static const char *vm_failure(const struct apply *a, const struct vm *vm, const 
         return a->e->text ? a->e->text : "the agent failed without saying why";
     }
     if (j->kind == JOB_RESUME && (j->flags & EVF_PAUSED) != 0) {
-        return obs == OBS_PAUSED || obs == OBS_RUNNING ? NULL : "whether the VM is there cannot be seen";
+        return obs == OBS_PAUSED || obs == OBS_RUNNING
+                   ? NULL
+                   : WORDING(a->s, "the VM could not be confirmed as paused or running on the node",
+                             "whether the VM is there cannot be seen");
     }
     if ((j->kind == JOB_RESUME && obs != OBS_RUNNING) || (j->kind == JOB_START && obs == OBS_ABSENT)) {
-        return "the agent did its work, yet the VM does not run";
+        return WORDING(a->s, "the agent reported success, but the VM is not running",
+                       "the agent did its work, yet the VM does not run");
     }
     if (j->kind == JOB_TAKE_OVER && vm->abroad == ABROAD_COMES) {
-        return "the agent did its work, yet has not said whether the VM has left its host";
+        return WORDING(
+            a->s, "the agent reported success, but did not confirm that the VM has left the external host",
+            "the agent did its work, yet has not said whether the VM has left its host");
     }
     if (j->kind == JOB_STOP && obs == OBS_UNKNOWN && vm->unclear_looks != 0) {
-        return "the agent did its work, yet whether the VM is gone cannot be seen";
+        return WORDING(a->s, "the agent reported success, but the VM could not be confirmed as stopped",
+                       "the agent did its work, yet whether the VM is gone cannot be seen");
     }
     return NULL;
 }
@@ -364,7 +371,7 @@ int apply_job_result(struct apply *a)
         return 0;
     }
     if (j == NULL || j->node != e->node || e->origin != e->node || j->session != e->session) {
-        return reject(a, RC_REFUSED, "job %llu is not in flight on node %u any more",
+        return reject(a, RC_REFUSED, "job %llu is no longer in progress on node %u",
                       (unsigned long long)e->id, e->node);
     }
     done = *j;
@@ -401,7 +408,7 @@ int apply_job_overdue(struct apply *a)
     struct vm *vm;
 
     if (j == NULL) {
-        return reject(a, RC_REFUSED, "that job has ended");
+        return reject(a, RC_REFUSED, "the job has already finished");
     }
     if (j->kind == JOB_FENCE) {
         struct node *n = state_node(a->s, j->to);
@@ -409,7 +416,9 @@ int apply_job_overdue(struct apply *a)
         j->orphan = true; /* N1: it may still act; its target waits, another try may begin */
         if (n != NULL && n->state == NODE_UNCLEAN) {
             n->fence_tries++;
-            text_format(n->error, sizeof n->error, "node '%s' has not reported the end of the fence agent",
+            text_format(n->error, sizeof n->error,
+                        WORDING(a->s, "timed out waiting for node '%s' to report the fence agent's result",
+                                "node '%s' has not reported the end of the fence agent"),
                         a->s->node[j->node].name);
         }
         return 0;
@@ -418,13 +427,13 @@ int apply_job_overdue(struct apply *a)
     state_remove_job(a->s, j);
     vm = state_vm(a->s, gone.subject);
     if (gone.kind == JOB_FENCE_STATUS) {
-        result_fence_status(a, &gone, POWER_UNKNOWN, JOB_SILENT);
+        result_fence_status(a, &gone, POWER_UNKNOWN, JOB_SILENT(a->s));
     } else if (gone.kind == JOB_KEY) {
-        key_result(a, &gone, JOB_SILENT);
+        key_result(a, &gone, JOB_SILENT(a->s));
     } else if (job_row(gone.kind)->subject == OF_VOLUME) {
         volume_job_overdue(a, &gone);
     } else if (gone.kind == JOB_ALERT) {
-        alert_result(a, &gone, JOB_SILENT);
+        alert_result(a, &gone, JOB_SILENT(a->s));
     } else if (vm != NULL && vm->job == gone.id) {
         struct claim *c = vm_claim(vm, gone.node);
 
@@ -438,7 +447,7 @@ int apply_job_overdue(struct apply *a)
         } else if (copy_result(a, vm, &gone)) {
             return 0;
         } else {
-            op_failed_try(a->s, vm, state_op(a->s, vm->op), &gone, JOB_SILENT);
+            op_failed_try(a->s, vm, state_op(a->s, vm->op), &gone, JOB_SILENT(a->s));
         }
     }
     return 0;

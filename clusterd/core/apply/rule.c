@@ -10,9 +10,9 @@ static int bad_rule(struct apply *a, const struct rule *other, const char *what,
     char text[160];
 
     core_describe_rule(a->s, other, text, sizeof text);
-    (void)reject(a, RC_REFUSED, "rule %llu (%s) contradicts: it %s VMs '%s' and '%s'",
+    (void)reject(a, RC_REFUSED, "the new rule conflicts with rule %llu (%s), which %s VMs '%s' and '%s'",
                  (unsigned long long)other->id, text, what, x->name, y->name);
-    advise(a, "clusterctl rule remove %llu takes it away", (unsigned long long)other->id);
+    advise(a, "remove the existing rule first: clusterctl rule remove %llu", (unsigned long long)other->id);
     return RC_REFUSED;
 }
 
@@ -76,7 +76,7 @@ static int check_group(struct apply *a, struct vm **vm, unsigned n, const struct
 
             for (unsigned m = i + 1; r->kind == RULE_APART && m < n; m++) {
                 if (names(r, vm[m])) {
-                    return bad_rule(a, r, "keeps apart", vm[i], vm[m]);
+                    return bad_rule(a, r, "separates", vm[i], vm[m]);
                 }
             }
         }
@@ -87,8 +87,8 @@ static int check_group(struct apply *a, struct vm **vm, unsigned n, const struct
         first = first ? first : o;
         if (possible == 0) {
             return bad_rule(a, o,
-                            n > 2 ? "leaves no common node to all that are kept together with"
-                                  : "leaves no common node to",
+                            n > 2 ? "leaves no common possible owner for the 'together' group of"
+                                  : "leaves no common possible owner for",
                             vm[i], mine ? mine : first->vm[0]);
         }
     }
@@ -101,7 +101,8 @@ static int check_together(struct apply *a, const struct rule *r)
     unsigned n = whole_group(r, group);
 
     if (n == 0) {
-        return reject(a, RC_REFUSED, "that would keep more than %d VMs together", RULE_VMS_MAX);
+        return reject(a, RC_REFUSED, "the rule would keep more than %d VMs together, which is the limit",
+                      RULE_VMS_MAX);
     }
     return check_group(a, group, n, NULL, ~(node_set)0);
 }
@@ -117,13 +118,13 @@ static int check_apart(struct apply *a, const struct rule *r)
         for (unsigned k = 1; k < n; k++) {
             for (unsigned t = 0; names(r, group[k]) && t < group[k]->rules; t++) {
                 if (group[k]->rule[t]->kind == RULE_TOGETHER) {
-                    return bad_rule(a, group[k]->rule[t], "keeps together", r->vm[i], group[k]);
+                    return bad_rule(a, group[k]->rule[t], "colocates", r->vm[i], group[k]);
                 }
             }
         }
         for (unsigned k = i + 1; k < r->vms; k++) {
             if (__builtin_popcountll(here | place_possible(r->vm[k])) == 1) {
-                return bad_rule(a, owners_of(r->vm[i]), "leaves one and the same node to", r->vm[i],
+                return bad_rule(a, owners_of(r->vm[i]), "allows only the same single node for", r->vm[i],
                                 r->vm[k]);
             }
         }
@@ -138,20 +139,22 @@ static int check_owners(struct apply *a, const struct rule *r)
     unsigned n = place_group(r->vm[0], group);
 
     if (owners_of(vm) != NULL) {
-        (void)reject(a, RC_REFUSED, "VM '%s' has its owners by rule %llu already", vm->name,
+        (void)reject(a, RC_REFUSED, "VM '%s' already has an 'owners' rule (rule %llu)", vm->name,
                      (unsigned long long)owners_of(vm)->id);
-        advise(a, "clusterctl rule remove %llu takes it away", (unsigned long long)owners_of(vm)->id);
+        advise(a, "remove the existing rule first: clusterctl rule remove %llu",
+               (unsigned long long)owners_of(vm)->id);
         return RC_REFUSED;
     }
     if (r->possible != 0 && (r->preferred & ~r->possible) != 0) {
-        return reject(a, RC_USAGE, "a preferred owner of VM '%s' is none of its possible ones", vm->name);
+        return reject(a, RC_USAGE, "every preferred owner of VM '%s' must also be a possible owner",
+                      vm->name);
     }
     for (unsigned i = 0; r->possible != 0 && i < vm->rules; i++) {
         const struct rule *other = vm->rule[i];
 
         for (unsigned k = 0; other->kind == RULE_APART && k < other->vms; k++) {
             if (other->vm[k] != vm && __builtin_popcountll(r->possible | place_possible(other->vm[k])) == 1) {
-                return bad_rule(a, other, "keeps apart", vm, other->vm[k]);
+                return bad_rule(a, other, "separates", vm, other->vm[k]);
             }
         }
     }
@@ -165,7 +168,8 @@ static int check_rule(struct apply *a, const struct rule *r)
 
         if (other->kind == r->kind && other->vms == r->vms &&
             memcmp(other->vm, r->vm, r->vms * sizeof(struct vm *)) == 0 && r->kind != RULE_OWNERS) {
-            return reject(a, RC_REFUSED, "that is rule %llu already", (unsigned long long)other->id);
+            return reject(a, RC_REFUSED, "the same rule already exists (rule %llu)",
+                          (unsigned long long)other->id);
         }
     }
     return r->kind == RULE_APART      ? check_apart(a, r)
@@ -191,12 +195,12 @@ static int rule_vms(struct apply *a, struct rule *r)
         }
         vm = state_vm(a->s, a->e->kv[i].value);
         if (vm == NULL) {
-            (void)reject(a, RC_NOT_FOUND, "there is no VM '%.63s'", a->e->kv[i].value);
-            advise(a, "clusterctl vm list shows them");
+            (void)reject(a, RC_NOT_FOUND, "VM '%.63s' does not exist", a->e->kv[i].value);
+            advise(a, "list the VMs: clusterctl vm list");
             return RC_NOT_FOUND;
         }
         if (n == RULE_VMS_MAX) {
-            return reject(a, RC_REFUSED, "a rule has at most %d VMs", RULE_VMS_MAX);
+            return reject(a, RC_REFUSED, "a rule can contain at most %d VMs", RULE_VMS_MAX);
         }
         r->vm[n++] = vm;
     }
@@ -209,8 +213,8 @@ static int rule_vms(struct apply *a, struct rule *r)
     if (r->kind == RULE_OWNERS ? r->vms != 1 || (r->possible | r->preferred) == 0 : r->vms < 2) {
         return reject(a, RC_USAGE, "%s",
                       r->kind == RULE_OWNERS
-                          ? "owners are for one VM, and name nodes that are possible or preferred"
-                          : "VMs are kept apart or together when there are at least two");
+                          ? "an 'owners' rule needs exactly one VM, and --possible or --preferred"
+                          : "an 'apart' or 'together' rule needs at least two different VMs");
     }
     return 0;
 }
@@ -222,11 +226,11 @@ static int check_nodes(struct apply *a, const char *key, node_set set)
     node_set leaving;
 
     if (text != NULL && set == 0) {
-        return reject(a, RC_BAD_INPUT, "'%.100s' is no list of nodes", text);
+        return reject(a, RC_BAD_INPUT, "'%.100s' is not a valid list of nodes", text);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if ((set & NODE_BIT(id)) != 0 && state_node(a->s, id) == NULL) {
-            return reject(a, RC_NOT_FOUND, "there is no node %u", id);
+            return reject(a, RC_NOT_FOUND, "node %u does not exist", id);
         }
     }
     leaving = set & state_leaving(a->s);
@@ -244,7 +248,7 @@ static int rule_fill(struct apply *a, struct rule *r)
         r->kind++;
     }
     if (r->kind == RULE_KINDS) {
-        return reject(a, RC_USAGE, "'%.63s' is no kind of rule: it is apart, together or owners",
+        return reject(a, RC_USAGE, "'%.63s' is not a valid rule type; use apart, together or owners",
                       kind ? kind : "");
     }
     r->vm = calloc(RULE_VMS_MAX, sizeof(struct vm *));
@@ -257,7 +261,7 @@ static int rule_fill(struct apply *a, struct rule *r)
         return a->out->rc;
     }
     if (r->kind != RULE_OWNERS && (r->possible | r->preferred) != 0) {
-        return reject(a, RC_USAGE, "only a rule of owners names nodes");
+        return reject(a, RC_USAGE, "--possible and --preferred apply only to an 'owners' rule");
     }
     return 0;
 }
@@ -267,7 +271,7 @@ int cmd_rule_add(struct apply *a)
     struct rule *r;
 
     if (a->s->rules == RULES_MAX) {
-        return reject(a, RC_REFUSED, "there are %d rules already", RULES_MAX);
+        return reject(a, RC_REFUSED, "the limit of %d rules is reached", RULES_MAX);
     }
     r = calloc(1, sizeof *r);
     if (r == NULL) {
@@ -291,8 +295,8 @@ int cmd_rule_remove(struct apply *a)
     struct rule *r = state_rule(a->s, a->e->id);
 
     if (r == NULL) {
-        (void)reject(a, RC_NOT_FOUND, "there is no rule %llu", (unsigned long long)a->e->id);
-        advise(a, "clusterctl rule list shows them");
+        (void)reject(a, RC_NOT_FOUND, "rule %llu does not exist", (unsigned long long)a->e->id);
+        advise(a, "list the rules: clusterctl rule list");
         return RC_NOT_FOUND;
     }
     state_remove_rule(a->s, r);

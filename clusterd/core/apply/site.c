@@ -33,8 +33,8 @@ static struct site *the_site(struct apply *a)
     struct site *site = state_site(a->s, a->e->subject);
 
     if (site == NULL) {
-        (void)reject(a, RC_NOT_FOUND, "there is no site '%s'", a->e->subject);
-        advise(a, "clusterctl site list shows them");
+        (void)reject(a, RC_NOT_FOUND, "site '%s' does not exist", a->e->subject);
+        advise(a, "list the sites: clusterctl site list");
     }
     return site;
 }
@@ -48,7 +48,7 @@ static struct site *site_make(struct apply *a)
         return site;
     }
     if (a->e->subject[0] == '\0' || a->s->sites == SITES_MAX) {
-        (void)reject(a, RC_REFUSED, "a site needs a name, and there are %d sites at most", SITES_MAX);
+        (void)reject(a, RC_REFUSED, "the site name is empty, or the limit of %d sites is reached", SITES_MAX);
         return NULL;
     }
     site = calloc(1, sizeof *site);
@@ -73,16 +73,23 @@ static int check_peer(struct apply *a, const struct site *known, const char *pee
         return 0;
     }
     if (!is_hash(peer)) {
-        return reject(a, RC_USAGE, "an authority is known by the SHA-256 of its certificate");
+        return reject(
+            a, RC_USAGE,
+            "the site's CA fingerprint must be the SHA-256 hash of its CA certificate (64 hex digits)");
     }
     if (known != NULL && known->peer[0] != '\0' && strcmp(known->peer, peer) != 0) {
-        (void)reject(a, RC_REFUSED, "site '%s' has another authority: it is another cluster", known->name);
-        advise(a, "if it was set up anew, forget what it was: clusterctl site remove %s", known->name);
+        (void)reject(a, RC_REFUSED,
+                     "site '%s' is registered with a different certificate authority (CA), so this is not "
+                     "the same cluster",
+                     known->name);
+        advise(a, "if that cluster was reinstalled, remove its old entry first: clusterctl site remove %s",
+               known->name);
         return RC_REFUSED;
     }
     for (unsigned i = 0; i < a->s->sites; i++) {
         if (a->s->site[i] != known && strcmp(a->s->site[i]->peer, peer) == 0) {
-            return reject(a, RC_REFUSED, "this authority is that of site '%s'", a->s->site[i]->name);
+            return reject(a, RC_REFUSED, "this certificate authority (CA) already belongs to site '%s'",
+                          a->s->site[i]->name);
         }
     }
     return 0;
@@ -117,15 +124,18 @@ int cmd_site_accept(struct apply *a)
     struct site *site = state_site(a->s, a->e->subject);
 
     if (v == NULL || v->removing) {
-        (void)reject(a, RC_NOT_FOUND, "there is no volume '%.63s' for the replicas", volume ? volume : "");
-        advise(a, "clusterctl volume list shows them");
+        (void)reject(a, RC_NOT_FOUND, "volume '%.63s' does not exist or is being removed",
+                     volume ? volume : "");
+        advise(a, "list the volumes: clusterctl volume list");
         return a->out->rc;
     }
     if (check_has_files(a, v) != 0 || check_shared(a, v) != 0) {
         return a->out->rc;
     }
     if (peer == NULL && !is_known(site) && !is_hash(hash)) {
-        return reject(a, RC_USAGE, "site '%s' is not known yet, so it needs a key", a->e->subject);
+        return reject(a, RC_USAGE,
+                      "site '%s' is not paired with this cluster yet, so a pairing key is required",
+                      a->e->subject);
     }
     if (check_peer(a, site, peer) != 0 || (site = site_make(a)) == NULL) {
         return a->out->rc;
@@ -146,13 +156,14 @@ int cmd_site_add(struct apply *a)
     struct site *site = state_site(a->s, a->e->subject);
 
     if (addresses == NULL || !addresses_ok(addresses)) {
-        return reject(a, RC_USAGE, "'%.200s' is no list of addresses: ADDRESS[:PORT],…",
+        return reject(a, RC_USAGE, "'%.200s' is not a valid address list; use ADDRESS[:PORT],…",
                       addresses ? addresses : "");
     }
     if ((peer == NULL && !is_known(site)) || (secret != NULL && strlen(secret) >= SITE_TEXT)) {
-        (void)reject(a, RC_USAGE, "site '%s' needs the key that it has printed for this cluster",
+        (void)reject(a, RC_USAGE,
+                     "site '%s' requires the pairing key that it generated for this cluster (--key)",
                      a->e->subject);
-        advise(a, "there: clusterctl site accept NAME --volume VOLUME");
+        advise(a, "to get the key, run this at that site: clusterctl site accept NAME --volume VOLUME");
         return RC_USAGE;
     }
     if (check_peer(a, site, peer) != 0 || (site = site_make(a)) == NULL) {
@@ -177,8 +188,10 @@ int cmd_site_remove(struct apply *a)
         const struct vm *vm = a->s->vm[i];
 
         if (vm->replica != NULL && strcmp(vm->replica->site, site->name) == 0) {
-            (void)reject(a, RC_REFUSED, "VM '%s' is replicated to site '%s'", vm->name, site->name);
-            advise(a, "clusterctl replica list shows all of them, clusterctl replica remove %s ends that",
+            (void)reject(a, RC_REFUSED, "VM '%s' is still replicated to site '%s'", vm->name, site->name);
+            advise(a,
+                   "list all replicas (clusterctl replica list), and remove each one for this site: "
+                   "clusterctl replica remove %s",
                    vm->name);
             return RC_REFUSED;
         }
@@ -209,7 +222,8 @@ int cmd_site_report(struct apply *a)
         return a->out->rc;
     }
     if (!site->prove) {
-        return reject(a, RC_REFUSED, "nobody asks whether the replicas of site '%s' come up", site->name);
+        return reject(a, RC_REFUSED,
+                      "daily boot tests (--prove) are not enabled for the replicas of site '%s'", site->name);
     }
     take_proofs(site, (uint32_t)event_get_u64(a->e, "replicas", 0),
                 (uint32_t)event_get_u64(a->e, "unproven", 0), (int64_t)event_get_u64(a->e, "proven", 0),

@@ -14,21 +14,24 @@ static int check(struct apply *a, const struct vm *vm, const struct vm_replica *
     const char *site = event_get(a->e, "site");
 
     if (site == NULL || strcmp(site, r->site) != 0 || a->e->id == 0) {
-        return reject(a, RC_REFUSED, "VM '%s' is replicated to site '%s', which alone can have it", vm->name,
+        return reject(a, RC_REFUSED, "VM '%s' can only fail over to its replica site '%s'", vm->name,
                       r->site);
     }
     if (r->taken_over || vm->abroad != ABROAD_NO) {
-        return reject(a, RC_REFUSED, "VM '%s' is not at this site", vm->name);
+        return reject(a, RC_REFUSED, "VM '%s' has already left this site, or may be on an external host",
+                      vm->name);
     }
     if (r->paused) {
-        (void)reject(a, RC_REFUSED, "the replica of VM '%s' is paused", vm->name);
-        advise(a, "at the VM's own site: clusterctl replica resume %s", vm->name);
+        (void)reject(a, RC_REFUSED, "replication of VM '%s' is paused", vm->name);
+        advise(a, "run this at the primary site: clusterctl replica resume %s", vm->name);
         return RC_REFUSED;
     }
     if (vm->saved.tag != 0) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is saved, and its memory would be lost", vm->name);
-        advise(a, "at its own site: clusterctl vm start %s goes on from there, vm stop --force discards it",
-               vm->name);
+        (void)reject(a, RC_REFUSED, "VM '%s' has a saved state, which would be lost", vm->name);
+        advise(a,
+               "at the primary site, restore the VM (clusterctl vm start %s) or discard its saved state: "
+               "clusterctl vm stop --force %s",
+               vm->name, vm->name);
         return RC_REFUSED;
     }
     return 0;

@@ -60,7 +60,7 @@ int cmd_vm_add(struct apply *a)
     struct vm *vm;
 
     if (!definition_is_whole(e)) {
-        return reject(a, RC_BAD_INPUT, "the description of VM '%s' is not whole", e->subject);
+        return reject(a, RC_BAD_INPUT, "the definition of VM '%s' is incomplete or invalid", e->subject);
     }
     if (event_get(e, "from_uri") != NULL && a->s->level < op_row(OP_ARRIVE)->since) {
         a->out->rc =
@@ -68,14 +68,14 @@ int cmd_vm_add(struct apply *a)
         return a->out->rc;
     }
     if (state_vm(a->s, e->subject) != NULL) {
-        (void)reject(a, RC_REFUSED, "there is a VM '%s' already", e->subject);
-        advise(a, "give it another name with --name");
+        (void)reject(a, RC_REFUSED, "VM '%s' already exists", e->subject);
+        advise(a, "choose a different name with --name");
         return RC_REFUSED;
     }
     other = state_vm_by_uuid(a->s, uuid);
     if (other != NULL) {
-        (void)reject(a, RC_REFUSED, "the UUID %s belongs to VM '%s' already", uuid, other->name);
-        advise(a, "remove the <uuid> element to get a new one");
+        (void)reject(a, RC_REFUSED, "UUID %s already belongs to VM '%s'", uuid, other->name);
+        advise(a, "remove the <uuid> element from the domain XML to generate a new UUID");
         return RC_REFUSED;
     }
     for (node_set left = state_leaving(a->s); left != 0; left &= left - 1) {
@@ -83,7 +83,7 @@ int cmd_vm_add(struct apply *a)
 
         if (n->state != NODE_OFFLINE) { /* C1: it could not be asked any more whether it runs there */
             (void)reject(a, RC_REFUSED, "node '%s' is being removed", n->name);
-            advise(a, "try again when that is done");
+            advise(a, "try again when the node has been removed");
             return RC_REFUSED;
         }
     }
@@ -131,23 +131,23 @@ int cmd_vm_remove(struct apply *a)
     }
     if (vm->claims == 0 && vm->copy != NULL && !vm->copy->wait &&
         copy_waste(a->s, vm, NULL) > 0) { /* else nobody would know */
-        (void)reject(a, RC_REFUSED, "old files of VM '%s' are still to be deleted", vm->name);
+        (void)reject(a, RC_REFUSED, "old disk files of VM '%s' are still waiting to be deleted", vm->name);
         advise(a, "try again in a moment");
         return RC_REFUSED;
     }
     if (vm->claims != 0 || vm->job != 0) {
         (void)reject(a, RC_REFUSED, "VM '%s' is %s", vm->name, vm_state_key(a->s, vm));
-        advise(a, "stop it first: clusterctl vm stop %s", vm->name);
+        advise(a, "stop the VM first: clusterctl vm stop %s", vm->name);
         return RC_REFUSED;
     }
     if (vm->replica != NULL && !vm->replica->taken_over) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is replicated to site '%s'", vm->name, vm->replica->site);
-        advise(a, "end that first: clusterctl replica remove %s", vm->name);
+        (void)reject(a, RC_REFUSED, "VM '%s' is still replicated to site '%s'", vm->name, vm->replica->site);
+        advise(a, "remove the replica first: clusterctl replica remove %s", vm->name);
         return RC_REFUSED;
     }
     if (vm->saved.tag != 0) {
         (void)reject(a, RC_REFUSED, "VM '%s' has a saved state, which would be lost", vm->name);
-        advise(a, "start it, or discard the state: clusterctl vm stop --force %s", vm->name);
+        advise(a, "start the VM, or discard its saved state: clusterctl vm stop --force %s", vm->name);
         return RC_REFUSED;
     }
     images_removed(a->s, vm);
@@ -172,8 +172,11 @@ int cmd_vm_set(struct apply *a)
         }
     }
     if (set.host_cache == 0 && vm->set.host_cache != 0 && vm->claims != 0) {
-        (void)reject(a, RC_REFUSED, "C4: VM '%s' may write through its host's page cache now", vm->name);
-        advise(a, "set host_cache=refuse when it is off: clusterctl vm stop %s", vm->name);
+        (void)reject(a, RC_REFUSED,
+                     "host_cache cannot be changed to refuse while VM '%s' is active, because it may be "
+                     "using the host's page cache (C4)",
+                     vm->name);
+        advise(a, "stop the VM before you set host_cache=refuse: clusterctl vm stop %s", vm->name);
         return RC_REFUSED;
     }
     if (strcmp(set.start_after, vm->set.start_after) != 0 && order_check(a, vm->name, set.start_after) != 0) {
@@ -194,8 +197,7 @@ int apply_consume(struct apply *a)
      * does not run any more, and stays saved. */
     if (vm == NULL || !vm_is_saved(vm) || vm->claims != 1 || vm->job != 0 || vm->claim[0].obs != OBS_PAUSED ||
         vm->claim[0].half || (o != NULL && o->kind == OP_STOP)) {
-        return reject(a, RC_REFUSED, "VM '%s' has no restored state that waits to be consumed",
-                      a->e->subject);
+        return reject(a, RC_REFUSED, "VM '%s' has no restored saved state to mark as used", a->e->subject);
     }
     vm->saved.consumed = true;
     vm->changed = a->index;
@@ -212,7 +214,7 @@ int apply_void(struct apply *a)
      * explicit word. */
     if (vm == NULL || vm->saved.tag == 0 || vm->claims != 0 || vm->job != 0 ||
         (!vm->saved.consumed && !word)) {
-        return reject(a, RC_REFUSED, "the saved state of VM '%s' may not be discarded", a->e->subject);
+        return reject(a, RC_REFUSED, "the saved state of VM '%s' cannot be discarded now", a->e->subject);
     }
     vm->saved.tag = 0;
     vm->saved.consumed = false;
@@ -229,7 +231,7 @@ int apply_assign(struct apply *a)
     struct op *o, *parent = state_op(a->s, a->e->id);
 
     if (vm == NULL || vm->claims != 0 || vm->job != 0 || state_node(a->s, a->e->to) == NULL) {
-        return reject(a, RC_REFUSED, "VM '%s' is gone, or is not off", a->e->subject);
+        return reject(a, RC_REFUSED, "VM '%s' is not stopped or no longer exists", a->e->subject);
     }
     if (parent != NULL && (parent->kind == OP_DRAIN || parent->kind == OP_RESUME)) {
         vm->home = parent->kind == OP_DRAIN ? home_of(a->s, vm, parent->node) : 0;

@@ -20,8 +20,10 @@ int check_shared(struct apply *a, const struct volume *v)
     if (!volume_is_exclusive(v)) {
         return 0;
     }
-    (void)reject(a, RC_REFUSED, "one node alone mounts volume '%s'", v->name);
-    advise(a, "take one of type directory: clusterctl volume list");
+    (void)reject(a, RC_REFUSED,
+                 "volume '%s' is exclusive (mounted on one node at a time), but all nodes need access to it",
+                 v->name);
+    advise(a, "choose a volume of type directory: clusterctl volume list");
     return RC_REFUSED;
 }
 
@@ -31,10 +33,12 @@ int cmd_volume_set(struct apply *a)
     const char *limit = event_get(a->e, "limit");
 
     if (v == NULL) {
-        return reject(a, RC_NOT_FOUND, "there is no volume '%s'", a->e->subject);
+        return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
     }
     if (limit == NULL || event_get_u64(a->e, "limit", UINT64_MAX) == UINT64_MAX) {
-        return reject(a, RC_USAGE, "limit is how many bytes a second copies to the volume may write, or 0");
+        return reject(a, RC_USAGE,
+                      "limit must be the maximum rate for copies to the volume, in bytes per second, or 0 "
+                      "for the cluster default");
     }
     v->limit = event_get_u64(a->e, "limit", 0);
     return 0;
@@ -88,8 +92,7 @@ int apply_volume_seen(struct apply *a)
     struct volume *v = state_volume(a->s, e->subject);
 
     if (v == NULL || v->removing || e->node != e->origin || (v->online & ~v->busy & NODE_BIT(e->node)) == 0) {
-        return reject(a, RC_REFUSED, "volume '%s' is not online on node %u, or busy there", e->subject,
-                      e->node);
+        return reject(a, RC_REFUSED, "volume '%s' is busy or not online on node %u", e->subject, e->node);
     }
     if (e->num == 0) {
         v->size_bytes = event_get_u64(e, "size_bytes", v->size_bytes);
@@ -106,8 +109,9 @@ int apply_volume_seen(struct apply *a)
     state_touch(a->s, NULL);
     volume_forget(v, e->node);
     volume_lose(a, v, e->node);
-    text_format(v->error, sizeof v->error, "it has failed on node '%s': %s", a->s->node[e->node].name,
-                e->text ? e->text : "no reason given");
+    text_format(v->error, sizeof v->error,
+                WORDING(a->s, "the volume failed on node '%s': %s", "it has failed on node '%s': %s"),
+                a->s->node[e->node].name, e->text ? e->text : "no reason given");
     return 0;
 }
 
@@ -229,8 +233,8 @@ void volume_job_overdue(struct apply *a, const struct job *j)
         v->busy &= ~NODE_BIT(j->node);
         v->wait |= NODE_BIT(j->node);
         v->failed |= j->kind == JOB_VOLUME_START && a->s->level >= 2 ? NODE_BIT(j->node) : 0;
-        text_format(v->error, sizeof v->error, "%s on node '%s': " JOB_SILENT, job_row(j->kind)->word,
-                    a->s->node[j->node].name);
+        text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_row(j->kind)->word,
+                    a->s->node[j->node].name, JOB_SILENT(a->s));
         start_failed(a, v, j);
         if (j->kind == JOB_VOLUME_STOP) {
             volume_stays_mounted(a, v, j->node);

@@ -28,8 +28,9 @@ static int check_apart(struct apply *a, const char *source)
         const struct volume *v = a->s->volume[i];
 
         if (path_is_below(v->source, source) || path_is_below(source, v->source)) {
-            return reject(a, RC_REFUSED, "'%.200s' and the source of volume '%s' lie within each other",
-                          source, v->name);
+            return reject(a, RC_REFUSED,
+                          "'%.200s' overlaps the source of volume '%s': one path contains the other", source,
+                          v->name);
         }
     }
     return 0;
@@ -41,8 +42,9 @@ static int check_devices(struct apply *a, const char *source, char out[PATH_SIZE
         return a->out->rc;
     }
     if (strncmp(source, "/dev/", 5) != 0) {
-        (void)reject(a, RC_USAGE, "'%.200s' is no path of block devices", source);
-        advise(a, "it is below /dev: an LVM group, such as /dev/vg_san, /dev/mapper, /dev/disk/by-id");
+        (void)reject(a, RC_USAGE, "'%.200s' is not a block device path", source);
+        advise(a, "use a path under /dev: an LVM volume group such as /dev/vg_san, or /dev/mapper, or "
+                  "/dev/disk/by-id");
         return RC_USAGE;
     }
     text_copy(out, PATH_SIZE, source);
@@ -54,12 +56,12 @@ static int check_server(struct apply *a, const char *source, char out[PATH_SIZE]
     const char *why = net_source(source, out), *secret = event_get(a->e, "secret");
 
     if (why != NULL) {
-        (void)reject(a, RC_USAGE, "'%.200s' is no source of a server's disks: %s", source, why);
+        (void)reject(a, RC_USAGE, "'%.200s' is not a valid source for a network volume: %s", source, why);
         advise(a, NET_DISK_HELP);
         return RC_USAGE;
     }
     if (secret != NULL && (strlen(secret) != 36 || strspn(secret, "0123456789abcdef-") != 36)) {
-        return reject(a, RC_USAGE, "'%.40s' is no UUID of a secret", secret);
+        return reject(a, RC_USAGE, "'%.40s' is not a valid libvirt secret UUID", secret);
     }
     return check_apart(a, out);
 }
@@ -73,8 +75,9 @@ static int check_alone(struct apply *a, const char *source, char out[PATH_SIZE])
         return a->out->rc;
     }
     if (strncmp(source, "/dev/", 5) != 0) {
-        (void)reject(a, RC_USAGE, "'%.200s' is no block device", source);
-        advise(a, "name the disk that all nodes reach, such as /dev/mapper/lun7 or /dev/disk/by-id/wwn-0x…");
+        (void)reject(a, RC_USAGE, "'%.200s' is not a block device", source);
+        advise(a,
+               "use a disk that all nodes can access, such as /dev/mapper/lun7 or /dev/disk/by-id/wwn-0x…");
         return RC_USAGE;
     }
     text_copy(out, PATH_SIZE, source);
@@ -92,8 +95,8 @@ static const struct type {
 } types[] = {
     {"directory", 0, NULL, NULL, check_directory},
     {"device", 6, NULL, NULL, check_devices},
-    {"network", 6, "secret", "only a volume of type network has a secret", check_server},
-    {"exclusive", 6, "agents", "OCF agents mount volumes of type exclusive alone", check_alone},
+    {"network", 6, "secret", "--secret applies only to volumes of type network", check_server},
+    {"exclusive", 6, "agents", "--agent applies only to volumes of type exclusive", check_alone},
 };
 
 static int check_type(struct apply *a, const char *word, const char *source, char out[PATH_SIZE])
@@ -104,12 +107,12 @@ static int check_type(struct apply *a, const char *word, const char *source, cha
         type = strcmp(types[i].word, word) == 0 ? &types[i] : type;
     }
     if (type == NULL) {
-        return reject(a, RC_USAGE, "'%s' is no type of volume: it is directory, device, network or exclusive",
-                      word);
+        return reject(a, RC_USAGE,
+                      "'%s' is not a valid volume type; use directory, device, network or exclusive", word);
     }
     if (a->s->level < type->level) {
-        (void)reject(a, RC_REFUSED, "not all nodes know volumes of type %s yet", word);
-        advise(a, "update clusterd on all nodes: clusterctl node list shows their versions");
+        (void)reject(a, RC_REFUSED, "not all nodes support volumes of type %s yet", word);
+        advise(a, "upgrade clusterd on all nodes; to see their versions: clusterctl node list");
         return RC_REFUSED;
     }
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
@@ -126,11 +129,11 @@ static int check_type(struct apply *a, const char *word, const char *source, cha
 static int check_new(struct apply *a, const char *source)
 {
     if (state_volume(a->s, a->e->subject) != NULL) {
-        return reject(a, RC_REFUSED, "there is a volume '%s' already", a->e->subject);
+        return reject(a, RC_REFUSED, "volume '%s' already exists", a->e->subject);
     }
     for (unsigned i = 0; i < a->s->volumes; i++) {
         if (strcmp(a->s->volume[i]->source, source) == 0) {
-            return reject(a, RC_REFUSED, "'%.200s' is the source of volume '%s' already", source,
+            return reject(a, RC_REFUSED, "'%.200s' is already the source of volume '%s'", source,
                           a->s->volume[i]->name);
         }
     }

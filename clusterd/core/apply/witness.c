@@ -8,11 +8,11 @@
 static const char *is_of_host(const char *path)
 {
     static const char *const kinds[][2] = {
-        {"/dev/loop", "a loop device is a file of one host"},
-        {"/dev/ram", "it is one host's memory"},
-        {"/dev/zram", "it is one host's memory"},
-        {"/dev/drbd", "each host has its own half of a mirror, and reads that"},
-        {"/dev/md", "each host puts its own array together"}};
+        {"/dev/loop", "a loop device is backed by a file on one host"},
+        {"/dev/ram", "a RAM disk exists only on one host"},
+        {"/dev/zram", "a RAM disk exists only on one host"},
+        {"/dev/drbd", "with DRBD, each host reads its own copy of the data"},
+        {"/dev/md", "each host assembles its own MD RAID array"}};
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (strncmp(path, kinds[i][0], strlen(kinds[i][0])) == 0) {
@@ -28,13 +28,14 @@ static int take_device(struct apply *a, struct witness *w)
 
     if (path == NULL || strncmp(path, "/dev/", 5) != 0 || strstr(path, "/../") != NULL ||
         strlen(path) >= sizeof w->path) {
-        return reject(a, RC_USAGE, "a witness is on a volume, or on a device: a path below /dev");
+        return reject(a, RC_USAGE, "the witness must be a volume name or a device path under /dev");
     }
     if (is_of_host(path) != NULL) {
         (void)reject(a, RC_REFUSED,
-                     "A12: a witness lies outside of the cluster's hosts, and '%.200s' does not: %s", path,
-                     is_of_host(path));
-        advise(a, "take a volume, or a small LUN that all hosts reach");
+                     "'%.200s' cannot be the witness, because it is not shared storage outside the cluster's "
+                     "hosts: %s (A12)",
+                     path, is_of_host(path));
+        advise(a, "use a shared volume, or a small LUN that all hosts can access");
         return RC_REFUSED;
     }
     text_copy(w->path, sizeof w->path, path);
@@ -50,7 +51,7 @@ static int take_path(struct apply *a, struct witness *w)
         return take_device(a, w);
     }
     if (v == NULL || v->removing) {
-        return reject(a, RC_NOT_FOUND, "there is no volume '%s'", a->e->subject);
+        return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
     }
     if (check_has_files(a, v) != 0 || check_shared(a, v) != 0) {
         return a->out->rc;
@@ -66,12 +67,13 @@ int cmd_witness_add(struct apply *a)
 
     if (a->s->witness.removing) {
         (void)reject(a, RC_REFUSED, "the witness on %s is still being removed", a->s->witness.path);
-        advise(a, "clusterctl quorum shows which nodes are away: it goes once they are back");
+        advise(a, "the removal completes when the offline nodes are back; to see which are offline: "
+                  "clusterctl quorum");
         return a->out->rc;
     }
     if (a->s->witness.index != 0) {
-        (void)reject(a, RC_REFUSED, "there is a witness already: %s", a->s->witness.path);
-        advise(a, "clusterctl quorum witness remove");
+        (void)reject(a, RC_REFUSED, "a witness is already configured: %s", a->s->witness.path);
+        advise(a, "remove the current witness first: clusterctl quorum witness remove");
         return a->out->rc;
     }
     if (take_path(a, &w) != 0) {
@@ -84,7 +86,7 @@ int cmd_witness_add(struct apply *a)
 int cmd_witness_remove(struct apply *a)
 {
     if (a->s->witness.index == 0) {
-        return reject(a, RC_NOT_FOUND, "there is no witness");
+        return reject(a, RC_NOT_FOUND, "no witness is configured");
     }
     a->s->witness.removing = true;
     return 0;

@@ -47,7 +47,7 @@ int check_take_over(struct apply *a, const struct vm *vm)
 {
     return vm->abroad == ABROAD_COMES
                ? 0
-               : reject(a, RC_REFUSED, "VM '%s' does not come from another host", vm->name);
+               : reject(a, RC_REFUSED, "VM '%s' is not being migrated from an external host", vm->name);
 }
 
 void result_take_over(struct apply *a, struct vm *vm)
@@ -82,9 +82,11 @@ static int cancel(struct apply *a, struct op *o)
     if (vm == NULL || vm->op != o->id || vm->abroad != ABROAD_COMES || vm->job != 0 || is_untouched(vm)) {
         return 0;
     }
-    (void)reject(a, RC_REFUSED, "H1: whether VM '%s' is still at '%s' is not known yet, and is asked again",
-                 vm->name, vm->abroad_uri);
-    advise(a, "if that host is to keep it: clusterctl vm remove %s", vm->name);
+    (void)reject(
+        a, RC_REFUSED,
+        "it is not yet known whether VM '%s' is still on external host '%s'; the cluster keeps checking (H1)",
+        vm->name, vm->abroad_uri);
+    advise(a, "to leave the VM on that host: clusterctl vm remove %s", vm->name);
     return RC_REFUSED;
 }
 
@@ -110,7 +112,8 @@ static bool only_look(struct decide *d, const struct vm *vm)
     bool soon = false;
     uint32_t node = place_choose(d, vm, &p, &soon, why);
     struct event *e = node != 0 ? decide_emit_job(d, vm, JOB_TAKE_OVER, node,
-                                                  "H1: no node has room for it any more: where is it?")
+                                                  "no node has capacity for the VM any more; only checking "
+                                                  "whether it has left the external host (H1)")
                                 : NULL;
 
     if (e != NULL) {
@@ -129,11 +132,14 @@ static void ask(struct decide *d, const struct vm *vm, const struct op *o)
     uint32_t node = vm->claims != 0 ? vm->claim[0].node : place_choose(d, vm, &p, &soon, why);
 
     if (vm->claims != 0) {
-        text_format(why, sizeof why, "H1: it may have come there, and is not known to have left its host");
+        text_format(
+            why, sizeof why,
+            "the VM may have arrived on the node, but is not confirmed to have left the external host (H1)");
     }
     if (node != 0) {
         place_take(d, vm, node);
-        text_format(text, sizeof text, "it comes from '%.200s'; %.250s", vm->abroad_uri, why);
+        text_format(text, sizeof text, "migrating the VM from external host '%.200s'; %.250s", vm->abroad_uri,
+                    why);
         (void)decide_emit_job(d, vm, JOB_TAKE_OVER, node, text);
     } else if (!soon && is_untouched(vm)) {
         decide_op_failed(d, o, why);
@@ -145,25 +151,26 @@ static void ask(struct decide *d, const struct vm *vm, const struct op *o)
 static void next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->abroad == ABROAD_STAYS && vm->claims != 0) {
-        struct event *e = decide_emit_job(d, vm, JOB_STOP, vm->claim[0].node,
-                                          "H1: it is another host's, and this half of it has never run");
+        struct event *e = decide_emit_job(
+            d, vm, JOB_STOP, vm->claim[0].node,
+            "the VM stays on the external host; removing the incomplete copy, which never ran (H1)");
 
         if (e != NULL) {
             e->flags = EVF_FORCE;
         }
     } else if (vm->abroad == ABROAD_STAYS) {
-        decide_op_failed(d, o, "it has stayed where it was");
+        decide_op_failed(d, o, "the VM remains on the external host");
     } else if (vm->abroad == ABROAD_COMES && vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING) {
-        decide_op_end(d, o, OPS_FAILED, "it runs on a node of this cluster already");
+        decide_op_end(d, o, OPS_FAILED, "the VM is already running on a node of this cluster");
     } else if (vm->abroad == ABROAD_COMES && vm->unseen != 0) {
-        decide_note(d, "C1: node '%s' has not said yet whether it runs there already",
+        decide_note(d, "node '%s' has not yet reported whether it is already running the VM (C1)",
                     decide_node_name(d, (uint32_t)__builtin_ctzll(vm->unseen) + 1));
     } else if (vm->abroad == ABROAD_COMES && vm->wait) {
         decide_note(d, "%s", vm->error);
     } else if (vm->abroad == ABROAD_COMES) {
         ask(d, vm, o);
     } else if (vm->wanted == WANT_STOPPED && vm->claims == 0) {
-        decide_op_end(d, o, OPS_DONE, "it is here, and off as it was");
+        decide_op_end(d, o, OPS_DONE, "the VM is now in the cluster and remains stopped");
     } else {
         bring_up(d, vm, o);
     }

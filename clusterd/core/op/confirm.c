@@ -15,7 +15,7 @@ static int begin(struct apply *a)
         return a->out->rc;
     }
     if (n->state != NODE_UNCLEAN && n->state != NODE_GRACE && !node_may_come(a->s, n)) {
-        (void)reject(a, RC_REFUSED, "node '%s' is %s, not lost: there is nothing to confirm", n->name,
+        (void)reject(a, RC_REFUSED, "node '%s' is %s; only a lost node can be confirmed down", n->name,
                      node_state_key(a->s, n));
         return RC_REFUSED;
     }
@@ -35,7 +35,7 @@ static int decided(struct apply *a)
     struct op *o;
 
     if (n == NULL || !is_awaited(a->s, n) || fences_of_power(a->s, n->id) == 0) {
-        return reject(a, RC_REFUSED, "node %u is not waited for", a->e->node);
+        return reject(a, RC_REFUSED, "no power status check is needed for node %u", a->e->node);
     }
     o = op_begin_node(a, n, OP_CONFIRM);
     if (o == NULL) {
@@ -54,7 +54,7 @@ int apply_node_confirmed(struct apply *a)
     /* N1, S3: the operator's word counts for the loss for which it was given. */
     if (n == NULL || o == NULL || o->kind != OP_CONFIRM || o->node != n->id || o->state >= OPS_DONE ||
         (n->state != NODE_UNCLEAN && !node_may_come(a->s, n)) || n->loss >= o->id || op_is_refuted(o)) {
-        return reject(a, RC_REFUSED, "node %u does not wait for that confirmation", a->e->node);
+        return reject(a, RC_REFUSED, "this power-off confirmation no longer applies to node %u", a->e->node);
     }
     n->loss = n->loss > o->id ? n->loss : o->id; /* what a migration had brought there by then is gone */
     node_down(a, n, o->recovery);
@@ -63,7 +63,10 @@ int apply_node_confirmed(struct apply *a)
     }
     if (o->recovery) {
         text_copy(n->error, sizeof n->error,
-                  cold ? "it was off already when the cluster was started" : "it was off when it was lost");
+                  cold ? WORDING(a->s, "the node was already powered off when the cluster started",
+                                 "it was off already when the cluster was started")
+                       : WORDING(a->s, "the node was found powered off after it was lost",
+                                 "it was off when it was lost"));
     }
     op_finish(a, o, OPS_DONE, NULL);
     return 0;
@@ -108,13 +111,16 @@ static void power(struct apply *a, struct op *o, const struct job *j, enum power
     if (said == POWER_UNKNOWN) {
         note_answer(a, o, j, 0, why);
     } else if (said == POWER_ON) { /* N3 */
-        text_format(text, sizeof text, "fence device '%s' says that node '%s' is on", j->subject,
-                    a->s->node[j->to].name);
+        text_format(text, sizeof text,
+                    WORDING(a->s, "fence device '%s' reports that node '%s' is powered on",
+                            "fence device '%s' says that node '%s' is on"),
+                    j->subject, a->s->node[j->to].name);
         note_answer(a, o, j, CONFIRM_ON, text);
     } else if (a->s->level >= FENCE_VERIFY_LEVEL &&
                (f == NULL || j->id < f->added || !fence_is_verified(a->s, f, j->to))) {
-        text_format(text, sizeof text, "fence device '%s' reports OFF, but is not verified for %s (N5)",
-                    j->subject, a->s->node[j->to].name);
+        text_format(text, sizeof text,
+                    "fence device '%s' reports OFF, but is not verified for node '%s' (N5)", j->subject,
+                    a->s->node[j->to].name);
         note_answer(a, o, j, 0, text);
     } else {
         note_answer(a, o, j, CONFIRM_OFF, "");
@@ -130,20 +136,23 @@ static void next(struct decide *d, const struct op *o)
     struct event *e;
 
     if (n == NULL || (n->state != NODE_UNCLEAN && n->state != NODE_GRACE && !node_may_come(d->s, n))) {
-        decide_op_end(d, o, OPS_FAILED, "the node is not lost any more");
+        decide_op_end(d, o, OPS_FAILED, "the node is no longer lost");
         return;
     }
     if (n->loss >= o->id) {
-        decide_op_end(d, o, OPS_FAILED, "N1: the node came back and is lost anew: confirm it once more");
+        decide_op_end(
+            d, o, OPS_FAILED,
+            "the node rejoined and was lost again; check that it is powered off, then confirm it again (N1)");
         return;
     }
     if (((d->w->present | d->w->ring) & NODE_BIT(n->id)) != 0) {
-        decide_op_end(d, o, OPS_FAILED, "N3: the node's corosync is in the membership, so it is not down");
+        decide_op_end(d, o, OPS_FAILED, "the node is not down: it is still in the corosync membership (N3)");
         return;
     }
     if ((d->w->beating & NODE_BIT(n->id)) != 0 && (o->flags & EVF_FORCE) == 0) {
-        decide_op_end(d, o, OPS_FAILED,
-                      "N3: the node is cut off, and not down: its heartbeat on the witness moves");
+        decide_op_end(
+            d, o, OPS_FAILED,
+            "the node is isolated but still running: it keeps updating its heartbeat on the witness (N3)");
         return;
     }
     if (n->state == NODE_GRACE && !node_may_come(d->s, n)) {
@@ -158,17 +167,19 @@ static void next(struct decide *d, const struct op *o)
     }
     if (op_is_refuted(o)) {
         text_format(why, sizeof why,
-                    (o->phase & CONFIRM_ON) == 0 ? "no fence device can say so: %.300s"
+                    (o->phase & CONFIRM_ON) == 0
+                        ? "no fence device could confirm that the node is powered off: %.300s"
                     : o->recovery && node_may_come(d->s, n)
-                        ? "%.300s: it may be booting, and gets time to come"
+                        ? "%.300s; the node may be booting, so the cluster waits for it to join"
                         : "%.300s",
                     o->error);
         decide_op_end(d, o, OPS_FAILED, why);
         return;
     }
     e = o->recovery
-            ? decide_emit(d, EV_NODE_DOWN, "S3: the fence devices of node '%s' say that it is off", n->name)
-            : decide_emit(d, EV_NODE_DOWN, "S3: %s confirmed that the power of node '%s' is off",
+            ? decide_emit(d, EV_NODE_DOWN,
+                          "the fence devices of node '%s' report that it is powered off (S3)", n->name)
+            : decide_emit(d, EV_NODE_DOWN, "%s confirmed that node '%s' is powered off (S3)",
                           o->by[0] ? o->by : "root", n->name);
     if (e != NULL) {
         e->node = n->id;

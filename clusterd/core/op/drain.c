@@ -14,7 +14,8 @@ static void end_copy(struct apply *a, struct vm *vm)
     if (o != NULL && o->kind == OP_STORAGE) {
         o->cancel = true;
         if (vm->job == 0) {
-            op_finish(a, o, OPS_CANCELLED, "its host goes down");
+            op_finish(a, o, OPS_CANCELLED,
+                      WORDING(a->s, "the VM's host is shutting down", "its host goes down"));
         }
     }
 }
@@ -35,21 +36,24 @@ static int begin(struct apply *a)
         return a->out->rc;
     }
     if (by > INT32_MAX) {
-        return reject(a, RC_USAGE, "a drain may last 24 days at most");
+        return reject(a, RC_USAGE, "the drain deadline (--by) can be at most 24 days");
     }
     if (n->mode == MODE_DRAINED && (!n->until_boot || until != NULL) && /* else it is to last longer now */
         (a->s->level < 2 || !node_holds_vms(a->s, n->id))) {            /* L1: started there by hand since */
-        return reject(a, RC_REFUSED, "node '%s' is drained already", n->name);
+        return reject(a, RC_REFUSED, "node '%s' is already drained", n->name);
     }
     old = state_op(a->s, n->op);
     if (old != NULL && until != NULL && a->s->level >= 2 &&
         (old->kind == OP_DRAIN || old->kind == OP_RESUME)) {
-        op_finish(a, old, OPS_CANCELLED, "the node's host goes down"); /* it waits for nobody */
+        op_finish(a, old, OPS_CANCELLED,
+                  WORDING(a->s, "the node's host is shutting down",
+                          "the node's host goes down")); /* it waits for nobody */
     }
     if (n->op != 0) {
         (void)reject(a, RC_REFUSED, "node '%s' is busy with operation %llu", n->name,
                      (unsigned long long)n->op);
-        advise(a, "clusterctl ops cancel %llu ends it", (unsigned long long)n->op);
+        advise(a, "wait for the operation, or cancel it: clusterctl ops cancel %llu",
+               (unsigned long long)n->op);
         return RC_REFUSED;
     }
     if (until != NULL && a->s->level < 2) {
@@ -92,9 +96,10 @@ static int decided(struct apply *a)
         return a->out->rc;
     }
     if ((a->e->flags & EVF_LOSS) == 0 || n->op != 0 || !loss_allows(a->s, n, false, why)) {
-        return reject(a, RC_REFUSED, "D8: node '%s' is not emptied: %s", n->name,
-                      n->op != 0 || (a->e->flags & EVF_LOSS) == 0 ? "it is busy, or nothing asks for it"
-                                                                  : why);
+        return reject(a, RC_REFUSED, "node '%s' cannot be drained after losing its storage: %s (D8)", n->name,
+                      n->op != 0 || (a->e->flags & EVF_LOSS) == 0
+                          ? "the node is busy, or no storage loss requires a drain"
+                          : why);
     }
     o = op_begin_node(a, n, OP_DRAIN);
     if (o == NULL) {
@@ -134,10 +139,12 @@ int deadline_drain(struct apply *a)
     struct op *o = state_op(a->s, a->e->id);
 
     if (o == NULL || o->state >= OPS_DONE || o->phase != DRAIN_HOST_DOWN) {
-        return reject(a, RC_REFUSED, "that drain has ended");
+        return reject(a, RC_REFUSED, "the drain has already finished");
     }
     o->phase = DRAIN_HOST_LATE;
-    op_cancel_parts(a, o->id, "its host goes down, and no time is left to move it");
+    op_cancel_parts(a, o->id,
+                    WORDING(a->s, "the host is shutting down, and no time is left to migrate the VM",
+                            "its host goes down, and no time is left to move it"));
     return 0;
 }
 
@@ -221,7 +228,8 @@ static void next(struct decide *d, const struct op *o)
         return;
     }
     if (n == NULL || n->mode != MODE_DRAINING || n->state == NODE_UNCLEAN) {
-        decide_op_end(d, o, OPS_FAILED, "the node was lost; its VMs are recovered, not drained");
+        decide_op_end(d, o, OPS_FAILED,
+                      "the node was lost during the drain; its VMs are handled by failover instead");
         return;
     }
     if (drain_rest(d, n, o, &moving, &stuck)) {
@@ -229,7 +237,7 @@ static void next(struct decide *d, const struct op *o)
             d->noting = true;
             (void)drain_blocked(d, stuck, o);
             d->noting = false;
-            text_format(why, sizeof why, "VM '%s' stays on the node: %s", stuck->name, d->note);
+            text_format(why, sizeof why, "VM '%s' could not be moved off the node: %s", stuck->name, d->note);
             decide_op_end(d, o, OPS_FAILED, why);
         }
         return;
@@ -238,7 +246,7 @@ static void next(struct decide *d, const struct op *o)
         return; /* D5: unmounted first, the host goes down in order, and nobody has to fence it */
     }
     drain_say_outcome(d->s, o, times);
-    e = decide_emit(d, EV_NODE_DRAINED, "nothing is left on node '%s'%.300s", n->name, times);
+    e = decide_emit(d, EV_NODE_DRAINED, "no VMs remain on node '%s'%.300s", n->name, times);
     if (e != NULL) {
         e->node = n->id;
     }

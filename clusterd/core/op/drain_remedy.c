@@ -1,4 +1,5 @@
 /* drain_remedy.c - what would let a VM leave its node that cannot: said to people, it decides nothing. */
+#include "common/units.h"
 #include "core/images.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
@@ -34,21 +35,24 @@ static void say_options(const struct decide *d, const struct vm *vm, const struc
 
     if (way == OP_NONE && vm->fixed[0] == '\0' && vm->stuck_live && vm->set.migration != MIG_NONE) {
         text_format(text, sizeof text,
-                    "clusterctl vm stop %s, then clusterctl vm start %s: it moves live after a restart",
+                    "restart the VM to make live migration possible: clusterctl vm stop %s, then clusterctl "
+                    "vm start %s",
                     vm->name, vm->name);
         add(out, text);
     } else if (way == OP_NONE && vm->fixed[0] == '\0' && vm->set.migration == MIG_NONE) {
-        text_format(text, sizeof text, "clusterctl vm set %s migration=auto lets it move", vm->name);
+        text_format(text, sizeof text, "allow migration: clusterctl vm set %s migration=auto", vm->name);
         add(out, text);
     }
     if (way == OP_LIVE && strcmp(drain->blocked, "wait") == 0 && vm_moves_saved(d->s, vm)) {
-        text_format(text, sizeof text, "clusterctl node drain %s --blocked quick saves it to go on elsewhere",
-                    node);
+        text_format(text, sizeof text,
+                    "use quick migration (save and restore): clusterctl node drain %s --blocked quick", node);
         add(out, text);
     }
     if (strcmp(drain->blocked, "shutdown") != 0 && !would_stay_off(d, vm)) {
-        text_format(text, sizeof text,
-                    "clusterctl node drain %s --blocked shutdown ends it to start it elsewhere", node);
+        text_format(
+            text, sizeof text,
+            "shut the VM down and restart it on another node: clusterctl node drain %s --blocked shutdown",
+            node);
         add(out, text);
     }
 }
@@ -120,13 +124,14 @@ static void say_place(const struct decide *d, const struct vm *vm, char out[TEXT
         }
     }
     if (rule != NULL) {
-        text_format(text, sizeof text, "clusterctl rule remove %llu lets it go to node '%s'",
-                    (unsigned long long)rule->id, decide_node_name(d, to));
+        text_format(text, sizeof text,
+                    "remove the rule that keeps the VM off node '%s': clusterctl rule remove %llu",
+                    decide_node_name(d, to), (unsigned long long)rule->id);
         add(out, text);
     }
     if (roomy != 0) {
-        text_format(text, sizeof text, "with %llu MiB more free memory node '%s' can take it",
-                    (unsigned long long)least, decide_node_name(d, roomy));
+        text_format(text, sizeof text, "free about %s more memory on node '%s'", mib_text(least).text,
+                    decide_node_name(d, roomy));
         add(out, text);
     }
 }

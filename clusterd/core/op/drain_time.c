@@ -2,6 +2,7 @@
  * drain_time.c - when the VMs of a node that is being drained will have left it, and which of them stand
  * still so that all have by the time that the operator gave (REQ-F5). forecast.c does the arithmetic.
  */
+#include "common/units.h"
 #include "core/op/op.h"
 
 #include <stdlib.h>
@@ -154,7 +155,8 @@ bool drain_goes_otherwise(struct decide *d, const struct vm *vm, const struct op
         !is_foreseen(d->s, drain) || way == way_of(o->kind) || (way != WAY_QUICK && way != WAY_STOP)) {
         return false;
     }
-    decide_op_end(d, o, OPS_CANCELLED, "it would not be away in time any more: it goes another way");
+    decide_op_end(d, o, OPS_CANCELLED,
+                  "this migration would miss the drain deadline, so a faster method is used instead");
     return true;
 }
 
@@ -215,16 +217,15 @@ void drain_say_when(struct decide *d, const struct vm *vm, const struct op *drai
     len = strlen(begins->why);
     if (drain->by_ms != 0) {
         text_format(begins->why + len, sizeof begins->why - len,
-                    late > 0 ? "; away after %.1f s, which is too late, standing still for %.1f s"
-                             : "; away after %.1f s, standing still for %.1f s",
-                    l->end_ms / 1e3, l->still_ms / 1e3);
+                    late > 0 ? "; expected to leave the node in %s (after the deadline), with %s of downtime"
+                             : "; expected to leave the node in %s, with %s of downtime",
+                    duration_text(l->end_ms).text, duration_text(l->still_ms).text);
     }
 }
 
 void drain_say_outcome(const struct state *s, const struct op *drain, char out[TEXT_SIZE])
 {
-    double took = (double)(s->time_ms - drain->started_ms) / 1e3,
-           due = (double)(drain->by_ms - drain->started_ms) / 1e3;
+    int64_t took = s->time_ms - drain->started_ms, due = drain->by_ms - drain->started_ms;
     const struct op *longest = NULL;
     uint32_t foreseen = 0;
     size_t len;
@@ -241,13 +242,13 @@ void drain_say_outcome(const struct state *s, const struct op *drain, char out[T
     if (foreseen == 0) {
         return;
     }
-    text_format(out, TEXT_SIZE, "; it took %.1f of %.1f s, and %.1f s were foreseen", took, due,
-                foreseen / 1e3);
+    text_format(out, TEXT_SIZE, "; the drain took %s (deadline: %s, estimate: %s)", duration_text(took).text,
+                duration_text(due).text, duration_text(foreseen).text);
     len = strlen(out);
     if (longest->stood_ms != 0) {
-        text_format(out + len, TEXT_SIZE - len,
-                    "; VM '%s' stood still longest, for %.1f s (foreseen: %.1f s)", longest->subject,
-                    longest->stood_ms / 1e3, longest->still_ms / 1e3);
+        text_format(out + len, TEXT_SIZE - len, "; VM '%s' had the longest downtime, %s (estimate: %s)",
+                    longest->subject, duration_text(longest->stood_ms).text,
+                    duration_text(longest->still_ms).text);
     }
 }
 
@@ -258,12 +259,12 @@ const char *drain_say_part(const struct state *s, const struct op *o, const char
     if (o->ends_ms == 0) {
         return why;
     }
-    text_format(out, TEXT_SIZE, "%.200s; VM '%s' took %.1f s (foreseen: %.1f s)", why, o->subject,
-                (double)(s->time_ms - o->started_ms) / 1e3, o->ends_ms / 1e3);
+    text_format(out, TEXT_SIZE, "%.200s; VM '%s' took %s (estimate: %s)", why, o->subject,
+                duration_text(s->time_ms - o->started_ms).text, duration_text(o->ends_ms).text);
     len = strlen(out);
     if (o->stood_ms != 0) {
-        text_format(out + len, TEXT_SIZE - len, ", and stood still for %.1f s (foreseen: %.1f s)",
-                    o->stood_ms / 1e3, o->still_ms / 1e3);
+        text_format(out + len, TEXT_SIZE - len, ", with %s of downtime (estimate: %s)",
+                    duration_text(o->stood_ms).text, duration_text(o->still_ms).text);
     }
     return out;
 }

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#define HOST_ENDS_IT "its host goes down and it cannot leave: shut down"
+#define HOST_ENDS_IT "shutting down the VM, because its host is shutting down and the VM cannot be migrated"
 
 enum op_kind vm_own_way(const struct decide *d, const struct vm *vm)
 {
@@ -181,13 +181,13 @@ static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
     bool failed = vm->error[0] != '\0'; /* a move that was cancelled leaves no error */
 
     if (vm_is_last_copy(d->s, vm, NULL)) {
-        return "an image was deleted or replaced, and only the running VM still has its data (D11)";
+        return "a disk image was deleted or replaced, and only the running VM still has its data (D11)";
     }
     if (vm->fixed[0] != '\0') {
         return vm->fixed;
     }
     if (vm_processor_binds(d->s, vm, d->open)) {
-        return "no other node's processor has all features that it uses";
+        return "no other node's CPU has all the features that the VM uses";
     }
     if (vm->set.migration == MIG_NONE && (vm->tries == 0 || !failed)) {
         return "migration=none";
@@ -197,19 +197,20 @@ static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
     }
     if (off && !failed) {
         return d->s->opt.migration_transport == MEMORY_BY_TLS
-                   ? "there, or at all other nodes, live migration is switched off or lacks certificates, "
-                     "and it cannot be saved to move"
-                   : "live migration is switched off there, or for all other nodes, and it cannot be saved "
-                     "to move";
+                   ? "the VM cannot be saved, and live migration is disabled or lacks TLS certificates on "
+                     "its node or on all other nodes"
+                   : "the VM cannot be saved, and live migration is disabled on its node or on all other "
+                     "nodes";
     }
     if (vm->unclear_looks != 0) {
-        return "whether it runs there cannot be found out";
+        return "status checks cannot determine whether the VM is running on the node";
     }
     if (failed) {
         return vm->error;
     }
-    return vm->unseen != 0 ? "C1: a node has not said yet whether it runs there: nothing could start it again"
-                           : "its moves were cancelled";
+    return vm->unseen != 0 ? "a node has not yet reported whether it is running the VM, so the VM could not "
+                             "be restarted elsewhere (C1)"
+                           : "the VM's migrations were cancelled";
 }
 
 /* A rule keeps it together with a VM that may not move and is being shut down: it follows then. In a host
@@ -248,7 +249,7 @@ static enum op_kind drain_next(const struct decide *d, const struct vm *vm, cons
         text_format(why, TEXT_SIZE,
                     drain->phase == DRAIN_HOST_STAYS && strcmp(drain->blocked, "shutdown") == 0 &&
                             would_stay_off(d, vm)
-                        ? "%.300s; shut down it would stay off"
+                        ? "%.300s; the VM is not shut down, because it would not be restarted automatically"
                         : "%.300s",
                     drain_obstacle(d, vm));
         return OP_NONE;
@@ -327,30 +328,31 @@ static const char *way_ground(const struct decide *d, const struct vm *vm, const
                               enum op_kind kind)
 {
     if (vm->claim[0].obs != OBS_RUNNING) {
-        return "for it stands paused";
+        return "because the VM is paused";
     }
     if (vm_stuck_live(vm) != NULL && kind == OP_QUICK) {
-        return vm->stuck_live ? "for it cannot move live before it has been restarted"
-                              : "for it uses its host's page cache";
+        return vm->stuck_live ? "because the VM cannot be live-migrated until it is restarted"
+                              : "because the VM uses the host's page cache";
     }
     if (vm_exclusive(d->s, vm) != NULL) {
-        return "for its volume goes with it, which only one node mounts";
+        return "because the VM's exclusive volume must move with it";
     }
     if (kind == OP_QUICK && live_leads_nowhere(d, drain->node)) {
         return d->s->opt.migration_transport == MEMORY_BY_TLS
-                   ? "for live migration is switched off, or hosts lack certificates for it"
-                   : "for live migration is switched off";
+                   ? "because live migration is disabled or nodes lack TLS certificates"
+                   : "because live migration is disabled";
     }
     if (kind != drain_usual_kind(d, vm, drain)) {
-        return "for live it would not be away in time";
+        return "because live migration would miss the drain deadline";
     }
     if (kind != drain_way(d, vm, drain)) {
-        return kind == OP_QUICK ? "for it could not move live" : "for it cannot be saved";
+        return kind == OP_QUICK ? "because live migration failed" : "because the VM cannot be saved";
     }
     if (kind != vm_own_way(d, vm)) {
-        return "as the drain was asked to";
+        return "as requested for this drain";
     }
-    return vm->set.migration == MIG_AUTO ? "by its priority" : "by its setting";
+    return vm->set.migration == MIG_AUTO ? "because of the VM's priority"
+                                         : "because of the VM's migration setting";
 }
 
 /* The drain itself, or one of its node whose place it has taken: the host is rebooted before that was
@@ -393,8 +395,7 @@ static bool starts_again(struct decide *d, const struct vm *vm, const struct op 
     if (to == 0 && place_back(d, vm, vm->owner, 0) == 0) {
         return false;
     }
-    text_format(text, sizeof text,
-                "its node is being drained, which has shut it down: it starts again%s%.300s",
+    text_format(text, sizeof text, "restarting the VM, which was shut down to drain its node%s%.300s",
                 to != 0 ? "; " : "", to != 0 ? why : "");
     if (to != 0) {
         place_take(d, vm, to);
@@ -422,13 +423,15 @@ void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain)
     }
     kind = drain_next(d, vm, drain, &to, &soon, why);
     if (kind == OP_NONE) {
-        decide_note(d,
-                    soon ? "it is to leave node '%s', but %s" : "it is blocked in the drain of node '%s': %s",
-                    decide_node_name(d, drain->node), why);
+        decide_note(
+            d, soon ? "the VM must leave node '%s', but %s" : "the VM is blocking the drain of node '%s': %s",
+            decide_node_name(d, drain->node), why);
         return;
     }
     if (kind == OP_STOP && drain->phase == DRAIN_HOST_DOWN && order_stops_first(d, vm, drain) != NULL) {
-        decide_note(d, "its host goes down: it is shut down after VM '%s', which starts after it",
+        decide_note(d,
+                    "the host is shutting down, and VM '%s' must stop first because it depends on this VM "
+                    "(start_after)",
                     order_stops_first(d, vm, drain)->name);
         return;
     }
@@ -436,16 +439,18 @@ void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain)
         if (to != 0) {
             place_take(d, vm, to); /* L1: no other one is ended for the same place */
         }
-        drain_say_when(d, vm, drain,
-                       decide_emit_begin(d, vm, kind, drain->id, drain->node, to,
-                                         drain->phase != DRAIN_HOST_STAYS ? HOST_ENDS_IT
-                                         : drain_usual_kind(d, vm, drain) != OP_STOP
-                                             ? "its node is being drained, and it would not be away in time "
-                                               "without that: shut down"
-                                             : "its node is being drained and it cannot move: shut down"));
+        drain_say_when(
+            d, vm, drain,
+            decide_emit_begin(
+                d, vm, kind, drain->id, drain->node, to,
+                drain->phase != DRAIN_HOST_STAYS ? HOST_ENDS_IT
+                : drain_usual_kind(d, vm, drain) != OP_STOP
+                    ? "shutting down the VM, because the drain of its node would otherwise miss the deadline"
+                    : "shutting down the VM, because its node is being drained and the VM cannot be "
+                      "migrated"));
         return;
     }
-    text_format(text, sizeof text, "its node is being drained: %s, %s; %s",
-                kind == OP_LIVE ? "live" : "quick migration", way_ground(d, vm, drain, kind), why);
+    text_format(text, sizeof text, "the node is being drained: using %s %s; %s",
+                kind == OP_LIVE ? "live migration" : "quick migration", way_ground(d, vm, drain, kind), why);
     drain_say_when(d, vm, drain, decide_emit_begin(d, vm, kind, drain->id, drain->node, to, text));
 }

@@ -26,10 +26,10 @@ static int reject_unverified(struct apply *a, const struct node *n)
 
     (void)reject(a, RC_REFUSED, "%s (N5)", fence_node_unverified(a->s, n->id, why));
     if ((fence_nodes_up(a->s) & NODE_BIT(n->id)) != 0) {
-        advise(a, "fix the device, then: clusterctl fence test %s",
+        advise(a, "fix the fence device, then test it: clusterctl fence test %s",
                fence_first_unverified(a->s, n->id)->name);
     } else {
-        advise(a, "power the host off, then: clusterctl node confirm-down %s", n->name);
+        advise(a, "power off the host, then run: clusterctl node confirm-down %s", n->name);
     }
     return RC_REFUSED;
 }
@@ -42,19 +42,19 @@ static int begin(struct apply *a)
         return a->out->rc;
     }
     if (state_fences_of(a->s, n->id) == 0) {
-        (void)reject(a, RC_REFUSED, "no fence device reaches node '%s'", n->name);
-        advise(a, "add one with clusterctl fence add");
+        (void)reject(a, RC_REFUSED, "node '%s' has no fence device", n->name);
+        advise(a, "add a fence device: clusterctl fence add NAME --agent AGENT --nodes %s", n->name);
         return RC_REFUSED;
     }
     if (n->state == NODE_OFFLINE) {
-        return reject(a, RC_REFUSED, "node '%s' is offline already", n->name);
+        return reject(a, RC_REFUSED, "node '%s' is already offline", n->name);
     }
     if (!fence_is_possible(a->s, n->id)) {
         return reject_unverified(a, n);
     }
     if (!node_has_others(a->s, n->id)) { /* L2: it would be lost, with its VMs, and nobody could end that */
-        (void)reject(a, RC_REFUSED, "no other node is there that could fence node '%s'", n->name);
-        advise(a, "stop its VMs, then switch it off by hand");
+        (void)reject(a, RC_REFUSED, "no other node is online to fence node '%s'", n->name);
+        advise(a, "stop the node's VMs, then power off the host manually");
         return RC_REFUSED;
     }
     return order(a, n);
@@ -65,13 +65,14 @@ static int decided(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     const struct op *drain = n != NULL ? state_op(a->s, n->op) : NULL;
-    char why[TEXT_SIZE] = "its other VMs have not left";
+    char why[TEXT_SIZE] = "its other VMs have not been moved away yet";
 
     if (n == NULL) {
         return a->out->rc;
     }
     if (drain == NULL || (drain->flags & a->e->flags & EVF_LOSS) == 0 || !loss_allows(a->s, n, true, why)) {
-        return reject(a, RC_REFUSED, "D8: node '%s' is not fenced: %s", n->name, why);
+        return reject(a, RC_REFUSED, "node '%s' cannot be fenced after losing its storage: %s (D8)", n->name,
+                      why);
     }
     if (order(a, n) == 0) {
         state_touch(a->s, NULL);
@@ -99,15 +100,15 @@ static void next(struct decide *d, const struct op *o)
     char why[TEXT_SIZE];
 
     if (n == NULL || n->state != NODE_UNCLEAN) {
-        decide_op_end(d, o, OPS_FAILED, "the node came back before it was fenced");
+        decide_op_end(d, o, OPS_FAILED, "the node rejoined before it was fenced");
         return;
     }
     if (state_fences_of(d->s, n->id) == 0) {
-        decide_op_end(d, o, OPS_FAILED, "no fence device reaches the node any more");
+        decide_op_end(d, o, OPS_FAILED, "the node no longer has a fence device");
     } else if (!fence_is_possible(d->s, n->id)) {
         decide_op_end(d, o, OPS_FAILED, fence_node_unverified(d->s, n->id, why));
     } else if (fence_is_spent(d->s, n) && !fence_runs(d->s, n->id)) {
-        text_format(why, sizeof why, "not fenced in %u tries: %.300s", n->fence_tries, n->error);
+        text_format(why, sizeof why, "fencing failed after %u attempts: %.300s", n->fence_tries, n->error);
         decide_op_end(d, o, OPS_FAILED, why);
     }
 }

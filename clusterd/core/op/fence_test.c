@@ -8,7 +8,7 @@ static int begin(struct apply *a)
     struct op *o;
 
     if (state_fence(a->s, a->e->subject) == NULL) {
-        return reject(a, RC_NOT_FOUND, "there is no fence device '%s'", a->e->subject);
+        return reject(a, RC_NOT_FOUND, "fence device '%s' does not exist", a->e->subject);
     }
     o = op_new(a, OP_FENCE_TEST, a->e->subject);
     if (o == NULL) {
@@ -40,10 +40,16 @@ static void keys_told(struct apply *a, struct op *o, const struct job *j, enum p
     const struct fence_device *f = state_fence(a->s, o->subject);
 
     if (said == POWER_OFF && (f->keyed & NODE_BIT(j->to)) != 0) {
-        failed(a, o, j, "D7: its disks have lost the key that it had registered; it does so again");
+        failed(
+            a, o, j,
+            WORDING(a->s,
+                    "the node's reservation key is missing from its disks and will be registered again (D7)",
+                    "D7: its disks have lost the key that it had registered; it does so again"));
         disk_fence_keys_lost(a, f->name);
     } else if (said == POWER_OFF && (f->failed & NODE_BIT(j->to)) != 0) {
-        failed(a, o, j, "D7: its key is not registered with the disks");
+        failed(a, o, j,
+               WORDING(a->s, "the node's reservation key is not registered on the disks (D7)",
+                       "D7: its key is not registered with the disks"));
     } else {
         o->tried |= NODE_BIT(j->to);
     }
@@ -65,7 +71,12 @@ static void power(struct apply *a, struct op *o, const struct job *j, enum power
     } else if (f != NULL && fence_cuts_disks(a->s, f)) {
         keys_told(a, o, j, said);
     } else if (said == POWER_OFF && n != NULL && n->state == NODE_ONLINE && node_has_come(a->s, n)) {
-        failed(a, o, j, "S1: it is online, and the device says that it is off: it switches another one");
+        failed(
+            a, o, j,
+            WORDING(
+                a->s,
+                "the device reports this online node as powered off, so it controls a different machine (S1)",
+                "S1: it is online, and the device says that it is off: it switches another one"));
     } else {
         o->tried |= NODE_BIT(j->to);
     }
@@ -78,7 +89,7 @@ static void next(struct decide *d, const struct op *o)
     if (f == NULL) {
         decide_op_end(d, o, OPS_FAILED, "the fence device was removed");
     } else if ((f->nodes & ~o->tried) == 0) {
-        decide_op_end(d, o, OPS_DONE, "it was asked about each of its nodes");
+        decide_op_end(d, o, OPS_DONE, "the fence device reported the status of all its nodes");
     } else if (!op_has_job(d->s, o->id) && (fence_awaits_keys(d->s, f) & d->open) == 0) {
         fence_ask_status(d, o, f, (uint32_t)__builtin_ctzll(f->nodes & ~o->tried) + 1);
     }

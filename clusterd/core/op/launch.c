@@ -3,7 +3,7 @@
 #include "core/site.h"
 #include "core/volume_identity.h"
 
-#define NO_OTHER "no other node can take it"
+#define NO_OTHER "no other node can run the VM"
 
 static bool is_free(const struct decide *d, const struct vm *vm, uint32_t node)
 {
@@ -27,13 +27,16 @@ static bool start_slot(struct decide *d, const struct vm *vm, uint32_t node)
     } else if (is_free(d, vm, node) && order_say(d, vm)) {
         return false; /* it keeps no other from starting there */
     } else if (vm->nodes_lost_in_start > 0) {
-        decide_note(d, "%s: it is started alone, after those that are being started on node '%s'", vm->error,
-                    decide_node_name(d, node));
+        decide_note(
+            d, "%s; as a precaution, the VM starts only after all other starts on node '%s' have finished",
+            vm->error, decide_node_name(d, node));
     } else if ((d->alone & NODE_BIT(node)) != 0) {
-        decide_note(d, "node '%s' starts a VM alone: another node went down while that was started",
+        decide_note(d,
+                    "node '%s' is reserved for starting a single VM, because a node went down during that "
+                    "VM's last start",
                     decide_node_name(d, node));
     } else {
-        decide_note(d, "starts_per_node: %u starts are in flight on node '%s'", d->starts[node],
+        decide_note(d, "start limit reached: %u in progress on node '%s' (starts_per_node)", d->starts[node],
                     decide_node_name(d, node));
     }
     d->alone |= vm->nodes_lost_in_start > 0 ? NODE_BIT(node) : 0; /* else the others would always be faster */
@@ -59,8 +62,8 @@ static bool conflict_waits(struct decide *d, const struct vm *vm)
     if (!vm->wait || vm->conflicts == 0) {
         return false;
     }
-    decide_note(d, "C7: an image lock is still held, try %u comes by itself: %s", vm->conflicts + 1,
-                vm->error);
+    decide_note(d, "a disk image is still locked; attempt %u follows automatically: %s (C7)",
+                vm->conflicts + 1, vm->error);
     return true;
 }
 
@@ -88,7 +91,8 @@ static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const s
 
     if (vm->saved.tag != 0 && vm->saved.consumed) {
         decide_emit_vm(d, vm, EV_VOID,
-                       "C6: its saved state was consumed and the VM is gone: it crashed, and starts cold");
+                       "the VM crashed after it was restored, so its saved state is discarded and it is "
+                       "cold-started (C6)");
         return;
     }
     if (o->cancel) {
@@ -100,8 +104,9 @@ static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const s
         return;
     }
     if (o->recovery && !vm_is_saved(vm) && decide_paused(d)) {
-        decide_op_end(d, o, OPS_CANCELLED,
-                      "N4: high availability is paused; it is tried again once it is armed");
+        decide_op_end(
+            d, o, OPS_CANCELLED,
+            "high availability is paused; the start is retried when the cluster is armed again (N4)");
         return;
     }
     if (conflict_waits(d, vm) || named_node_waits(d, vm, o)) {
@@ -117,9 +122,9 @@ static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const s
     } else if ((o->tries > 0 || !soon) &&
                place_back(d, vm, back, o->tried) != 0) { /* it is down: nobody else is waited for */
         if (decide_ready(d, back)) {
-            decide_launch(d, vm, back, NO_OTHER ", so it goes on where it came from");
+            decide_launch(d, vm, back, NO_OTHER ", so it is started on its original node");
         } else {
-            decide_note(d, NO_OTHER ", and node '%s', where it came from, is not ready yet",
+            decide_note(d, NO_OTHER ", and its original node '%s' is not ready yet",
                         decide_node_name(d, back));
         }
     } else if (soon) {
@@ -151,21 +156,26 @@ void bring_up(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (vm->claims == 0) {
         bring_up_from_nothing(d, vm, o);
     } else if (c->obs == OBS_RUNNING) {
-        decide_op_end(d, o, OPS_DONE, "it runs");
+        decide_op_end(d, o, OPS_DONE, "the VM is running");
     } else if (vm_is_saved(vm)) {
-        decide_emit_vm(d, vm, EV_CONSUME, "C6: restored and paused; consumed before it may run (S7)");
+        decide_emit_vm(
+            d, vm, EV_CONSUME,
+            "the VM is restored and paused; its saved state is marked as used before it resumes (C6, S7)");
     } else if (o->tries >= DRAIN_TRIES) {
         decide_op_failed(d, o, "");
     } else if (vm->suspended && vm->saved.tag == 0) {
-        decide_op_end(d, o, OPS_DONE, "it stands suspended there, as before");
+        decide_op_end(d, o, OPS_DONE, "the VM remains suspended, as it was before");
     } else if (vm->suspended) {
-        struct event *e = decide_emit_job(d, vm, JOB_RESUME, c->node,
-                                          "it was suspended by hand, and stays so; its saved state is spent");
+        struct event *e = decide_emit_job(
+            d, vm, JOB_RESUME, c->node,
+            "the VM was suspended manually and stays suspended; its saved state is no longer needed");
 
         if (e != NULL) {
             e->flags = EVF_PAUSED;
         }
     } else if (o->cancel || !conflict_waits(d, vm)) {
-        (void)decide_emit_job(d, vm, JOB_RESUME, c->node, "it is there, paused, and nowhere else");
+        (void)decide_emit_job(
+            d, vm, JOB_RESUME, c->node,
+            "the VM is paused on this node and exists on no other node, so it can be resumed");
     }
 }

@@ -37,7 +37,8 @@ static int take_networks(struct apply *a, struct vm_away *w)
         }
         if (strpbrk(kv->key, " =") != NULL || strpbrk(kv->value, " =") != NULL ||
             len + strlen(kv->key) + strlen(kv->value) + 2 >= sizeof w->networks) {
-            return reject(a, RC_BAD_INPUT, "'%s=%s' maps no network to another one", kv->key + 8, kv->value);
+            return reject(a, RC_BAD_INPUT, "'%s=%s' is not a valid network mapping (OLD=NEW)", kv->key + 8,
+                          kv->value);
         }
         text_format(w->networks + len, sizeof w->networks - len, "%s%s=%s", len > 0 ? " " : "", kv->key + 8,
                     kv->value);
@@ -52,8 +53,9 @@ static int take_command(struct apply *a, struct vm_away *w)
 
     if (uri == NULL || strlen(uri) >= PATH_SIZE || strncmp(uri, "qemu", 4) != 0 ||
         strstr(uri, "://") == NULL) {
-        (void)reject(a, RC_BAD_INPUT, "'%.100s' is no address of a libvirt host", uri != NULL ? uri : "");
-        advise(a, "such as qemu+ssh://HOST/system");
+        (void)reject(a, RC_BAD_INPUT, "'%.100s' is not a valid libvirt connection URI",
+                     uri != NULL ? uri : "");
+        advise(a, "use a URI such as qemu+ssh://HOST/system");
         return RC_BAD_INPUT;
     }
     text_copy(w->pool, sizeof w->pool, pool);
@@ -68,23 +70,26 @@ static int check(struct apply *a, const struct vm *vm)
     const char *stuck = vm_stuck_live(vm);
 
     if (vm->abroad != ABROAD_NO) {
-        (void)reject(a, RC_REFUSED, "H1: VM '%s' may be at '%s' already", vm->name, vm->abroad_uri);
-        advise(a, "clusterctl explain vm %s", vm->name);
+        (void)reject(a, RC_REFUSED, "VM '%s' may already be on external host '%s' (H1)", vm->name,
+                     vm->abroad_uri);
+        advise(a, "for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
     if (vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is %s: only a running VM goes to another host", vm->name,
-                     vm_state_key(a->s, vm));
-        advise(a, "start it first: clusterctl vm start %s", vm->name);
+        (void)reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be migrated to an external host",
+                     vm->name, vm_state_key(a->s, vm));
+        advise(a, "start the VM first: clusterctl vm start %s", vm->name);
         return RC_REFUSED;
     }
     if (vm->fixed[0] != '\0') {
-        return reject(a, RC_REFUSED, "VM '%s' can neither move live nor be saved: %s", vm->name, vm->fixed);
+        return reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
     }
     if (vm_device(a->s, vm) != NULL) {
-        (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is no file: only files go to another host",
+        (void)reject(a, RC_REFUSED,
+                     "disk '%.200s' of VM '%s' is not an image file, and only image files can be migrated to "
+                     "an external host",
                      vm_device(a->s, vm), vm->name);
-        advise(a, "clusterctl vm backup %s --to DIR takes it there", vm->name);
+        advise(a, "transfer the VM as a backup instead: clusterctl vm backup %s --to DIR", vm->name);
         return RC_REFUSED;
     }
     return stuck == NULL ? 0 : reject(a, RC_REFUSED, "VM '%s': " STUCK, vm->name, WHY_STUCK(vm));
@@ -125,16 +130,19 @@ int check_away(struct apply *a, const struct vm *vm)
     enum abroad needs = kind == JOB_HAND_OVER ? ABROAD_NO : kind == JOB_ASK ? ABROAD_GOES : ABROAD_GONE;
 
     if (vm->away == NULL || vm->abroad != needs) {
-        return reject(a, RC_REFUSED, "H1: VM '%s' is not on its way to another host like that", vm->name);
+        return reject(a, RC_REFUSED, "VM '%s' is not at this step of a migration to an external host (H1)",
+                      vm->name);
     }
     for (unsigned i = 0; i < vm->claims && kind == JOB_ASK; i++) {
         if (vm->claim[i].obs == OBS_UNKNOWN) {
-            return reject(a, RC_REFUSED, "H1: VM '%s' may still be moving: its node cannot say what it does",
-                          vm->name);
+            return reject(
+                a, RC_REFUSED,
+                "VM '%s' may still be migrating, because its node cannot determine the VM's state (H1)",
+                vm->name);
         }
     }
     return kind == JOB_RELEASE && vm->claims != 0
-               ? reject(a, RC_REFUSED, "H1: VM '%s' may still exist on a node", vm->name)
+               ? reject(a, RC_REFUSED, "VM '%s' may still exist on a cluster node (H1)", vm->name)
                : 0;
 }
 
@@ -144,7 +152,8 @@ void away_begins(struct apply *a, struct vm *vm, enum job_kind kind)
         vm->abroad = ABROAD_GOES;
         vm->away->tag = a->index;
         text_copy(vm->away->host, sizeof vm->away->host, "");
-        text_copy(vm->abroad_text, sizeof vm->abroad_text, "it is being moved there");
+        text_copy(vm->abroad_text, sizeof vm->abroad_text,
+                  WORDING(a->s, "the VM is being migrated to the external host", "it is being moved there"));
     }
 }
 
@@ -219,15 +228,21 @@ void away_result(struct apply *a, struct vm *vm, const struct job *j)
                 (j->kind == JOB_ASK && a->e->num == 0 &&
                  (strcmp(there, "running") == 0 || strcmp(there, "off") == 0)))) {
         vm->abroad = ABROAD_GONE;
-        text_copy(vm->abroad_text, sizeof vm->abroad_text, "it is that host's, and is to run there");
+        text_copy(vm->abroad_text, sizeof vm->abroad_text,
+                  WORDING(a->s, "the VM now belongs to the external host and is waiting to be resumed there",
+                          "it is that host's, and is to run there"));
         leave_behind(a, vm);
     } else if (vm->abroad == ABROAD_GOES) {
         text_copy(
             vm->abroad_text, sizeof vm->abroad_text,
-            "whether it is there is not known, and nothing starts it anew before that host has said so");
+            WORDING(
+                a->s,
+                "the migration result is unknown, so the VM is not restarted until the external host answers",
+                "whether it is there is not known, and nothing starts it anew before that host has said so"));
     } else if (j->kind == JOB_RELEASE && a->e->num == 0 && o != NULL) {
         o->phase |= RELEASED;
-        text_format(vm->abroad_text, sizeof vm->abroad_text, "it is %s there", there);
+        text_format(vm->abroad_text, sizeof vm->abroad_text,
+                    WORDING(a->s, "the VM is %s on the external host", "it is %s there"), there);
     }
 }
 
@@ -259,13 +274,13 @@ static void emit(struct decide *d, const struct vm *vm, const struct op *o, enum
     struct event *e;
 
     if (vm->wait) {
-        decide_note(d, "H1: %s: %s; the next try comes by itself", vm->abroad_text, vm->error);
+        decide_note(d, "%s: %s; the cluster retries automatically (H1)", vm->abroad_text, vm->error);
     } else if (o->tries >= (o->recovery ? 1 : ASKS) || (o->cancel && o->tries > 0)) {
-        text_format(text, sizeof text, "%.150s; that host is asked again by itself: %.250s", vm->abroad_text,
-                    vm->error);
+        text_format(text, sizeof text, "%.150s; the cluster keeps trying to contact that host: %.250s",
+                    vm->abroad_text, vm->error);
         decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, text);
     } else if (node == 0) {
-        decide_note(d, "H1: no node can ask '%s' now", vm->abroad_uri);
+        decide_note(d, "no node is ready to contact external host '%s' (H1)", vm->abroad_uri);
     } else {
         e = decide_emit_job(d, vm, kind, node, why);
         if (e != NULL && kind == JOB_ASK) {
@@ -292,44 +307,48 @@ static void finish(struct decide *d, const struct vm *vm, const struct op *o)
 
     if (vm->copy != NULL &&
         vm->copy->agent_on != 0) { /* the cluster may not forget it before that has ended */
-        decide_note(d, "D3: node '%s' may still be deleting its old files",
+        decide_note(d, "node '%s' may still be deleting the VM's old disk files (D3)",
                     decide_node_name(d, vm->copy->agent_on));
         return;
     }
     if ((o->phase & DELETED) == 0 && node != 0) {
-        (void)decide_emit_job(d, vm, JOB_DELETE, node, "D3: it lives elsewhere, on copies of these files");
+        (void)decide_emit_job(d, vm, JOB_DELETE, node,
+                              "the VM now uses its own copies of these files on the external host (D3)");
         return;
     }
     if ((o->phase & DELETED) == 0 && soon) {
-        decide_note(d, "D3: no node is ready yet to delete its old files");
+        decide_note(d, "no node is ready yet to delete the VM's old disk files (D3)");
         return;
     }
-    text_format(why, sizeof why, "it has left the cluster: %.200s at '%.250s'%s", vm->abroad_text,
-                vm->abroad_uri, waste ? "; its old files could not all be deleted" : "");
+    text_format(why, sizeof why, "migration out of the cluster is complete: %.200s ('%.250s')%s",
+                vm->abroad_text, vm->abroad_uri,
+                waste ? "; some of its old disk files could not be deleted" : "");
     decide_op_end(d, o, OPS_DONE, why);
 }
 
 static void next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->abroad == ABROAD_GONE && vm->claims != 0) {
-        decide_note(d, "H1: it is at '%s', and was seen here as well", vm->abroad_uri);
+        decide_note(d, "the VM is on external host '%s', but was also found on a cluster node (H1)",
+                    vm->abroad_uri);
     } else if (vm->abroad == ABROAD_GONE && (o->phase & RELEASED) != 0) {
         finish(d, vm, o);
     } else if (vm->abroad == ABROAD_GONE) {
-        emit(d, vm, o, JOB_RELEASE, "H1: it is that host's now, by a committed entry, and may run there");
+        emit(d, vm, o, JOB_RELEASE, "the handover is recorded, so the external host may now run the VM (H1)");
     } else if (vm->abroad == ABROAD_GOES) {
-        emit(d, vm, o, JOB_ASK, "H1: how its move ended is not known");
+        emit(d, vm, o, JOB_ASK, "the result of the migration to the external host is unknown (H1)");
     } else if (vm->claims == 0 && !o->recovery) {
-        decide_op_failed(d, o, "it ended here before it had moved");
+        decide_op_failed(d, o, "the VM stopped before the migration was complete");
     } else if (o->recovery) {
-        decide_op_end(d, o, OPS_DONE, "that host does not have it: it is the cluster's alone");
+        decide_op_end(d, o, OPS_DONE,
+                      "the VM is not on the external host, so it belongs to this cluster again");
     } else if (op_is_spent(o)) {
-        decide_op_failed(d, o, "that host does not have it, so it stays the cluster's");
+        decide_op_failed(d, o, "the VM did not reach the external host, so it stays in this cluster");
     } else if (vm->away != NULL && vm->away->check && o->state != OPS_QUEUED) {
-        decide_op_end(d, o, OPS_DONE, "nothing speaks against it");
+        decide_op_end(d, o, OPS_DONE, "the check found nothing that prevents the migration");
     } else {
         (void)decide_emit_job(d, vm, JOB_HAND_OVER, vm->claim[0].node,
-                              "an operator gives it to another host");
+                              "an operator requested migration to an external host");
     }
 }
 
@@ -355,12 +374,12 @@ bool decide_away(struct decide *d, const struct vm *vm)
         return false;
     }
     if (vm->wait) {
-        decide_note(d, "H1: it may be at '%s': %s", vm->abroad_uri, vm->abroad_text);
+        decide_note(d, "the VM may be on external host '%s': %s (H1)", vm->abroad_uri, vm->abroad_text);
     } else {
         (void)decide_emit_begin(d, vm, OP_LEAVE, 0, vm->owner, 0,
                                 vm->abroad == ABROAD_GOES
-                                    ? "H1: whether that host has it is not known"
-                                    : "H1: that host has it, and is still to let it run");
+                                    ? "it is not known whether the VM is on the external host (H1)"
+                                    : "the VM is on the external host and must still be resumed there (H1)");
     }
     return true;
 }
@@ -371,7 +390,9 @@ void away_is_theirs(struct apply *a, struct vm *vm)
 {
     if ((vm->abroad == ABROAD_GOES || vm->abroad == ABROAD_GONE) && vm->claims == 0 && vm->job == 0 &&
         vm->op != 0) {
-        op_finish(a, state_op(a->s, vm->op), OPS_CANCELLED, "an operator has said that it is that host's");
+        op_finish(a, state_op(a->s, vm->op), OPS_CANCELLED,
+                  WORDING(a->s, "an operator removed the VM, leaving it to the external host",
+                          "an operator has said that it is that host's"));
     }
 }
 
@@ -384,19 +405,23 @@ int cmd_vm_reclaim(struct apply *a)
         return a->out->rc;
     }
     if (vm->abroad != ABROAD_GOES && vm->abroad != ABROAD_GONE) {
-        return reject(a, RC_REFUSED, "VM '%s' is at no host outside of the cluster", vm->name);
+        return reject(a, RC_REFUSED, "VM '%s' has not been migrated to an external host", vm->name);
     }
     if (vm->job != 0) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is just being moved, or that host is being asked", vm->name);
-        advise(a, "wait a moment: clusterctl explain vm %s", vm->name);
+        (void)reject(a, RC_REFUSED,
+                     "VM '%s' is being migrated, or the cluster is currently contacting the external host",
+                     vm->name);
+        advise(a, "try again in a moment; for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
     o = state_op(a->s, vm->op);
     if (o != NULL && (o->phase & RELEASED) != 0) {
-        return reject(a, RC_REFUSED, "VM '%s' runs at '%s'", vm->name, vm->abroad_uri);
+        return reject(a, RC_REFUSED, "VM '%s' is running on external host '%s'", vm->name, vm->abroad_uri);
     }
     if (o != NULL) {
-        op_finish(a, o, OPS_CANCELLED, "an operator has said that the VM is not there");
+        op_finish(a, o, OPS_CANCELLED,
+                  WORDING(a->s, "an operator confirmed that the VM is not on the external host",
+                          "an operator has said that the VM is not there"));
     }
     forget(vm);
     copy_tidy(a->s, vm); /* its files are its own again; what an earlier move has left still goes (D3) */

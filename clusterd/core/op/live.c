@@ -35,7 +35,9 @@ static bool leaves_paused(struct decide *d, const struct vm *vm, const struct op
     }
     if (vm_lost_volume(d->s, vm, c->node) == NULL) {
         if ((o->flags & EVF_LOSS) != 0) {
-            decide_op_end(d, o, OPS_FAILED, "D8: its node has its volume again");
+            decide_op_end(d, o, OPS_FAILED,
+                          "the migration is no longer needed, because the node has regained access to the "
+                          "VM's volume (D8)");
         }
         return (o->flags & EVF_LOSS) != 0;
     }
@@ -64,15 +66,16 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     uint32_t to;
 
     if (vm->claims == 0) {
-        decide_op_failed(d, o, "the VM ended during its migration");
+        decide_op_failed(d, o, "the VM stopped during the migration");
     } else if (leaves_paused(d, vm, o)) {
         return;
     } else if (c->obs == OBS_PAUSED && vm->suspended && c->node == o->from) {
-        decide_op_failed(d, o, "it was suspended by hand: it moves by way of the storage");
+        decide_op_failed(
+            d, o, "the VM was suspended manually, so only quick migration (save and restore) can move it");
     } else if (c->obs == OBS_PAUSED) {
         bring_up(d, vm, o); /* arrived, or left behind paused: it exists here alone (C5) */
     } else if (c->node != o->from) {
-        decide_op_end(d, o, OPS_DONE, "it runs on its new node");
+        decide_op_end(d, o, OPS_DONE, "the VM is running on the target node");
     } else if (vm_stuck_live(vm) != NULL) { /* that became known since it began */
         text_format(why, sizeof why, STUCK, WHY_STUCK(vm));
         decide_op_failed(d, o, why);
@@ -84,7 +87,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
         to = move_target(d, vm, o, c->node, why);
         if (to != 0 && !follows && d->s->opt.live_arrival == ARRIVE_DIRECT &&
             locks_coming(d, vm, c->node, to)) {
-            decide_note(d, "C5: whether image locks hold between nodes '%s' and '%s' is being proven",
+            decide_note(d, "image locking between nodes '%s' and '%s' is still being verified (C5)",
                         decide_node_name(d, c->node), decide_node_name(d, to));
             return;
         }

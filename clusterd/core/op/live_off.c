@@ -16,7 +16,7 @@ int cmd_node_set(struct apply *a)
         return a->out->rc;
     }
     if (a->e->kvs != 1 || value == NULL || (strcmp(value, "auto") != 0 && strcmp(value, "off") != 0)) {
-        return reject(a, RC_USAGE, "a node has one setting: migration=auto, or migration=off");
+        return reject(a, RC_USAGE, "the only node setting is migration=auto or migration=off");
     }
     n->no_live = strcmp(value, "off") == 0;
     return 0;
@@ -56,10 +56,12 @@ node_set live_closed(const struct state *s)
 void live_off_say(const struct node *n, char why[TEXT_SIZE])
 {
     if (n->no_live) {
-        text_format(why, TEXT_SIZE,
-                    "live migration is switched off there (clusterctl node set %s migration=auto)", n->name);
+        text_format(
+            why, TEXT_SIZE,
+            "live migration is disabled on this node (to enable it: clusterctl node set %s migration=auto)",
+            n->name);
     } else {
-        text_format(why, TEXT_SIZE, "no VM comes there live: %.300s", n->certificate);
+        text_format(why, TEXT_SIZE, "live migration to this node is not possible: %.300s", n->certificate);
     }
 }
 

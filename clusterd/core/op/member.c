@@ -39,9 +39,9 @@ int member_check_rules(struct apply *a, const struct node *n)
         const struct rule *r = a->s->rule[i];
 
         if ((r->possible & NODE_BIT(n->id)) != 0 && (r->possible & ~leaving) == 0) {
-            (void)reject(a, RC_REFUSED, "rule %llu leaves no possible owner but node '%s'",
+            (void)reject(a, RC_REFUSED, "rule %llu has node '%s' as its only remaining possible owner",
                          (unsigned long long)r->id, n->name);
-            advise(a, "clusterctl rule remove %llu", (unsigned long long)r->id);
+            advise(a, "remove the rule first: clusterctl rule remove %llu", (unsigned long long)r->id);
             return RC_REFUSED;
         }
     }
@@ -87,7 +87,7 @@ const struct node *member_changed(struct decide *d, const struct op *o, bool mem
     const struct node *n = state_node(d->s, o->node);
 
     if (n == NULL || n->op != o->id) {
-        decide_op_end(d, o, OPS_FAILED, "the node is not there any more");
+        decide_op_end(d, o, OPS_FAILED, "the node no longer exists in the cluster");
         return NULL;
     }
     return ((d->w->members & NODE_BIT(n->id)) != 0) == member ? n : NULL;

@@ -27,48 +27,50 @@ static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind
     const struct node *closed;
 
     if (vm->fixed[0] != '\0' && !off) {
-        (void)reject(a, RC_REFUSED, "VM '%s' can neither move live nor be saved: %s", vm->name, vm->fixed);
-        advise(a, "stop it, then: clusterctl vm start %s --node NODE", vm->name);
+        (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
+        advise(a, "stop the VM, then start it on the target node: clusterctl vm start %s --node NODE",
+               vm->name);
         return RC_REFUSED;
     }
     if (vm->set.migration == MIG_NONE && !off) {
-        (void)reject(a, RC_REFUSED, "VM '%s' may not be moved while it runs (migration=none)", vm->name);
-        advise(a, "clusterctl vm set %s migration=auto allows it", vm->name);
+        (void)reject(a, RC_REFUSED, "migration of VM '%s' is disabled while it is running (migration=none)",
+                     vm->name);
+        advise(a, "allow migration: clusterctl vm set %s migration=auto", vm->name);
         return RC_REFUSED;
     }
     if (!off && (vm->claims != 1 || (vm->claim[0].obs != OBS_RUNNING && vm->claim[0].obs != OBS_PAUSED))) {
-        return reject(a, RC_REFUSED, "VM '%s' is %s: it cannot be moved now", vm->name,
+        return reject(a, RC_REFUSED, "VM '%s' is %s and cannot be migrated now", vm->name,
                       vm_state_key(a->s, vm));
     }
     if (live && (off || vm->claim[0].obs != OBS_RUNNING)) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is %s: only a running VM moves live", vm->name,
+        (void)reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be live-migrated", vm->name,
                      vm_state_key(a->s, vm));
-        advise(a, "leave --live away");
+        advise(a, "repeat the command without --live");
         return RC_REFUSED;
     }
     if (live && vm_stuck_live(vm) != NULL) {
-        (void)reject(a, RC_REFUSED, "VM '%s' cannot move: " STUCK, vm->name, WHY_STUCK(vm));
-        advise(a, "leave --live away: it is saved then, and goes on elsewhere");
+        (void)reject(a, RC_REFUSED, "VM '%s': " STUCK, vm->name, WHY_STUCK(vm));
+        advise(a, "repeat the command without --live to use quick migration (save and restore)");
         return RC_REFUSED;
     }
     *kind = migrate_way(a->s, vm, mode_asked(a->e), a->e->to);
     closed = live && *kind == OP_QUICK ? live_is_off(a->s, vm->claim[0].node, a->e->to) : NULL;
     if (closed != NULL) {
-        (void)reject(a, RC_REFUSED, "VM '%s' cannot move live: that is switched off for node '%s'", vm->name,
-                     closed->name);
-        advise(
-            a,
-            "clusterctl node set %s migration=auto allows it; without --live it is saved, and goes on there",
-            closed->name);
+        (void)reject(a, RC_REFUSED,
+                     "VM '%s' cannot be live-migrated, because live migration is disabled on node '%s'",
+                     vm->name, closed->name);
+        advise(a,
+               "omit --live to use quick migration (save and restore), or enable live migration: clusterctl "
+               "node set %s migration=auto",
+               closed->name);
         return RC_REFUSED;
     }
     closed = *kind == OP_LIVE ? live_lacks_tls(a->s, vm->claim[0].node, a->e->to) : NULL;
     if (closed != NULL) { /* nobody else may read its memory: that is not for the cluster to go round */
-        (void)reject(a, RC_REFUSED, "VM '%s' cannot move live: node '%s': %.300s", vm->name, closed->name,
-                     closed->certificate);
-        advise(a,
-               "clusterctl option set migration_transport=auto lets it go in another way; with --quick it is "
-               "saved, and goes on there");
+        (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated over TLS: node '%s': %.300s", vm->name,
+                     closed->name, closed->certificate);
+        advise(a, "use --quick for quick migration (save and restore), or allow other transports: clusterctl "
+                  "option set migration_transport=auto");
         return RC_REFUSED;
     }
     return *kind == OP_QUICK ? op_row(OP_QUICK)->driver->check(a, vm) : 0;
@@ -86,7 +88,9 @@ int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind)
         return a->out->rc;
     }
     return event_get_u64(a->e, "limit", 0) != 0 && *kind == OP_QUICK
-               ? reject(a, RC_USAGE, "VM '%s' is saved on its volume to be moved: a limit is for live moves",
+               ? reject(a, RC_USAGE,
+                        "--limit applies only to live migration, but VM '%s' would use quick migration (save "
+                        "and restore)",
                         vm->name)
                : 0;
 }
@@ -95,6 +99,15 @@ void migrate_take_way(const struct apply *a, struct op *o)
 {
     o->mode = mode_asked(a->e);
     text_copy(o->method, sizeof o->method, event_get(a->e, "method") ? event_get(a->e, "method") : "");
+}
+
+/* Records why the migration is a quick one. */
+static void note_stuck(const struct state *s, const struct vm *vm, struct op *o)
+{
+    const char *until = WORDING(s, " until the VM is restarted", " before it has been restarted");
+
+    text_format(o->why, sizeof o->why, WORDING(s, STUCK, "it cannot move live%s: %.250s"),
+                vm->stuck_live ? until : "", vm_stuck_live(vm));
 }
 
 int migrate_begin(struct apply *a)
@@ -113,7 +126,7 @@ int migrate_begin(struct apply *a)
     }
     from = vm->claims ? vm->claim[0].node : vm->owner;
     if (a->e->to != 0 && a->e->to == from) {
-        return reject(a, RC_REFUSED, "VM '%s' is on node '%s' already", vm->name, a->s->node[from].name);
+        return reject(a, RC_REFUSED, "VM '%s' is already on node '%s'", vm->name, a->s->node[from].name);
     }
     if (limit != 0 && a->s->level < 6) {
         a->out->rc = refuse_level(&a->out->err, "limit", 6, a->s->level);
@@ -136,7 +149,7 @@ int migrate_begin(struct apply *a)
     }
     o->limit = limit;
     if (kind == OP_QUICK && vm_stuck_live(vm) != NULL) {
-        text_format(o->why, sizeof o->why, STUCK, WHY_STUCK(vm));
+        note_stuck(a->s, vm, o);
     }
     vm_begins_anew(vm);
     vm->home = 0; /* the operator has a new place in mind */
@@ -188,7 +201,7 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
     uint32_t to = 0;
 
     if (together_waits(d->s, vm, o) || (vm->claims != 0 && sibling_fails(d, o))) {
-        decide_op_end(d, o, OPS_CANCELLED, "one that rules keep together with it could not move");
+        decide_op_end(d, o, OPS_CANCELLED, "another VM in the same 'together' rule could not be migrated");
         return 0;
     }
     if (may_not_move(vm, o)) {

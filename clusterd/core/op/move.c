@@ -16,8 +16,9 @@ void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, ui
     to = place_choose(d, vm, &p, &soon, why);
     d->used = used;
     if (to != 0) {
-        text_format(text, sizeof text, "it is off, so only its owner changes; %.300s%s", why,
-                    d->off_mib[to] != 0 ? ", less what those just assigned to it would need" : "");
+        text_format(text, sizeof text, "the VM is stopped, so only its owner node changes; %.300s%s", why,
+                    d->off_mib[to] != 0 ? ", after allowing for the stopped VMs just assigned to that node"
+                                        : "");
         d->off_mib[to] += vm->memory_mib + d->s->opt.vm_overhead_mib;
         decide_emit_assign(d, vm, to, op, text);
         return;
@@ -31,7 +32,7 @@ void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, ui
 static void next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->claims != 0) {
-        decide_op_failed(d, o, "the VM is not off any more");
+        decide_op_failed(d, o, "the VM is no longer stopped");
     } else {
         decide_assign(d, vm, o, o->from, o->to, o->id);
     }

@@ -15,16 +15,18 @@ static int check_all_there(struct apply *a)
     }
     if (node_is_awaited(n)) {
         (void)reject(a, RC_REFUSED,
-                     "A9: node '%s' was added and has not come yet: its corosync would not know node '%s'",
+                     "node '%s' was added but has not joined yet, so its corosync.conf cannot be updated "
+                     "with node '%s' (A9)",
                      n->name, a->e->subject);
     } else {
-        (void)reject(a, RC_REFUSED, "A9: node '%s' is %s: its corosync would not know node '%s'", n->name,
+        (void)reject(a, RC_REFUSED,
+                     "node '%s' is %s, so its corosync.conf cannot be updated with node '%s' (A9)", n->name,
                      node_state_key(a->s, n), a->e->subject);
     }
     if (n->stopped) {
-        advise(a, "first start it there: systemctl start clusterd");
+        advise(a, "first start clusterd on that node: systemctl start clusterd");
     } else {
-        advise(a, "first start it, or take it out: clusterctl node remove %s", n->name);
+        advise(a, "first bring that node online, or remove it: clusterctl node remove %s", n->name);
     }
     return RC_REFUSED;
 }
@@ -35,19 +37,19 @@ static int begin(struct apply *a)
     struct node *n = &a->s->node[a->e->node];
 
     if (a->e->node == 0 || a->e->subject[0] == '\0' || !address_ok(address)) {
-        (void)reject(a, RC_USAGE, "a node needs a name, an id from 1 to %d and an address", NODES_MAX);
-        advise(a, "an address is what corosync.conf takes; one for each link, separated by commas");
+        (void)reject(a, RC_USAGE, "a node needs a name, an ID from 1 to %d and a valid address", NODES_MAX);
+        advise(a, "give one IP address or host name for each corosync link, separated by commas");
         return RC_USAGE;
     }
     if (state_node_by_name(a->s, a->e->subject) != NULL) {
-        return reject(a, RC_REFUSED, "there is a node '%s' already", a->e->subject);
+        return reject(a, RC_REFUSED, "node '%s' already exists", a->e->subject);
     }
     if (n->id != 0) {
-        return reject(a, RC_REFUSED, "node %u is '%s' already", n->id, n->name);
+        return reject(a, RC_REFUSED, "node ID %u already belongs to node '%s'", n->id, n->name);
     }
     if ((a->s->lingering & NODE_BIT(a->e->node)) != 0) {
-        (void)reject(a, RC_BUSY, "corosync still lists the node that had the id %u", a->e->node);
-        advise(a, "take another id, or try again in a moment");
+        (void)reject(a, RC_BUSY, "corosync still lists a removed node with ID %u", a->e->node);
+        advise(a, "choose another ID with --id, or try again in a moment");
         return RC_BUSY;
     }
     if (check_all_there(a) != 0) {
@@ -83,7 +85,8 @@ static int cancel(struct apply *a, struct op *o)
     struct node *n = state_node(a->s, o->node);
 
     if (state_unlisted(a->s) == NULL) {
-        return reject(a, RC_REFUSED, "operation %llu is about to end", (unsigned long long)o->id);
+        return reject(a, RC_REFUSED, "operation %llu is almost complete and can no longer be cancelled",
+                      (unsigned long long)o->id);
     }
     if (member_check_rules(a, n) != 0) {
         return a->out->rc;
@@ -100,9 +103,10 @@ static void next(struct decide *d, const struct op *o)
 {
     const struct node *n = member_changed(d, o, true);
     struct event *e =
-        n == NULL
-            ? NULL
-            : decide_emit(d, EV_NODE_ADDED, "A9: node '%s' is a member; it votes once it has come", n->name);
+        n == NULL ? NULL
+                  : decide_emit(d, EV_NODE_ADDED,
+                                "node '%s' is now a cluster member; it gets a vote once it has joined (A9)",
+                                n->name);
 
     if (e != NULL) {
         e->node = n->id;

@@ -15,21 +15,20 @@ static int check_empty(struct apply *a, const struct node *n)
             from = from || vm->claim[k].from == n->id;
         }
         if ((vm->unseen & NODE_BIT(n->id)) != 0) {
-            (void)reject(a, RC_REFUSED, "C1: node '%s' has not said yet whether it runs VM '%s'", n->name,
-                         vm->name);
+            (void)reject(a, RC_REFUSED, "node '%s' has not yet reported whether it is running VM '%s' (C1)",
+                         n->name, vm->name);
             advise(a, "try again in a moment");
             return RC_REFUSED;
         }
         if (vm_claim(vm, n->id) != NULL || from) {
-            (void)reject(a, RC_REFUSED, "C1: VM '%s' may run on node '%s'", vm->name, n->name);
-            advise(a, "clusterctl node drain %s", n->name);
+            (void)reject(a, RC_REFUSED, "VM '%s' may be running on node '%s' (C1)", vm->name, n->name);
+            advise(a, "drain the node first: clusterctl node drain %s", n->name);
             return RC_REFUSED;
         }
     }
     if (node_holds_mounts(a->s, n->id)) {
-        (void)reject(a, RC_REFUSED, "D5: node '%s' may have a volume mounted that only one node may mount",
-                     n->name);
-        advise(a, "clusterctl volume list shows where they are");
+        (void)reject(a, RC_REFUSED, "node '%s' may have an exclusive volume mounted (D5)", n->name);
+        advise(a, "see where the volumes are mounted: clusterctl volume list");
         return RC_REFUSED;
     }
     for (unsigned i = 0; i < a->s->jobs; i++) {
@@ -38,9 +37,9 @@ static int check_empty(struct apply *a, const struct node *n)
 
         /* D3: a VM that is off, and whose files it copies, is not there; its volumes are let go with it. */
         if (j->to == n->id || (j->node == n->id && about != OF_VOLUME)) {
-            (void)reject(a, RC_REFUSED, "node '%s' still has a job in flight: %s '%s'", n->name,
+            (void)reject(a, RC_REFUSED, "node '%s' still has a job in progress: %s '%s'", n->name,
                          job_row(j->kind)->word, j->subject);
-            advise(a, "try again when it has ended");
+            advise(a, "try again when the job has finished");
             return RC_REFUSED;
         }
     }
@@ -58,32 +57,34 @@ static int begin(struct apply *a)
         return member_take_place(a, OP_NODE_REMOVE) != NULL ? 0 : a->out->rc;
     }
     if (n == NULL) {
-        return reject(a, RC_NOT_FOUND, "there is no node %u", a->e->node);
+        return reject(a, RC_NOT_FOUND, "node %u does not exist", a->e->node);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         others += id != n->id && a->s->node[id].id != 0;
     }
     if (others == 0) {
-        return reject(a, RC_REFUSED, "node '%s' is the last one", n->name);
+        return reject(a, RC_REFUSED, "node '%s' is the last node of the cluster", n->name);
     }
     if (n->op != 0) {
         (void)reject(a, RC_REFUSED, "node '%s' is busy with operation %llu", n->name,
                      (unsigned long long)n->op);
-        advise(a, "wait for it with clusterctl ops wait %llu", (unsigned long long)n->op);
+        advise(a, "wait for the operation: clusterctl ops wait %llu", (unsigned long long)n->op);
         return RC_REFUSED;
     }
     if (n->state == NODE_ONLINE && n->mode != MODE_DRAINED) {
-        (void)reject(a, RC_REFUSED, "node '%s' is online and %s", n->name, node_mode_key(n->mode));
-        advise(a, "clusterctl node drain %s, or stop its clusterd", n->name);
+        (void)reject(a, RC_REFUSED, "node '%s' is still online and %s", n->name, node_mode_key(n->mode));
+        advise(a, "stop clusterd on the node, or drain it first: clusterctl node drain %s", n->name);
         return RC_REFUSED;
     }
     if (n->state != NODE_ONLINE && n->state != NODE_OFFLINE) {
-        (void)reject(a, RC_REFUSED, "S3: node '%s' is %s: what runs there is not known", n->name,
-                     node_state_key(a->s, n));
+        (void)reject(a, RC_REFUSED,
+                     "node '%s' is %s, so the cluster does not know which VMs are running on it (S3)",
+                     n->name, node_state_key(a->s, n));
         advise(a,
-               n->state == NODE_JOINING ? "wait until it is online"
-               : n->stopped             ? "first start its clusterd there: systemctl start clusterd"
-                                        : "clusterctl node fence %s, or clusterctl node confirm-down %s",
+               n->state == NODE_JOINING ? "wait until the node is online"
+               : n->stopped             ? "first start clusterd on that node: systemctl start clusterd"
+                            : "fence the node (clusterctl node fence %s); or, if you are sure that it is "
+                              "powered off: clusterctl node confirm-down %s",
                n->name, n->name);
         return RC_REFUSED;
     }
@@ -119,7 +120,8 @@ int apply_node_removed(struct apply *a)
 
 static int cancel(struct apply *a, struct op *o)
 {
-    return reject(a, RC_REFUSED, "operation %llu changes the members, which ends by itself",
+    return reject(a, RC_REFUSED,
+                  "operation %llu is removing a node and cannot be cancelled; it finishes automatically",
                   (unsigned long long)o->id);
 }
 
@@ -127,7 +129,8 @@ static void next(struct decide *d, const struct op *o)
 {
     const struct node *n = member_changed(d, o, false);
     struct event *e =
-        n == NULL ? NULL : decide_emit(d, EV_NODE_REMOVED, "A9: node '%s' is no member any more", n->name);
+        n == NULL ? NULL
+                  : decide_emit(d, EV_NODE_REMOVED, "node '%s' is no longer a cluster member (A9)", n->name);
 
     if (e != NULL) {
         e->node = n->id;

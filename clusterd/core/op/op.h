@@ -52,8 +52,8 @@ bool op_is_spent(const struct op *o);
 /* The VM that the command names; NULL: rejected, there is none. */
 struct vm *the_vm(struct apply *a);
 int vm_not_busy(struct apply *a, const struct vm *vm);
-#define STUCK         "it cannot move live%s: %.250s"
-#define WHY_STUCK(vm) (vm)->stuck_live ? " before it has been restarted" : "", vm_stuck_live(vm)
+#define STUCK         "live migration is not possible%s: %.250s"
+#define WHY_STUCK(vm) (vm)->stuck_live ? " until the VM is restarted" : "", vm_stuck_live(vm)
 /* Does the node take any VM now? May this one be put there? They say why not. */
 int check_takes_vms(struct apply *a, uint32_t node);
 int check_target(struct apply *a, const struct vm *vm, uint32_t node);
@@ -214,7 +214,7 @@ bool half_stays(const struct vm *vm);
 void drain_look_ahead(struct decide *d);
 /* The VM's operation that serves the drain begins with what is foreseen. begins may be NULL. */
 void drain_say_when(struct decide *d, const struct vm *vm, const struct op *drain, struct event *begins);
-/* "; it took 12.0 s, 14.0 s were foreseen; …"; empty where nothing was. */
+/* "; the drain took 12 s (deadline: 20 s, estimate: 14 s); …"; empty where nothing was. */
 void drain_say_outcome(const struct state *s, const struct op *drain, char out[TEXT_SIZE]);
 /* It waits for its turn in a drain that has a time, and would be late by now: it ends, to go another way. */
 bool drain_goes_otherwise(struct decide *d, const struct vm *vm, const struct op *o);

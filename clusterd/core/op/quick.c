@@ -9,8 +9,8 @@ static int check(struct apply *a, const struct vm *vm)
     return vm_moves_saved(a->s, vm)
                ? 0
                : reject(a, RC_REFUSED,
-                        "C1: node '%s' has not said yet whether it runs VM '%s': saved, it could not be "
-                        "restored",
+                        "node '%s' has not yet reported whether it is running VM '%s', so the VM could not "
+                        "be restored after saving (C1)",
                         a->s->node[(uint32_t)__builtin_ctzll(vm->unseen) + 1].name, vm->name);
 }
 
@@ -31,11 +31,11 @@ static bool may_be_late(const struct state *s, const struct vm *vm, uint32_t to)
 static const char *why_cold(const struct decide *d, const struct vm *vm, uint32_t to)
 {
     return is_cold(d->s)                     ? "quick_method=cold"
-           : vm->claim[0].obs != OBS_RUNNING ? "it is paused"
+           : vm->claim[0].obs != OBS_RUNNING ? "the VM was already paused"
            : vm_stuck_live(vm) != NULL       ? vm_stuck_live(vm) /* C4: its last writes come late */
-           : vm_device(d->s, vm) != NULL     ? "it has a disk that is a device"
-           : may_be_late(d->s, vm, to) ? "image locks are not proven there between the two nodes, so what "
-                                         "one writes may reach the other late"
+           : vm_device(d->s, vm) != NULL     ? "the VM has a block device or network disk"
+           : may_be_late(d->s, vm, to) ? "image locking is not verified between the two nodes, so the target "
+                                         "may see the source's writes late"
                                        : NULL;
 }
 
@@ -61,9 +61,10 @@ static void save(struct decide *d, const struct vm *vm, uint32_t to, const char 
     if (is_cold(d->s)) {
         text_copy(text, sizeof text, why);
     } else {
-        text_format(
-            text, sizeof text, "%.300s; it %s%s", why,
-            cold == NULL ? "runs on meanwhile" : "stands still meanwhile: ", cold == NULL ? "" : cold);
+        text_format(text, sizeof text, "%.300s; the VM %s%s", why,
+                    cold == NULL ? "keeps running while its memory is saved"
+                                 : "is paused while its memory is saved: ",
+                    cold == NULL ? "" : cold);
     }
     e = decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node, text);
     if (e != NULL) {
@@ -81,9 +82,9 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
 
     if (vm->claims != 0 && (claim_is_received(vm, c->node) || claim_may_be_received(d->s, vm, c->node))) {
         e = decide_emit_job(d, vm, JOB_RESTORE, c->node,
-                            vm->saved.tag != 0 ? "C6: its memory is there already"
-                                               : "S7: it is gone from where it was being saved, and all of "
-                                                 "its memory may be there");
+                            vm->saved.tag != 0 ? "the target node has already loaded the VM's memory (C6)"
+                                               : "the VM disappeared from the source node during the save, "
+                                                 "but the target node may have all of its memory (S7)");
         if (e != NULL) {
             e->flags = EVF_WARM;
             d->starts[c->node]++; /* it never waits for starts_per_node, but later starts wait for it */
@@ -91,7 +92,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
         return;
     }
     if (vm->claims == 0 && vm->saved.tag == 0) {
-        decide_op_failed(d, o, "the VM ended while it was saved or restored");
+        decide_op_failed(d, o, "the VM stopped while it was being saved or restored");
         return;
     }
     if (vm->claims == 0 || vm->saved.tag != 0 ||
@@ -100,13 +101,13 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
         return;
     }
     if (o->to == o->from) { /* no other node could take it once it was saved */
-        decide_op_failed(d, o, "it was restored on the node that it came from");
+        decide_op_failed(d, o, "the VM was restored on its source node");
         return;
     }
     if (op_is_spent(o)) {
         if (c->obs == OBS_PAUSED && !vm->suspended && o->tries < DRAIN_TRIES) {
             (void)decide_emit_job(d, vm, JOB_RESUME, c->node,
-                                  "S6: it was not saved, so it goes on where it is");
+                                  "the VM was not saved, so it resumes on its current node (S6)");
             return;
         }
         decide_op_failed(d, o, "");

@@ -10,7 +10,7 @@ static int begin(struct apply *a)
         return a->out->rc;
     }
     if (vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING) {
-        return reject(a, RC_REFUSED, "VM '%s' is %s: only a running VM can be reset", vm->name,
+        return reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be reset", vm->name,
                       vm_state_key(a->s, vm));
     }
     o = vm_begin(a, vm, OP_RESET);
@@ -34,14 +34,14 @@ static void ended(struct apply *a, const struct op *o)
 static void next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->claims == 0) {
-        decide_op_failed(d, o, "the VM ended");
+        decide_op_failed(d, o, "the VM has stopped");
     } else if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
     } else if (o->state == OPS_QUEUED) {
         (void)decide_emit_job(d, vm, JOB_RESET, vm->claim[0].node,
-                              o->recovery ? o->why : "an operator asked for it");
+                              o->recovery ? o->why : "requested by an operator");
     } else {
-        decide_op_failed(d, o, "its node was lost before it said whether it was reset");
+        decide_op_failed(d, o, "the node was lost before it reported whether the VM was reset");
     }
 }
 

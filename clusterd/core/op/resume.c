@@ -24,8 +24,8 @@ static int check_later(struct apply *a)
     if (a->s->level < 6) {
         a->out->rc = refuse_level(&a->out->err, "--failback later", 6, a->s->level);
     } else if (a->s->opt.quiet_hours == 0) {
-        (void)reject(a, RC_REFUSED, "there are no quiet hours to wait for");
-        advise(a, "clusterctl option set quiet_hours=22:00-04:00 sets them");
+        (void)reject(a, RC_REFUSED, "--failback later needs quiet hours, but none are configured");
+        advise(a, "set them, for example: clusterctl option set quiet_hours=22:00-04:00");
     }
     return a->out->rc;
 }
@@ -50,16 +50,18 @@ static int begin(struct apply *a)
     }
     if (n->mode == MODE_ACTIVE &&
         ((!now && !later) || n->op != 0 || !has_vms_away(a->s, n))) { /* it has booted (until_boot) */
-        return reject(a, RC_REFUSED, "node '%s' is active already", n->name);
+        return reject(a, RC_REFUSED, "node '%s' is already active", n->name);
     }
     if (node_is_leaving(a->s, n)) {
         return reject(a, RC_REFUSED, "node '%s' is being removed", n->name);
     }
     if (now && a->s->level >= 2 && (n->state == NODE_OFFLINE || n->state == NODE_UNCLEAN)) {
-        (void)reject(a, RC_REFUSED, "nothing can go home to node '%s' yet: it is %s", n->name,
+        (void)reject(a, RC_REFUSED, "VMs cannot fail back to node '%s' yet, because the node is %s", n->name,
                      node_state_key(a->s, n));
-        advise(a, "resume it when it is back; --failback no makes it take VMs then, and leaves them where "
-                  "they are");
+        advise(a,
+               "try again when the node is online, or resume it without moving VMs back: clusterctl node "
+               "resume %s --failback no",
+               n->name);
         return RC_REFUSED;
     }
     if (now) {
@@ -95,7 +97,7 @@ static int decided(struct apply *a)
     struct op *o;
 
     if (n == NULL || !n->home_later || n->mode != MODE_ACTIVE || n->op != 0) {
-        return reject(a, RC_REFUSED, "nothing waits for quiet hours to go home to node %u", a->e->node);
+        return reject(a, RC_REFUSED, "no failback to node %u is waiting for the quiet hours", a->e->node);
     }
     o = op_begin_node(a, n, OP_RESUME);
     if (o == NULL) {
@@ -141,20 +143,22 @@ void go_home(struct decide *d, const struct vm *vm, const struct op *resume)
     }
     fits = vm->plan == resume->node || place_fits(d, vm, resume->node, &p, &soon, why);
     if (!fits) {
-        decide_note(d, "it is to go home to node '%s', but %s", decide_node_name(d, resume->node), why);
+        decide_note(d, "the VM should fail back to node '%s', but %s", decide_node_name(d, resume->node),
+                    why);
         if (soon) {
             return;
         }
     }
     if (vm->claims == 0) {
-        decide_emit_assign(d, vm, fits ? resume->node : vm->owner, resume->id,
-                           fits ? "it is off, so only its owner changes; failback: it goes home"
-                                : "failback: its home cannot take it, so it belongs where it is now");
+        decide_emit_assign(
+            d, vm, fits ? resume->node : vm->owner, resume->id,
+            fits ? "failback to the original node; the VM is stopped, so only its owner node changes"
+                 : "failback skipped: the original node cannot run the VM, so it stays on its current node");
         return;
     }
-    (void)decide_emit_begin(d, vm,
-                            vm_own_way(d, vm) == OP_QUICK && vm_moves_saved(d->s, vm) ? OP_QUICK : OP_LIVE,
-                            resume->id, vm->claim[0].node, resume->node, "failback: it goes home");
+    (void)decide_emit_begin(
+        d, vm, vm_own_way(d, vm) == OP_QUICK && vm_moves_saved(d->s, vm) ? OP_QUICK : OP_LIVE, resume->id,
+        vm->claim[0].node, resume->node, "failback to the VM's original node");
 }
 
 /* It may not go home, or only when it runs, and nothing can start it now: a failback does not wait for it
@@ -176,7 +180,9 @@ void failback_decide(struct decide *d, const struct node *n)
         !has_vms_away(d->s, n)) {
         return;
     }
-    e = decide_emit(d, EV_OP_BEGIN, "quiet_hours: the VMs that a drain took from node '%s' go home", n->name);
+    e = decide_emit(d, EV_OP_BEGIN,
+                    "quiet hours have begun, so the VMs drained from node '%s' now fail back (quiet_hours)",
+                    n->name);
     if (e != NULL) {
         e->num = OP_RESUME;
         e->node = n->id;
@@ -193,7 +199,7 @@ static void next(struct decide *d, const struct op *o)
     }
     if (o->phase == RESUME_QUIET && !d->w->quiet) {
         decide_op_end(d, o, OPS_CANCELLED,
-                      "the quiet hours are over: what is not home yet goes in the next ones");
+                      "the quiet hours have ended; the remaining VMs fail back in the next quiet hours");
         return;
     }
     for (unsigned i = 0; i < d->s->vms; i++) {
@@ -203,7 +209,7 @@ static void next(struct decide *d, const struct op *o)
             return;
         }
     }
-    decide_op_end(d, o, OPS_DONE, "what could come home is back");
+    decide_op_end(d, o, OPS_DONE, "all VMs that could fail back have returned to the node");
 }
 
 const struct op_driver op_resume = {

@@ -5,7 +5,7 @@
 static int check(struct apply *a, const struct vm *vm)
 {
     if (vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING) {
-        return reject(a, RC_REFUSED, "VM '%s' is %s: only a running VM can be saved", vm->name,
+        return reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be saved", vm->name,
                       vm_state_key(a->s, vm));
     }
     return check_savable(a, vm);
@@ -24,19 +24,19 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->claims == 0) {
         if (vm->saved.tag != 0) {
-            decide_op_end(d, o, OPS_DONE, "it is saved");
+            decide_op_end(d, o, OPS_DONE, "the VM is saved");
         } else {
-            decide_op_failed(d, o, "the VM ended while it was saved");
+            decide_op_failed(d, o, "the VM stopped while it was being saved");
         }
     } else if (op_is_spent(o)) {
         if (vm->claim[0].obs == OBS_PAUSED && o->tries < DRAIN_TRIES) {
             (void)decide_emit_job(d, vm, JOB_RESUME, vm->claim[0].node,
-                                  "S6: it was not saved, so it goes on");
+                                  "the VM was not saved, so it is resumed (S6)");
             return;
         }
         decide_op_failed(d, o, "");
     } else {
-        (void)decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node, "an operator asked for it");
+        (void)decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node, "requested by an operator");
     }
 }
 

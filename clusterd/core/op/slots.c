@@ -12,7 +12,7 @@ static bool is_full(struct decide *d, uint32_t node, uint32_t moves, const char 
     if (d->s->shows_all || moves < moves_at_once(d->s, node)) {
         return false;
     }
-    decide_note(d, "migrations_per_node: %u moves %s node '%s' are in flight", moves, way,
+    decide_note(d, "migration limit reached: %u in progress %s node '%s' (migrations_per_node)", moves, way,
                 decide_node_name(d, node));
     return true;
 }

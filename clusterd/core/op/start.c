@@ -49,13 +49,13 @@ static int begin(struct apply *a)
         return a->out->rc;
     }
     if (vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->wanted == WANT_RUNNING) {
-        return reject(a, RC_REFUSED, "VM '%s' runs already on node '%s'", vm->name,
+        return reject(a, RC_REFUSED, "VM '%s' is already running on node '%s'", vm->name,
                       a->s->node[vm->claim[0].node].name);
     }
     if (vm->abroad != ABROAD_NO) {
-        (void)reject(a, RC_REFUSED, "H1: VM '%s' may be at '%s', which is asked again", vm->name,
-                     vm->abroad_uri);
-        advise(a, "clusterctl explain vm %s", vm->name);
+        (void)reject(a, RC_REFUSED, "VM '%s' may be on external host '%s'; the cluster keeps checking (H1)",
+                     vm->name, vm->abroad_uri);
+        advise(a, "for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
     if (replica_check_start(a, vm) != 0) {

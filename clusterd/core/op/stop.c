@@ -12,13 +12,13 @@ static int check(struct apply *a, const struct vm *vm)
 {
     if ((a->e->flags & EVF_FORCE) == 0 && has_yet_to_run(vm)) {
         (void)reject(a, RC_REFUSED,
-                     "VM '%s' was restored and has not run since: its memory is nowhere else, and a paused "
-                     "guest cannot shut down",
+                     "VM '%s' was restored but is still paused, so its guest cannot shut down; stopping it "
+                     "now would lose its memory state",
                      vm->name);
-        advise(
-            a,
-            "stop it once it runs (clusterctl explain vm %s); clusterctl vm stop --force %s loses the memory",
-            vm->name, vm->name);
+        advise(a,
+               "wait until the VM is running (clusterctl explain vm %s), or accept the loss: clusterctl vm "
+               "stop --force %s",
+               vm->name, vm->name);
         return RC_REFUSED;
     }
     return 0;
@@ -61,8 +61,11 @@ static int begin(struct apply *a)
         return a->out->rc;
     }
     if (usable && !force && vm->wanted != WANT_RUNNING) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is saved, so there is nothing to stop", vm->name);
-        advise(a, "clusterctl vm start %s goes on from there; clusterctl vm stop --force %s discards it",
+        (void)reject(a, RC_REFUSED, "VM '%s' is saved and not running, so there is nothing to stop",
+                     vm->name);
+        advise(a,
+               "restore the VM (clusterctl vm start %s), or discard its saved state: clusterctl vm stop "
+               "--force %s",
                vm->name, vm->name);
         return RC_REFUSED;
     }
@@ -97,17 +100,20 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
 
     if (vm->claims == 0) {
         if (vm->saved.tag != 0 && (vm->saved.consumed || (o->flags & EVF_FORCE) != 0)) {
-            decide_emit_vm(d, vm, EV_VOID,
-                           vm->saved.consumed ? "C6: its saved state was consumed, and the VM is gone"
-                                              : "an operator discards the saved state");
+            decide_emit_vm(
+                d, vm, EV_VOID,
+                vm->saved.consumed
+                    ? "the saved state was already used for a restore, and the VM has stopped since (C6)"
+                    : "an operator requested that the saved state be discarded");
         } else {
-            decide_op_end(d, o, OPS_DONE, "it is off");
+            decide_op_end(d, o, OPS_DONE, "the VM is stopped");
         }
     } else if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
     } else {
         e = decide_emit_job(d, vm, JOB_STOP, vm->claim[0].node,
-                            o->tries ? "once more, by force" : "it is to stop");
+                            o->tries ? "the previous stop attempt failed; forcing the VM off"
+                                     : "a stop of the VM was requested");
         if (e != NULL) {
             e->flags = o->tries ? EVF_FORCE : o->flags & EVF_FORCE;
         }

@@ -2,6 +2,7 @@
  * storage.c - the disks of a VM move to other volumes (D2, D3): copied, then named by its definition, then
  * the old files are deleted. Where it is to go to another node as well, it moves live after that, as ever.
  */
+#include "common/units.h"
 #include "core/copy.h"
 #include "core/op/op.h"
 
@@ -39,25 +40,30 @@ static int check_volume(struct apply *a, const struct vm *vm, const char *name)
     uint32_t node = vm->claims ? vm->claim[0].node : 0;
 
     if (v == NULL) {
-        (void)reject(a, RC_NOT_FOUND, "there is no volume '%s'", name);
-        advise(a, "clusterctl volume list shows them");
+        (void)reject(a, RC_NOT_FOUND, WORDING(a->s, "volume '%s' does not exist", "there is no volume '%s'"),
+                     name);
+        advise(a, "list the volumes: clusterctl volume list");
         return RC_NOT_FOUND;
     }
     if (check_takes_disks(a, v) != 0) {
         return a->out->rc;
     }
     if (v->removing || v->drains_to[0] != '\0') {
-        (void)reject(a, RC_REFUSED, "volume '%s' is being %s", name, v->removing ? "removed" : "emptied");
-        advise(a, "choose another one, or end that: clusterctl ops list, clusterctl ops cancel");
+        (void)reject(a, RC_REFUSED, "volume '%s' is being %s", name,
+                     v->removing ? "removed" : WORDING(a->s, "drained", "emptied"));
+        advise(a, "choose another volume, or find that operation (clusterctl ops list) and cancel it: "
+                  "clusterctl ops cancel ID");
         return RC_REFUSED;
     }
     if (node != 0 && (v->online & NODE_BIT(node)) == 0) {
-        (void)reject(a, RC_REFUSED, "volume '%s' is not online on node '%s', where VM '%s' is%s%.300s", name,
-                     a->s->node[node].name, vm->name, v->error[0] ? ": " : "", v->error);
-        advise(a,
-               "move the VM first (clusterctl vm migrate %s), or look at the volume: clusterctl volume "
-               "show %s",
-               vm->name, name);
+        (void)reject(a, RC_REFUSED,
+                     WORDING(a->s, "volume '%s' is not online on node '%s', which hosts VM '%s'%s%.300s",
+                             "volume '%s' is not online on node '%s', where VM '%s' is%s%.300s"),
+                     name, a->s->node[node].name, vm->name, v->error[0] ? ": " : "", v->error);
+        advise(
+            a,
+            "migrate the VM first (clusterctl vm migrate %s), or check the volume: clusterctl volume show %s",
+            vm->name, name);
         return RC_REFUSED;
     }
     if (a->e->to != 0 && a->e->to <= NODES_MAX && (v->online & NODE_BIT(a->e->to)) == 0) {
@@ -85,14 +91,13 @@ static int check_wishes(struct apply *a, const struct vm *vm)
             return reject(a, RC_NOT_FOUND, "VM '%s' has no disk '%.200s'", vm->name, value);
         } else if (strcmp(e->kv[i].key, "bytes") == 0 && v != NULL && v->size_bytes != 0 &&
                    number_of(value, 0) > v->free_bytes) {
-            (void)reject(a, RC_REFUSED, "volume '%s' has %llu MiB free, and VM '%s' needs %llu MiB there",
-                         v->name, (unsigned long long)(v->free_bytes >> 20), vm->name,
-                         (unsigned long long)(number_of(value, 0) >> 20));
-            advise(a, "make room there, or choose another volume: clusterctl volume list");
+            (void)reject(a, RC_REFUSED, "volume '%s' has only %s free, but VM '%s' needs %s", v->name,
+                         size_text(v->free_bytes).text, vm->name, size_text(number_of(value, 0)).text);
+            advise(a, "free up space on the volume, or choose another one: clusterctl volume list");
             return RC_REFUSED;
         }
     }
-    return v != NULL ? 0 : reject(a, RC_USAGE, "no volume is named that the disks are to move to");
+    return v != NULL ? 0 : reject(a, RC_USAGE, "no target volume is specified for the disks");
 }
 
 /* The VM is so that its disks can move. */
@@ -101,33 +106,48 @@ static int check_vm(struct apply *a, const struct vm *vm)
     const struct claim *c = &vm->claim[0];
 
     if (vm->abroad != ABROAD_NO) {
-        (void)reject(a, RC_REFUSED, "H1: VM '%s' may be at '%s'", vm->name, vm->abroad_uri);
-        advise(a, "clusterctl explain vm %s says what it waits for", vm->name);
+        (void)reject(a, RC_REFUSED,
+                     WORDING(a->s, "VM '%s' may be on external host '%s' (H1)", "H1: VM '%s' may be at '%s'"),
+                     vm->name, vm->abroad_uri);
+        advise(a, "for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
     if (vm->claims > 1 || (vm->claims == 1 && c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is %s: its disks cannot move now", vm->name,
-                     vm_state_key(a->s, vm));
-        advise(a, "clusterctl explain vm %s says what it waits for", vm->name);
+        (void)reject(a, RC_REFUSED,
+                     WORDING(a->s, "VM '%s' is %s, so its disks cannot be moved now",
+                             "VM '%s' is %s: its disks cannot move now"),
+                     vm->name, vm_state_key(a->s, vm));
+        advise(a, "for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
     if (vm->claims == 0 && vm->wanted == WANT_RUNNING) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is down, and wanted running: its disks cannot move now",
+        (void)reject(a, RC_REFUSED,
+                     WORDING(a->s, "VM '%s' should be running but is down, so its disks cannot be moved now",
+                             "VM '%s' is down, and wanted running: its disks cannot move now"),
                      vm->name);
-        advise(a, "try again when it runs, or stop it first: clusterctl vm stop %s", vm->name);
+        advise(a, "try again when the VM is running, or stop it first: clusterctl vm stop %s", vm->name);
         return RC_REFUSED;
     }
     if (vm->job != 0) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is busy: %s is in flight", vm->name,
-                     job_row(state_job(a->s, vm->job)->kind)->word);
+        (void)reject(
+            a, RC_REFUSED,
+            WORDING(a->s, "VM '%s' is busy: a '%s' job is in progress", "VM '%s' is busy: %s is in flight"),
+            vm->name, job_row(state_job(a->s, vm->job)->kind)->word);
         advise(a, "try again in a moment");
         return RC_REFUSED;
     }
     if (vm->copy != NULL && (vm->copy->unsettled || vm->copy->agent_on != 0)) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is not through with its last move: %s", vm->name,
-                     vm->copy->unsettled ? "which files it has is not known yet"
-                                         : "a node that is lost may still be at work on its files");
-        advise(a, "clusterctl explain vm %s says what it waits for", vm->name);
+        (void)reject(a, RC_REFUSED,
+                     WORDING(a->s, "the previous storage migration of VM '%s' has not finished: %s",
+                             "VM '%s' is not through with its last move: %s"),
+                     vm->name,
+                     vm->copy->unsettled
+                         ? WORDING(a->s,
+                                   "it is not yet known whether the VM uses its old or its new disk files",
+                                   "which files it has is not known yet")
+                         : WORDING(a->s, "a lost node may still be modifying the VM's disk files",
+                                   "a node that is lost may still be at work on its files"));
+        advise(a, "for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
     return 0;
@@ -146,10 +166,12 @@ static int check_devices(struct apply *a, const struct vm *vm)
             (void)vm_host_lacks(a->s, vm, id, why);
         }
     }
-    (void)reject(a, RC_REFUSED, "it is not known%s which disk '%.200s' of VM '%s' is%s%.250s",
+    (void)reject(a, RC_REFUSED,
+                 WORDING(a->s, "no node has%s confirmed the identity of disk '%.200s' of VM '%s'%s%.250s",
+                         "it is not known%s which disk '%.200s' of VM '%s' is%s%.250s"),
                  why[0] != '\0' ? "" : " yet", vm_device(a->s, vm), vm->name, why[0] != '\0' ? ": " : "",
                  why);
-    advise(a, "clusterctl explain vm %s says what each node has", vm->name);
+    advise(a, "see what each node reports: clusterctl explain vm %s", vm->name);
     return RC_REFUSED;
 }
 
@@ -160,12 +182,12 @@ static int check_move(struct apply *a, const struct vm *vm)
     }
     if (vm->claims != 0 && (vm->fixed[0] != '\0' || vm_stuck_live(vm) != NULL || vm->suspended ||
                             vm->set.migration == MIG_NONE)) {
-        (void)reject(a, RC_REFUSED, "VM '%s' cannot move live to another node: %.250s", vm->name,
+        (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated to another node: %.250s", vm->name,
                      vm->fixed[0] != '\0'        ? vm->fixed
                      : vm_stuck_live(vm) != NULL ? vm_stuck_live(vm)
-                     : vm->suspended             ? "it was suspended by hand"
+                     : vm->suspended             ? "the VM was suspended manually"
                                                  : "migration=none");
-        advise(a, "leave --to away: its disks can move");
+        advise(a, "repeat the command without --to to move only the disks");
         return RC_REFUSED;
     }
     return check_target(a, vm, a->e->to);
@@ -289,7 +311,8 @@ static int add_disk(struct apply *a, const struct vm *vm, struct vm_copy *c, con
     }
     if (other != NULL && vm->xml != NULL && strstr(vm->xml, "<shareable") != NULL) {
         (void)reject(a, RC_REFUSED, "VM '%s' shares disk '%.200s' with VM '%s'", vm->name, path, other->name);
-        advise(a, "stop both, then copy the file and change both definitions: clusterctl vm edit");
+        advise(a,
+               "stop both VMs, copy the file manually, then update each definition: clusterctl vm edit VM");
         return RC_REFUSED;
     }
     if (other != NULL) {
@@ -312,13 +335,14 @@ static int add_others(struct apply *a, const struct vm *vm, struct vm_copy *c, c
     if (vm_is_saved(vm) && from != NULL) { /* it fits its disks, wherever it stands: so it is written anew */
         f = add(c, vm->saved.path);
         if (f == NULL || !name_copy(a->s, vm, c, f, from, to)) {
-            return too_long(a, "its saved state", to);
+            return too_long(a, WORDING(a->s, "the VM's saved state", "its saved state"), to);
         }
     }
     if (folder[0] != '\0' && !path_is_below(folder, to->path)) {
         f = add(c, folder);
         if (f == NULL || !copy_folder(vm, to->path, f->to)) {
-            return too_long(a, "the folder of its firmware", to);
+            return too_long(a, WORDING(a->s, "the VM's firmware directory", "the folder of its firmware"),
+                            to);
         }
     }
     return 0;
@@ -338,8 +362,12 @@ static bool moves_bare(const struct state *s, const struct vm_copy *c)
 static int refuse_saved(struct apply *a, const struct vm *vm)
 {
     (void)reject(a, RC_REFUSED,
-                 "C6: VM '%s' is saved, and its memory goes on only with the disks that it has", vm->name);
-    advise(a, "start it: its disks move while it runs");
+                 WORDING(a->s,
+                         "VM '%s' has a saved state, which cannot be restored after its block devices or "
+                         "network disks change (C6)",
+                         "C6: VM '%s' is saved, and its memory goes on only with the disks that it has"),
+                 vm->name);
+    advise(a, "start the VM, then move its disks while it is running: clusterctl vm start %s", vm->name);
     return RC_REFUSED;
 }
 
@@ -365,8 +393,11 @@ static int choose_files(struct apply *a, const struct vm *vm, struct vm_copy *c)
         }
     }
     if (c->files == before) {
-        (void)reject(a, RC_REFUSED, "all disks of VM '%s' that can move are there already", vm->name);
-        advise(a, "clusterctl vm show %s names them", vm->name);
+        (void)reject(a, RC_REFUSED,
+                     WORDING(a->s, "all movable disks of VM '%s' are already on the target volume",
+                             "all disks of VM '%s' that can move are there already"),
+                     vm->name);
+        advise(a, "list the VM's disks: clusterctl vm show %s", vm->name);
         return RC_REFUSED;
     }
     if (vm_is_saved(vm) && moves_bare(a->s, c)) {
@@ -431,14 +462,17 @@ static int begin(struct apply *a)
     return begin_copy(a) != NULL ? 0 : a->out->rc;
 }
 
-/* A volume is being drained: the event has the pairs of the command. */
+/*
+ * A volume is being drained: the event has the pairs of the command. A refusal is stored in vm->error, so all
+ * that begin_copy() can refuse here needs WORDING (A13). The event names no target node and no `bytes`.
+ */
 static int decided(struct apply *a)
 {
     const struct op *parent = state_op(a->s, a->e->id);
     struct op *o;
 
     if (parent == NULL || parent->state >= OPS_DONE) {
-        return reject(a, RC_REFUSED, "the operation that this one would serve has ended");
+        return reject(a, RC_REFUSED, "the parent operation has already finished");
     }
     o = begin_copy(a);
     if (o == NULL) {

@@ -37,7 +37,7 @@ static bool has_turn(struct decide *d, const struct vm *vm, uint32_t node)
     uint32_t max = d->s->opt.storage_migrations;
 
     if (copies_at_work(d, node, NULL) >= max) {
-        decide_note(d, "storage_migrations=%u: disks of as many VMs are being moved on node '%s'", max,
+        decide_note(d, "storage migration limit (storage_migrations=%u) reached on node '%s'", max,
                     decide_node_name(d, node));
         return false;
     }
@@ -45,9 +45,8 @@ static bool has_turn(struct decide *d, const struct vm *vm, uint32_t node)
         const struct volume *v = d->s->volume[i];
 
         if (copy_is_on(vm->copy, v) && copies_at_work(d, node, v) >= max) {
-            decide_note(d,
-                        "storage_migrations=%u: disks of as many VMs are being moved to or from volume '%s'",
-                        max, v->name);
+            decide_note(d, "storage migration limit (storage_migrations=%u) reached on volume '%s'", max,
+                        v->name);
             return false;
         }
     }
@@ -116,7 +115,7 @@ static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
     char why[TEXT_SIZE];
 
     if (decide_unheard(d, node) == NULL) {
-        decide_note(d, "C1: node '%s' has not said yet whether it runs there already",
+        decide_note(d, "node '%s' has not yet reported whether it is already running the VM (C1)",
                     decide_node_name(d, node));
         return;
     }
@@ -132,11 +131,14 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
     if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
     } else if (vm->claims == 0 && vm->wanted == WANT_RUNNING) {
-        decide_op_failed(d, o, "the VM ended while its disks were copied; it starts from the old ones");
+        decide_op_failed(
+            d, o, "the VM stopped while its disks were being copied; it will start from the old disks");
     } else if (vm->copy->begun && (o->phase & STORAGE_MADE) == 0) { /* D3: a new copy needs new names */
-        decide_op_failed(d, o, "it was interrupted: its node or the clusterd there was lost; begin it anew");
+        decide_op_failed(d, o,
+                         "the storage migration was interrupted, because the node or its clusterd was lost; "
+                         "start the migration again");
     } else if (node == 0) {
-        decide_note(d, "no node that is ready has all volumes of its disks");
+        decide_note(d, "no ready node has access to all the volumes that this storage migration needs");
     } else if (unverified != NULL) {
         await_volume(d, o, unverified, node);
     } else if (vm->claims == 0 && vm->unseen != 0) {
@@ -146,12 +148,12 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
     } else if (copy_needs_disks(d->s, vm->copy) && (o->phase & STORAGE_MADE) == 0) {
         if (has_groups(d, vm)) {
             (void)decide_emit_job(d, vm, JOB_MAKE_DISKS, node,
-                                  "D6: its disks get logical volumes, which one node at a time makes");
+                                  "creating logical volumes for the VM's disks, one node at a time (D6)");
         }
     } else {
         (void)decide_emit_job(d, vm, vm->claims ? JOB_MIRROR : JOB_COPY, node,
-                              vm->claims ? "D2: its disks are copied while it runs"
-                                         : "it is off: its files are copied");
+                              vm->claims ? "copying the VM's disks while it is running (D2)"
+                                         : "copying the files of the stopped VM");
     }
 }
 
@@ -164,15 +166,17 @@ static void go_on(struct decide *d, const struct vm *vm, const struct op *o)
     uint32_t node = waste ? copy_node(d, vm) : 0;
 
     if (node != 0 && has_groups(d, vm)) {
-        (void)decide_emit_job(d, vm, JOB_DELETE, node, "D3: its definition names the new files");
+        (void)decide_emit_job(
+            d, vm, JOB_DELETE, node,
+            "the VM's definition now uses the new disk files, so the old ones can be deleted (D3)");
     } else if (o->to == 0 || o->to == at || o->cancel) {
-        decide_op_end(d, o, OPS_DONE, "its disks have moved");
+        decide_op_end(d, o, OPS_DONE, "the VM's disks have been moved");
     } else if (vm->claims != 0) {
         op_row(OP_LIVE)->driver->next_of_vm(d, vm, o);
     } else if (state_node(d->s, o->to) == NULL) {
-        decide_op_end(d, o, OPS_FAILED, "its disks have moved, but the target node was removed");
+        decide_op_end(d, o, OPS_FAILED, "the VM's disks have been moved, but the target node was removed");
     } else {
-        decide_emit_assign(d, vm, o->to, 0, "an operator wants it there");
+        decide_emit_assign(d, vm, o->to, 0, "an operator requested this node");
     }
 }
 
@@ -185,9 +189,10 @@ void storage_next(struct decide *d, const struct vm *vm, const struct op *o)
         if (o->tries >= DRAIN_TRIES) {
             decide_op_failed(d, o, "");
         } else {
-            (void)decide_emit_job(d, vm, JOB_RESUME, vm->claim[0].node,
-                                  moved ? "D2: its definition names the new files"
-                                        : "its disks have not moved");
+            (void)decide_emit_job(
+                d, vm, JOB_RESUME, vm->claim[0].node,
+                moved ? "the VM's definition now uses the new disk files, so the VM can be resumed (D2)"
+                      : "the disks were not moved, so the VM resumes on its old disks");
         }
     } else if (!moved) {
         copy_disks(d, vm, o);
@@ -206,10 +211,11 @@ bool storage_settles(struct decide *d, const struct vm *vm)
         return false;
     }
     if (vm->copy->wait) {
-        decide_note(d, "D2: which files it has is not known yet: %s", vm->copy->error);
+        decide_note(d, "it is not yet known whether the VM uses its old or its new disk files: %s (D2)",
+                    vm->copy->error);
     } else {
         (void)decide_emit_job(d, vm, JOB_SETTLE, vm->claim[0].node,
-                              "D2: its disks were being moved: which files has it now?");
+                              "checking which disk files the VM uses after its storage migration (D2)");
     }
     return true;
 }
@@ -224,7 +230,7 @@ bool storage_clears_up(struct decide *d, const struct vm *vm)
     uint32_t node;
 
     if (vm->copy != NULL && vm->copy->agent_on != 0) {
-        decide_note(d, "D3: node '%s' may still be at work on files of its last move",
+        decide_note(d, "node '%s' may still be modifying files from the VM's previous storage migration (D3)",
                     decide_node_name(d, vm->copy->agent_on));
     }
     if (vm->copy == NULL || vm->abroad != ABROAD_NO || (!as_wanted && !stands) || !copy_is_due(d->s, vm)) {
@@ -236,6 +242,7 @@ bool storage_clears_up(struct decide *d, const struct vm *vm)
         return false;
     }
     return decide_emit_job(d, vm, later ? JOB_COPY : JOB_DELETE, node,
-                           later ? "D4: it is off, and what its firmware keeps follows its disks"
-                                 : "D3: no definition names these files any more") != NULL;
+                           later ? "the VM is stopped, so its firmware files can now be moved to the same "
+                                   "volume as its disks (D4)"
+                                 : "no VM definition uses these files any more (D3)") != NULL;
 }

@@ -73,9 +73,11 @@ bool together_moves(const struct state *s, struct vm *vm, uint32_t to)
 static int joins(struct apply *a, const struct vm *vm, const struct op *o)
 {
     if (o->cancel || (a->e->to != 0 && a->e->to != o->to)) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is busy: it moves together with VM '%s' since operation %llu",
-                     vm->name, o->subject, (unsigned long long)o->id);
-        advise(a, "wait for it with clusterctl ops wait %llu, or end it with clusterctl ops cancel %llu",
+        (void)reject(a, RC_REFUSED,
+                     "VM '%s' is busy: it is being migrated together with VM '%s' (operation %llu)", vm->name,
+                     o->subject, (unsigned long long)o->id);
+        advise(a,
+               "wait for the operation (clusterctl ops wait %llu), or cancel it: clusterctl ops cancel %llu",
                (unsigned long long)o->id, (unsigned long long)o->id);
         return RC_REFUSED;
     }
@@ -99,7 +101,8 @@ static int check_one(struct apply *a, struct vm *vm, uint32_t to)
     }
     /* It is off: whether there is room is asked when it starts. */
     if (check_takes_vms(a, to) == 0 && place_rules_bar(a->s, vm, to, false, why)) {
-        (void)reject(a, RC_REFUSED, "VM '%s' cannot be on node '%s': %s", vm->name, a->s->node[to].name, why);
+        (void)reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name,
+                     a->s->node[to].name, why);
     }
     return a->out->rc != 0 ? a->out->rc : check_has_disks(a, vm, to);
 }
@@ -143,7 +146,7 @@ int together_begin(struct apply *a, struct vm *vm)
         if (bad != vm) {
             err_wrap(&a->out->err, "a rule keeps VM '%s' together with VM '%s'", vm->name, bad->name);
         } else {
-            err_wrap(&a->out->err, "VM '%s' moves with all that rules keep together with it", vm->name);
+            err_wrap(&a->out->err, "VM '%s' must migrate with all VMs in its 'together' rules", vm->name);
         }
         return a->out->rc;
     }
@@ -184,7 +187,8 @@ static int cancel(struct apply *a, struct op *o)
 
         part->cancel = part->cancel || (part->parent == o->id && part->state == OPS_RUNNING);
     }
-    op_cancel_parts(a, o->id, "what it was part of was cancelled");
+    op_cancel_parts(a, o->id,
+                    WORDING(a->s, "the parent operation was cancelled", "what it was part of was cancelled"));
     return 0;
 }
 
@@ -241,7 +245,9 @@ void together_part_ends(struct apply *a, const struct op *part, enum op_state st
                 state_touch(a->s, state_vm(a->s, a->s->op[i].subject));
             }
         }
-        op_cancel_parts(a, o->id, "one that rules keep together with it was called off");
+        op_cancel_parts(a, o->id,
+                        WORDING(a->s, "the migration of another VM in the same 'together' rule was cancelled",
+                                "one that rules keep together with it was called off"));
     } else if ((o->phase & TRY_FAILED) == 0) {
         o->phase |= TRY_FAILED;
         o->tries++;
@@ -298,9 +304,10 @@ static bool all_fit(struct decide *d, struct vm **group, unsigned n, uint32_t no
     for (unsigned i = 0; i < n && fit; i++) {
         fit = one_fits(d, group[i], node, soon, reason);
         if (!fit) {
-            text_format(why, TEXT_SIZE,
-                        "no node can take all that rules keep together; node '%s': VM '%s': %.200s",
-                        decide_node_name(d, node), group[i]->name, reason);
+            text_format(
+                why, TEXT_SIZE,
+                "no node can run all VMs of the 'together' group; on node '%s', VM '%s' is blocked: %.200s",
+                decide_node_name(d, node), group[i]->name, reason);
         }
     }
     for (unsigned i = 0; i < n; i++) {
@@ -318,14 +325,14 @@ static uint32_t choose(struct decide *d, struct vm **group, unsigned n, uint32_t
     char reason[TEXT_SIZE];
     bool open = false;
 
-    text_copy(why, TEXT_SIZE, "there is no other node");
+    text_copy(why, TEXT_SIZE, "no other node is available");
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool is_open = (d->open & NODE_BIT(id)) != 0; /* why not there says more than that others are off */
 
         if (d->s->node[id].id == 0 || id == from) {
             continue;
         }
-        text_copy(reason, sizeof reason, "there is no other node");
+        text_copy(reason, sizeof reason, "no other node is available");
         fit |= all_fit(d, group, n, id, soon, reason) && is_open ? NODE_BIT(id) : 0;
         if ((fit & NODE_BIT(id)) == 0 && is_open >= open) {
             open = is_open;
@@ -343,16 +350,17 @@ static void begin_part(struct decide *d, const struct vm *vm, const struct op *o
     char why[TEXT_SIZE];
 
     if (back) {
-        text_format(why, sizeof why, "not all that rules keep together could move, so it comes back");
+        text_format(why, sizeof why,
+                    "moving the VM back, because not all VMs of its 'together' group could be migrated");
     } else if (strcmp(vm->name, o->subject) == 0) {
-        text_format(why, sizeof why, "it moves with all that rules keep together with it");
+        text_format(why, sizeof why, "the VM migrates with the other VMs of its 'together' group");
     } else {
-        text_format(why, sizeof why, "a rule keeps it together with VM '%s'", o->subject);
+        text_format(why, sizeof why, "a rule keeps the VM together with VM '%s'", o->subject);
     }
     if (vm->claims == 0) {
         char text[TEXT_SIZE];
 
-        text_format(text, sizeof text, "it is off, so only its owner changes; %.300s", why);
+        text_format(text, sizeof text, "the VM is stopped, so only its owner node changes; %.300s", why);
         decide_emit_assign(d, vm, to, o->id, text);
         return;
     }
@@ -369,14 +377,16 @@ static void end(struct decide *d, const struct op *o, const struct vm *apart, co
     char why[TEXT_SIZE];
 
     if (apart == NULL && trouble == NULL && !op_is_spent(o)) {
-        decide_op_end(d, o, OPS_DONE, "all that rules keep together are on one node");
+        decide_op_end(d, o, OPS_DONE, "all VMs of the 'together' group are on the same node");
         return;
     }
     if (apart != NULL) {
-        text_format(why, sizeof why, "%.250s; VM '%s' is apart from the others, on node '%s'", error,
+        text_format(why, sizeof why,
+                    "%.250s; VM '%s' is now separated from its 'together' group, on node '%s'", error,
                     apart->name, decide_node_name(d, place_now(apart)));
     } else {
-        text_format(why, sizeof why, "%.250s; all are on node '%s'", error, decide_node_name(d, o->from));
+        text_format(why, sizeof why, "%.250s; all VMs of the 'together' group are on node '%s'", error,
+                    decide_node_name(d, o->from));
     }
     decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, why);
 }
@@ -403,7 +413,8 @@ static const char *is_stuck(const struct decide *d, const struct vm *vm, char wh
     uint32_t mute = vm_unheard(d, vm);
 
     if (mute != 0) {
-        text_format(why, TEXT_SIZE, "S3: VM '%s' may exist on node '%s', which cannot tell: %s", vm->name,
+        text_format(why, TEXT_SIZE,
+                    "VM '%s' may be running on node '%s', which cannot report its status: %s (S3)", vm->name,
                     decide_node_name(d, mute), decide_unheard(d, mute));
         return why;
     }

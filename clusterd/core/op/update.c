@@ -5,13 +5,14 @@
 static void next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->next == NULL) {
-        decide_op_end(d, o, OPS_DONE, "it is as it is defined");
+        decide_op_end(d, o, OPS_DONE, "the VM matches its definition");
     } else if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
     } else if (o->state == OPS_QUEUED && vm->claims != 0) {
-        (void)decide_emit_job(d, vm, JOB_UPDATE, vm->claim[0].node, "an operator has changed its definition");
+        (void)decide_emit_job(d, vm, JOB_UPDATE, vm->claim[0].node,
+                              "an operator changed the VM's definition");
     } else {
-        decide_op_failed(d, o, "its node was lost before it said what has changed");
+        decide_op_failed(d, o, "the node was lost before it reported which changes were applied");
     }
 }
 

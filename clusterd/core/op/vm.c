@@ -9,8 +9,8 @@ struct vm *the_vm(struct apply *a)
     struct vm *vm = state_vm(a->s, a->e->subject);
 
     if (vm == NULL) {
-        (void)reject(a, RC_NOT_FOUND, "there is no VM '%s'", a->e->subject);
-        advise(a, "clusterctl vm list shows them");
+        (void)reject(a, RC_NOT_FOUND, "VM '%s' does not exist", a->e->subject);
+        advise(a, "list the VMs: clusterctl vm list");
     }
     return vm;
 }
@@ -20,9 +20,13 @@ int vm_not_busy(struct apply *a, const struct vm *vm)
     const struct op *o = state_op(a->s, vm->op);
 
     if (o != NULL) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is busy: %s since operation %llu", vm->name,
-                     op_row(o->kind)->word, (unsigned long long)o->id);
-        advise(a, "wait for it with clusterctl ops wait %llu, or end it with clusterctl ops cancel %llu",
+        /* A volume drain stores this text: volume_drain_refused(). */
+        (void)reject(a, RC_REFUSED,
+                     WORDING(a->s, "VM '%s' is busy with a '%s' operation (ID %llu)",
+                             "VM '%s' is busy: %s since operation %llu"),
+                     vm->name, op_row(o->kind)->word, (unsigned long long)o->id);
+        advise(a,
+               "wait for the operation (clusterctl ops wait %llu), or cancel it: clusterctl ops cancel %llu",
                (unsigned long long)o->id, (unsigned long long)o->id);
         return RC_REFUSED;
     }
@@ -50,26 +54,26 @@ int check_has_disks(struct apply *a, const struct vm *vm, uint32_t node)
     char why[TEXT_SIZE];
 
     if (vm_host_lacks(a->s, vm, node, why)) {
-        (void)reject(a, RC_REFUSED, "VM '%s' cannot be on node '%s': %s", vm->name, a->s->node[node].name,
-                     why);
-        advise(a, "clusterctl explain vm %s names the nodes that have it", vm->name);
+        (void)reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name,
+                     a->s->node[node].name, why);
+        advise(a, "see which nodes can run the VM: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
     if (vm_processor_lacks(a->s, vm, node, why)) { /* REQ-L9 */
-        (void)reject(a, RC_REFUSED, "VM '%s' cannot go on on node '%s': %s", vm->name, a->s->node[node].name,
-                     why);
+        (void)reject(a, RC_REFUSED, "VM '%s' is not compatible with the CPU of node '%s': %s", vm->name,
+                     a->s->node[node].name, why);
         advise(a,
-               "choose another node; or have it restarted with a processor that all nodes have: clusterctl "
-               "vm set %s cpu=cluster",
+               "choose another node, or select a CPU model that all nodes support and then restart the VM: "
+               "clusterctl vm set %s cpu=cluster",
                vm->name);
         return RC_REFUSED;
     }
     if (disk != NULL) {
         (void)reject(a, RC_REFUSED,
-                     "disk '%.200s' of VM '%s' is on no shared volume, so node '%s' does not have it", disk,
-                     vm->name, a->s->node[node].name);
-        advise(a, "while the VM runs, virsh blockcopy --pivot, or for a snapshot virsh blockcommit --pivot, "
-                  "brings it to one");
+                     "disk '%.200s' of VM '%s' is not on a shared volume, so node '%s' cannot access it",
+                     disk, vm->name, a->s->node[node].name);
+        advise(a, "move the disk to a shared volume while the VM is running (virsh blockcopy --pivot), or "
+                  "merge it if it is a snapshot overlay (virsh blockcommit --pivot)");
         return RC_REFUSED;
     }
     return 0;
@@ -84,9 +88,10 @@ int refuse_alone(struct apply *a, const struct vm *vm, const struct volume *v)
         return reject(a, RC_REFUSED, "volume '%s' of VM '%s' is not mounted%s%.300s", v->name, vm->name,
                       v->error[0] ? ": " : "", v->error);
     }
-    (void)reject(a, RC_REFUSED, "VM '%s' is on volume '%s', which node '%s' mounts alone", vm->name, v->name,
-                 on);
-    advise(a, "clusterctl node drain %s brings the volume to another node, with all its VMs", on);
+    (void)reject(a, RC_REFUSED,
+                 "VM '%s' is stored on exclusive volume '%s', which is mounted only on node '%s'", vm->name,
+                 v->name, on);
+    advise(a, "to move the volume and all its VMs to another node: clusterctl node drain %s", on);
     return RC_REFUSED;
 }
 
@@ -102,7 +107,7 @@ int check_takes_vms(struct apply *a, uint32_t id)
     }
     if (n->mode != MODE_ACTIVE) {
         (void)reject(a, RC_REFUSED, "node '%s' is %s", n->name, node_mode_key(n->mode));
-        advise(a, "clusterctl node resume %s makes it take VMs again", n->name);
+        advise(a, "let the node accept VMs again: clusterctl node resume %s", n->name);
         return RC_REFUSED;
     }
     return 0;
@@ -123,11 +128,11 @@ int check_target(struct apply *a, const struct vm *vm, uint32_t id)
     }
     bar = place_barred(a->s, &u, vm, id, why);
     if (bar != BAR_NONE) {
-        (void)reject(a, RC_REFUSED, "VM '%s' cannot be on node '%s': %s", vm->name, n->name, why);
+        (void)reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name, n->name, why);
         advise(a, "%s",
-               bar == BAR_ROOM
-                   ? "choose another node, or move something away from it"
-                   : "clusterctl rule list shows the rules, clusterctl rule remove takes one away");
+               bar == BAR_ROOM ? "choose another node, or migrate other VMs off this node to free capacity"
+                               : "find the rule (clusterctl rule list), and remove it if it is not needed: "
+                                 "clusterctl rule remove RULE");
         return RC_REFUSED;
     }
     for (unsigned i = 0; i < vm->disks; i++) {
@@ -141,7 +146,7 @@ int check_target(struct apply *a, const struct vm *vm, uint32_t id)
                           v->error[0] ? ": " : "", v->error);
         }
         if (v != NULL && (volume_usable(v) & NODE_BIT(id)) == 0 && !volume_is_missing_briefly(v, id, why)) {
-            return reject(a, RC_REFUSED, "VM '%s' cannot be on node '%s': %s", vm->name, n->name, why);
+            return reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name, n->name, why);
         }
     }
     return check_has_disks(a, vm, id);

@@ -25,24 +25,26 @@ bool vm_is_on(const struct vm *vm, const struct volume *v)
 static int check(struct apply *a, const struct volume *v, const struct volume *to)
 {
     if (v->drains_to[0] != '\0') {
-        (void)reject(a, RC_REFUSED, "volume '%s' is being drained already, to '%s'", v->name, v->drains_to);
-        advise(a, "clusterctl ops list shows how far it is");
+        (void)reject(a, RC_REFUSED, "volume '%s' is already being drained to volume '%s'", v->name,
+                     v->drains_to);
+        advise(a, "see the progress: clusterctl ops list");
         return RC_REFUSED;
     }
     if (check_takes_disks(a, to) != 0) {
         return a->out->rc;
     }
     if (v == to) {
-        return reject(a, RC_REFUSED, "the disks of volume '%s' would stay where they are", v->name);
+        return reject(a, RC_REFUSED, "volume '%s' cannot be drained to itself", v->name);
     }
     if (v->removing || to->removing) {
         return reject(a, RC_REFUSED, "volume '%s' is being removed", v->removing ? v->name : to->name);
     }
     if (to->drains_to[0] != '\0') {
-        return reject(a, RC_REFUSED, "volume '%s' is being drained itself, to '%s'", to->name, to->drains_to);
+        return reject(a, RC_REFUSED, "target volume '%s' is itself being drained to volume '%s'", to->name,
+                      to->drains_to);
     }
     if (to->online == 0) {
-        return reject(a, RC_REFUSED, "volume '%s' is online on no node%s%.300s", to->name,
+        return reject(a, RC_REFUSED, "volume '%s' is not online on any node%s%.300s", to->name,
                       to->error[0] ? ": " : "", to->error);
     }
     return 0;
@@ -56,7 +58,7 @@ static int begin(struct apply *a)
     struct op *o;
 
     if (v == NULL || to == NULL) {
-        return reject(a, RC_NOT_FOUND, "there is no volume '%.63s'",
+        return reject(a, RC_NOT_FOUND, "volume '%.63s' does not exist",
                       v == NULL ? a->e->subject
                       : name    ? name
                                 : "");
@@ -145,11 +147,12 @@ static void begin_part(struct decide *d, const struct vm *vm, const struct volum
     struct event *e;
 
     if (vm->claims != 0 && only_firmware(vm, v)) {
-        (void)decide_emit_begin(d, vm, OP_LIVE, drain->id, from, 0,
-                                "D4: what its firmware has open follows its disks when it moves live");
+        (void)decide_emit_begin(
+            d, vm, OP_LIVE, drain->id, from, 0,
+            "a live migration is needed to move the VM's open firmware files to the new volume (D4)");
         return;
     }
-    e = decide_emit_begin(d, vm, OP_STORAGE, drain->id, from, 0, "its volume is being drained");
+    e = decide_emit_begin(d, vm, OP_STORAGE, drain->id, from, 0, "the VM's volume is being drained");
     if (e == NULL) {
         return;
     }
@@ -251,11 +254,11 @@ static void next(struct decide *d, const struct op *o)
         return;
     }
     if (first != NULL) {
-        text_format(why, sizeof why, "%u VM%s on volume '%s': %s%s", stay, stay == 1 ? " stays" : "s stay",
-                    v->name, first->name, stay == 1 ? "" : ", …");
+        text_format(why, sizeof why, "%u VM%s on volume '%s': %s%s", stay,
+                    stay == 1 ? " remains" : "s remain", v->name, first->name, stay == 1 ? "" : ", …");
         decide_op_end(d, o, OPS_FAILED, why);
     } else {
-        decide_op_end(d, o, OPS_DONE, "nothing is left on it");
+        decide_op_end(d, o, OPS_DONE, "no VM disks remain on the volume");
     }
 }
 

@@ -10,12 +10,14 @@ static int begin(struct apply *a)
     struct op *o;
 
     if (v == NULL) {
-        return reject(a, RC_NOT_FOUND, "there is no volume '%s'", a->e->subject);
+        return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
     }
     for (unsigned i = 0; i < a->s->vms; i++) {
         if (vm_is_on(a->s->vm[i], v)) {
-            (void)reject(a, RC_REFUSED, "volume '%s' has a disk of VM '%s'", v->name, a->s->vm[i]->name);
-            advise(a, "clusterctl volume drain %s --to VOLUME moves all disks away", v->name);
+            (void)reject(a, RC_REFUSED, "volume '%s' still holds a disk of VM '%s'", v->name,
+                         a->s->vm[i]->name);
+            advise(a, "move all disks to another volume first: clusterctl volume drain %s --to VOLUME",
+                   v->name);
             return RC_REFUSED;
         }
     }
@@ -23,31 +25,35 @@ static int begin(struct apply *a)
         const struct vm *vm = a->s->vm[i];
 
         if (vm_is_saved(vm) && path_is_below(vm->saved.path, v->path)) {
-            (void)reject(a, RC_REFUSED, "volume '%s' has the saved state of VM '%s'", v->name, vm->name);
-            advise(a, "clusterctl vm start %s goes on from it", vm->name);
+            (void)reject(a, RC_REFUSED, "volume '%s' still holds the saved state of VM '%s'", v->name,
+                         vm->name);
+            advise(a, "restore the VM first: clusterctl vm start %s", vm->name);
             return RC_REFUSED;
         }
     }
     if (strcmp(a->s->witness.volume, v->name) == 0) { /* A12 */
         (void)reject(a, RC_REFUSED, "the witness is on volume '%s'", v->name);
-        advise(a, "clusterctl quorum witness remove; then add it elsewhere, and remove the volume");
+        advise(a, "remove the witness first (clusterctl quorum witness remove), then add it elsewhere: "
+                  "clusterctl quorum witness add VOLUME");
         return RC_REFUSED;
     }
     if (site_on_volume(a->s, v->name) != NULL) {
         const char *site = site_on_volume(a->s, v->name)->name;
 
-        (void)reject(a, RC_REFUSED, "volume '%s' takes the replicas of site '%s'", v->name, site);
-        advise(a, "clusterctl site accept %s --volume VOLUME names another one for them", site);
+        (void)reject(a, RC_REFUSED, "volume '%s' stores the replicas from site '%s'", v->name, site);
+        advise(a, "choose another volume for the replicas first: clusterctl site accept %s --volume VOLUME",
+               site);
         return RC_REFUSED;
     }
     if (v->removing) {
-        return reject(a, RC_REFUSED, "volume '%s' is being removed already", v->name);
+        return reject(a, RC_REFUSED, "volume '%s' is already being removed", v->name);
     }
     for (unsigned i = 0; i < a->s->volumes; i++) {
         if (strcmp(a->s->volume[i]->drains_to, v->name) == 0) {
-            (void)reject(a, RC_REFUSED, "the disks of volume '%s' are moving to volume '%s'",
-                         a->s->volume[i]->name, v->name);
-            advise(a, "clusterctl ops list shows that drain, clusterctl ops cancel ends it");
+            (void)reject(a, RC_REFUSED, "volume '%s' is being drained to volume '%s'", a->s->volume[i]->name,
+                         v->name);
+            advise(a, "find the drain operation (clusterctl ops list), then wait for it or cancel it: "
+                      "clusterctl ops cancel ID");
             return RC_REFUSED;
         }
     }
@@ -146,7 +152,8 @@ static void next(struct decide *d, const struct op *o)
         const char *ails = core_ailment(d->w, id);
 
         if ((v->online & NODE_BIT(id)) != 0 && !decide_ready(d, id) && ails != NULL) {
-            text_format(why, sizeof why, "node '%s' cannot unmount it: %s", decide_node_name(d, id), ails);
+            text_format(why, sizeof why, "node '%s' cannot unmount the volume: %s", decide_node_name(d, id),
+                        ails);
             decide_op_end(d, o, OPS_FAILED, why);
             return;
         }
