@@ -18,6 +18,7 @@
 #include "adapters/watchdog.h"
 #include "common/ipc.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "config.h"
 #include "journal/journal.h"
 #include "observer.h"
@@ -215,10 +216,9 @@ static bool on_corosync_back(void *ctx)
          now.arbiter == d->info.arbiter)) {
         return true;
     }
-    log_notice(
-        "corosync has other settings for this node now: '%s' (id %u) at %s, and not '%s' (id %u) at %s; "
-        "clusterd begins anew with them",
-        now.name, now.self, now.address, d->info.name, d->info.self, d->info.address);
+    log_notice("this node's corosync settings changed to '%s' (ID %u) at %s, from '%s' (ID %u) at %s; "
+               "restarting clusterd to apply them",
+               now.name, now.self, now.address, d->info.name, d->info.self, d->info.address);
     g_main_loop_quit(d->loop);
     return false;
 }
@@ -269,7 +269,7 @@ static struct json_object *handle(struct daemon *d, const char *data, size_t len
         return request_error(err.rc, &err);
     }
     if (!d->shell) {
-        (void)err_set(&err, RC_NO_QUORUM, "clusterd waits: %s", d->waits.msg);
+        (void)err_set(&err, RC_NO_QUORUM, "clusterd is waiting to start: %s", d->waits.msg);
         err_hint(&err, "%s", d->waits.hint);
         return request_error(err.rc, &err);
     }
@@ -334,7 +334,7 @@ static void open_watchdog(struct daemon *d)
         watchdog_port(d->watchdog, &d->ports.watchdog);
     }
     if (err.rc != 0) {
-        log_error("alarm: this host has no watchdog: %s; %s", err.msg, err.hint);
+        log_error("alarm: this host has no usable watchdog: %s; %s", err.msg, err.hint);
     }
 }
 
@@ -455,8 +455,8 @@ static int take_part(struct daemon *d, struct err *err)
     watch_below(d->watch, LIBVIRT_STATE_DIR "/checkpoint");
     d->ticker = ticker_new(&d->ports.clock, next_tick_ms, on_tick, d);
     log_notice("clusterd " PACKAGE_VERSION
-               ": node '%s' (id %u) of cluster '%s', %u nodes configured, %u MiB for VMs",
-               d->info.name, d->info.self, d->info.cluster, d->info.nodes, d->conf.memory_mib);
+               ": node '%s' (ID %u) of cluster '%s', %u nodes configured, %s of memory for VMs",
+               d->info.name, d->info.self, d->info.cluster, d->info.nodes, mib_text(d->conf.memory_mib).text);
     (void)sd_notify(0, "READY=1\nSTATUS=running\n");
     return 0;
 }
@@ -521,7 +521,7 @@ static gboolean on_begin(gpointer ctx)
 
     if (rc == RC_UNREACHABLE) {
         if (strcmp(d->waits.msg, err.msg) != 0) {
-            log_notice("waiting: %s; %s", err.msg, err.hint);
+            log_notice("waiting to start: %s; %s", err.msg, err.hint);
         }
         d->waits = err;
         (void)sd_notify(0, ++d->tries < COROSYNC_TRIES
@@ -531,11 +531,10 @@ static gboolean on_begin(gpointer ctx)
         return G_SOURCE_REMOVE;
     }
     if (rc == 0 && !corosync_finds_host(&d->info)) {
-        log_warning(
-            "corosync.conf names this host '%s', which is not its host name: corosync may stop for a DNS "
-            "server's time-out whenever a node is added or removed; name it alike, or put its addresses "
-            "into /etc/hosts",
-            d->info.name);
+        log_warning("node name '%s' in corosync.conf is not this host's hostname, so corosync may stall on "
+                    "DNS lookups when nodes are added or removed; make the names match, or add the host's "
+                    "addresses to /etc/hosts",
+                    d->info.name);
     }
     if (rc == 0) {
         rc = begin(d, &err);
@@ -556,7 +555,7 @@ static gboolean on_term(gpointer ctx)
         g_main_loop_quit(d->loop);
         return G_SOURCE_CONTINUE;
     }
-    log_notice("leaving; VMs that run here keep running");
+    log_notice("clusterd is stopping; VMs on this node keep running");
     (void)sd_notify(0, "STOPPING=1\n");
     d->leaving = true;
     shell_leave(d->shell);
@@ -611,7 +610,7 @@ static int prepare(struct daemon *d, struct err *err)
         rc = make_dirs(d, err);
     }
     if (rc == 0 && !d->foreground && daemon(0, 0) < 0) {
-        rc = err_set(err, RC_FAILED, "cannot become a daemon");
+        rc = err_set(err, RC_FAILED, "cannot run in the background (daemon() failed)");
     }
     if (rc == 0) {
         (void)snprintf(path, sizeof path, "%s/clusterd.lock", d->conf.run_dir);

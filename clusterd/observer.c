@@ -2,6 +2,7 @@
 
 #include "adapters/log.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "shell/shell.h"
 
 #include <stdio.h>
@@ -18,22 +19,21 @@ static uint64_t now_ms(const struct observer *o)
 void observer_why(const struct observer *o, struct err *err)
 {
     if (o->unread.rc != 0) {
-        (void)err_set(
-            err, RC_REFUSED,
-            "clusterd of this node only observes: it cannot read its journal: %s. VMs that run here "
-            "keep running, nothing is started, moved or ended by it",
-            o->unread.msg);
-        err_hint(err, "mend this host's disk: it tries again every %u s", STORE_RETRY_MS / 1000);
+        (void)err_set(err, RC_REFUSED,
+                      "clusterd on this node is in observer mode because it cannot read its journal: %s. VMs "
+                      "on this node keep running, but clusterd does not start, migrate or stop them",
+                      o->unread.msg);
+        err_hint(err, "repair this host's disk; clusterd retries every %u s", STORE_RETRY_MS / 1000);
         return;
     }
-    (void)err_set(
-        err, RC_REFUSED,
-        "clusterd of this node only observes: it crashed %u times within %u s. VMs that run here keep "
-        "running, nothing is started, moved or ended by it",
-        o->crashes.n, o->crashes.window_ms / 1000);
+    (void)err_set(err, RC_REFUSED,
+                  "clusterd on this node is in observer mode because it crashed %u times within %s. VMs on "
+                  "this node keep running, but clusterd does not start, migrate or stop them",
+                  o->crashes.n, duration_text(o->crashes.window_ms).text);
     err_hint(err,
-             "look at its log, mend it, then: systemctl restart clusterd; by itself it tries again in %u s",
-             (unsigned)((o->until_ms - now_ms(o)) / 1000));
+             "clusterd retries automatically in %s; to retry sooner, fix the cause shown in its log, then "
+             "run: systemctl restart clusterd",
+             duration_text((int64_t)(o->until_ms - now_ms(o))).text);
 }
 
 static gboolean on_timer(gpointer ctx)
@@ -51,7 +51,7 @@ static gboolean on_timer(gpointer ctx)
     }
     o->timer = 0;
     if (o->unread.rc == 0) {
-        log_notice("it has crashed often enough ago: it takes part again");
+        log_notice("leaving observer mode: the waiting period after the crashes has expired");
     }
     o->over(o->ctx); /* which may let it observe anew */
     return G_SOURCE_REMOVE;
@@ -76,7 +76,7 @@ static void observe(struct observer *o, uint64_t ms)
     o->timer = g_timeout_add(OBSERVE_MS, on_timer, o);
     observer_why(o, &err);
     log_error("alarm: %s; %s", err.msg, err.hint);
-    (void)sd_notify(0, "READY=1\nSTATUS=only observing: see the log\n");
+    (void)sd_notify(0, "READY=1\nSTATUS=observer mode: see the log\n");
 }
 
 bool observer_init(struct observer *o, const struct conf *conf, const char *boot)

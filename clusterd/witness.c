@@ -71,8 +71,9 @@ static int take(const struct disk *d, const struct stat *st, struct err *err)
         (void)nanosleep(&pause, NULL);
     }
     if (rc < 0) {
-        (void)err_set(err, RC_BUSY, "an earlier read or write of '%s' still hangs on this host", d->path);
-        err_hint(err, "look at the storage, and at the path to it");
+        (void)err_set(err, RC_BUSY, "an earlier read or write of '%s' is still blocked on this host",
+                      d->path);
+        err_hint(err, "check the storage and this host's connection to it");
         return RC_BUSY;
     }
     return 0; /* fd stays open: the disk is ours until the end */
@@ -88,16 +89,16 @@ static const struct {
     {512, "EFI PART", "a partition table (GPT)"},
     {0, "XFSB", "an XFS file system"},
     {1080, "\x53\xef", "an ext2, ext3 or ext4 file system"},
-    {512, "LABELONE", "a physical volume of LVM"},
+    {512, "LABELONE", "an LVM physical volume"},
     {0, "LUKS\xba\xbe", "an encrypted volume (LUKS)"},
-    {4096, "\xfc\x4e\x2b\xa9", "a part of a RAID (md)"},
-    {0, "SBD_SBD_", "a disk of sbd, which Pacemaker fences by"},
+    {4096, "\xfc\x4e\x2b\xa9", "a software RAID member (md)"},
+    {0, "SBD_SBD_", "an SBD header (Pacemaker fencing)"},
     {65536 + 64, "_BHRfS_M", "a Btrfs file system"},
     {65536, "\x01\x16\x19\x70", "a GFS2 file system"},
     {8192, "OCFSV2", "an OCFS2 file system"},
     {4086, "SWAPSPACE2", "swap space"},
     {3, "NTFS", "an NTFS file system"},
-    {510, "\x55\xaa", "a partition table, or a FAT file system"},
+    {510, "\x55\xaa", "a partition table or a FAT file system"},
 };
 
 /* Of zeros, or the journal's: its blocks begin so. */
@@ -110,7 +111,7 @@ static bool is_free(const uint8_t *block)
 
 static int refuse_foreign(const struct disk *d, const uint8_t *data, struct err *err)
 {
-    const char *what = "data that are no witness's";
+    const char *what = "unrecognized data";
 
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
         if (memcmp(data + known[i].at, known[i].magic, strlen(known[i].magic)) == 0) {
@@ -118,10 +119,10 @@ static int refuse_foreign(const struct disk *d, const uint8_t *data, struct err 
             break;
         }
     }
-    (void)err_set(err, RC_REFUSED, "'%s' holds %s, and is left as it is", d->path, what);
+    (void)err_set(err, RC_REFUSED, "'%s' contains %s, so clusterd does not overwrite it", d->path, what);
     err_hint(err,
-             "name another device; or, if nothing on it is needed any more: dd if=/dev/zero of=%.100s bs=1M "
-             "count=1 oflag=direct",
+             "choose another device, or, if its data is no longer needed, erase it: dd if=/dev/zero "
+             "of=%.100s bs=1M count=1 oflag=direct",
              d->path);
     return RC_REFUSED;
 }
@@ -141,7 +142,7 @@ static int check_contents(const struct disk *d, uint8_t *data, struct err *err)
 
 static int refuse_small(const struct disk *d, struct err *err)
 {
-    return err_set(err, RC_REFUSED, "'%s' has room for %llu MiB, and a witness needs %llu", d->path,
+    return err_set(err, RC_REFUSED, "'%s' has only %llu MiB available, but a witness needs %llu MiB", d->path,
                    (unsigned long long)d->size >> 20, (unsigned long long)JOURNAL_WITNESS_MIN >> 20);
 }
 
@@ -154,7 +155,7 @@ static int open_device(struct disk *d, uint8_t *data, struct err *err)
         return fail_errno(d, "find", err);
     }
     if (!S_ISBLK(st.st_mode)) {
-        return err_set(err, RC_REFUSED, "'%s' is no block device", d->path);
+        return err_set(err, RC_REFUSED, "'%s' is not a block device", d->path);
     }
     if (take(d, &st, err) != 0) {
         return err->rc;
@@ -162,15 +163,16 @@ static int open_device(struct disk *d, uint8_t *data, struct err *err)
     d->fd = open(d->path, FLAGS | O_EXCL); /* refused where it is mounted, or a part of something else */
     if (d->fd < 0 && errno == EBUSY) {
         return err_set(err, RC_REFUSED,
-                       "'%s' is in use on this host: it is mounted, or a part of LVM, RAID or multipath",
+                       "'%s' is in use on this host: it is mounted, or used by LVM, RAID or multipath",
                        d->path);
     }
     if (d->fd < 0 || ioctl(d->fd, BLKSSZGET, &block) < 0 || ioctl(d->fd, BLKGETSIZE64, &d->size) < 0) {
         return fail_errno(d, "open", err);
     }
     if (block > BLOCK) {
-        return err_set(err, RC_REFUSED, "'%s' has blocks of %d bytes, and a witness needs %d or less",
-                       d->path, block, BLOCK);
+        return err_set(err, RC_REFUSED,
+                       "'%s' has a block size of %d bytes, but a witness supports at most %d", d->path, block,
+                       BLOCK);
     }
     return d->size < JOURNAL_WITNESS_MIN ? refuse_small(d, err) : check_contents(d, data, err);
 }
@@ -188,8 +190,8 @@ static int open_folder(const struct disk *d, struct err *err)
     (void)snprintf(path, sizeof path, "%s", d->path);
     dir = open(dirname(path), O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (dir < 0 || fstatat(dir, ".clusterd", &st, AT_SYMLINK_NOFOLLOW) < 0) {
-        (void)fail_errno(d, "find the volume of", err);
-        err_hint(err, "is the volume's storage mounted on this host?");
+        (void)fail_errno(d, "find the volume that holds", err);
+        err_hint(err, "check that the volume's storage is mounted on this host");
         return -1;
     }
     return dir;
@@ -201,14 +203,15 @@ static int make_room(struct disk *d, struct err *err)
     struct statvfs fs;
 
     if (fstatvfs(d->fd, &fs) < 0) {
-        return fail_errno(d, "look at", err);
+        return fail_errno(d, "get the status of", err);
     }
     for (d->size = SIZE_MOST; d->size > (uint64_t)fs.f_bavail * fs.f_frsize; d->size /= 2) {
     }
     if (d->size < JOURNAL_WITNESS_MIN) {
         return refuse_small(d, err);
     }
-    return ftruncate(d->fd, (off_t)d->size) < 0 || fsync(d->fd) < 0 ? fail_errno(d, "make room for", err) : 0;
+    return ftruncate(d->fd, (off_t)d->size) < 0 || fsync(d->fd) < 0 ? fail_errno(d, "allocate space for", err)
+                                                                    : 0;
 }
 
 static int open_file(struct disk *d, struct err *err)
@@ -229,19 +232,19 @@ static int open_file(struct disk *d, struct err *err)
     if (d->fd < 0 && errno == EINVAL) {
         (void)err_set(
             err, RC_REFUSED,
-            "the file system of '%s' reads and writes through this host's cache only (it has no O_DIRECT)",
+            "the file system of '%s' does not support direct I/O (O_DIRECT), which a witness requires",
             d->path);
-        err_hint(err, "put the witness on another volume, or on a device");
+        err_hint(err, "put the witness on another volume or on a block device");
         return RC_REFUSED;
     }
     if (d->fd < 0 || fstat(d->fd, &st) < 0) {
         return fail_errno(d, "open", err);
     }
     if (!S_ISREG(st.st_mode)) {
-        return err_set(err, RC_REFUSED, "'%s' is no file", d->path);
+        return err_set(err, RC_REFUSED, "'%s' is not a regular file", d->path);
     }
     if (take(d, &st, err) != 0 || fstat(d->fd, &d->file) < 0) {
-        return err->rc ? err->rc : fail_errno(d, "look at", err);
+        return err->rc ? err->rc : fail_errno(d, "get the status of", err);
     }
     d->size = (uint64_t)d->file.st_size / BLOCK * BLOCK;
     return d->size == 0 ? make_room(d, err) : d->size < JOURNAL_WITNESS_MIN ? refuse_small(d, err) : 0;
@@ -263,7 +266,7 @@ static int check_place(const struct disk *d, struct err *err)
     }
     return st.st_ino == d->file.st_ino && st.st_dev == d->file.st_dev
                ? 0
-               : err_set(err, RC_IO, "'%s' is another file now", d->path);
+               : err_set(err, RC_IO, "the witness file '%s' was replaced while it was in use", d->path);
 }
 
 static int carry_out(const struct disk *d, const struct witness_ask *a, uint8_t *data, struct err *err)
@@ -294,7 +297,7 @@ int main(int argc, char **argv)
     int rc;
 
     if (argc != 4 || strcmp(argv[1], WITNESS_TALK) != 0 || d.path[0] != '/' || data == MAP_FAILED) {
-        (void)fprintf(stderr, "witness: clusterd starts this by itself\n");
+        (void)fprintf(stderr, "witness: this is an internal helper of clusterd; do not run it directly\n");
         return 2;
     }
     do {

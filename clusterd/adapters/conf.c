@@ -32,35 +32,43 @@ static const struct conf_row {
     {                                                                                                        \
 #field, CONF_NUMBER, offsetof(struct conf, field), min, max, "0", help                               \
     }
-    WORD(state_dir, CONF_PATH, CLUSTERD_STATE_DIR, "the journal and the shared volumes' mount points"),
-    WORD(run_dir, CONF_PATH, CLUSTERD_RUN_DIR, "locks and files of the running daemon"),
+    WORD(state_dir, CONF_PATH, CLUSTERD_STATE_DIR,
+         "directory for the journal and the mount points of shared volumes"),
+    WORD(run_dir, CONF_PATH, CLUSTERD_RUN_DIR, "directory for locks and runtime files"),
     WORD(log_level, CONF_LEVEL, "info", "error, warning, notice, info or debug"),
-    WORD(log_file, CONF_TEXT, "", "a file instead of the system's log"),
+    WORD(log_file, CONF_TEXT, "", "log to this file instead of the system log"),
     WORD(hypervisor, CONF_TEXT, "qemu:///system", "libvirt URI of this host"),
     WORD(migration_uri, CONF_TEXT, "",
-         "libvirt URI of a migration's target; %s is its node name (default: TLS, else SSH)"),
+         "libvirt URI of a migration target; %s is replaced by the node name (default: TLS, otherwise SSH)"),
     WORD(libvirt_run_dir, CONF_PATH, "/run/libvirt/qemu",
-         "where libvirt notes what runs; watched for changes"),
+         "libvirt's runtime directory, which clusterd watches for VM state changes"),
     WORD(corosync_conf, CONF_PATH, "/etc/corosync/corosync.conf",
-         "corosync's configuration, whose nodelist is kept in step with the members"),
-    WORD(agent_dir, CONF_PATH, CLUSTERD_AGENT_DIR, "clusterd's OCF agents"),
-    WORD(fence_dir, CONF_PATH, "/usr/sbin", "fence agents"),
+         "corosync's configuration file; clusterd keeps its nodelist in sync with the cluster members"),
+    WORD(agent_dir, CONF_PATH, CLUSTERD_AGENT_DIR, "directory of clusterd's OCF agents"),
+    WORD(fence_dir, CONF_PATH, "/usr/sbin", "directory of the fence agents"),
     NUMBER(memory_mib, 64, UINT32_MAX,
-           "memory that VMs may use (default: the host's less 2 GiB or an eighth)"),
-    NUMBER(election_ms, 100, 60000, "a silent coordinator is replaced after this (0: the journal's default)"),
-    NUMBER(heartbeat_ms, 10, 10000, "a coordinator is heard at least this often (0: the journal's default)"),
-    NUMBER(commit_ms, 500, 600000, "a coordinator that commits nothing for this long resigns (0: default)"),
+           "memory available to VMs (default: host memory minus a reserve of one eighth, at least 2 GiB and "
+           "at most half)"),
+    NUMBER(election_ms, 100, 60000,
+           "elect a new coordinator after this long without a heartbeat (default: 400)"),
+    NUMBER(heartbeat_ms, 10, 10000,
+           "interval between the coordinator's heartbeats (default: 100, or a quarter of election_ms if that "
+           "is less)"),
+    NUMBER(commit_ms, 500, 600000,
+           "the coordinator resigns if it cannot commit to the journal for this long (default: 5 times "
+           "election_ms, at least 2000)"),
     WORD(watchdog, CONF_DEVICE, "",
-         "a hardware watchdog, such as /dev/watchdog: where no majority answers it resets this host, and the "
-         "others "
-         "need no fence device"),
-    NUMBER(watchdog_timeout_ms, 2000, 600000, "it does so this long after its last petting (0: 10000)"),
+         "hardware watchdog for self-fencing, such as /dev/watchdog; lets the other nodes recover this "
+         "host's VMs without a fence device"),
+    NUMBER(watchdog_timeout_ms, 2000, 600000,
+           "time from the last watchdog keepalive until the host is reset (default: 10000)"),
     NUMBER(watchdog_trusted, 1, 1,
-           "1: the others rely on it though it is software, or a virtual machine's (for tests)"),
+           "1: other nodes rely on this watchdog even if it is a software or virtual one (for tests only)"),
     NUMBER(replica_port, 1, 65535,
-           "TCP port for the replicas of other sites, once one is accepted (0: 5414)"),
-    NUMBER(crash_limit, 1, 1000, "after so many crashes within crash_window_ms it only observes (0: 5)"),
-    NUMBER(crash_window_ms, 1000, 86400000, "that time (0: 300000)"),
+           "TCP port on which replicas from accepted sites are received (default: 5414)"),
+    NUMBER(crash_limit, 1, 1000,
+           "number of crashes within crash_window_ms after which clusterd enters observer mode (default: 5)"),
+    NUMBER(crash_window_ms, 1000, 86400000, "time window for crash_limit (default: 300000)"),
 #undef WORD
 #undef NUMBER
 };
@@ -97,7 +105,7 @@ void conf_help(FILE *out)
 
         (void)fprintf(out, "  %-16s %s", row->key, row->help);
         if (row->kind != CONF_NUMBER && row->dflt[0]) {
-            (void)fprintf(out, " (%s)", row->dflt);
+            (void)fprintf(out, " (default: %s)", row->dflt);
         }
         (void)fputc('\n', out);
     }
@@ -122,11 +130,13 @@ static int set_word(struct conf *c, const struct conf_row *row, const char *valu
                        CONF_TEXT_SIZE - 1);
     }
     if ((row->kind == CONF_PATH || (row->kind == CONF_DEVICE && value[0] != '\0')) && value[0] != '/') {
-        return err_set(err, RC_BAD_INPUT, "'%s' is not a value of '%s': an absolute path", value, row->key);
+        return err_set(err, RC_BAD_INPUT, "invalid value '%s' for '%s': expected an absolute path", value,
+                       row->key);
     }
     if (row->kind == CONF_LEVEL && level_priority(value) < 0) {
         return err_set(err, RC_BAD_INPUT,
-                       "'%s' is not a value of '%s': error, warning, notice, info or debug", value, row->key);
+                       "invalid value '%s' for '%s': expected error, warning, notice, info or debug", value,
+                       row->key);
     }
     (void)snprintf((char *)c + row->offset, CONF_TEXT_SIZE, "%s", value);
     return 0;
@@ -141,8 +151,8 @@ static int set_number(struct conf *c, const struct conf_row *row, const char *va
     errno = 0;
     n = strtoull(value, &end, 10);
     if (!isdigit((unsigned char)value[0]) || *end || errno || (n && n < row->min) || n > row->max) {
-        return err_set(err, RC_BAD_INPUT, "'%s' is not a value of '%s': a whole number from %u to %u", value,
-                       row->key, row->min, row->max);
+        return err_set(err, RC_BAD_INPUT, "invalid value '%s' for '%s': expected an integer from %u to %u",
+                       value, row->key, row->min, row->max);
     }
     number = (uint32_t)n;
     memcpy((char *)c + row->offset, &number, sizeof number);
@@ -164,7 +174,7 @@ static int set_key(struct conf *c, const char *key, const char *value, struct er
         }
     }
     known_keys(known, sizeof known);
-    return err_set(err, RC_BAD_INPUT, "unknown key '%s'; known are %s", key, known);
+    return err_set(err, RC_BAD_INPUT, "unknown key '%s'; valid keys are %s", key, known);
 }
 
 static char *trim(char *s)
@@ -192,7 +202,7 @@ static int set_line(struct conf *c, char *line, struct err *err)
     }
     eq = strchr(text, '=');
     if (!eq) {
-        return err_set(err, RC_BAD_INPUT, "'%.100s' is not of the form key = value", text);
+        return err_set(err, RC_BAD_INPUT, "cannot parse '%.100s': expected key = value", text);
     }
     *eq = '\0';
     return set_key(c, trim(text), trim(eq + 1), err);
@@ -224,7 +234,7 @@ static int read_lines(struct conf *c, FILE *f, const char *path, struct err *err
         if (!strchr(line, '\n') && !feof(f)) {
             rc = err_set(err, RC_BAD_INPUT, "the line is longer than %zu bytes", sizeof line - 2);
         } else if (number > CONF_LINES_MAX) {
-            rc = err_set(err, RC_BAD_INPUT, "more than %d lines", CONF_LINES_MAX);
+            rc = err_set(err, RC_BAD_INPUT, "the file has more than %d lines", CONF_LINES_MAX);
         } else {
             rc = set_line(c, line, err);
         }
@@ -243,9 +253,8 @@ static int check_timings(const struct conf *c, const char *path, struct err *err
     uint32_t election_ms = c->election_ms ? c->election_ms : JOURNAL_ELECTION_MS;
 
     if (c->heartbeat_ms > election_ms / 3) {
-        return err_set(err, RC_BAD_INPUT,
-                       "%s: heartbeat_ms is %u: at most a third of election_ms, which is %u", path,
-                       c->heartbeat_ms, election_ms);
+        return err_set(err, RC_BAD_INPUT, "%s: heartbeat_ms (%u) must be at most a third of election_ms (%u)",
+                       path, c->heartbeat_ms, election_ms);
     }
     return 0;
 }

@@ -50,7 +50,7 @@ struct corosync {
 static node_set bit_of(uint32_t id)
 {
     if (id < 1 || id > NODES_MAX) {
-        log_warning("node id %u is outside 1 to %d and not counted", id, NODES_MAX);
+        log_warning("ignoring node ID %u: it is outside the supported range of 1 to %d", id, NODES_MAX);
         return 0;
     }
     return NODE_BIT(id);
@@ -98,7 +98,8 @@ static void tell_view(struct corosync *cs)
     }
     cs->changed = false;
     cs->view++;
-    log_info("view %" PRIu64 ": clusterd on %#" PRIx64 ", corosync on %#" PRIx64 ", ring %x.%" PRIx64 ", %s",
+    log_info("membership change %" PRIu64 ": clusterd runs on node mask %#" PRIx64
+             ", corosync on node mask %#" PRIx64 ", ring ID %x.%" PRIx64 ", %s",
              cs->view, cs->present, cs->ring, cs->ring_id.nodeid, cs->ring_id.seq,
              quorate         ? "quorate"
              : same_ring(cs) ? "not quorate"
@@ -317,7 +318,7 @@ static void schedule(struct corosync *cs, unsigned ms)
 static void connection_lost(struct corosync *cs, const char *where, cs_error_t code)
 {
     if (!cs->lost) {
-        log_error("the connection to corosync is gone (%s: %s)", where, cs_strerror(code));
+        log_error("lost the connection to corosync (%s: %s)", where, cs_strerror(code));
         cs->lost = true;
         schedule(cs, 0);
     }
@@ -410,8 +411,8 @@ static cs_error_t open_quorum(struct corosync *cs, int *fd)
 
     cs->have_quorum = code == CS_OK;
     if (code == CS_OK && type != QUORUM_SET) {
-        log_error(
-            "corosync has no quorum provider: set 'provider: corosync_votequorum' in corosync.conf's quorum");
+        log_error("corosync has no quorum provider; set 'provider: corosync_votequorum' in the 'quorum' "
+                  "section of corosync.conf");
         code = CS_ERR_NOT_SUPPORTED;
     }
     if (code == CS_OK) {
@@ -436,8 +437,9 @@ static cs_error_t open_cpg(struct corosync *cs, int *fd)
         code = cpg_local_get(cs->cpg, &self);
     }
     if (code == CS_OK && self != cs->c.self) {
-        log_error("corosync says that this is node %u, no longer node %u: restart clusterd", self,
-                  cs->c.self);
+        log_error("corosync now identifies this host as node %u instead of node %u; run: systemctl restart "
+                  "clusterd",
+                  self, cs->c.self);
         code = CS_ERR_NOT_SUPPORTED;
     }
     if (code == CS_OK) {
@@ -483,7 +485,7 @@ static bool connect_all(struct corosync *cs)
     cs->cmap_source = watch_fd(cmap_fd, on_cmap, cs);
     cs->connected = true;
     cs->reconnect_ms = RECONNECT_FIRST_MS;
-    log_notice("joined corosync's group '%s' as node %u", COROSYNC_GROUP, cs->c.self);
+    log_notice("joined corosync process group '%s' as node %u", COROSYNC_GROUP, cs->c.self);
     return true;
 }
 

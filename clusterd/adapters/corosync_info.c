@@ -48,17 +48,16 @@ static int read_arbiter(cmap_handle_t h, struct corosync_info *out, struct err *
         return 0;
     }
     if (has_votes) {
-        (void)err_set(
-            err, RC_REFUSED,
-            "corosync.conf has a quorum device with algorithm '%s' and %u votes: clusterd cannot be "
-            "safe with it",
-            algorithm, votes);
+        (void)err_set(err, RC_REFUSED,
+                      "the quorum device in corosync.conf uses algorithm '%s' and %u votes, which is "
+                      "unsupported because it could allow split brain",
+                      algorithm, votes);
     } else {
         (void)err_set(err, RC_REFUSED,
-                      "corosync.conf has a quorum device without 'quorum.device.votes': corosync-qdevice "
-                      "needs that key for the algorithm ffsplit, and would never vote");
+                      "the quorum device in corosync.conf has no 'quorum.device.votes' setting; without it, "
+                      "corosync-qdevice never votes with the ffsplit algorithm");
     }
-    err_hint(err, "set 'votes: 1' and 'algorithm: ffsplit' in the section 'device' on every node and "
+    err_hint(err, "set 'votes: 1' and 'algorithm: ffsplit' in the 'device' section on every node, then "
                   "restart corosync and corosync-qdevice");
     return RC_REFUSED;
 }
@@ -74,9 +73,11 @@ static int refuse_settings(cmap_handle_t h, struct corosync_info *out, struct er
         uint8_t v = 0;
 
         if (cmap_get_uint8(h, keys[i], &v) == CS_OK && v) {
-            (void)err_set(err, RC_REFUSED, "corosync.conf sets '%s': clusterd cannot be safe with it",
-                          keys[i]);
-            err_hint(err, "take it out of corosync.conf on every node and restart corosync");
+            (void)err_set(
+                err, RC_REFUSED,
+                "corosync.conf sets '%s', which clusterd does not support because it could allow split brain",
+                keys[i]);
+            err_hint(err, "remove that setting from corosync.conf on every node, then restart corosync");
             return RC_REFUSED;
         }
     }
@@ -87,9 +88,8 @@ static int refuse_settings(cmap_handle_t h, struct corosync_info *out, struct er
         return read_arbiter(h, out, err);
     }
     (void)err_set(err, RC_REFUSED,
-                  "corosync.conf has a quorum device that clusterd does not know ('quorum.device.model: %s')",
-                  device);
-    err_hint(err, "take the section 'device' out of corosync.conf on every node and restart corosync");
+                  "corosync.conf has an unsupported quorum device ('quorum.device.model: %s')", device);
+    err_hint(err, "remove the 'device' section from corosync.conf on every node, then restart corosync");
     return RC_REFUSED;
 }
 
@@ -99,12 +99,12 @@ static int read_node(cmap_handle_t h, const char *key, unsigned position, struct
     uint32_t id = 0;
 
     if (!get_u32(h, key, &id)) {
-        return err_set(err, RC_REFUSED, "corosync's '%s' cannot be read", key);
+        return err_set(err, RC_REFUSED, "cannot read the corosync setting '%s'", key);
     }
     if (id < 1 || id > NODES_MAX) {
-        (void)err_set(err, RC_REFUSED, "corosync.conf gives node %u of its nodelist the nodeid %u", position,
-                      id);
-        err_hint(err, "clusterd needs node ids from 1 to %d", NODES_MAX);
+        (void)err_set(err, RC_REFUSED, "nodelist entry %u in corosync.conf has the unsupported nodeid %u",
+                      position, id);
+        err_hint(err, "use node IDs from 1 to %d", NODES_MAX);
         return RC_REFUSED;
     }
     if (out->nodes >= NODES_MAX) {
@@ -123,9 +123,10 @@ static void read_node_votes(cmap_handle_t h, unsigned position, struct corosync_
     (void)get_u32(h, key, &id);
     (void)snprintf(key, sizeof key, "nodelist.node.%u.quorum_votes", position);
     if (get_u32(h, key, &votes) && votes != 1) {
-        (void)err_set(&out->odd_quorum, RC_REFUSED,
-                      "corosync.conf gives node %u 'quorum_votes: %u', and each must have one vote", id,
-                      votes);
+        (void)err_set(
+            &out->odd_quorum, RC_REFUSED,
+            "corosync.conf gives node %u 'quorum_votes: %u', but every node must have exactly one vote", id,
+            votes);
     }
 }
 
@@ -137,7 +138,7 @@ static int read_nodes(cmap_handle_t h, struct corosync_info *out, struct err *er
     int rc = 0;
 
     if (cmap_iter_init(h, "nodelist.node.", &iter) != CS_OK) {
-        return err_set(err, RC_UNREACHABLE, "corosync does not tell its nodes");
+        return err_set(err, RC_UNREACHABLE, "cannot read the nodelist from corosync");
     }
     while (rc == 0 && cmap_iter_next(h, iter, key, NULL, NULL) == CS_OK) {
         char what[CMAP_KEYNAME_MAXLEN + 1];
@@ -153,8 +154,8 @@ static int read_nodes(cmap_handle_t h, struct corosync_info *out, struct err *er
     }
     (void)cmap_iter_finalize(h, iter);
     if (rc == 0 && out->nodes == 0) {
-        (void)err_set(err, RC_REFUSED, "corosync.conf has no nodelist with node ids");
-        err_hint(err, "give each node a nodeid from 1 to %d in its nodelist", NODES_MAX);
+        (void)err_set(err, RC_REFUSED, "corosync.conf has no nodelist with node IDs");
+        err_hint(err, "give each node in the nodelist a nodeid from 1 to %d", NODES_MAX);
         rc = RC_REFUSED;
     }
     return rc;
@@ -173,15 +174,16 @@ static void read_votes(cmap_handle_t h, struct corosync_info *out)
 
     if (get_u32(h, "quorum.expected_votes", &votes) && votes != out->nodes) {
         (void)err_set(&out->odd_quorum, RC_REFUSED,
-                      "corosync.conf sets 'quorum.expected_votes: %u', and its nodelist has %u nodes", votes,
+                      "corosync.conf sets 'quorum.expected_votes: %u', but its nodelist has %u nodes", votes,
                       out->nodes);
     } else if (cmap_get_uint8(h, "quorum.wait_for_all", &wait) == CS_OK && wait) {
-        (void)err_set(
-            &out->odd_quorum, RC_REFUSED,
-            "corosync.conf sets 'quorum.wait_for_all': after each loss of quorum it waits for all nodes");
+        (void)err_set(&out->odd_quorum, RC_REFUSED,
+                      "corosync.conf sets 'quorum.wait_for_all', so corosync waits for all nodes after every "
+                      "loss of quorum");
     }
     if (out->odd_quorum.rc != 0) {
-        err_hint(&out->odd_quorum, "take it out of corosync.conf on every node and restart corosync");
+        err_hint(&out->odd_quorum,
+                 "remove that setting from corosync.conf on every node, then restart corosync");
     }
 }
 
@@ -205,11 +207,11 @@ static int read_self(cmap_handle_t h, struct corosync_info *out, struct err *err
     char key[CMAP_KEYNAME_MAXLEN + 1];
 
     if (!get_u32(h, "nodelist.local_node_pos", &position)) {
-        return err_set(err, RC_REFUSED, "corosync.conf's nodelist does not name this host");
+        return err_set(err, RC_REFUSED, "this host is not in the nodelist of corosync.conf");
     }
     (void)snprintf(key, sizeof key, "nodelist.node.%u.nodeid", position);
     if (!get_u32(h, key, &out->self)) {
-        return err_set(err, RC_REFUSED, "corosync.conf gives this host no nodeid");
+        return err_set(err, RC_REFUSED, "this host has no nodeid in corosync.conf");
     }
     read_address(h, position, out->address);
     (void)snprintf(key, sizeof key, "nodelist.node.%u.name", position);
@@ -219,7 +221,8 @@ static int read_self(cmap_handle_t h, struct corosync_info *out, struct err *err
     out->name[sizeof out->name - 1] = '\0';
     if (!name_is_plain(out->name)) {
         return err_set(err, RC_REFUSED,
-                       "'%s' cannot be a node's name: letters, digits, '.', '_' and '-' only", out->name);
+                       "invalid node name '%s': only letters, digits, '.', '_' and '-' are allowed",
+                       out->name);
     }
     return 0;
 }
@@ -233,13 +236,11 @@ static int refuse_sample(const struct corosync_info *info, struct err *err)
         return 0;
     }
     (void)err_set(err, RC_UNREACHABLE,
-                  "corosync runs with a configuration in which this host's address is '%s', such as the "
-                  "sample of its package: no other host reaches it there",
+                  "corosync uses the address '%s' for this host, which other hosts cannot reach; "
+                  "corosync.conf may still be the package's sample file",
                   info->address);
-    err_hint(
-        err,
-        "clusterctl cluster setup NAME HOST… makes a cluster; or write /etc/corosync/corosync.conf, then: "
-        "systemctl restart corosync");
+    err_hint(err, "create a cluster (clusterctl cluster setup NAME HOST…), or edit "
+                  "/etc/corosync/corosync.conf and run: systemctl restart corosync");
     return RC_UNREACHABLE;
 }
 
@@ -250,15 +251,16 @@ int corosync_read_info(struct corosync_info *out, struct err *err)
 
     *out = (struct corosync_info){0};
     if (cmap_initialize(&h) != CS_OK) {
-        (void)err_set(err, RC_UNREACHABLE, "corosync does not run on this host");
+        (void)err_set(err, RC_UNREACHABLE, "corosync is not running on this host");
         err_hint(err, "systemctl start corosync");
         return RC_UNREACHABLE;
     }
     rc = refuse_settings(h, out, err);
     if (rc == 0 && !get_text(h, "totem.cluster_name", out->cluster, sizeof out->cluster)) {
-        (void)err_set(err, RC_REFUSED, "corosync.conf has no totem.cluster_name of at most %d bytes",
+        (void)err_set(err, RC_REFUSED,
+                      "totem.cluster_name in corosync.conf is missing or longer than %d bytes",
                       NAME_SIZE - 1);
-        err_hint(err, "name the cluster there, alike on every node");
+        err_hint(err, "set the same cluster_name in corosync.conf on every node");
         rc = RC_REFUSED;
     }
     if (rc == 0) {

@@ -57,10 +57,10 @@ int db_fail(const struct db *db, int code, const char *what, struct err *err)
     int rc = is_corrupt(code) ? RC_CORRUPT : (code & 0xff) == SQLITE_NOMEM ? RC_NO_MEMORY : RC_IO;
     int sys = db->h ? sqlite3_system_errno(db->h) : 0;
 
-    (void)err_set(err, rc, "%s '%s': %s (SQLite code %d%s%s)", what, db->path, sqlite3_errstr(code), code,
-                  sys ? ", " : "", sys ? strerror(sys) : "");
+    (void)err_set(err, rc, "error %s '%s': %s (SQLite code %d%s%s)", what, db->path, sqlite3_errstr(code),
+                  code, sys ? ", " : "", sys ? strerror(sys) : "");
     if ((code & 0xff) == SQLITE_FULL || sys == ENOSPC) {
-        err_hint(err, "make room on the disk that has %s", db->path);
+        err_hint(err, "free up space on the disk that holds %s", db->path);
     }
     return rc;
 }
@@ -185,17 +185,18 @@ static int check_format(struct db *db, struct err *err)
         return db_fail(db, code, "reading", err);
     }
     if ((uint32_t)id != db->kind->application_id) {
-        return err_set(err, RC_CORRUPT, "'%s' is not a file of clusterd (application id %lld)", db->path,
+        return err_set(err, RC_CORRUPT, "'%s' is not a clusterd database (application ID %lld)", db->path,
                        (long long)id);
     }
     if (format < 0 || format > DB_FORMAT_MAX) {
-        return err_set(err, RC_CORRUPT, "'%s' is damaged: no clusterd has written format %lld", db->path,
+        return err_set(err, RC_CORRUPT, "'%s' is corrupt: invalid format version %lld", db->path,
                        (long long)format);
     }
     if (format > db->kind->format) {
-        err_set(err, RC_REFUSED, "'%s' has format %lld; this clusterd knows formats up to %d", db->path,
+        err_set(err, RC_REFUSED,
+                "'%s' has format version %lld, but this clusterd supports only versions up to %d", db->path,
                 (long long)format, db->kind->format);
-        err_hint(err, "a newer clusterd wrote it: install that version again");
+        err_hint(err, "reinstall the newer version of clusterd that wrote this file");
         return RC_REFUSED;
     }
     code = set_pragmas(db);
@@ -215,7 +216,7 @@ static int check_content(struct db *db, struct err *err)
         return db_fail(db, code, "checking", err);
     }
     if (strcmp(result, "ok") != 0) {
-        return err_set(err, RC_CORRUPT, "'%s' is damaged: %s", db->path, result);
+        return err_set(err, RC_CORRUPT, "'%s' is corrupt: %s", db->path, result);
     }
     return 0;
 }
@@ -251,7 +252,7 @@ static int reserve_wal(const struct db *db, struct err *err)
     /* A4: what a killed daemon has left here counts as stored from now on. It may not be on the disk yet, or
      * never reach it, and the next look would show it as clean. */
     if (rc == 0 && fsync(fd) < 0) {
-        rc = err_set(err, RC_CORRUPT, "fsync of '%s': %s", path, strerror(errno));
+        rc = err_set(err, RC_CORRUPT, "cannot fsync '%s': %s", path, strerror(errno));
     }
     if (fd >= 0) {
         (void)close(fd);
@@ -279,7 +280,8 @@ int db_open(struct db *db, const struct db_kind *kind, const char *path, struct 
     if (code != SQLITE_OK) {
         rc = db_fail(db, code, "opening", err);
     } else if (sqlite3_db_readonly(db->h, "main") == 1) { /* what it says itself later is no help */
-        rc = err_set(err, RC_IO, "'%s' can only be read: has its file system turned read-only?", path);
+        rc = err_set(err, RC_IO, "'%s' is read-only; check whether its file system was remounted read-only",
+                     path);
     } else {
         rc = check_format(db, err);
     }
@@ -322,7 +324,7 @@ int db_sync_dir(const char *dir, struct err *err)
     int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = 0;
 
     if (fd < 0 || fsync(fd) < 0) {
-        rc = err_set(err, RC_IO, "cannot make the entries of folder '%s' last: %s", dir, strerror(errno));
+        rc = err_set(err, RC_IO, "cannot fsync directory '%s': %s", dir, strerror(errno));
     }
     if (fd >= 0) {
         (void)close(fd);
@@ -338,7 +340,7 @@ static int make_aside_dir(const char *dir, char where[PATH_MAX], struct err *err
 
     (void)snprintf(base, sizeof base, "%s/aside", dir);
     if (mkdir(base, 0700) < 0 && errno != EEXIST) {
-        return err_set(err, RC_IO, "cannot make folder '%s': %s", base, strerror(errno));
+        return err_set(err, RC_IO, "cannot create directory '%s': %s", base, strerror(errno));
     }
     (void)gmtime_r(&now, &tm);
     (void)strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &tm);
@@ -346,7 +348,7 @@ static int make_aside_dir(const char *dir, char where[PATH_MAX], struct err *err
         int n = snprintf(where, PATH_MAX, i ? "%s/%s-%d" : "%s/%s", base, stamp, i);
 
         if (n < 0 || n >= PATH_MAX) {
-            return err_set(err, RC_IO, "the path of '%s' is too long", base);
+            return err_set(err, RC_IO, "the path '%s' is too long", base);
         }
         if (mkdir(where, 0700) == 0) {
             return 0;
@@ -355,7 +357,7 @@ static int make_aside_dir(const char *dir, char where[PATH_MAX], struct err *err
             break;
         }
     }
-    return err_set(err, RC_IO, "cannot make folder '%s': %s", where, strerror(errno));
+    return err_set(err, RC_IO, "cannot create directory '%s': %s", where, strerror(errno));
 }
 
 static int write_reason(const char *where, const char *why, struct err *err)

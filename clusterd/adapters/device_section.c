@@ -72,7 +72,7 @@ int device_section_edit(const char *text, bool wanted, struct buf *out, struct e
         return rc;
     }
     if (wanted && e.other) {
-        return err_set(err, RC_REFUSED, "it has another quorum device than the disk witness");
+        return err_set(err, RC_REFUSED, "the file already has a quorum device other than the disk witness");
     }
-    return !wanted || e.found ? 0 : err_set(err, RC_BAD_INPUT, "it has no section quorum");
+    return !wanted || e.found ? 0 : err_set(err, RC_BAD_INPUT, "the file has no 'quorum' section");
 }

@@ -58,7 +58,7 @@ int history_renew(struct history *h, char note[PATH_MAX], struct err *err)
     close_file(h);
     rc = db_set_aside(h->dir, files, 2, why.msg, where, err);
     if (rc == 0) {
-        (void)snprintf(note, PATH_MAX, "the audit trail was set aside in '%.3000s': %s", where, why.msg);
+        (void)snprintf(note, PATH_MAX, "moved the audit trail aside to '%.3000s': %s", where, why.msg);
         rc = open_file(h, err);
     }
     return rc;
@@ -123,7 +123,7 @@ static void describe_gap(const struct history *h, struct history_row *row)
     row->vm[0] = row->node[0] = '\0';
     row->op = 0;
     (void)snprintf(row->kind, sizeof row->kind, "missing");
-    (void)snprintf(row->text, sizeof row->text, "entries %llu to %llu were not recorded on this node",
+    (void)snprintf(row->text, sizeof row->text, "events %llu to %llu were not recorded on this node",
                    (unsigned long long)h->gap.index, (unsigned long long)h->gap_last);
     (void)snprintf(row->why, sizeof row->why, "%s", h->error);
 }
@@ -218,7 +218,7 @@ int history_belongs(struct history *h, struct journal_uuid cluster, char note[PA
             return 0;
         }
         (void)history_flush(h, NULL);
-        (void)err_set(err, RC_OK, "it is that of the cluster that this node was in before");
+        (void)err_set(err, RC_OK, "it belongs to a cluster that this node was in before");
         rc = history_renew(h, note, err);
         return rc ? rc : history_belongs(h, cluster, (char[PATH_MAX]){0}, err);
     }

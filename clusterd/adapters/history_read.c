@@ -19,7 +19,7 @@
     " 'vm-remove', 'vm-guest', 'missing') OR (" row                                                          \
     "kind IN ('op-begin', 'op-end', 'job', 'job-result') AND"                                                \
     " (substr(" row "text, 1, 6) IN ('start ', 'fence ') OR substr(" row "text, 1, 8) = 'restore ' OR"       \
-    " instr(" row "text, ' done: it runs') > 0)))"
+    " instr(" row "text, ' done: the VM is running') > 0 OR instr(" row "text, ' done: it runs') > 0)))"
 
 int history_list(struct history *h)
 {

@@ -30,12 +30,12 @@ int host_make_dir(const char *path, unsigned mode, struct err *err)
     for (char *slash = strchr(part + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
         if (mkdir(part, 0755) < 0 && errno != EEXIST) {
-            return err_set(err, RC_IO, "cannot make folder '%s': %s", part, strerror(errno));
+            return err_set(err, RC_IO, "cannot create directory '%s': %s", part, strerror(errno));
         }
         *slash = '/';
     }
     if ((mkdir(path, mode) < 0 && errno != EEXIST) || set_mode(path, mode) < 0) {
-        return err_set(err, RC_IO, "cannot make folder '%s': %s", path, strerror(errno));
+        return err_set(err, RC_IO, "cannot create directory '%s': %s", path, strerror(errno));
     }
     return 0;
 }
@@ -54,7 +54,8 @@ int host_lock(const char *path, struct err *err)
         (void)close(fd);
         text[n > 0 ? n : 0] = '\0';
         text[strcspn(text, "\n")] = '\0';
-        return err_set(err, RC_REFUSED, "another clusterd runs on this host (process %s has locked '%s')",
+        return err_set(err, RC_REFUSED,
+                       "clusterd is already running on this host (process %s holds the lock '%s')",
                        text[0] ? text : "?", path);
     }
     (void)snprintf(text, sizeof text, "%d\n", (int)getpid());

@@ -107,7 +107,7 @@ void log_open(const char *file, bool foreground, int priority)
     error = open_target(file, foreground, priority);
     if (error) {
         (void)open_target("", foreground, priority);
-        log_error("cannot open the log file '%s': %s; the log is written here", file, strerror(error));
+        log_error("cannot open the log file '%s': %s; logging here instead", file, strerror(error));
     }
     remove_old_blackboxes();
     (void)qb_log_filter_ctl(QB_LOG_BLACKBOX, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, LOG_NAME, LOG_DEBUG);
@@ -126,9 +126,9 @@ void log_dump(const char *path)
     ssize_t n = qb_log_blackbox_write_to_file(path);
 
     if (n < 0) {
-        log_error("cannot write the blackbox to '%s': %s", path, strerror((int)-n));
+        log_error("cannot write the blackbox (debug trace) to '%s': %s", path, strerror((int)-n));
     } else {
-        log_notice("wrote the blackbox to '%s': read it with qb-blackbox", path);
+        log_notice("wrote the blackbox (debug trace) to '%s'; read it with qb-blackbox", path);
     }
 }
 

@@ -75,8 +75,8 @@ static int read_slots(struct mark *m, struct err *err)
         int rc = decode(block + i * MARK_BLOCK, &seq, &v);
 
         if (rc == RC_REFUSED) {
-            err_set(err, RC_REFUSED, "'%s' has a newer format than this clusterd knows", m->path);
-            err_hint(err, "a newer clusterd wrote it: install that version again");
+            err_set(err, RC_REFUSED, "'%s' has a newer format than this clusterd supports", m->path);
+            err_hint(err, "reinstall the newer version of clusterd that wrote this file");
             return RC_REFUSED;
         }
         if (rc == 1 && (!good || seq > m->seq)) {
@@ -86,7 +86,8 @@ static int read_slots(struct mark *m, struct err *err)
         }
     }
     return good ? 0
-                : err_set(err, RC_CORRUPT, "'%s' is damaged: neither of its two slots can be read", m->path);
+                : err_set(err, RC_CORRUPT, "'%s' is corrupt: both copies of its record are unreadable",
+                          m->path);
 }
 
 int mark_open(struct mark *m, const char *dir, struct err *err)
@@ -158,7 +159,7 @@ int mark_write(struct mark *m, const struct journal_mark *v, bool *fsync_failed,
     if (b.failed) {
         rc = err_set(err, RC_NO_MEMORY, "out of memory");
     } else if (write_slot(m, m->seq + 1, &b, fsync_failed) < 0) {
-        rc = err_set(err, RC_IO, "%s '%s': %s", *fsync_failed ? "fsync of" : "writing", m->path,
+        rc = err_set(err, RC_IO, "cannot %s '%s': %s", *fsync_failed ? "fsync" : "write", m->path,
                      strerror(errno));
     } else {
         m->seq++;

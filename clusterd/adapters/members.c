@@ -89,9 +89,9 @@ static void on_reloaded(void *ctx, const struct run_result *res, bool gone)
 
     (void)gone;
     if (res->code == 0) {
-        log_notice("corosync was asked to read its node list again");
+        log_notice("requested that corosync reload its nodelist");
     } else {
-        log_error("corosync does not read its configuration again: %s", res->reason);
+        log_error("cannot reload the corosync configuration: %s", res->reason);
         m->unread = true;
     }
     tool_ended(m);
@@ -132,7 +132,8 @@ static void on_looked(void *ctx, const struct run_result *res, bool gone)
         return;
     }
     if (m->tries++ >= TRIES_MAX) {
-        log_error("corosync's node list, or its quorum device, is not the members': see '%s' on all nodes",
+        log_error("corosync's nodelist or quorum device does not match the cluster's members; check '%s' on "
+                  "all nodes",
                   m->path);
     } else if (now == 0) {
         schedule(m, FOLLOW_MS); /* corosync is not there */
@@ -148,7 +149,8 @@ static void on_stopped(void *ctx, const struct run_result *res, bool gone)
 
     (void)gone;
     if (res->code != 0) {
-        log_error("corosync does not stop: %s; stop it by hand, and keep it so", res->reason);
+        log_error("cannot stop corosync: %s; stop and disable it manually: systemctl disable --now corosync",
+                  res->reason);
     }
     tool_ended(m);
 }
@@ -173,8 +175,8 @@ static bool write_list(struct members *m)
     }
     m->unread = m->unread || (changed && m->lead); /* the ids may be the same, and an address another one */
     if (changed) {
-        log_notice("'%s' has the members in its nodelist now%s", m->path,
-                   m->witness ? ", and the witness as its quorum device" : "");
+        log_notice("updated '%s' with the current cluster members%s", m->path,
+                   m->witness ? " and the witness as quorum device" : "");
     }
     return true;
 }
@@ -232,7 +234,7 @@ static void on_leave(void *ctx)
 {
     struct members *m = ctx;
 
-    log_notice("this node was removed from the cluster: its corosync stops, and '%s' names it no more",
+    log_notice("this node was removed from the cluster; stopping corosync and removing this node from '%s'",
                m->path);
     m->wanted &= ~NODE_BIT(m->self);
     m->removed = true;
@@ -258,9 +260,11 @@ static void on_expect(void *ctx, unsigned votes)
         (void)votequorum_finalize(h);
     }
     if (code != CS_OK) {
-        log_error("A9: corosync does not take %u as the votes to expect: %s", votes, cs_strerror(code));
+        log_error("cannot set corosync's expected votes to %u: %s (A9)", votes, cs_strerror(code));
     } else if (votes != 0) {
-        log_notice("A9: corosync was told to expect %u votes, not one for each node of its list", votes);
+        log_notice("set corosync's expected votes to %u because not every node in its nodelist currently has "
+                   "a vote (A9)",
+                   votes);
     }
 }
 

@@ -117,7 +117,7 @@ int nodelist_edit(const char *text, const struct member_node *node, unsigned nod
     int rc;
 
     if (nodes > 64) {
-        return err_set(err, RC_BAD_INPUT, "it cannot list more than 64 nodes");
+        return err_set(err, RC_BAD_INPUT, "the nodelist cannot have more than 64 nodes");
     }
     buf_init(&e.block);
     rc = section_edit(text, edit_line, &e, out, err);
@@ -125,7 +125,7 @@ int nodelist_edit(const char *text, const struct member_node *node, unsigned nod
     if (rc != 0) {
         return rc;
     }
-    return e.found ? 0 : err_set(err, RC_BAD_INPUT, "it has no nodelist");
+    return e.found ? 0 : err_set(err, RC_BAD_INPUT, "the file has no 'nodelist' section");
 }
 
 /* ---- addresses ---- */
@@ -153,19 +153,19 @@ const char *nodelist_refuses(const char *addresses, const char *old)
         int family = next_address(&addresses, one), other_family = next_address(&old, other);
 
         if (family == 0) {
-            return "it is no IP address";
+            return "not a valid IP address";
         }
         if (++links > LINKS_MAX) {
-            return "there are at most 8 links";
+            return "at most 8 network links are supported";
         }
         if (compare && other[0] != '\0' && other_family != 0 && family != other_family) {
-            return "a link has IPv4 or IPv6 addresses, not both";
+            return "IPv4 and IPv6 addresses cannot be mixed on one network link";
         }
         if (compare && strcmp(one, other) == 0) {
-            return "it is another node's";
+            return "another node already uses this address";
         }
         if (compare && (*addresses == '\0') != (*old == '\0')) {
-            return "all nodes have the same number of links";
+            return "all nodes must have the same number of network links";
         }
     } while (*addresses != '\0');
     return NULL;
@@ -222,7 +222,7 @@ static int replace(const char *path, const struct stat *st, const struct buf *b,
         fchown(fd, st->st_uid, st->st_gid) < 0 || fsync(fd) < 0) {
         rc = err_set(err, RC_IO, "cannot write '%s': %s", path, strerror(errno));
     } else if (!is_as_read(path, st)) {
-        rc = err_set(err, RC_BUSY, "'%s' is being edited", path);
+        rc = err_set(err, RC_BUSY, "cannot update '%s' because another program is modifying it", path);
     } else if (rename(fresh, path) < 0) {
         rc = err_set(err, RC_IO, "cannot write '%s': %s", path, strerror(errno));
     }
@@ -269,7 +269,7 @@ int nodelist_update(const char *path, const struct member_node *node, unsigned n
 
     *changed = false;
     if (text != NULL && rc != 0) {
-        (void)err_set(err, rc, "cannot keep '%s' in step with the members: %s", path, why.msg);
+        (void)err_set(err, rc, "cannot update '%s' with the current cluster members: %s", path, why.msg);
     } else if (rc == 0 && (b.len != strlen(text) || memcmp(b.data, text, b.len) != 0)) {
         *changed = true;
         rc = replace(path, &st, &b, err);

@@ -236,16 +236,17 @@ static void give_result(struct program *p, int status, bool gone)
         res.code = WEXITSTATUS(status);
     }
     if (!gone) {
-        (void)snprintf(text, sizeof text, "process %d hangs in the kernel and cannot be killed", (int)p->pid);
+        (void)snprintf(text, sizeof text, "process %d is stuck in the kernel and cannot be killed",
+                       (int)p->pid);
     } else if (p->late) {
-        (void)snprintf(text, sizeof text, "not done in time%s%.900s", said[0] ? "; " : "", said);
+        (void)snprintf(text, sizeof text, "timed out%s%.900s", said[0] ? "; " : "", said);
     } else if (said[0] && res.code != 0) {
         (void)snprintf(text, sizeof text, "%.1000s", said);
     } else if (WIFSIGNALED(status)) {
-        (void)snprintf(text, sizeof text, "%s by signal %d (%s)", p->stopped ? "cancelled" : "ended",
+        (void)snprintf(text, sizeof text, "%s by signal %d (%s)", p->stopped ? "cancelled" : "killed",
                        WTERMSIG(status), strsignal(WTERMSIG(status)));
     } else if (res.code != 0) {
-        (void)snprintf(text, sizeof text, "exit status %d, without a reason", res.code);
+        (void)snprintf(text, sizeof text, "exited with status %d and no error message", res.code);
     } else {
         (void)snprintf(text, sizeof text, "%s", p->reason);
     }

@@ -193,9 +193,9 @@ struct quorum_device *quorum_device_new(void)
 static void log_refusal(struct quorum_device *d, cs_error_t refusal)
 {
     if (refusal != d->logged && refusal != CS_OK) {
-        log_notice("corosync does not count the witness yet: %s", cs_strerror(refusal));
+        log_notice("cannot register the witness as corosync's quorum device yet: %s", cs_strerror(refusal));
     } else if (refusal != d->logged) {
-        log_notice("corosync counts the witness");
+        log_notice("registered the witness as corosync's quorum device");
     }
     d->logged = refusal;
 }

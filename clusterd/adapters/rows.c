@@ -162,8 +162,8 @@ int rows_record_get(struct rows *rows, const char *name, struct rd *out, struct 
         return db_fail(&rows->db, code, "reading", err);
     }
     if (code != SQLITE_OK || !hash_eq(sum, record_sum(name, data, len))) {
-        return err_set(err, RC_CORRUPT, "'%s' is damaged: the checksum of record '%s' does not match",
-                       rows->db.path, name);
+        return err_set(err, RC_CORRUPT, "'%s' is corrupt: checksum mismatch in record '%s'", rows->db.path,
+                       name);
     }
     rd_init(out, data, len);
     return 0;
@@ -299,8 +299,8 @@ int rows_entry_put(struct rows *rows, const struct journal_entry *e)
 
 static int entry_damaged(const struct rows *rows, const struct journal_entry *e, struct err *err)
 {
-    return err_set(err, RC_CORRUPT, "'%s' is damaged: the checksum of entry %llu does not match",
-                   rows->db.path, (unsigned long long)e->index);
+    return err_set(err, RC_CORRUPT, "'%s' is corrupt: checksum mismatch in journal entry %llu", rows->db.path,
+                   (unsigned long long)e->index);
 }
 
 /* One row, its payload copied (owned). */

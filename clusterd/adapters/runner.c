@@ -128,7 +128,7 @@ static char *write_document(struct runner *r, const char *uuid, const char *end,
     if (!is_uuid(uuid)) {
         *refused = g_strdup_printf("'%.64s' is not a UUID", uuid);
     } else if (mkdir(dir, 0700) < 0 && errno != EEXIST) {
-        *refused = g_strdup_printf("cannot make folder '%s': %s", dir, g_strerror(errno));
+        *refused = g_strdup_printf("cannot create directory '%s': %s", dir, g_strerror(errno));
     } else if (!g_file_set_contents_full(path, xml, -1, G_FILE_SET_CONTENTS_CONSISTENT, 0600, &error)) {
         *refused = g_strdup_printf("cannot write '%s': %s", path, error->message);
         g_error_free(error);
@@ -148,7 +148,7 @@ static void add_fence_param(GString *in, const char *key, const char *value, cha
         return;
     }
     if (strpbrk(key, "=\n") || strchr(value, '\n')) {
-        *refused = g_strdup_printf("parameter '%.64s' has a line break or a '='", key);
+        *refused = g_strdup_printf("parameter '%.64s' contains a line break, or its name contains '='", key);
         return;
     }
     g_string_append_printf(in, "%s=%s\n", key, value);
@@ -274,8 +274,7 @@ static struct run *run_new(struct runner *r, const struct run_spec *spec)
     run_secrets(spec, &run->secrets);
     if (!plain_name(spec->agent) || !plain_name(spec->action) ||
         (spec->fence && !g_str_has_prefix(spec->agent, "fence_"))) {
-        run->refused =
-            g_strdup_printf("'%.64s %.64s' is not an agent and an action", spec->agent, spec->action);
+        run->refused = g_strdup_printf("invalid agent or action: '%.64s %.64s'", spec->agent, spec->action);
     } else if (spec->request) {
         build_host(run, spec);
     } else if (spec->program) {
@@ -392,7 +391,7 @@ static gboolean on_turn(gpointer ctx)
     } else if (run->refused || run->cancelled) {
         drop(run, run->cancelled ? "cancelled before it was started" : run->refused);
     } else if (waited_too_long(run)) {
-        drop(run, "not started: an earlier agent for the same object has not ended");
+        drop(run, "not started because an earlier agent for the same object is still running");
     } else {
         launch(run);
         consider(r);
@@ -558,7 +557,7 @@ struct runner *runner_new(const struct runner_config *c, struct err *err)
     r->lock_path = g_strdup_printf("%s/%016" PRIx64 ".lock", dir, c->session);
     r->standby = standby_new(c->keeper_program, r->lock_path);
     if (mkdir(dir, 0700) < 0 && errno != EEXIST) {
-        (void)err_set(err, RC_IO, "cannot make folder '%s': %s", dir, strerror(errno));
+        (void)err_set(err, RC_IO, "cannot create directory '%s': %s", dir, strerror(errno));
         runner_free(r);
         r = NULL;
     }

@@ -88,5 +88,5 @@ int section_edit(const char *text, section_line_fn *edit_line, void *edit, const
     if (out->failed) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    return balanced && depth == 0 ? 0 : err_set(err, RC_BAD_INPUT, "its braces do not match");
+    return balanced && depth == 0 ? 0 : err_set(err, RC_BAD_INPUT, "the file has unbalanced braces");
 }

@@ -64,8 +64,8 @@ static int open_mark(struct store *st, struct err *err)
     if (rc == RC_CORRUPT) {
         rc = db_set_aside(st->dir, files, 1, why.msg, where, err);
         if (rc == 0) {
-            (void)snprintf(text, sizeof text, "the acknowledged mark was set aside in '%.3000s': %s", where,
-                           why.msg);
+            (void)snprintf(text, sizeof text, "moved the corrupt file clusterd.mark aside to '%.3000s': %s",
+                           where, why.msg);
             store_say(st, text);
             rc = mark_open(&st->mark, st->dir, err);
         }
@@ -111,7 +111,7 @@ static int draw_fresh(struct journal_load *out, struct err *err)
 
     do {
         if (getrandom(r, sizeof r, 0) != (ssize_t)sizeof r) {
-            return err_set(err, RC_FAILED, "no random numbers: %s", strerror(errno));
+            return err_set(err, RC_FAILED, "cannot get random numbers: %s", strerror(errno));
         }
     } while (!r[0] || !(r[1] | r[2]));
     out->fresh.incarnation = r[0];
@@ -132,7 +132,7 @@ static int store_set_aside(void *ctx, const char *why, struct err *err)
     rc = db_set_aside(st->dir, files, sizeof files / sizeof files[0], why, where, err);
     if (rc == 0) {
         st->sync_lost = false; /* that mark is gone as well */
-        (void)snprintf(text, sizeof text, "the journal was set aside in '%s': %.500s", where, why);
+        (void)snprintf(text, sizeof text, "moved the journal aside to '%s': %.500s", where, why);
         store_say(st, text);
     }
     return rc;
@@ -305,8 +305,10 @@ static int finish(struct store *st, const struct change *c, int code, bool *fsyn
 
         *fsync_failed = db_is_fsync(code);
         rc = code == SQLITE_MISUSE
-                 ? err_set(err, RC_IO, "'%s': the entries to be stored do not follow those stored",
-                           st->rows.db.path)
+                 ? err_set(
+                       err, RC_IO,
+                       "cannot append to '%s': the new journal entries do not follow the last stored entry",
+                       st->rows.db.path)
                  : db_fail(&st->rows.db, code, "writing", err);
         if (!sqlite3_get_autocommit(st->rows.db.h)) {
             (void)rows_run(&st->rows, SQL_ROLLBACK);
@@ -321,7 +323,7 @@ static int finish(struct store *st, const struct change *c, int code, bool *fsyn
     code = db_checkpoint(&st->rows.db);
     if (db_is_fsync(code)) {
         *fsync_failed = true;
-        return db_fail(&st->rows.db, code, "moving the log of", err);
+        return db_fail(&st->rows.db, code, "checkpointing", err);
     }
     return 0;
 }
@@ -329,7 +331,7 @@ static int finish(struct store *st, const struct change *c, int code, bool *fsyn
 static int begin(struct store *st, struct change *c, struct err *err)
 {
     if (!st->rows.db.h) {
-        return err_set(err, RC_IO, "the journal's store is closed");
+        return err_set(err, RC_IO, "the journal database is closed");
     }
     *c = (struct change){.meta = st->meta, .last = st->last, .snapshot = st->snapshot, .digest = st->digest};
     return 0;
@@ -370,7 +372,7 @@ static int store_persist(void *ctx, const struct journal *j, const struct journa
     if (rc == 0 && st->sync_lost) {
         st->sync_lost = false;
         *fsync_failed = true;
-        rc = err_set(err, RC_IO, "an fsync of the acknowledged mark failed");
+        rc = err_set(err, RC_IO, "an fsync of the file clusterd.mark failed");
     }
     if (rc) {
         return rc;

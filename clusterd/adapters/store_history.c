@@ -96,7 +96,7 @@ const char *store_history_error(void *ctx)
 {
     const struct store *st = ctx;
 
-    return !st->history_open              ? "it could not be opened"
+    return !st->history_open              ? "its database could not be opened"
            : st->history.error[0] != '\0' ? st->history.error
                                           : NULL;
 }

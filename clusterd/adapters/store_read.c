@@ -18,7 +18,7 @@ static int load_meta(struct store *st, struct journal_load *out, int *found, str
     }
     *found += rc == 0;
     if (rc == 0 && !rows_meta_decode(&st->meta, &r)) {
-        rc = err_set(err, RC_CORRUPT, "'%s' is damaged: record 'meta' cannot be read", st->rows.db.path);
+        rc = err_set(err, RC_CORRUPT, "'%s' is corrupt: cannot decode record 'meta'", st->rows.db.path);
     }
     rows_record_done(&st->rows);
     out->incarnation = st->meta.incarnation;
@@ -52,7 +52,8 @@ static int load_blob(struct store *st, struct journal_load *out, struct err *err
     }
     if (!found || len != out->snapshot.size ||
         !hash_eq(hash_bytes((struct hash){0, 0}, data, out->snapshot.size), out->snapshot.digest)) {
-        return err_set(err, RC_CORRUPT, "'%s' is damaged: the snapshot at %llu is not as it was stored",
+        return err_set(err, RC_CORRUPT,
+                       "'%s' is corrupt: the snapshot at journal entry %llu is missing or fails its checksum",
                        st->rows.db.path, (unsigned long long)out->snapshot.index);
     }
     out->blob = malloc(out->snapshot.size + 1);
@@ -79,7 +80,7 @@ static int load_snapshot(struct store *st, struct journal_load *out, int *found,
     }
     *found += rc == 0;
     if (rc == 0 && !rows_snapshot_decode(&out->snapshot, &r)) {
-        rc = err_set(err, RC_CORRUPT, "'%s' is damaged: record 'snapshot' cannot be read", st->rows.db.path);
+        rc = err_set(err, RC_CORRUPT, "'%s' is corrupt: cannot decode record 'snapshot'", st->rows.db.path);
     }
     rows_record_done(&st->rows);
     return rc || !out->snapshot.index ? rc : load_blob(st, out, err);
@@ -100,7 +101,8 @@ static int check_records(struct store *st, int found, struct err *err)
         return db_fail(&st->rows.db, code, "reading", err);
     }
     return n == found ? 0
-                      : err_set(err, RC_CORRUPT, "'%s' is damaged: %d records, of which %d can be found",
+                      : err_set(err, RC_CORRUPT,
+                                "'%s' is corrupt: it has %d records, but only %d can be found by name",
                                 st->rows.db.path, n, found);
 }
 
@@ -124,8 +126,9 @@ static int append_entry(struct store *st, sqlite3_stmt *s, struct journal_load *
         return rc;
     }
     if (out->entries[out->n_entries].index != st->last + 1 || out->n_entries >= STORE_ENTRIES_MAX) {
-        rc = err_set(err, RC_CORRUPT, "'%s' is damaged: entry %llu follows entry %llu", st->rows.db.path,
-                     (unsigned long long)out->entries[out->n_entries].index, (unsigned long long)st->last);
+        rc = err_set(err, RC_CORRUPT, "'%s' is corrupt: journal entry %llu directly follows entry %llu",
+                     st->rows.db.path, (unsigned long long)out->entries[out->n_entries].index,
+                     (unsigned long long)st->last);
     }
     st->last = out->entries[out->n_entries++].index;
     return rc;

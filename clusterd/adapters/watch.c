@@ -69,9 +69,9 @@ static void begin(struct watch *w)
     begin_all_below(w);
     if (inotify_add_watch(w->fd, w->dir, WATCH_EVENTS) < 0) {
         if (!w->said) {
-            log_info(
-                "'%s' cannot be watched (%s): VMs are looked at only at their interval until it is there",
-                w->dir, g_strerror(errno));
+            log_info("cannot watch '%s' (%s); until that works, VM state changes are detected only by "
+                     "periodic checks",
+                     w->dir, g_strerror(errno));
             w->said = true;
         }
         w->retry = g_timeout_add(WATCH_RETRY_MS, on_retry, w);
@@ -127,7 +127,8 @@ struct watch *watch_new(const char *dir, void (*look)(void *ctx), void *ctx)
     w->ctx = ctx;
     w->fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
     if (w->fd < 0) {
-        log_warning("no inotify: %s", g_strerror(errno));
+        log_warning("cannot initialize inotify: %s; VM state changes are detected only by periodic checks",
+                    g_strerror(errno));
         return w;
     }
     w->source = g_unix_fd_add(w->fd, G_IO_IN, on_events, w);

@@ -85,9 +85,9 @@ static void record_write(const struct watchdog_device *w, uint64_t until_ms, uin
                      until_ms, span_ms, w->timeout_ms, w->path);
 
     if (pwrite(w->record, text, (size_t)n, 0) != n) {
-        log_error(
-            "cannot write '%s' in the run directory: %s; a clusterd that begins anew lets this host be reset",
-            RECORD, strerror(errno));
+        log_error("cannot write the file '%s' in run_dir: %s; if clusterd restarts, the watchdog may reset "
+                  "this host",
+                  RECORD, strerror(errno));
     }
 }
 
@@ -161,7 +161,7 @@ static void lease(void *ctx, uint64_t until_ms, uint64_t span_ms)
     int error = atomic_exchange(&w->error, 0);
 
     if (error != 0) {
-        log_error("cannot pet the watchdog '%s': %s", w->path, strerror(error));
+        log_error("cannot feed the watchdog '%s': %s", w->path, strerror(error));
     }
     atomic_store(&w->until_ms, until_ms);
     w->held_ms = until_ms;
@@ -185,13 +185,13 @@ static void release(void *ctx)
     if (!disarm(w)) {
         lease(w, UINT64_MAX, UINT64_MAX);
         (void)start(w);
-        log_error("alarm: the watchdog '%s' cannot be stopped: it resets this host %.1f s after clusterd has "
-                  "ended, unless clusterd begins again before that",
+        log_error("alarm: cannot disarm the watchdog '%s'; it will reset this host %.1f s after clusterd "
+                  "exits, unless clusterd restarts in time",
                   w->path, reset_ms(w) / 1e3);
         return;
     }
     record_write(w, 0, 0);
-    log_notice("the watchdog '%s' is disarmed", w->path);
+    log_notice("disarmed the watchdog '%s'", w->path);
 }
 
 /* ---- the device ---- */
@@ -203,18 +203,18 @@ static int open_device(struct watchdog_device *w, struct err *err)
 
     w->fd = open(w->path, O_WRONLY | O_CLOEXEC | O_NONBLOCK);
     if (w->fd < 0 && errno == EBUSY) {
-        rc = err_set(err, RC_REFUSED, "W6: another program holds the watchdog '%s'", w->path);
-        err_hint(err,
-                 "systemd does with RuntimeWatchdogSec in /etc/systemd/system.conf, or the package watchdog: "
-                 "switch that off, and boot this host");
+        rc = err_set(err, RC_REFUSED, "the watchdog '%s' is in use by another program (W6)", w->path);
+        err_hint(err, "disable RuntimeWatchdogSec in /etc/systemd/system.conf, or the 'watchdog' service, "
+                      "then reboot this host");
     } else if (w->fd < 0) {
         rc = err_set(err, RC_FAILED, "cannot open the watchdog '%s': %s", w->path, strerror(errno));
-        err_hint(err, "is its driver loaded? clusterctl validate names this host's watchdogs");
+        err_hint(err,
+                 "check that its driver is loaded; to list this host's watchdogs, run: clusterctl validate");
     } else if (fstat(w->fd, &st) == 0 && S_ISFIFO(st.st_mode)) {
         w->fifo = true;
         w->info = (struct watchdog_info){.options = WDIOF_MAGICCLOSE, .identity = "FIFO"};
     } else if (ioctl(w->fd, WDIOC_GETSUPPORT, &w->info) < 0) {
-        rc = err_set(err, RC_FAILED, "'%s' is no watchdog: %s", w->path, strerror(errno));
+        rc = err_set(err, RC_FAILED, "'%s' is not a watchdog device: %s", w->path, strerror(errno));
     }
     return rc;
 }
@@ -231,15 +231,16 @@ static int set_timeout(struct watchdog_device *w, struct err *err)
             got = set_wait(w, ms);
         }
         if (got == 0 && ioctl(w->fd, WDIOC_GETTIMEOUT, &s) < 0) {
-            return err_set(err, RC_FAILED, "the watchdog '%s' does not tell its time-out: %s", w->path,
+            return err_set(err, RC_FAILED, "cannot read the timeout of the watchdog '%s': %s", w->path,
                            strerror(errno));
         }
         got = got == 0 ? (uint32_t)s * 1000 : got;
         w->timeout_ms = 2 * got > wanted ? 2 * got : wanted;
     }
     if (w->timeout_ms > wanted) {
-        log_warning("the watchdog '%s' resets this host after %u s, not after watchdog_timeout_ms %u",
-                    w->path, w->timeout_ms / 1000, wanted);
+        log_warning(
+            "the watchdog '%s' uses a timeout of %u s because it does not support watchdog_timeout_ms=%u",
+            w->path, w->timeout_ms / 1000, wanted);
     }
     w->wait_ms = w->timeout_ms / 2;
     return 0;
@@ -280,7 +281,7 @@ static const char *ipmi_flaw(void)
     return strcmp(action, "reset") == 0 || strcmp(action, "power_cycle") == 0 ||
                    strcmp(action, "power_off") == 0
                ? ""
-               : "; the module ipmi_watchdog is not loaded with action=reset, power_cycle or power_off (W6)";
+               : "; the ipmi_watchdog module is not loaded with action=reset, power_cycle or power_off (W6)";
 }
 
 /* W4: it stands still together with the host, which goes on later and knows nothing of it. */
@@ -302,23 +303,25 @@ static bool is_virtual(void)
 static void say(struct watchdog_device *w, bool trusted_anyway)
 {
     const char *why =
-        w->retired     ? "; clusterd.conf names it no more, so it is disarmed as soon as all nodes know"
-        : is_virtual() ? "; W4: this host is a virtual machine, and its watchdog stands still with it"
+        w->retired ? "; it is no longer in clusterd.conf and will be disarmed once all nodes have stopped "
+                     "relying on it"
+        : is_virtual() ? "; this host is a virtual machine, so its watchdog pauses when the host pauses (W4)"
         : w->fifo || strcmp(identity(w), SOFTDOG) == 0
-            ? "; W6: it is software, which a kernel that hangs takes along"
+            ? "; it is a software watchdog, which does not fire if the kernel hangs (W6)"
         : is_ipmi(w)                                ? ipmi_flaw()
-        : (w->info.options & WDIOF_MAGICCLOSE) == 0 ? "; W6: it stops when clusterd crashes"
+        : (w->info.options & WDIOF_MAGICCLOSE) == 0 ? "; its driver disarms it when clusterd crashes (W6)"
                                                     : "";
 
     w->trusted = !w->retired && (*why == '\0' || trusted_anyway);
-    log_notice("watchdog '%s' (%.32s) resets this host %.1f s after its last petting%s%s", w->path,
-               identity(w), reset_ms(w) / 1e3, why,
-               w->trusted || w->retired ? "" : ": the others do not rely on it, and wait for a fence device");
+    log_notice("watchdog '%s' (%.32s) resets this host if it is not fed for %.1f s%s%s", w->path, identity(w),
+               reset_ms(w) / 1e3, why,
+               w->trusted || w->retired ? ""
+                                        : "; the other nodes do not rely on this watchdog and need a fence "
+                                          "device to recover this host's VMs");
     if (is_nowayout(w)) {
-        log_warning(
-            "the watchdog '%s' cannot be stopped (nowayout): this host is reset when clusterd is stopped "
-            "for good; empty it before that",
-            w->path);
+        log_warning("the watchdog '%s' cannot be disarmed (nowayout), so it resets this host if clusterd "
+                    "stays stopped; drain this node before you stop clusterd",
+                    w->path);
     }
 }
 
@@ -328,12 +331,12 @@ static int begin(struct watchdog_device *w, const struct conf *conf, struct err 
 
     rc = rc ? rc : set_timeout(w, err);
     if (rc == 0 && start(w) != 0) {
-        rc = err_set(err, RC_FAILED, "cannot begin a thread for the watchdog");
+        rc = err_set(err, RC_FAILED, "cannot start the watchdog thread");
     }
     if (rc == 0) {
         say(w, conf->watchdog_trusted != 0);
     } else if (w->fd >= 0 && w->held_ms == 0 && !disarm(w)) {
-        log_error("the watchdog '%s' cannot be stopped: it resets this host", w->path);
+        log_error("cannot disarm the watchdog '%s'; it will reset this host", w->path);
     }
     return rc;
 }
@@ -368,10 +371,10 @@ struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot,
         return NULL;
     }
     if (held && w->clock.now_ms(w->clock.ctx) >= old.until_ms) {
-        (void)err_set(
-            err, RC_REFUSED,
-            "W1: the last clusterd has left the watchdog '%s' more than its lease ago: it resets this host",
-            w->path);
+        (void)err_set(err, RC_REFUSED,
+                      "the watchdog '%s' will reset this host: the previous clusterd left it armed, and its "
+                      "lease has expired (W1)",
+                      w->path);
     } else if (begin(w, conf, err) == 0) {
         return w;
     }

@@ -78,7 +78,10 @@ static gboolean on_reply(gint fd, GIOCondition cond, gpointer ctx)
         return G_SOURCE_CONTINUE;
     }
     if (n != sizeof r) {
-        (void)err_set(&r.err, RC_FAILED, "'%s' has ended; is it of this version?", d->cfg.program);
+        (void)err_set(
+            &r.err, RC_FAILED,
+            "the witness helper '%s' exited unexpectedly; its version may differ from the running clusterd",
+            d->cfg.program);
         err_hint(&r.err, "systemctl restart clusterd");
         d->source = 0;
     }

@@ -103,7 +103,7 @@ void adapt_cache(struct domain *d, struct buf *said)
         }
         (void)xmlSetProp(driver, X("cache"), X("none"));
         name_disk(k, name);
-        say(said, "%s has cache='none' now: it named no cache mode, and its writes have to outlive the host",
+        say(said, "%s had no cache mode and now has cache='none', so that its writes survive a host crash",
             name);
     }
 }
@@ -206,7 +206,7 @@ static void adapt_type(const struct domain_disk *k, struct buf *said)
     (void)xmlSetProp(k->node, X("type"), X("block"));
     (void)xmlUnsetProp(k->source_node, X("file"));
     (void)xmlSetProp(k->source_node, X("dev"), X(path));
-    say(said, "%s has type='block' now: '%s' is a block device", name, path);
+    say(said, "%s now has type='block' because '%s' is a block device", name, path);
 }
 
 void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
@@ -229,9 +229,9 @@ void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_v
             continue;
         }
         name_disk(k, name);
-        say(said, "%s is '%s' now: that is where each node sees '%s'",
-            k == &d->nvram ? "the file of UEFI variables"
-            : k->below > 0 ? "a backing image"
+        say(said, "%s now uses the path '%s', which is where every node finds '%s'",
+            k == &d->nvram ? "the UEFI variables file"
+            : k->below > 0 ? "a backing file"
                            : name,
             to, path);
         if (is_text) {
@@ -253,9 +253,8 @@ void adapt_reboot(struct domain *d, struct buf *said)
 
     if (strncmp(word, "destroy", 7) == 0 && word[7 + strspn(word + 7, " \t\r\n")] == '\0') {
         xmlNodeSetContent(n, X("restart"));
-        say(said,
-            "on_reboot is 'restart' now: with 'destroy', which is for an installation, it would end when its "
-            "guest reboots");
+        say(said, "changed on_reboot from 'destroy' (used for installation) to 'restart'; otherwise a guest "
+                  "reboot would stop the VM");
     }
     xmlFree(text);
 }
@@ -309,7 +308,7 @@ void adapt_macs(struct domain *d, const char *const *other, unsigned n, const ui
             continue;
         }
         if (chance == NULL) {
-            say(said, "network card %u gets a MAC address, which it keeps: it names none", card);
+            say(said, "network card %u has no MAC address and will be assigned a permanent one", card);
             continue;
         }
         do { /* of 2^24: a cluster has fewer cards */
@@ -318,7 +317,8 @@ void adapt_macs(struct domain *d, const char *const *other, unsigned n, const ui
             next++;
         } while (is_taken(address, d, other, n));
         put_mac(d, nic, address);
-        say(said, "network card %u has the MAC address %s from now on: it named none", card, address);
+        say(said, "network card %u had no MAC address and was assigned the permanent address %s", card,
+            address);
     }
 }
 
@@ -430,9 +430,8 @@ void adapt_running(struct domain *d, struct buf *said)
         dropped += n->type == XML_ELEMENT_NODE ? drop_of_device(n) : 0;
     }
     if (dropped > 0) {
-        say(said,
-            "what libvirt had noted of the running VM is left out, such as security labels and the images "
-            "below its disks: each start finds them anew");
+        say(said, "removed libvirt's runtime data from the domain XML, such as security labels and backing "
+                  "chains; libvirt detects these at each start");
     }
 }
 
@@ -464,9 +463,8 @@ void adapt_media(struct domain *d, const char *volume_dir, struct buf *said)
         }
         (void)xmlSetProp(k->source_node, X("startupPolicy"), X("optional"));
         say(said,
-            "drive '%s' has startupPolicy='optional' now: '%s' is its host's, and where that is not there "
-            "the "
-            "VM starts with an empty drive",
+            "drive '%s' now has startupPolicy='optional' because '%s' is local to one host; on hosts without "
+            "it, the VM starts with an empty drive",
             k->target, k->file);
     }
 }

@@ -54,9 +54,9 @@ static int take_name(struct domain_vm *vm, const char *name, struct err *err)
     }
     name = name != NULL ? name : vm->domain.name;
     if (!name_valid(name)) {
-        (void)err_set(err, RC_BAD_INPUT, "the VM's name is none that the cluster can use");
-        err_hint(err, "a name has 1 to 63 letters, digits, '.', '_', '-' and begins with a letter or digit; "
-                      "--name gives the VM another one than the file");
+        (void)err_set(err, RC_BAD_INPUT, "the VM name is invalid");
+        err_hint(err, "a name has 1 to 63 letters, digits, '.', '_' or '-' and begins with a letter or "
+                      "digit; use --name to override the name in the file");
         return RC_BAD_INPUT;
     }
     memcpy(vm->name, name, strlen(name) + 1);
@@ -69,7 +69,7 @@ static int uuid_random(char out[40], struct err *err)
     char hex[33];
 
     if (getrandom(b, sizeof b, 0) != sizeof b) {
-        return err_set(err, RC_IO, "no random numbers for a uuid");
+        return err_set(err, RC_IO, "cannot get random numbers to generate a UUID");
     }
     b[6] = (unsigned char)((b[6] & 0x0f) | 0x40); /* RFC 4122: version 4 */
     b[8] = (unsigned char)((b[8] & 0x3f) | 0x80);
@@ -88,8 +88,8 @@ static int take_uuid(struct domain_vm *vm, bool draft, struct err *err)
         return draft ? 0 : uuid_random(vm->uuid, err);
     }
     if (strlen(given->text) >= UUID_TEXT_SIZE || vm->domain.uuid[0] == '\0') {
-        (void)admit_refuse(err, RC_BAD_INPUT, given->node, "<uuid> is no UUID");
-        err_hint(err, "write 32 hexadecimal digits, or leave the element out: then the VM gets a new one");
+        (void)admit_refuse(err, RC_BAD_INPUT, given->node, "<uuid> is not a valid UUID");
+        err_hint(err, "use 32 hexadecimal digits, or remove the element to have a new UUID generated");
         return RC_BAD_INPUT;
     }
     memcpy(vm->uuid, vm->domain.uuid, sizeof vm->uuid);
@@ -104,18 +104,18 @@ static int take_memory(struct domain_vm *vm, struct err *err)
     uint64_t v, scale = size_unit(vm->domain.memory_unit);
 
     if (memory->node == NULL) {
-        (void)err_set(err, RC_BAD_INPUT, "the domain XML says nothing of the VM's memory");
-        err_hint(err, "add for instance <memory unit='MiB'>1024</memory>");
+        (void)err_set(err, RC_BAD_INPUT, "the domain XML does not specify the VM's memory size");
+        err_hint(err, "add an element such as <memory unit='MiB'>1024</memory>");
         return RC_BAD_INPUT;
     }
     if (scale == 0) {
-        (void)admit_refuse(err, RC_BAD_INPUT, memory->node, "an unknown unit of memory");
-        err_hint(err, "the units are b, KB, KiB, MB, MiB, GB, GiB, TB, TiB");
+        (void)admit_refuse(err, RC_BAD_INPUT, memory->node, "the memory unit is unknown");
+        err_hint(err, "valid units are b, KB, KiB, MB, MiB, GB, GiB, TB and TiB");
         return RC_BAD_INPUT;
     }
     if (!size_number(memory->text, (SIZE_MEMORY_MIB_MAX << 20) / scale, &v)) {
         return admit_refuse(err, RC_BAD_INPUT, memory->node,
-                            "the memory is no whole number from 1 to 64 TiB");
+                            "the memory size must be a positive integer, and at most 64 TiB");
     }
     vm->memory_mib = (v * scale + (1 << 20) - 1) >> 20;
     return 0;
@@ -127,7 +127,7 @@ static int take_cpus(struct domain_vm *vm, struct err *err)
     uint64_t v = 1;
 
     if (vcpu->node != NULL && !size_number(vcpu->text, SIZE_CPUS_MAX, &v)) {
-        return admit_refuse(err, RC_BAD_INPUT, vcpu->node, "<vcpu> is no whole number from 1 to 4096");
+        return admit_refuse(err, RC_BAD_INPUT, vcpu->node, "<vcpu> must be an integer from 1 to 4096");
     }
     vm->cpus = (uint32_t)v;
     (void)snprintf(vm->cpu_model, sizeof vm->cpu_model, "%s", vm->domain.cpu);
@@ -144,7 +144,7 @@ static int take_network(struct domain_vm *vm, const struct domain_device *nic, s
 
     if (n < 0 || (size_t)n >= sizeof full || nic->source[0] == '\0') {
         return admit_refuse(err, RC_BAD_INPUT, nic->node,
-                            "an interface whose network has no name, or too long a one");
+                            "the network name of this interface is missing or too long");
     }
     xml_printable(full);
     for (unsigned i = 0; i < vm->networks; i++) {
@@ -153,7 +153,7 @@ static int take_network(struct domain_vm *vm, const struct domain_device *nic, s
         }
     }
     if (vm->networks >= ADMIT_NETWORKS_MAX) {
-        return admit_refuse(err, RC_REFUSED, nic->node, "more than 32 networks");
+        return admit_refuse(err, RC_REFUSED, nic->node, "a VM can use at most 32 networks");
     }
     memcpy(vm->network[vm->networks++], full, sizeof full);
     return 0;
@@ -180,11 +180,11 @@ static int check_kind(const struct domain *d, struct err *err)
 
     if (d->root == NULL || strcmp(d->root, "domain") != 0) {
         (void)admit_refuse(err, RC_BAD_INPUT, root, "the root element is not <domain>");
-        err_hint(err, "`virsh dumpxml --inactive VM` prints one");
+        err_hint(err, "to get the domain XML of a VM, run: virsh dumpxml --inactive VM");
         return RC_BAD_INPUT;
     }
     if (strcmp(d->type, "kvm") != 0 && strcmp(d->type, "qemu") != 0) {
-        return admit_refuse(err, RC_REFUSED, root, "the domain's type is neither 'kvm' nor 'qemu'");
+        return admit_refuse(err, RC_REFUSED, root, "the domain type must be 'kvm' or 'qemu'");
     }
     return 0;
 }
@@ -212,7 +212,7 @@ static int keep_text(struct domain_vm *vm, const char *xml, size_t len, struct e
     }
     if (strlen(d->xml) > ADMIT_XML_MAX) {
         return err_set(err, RC_BAD_INPUT,
-                       "with its name and uuid the domain XML has %zu bytes, at most %d are allowed",
+                       "with the name and UUID added, the domain XML has %zu bytes; the limit is %d",
                        strlen(d->xml), ADMIT_XML_MAX);
     }
     return 0;
@@ -256,7 +256,7 @@ static int read_one(struct domain_vm *vm, const char *xml, size_t len, const str
                     struct document *at, struct err *err)
 {
     static const char last[] =
-        "the last of the file's documents is taken: those before are for the installation\n";
+        "using the last XML document in the file; the earlier ones are only for the installation\n";
     struct document part[ADAPT_DOCUMENTS_MAX];
     unsigned n = adapt_documents(xml, len, part);
     int rc = 0;
@@ -277,8 +277,8 @@ static int read_one(struct domain_vm *vm, const char *xml, size_t len, const str
         *at = part[i];
     }
     if (n > ADAPT_DOCUMENTS_MAX) {
-        (void)err_set(err, RC_BAD_INPUT, "the domain XML has the documents of several VMs");
-        err_hint(err, "add each of them from a file of its own");
+        (void)err_set(err, RC_BAD_INPUT, "the file contains the domain XML of several VMs");
+        err_hint(err, "add each VM from a separate file");
         return RC_BAD_INPUT;
     }
     if (rc == 0 && in->first) {
@@ -300,9 +300,8 @@ static int read_domain(struct domain_vm *vm, const char *xml, size_t len, const 
     int rc;
 
     if (len > ADMIT_XML_MAX) {
-        (void)err_set(err, RC_BAD_INPUT, "the domain XML has %zu bytes, at most %d are allowed", len,
-                      ADMIT_XML_MAX);
-        err_hint(err, "take out its comments and metadata");
+        (void)err_set(err, RC_BAD_INPUT, "the domain XML has %zu bytes; the limit is %d", len, ADMIT_XML_MAX);
+        err_hint(err, "remove comments and metadata from the domain XML");
         return RC_BAD_INPUT;
     }
     rc = read_one(vm, xml, len, in, at, err);
@@ -397,7 +396,7 @@ static int settle(struct domain_vm *vm, const struct admission *in, struct errs 
         admit_disks(vm, in, all);
     }
     if (!in->draft && getrandom(&chance, sizeof chance, 0) != sizeof chance) {
-        return err_set(errs_next(all), RC_IO, "no random numbers for a MAC address");
+        return err_set(errs_next(all), RC_IO, "cannot get random numbers to generate a MAC address");
     }
     adapt_macs(&vm->domain, in->other, in->others, in->draft ? NULL : &chance, &vm->adapted);
     return 0;

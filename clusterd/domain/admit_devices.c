@@ -11,22 +11,24 @@
 static int check_tpm(const struct domain_device *tpm, struct err *err)
 {
     if (strcmp(tpm->type, "emulator") != 0) {
-        (void)admit_refuse(err, RC_REFUSED, tpm->node, "the VM's TPM is a device of one host");
-        err_hint(err, "emulate it: <backend type='emulator' version='2.0'/>");
+        (void)admit_refuse(err, RC_REFUSED, tpm->node,
+                           "the VM's TPM is a device of one host, so it cannot move with the VM");
+        err_hint(err, "use an emulated TPM: <backend type='emulator' version='2.0'/>");
         return RC_REFUSED;
     }
     if (xml_child(xml_child(tpm->node, "backend", true), "encryption", true) != NULL) {
         (void)admit_refuse(
             err, RC_REFUSED, tpm->node,
-            "the state of the VM's TPM is encrypted with a secret that one host's libvirt has");
-        err_hint(err, "leave out <encryption>; a TPM that has been encrypted cannot be read without it");
+            "the VM's TPM state is encrypted with a libvirt secret that exists on only one host");
+        err_hint(err, "remove <encryption>; note that TPM state that is already encrypted becomes unreadable "
+                      "without it");
         return RC_REFUSED;
     }
     if (tpm->source[0] == '\0' && strcmp(tpm->kept, "yes") != 0) {
         (void)admit_refuse(err, RC_REFUSED, tpm->node,
-                           "the VM's TPM, with all keys in it, would be deleted when it stops");
-        err_hint(err, "its state is kept beside the VM's first disk: put that on a volume, and update all "
-                      "nodes");
+                           "the VM's TPM state, including all keys, would be deleted when the VM stops");
+        err_hint(err, "the TPM state is stored next to the VM's first disk: put that disk on a volume, and "
+                      "upgrade clusterd on all nodes");
         return RC_REFUSED;
     }
     return 0;
@@ -41,9 +43,9 @@ static int check_managed(const struct domain_device *dev, struct err *err)
         return 0;
     }
     (void)admit_refuse(err, RC_REFUSED, dev->node,
-                       "libvirt would take whatever has that PCI address away from the host that the VM "
-                       "starts on");
-    err_hint(err, "set managed='no', and give the device to vfio-pci on each host that has it (driverctl "
+                       "with managed PCI passthrough, libvirt would detach whichever device has this address "
+                       "on the host where the VM starts");
+    err_hint(err, "set managed='no', and bind the device to vfio-pci on each host that has it (driverctl "
                   "set-override ADDRESS vfio-pci)");
     return RC_REFUSED;
 }
@@ -53,16 +55,18 @@ static const struct {
     const char *device, *attribute, *value; /* <hostdev type='scsi'> */
     const char *msg, *hint;
 } unfit[] = {
-    {"hostdev", "type", "scsi", "a SCSI address is another disk on each host, and the VM would write to it",
-     "copy it to a file on a volume, while it is off: qemu-img convert -O raw /dev/… PATH"},
+    {"hostdev", "type", "scsi",
+     "SCSI passthrough is not supported: the same address can be a different disk on each host, and the VM "
+     "would write to it",
+     "stop the VM, then copy the disk to a file on a volume: qemu-img convert -O raw /dev/… PATH"},
     {"memory", "model", "nvdimm",
-     "what the guest stores in an NVDIMM is in its host's memory for a while, "
-     "and would be lost with the host",
-     "give it a disk instead, on a volume"},
+     "NVDIMM devices are not supported: guest writes are cached in host memory and would be lost if the host "
+     "fails",
+     "use a disk on a volume instead"},
     {"memory", "model", "virtio-pmem",
-     "what the guest stores in persistent memory is in its host's memory "
-     "for a while, and would be lost with the host",
-     "give it a disk instead, on a volume"},
+     "virtio-pmem devices are not supported: guest writes are cached in host memory and would be lost if the "
+     "host fails",
+     "use a disk on a volume instead"},
 };
 
 static int check_unfit(const xmlNode *n, struct err *err)

@@ -49,12 +49,12 @@ static int keep_path(struct domain_vm *vm, const xmlNode *where, const char *pat
     struct domain_path *disk;
 
     if (vm->disks >= ADMIT_DISKS_MAX) {
-        return admit_refuse(err, RC_REFUSED, where, "more than 64 disks");
+        return admit_refuse(err, RC_REFUSED, where, "a VM can have at most 64 disks");
     }
     (void)snprintf(shown, sizeof shown, "%s", path);
     xml_printable(shown);
     if (strcmp(shown, path) != 0) {
-        return admit_refuse(err, RC_REFUSED, where, "a disk's path with control characters");
+        return admit_refuse(err, RC_REFUSED, where, "the disk path contains control characters");
     }
     disk = &vm->disk[vm->disks++];
     memcpy(disk->path, path, strlen(path) + 1);
@@ -69,15 +69,16 @@ static int add_path(struct domain_vm *vm, const struct admission *in, const xmlN
     char volume[NAME_SIZE], shown[ADMIT_PATH_SIZE];
 
     if (strlen(path) >= ADMIT_PATH_SIZE) {
-        return admit_refuse(err, RC_REFUSED, where, "the disk's path is longer than 255 bytes");
+        return admit_refuse(err, RC_REFUSED, where, "the disk path is longer than 255 bytes");
     }
     memcpy(shown, path, strlen(path) + 1);
     xml_printable(shown);
     if (!volume_of(path, in->volume_dir, volume) && !is_device(in, path)) {
-        (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: %s '%s' is on no shared volume",
+        (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: %s '%s' is not on a shared volume",
                       xmlGetLineNo(where), what, shown);
         err_hint(err,
-                 "other nodes could not reach it: put it below %s/VOLUME/ (see `clusterctl volume list`)",
+                 "move it under %s/VOLUME/ so that all nodes can access it; to list the volumes, run: "
+                 "clusterctl volume list",
                  in->volume_dir);
         return RC_REFUSED;
     }
@@ -114,19 +115,21 @@ static int add_served(struct domain_vm *vm, const struct admission *in, const st
     }
     (void)snprintf(shown, sizeof shown, "%s", k->source);
     xml_printable(shown);
-    (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: disk '%s' is at a server %s",
-                  xmlGetLineNo(k->node), shown,
-                  local ? "that is another one on each host" : "and on no volume");
+    (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: network disk '%s' %s", xmlGetLineNo(k->node),
+                  shown,
+                  local ? "uses a local server address, which means a different server on each host"
+                        : "does not belong to any cluster volume");
     if (local) {
-        err_hint(err,
-                 "give the server the name or address by which all hosts reach it, here and in the volume");
+        err_hint(err, "use a server name or address that all hosts can reach, both in the domain XML and in "
+                      "the volume's source");
     } else if (!net_disk_source(shown, source) || net_source(source, right) != NULL ||
                !net_disk_url(shown, url)) {
-        err_hint(err, "a volume of type network can be at one of these: " NET_DISK_HELP);
+        err_hint(err, "a volume of type network supports these sources: " NET_DISK_HELP);
     } else {
         err_hint(err,
-                 "where all nodes reach it: clusterctl volume add NAME --type network --source %s. Or make a "
-                 "file of it while the VM is off: qemu-img convert -p -O raw %s %s/VOLUME/NAME.raw",
+                 "if all nodes can reach the server, add it as a volume (clusterctl volume add NAME --type "
+                 "network --source %s). Otherwise stop the VM and convert the disk to a file: qemu-img "
+                 "convert -p -O raw %s %s/VOLUME/NAME.raw",
                  source, url, in->volume_dir);
     }
     return RC_REFUSED;
@@ -138,10 +141,11 @@ static int check_lock(const struct domain_disk *k, const char *path, struct err 
     if (!k->shareable) {
         return 0;
     }
-    (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: disk '%s' is <shareable/>",
+    (void)err_set(err, RC_REFUSED,
+                  "line %ld of the domain XML: disk '%s' is marked <shareable/>, which is not supported",
                   xmlGetLineNo(k->node), path);
-    err_hint(err, "that turns QEMU's image lock off, which keeps two VMs from writing to one image: "
-                  "remove the element");
+    err_hint(err, "remove <shareable/>; it disables QEMU's image lock, which prevents two VMs from writing "
+                  "to the same image");
     return RC_REFUSED;
 }
 
@@ -160,14 +164,16 @@ static int check_cache(const struct domain_disk *k, bool accepted, const char *p
     }
     (void)snprintf(cache, sizeof cache, "%s", k->cache[0] != '\0' ? k->cache : "default");
     xml_printable(cache);
-    (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: disk '%s' has cache mode '%s'",
+    (void)err_set(err, RC_REFUSED,
+                  "line %ld of the domain XML: disk '%s' has cache mode '%s', which can lose writes if the "
+                  "host crashes",
                   xmlGetLineNo(k->node), path, cache);
     err_hint(err, "%s",
-             unsafe ? "it ignores the guest's flushes, so a crash of its host would damage the guest's file "
-                      "systems, and no other host could go on with them: take cache='none'"
-                    : "take cache='none' (or 'directsync'); or keep it with --host-cache (the setting "
-                      "host_cache=accept): the VM never moves "
-                      "live then, and a crash of its host takes what the guest has not flushed");
+             unsafe ? "use cache='none'; mode 'unsafe' ignores the guest's flushes, so a host crash would "
+                      "corrupt the guest's file systems"
+                    : "use cache='none' or 'directsync', or keep this mode with --host-cache (setting "
+                      "host_cache=accept). The VM then cannot be live-migrated, and a host crash loses "
+                      "writes that the guest has not flushed");
     return RC_REFUSED;
 }
 
@@ -198,36 +204,35 @@ static int refuse_block(const struct domain_disk *k, const char *volume_dir, con
     (void)snprintf(shown, sizeof shown, "%s", path);
     xml_printable(shown);
     folder = (int)(strrchr(shown, '/') - shown);
-    (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: disk '%s' is a block device on no volume",
+    (void)err_set(err, RC_REFUSED,
+                  "line %ld of the domain XML: block device '%s' does not belong to any cluster volume",
                   xmlGetLineNo(k->node), shown);
     err_hint(err,
-             "where all nodes reach it: clusterctl volume add NAME --type device --source %.*s%s. Or make a "
-             "file of "
-             "it while the VM is off: qemu-img convert -p -O raw %s %s/VOLUME/NAME.raw",
-             folder > 4 ? folder : 0, shown,
-             folder > 4 ? "" : "/dev/disk/by-id, and name the disk as it is called there", shown, volume_dir);
+             "if all nodes can access the device, add it as a volume (clusterctl volume add NAME --type "
+             "device --source %.*s%s)%s. Otherwise stop the VM and convert the disk to a file: qemu-img "
+             "convert -p -O raw %s %s/VOLUME/NAME.raw",
+             folder > 4 ? folder : 0, shown, folder > 4 ? "" : "/dev/disk/by-id",
+             folder > 4 ? "" : " and use its path in that directory", shown, volume_dir);
     return RC_REFUSED;
 }
 
 static int check_kind(const struct domain_disk *k, const char *path, struct err *err)
 {
     if (strcmp(k->type, "volume") == 0) {
-        (void)admit_refuse(err, RC_REFUSED, k->node, "a disk that is named by a storage pool of its host");
-        err_hint(err, "`virsh vol-path --pool POOL VOLUME` prints its path: write <disk type='file'> and "
-                      "<source file='PATH'/>, on a shared volume");
+        (void)admit_refuse(err, RC_REFUSED, k->node,
+                           "disks from a libvirt storage pool (type='volume') are not supported");
+        err_hint(err, "use <disk type='file'> with <source file='PATH'/> on a shared volume; to get the "
+                      "path, run: virsh vol-path --pool POOL VOLUME");
         return RC_REFUSED;
     }
     if (strcmp(k->type, "file") != 0 && strcmp(k->type, "block") != 0 && strcmp(k->type, "network") != 0) {
-        (void)admit_refuse(err, RC_REFUSED, k->node,
-                           "a disk that is neither a file, nor a block device, nor at a server");
-        err_hint(
-            err,
-            "the cluster runs VMs whose disks are files on a shared volume (<disk type='file'>), or block "
-            "devices or a server's disks that are a volume");
+        (void)admit_refuse(err, RC_REFUSED, k->node, "the disk type must be 'file', 'block' or 'network'");
+        err_hint(err, "use a file on a shared volume (<disk type='file'>), or a block device or network disk "
+                      "that belongs to a cluster volume");
         return RC_REFUSED;
     }
     if (path[0] == '\0') {
-        return admit_refuse(err, RC_BAD_INPUT, k->node, "a disk without a <source>");
+        return admit_refuse(err, RC_BAD_INPUT, k->node, "the disk has no <source>");
     }
     return 0;
 }
@@ -267,9 +272,9 @@ static int take_backing(struct domain_vm *vm, const struct admission *in, const 
         return add_served(vm, in, k, err);
     }
     if (path[0] == '\0') {
-        return admit_refuse(err, RC_REFUSED, k->node, "a backing image that is no file");
+        return admit_refuse(err, RC_REFUSED, k->node, "the backing image is not a file");
     }
-    return is_hosts(in, k, path) ? 0 : add_path(vm, in, k->node, "the backing image", path, false, err);
+    return is_hosts(in, k, path) ? 0 : add_path(vm, in, k->node, "backing file", path, false, err);
 }
 
 /* UEFI keeps its variables in a file that the guest writes: it has to go where the VM goes. */
@@ -282,14 +287,15 @@ static int take_nvram(struct domain_vm *vm, const struct admission *in, struct e
         return 0;
     }
     if (path[0] == '\0') {
-        (void)admit_refuse(err, RC_REFUSED, d->os, "UEFI without a place for its variables");
+        (void)admit_refuse(err, RC_REFUSED, d->os,
+                           "the VM uses UEFI, but has no location for its UEFI variables");
         err_hint(err,
-                 "it gets one by itself once its first disk is on a volume; or add "
+                 "put the VM's first disk on a volume to have a location assigned automatically, or add "
                  "<nvram>%s/VOLUME/NAME.fd</nvram>",
                  in->volume_dir);
         return RC_REFUSED;
     }
-    return add_path(vm, in, d->nvram.node, "the file of UEFI variables", path, true, err);
+    return add_path(vm, in, d->nvram.node, "UEFI variables file", path, true, err);
 }
 
 void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *all)
@@ -299,8 +305,7 @@ void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *
 
     (void)errs_keep(all, take_nvram(vm, in, errs_next(all)));
     if (tpm != NULL && tpm->source[0] != '\0') {
-        (void)errs_keep(all,
-                        add_path(vm, in, tpm->node, "the TPM's state", tpm->source, true, errs_next(all)));
+        (void)errs_keep(all, add_path(vm, in, tpm->node, "TPM state", tpm->source, true, errs_next(all)));
     }
     for (size_t i = 0; i < vm->domain.n_disks; i++) {
         const struct domain_disk *k = &vm->domain.disks[i];
@@ -329,9 +334,11 @@ static int check_volume(const char *path, const struct admission *in, struct err
             return 0;
         }
     }
-    (void)err_set(err, RC_REFUSED, "disk '%s' is on no shared volume: there is none of the name '%s'", path,
+    (void)err_set(err, RC_REFUSED, "disk '%s' is not on a shared volume: volume '%s' does not exist", path,
                   name);
-    err_hint(err, "`clusterctl volume list` shows the volumes, `clusterctl volume add` makes one");
+    err_hint(
+        err,
+        "list the volumes (clusterctl volume list), or add one (clusterctl volume add NAME --source PATH)");
     return RC_REFUSED;
 }
 

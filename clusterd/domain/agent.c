@@ -16,7 +16,7 @@ static int say(const struct xml_fault *fault, const char *what, struct err *e)
     }
     if (fault->doctype) {
         (void)err_set(e, RC_BAD_INPUT, "%s has a document type declaration (<!DOCTYPE>)", what);
-        err_hint(e, "remove it: a domain needs none");
+        err_hint(e, "remove the DOCTYPE; domain XML does not need one");
         return RC_BAD_INPUT;
     }
     (void)err_set(e, RC_BAD_INPUT, "%s is not well-formed XML: line %d: %s", what, fault->line,
@@ -61,11 +61,11 @@ static int check(const struct domain *d, const char *what, struct err *e)
         return err_set(e, RC_BAD_INPUT, "%s is not a libvirt domain: its root element is not <domain>", what);
     }
     if (!*d->name || strlen(d->name) > NAME_MAX_LEN || strchr(d->name, '/') || strchr(d->name, '\n')) {
-        return err_set(e, RC_BAD_INPUT, "%s has no usable <name>: give 1 to 200 characters without '/'",
+        return err_set(e, RC_BAD_INPUT, "%s has no valid <name>: expected 1 to 200 characters without '/'",
                        what);
     }
     if (!*d->uuid || strcasecmp(d->uuid_text.text, d->uuid) != 0) {
-        return err_set(e, RC_BAD_INPUT, "%s has no usable <uuid>: give one as 8-4-4-4-12 hexadecimal digits",
+        return err_set(e, RC_BAD_INPUT, "%s has no valid <uuid>: expected 8-4-4-4-12 hexadecimal digits",
                        what);
     }
     if (d->n_disks > DOMAIN_DISKS_MAX || nics > DOMAIN_NICS_MAX) {
@@ -93,8 +93,10 @@ bool domain_bypasses_cache(const struct domain_disk *disk)
 int domain_safe(const struct domain *d, struct err *e)
 {
     if (d->unlocked) {
-        (void)err_set(e, RC_REFUSED, "VM '%s': its <qemu:commandline> touches image locking (S8)", d->name);
-        err_hint(e, "remove force-share, share-rw and locking from its arguments");
+        (void)err_set(e, RC_REFUSED,
+                      "VM '%s': <qemu:commandline> changes QEMU's image locking, which is not allowed (S8)",
+                      d->name);
+        err_hint(e, "remove force-share, share-rw and locking from the <qemu:commandline> arguments");
         return RC_REFUSED;
     }
     for (size_t i = 0; i < d->n_disks; i++) {
@@ -105,17 +107,18 @@ int domain_safe(const struct domain *d, struct err *e)
         }
         if (k->shareable) {
             (void)err_set(e, RC_REFUSED,
-                          "VM '%s': disk %s (%s) is <shareable/>: two QEMUs could write it (S8)", d->name,
-                          k->target, k->source);
-            err_hint(e, "remove <shareable/>");
+                          "VM '%s': disk %s (%s) is marked <shareable/>, so two QEMU processes could write "
+                          "to it simultaneously (S8)",
+                          d->name, k->target, k->source);
+            err_hint(e, "remove <shareable/> from the disk");
             return RC_REFUSED;
         }
         if (!domain_bypasses_cache(k) && (!d->host_cache || strcmp(k->cache, "unsafe") == 0)) {
-            (void)err_set(
-                e, RC_REFUSED,
-                "VM '%s': disk %s (%s) has cache mode '%s': its writes could outlive QEMU in this host (C4)",
-                d->name, k->target, k->source, *k->cache ? k->cache : "default");
-            err_hint(e, "set cache='none' (or 'directsync') in its <driver>");
+            (void)err_set(e, RC_REFUSED,
+                          "VM '%s': disk %s (%s) has cache mode '%s', so writes could remain in this host's "
+                          "page cache after the VM stops (C4)",
+                          d->name, k->target, k->source, *k->cache ? k->cache : "default");
+            err_hint(e, "set cache='none' or cache='directsync' in the disk's <driver> element");
             return RC_REFUSED;
         }
     }

@@ -16,7 +16,7 @@ static void say(struct buf *said, const char *what, const char *from, const char
 {
     char line[3 * PATH_SIZE];
 
-    (void)snprintf(line, sizeof line, "%.40s '%.250s' is '%.250s' here", what, from, to);
+    (void)snprintf(line, sizeof line, "%.40s '%.250s' becomes '%.250s' in this cluster", what, from, to);
     xml_printable(line);
     buf_raw(said, line, strlen(line));
     buf_raw(said, "\n", 1);
@@ -59,7 +59,7 @@ static void place_disk(struct domain *d, const struct domain_disk *k, const char
         (int)sizeof path) {
         return; /* it stays on no volume, and is refused for that */
     }
-    say(said, "its disk", k->source, path);
+    say(said, "the VM's disk", k->source, path);
     source = xmlNewDocNode(d->tree, NULL, X("source"), NULL);
     if (source == NULL) {
         return;
@@ -89,7 +89,7 @@ static void place_card(const struct domain_device *card, const struct domain_arr
     xmlNode *source = xml_child(card->node, "source", true);
 
     if (to != NULL && source != NULL) {
-        say(said, "its network", card->source, to);
+        say(said, "the VM's network", card->source, to);
         (void)xmlSetProp(source, X(strcmp(card->type, "bridge") == 0 ? "bridge" : "network"), X(to));
     }
 }

@@ -197,8 +197,8 @@ static void say(struct buf *said, const char *what, const char *folder)
     int len = (int)(strrchr(folder, '/') - folder);
 
     (void)snprintf(line, sizeof line,
-                   "%s on the VM's volume from now on, in '%.*s/': so it goes where the VM goes, and what a "
-                   "host has of it is copied there",
+                   "%s now stored on the VM's volume, under '%.*s/', where every node has access; existing "
+                   "data on a host is copied there",
                    what, len, folder);
     xml_printable(line);
     buf_raw(said, line, strlen(line));
@@ -227,7 +227,7 @@ static void place_variables(struct domain *d, const char *name, const char *fold
         xmlNodeSetContent(n, NULL);
         xmlNodeAddContent(n, X(path));
     }
-    say(said, "UEFI keeps its variables", folder);
+    say(said, "the UEFI variables are", folder);
 }
 
 static void place_tpm(const struct domain_device *tpm, const char *folder, struct buf *said)
@@ -241,7 +241,7 @@ static void place_tpm(const struct domain_device *tpm, const char *folder, struc
     }
     (void)xmlSetProp(source, X("type"), X("dir"));
     (void)xmlSetProp(source, X("path"), X(path));
-    say(said, "the TPM keeps its state", folder);
+    say(said, "the TPM state is", folder);
 }
 
 void firmware_place(struct domain *d, const char *name, const char *uuid, const char *volume_dir, bool all,

@@ -149,7 +149,7 @@ static int renew(struct domain *d, char *text, struct err *e)
 
     if (text != NULL) {
         domain_fini(d);
-        rc = domain_load(text, strlen(text), "the VM's changed definition", d, e);
+        rc = domain_load(text, strlen(text), "the VM's updated definition", d, e);
         free(text);
     }
     return rc;

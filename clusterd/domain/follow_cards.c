@@ -139,7 +139,7 @@ static void follow_card(struct following *c, const struct domain_device *card,
         follow_say(c, "network card %s: %s -> %s", mac_of(card, mac), was, is);
     }
     if (is_down(card) != is_down(now)) {
-        follow_say(c, "network card %s: its link is %s", mac_of(card, mac), is_down(now) ? "down" : "up");
+        follow_say(c, "network card %s: link is %s", mac_of(card, mac), is_down(now) ? "down" : "up");
     }
     if (strcmp(was, is) != 0 || is_down(card) != is_down(now)) {
         change_card(c, into, now, strcmp(was, is) != 0);
@@ -176,7 +176,7 @@ void follow_cards(struct following *c)
             continue;
         }
         if (strcmp(now->type, "hostdev") == 0) {
-            follow_apart(c, "network card of the host's", mac_of(now, mac));
+            follow_apart(c, "passthrough network card", mac_of(now, mac));
         } else if (card_of(c->into, now) == NULL) {
             attach_card(c, now);
         }

@@ -24,7 +24,7 @@ static const struct kind {
     {"watchdog", "watchdog", {"@model"}},
     {"input", "input device", {"@type", "@bus"}},
     {"channel", "channel", {"target@name", "@type"}},
-    {"filesystem", "shared folder", {"target@dir"}},
+    {"filesystem", "shared directory", {"target@dir"}},
     {"shmem", "shared memory", {"@name"}},
     {"vsock", "vsock", {NULL}},
     {"lease", "lease", {"lockspace", "key"}},

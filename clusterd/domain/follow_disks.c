@@ -129,8 +129,8 @@ static void follow_disk(struct following *c, const struct domain_disk *disk, con
     } else if (has_moved(c, disk, now)) {
         bool other = strcmp(disk->source, now->source) != 0;
 
-        follow_say(c, other ? "%s: %s -> %s" : "%s: %s below %s", disk->target,
-                   other ? disk->source : "other images", now->source);
+        follow_say(c, other ? "%s: %s -> %s" : "%s: %s for %s", disk->target,
+                   other ? disk->source : "different backing files", now->source);
         move_disk(c, into, now);
     }
 }

@@ -95,10 +95,10 @@ static void take_disks(struct taker *t)
             optional = strcmp(value(t, k->source_node, "@startupPolicy"), "optional") == 0;
         }
         need = add(t, k->node, served ? NEED_SERVED : NEED_IMAGE,
-                   k->below > 0                       ? "the image below its disk"
-                   : strcmp(k->device, "cdrom") == 0  ? "the medium in its CD drive"
-                   : strcmp(k->device, "floppy") == 0 ? "the medium in its floppy drive"
-                                                      : "its disk",
+                   k->below > 0                       ? "the VM's backing file"
+                   : strcmp(k->device, "cdrom") == 0  ? "the VM's CD image"
+                   : strcmp(k->device, "floppy") == 0 ? "the VM's floppy image"
+                                                      : "the VM's disk",
                    local || served ? k->source : "");
         if (need != NULL) {
             need->bare = served && xml_child(k->source_node, "host", t->d->tidy) == NULL;
@@ -116,19 +116,19 @@ static void take_os(struct taker *t)
 {
     xmlNode *os = t->d->os, *root = xmlDocGetRootElement(t->d->tree);
 
-    (void)add(t, os, NEED_FILE, "its firmware", value(t, os, "loader"));
-    (void)add(t, os, NEED_FILE, "the template of its UEFI variables", value(t, os, "nvram@template"));
-    (void)add(t, os, NEED_FILE, "its kernel", value(t, os, "kernel"));
-    (void)add(t, os, NEED_FILE, "its initial RAM disk", value(t, os, "initrd"));
-    (void)add(t, os, NEED_FILE, "its device tree", value(t, os, "dtb"));
-    (void)add(t, os, NEED_FILE, "its ACPI table", value(t, os, "acpi/table"));
-    (void)add(t, root, NEED_PATH, "its emulator", t->d->emulator);
+    (void)add(t, os, NEED_FILE, "the VM's firmware", value(t, os, "loader"));
+    (void)add(t, os, NEED_FILE, "the VM's UEFI variables template", value(t, os, "nvram@template"));
+    (void)add(t, os, NEED_FILE, "the VM's kernel", value(t, os, "kernel"));
+    (void)add(t, os, NEED_FILE, "the VM's initrd", value(t, os, "initrd"));
+    (void)add(t, os, NEED_FILE, "the VM's device tree", value(t, os, "dtb"));
+    (void)add(t, os, NEED_FILE, "the VM's ACPI table", value(t, os, "acpi/table"));
+    (void)add(t, root, NEED_PATH, "the VM's emulator", t->d->emulator);
 }
 
 /* ---- devices ---- */
 
-#define FIXED_FOLDER "it shares a folder of its host"
-#define FIXED_DEVICE "it has a device of its host"
+#define FIXED_FOLDER "it uses a shared directory of its host"
+#define FIXED_DEVICE "it uses a passthrough device of its host"
 
 /* A device that names something of its host. type: its own or its source's; "" any. */
 static const struct row {
@@ -137,28 +137,29 @@ static const struct row {
     const char *what;
     const char *fixed;
 } rows[] = {
-    {"interface", "network", "source@network", NEED_NETWORK, "its network", NULL},
-    {"interface", "bridge", "source@bridge", NEED_NETDEV, "its bridge", NULL},
-    {"interface", "direct", "source@dev", NEED_NETDEV, "its network device", NULL},
-    {"interface", "vhostuser", "source@path", NEED_PATH, "the socket of its network card", NULL},
-    {"interface", "vdpa", "source@dev", NEED_PATH, "its vDPA device", FIXED_DEVICE},
-    {"interface", "ethernet", "script@path", NEED_FILE, "the script of its network card", NULL},
-    {"hostdev", "mdev", "source/address@uuid", NEED_MDEV, "its mediated device", FIXED_DEVICE},
-    {"filesystem", "mount", "source@dir", NEED_FOLDER, "the shared folder", FIXED_FOLDER},
-    {"filesystem", "mount", "source@socket", NEED_PATH, "the socket of its shared folder", FIXED_FOLDER},
-    {"smartcard", "host", "@mode", NEED_OTHER, "its smartcard reader", NULL},
-    {"smartcard", "host-certificates", "database", NEED_FOLDER, "the certificates of its smartcard", NULL},
-    {"rng", "", "backend", NEED_PATH, "its source of random numbers", NULL},
-    {"input", "passthrough", "source@evdev", NEED_PATH, "its input device", NULL},
-    {"input", "evdev", "source@dev", NEED_PATH, "its input device", NULL},
-    {"graphics", "", "gl@rendernode", NEED_PATH, "its graphics card", NULL},
-    {"graphics", "", "@socket", NEED_PARENT, "the socket of its display", NULL},
-    {"shmem", "", "server@path", NEED_PATH, "the server of its shared memory", NULL},
-    {"", "dev", "source@path", NEED_PATH, "the device of its serial line", NULL},
-    {"", "pipe", "source@path", NEED_PATH, "the pipe of its serial line", NULL},
-    {"", "file", "source@path", NEED_PARENT, "the file of its serial line", NULL},
-    {"", "", "log@file", NEED_PARENT, "the log of its serial line", NULL},
-    {"", "", "rom@file", NEED_FILE, "the ROM of a device", NULL},
+    {"interface", "network", "source@network", NEED_NETWORK, "the VM's network", NULL},
+    {"interface", "bridge", "source@bridge", NEED_NETDEV, "the VM's bridge", NULL},
+    {"interface", "direct", "source@dev", NEED_NETDEV, "the VM's network device", NULL},
+    {"interface", "vhostuser", "source@path", NEED_PATH, "the VM's vhost-user socket", NULL},
+    {"interface", "vdpa", "source@dev", NEED_PATH, "the VM's vDPA device", FIXED_DEVICE},
+    {"interface", "ethernet", "script@path", NEED_FILE, "the VM's network script", NULL},
+    {"hostdev", "mdev", "source/address@uuid", NEED_MDEV, "the VM's mediated device", FIXED_DEVICE},
+    {"filesystem", "mount", "source@dir", NEED_FOLDER, "the VM's shared directory", FIXED_FOLDER},
+    {"filesystem", "mount", "source@socket", NEED_PATH, "the VM's virtiofs socket", FIXED_FOLDER},
+    {"smartcard", "host", "@mode", NEED_OTHER, "the VM's smartcard reader", NULL},
+    {"smartcard", "host-certificates", "database", NEED_FOLDER, "the VM's smartcard certificate database",
+     NULL},
+    {"rng", "", "backend", NEED_PATH, "the VM's random number source", NULL},
+    {"input", "passthrough", "source@evdev", NEED_PATH, "the VM's input device", NULL},
+    {"input", "evdev", "source@dev", NEED_PATH, "the VM's input device", NULL},
+    {"graphics", "", "gl@rendernode", NEED_PATH, "the VM's graphics card", NULL},
+    {"graphics", "", "@socket", NEED_PARENT, "the VM's display socket", NULL},
+    {"shmem", "", "server@path", NEED_PATH, "the VM's shared memory server", NULL},
+    {"", "dev", "source@path", NEED_PATH, "the VM's serial port device", NULL},
+    {"", "pipe", "source@path", NEED_PATH, "the VM's serial port pipe", NULL},
+    {"", "file", "source@path", NEED_PARENT, "the VM's serial port file", NULL},
+    {"", "", "log@file", NEED_PARENT, "the VM's serial port log", NULL},
+    {"", "", "rom@file", NEED_FILE, "the VM's device ROM", NULL},
 };
 
 static bool is_line(const char *device)
@@ -200,8 +201,8 @@ static void take_socket(struct taker *t, xmlNode *n)
     const char *mode = value(t, n, "source@mode"), *path = value(t, n, "source@path");
 
     if (is_line((const char *)n->name) && path[0] == '/' && strcmp(value(t, n, "@type"), "unix") == 0) {
-        (void)add(t, n, strcmp(mode, "connect") == 0 ? NEED_PATH : NEED_PARENT, "the socket of its line",
-                  path);
+        (void)add(t, n, strcmp(mode, "connect") == 0 ? NEED_PATH : NEED_PARENT,
+                  "the VM's character device socket", path);
     }
 }
 
@@ -215,7 +216,7 @@ static void take_address(struct taker *t, xmlNode *n, const char *address)
             return;
         }
     }
-    (void)add(t, n, NEED_ADDRESS, "the address of its display", address);
+    (void)add(t, n, NEED_ADDRESS, "the VM's display listen address", address);
 }
 
 static void take_graphics(struct taker *t, xmlNode *n)
@@ -228,7 +229,7 @@ static void take_graphics(struct taker *t, xmlNode *n)
             if (strcmp(value(t, l, "@type"), "address") == 0) {
                 take_address(t, n, value(t, l, "@address"));
             } else if (strcmp(value(t, l, "@type"), "socket") == 0) {
-                (void)add(t, n, NEED_PARENT, "the socket of its display", value(t, l, "@socket"));
+                (void)add(t, n, NEED_PARENT, "the VM's display socket", value(t, l, "@socket"));
             }
         }
     }
@@ -249,7 +250,7 @@ static void take_pci(struct taker *t, xmlNode *n)
     }
     (void)snprintf(name, sizeof name, "%04lx:%02lx:%02lx.%lx", v[0] & 0xffffffff, v[1] & 0xff, v[2] & 0x1f,
                    v[3] & 7);
-    (void)add(t, n, NEED_PCI, "its PCI device", keep(t, name));
+    (void)add(t, n, NEED_PCI, "the VM's PCI device", keep(t, name));
     t->out->fixed = t->out->fixed != NULL ? t->out->fixed : FIXED_DEVICE;
 }
 
@@ -261,13 +262,13 @@ static void take_usb(struct taker *t, xmlNode *n)
     char name[32];
 
     if (vendor[0] == '\0') {
-        (void)add(t, n, NEED_OTHER, "its USB device, named by where it is plugged in,",
+        (void)add(t, n, NEED_OTHER, "the VM's USB device with the bus address",
                   value(t, n, "source/address@device"));
         return;
     }
     (void)snprintf(name, sizeof name, "%04lx:%04lx", strtoul(vendor, NULL, 0) & 0xffff,
                    strtoul(product, NULL, 0) & 0xffff);
-    need = add(t, n, NEED_USB, "its USB device", keep(t, name));
+    need = add(t, n, NEED_USB, "the VM's USB device", keep(t, name));
     if (need != NULL) {
         need->optional = strcmp(value(t, n, "source@startupPolicy"), "optional") == 0;
     }
@@ -340,13 +341,13 @@ static bool is_below(const char *path, const char *folder)
 static const char *remedy(const struct domain_need *need)
 {
     if (need->kind == NEED_IMAGE || need->kind == NEED_FILE) {
-        return "put it on a volume, or the same file on each host";
+        return "put it on a volume, or put an identical file on each host";
     }
     if (need->kind == NEED_FOLDER) {
-        return "put it on a volume, or make it on each host";
+        return "put it on a volume, or create it on each host";
     }
-    return need->kind == NEED_ADDRESS ? "write 0.0.0.0, or 127.0.0.1"
-                                      : "each host that is to run it needs one";
+    return need->kind == NEED_ADDRESS ? "use 0.0.0.0 or 127.0.0.1 instead"
+                                      : "provide it on every host that should run the VM";
 }
 
 void domain_tell_needs(const struct domain_needs *n, const struct admission *in, struct buf *said)
@@ -361,10 +362,12 @@ void domain_tell_needs(const struct domain_needs *n, const struct admission *in,
             need->kind == NEED_NETWORK || (need->kind == NEED_IMAGE && need->optional)) {
             continue;
         }
-        (void)snprintf(line, sizeof line,
-                       need->optional ? "%s, '%.600s', is its host's: without it the VM starts all the same"
-                                      : "%s, '%.600s', is its host's: it runs only where that is there (%s)",
-                       need->what, need->name, remedy(need));
+        (void)snprintf(
+            line, sizeof line,
+            need->optional
+                ? "%s '%.600s' is local to the host; the VM also starts on hosts that do not have it"
+                : "%s '%.600s' is local to the host; the VM can run only on hosts that have it (%s)",
+            need->what, need->name, remedy(need));
         xml_printable(line);
         buf_raw(said, line, strlen(line));
         buf_raw(said, "\n", 1);
@@ -373,8 +376,8 @@ void domain_tell_needs(const struct domain_needs *n, const struct admission *in,
         char line[200];
 
         (void)snprintf(line, sizeof line,
-                       "%s: it can neither move live nor be saved; a drain leaves it there, or with "
-                       "--blocked shutdown starts it elsewhere\n",
+                       "the VM cannot be live-migrated or saved because %s; a drain leaves it in place, or "
+                       "with --blocked shutdown restarts it on another node\n",
                        n->fixed);
         buf_raw(said, line, strlen(line));
     }

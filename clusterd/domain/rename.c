@@ -64,7 +64,7 @@ static const xmlNode *next_element(const xmlNode *n)
 
 char *rename_in_xml(const char *text, const char *const *names, size_t n, struct err *e)
 {
-    xmlDoc *tree = xml_read(text, strlen(text), "the XML that names a VM's files", e);
+    xmlDoc *tree = xml_read(text, strlen(text), "XML that lists the VM's files", e);
     struct xml_edit edit;
     char *out;
 

@@ -45,11 +45,11 @@ bool domain_needs_restart(const struct domain *d, const struct domain *now, stru
             say(why, "disk '%.60s' has no image lock", k->target);
         }
         if (!domain_bypasses_cache(k) && !is_chosen(d, k)) {
-            say(why, "disk '%.60s' writes through its host's page cache", k->target);
+            say(why, "disk '%.60s' uses the host's page cache", k->target);
         }
     }
     if (now->unlocked) {
-        say(why, "its QEMU was started without image locks");
+        say(why, "the VM's QEMU process was started without image locks");
     }
     return why->len > before;
 }

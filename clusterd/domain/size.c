@@ -160,8 +160,9 @@ static int the_cell(const struct domain *d, xmlNode **cell, struct err *err)
     *cell = xml_child(xml_child(cpu, "numa", true), "cell", true);
     for (const xmlNode *n = *cell ? (*cell)->next : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE) {
-            (void)err_set(err, RC_REFUSED, "its definition shares memory and processors among NUMA cells");
-            err_hint(err, "clusterctl vm edit %s changes them together with the cells", d->name);
+            (void)err_set(err, RC_REFUSED,
+                          "the VM's definition divides its memory and vCPUs among several NUMA cells");
+            err_hint(err, "change the size together with the NUMA cells: clusterctl vm edit %s", d->name);
             return RC_REFUSED;
         }
     }
@@ -178,8 +179,8 @@ int domain_set_memory(struct domain *d, uint64_t mib, struct err *err)
         return rc;
     }
     if (xml_child(xml_child(root, "devices", true), "memory", true) != NULL) {
-        (void)err_set(err, RC_REFUSED, "its definition has memory modules as devices");
-        err_hint(err, "clusterctl vm edit %s changes them together with <memory>", d->name);
+        (void)err_set(err, RC_REFUSED, "the VM's definition contains memory modules (<memory> devices)");
+        err_hint(err, "change the modules together with <memory>: clusterctl vm edit %s", d->name);
         return RC_REFUSED;
     }
     memory = need_child(d, "memory", xml_child(root, "uuid", true));

@@ -76,14 +76,14 @@ static void say(const struct xml_fault *fault, const char *what, struct err *err
     if (fault->rc == RC_NO_MEMORY) {
         (void)err_set(err, RC_NO_MEMORY, "out of memory");
     } else if (fault->doctype) {
-        (void)err_set(err, RC_BAD_INPUT, "the %s has a DOCTYPE", what);
-        err_hint(err, "remove it; it needs none");
+        (void)err_set(err, RC_BAD_INPUT, "the %s contains a DOCTYPE declaration, which is not allowed", what);
+        err_hint(err, "remove the DOCTYPE declaration");
     } else {
-        (void)snprintf(msg, sizeof msg, "%.159s", fault->msg[0] ? fault->msg : "it cannot be read");
+        (void)snprintf(msg, sizeof msg, "%.159s", fault->msg[0] ? fault->msg : "unknown parse error");
         msg[strcspn(msg, "\r\n")] = '\0';
         xml_printable(msg);
         (void)err_set(err, RC_BAD_INPUT, "the %s is malformed: line %d: %s", what, fault->line, msg);
-        err_hint(err, "`xmllint --noout FILE` shows the place");
+        err_hint(err, "to locate the error, run: xmllint --noout FILE");
     }
 }
 
@@ -93,7 +93,7 @@ xmlDoc *xml_read(const char *text, size_t len, const char *what, struct err *err
     xmlDoc *doc;
 
     if (len == 0 || len > INT_MAX || memchr(text, '\0', len) != NULL) {
-        (void)err_set(err, RC_BAD_INPUT, len == 0 ? "the %s is empty" : "the %s has a NUL inside", what);
+        (void)err_set(err, RC_BAD_INPUT, len == 0 ? "the %s is empty" : "the %s contains a NUL byte", what);
         return NULL;
     }
     doc = xml_tree(text, len, "UTF-8", &fault);

@@ -68,9 +68,9 @@ void jelect_search(struct journal *j, const char *why)
 void jelect_adopt(struct journal *j, uint64_t term)
 {
     if (j->role == JOURNAL_LEADER) {
-        jrepl_resign(j, false, "another member has promised a higher term");
+        jrepl_resign(j, false, "another member has voted in a newer election (higher term)");
     } else if (j->role == JOURNAL_FOLLOWER || j->role == JOURNAL_CANDIDATE) {
-        jelect_search(j, "a higher term was seen");
+        jelect_search(j, "a newer election (higher term) has started");
     }
     j->promise = (struct journal_promise){term, 0, 0};
     j->matched = 0;
@@ -194,11 +194,11 @@ void jelect_view(struct journal *j, const struct journal_event *event)
         votes += m->node == j->config.node || journal_in_view(j, m->node) ? m->votes : 0;
     }
     if (j->role == JOURNAL_LEADER && votes < jvoters_majority(&j->members)) {
-        jrepl_resign(j, false, "no majority of the voters is in the view");
+        jrepl_resign(j, false, "a majority of the voters is no longer reachable");
     } else if (j->role == JOURNAL_LEADER) {
         jrepl_heartbeat(j, 0);
     } else if (j->role == JOURNAL_FOLLOWER && !journal_in_view(j, j->coordinator)) {
-        jelect_search(j, "the coordinator has left the view");
+        jelect_search(j, "the coordinator has left the membership");
     } else {
         j->hello_ms = j->now_ms;
         if (j->role == JOURNAL_SEARCH) {
@@ -414,24 +414,26 @@ void jelect_on_recall(struct journal *j, const struct jmsg *m)
         return; /* it comes again as long as we speak */
     }
     if (j->role == JOURNAL_LEADER) {
-        jrepl_resign(j, true, "the store is not what it was");
+        jrepl_resign(j, true, "this node's journal on disk is no longer valid");
     }
     j->role = JOURNAL_WAITING;
-    journal_say(j, JOURNAL_SET_ASIDE, "%s",
-                shortened ? "the journal was shortened: others remember that this node acknowledged more"
-                          : "the cluster has removed this node, or given its place to a newer journal of it");
+    journal_say(
+        j, JOURNAL_SET_ASIDE, "%s",
+        shortened
+            ? "the journal was truncated: this node had acknowledged entries that are now missing"
+            : "this node was removed from the cluster, or the cluster has registered a newer journal for it");
 }
 
 void jelect_timers(struct journal *j)
 {
     if (j->role == JOURNAL_FOLLOWER && j->now_ms - j->heard_ms > journal_allow_ms(j, j->config.election_ms)) {
-        jelect_search(j, "the coordinator was not heard in time");
+        jelect_search(j, "timed out waiting for the coordinator's heartbeat");
     }
     if (j->role == JOURNAL_CANDIDATE && j->now_ms >= j->candidate_ms) {
         if (j->stand_due) {
             j->hold_ms = j->now_ms + 2 * (uint64_t)j->config.election_ms; /* a disk so slow must not lead */
         }
-        jelect_search(j, "not elected");
+        jelect_search(j, "this node did not win the election");
     }
     if (journal_is_empty(j) && j->config.n_configured == 1) {
         jsnap_consider_creation(j); /* it hears nobody's HELLO */

@@ -77,9 +77,9 @@ bool jforce_hear(struct journal *j, const struct jmsg *m)
         bool believed = believe_line(j, m->line);
 
         if (jforce_superseded(j) && j->role == JOURNAL_LEADER) {
-            jrepl_resign(j, true, "the quorum was forced without this node");
+            jrepl_resign(j, true, "quorum was forced without this node");
         } else if (jforce_superseded(j) && (j->role == JOURNAL_CANDIDATE || j->role == JOURNAL_FOLLOWER)) {
-            jelect_search(j, "the quorum was forced elsewhere");
+            jelect_search(j, "quorum was forced on another node");
         }
         if (j->above > j->promise.term) {
             jelect_adopt(j, j->above); /* as all who claim it: ours is in each message, too */
@@ -114,12 +114,11 @@ bool jforce_lost(struct journal *j, const struct jmsg *m, uint64_t index, uint64
         return term > own && term - own >= JOURNAL_FORCE_STEP / 2;
     }
     j->role = JOURNAL_WAITING;
-    journal_say(
-        j, JOURNAL_SET_ASIDE,
-        "the quorum was forced without this node: its entries %llu to %llu (term %llu) are not among what "
-        "node %u has; they are kept aside",
-        (unsigned long long)index, (unsigned long long)jlog_last(&j->log),
-        (unsigned long long)jlog_last_term(&j->log), (unsigned)m->from);
+    journal_say(j, JOURNAL_SET_ASIDE,
+                "quorum was forced without this node; its journal entries %llu to %llu (term %llu) are "
+                "unknown to node %u and remain only in the old journal",
+                (unsigned long long)index, (unsigned long long)jlog_last(&j->log),
+                (unsigned long long)jlog_last_term(&j->log), (unsigned)m->from);
     return true;
 }
 

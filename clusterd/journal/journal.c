@@ -57,7 +57,7 @@ void journal_stop(struct journal *j, const char *fmt, ...)
     va_list ap;
 
     if (j->role == JOURNAL_LEADER) {
-        jrepl_resign(j, true, "this node must stop");
+        jrepl_resign(j, true, "this node is stopping after a fatal journal error");
     }
     j->role = JOURNAL_STOPPED;
     va_start(ap, fmt);
@@ -385,7 +385,7 @@ static bool foreign(struct journal *j, const struct jmsg *m)
     j->dropped_foreign++;
     if (again && !j->foreign_alarmed) {
         j->foreign_alarmed = true;
-        journal_say(j, JOURNAL_ALARM, "node %u belongs to another cluster; what it says is ignored",
+        journal_say(j, JOURNAL_ALARM, "node %u belongs to another cluster; ignoring its messages",
                     (unsigned)m->from);
     }
     return true;
@@ -396,11 +396,10 @@ static void newer(struct journal *j, uint32_t from)
 {
     j->dropped_newer++;
     if (j->newer == 0) {
-        journal_say(
-            j, JOURNAL_ALARM,
-            "node %u runs a newer clusterd, whose messages this one cannot read (it knows format %d): "
-            "install that version here",
-            (unsigned)from, JOURNAL_FORMAT);
+        journal_say(j, JOURNAL_ALARM,
+                    "cannot read messages from node %u because it runs a newer clusterd (this node supports "
+                    "format %d); upgrade this node to the same version",
+                    (unsigned)from, JOURNAL_FORMAT);
     }
     j->newer = from;
 }
@@ -615,7 +614,7 @@ static int on_event(struct journal *j, const struct journal_event *event)
             return RC_REFUSED;
         }
         j->ends = j->ends != 0 ? ENDS_NOW : 0;
-        jrepl_resign(j, true, "asked to hand over");
+        jrepl_resign(j, true, "handing the coordinator role over to another node");
         return RC_OK;
     case JOURNAL_EV_CREATE:
         return jsnap_create(j);

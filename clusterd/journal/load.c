@@ -31,15 +31,15 @@ static const char *check_log(const struct journal_load *s)
 
         if (e->index != ++index || e->term < term || e->term == 0 || e->len > JOURNAL_PAYLOAD_MAX ||
             e->format != JOURNAL_FORMAT) {
-            return "the stored log has a gap or an impossible entry";
+            return "the journal on disk has a gap or an invalid entry";
         }
         term = e->term;
         chain = jlog_chain(chain, e);
         if (!hash_eq(chain, e->chain)) {
-            return "the chain of the stored log is broken";
+            return "the checksum chain of the journal on disk is broken";
         }
         if (e->kind == JOURNAL_CONFIG && !journal_members_decode(&members, e->payload, e->len)) {
-            return "a stored set of members cannot be read";
+            return "a member list in the journal on disk is corrupt";
         }
         if (index == s->snapshot.index) {
             at_snapshot = chain;
@@ -47,9 +47,9 @@ static const char *check_log(const struct journal_load *s)
     }
     if (s->snapshot.index < s->prev.index || s->snapshot.index > last ||
         !hash_eq(at_snapshot, s->snapshot.chain)) {
-        return "the stored log and the snapshot do not fit together";
+        return "the journal entries on disk do not match the snapshot";
     }
-    return s->promise.term < term || s->commit > last ? "the stored log is shorter than it was" : NULL;
+    return s->promise.term < term || s->commit > last ? "the journal on disk was truncated" : NULL;
 }
 
 /* It has promised nothing yet, and has no mark. */
@@ -67,13 +67,13 @@ static const char *check_mark(const struct journal_load *s, const struct journal
         return NULL;
     }
     if (m->incarnation != s->incarnation) {
-        return "the acknowledged mark is missing, or of another journal";
+        return "the file clusterd.mark is missing or belongs to another journal";
     }
     if (!journal_uuid_none(m->cluster) && !journal_uuid_eq(m->cluster, s->cluster)) {
-        return "the stored journal is not of the cluster that it was of";
+        return "the journal on disk and the file clusterd.mark belong to different clusters";
     }
     if (s->promise.term < m->term || (s->promise.term == m->term && last < m->index)) {
-        return "the stored journal was shortened: it holds less than this node has acknowledged";
+        return "the journal on disk was truncated: entries that this node had acknowledged are missing";
     }
     return NULL;
 }
@@ -83,15 +83,16 @@ static const char *check_stored(const struct journal *j, const struct journal_lo
     const char *bad;
 
     if (s->incarnation == 0) {
-        return s->mark.incarnation == 0 ? NULL
-                                        : "the store is gone, and its acknowledged mark is still there";
+        return s->mark.incarnation == 0
+                   ? NULL
+                   : "the journal database is missing, but the file clusterd.mark shows that it existed";
     }
     if (!journal_uuid_none(s->cluster) && (jvoters_votes(&s->snapshot.members) == 0)) {
-        return "the stored journal has no members";
+        return "the journal on disk lists no cluster members";
     }
     if (journal_uuid_none(s->cluster) && (s->prev.index > 0 || s->n_entries > 0 || s->snapshot.index > 0 ||
                                           s->promise.term > 0 || s->commit > 0)) {
-        return "the stored journal belongs to no cluster, and has entries";
+        return "the journal on disk has entries but no cluster ID";
     }
     bad = journal_uuid_none(s->cluster) ? NULL : check_log(s);
     if (bad == NULL) {
@@ -103,7 +104,7 @@ static const char *check_stored(const struct journal *j, const struct journal_lo
     }
     if (bad == NULL && j->incarnation == s->incarnation && journal_uuid_eq(j->cluster, s->cluster) &&
         j->commit > s->prev.index + s->n_entries) {
-        bad = "the stored journal was shortened: committed entries are missing";
+        bad = "the journal on disk was truncated: committed entries are missing";
     }
     return bad;
 }

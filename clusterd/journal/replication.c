@@ -240,7 +240,9 @@ static void feed_start(struct journal *j, struct jprogress *p, const struct jmsg
     } else {
         if (peer != NULL && !peer->alarmed) {
             peer->alarmed = true;
-            journal_say(j, JOURNAL_ALARM, "node %u holds another history as committed (A7): it is not fed",
+            journal_say(j, JOURNAL_ALARM,
+                        "node %u has committed journal entries that conflict with this node's; not "
+                        "replicating the journal to it (A7)",
                         (unsigned)m->from);
         }
         return;
@@ -395,11 +397,12 @@ void jrepl_timers(struct journal *j)
     /* A8: nobody waits for ever, not even for oneself. */
     if (j->commit < jlog_last(&j->log) && j->now_ms - j->commit_ms > allowed &&
         j->now_ms - caught_up_ms(j) > allowed) {
-        jrepl_resign(j, true, "nothing could be committed in time");
+        jrepl_resign(j, true, "timed out committing journal entries");
     } else if (j->now_ms - jrepl_answered_ms(j) > allowed) {
-        jrepl_resign(j, true, "no majority of the voters has answered in time");
+        jrepl_resign(j, true, "timed out waiting for replies from a majority of the voters");
     } else if (!j->quorate && j->now_ms > j->quorate_ms + allowed && jwitness_decides(j)) {
-        jrepl_resign(j, true, "corosync has no quorum here, and another node could go on with the witness");
+        jrepl_resign(j, true,
+                     "corosync has no quorum on this node, and another node could form one with the witness");
     }
 }
 
@@ -448,8 +451,8 @@ bool jrepl_follow(struct journal *j, const struct jmsg *m)
         if (!journal_said_twice(j, JDOUBT_COORDINATOR, m->from, m->term)) {
             return false;
         }
-        journal_stop(j, "nodes %u and %u are both coordinator of term %llu (A3)", (unsigned)j->coordinator,
-                     (unsigned)m->from, (unsigned long long)m->term);
+        journal_stop(j, "nodes %u and %u both claim to be the coordinator of term %llu (A3)",
+                     (unsigned)j->coordinator, (unsigned)m->from, (unsigned long long)m->term);
         return false;
     }
     j->heard_ms = j->now_ms;
@@ -553,7 +556,9 @@ static int connect(struct journal *j, const struct jmsg *m)
         return -2;
     }
     if (prev <= j->commit) {
-        journal_stop(j, "the coordinator, node %u, has another entry %llu than the committed one (A7)",
+        journal_stop(j,
+                     "the coordinator (node %u) has a journal entry %llu that conflicts with the one "
+                     "committed on this node (A7)",
                      (unsigned)m->from, (unsigned long long)prev);
         return -2;
     }
@@ -577,7 +582,8 @@ static bool take_entries(struct journal *j, const struct jmsg *m, unsigned skip)
             }
             if (e->index <= j->commit) {
                 journal_stop(j,
-                             "the coordinator, node %u, has another entry %llu than the committed one (A7)",
+                             "the coordinator (node %u) has a journal entry %llu that conflicts with the one "
+                             "committed on this node (A7)",
                              (unsigned)m->from, (unsigned long long)e->index);
                 return false;
             }

@@ -348,7 +348,9 @@ static bool have_it(struct journal *j, const struct jmsg *m)
             return true;
         }
         if (s->index <= j->commit || s->index <= j->matched) {
-            journal_stop(j, "the snapshot of node %u at %llu contradicts what is committed here (A7)",
+            journal_stop(j,
+                         "the snapshot from node %u at journal entry %llu conflicts with entries committed "
+                         "on this node (A7)",
                          (unsigned)m->from, (unsigned long long)s->index);
             return true;
         }

@@ -115,14 +115,15 @@ static void configured_status(const struct journal *j, uint32_t node, struct jou
 
 static void missing_nodes(const struct journal_status *s, unsigned votes, char *out, size_t size)
 {
-    size_t at = (size_t)snprintf(out, size, "%u of %u votes needed, have %u", s->quorum, s->votes, votes);
-    const char *between = ": missing node ";
+    size_t at =
+        (size_t)snprintf(out, size, "only %u of %u votes available, %u needed", votes, s->votes, s->quorum);
+    const char *between = "; waiting for node ";
 
     for (size_t i = 0; i < s->n_peers && at < size; i++) {
         if (s->peers[i].member.votes > 0 && !s->peers[i].counted &&
             s->peers[i].member.kind == JOURNAL_WITNESS) { /* the last */
             at += (size_t)snprintf(out + at, size - at, "%s the disk witness",
-                                   between[0] == ':' ? ": missing" : " and");
+                                   between[0] == ';' ? "; waiting for" : " and");
         } else if (s->peers[i].member.votes > 0 && !s->peers[i].counted) {
             at += (size_t)snprintf(out + at, size - at, "%s%u", between, (unsigned)s->peers[i].member.node);
             between = ", ";
@@ -132,8 +133,8 @@ static void missing_nodes(const struct journal_status *s, unsigned votes, char *
 
 static void missing_configured(const struct journal_status *s, char *out, size_t size)
 {
-    size_t at = (size_t)snprintf(out, size, "this node belongs to no cluster yet");
-    const char *between = ": it waits for node ";
+    size_t at = (size_t)snprintf(out, size, "this node is not in a cluster yet");
+    const char *between = "; waiting for node ";
 
     for (size_t i = 0; i < s->n_peers && at < size; i++) {
         if (!s->peers[i].counted) {
@@ -180,7 +181,7 @@ bool journal_others_went_on(const struct journal *j)
 static void status_why(const struct journal *j, struct journal_status *s)
 {
     unsigned votes = 0;
-    const char *why = "an election is under way";
+    const char *why = "a coordinator election is in progress";
 
     for (size_t i = 0; i < s->n_peers; i++) {
         votes += s->peers[i].counted ? s->peers[i].member.votes : 0;
@@ -188,21 +189,22 @@ static void status_why(const struct journal *j, struct journal_status *s)
     if (j->role == JOURNAL_STOPPED) {
         why = j->stopped;
     } else if (j->role == JOURNAL_WAITING) {
-        why = "waiting for the store";
+        why = "this node is waiting for access to its journal on disk";
     } else if (j->newer != 0) {
-        (void)snprintf(
-            s->why, sizeof s->why,
-            "node %u runs a newer clusterd, whose messages this one cannot read: install that version here",
-            (unsigned)j->newer);
+        (void)snprintf(s->why, sizeof s->why,
+                       "this node cannot read messages from node %u, which runs a newer clusterd; upgrade "
+                       "this node to the same version",
+                       (unsigned)j->newer);
         return;
     } else if (j->role == JOURNAL_EMPTY && j->lost) {
-        why = "this node's journal was set aside: it waits to be taken in by the others";
+        why = "this node's journal was moved aside; waiting for the other nodes to readmit this node";
     } else if (j->role == JOURNAL_EMPTY && j->config.odd_quorum != NULL) {
-        (void)snprintf(s->why, sizeof s->why, "this node belongs to no cluster yet, and creates none: %s",
+        (void)snprintf(s->why, sizeof s->why, "this node is not in a cluster yet and cannot create one: %s",
                        j->config.odd_quorum);
         return;
     } else if (j->role == JOURNAL_EMPTY && other_configuration(j)) {
-        why = "this node belongs to no cluster yet, and corosync's node list is not the same on all nodes";
+        why =
+            "this node is not in a cluster yet, and the nodelist in corosync.conf differs between the nodes";
     } else if (j->role == JOURNAL_EMPTY) {
         missing_configured(s, s->why, sizeof s->why);
         return;
@@ -213,17 +215,18 @@ static void status_why(const struct journal *j, struct journal_status *s)
         return;
     } else if (j->role == JOURNAL_SEARCH && waits_with(j, j->config.election_ms) != 0) {
         (void)snprintf(s->why, sizeof s->why,
-                       "node %u has a newer journal and no vote: see there for whom it waits",
+                       "node %u has a newer journal but no vote; to see which nodes it is waiting for, run "
+                       "on that node: clusterctl quorum",
                        (unsigned)waits_with(j, j->config.election_ms));
         return;
     } else if (!j->quorate && jwitness_decides(j)) { /* its disk is reached from both sides */
-        why = "corosync has no quorum here: the witness has not given its vote to this side";
+        why = "corosync has no quorum because the witness has not voted for this partition";
     } else if (!j->quorate) {
         why = "corosync has no quorum";
     } else if (!s->voter && j->role == JOURNAL_SEARCH) {
-        why = "this node has no vote, and no coordinator is there";
+        why = "this node has no vote, and no coordinator is reachable";
     } else if (j->role == JOURNAL_LEADER || j->role == JOURNAL_FOLLOWER) {
-        why = "the coordinator's first entry is not committed yet";
+        why = "a coordinator was just elected and is waiting for a majority to confirm it";
     }
     (void)snprintf(s->why, sizeof s->why, "%s", why);
 }

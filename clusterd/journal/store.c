@@ -133,18 +133,18 @@ static void store_failed(struct journal *j, bool fsync)
         return;
     }
     if (j->role == JOURNAL_LEADER) {
-        jrepl_resign(j, true, fsync ? "an fsync failed" : "a write failed");
+        jrepl_resign(j, true, fsync ? "an fsync of the journal failed" : "a write to the journal failed");
     }
     j->role = JOURNAL_WAITING;
     s->failures++;
     if (fsync) {
-        journal_say(j, JOURNAL_SET_ASIDE, "an fsync failed: the store is void");
+        journal_say(j, JOURNAL_SET_ASIDE, "an fsync failed, so the journal on disk can no longer be trusted");
         return;
     }
     a = journal_act(j, JOURNAL_RELOAD);
     if (a != NULL) {
         a->reload.delay_ms = 100U << shift;
-        memcpy(a->text, "a write failed", sizeof "a write failed");
+        memcpy(a->text, "a write to the journal failed", sizeof "a write to the journal failed");
     }
 }
 

@@ -171,7 +171,8 @@ static void failed(struct journal *j)
     struct jwitness *w = &j->wit;
 
     (void)snprintf(w->why, sizeof w->why, "%s failed",
-                   w->doing == WIT_LOOK || w->doing == WIT_SCAN ? "reading it" : "writing to it");
+                   w->doing == WIT_LOOK || w->doing == WIT_SCAN ? "reading from the witness disk"
+                                                                : "writing to the witness disk");
     if (w->doing == WIT_COPY) {
         jwitness_forget(j);
     }
@@ -202,7 +203,7 @@ void jwitness_opened(struct journal *j, const struct journal_event *event)
         w->size = event->witness.size >= JOURNAL_WITNESS_MIN ? event->witness.size : 0;
     }
     if (event->witness.size != 0 && w->size == 0) {
-        (void)snprintf(w->why, sizeof w->why, "it has less than %llu MiB",
+        (void)snprintf(w->why, sizeof w->why, "the witness disk is smaller than the required %llu MiB",
                        (unsigned long long)(JOURNAL_WITNESS_MIN >> 20));
     }
     gone(j);
@@ -277,7 +278,7 @@ void jwitness_flush(struct journal *j)
     struct jwitness *w = &j->wit;
 
     if (w->here && j->now_ms > w->answered_ms + journal_allow_ms(j, j->config.commit_ms)) {
-        (void)snprintf(w->why, sizeof w->why, "it does not answer");
+        (void)snprintf(w->why, sizeof w->why, "the witness disk is not responding");
         gone(j); /* until what is under way has returned, and another look */
     }
     if (w->size != 0 && !w->busy && takes_part(j) && j->now_ms >= w->pause_ms) {

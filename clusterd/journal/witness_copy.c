@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/units.h"
+
 #define FOLLOW_MS 1000 /* a follower's copy is behind by so much */
 
 bool wit_is_published(const struct jwitness *w)
@@ -42,8 +44,8 @@ static void new_copy(struct journal *j)
     w->copy.last_term = s->term;
     w->copy.last_chain = s->chain;
     if (w->copy.end > w->label.half) {
-        (void)snprintf(w->why, sizeof w->why, "it is too small: it needs %llu MiB",
-                       (unsigned long long)((3 * w->copy.end * 2 * w->label.slots + WIT_AREAS) >> 20));
+        (void)snprintf(w->why, sizeof w->why, "the witness disk is too small for the journal: %s required",
+                       size_text(3 * w->copy.end * 2 * w->label.slots + WIT_AREAS).text);
         memset(&w->copy, 0, sizeof w->copy);
         w->follow_ms = j->now_ms + 60 * FOLLOW_MS;
     } else if (s->size > 0) {

@@ -62,11 +62,11 @@ static bool take_label(struct journal *j, const uint8_t *data)
     w->why[0] = '\0';
     if (w->strange) {
         (void)snprintf(w->why, sizeof w->why, "%s",
-                       ours ? "it is the witness of another cluster"
-                            : "it holds something else than a witness");
+                       ours ? "the disk is the witness of another cluster"
+                            : "the disk contains data that is not a clusterd witness");
     }
     if (ours && WIT_AREAS + 2 * l.slots * l.half > w->size) {
-        (void)snprintf(w->why, sizeof w->why, "it is smaller than it was");
+        (void)snprintf(w->why, sizeof w->why, "the witness disk has shrunk since it was initialized");
         ours = false;
     }
     if (w->strange || !ours || l.slots < wit_last_node(j) || l.incarnation == w->forgetful) {
@@ -91,7 +91,7 @@ static bool take_own(struct journal *j, const struct wit_head *h)
     struct jwitness *w = &j->wit;
 
     if (h->beat < w->beats) {
-        (void)snprintf(w->why, sizeof w->why, "it has lost what was written to it");
+        (void)snprintf(w->why, sizeof w->why, "the witness disk has lost data that was written to it");
         w->forgetful = w->label.incarnation;
         memset(&w->label, 0, sizeof w->label);
         return false;
@@ -187,7 +187,7 @@ void wit_judge_vote(struct journal *j)
     if (wit_better(j) == 0) {
         jelect_granted(j, p);
     } else {
-        jelect_search(j, "the witness has a newer journal");
+        jelect_search(j, "the witness has a newer journal than this node");
     }
 }
 

@@ -30,7 +30,7 @@ struct maker {
 
 static int fail(struct err *err, const char *what, int tls)
 {
-    return err_set(err, tls == GNUTLS_E_MEMORY_ERROR ? RC_NO_MEMORY : RC_FAILED, "cannot make %s: %s", what,
+    return err_set(err, tls == GNUTLS_E_MEMORY_ERROR ? RC_NO_MEMORY : RC_FAILED, "cannot create %s: %s", what,
                    gnutls_strerror(tls));
 }
 
@@ -144,7 +144,7 @@ int pki_make_ca(const char *cluster, struct pki_pair *ca, struct err *err)
     if (rc != 0) {
         pki_fini(ca);
     }
-    return rc == 0 ? RC_OK : fail(err, "the cluster's certificate authority", rc);
+    return rc == 0 ? RC_OK : fail(err, "the cluster's certificate authority (CA)", rc);
 }
 
 /* ---- a host's ---- */
@@ -244,7 +244,7 @@ int pki_issue(const struct pki_pair *ca, const char *name, const char *const *al
     if (rc != 0) {
         pki_fini(host);
     }
-    return rc == 0 ? RC_OK : fail(err, "a host's certificate", rc);
+    return rc == 0 ? RC_OK : fail(err, "a host certificate", rc);
 }
 
 void pki_fini(struct pki_pair *pair)
@@ -300,14 +300,14 @@ static const char *find_fault(const struct maker *ca, const struct maker *m)
     if (gnutls_x509_crt_get_key_id(m->cert, GNUTLS_KEYID_USE_SHA256, a, &an) != 0 ||
         gnutls_x509_privkey_get_key_id(m->key, GNUTLS_KEYID_USE_SHA256, b, &bn) != 0 || an != bn ||
         memcmp(a, b, an) != 0) {
-        return "its key is another certificate's";
+        return "the private key does not match the certificate";
     }
     if (gnutls_x509_crt_verify(m->cert, &ca->cert, 1, 0, &status) != 0) {
-        return "it cannot be checked";
+        return "it cannot be verified";
     }
-    return status & GNUTLS_CERT_NOT_ACTIVATED ? "it is not in force yet by this host's clock"
-           : status & GNUTLS_CERT_EXPIRED     ? "its time is over by this host's clock"
-           : status != 0                      ? "another authority has issued it"
+    return status & GNUTLS_CERT_NOT_ACTIVATED ? "it is not valid yet according to this host's clock"
+           : status & GNUTLS_CERT_EXPIRED     ? "it has expired according to this host's clock"
+           : status != 0                      ? "it was issued by a different certificate authority (CA)"
                                               : NULL;
 }
 
@@ -324,7 +324,7 @@ int pki_check(const char *ca, const struct pki_pair *host, struct err *err)
         end(&m);
         end(&by);
     }
-    return why == NULL ? RC_OK : err_set(err, RC_BAD_INPUT, "this host's certificate is no good: %s", why);
+    return why == NULL ? RC_OK : err_set(err, RC_BAD_INPUT, "this host's certificate is invalid: %s", why);
 }
 
 bool pki_name(const char *cert, unsigned i, char out[256])

@@ -150,6 +150,6 @@ int pki_revoke(const struct pki_pair *ca, const char *list, char **crl, struct e
         gnutls_free(pem[part].data);
     }
     return rc == 0 ? RC_OK
-                   : err_set(err, RC_FAILED, "cannot make the list of revoked certificates: %s",
+                   : err_set(err, RC_FAILED, "cannot create the certificate revocation list: %s",
                              gnutls_strerror(rc));
 }

@@ -117,8 +117,8 @@ void alerting_done(struct jobs *js, struct run *r, const struct run_result *res)
     int code = !res->started ? CODE_NOT_STARTED : res->timed_out ? CODE_TIMED_OUT : res->code;
 
     if (code != 0) {
-        base_log(js->base, LOG_L_WARNING, "alert '%s' could not tell of entry %llu: %s", r->job.subject,
-                 (unsigned long long)r->job.loss, res->reason);
+        base_log(js->base, LOG_L_WARNING, "alert '%s' could not deliver the notification for event %llu: %s",
+                 r->job.subject, (unsigned long long)r->job.loss, res->reason);
     }
     job_finish(js, r, (uint64_t)(int64_t)code, OBS_UNKNOWN, code != 0 ? res->reason : "");
 }

@@ -38,22 +38,25 @@ static bool is_half(const struct arbiter *ar)
 static const char *why_not(const struct arbiter *ar)
 {
     if (!journal_halves_count(ar->replica->j)) {
-        return "votes were being changed, and those who are missing may have gone on with others";
+        return "the quorum device cannot break the tie: the voters were being changed, so the absent nodes "
+               "may have a quorum of their own";
     }
     /* A11: the coordinator has heard of this very daemon, and committed that, so nobody went on without it.
      */
     if (replica_self(ar->replica) == NULL) {
-        return "the quorum device remembers nothing, and this node has just started: those who are missing "
-               "may have gone on without it";
+        return "the quorum device cannot break the tie: this node has just started, and the absent nodes may "
+               "have newer cluster state";
     }
     if (ar->digest->disputed || ar->persist->error[0] != '\0') {
-        return "this node's own state is not to be relied on";
+        return "the quorum device cannot break the tie: this node's cluster state is unreliable (state "
+               "mismatch or journal write error)";
     }
     if ((ar->absent & ar->presence->ring) != 0) {
-        return "the corosync of one that is missing is here, so it is not down: its clusterd is waited for";
+        return "an absent node still runs corosync, so it is not down; waiting for its clusterd to start";
     }
-    return ar->replica->st->disarm.index != 0 ? "N4: nobody is fenced while high availability is paused"
-                                              : NULL;
+    return ar->replica->st->disarm.index != 0
+               ? "the absent nodes cannot be fenced because high availability is paused (N4)"
+               : NULL;
 }
 
 /* Somebody of this half has entries that this node lacks: it is for that one to go on. */
@@ -108,7 +111,7 @@ static void level_failed(struct arbiter *ar, uint32_t node, const char *device, 
     const struct fence_device *f = state_fence(st, device);
     uint64_t pause = (uint64_t)AGAIN_MS << (ar->target[node].tries < 3 ? ar->target[node].tries : 3);
 
-    (void)snprintf(ar->why, sizeof ar->why, "fence device '%s' cannot switch off node '%s': %.200s", device,
+    (void)snprintf(ar->why, sizeof ar->why, "fence device '%s' cannot power off node '%s': %.200s", device,
                    replica_node_name(ar->replica, node), why);
     base_log(ar->base, LOG_L_ERROR, "%s", ar->why);
     for (f = f != NULL ? fence_power_next(st, node, f->level, "") : NULL; f != NULL;
@@ -143,13 +146,13 @@ static void switch_off(struct arbiter *ar, uint32_t node)
     struct run *r;
 
     if (f == NULL) {
-        (void)snprintf(ar->why, sizeof ar->why, "no fence device can switch off node '%s'",
+        (void)snprintf(ar->why, sizeof ar->why, "no fence device can power off node '%s'",
                        replica_node_name(ar->replica, node));
         return;
     }
     unverified = fence_level_unverified(ar->replica->st, node, f->level);
     if (unverified != NULL) {
-        level_failed(ar, node, unverified->name, "it is not verified for that node (N5)");
+        level_failed(ar, node, unverified->name, "the device is not verified for that node (N5)");
         return;
     }
     r = run_new(ar->runs, RUN_ARBITER);
@@ -159,8 +162,9 @@ static void switch_off(struct arbiter *ar, uint32_t node)
         r->job.to = node;
         r->job.timeout_ms = ar->replica->st->opt.fence_timeout_ms;
         base_log(ar->base, LOG_L_WARNING,
-                 "A11: half of the votes are here, with the quorum device's word: node '%s' is %s",
-                 replica_node_name(ar->replica, node), r->status_only ? "off or waited for" : "switched off");
+                 "this partition has half of the votes and the quorum device's vote: %s node '%s' (A11)",
+                 r->status_only ? "checking the power state of" : "powering off",
+                 replica_node_name(ar->replica, node));
         (void)run_device(ar, r, f);
     }
 }

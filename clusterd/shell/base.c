@@ -28,18 +28,18 @@ void base_fail(struct base *b, const char *fmt, ...)
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
     b->failed = true;
-    base_log(b, LOG_L_ERROR, "alarm: this daemon stops: %s", text);
+    base_log(b, LOG_L_ERROR, "alarm: clusterd is exiting: %s", text);
 }
 
 void base_fail_read(struct base *b, const char *what, uint64_t index, const struct err *err)
 {
     if (err->rc != RC_REFUSED) {
-        base_fail(b, "%s %llu cannot be read: %s", what, (unsigned long long)index, err->msg);
+        base_fail(b, "cannot read %s %llu: %s", what, (unsigned long long)index, err->msg);
         return;
     }
     b->outdated = !b->failed;
-    base_fail(b, "%s %llu: %s; %s; nothing was changed here, VMs that run keep running", what,
-              (unsigned long long)index, err->msg, err->hint);
+    base_fail(b, "cannot use %s %llu: %s; %s; nothing was changed on this node, and its VMs keep running",
+              what, (unsigned long long)index, err->msg, err->hint);
 }
 
 void base_clock(struct base *b)
@@ -54,7 +54,7 @@ void base_clock(struct base *b)
 
 void base_refuse_newer(const struct base *b, unsigned level, struct err *err)
 {
-    (void)refuse_newer(err, "it is of feature level %u, and this clusterd knows %u", level,
+    (void)refuse_newer(err, "it requires feature level %u, but this clusterd supports only level %u", level,
                        b->cfg.feature_level);
 }
 

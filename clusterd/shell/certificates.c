@@ -64,14 +64,14 @@ static void judge_tls(const struct certificates *c, const char *serials, char tr
         return;
     }
     if (uri[0] != '\0') {
-        (void)snprintf(
-            trouble, TEXT_SIZE,
-            "its clusterd.conf has migration_uri '%.200s', and migration_transport=tls: take that out", uri);
+        (void)snprintf(trouble, TEXT_SIZE,
+                       "migration_uri '%.200s' in the node's clusterd.conf conflicts with "
+                       "migration_transport=tls; remove migration_uri",
+                       uri);
     } else if (serials[0] == '\0') {
-        (void)snprintf(
-            trouble, TEXT_SIZE,
-            "it has no certificate, and migration_transport=tls: repeat clusterctl cluster setup, with "
-            "the cluster's name and hosts");
+        (void)snprintf(trouble, TEXT_SIZE,
+                       "the node has no certificate, but migration_transport=tls requires one; to issue it, "
+                       "run: clusterctl cluster setup NAME HOST…");
     }
 }
 
@@ -88,9 +88,9 @@ static void certificates_done(void *module, struct run *r, const struct run_resu
     (void)output_value(res->output, RESULT_serials, serials, sizeof serials);
     (void)output_value(res->output, RESULT_trouble, trouble, sizeof trouble);
     if (!res->started || res->timed_out || res->code != 0) {
-        base_log(c->base, LOG_L_WARNING, "this host's certificates cannot be looked at: %s",
-                 res->timed_out ? "it takes too long" : res->reason);
-        snprintf(trouble, sizeof trouble, "they cannot be looked at; clusterd's log there says why");
+        base_log(c->base, LOG_L_WARNING, "cannot check this host's certificates: %s",
+                 res->timed_out ? "timed out" : res->reason);
+        snprintf(trouble, sizeof trouble, "the certificate check failed; see the clusterd log on that node");
     } else if (trouble[0] == '\0') {
         judge_tls(c, serials, trouble);
         c->look_ms = c->base->now + (trouble[0] == '\0' ? DAY_MS : WANT_MS);
@@ -102,7 +102,7 @@ static void certificates_done(void *module, struct run *r, const struct run_resu
         ((serials[0] != '\0' && event_put(&e, "serials", serials) != 0) ||
          (no_tls && event_put(&e, "tls", "no") != 0) ||
          (trouble[0] != '\0' && event_set_text(&e, trouble) != 0) || propose(c->proposals, &e, 0) != 0)) {
-        base_fail(c->base, "the state of this host's certificates cannot be told");
+        base_fail(c->base, "cannot report the status of this host's certificates to the cluster");
     }
     event_fini(&e);
     run_free(c->runs, r);

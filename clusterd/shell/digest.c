@@ -85,11 +85,11 @@ static struct weight sum(struct weight a, struct weight b)
     return (struct weight){a.votes + b.votes, a.nodes + b.nodes};
 }
 
-static void say(struct digest *d, const char *text)
+static void say(struct digest *d, uint64_t index, const char *text)
 {
     if (strcmp(d->why, text) != 0) {
         snprintf(d->why, sizeof d->why, "%s", text);
-        base_log(d->base, LOG_L_ERROR, "alarm: %s", text);
+        base_log(d->base, LOG_L_ERROR, "alarm: at journal entry %llu: %s", (unsigned long long)index, text);
     }
 }
 
@@ -106,33 +106,29 @@ static void differs(struct digest *d, const struct digest_report *own, uint32_t 
         d->doubt = *own;
         d->doubt_ms = d->doubt_ms != 0 ? d->doubt_ms : d->base->now + AGAIN_MS;
         snprintf(text, sizeof text,
-                 "A14: the state of this node after entry %llu is not that of the majority: it looks again "
-                 "before it takes theirs",
-                 (unsigned long long)own->index);
-        say(d, text);
+                 "this node's cluster state differs from the majority's; checking again before replacing it "
+                 "with the majority's state (A14)");
+        say(d, own->index, text);
     } else if (is_most(theirs, all)) {
         d->outvoted = true;
-        snprintf(
-            text, sizeof text,
-            "A14: the state of this node after entry %llu is not that of the majority: it does not act, and "
-            "takes theirs",
-            (unsigned long long)own->index);
-        say(d, text);
+        snprintf(text, sizeof text,
+                 "this node's cluster state differs from the majority's; this node takes no action until it "
+                 "has resynchronized (A14)");
+        say(d, own->index, text);
     } else if (is_most(mine, all)) {
         d->disputed = false;
         snprintf(
             text, sizeof text,
-            "A14: the state of node %u after entry %llu is not that of the majority: it is to begin anew",
-            node, (unsigned long long)own->index);
-        say(d, text);
+            "the cluster state of node %u differs from the majority's; that node must resynchronize (A14)",
+            node);
+        say(d, own->index, text);
     } else if (!is_most(sum(mine, silent), all) && !is_most(sum(theirs, silent), all)) {
         d->disputed = true;
-        snprintf(
-            text, sizeof text,
-            "A14: the states of this node and node %u after entry %llu differ, and no majority says which is "
-            "right: nothing is decided, VMs are left alone",
-            node, (unsigned long long)own->index);
-        say(d, text);
+        snprintf(text, sizeof text,
+                 "the cluster state differs between this node and node %u, and neither has a majority; the "
+                 "cluster makes no decisions, and VMs keep running (A14)",
+                 node);
+        say(d, own->index, text);
     }
 }
 
@@ -159,7 +155,7 @@ static void judge(struct digest *d, uint64_t term, uint64_t index)
     }
     d->disputed = false;
     if (silent.nodes == 0 && d->why[0] != '\0') {
-        base_log(d->base, LOG_L_NOTICE, "the states of the nodes are the same again");
+        base_log(d->base, LOG_L_NOTICE, "all nodes have the same cluster state again");
         d->why[0] = '\0';
     }
 }

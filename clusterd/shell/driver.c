@@ -24,7 +24,8 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
     wrong = a.broken != NULL ? a.broken : core_check_touched(d->replica->st);
     if (wrong != NULL && d->broken == NULL) {
         d->broken = wrong;
-        base_log(d->base, LOG_L_ERROR, "alarm: the state after entry %llu contradicts itself: %s",
+        base_log(d->base, LOG_L_ERROR,
+                 "alarm: the cluster state is inconsistent after journal entry %llu: %s",
                  (unsigned long long)entry->index, wrong);
     }
     d->replica->listener.applied(d->replica->listener.ctx, e, &a);
@@ -49,12 +50,12 @@ static void apply_open(struct driver *d, const struct journal_entry *entry)
     node = rd_u32(&r);
     session = rd_u64(&r);
     if (event_decode(&e, r.p, rd_left(&r), &err) == 0 && e.kind != EV_OPEN) {
-        err_set(&err, RC_CORRUPT, "it opens term %llu, and says something else",
+        err_set(&err, RC_CORRUPT, "the entry should open term %llu, but contains a different event",
                 (unsigned long long)entry->term);
         event_fini(&e);
     }
     if (err.rc != 0) {
-        base_fail_read(d->base, "entry", entry->index, &err);
+        base_fail_read(d->base, "journal entry", entry->index, &err);
         return;
     }
     e.origin = node;
@@ -79,7 +80,7 @@ static void apply_data(struct driver *d, const struct journal_entry *entry)
         apply_event(d, &e, entry);
     } else {
         /* Going on without it would make this node's state another one (S5). */
-        base_fail_read(d->base, "entry", entry->index, &err);
+        base_fail_read(d->base, "journal entry", entry->index, &err);
     }
     event_fini(&e);
 }
@@ -93,7 +94,7 @@ static void apply_upto(struct driver *d, uint64_t index)
         const struct journal_entry *entry = journal_entry_at(d->replica->j, d->replica->applied + 1);
 
         if (entry == NULL) {
-            base_fail(d->base, "the journal has no entry %llu though it is committed",
+            base_fail(d->base, "committed entry %llu is missing from the journal",
                       (unsigned long long)d->replica->applied + 1);
             return;
         }
@@ -117,12 +118,15 @@ static void role(struct driver *d, const struct journal_action *a, bool known)
     d->replica->term = new_term ? a->role.term : d->replica->term;
     d->replica->coordinator = known ? a->role.node : 0;
     d->replica->listener.changed(d->replica->listener.ctx, new_term);
+    if (a->type == JOURNAL_SEARCHING) {
+        base_log(d->base, LOG_L_INFO, "no coordinator: %s", a->text);
+        return;
+    }
     base_log(d->base, LOG_L_INFO, "%s node %u, term %llu%s%s",
-             a->type == JOURNAL_COORDINATOR ? "coordinator:"
-             : a->type == JOURNAL_OPENED    ? "term open:"
-             : a->type == JOURNAL_RESIGNED  ? "resigned:"
-             : a->type == JOURNAL_FOLLOWING ? "following"
-                                            : "no coordinator:",
+             a->type == JOURNAL_COORDINATOR ? "elected coordinator:"
+             : a->type == JOURNAL_OPENED    ? "coordinator is active:"
+             : a->type == JOURNAL_RESIGNED  ? "coordinator resigned:"
+                                            : "following coordinator",
              a->role.node, (unsigned long long)a->role.term, a->text[0] ? ": " : "", a->text);
 }
 
@@ -143,10 +147,11 @@ static void created(struct driver *d, const struct journal_action *a)
     } else if (journal_members(d->replica->j)->forced > d->persist->line && d->replica->job_mark > 0) {
         /* A16, C2: what had been committed is lost, and other jobs have its numbers: which of them this
          * daemon has begun already nobody can tell. Another one has begun none. */
-        base_fail(d->base, "the quorum was forced without this node, which begins anew");
+        base_fail(d->base,
+                  "quorum was forced without this node; clusterd must restart to rejoin the cluster");
     }
     free(status);
-    base_log(d->base, LOG_L_NOTICE, "this node belongs to the cluster now%s%s", a->text[0] ? ": " : "",
+    base_log(d->base, LOG_L_NOTICE, "this node is now a member of the cluster%s%s", a->text[0] ? ": " : "",
              a->text);
 }
 
@@ -192,7 +197,7 @@ static void carry_out(struct driver *d, const struct journal_action *a)
         witness_io(d->witness, a);
         break;
     case JOURNAL_RELOAD:
-        base_log(d->base, LOG_L_WARNING, "the journal is read again: %s", a->text);
+        base_log(d->base, LOG_L_WARNING, "reloading the journal from disk: %s", a->text);
         persist_reload_in(d->persist, a->reload.delay_ms);
         break;
     case JOURNAL_SET_ASIDE:
@@ -331,7 +336,7 @@ int driver_init(struct driver *d, struct err *err)
     c.open_len = d->open_data.len;
     d->replica->j = journal_new(&c);
     if (d->replica->j == NULL) {
-        return err_set(err, RC_NO_MEMORY, "the journal cannot be set up");
+        return err_set(err, RC_NO_MEMORY, "cannot initialize the journal");
     }
     return 0;
 }

@@ -89,8 +89,8 @@ void doubt_consider(struct doubt *d)
         now = 0;
     }
     if ((now & ~d->about) != 0) {
-        base_log(d->base, LOG_L_INFO, "%s: fence agents are started, and wait",
-                 d->quiet_ms != 0 ? "nobody is heard" : "a node may be lost");
+        base_log(d->base, LOG_L_INFO, "%s: preloading fence agents in case fencing is needed",
+                 d->quiet_ms != 0 ? "no heartbeats are arriving" : "a node may have failed");
     }
     prepare(d, now & ~d->about);
     d->about = now;

@@ -185,7 +185,10 @@ static void refute(struct jobs *js, const struct fence_device *f)
     e.index = js->replica->applied;
     text_copy(e.subject, sizeof e.subject, f->name);
     if (propose(js->proposals, &e, 0) != 0) {
-        base_fail(js->base, "cannot report that fence device '%s' is wrong about this node", f->name);
+        base_fail(
+            js->base,
+            "cannot report to the cluster that fence device '%s' gives a wrong power state for this node",
+            f->name);
     }
     event_fini(&e);
 }
@@ -241,7 +244,7 @@ void fence_probe_done(struct fence_probe *fp, struct run *r, const struct run_re
     if (!r->cancelled && (missing_of(js, f) & NODE_BIT(e.to)) != 0 && is_news(f, e.to, e.num) &&
         ((e.num == 1 && event_set_text(&e, fencing_why_unread(res)) != 0) ||
          propose(js->proposals, &e, 0) != 0)) {
-        base_fail(js->base, "cannot report the answer of fence device '%s'", r->device);
+        base_fail(js->base, "cannot report the status of fence device '%s' to the cluster", r->device);
     }
     event_fini(&e);
     run_free(js->runs, r);

@@ -100,11 +100,12 @@ void fencing_own_key_done(struct jobs *js, struct run *r, const struct run_resul
     if (res->started && !res->timed_out && fencing_says_off(res)) {
         base_put(js->base, &r->result, "keys", "lost");
         fencing_failed(js, r,
-                       "D7: the disks do not know this node's key any more, so they keep nobody out; "
-                       "all nodes register theirs again");
+                       "this node's reservation key is no longer registered on the disks, so disk fencing "
+                       "has no effect; all nodes will register their keys again (D7)");
         return;
     }
-    snprintf(why, sizeof why, "D7: whether the disks know this node's key could not be read: %.300s",
+    snprintf(why, sizeof why,
+             "cannot check whether this node's reservation key is registered on the disks: %.290s (D7)",
              fencing_why_unread(res));
     fencing_failed(js, r, why);
 }
@@ -120,9 +121,9 @@ void fencing_cancel(struct jobs *js, struct run *r)
     bool leaves = js->base->leaving && js->base->now + LEAVE_MS / 2 >= js->base->leave_ms;
 
     if (!r->cancelled && (over || leaves)) {
-        base_log(js->base, LOG_L_NOTICE, "the fence of node '%s' is ended: %s",
+        base_log(js->base, LOG_L_NOTICE, "cancelling the fencing of node '%s': %s",
                  replica_node_name(js->replica, r->job.to),
-                 over ? "it is not lost any more" : "this clusterd is being stopped");
+                 over ? "the node has rejoined or is known to be down" : "clusterd is stopping on this node");
         run_cancel(js->runs, r);
     }
 }
@@ -148,7 +149,7 @@ bool fencing_says_off(const struct run_result *res)
 const char *fencing_why_unread(const struct run_result *res)
 {
     return res->reason[0] == '\0' && res->code == 2
-               ? "it ended with 2, and no line of its output ends with \"off\""
+               ? "the fence agent exited with status 2, but no line of its output ends with \"off\""
                : res->reason;
 }
 
@@ -183,8 +184,9 @@ static void next_device(struct jobs *js, struct run *r)
         return;
     }
     if (!r->status_only && (job == NULL || job->orphan || !js->presence->quorate)) {
-        fencing_failed(
-            js, r, "its time was over, or this node was lost, before the other devices were asked"); /* C2 */
+        fencing_failed(js, r,
+                       "fencing timed out, or the node running it lost contact with the cluster, before the "
+                       "remaining fence devices were used"); /* C2 */
         return;
     }
     if (next != NULL) {
@@ -215,7 +217,8 @@ static void repeat_off(struct jobs *js, struct run *r)
             return;
         }
     }
-    snprintf(why, sizeof why, "the status is OFF, but does not count because the power-off failed: %.250s",
+    snprintf(why, sizeof why,
+             "the device reports OFF, but this is not trusted because the power-off command failed: %.250s",
              r->reason);
     fencing_failed(js, r, why);
 }
@@ -236,8 +239,9 @@ void fencing_status_done(struct jobs *js, struct run *r, const struct run_result
         fencing_failed(js, r, r->reason);
         return;
     }
-    snprintf(reason, sizeof reason, "off was reported done, but status %s: %.180s",
-             res->started && !res->timed_out && res->code == 0 ? "says that it is on" : "could not be read",
+    snprintf(reason, sizeof reason, "the power-off command succeeded, but the status check %s: %.180s",
+             res->started && !res->timed_out && res->code == 0 ? "reports that the node is still on"
+                                                               : "failed",
              fencing_why_unread(res));
     fencing_failed(js, r, reason);
 }

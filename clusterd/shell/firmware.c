@@ -58,11 +58,10 @@ static void forget(struct firmware *f)
 void firmware_done(struct firmware *f, struct run *r, const struct run_result *res)
 {
     if (!res->started || res->timed_out || res->code != 0) {
-        base_log(
-            f->base, LOG_L_WARNING,
-            "VM %s does not start yet: what this host has of its UEFI variables and TPM could not be copied: "
-            "%s",
-            r->uuid, res->reason);
+        base_log(f->base, LOG_L_WARNING,
+                 "VM %s cannot start yet: copying its UEFI variables and TPM state from this host to its "
+                 "volume failed: %s",
+                 r->uuid, res->reason);
     } else {
         forget(f);
         noted_put(&f->looked, r->uuid, 1);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/units.h"
 #include "shell/agent_output.h"
 
 #define AGENT_CHANNEL "org.qemu.guest_agent." /* in a definition */
@@ -221,12 +222,11 @@ static void tell(struct guests *g, const struct guest_seen *v, const struct vm *
         return;
     }
     snprintf(text, sizeof text,
-             "its agent has answered before, and for %" PRIu64
-             " s neither that nor its disks, its network or "
-             "its display say anything",
-             (g->base->now - v->lived_ms) / 1000);
+             "the guest agent stopped responding, and the VM has shown no disk, network or display activity "
+             "for %s",
+             duration_text((int64_t)(g->base->now - v->lived_ms)).text);
     if (propose_about(g->proposals, vm->name, &e, is == GUEST_HANGS ? text : NULL) != 0) {
-        base_fail(g->base, "how the guest of VM '%s' is cannot be kept", vm->name);
+        base_fail(g->base, "cannot report the guest status of VM '%s' to the cluster", vm->name);
     }
 }
 

@@ -204,7 +204,7 @@ static void tell(struct image_watch *im, const struct run *r, const struct vm *v
         return;
     }
     if (propose_about(im->proposals, vm->name, &e, record) != 0) {
-        base_fail(im->base, "cannot record the images of VM '%s'", vm->name);
+        base_fail(im->base, "cannot report the disk images of VM '%s' to the cluster", vm->name);
     }
 }
 
@@ -265,7 +265,8 @@ static void images_done(void *module, struct run *r, const struct run_result *re
             noted_put(&im->examined, vm->uuid, IMAGES_RETRY);
         }
         if (res->timed_out || res->code != 0) {
-            base_log(im->base, LOG_L_INFO, "cannot examine the images of VM '%s': %s", vm->name, res->reason);
+            base_log(im->base, LOG_L_INFO, "cannot check the disk images of VM '%s': %s", vm->name,
+                     res->reason);
         }
     }
     while ((line = output_line(&at, &len)) != NULL) {

@@ -249,7 +249,7 @@ static bool tell_end(struct inventory *inv, const struct listing *list, const st
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
     base_put(inv->base, &e, "cause", "%s", end->cause);
     if (event_set_text(&e, end->why) != 0 || propose(inv->proposals, &e, 0) != 0) {
-        base_fail(inv->base, "that VM '%s' has ended cannot be kept", vm->name);
+        base_fail(inv->base, "cannot report to the cluster that VM '%s' has stopped", vm->name);
     }
     event_fini(&e);
     return true;
@@ -268,7 +268,8 @@ static void adopt(struct inventory *inv, const struct vm *vm)
         return;
     }
     base_log(inv->base, LOG_L_NOTICE,
-             "VM '%s' is taken over from libvirt here, whose own definition and autostart of it go",
+             "taking over VM '%s' from libvirt on this host: removing its persistent libvirt definition and "
+             "autostart",
              vm->name);
     if (run_vm_agent(inv->runs, r, vm, "adopt", AGENT_LOOK_MS, &param) != 0) {
         run_free(inv->runs, r);
@@ -355,7 +356,7 @@ static void report(struct inventory *inv, const struct listing *list)
     e.num = inv->term;
     e.flags = EVF_COMPLETE | (inv->ends_vms ? EVF_FORCE : 0);
     if (gather(inv, list, &e, &differs, &open) != 0) {
-        base_log(inv->base, LOG_L_ERROR, "the inventory is too large");
+        base_log(inv->base, LOG_L_ERROR, "this host's VM inventory is too large to report to the cluster");
     } else if (term_unsaid(inv) || differs) {
         propose(inv->proposals, &e, 0);
     }
@@ -413,7 +414,8 @@ int inventory_done(struct inventory *inv, const struct run_result *res, struct l
 
     inv->runs->inventory = false;
     if (rc != 0 || res->code != 0) {
-        base_log(inv->base, LOG_L_WARNING, "the inventory failed: %s", err.msg[0] ? err.msg : res->reason);
+        base_log(inv->base, LOG_L_WARNING, "cannot list the VMs on this host: %s",
+                 err.msg[0] ? err.msg : res->reason);
     }
     /* libvirt restarts: unknown, not absent */
     inv->failed = rc != 0 || !found->reachable;
@@ -433,8 +435,7 @@ void inventory_report(struct inventory *inv, const struct listing *found)
 void inventory_adopted(struct inventory *inv, struct run *r, const struct run_result *res)
 {
     if (!res->started || res->code != 0) {
-        base_log(inv->base, LOG_L_WARNING, "VM %s could not be taken over from libvirt: %s", r->uuid,
-                 res->reason);
+        base_log(inv->base, LOG_L_WARNING, "cannot take over VM %s from libvirt: %s", r->uuid, res->reason);
     }
     run_free(inv->runs, r);
 }

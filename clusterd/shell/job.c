@@ -20,8 +20,8 @@ enum obs_state job_untouched(const struct job *j)
 
 const char *job_why_not_started(int rc)
 {
-    return rc == RC_NOT_FOUND ? "it is not there any more"
-           : rc == RC_REFUSED ? "S1: nothing tells its agent which of the device's nodes is meant"
+    return rc == RC_NOT_FOUND ? "the VM, volume or device that the job refers to no longer exists"
+           : rc == RC_REFUSED ? "no parameter of the fence device identifies which of its nodes to fence (S1)"
            : rc == RC_USAGE   ? FENCE_MESSAGE_WHY " (N5)"
                               : rc_key(rc);
 }
@@ -57,8 +57,9 @@ void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs
         obs = r->purpose == RUN_LAST_SYNC ? OBS_UNKNOWN : obs; /* it could not be begun */
     }
 
-    base_log(js->base, LOG_L_INFO, "job %llu, %s '%s', ended here with %llu", (unsigned long long)r->job.id,
-             job_row(r->job.kind)->word, r->job.subject, (unsigned long long)num);
+    base_log(js->base, LOG_L_INFO, "job %llu (%s '%s') finished on this node with result code %llu",
+             (unsigned long long)r->job.id, job_row(r->job.kind)->word, r->job.subject,
+             (unsigned long long)num);
     e->id = r->job.id;
     e->node = js->base->cfg.self;
     e->num = num;
@@ -75,7 +76,8 @@ void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs
         base_put(js->base, e, "definition", "%s", hash);
     }
     if (event_set_text(e, reason) != 0 || propose(js->proposals, e, 0) != 0) {
-        base_fail(js->base, "the result of job %llu cannot be kept", (unsigned long long)r->job.id);
+        base_fail(js->base, "cannot report the result of job %llu to the cluster",
+                  (unsigned long long)r->job.id);
     }
     run_free(js->runs, r);
 }

@@ -28,7 +28,7 @@ static void log_output(struct jobs *js, const struct run *r, const char *output)
         if (!line_has_key(line, len, RESULT_progress) && !line_has_key(line, len, RESULT_xml) && len > 0) {
             /* what it notes went another way than it should */
             base_log(js->base, line_has_key(line, len, RESULT_note) ? LOG_L_WARNING : LOG_L_INFO,
-                     "job %llu says: %.*s", (unsigned long long)r->job.id,
+                     "job %llu output: %.*s", (unsigned long long)r->job.id,
                      (int)(len < LOG_LINE_MAX ? len : LOG_LINE_MAX), line);
         }
     }
@@ -48,8 +48,8 @@ static bool save_again(struct jobs *js, struct run *r, const struct run_result *
     }
     r->save_taken_over = true;
     base_log(js->base, LOG_L_WARNING,
-             "the agent that saves '%s' was killed (%s): another one takes its place", r->job.subject,
-             res->reason);
+             "the agent saving VM '%s' was killed (%s); starting another agent to finish the save",
+             r->job.subject, res->reason);
     return job_run_vm(js, r) == 0;
 }
 
@@ -67,10 +67,11 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
     snprintf(r->reason, sizeof r->reason, "%s", res->reason);
     if (r->code == 0 && (r->job.flags & EVF_WARM) != 0 &&
         output_value(res->output, RESULT_cold, cold, sizeof cold)) {
-        snprintf(r->reason, sizeof r->reason, "not while it runs: %s", cold);
+        snprintf(r->reason, sizeof r->reason, "could not copy memory while the VM was running: %s", cold);
     }
     if (r->code == 0 && r->job.kind == JOB_SAVE && r->save_taken_over) {
-        snprintf(r->reason, sizeof r->reason, "its agent was killed, and another one took its place");
+        snprintf(r->reason, sizeof r->reason,
+                 "the save agent was killed, and another agent finished the save");
     }
     if (r->job.kind == JOB_FENCE_STATUS && r->code == 2 && !fencing_says_off(res)) {
         r->code = 1;
@@ -138,7 +139,8 @@ static void look_done(struct jobs *js, struct run *r, const struct run_result *r
             obs = OBS_UNKNOWN; /* C1: the other end has spoken since, and no state of this level minds that */
         }
         r->code = obs == OBS_UNKNOWN ? 1 : 0;
-        snprintf(r->reason, sizeof r->reason, "%s", obs == OBS_UNKNOWN ? "libvirt cannot tell" : "");
+        snprintf(r->reason, sizeof r->reason, "%s",
+                 obs == OBS_UNKNOWN ? "libvirt cannot determine the state of the VM" : "");
     }
     job_finish(js, r, (uint64_t)(int64_t)r->code, obs, r->reason);
 }
@@ -146,8 +148,9 @@ static void look_done(struct jobs *js, struct run *r, const struct run_result *r
 void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     if (r->cancelled && r->job.kind == JOB_FENCE) { /* nothing more of it is begun */
-        fencing_failed(
-            js, r, js->base->leaving ? "its clusterd is being stopped" : "the node was not lost any more");
+        fencing_failed(js, r,
+                       js->base->leaving ? "clusterd is stopping on the node that runs the job"
+                                         : "cancelled because the node has rejoined or is known to be down");
     } else if (r->job.kind == JOB_ALERT) {
         alerting_done(js, r, res);
     } else if (r->purpose == RUN_LAST_SYNC) {
@@ -167,8 +170,9 @@ void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
 void jobs_received(struct jobs *js, struct run *r, const struct run_result *res)
 {
     if (!res->started || res->timed_out || res->code != 0) {
-        base_log(js->base, LOG_L_NOTICE, "VM '%s' is not read here while it is saved: %s", r->job.subject,
-                 res->reason);
+        base_log(js->base, LOG_L_NOTICE,
+                 "cannot preload the saved state of VM '%s' on this node while it is being written: %s",
+                 r->job.subject, res->reason);
     }
     run_free(js->runs, r);
     inventory_ask(js->inventory, true);

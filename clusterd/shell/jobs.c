@@ -41,11 +41,11 @@ static void start_job(struct jobs *js, const struct job *job)
     }
     r->job = *job;
     r->clears_up = o != NULL && o->cancel;
-    base_log(js->base, LOG_L_INFO, "job %llu, %s '%s', begins here", (unsigned long long)job->id,
+    base_log(js->base, LOG_L_INFO, "job %llu (%s '%s') started on this node", (unsigned long long)job->id,
              job_row(job->kind)->word, job->subject);
     /* Where libvirt hangs, so would the agent. */
     if (job_is_launch(job->kind) && js->inventory->failed) {
-        job_finish(js, r, CODE_NOT_STARTED, job_untouched(job), "libvirt does not answer");
+        job_finish(js, r, CODE_NOT_STARTED, job_untouched(job), "libvirt is not responding");
         return;
     }
     rc = start_agent(js, r);
@@ -104,12 +104,12 @@ void jobs_start(struct jobs *js)
             continue;
         }
         if (j->orphan) { /* N1: no fence for a loss that was before this one */
-            refuse_job(js, j, "the node was lost before it began");
+            refuse_job(js, j, "the node lost contact with the cluster before the job started");
         } else if (!js->base->leaving) {
             start_job(js, j);
         } else if (job_row(j->kind)->subject != OF_VM || job_is_launch(j->kind)) {
             /* N2: it would keep it from being "empty, leaving" */
-            refuse_job(js, j, "its clusterd is being stopped");
+            refuse_job(js, j, "clusterd is stopping on the node that runs the job");
         }
     }
     js->replica->job_mark =
@@ -126,7 +126,8 @@ static bool cancel_unawaited(struct jobs *js, struct run *r)
         return false;
     }
     if (!r->cancelled) {
-        base_log(js->base, LOG_L_NOTICE, "%s '%s' is ended: nobody waits for it any more",
+        base_log(js->base, LOG_L_NOTICE,
+                 "aborting job %s '%s': the cluster is no longer waiting for its result",
                  job_row(r->job.kind)->word, r->job.subject);
         run_cancel(js->runs, r);
     }
@@ -185,14 +186,14 @@ void jobs_cancel(struct jobs *js)
             continue;
         }
         if (vm != NULL && vm_storage_differs(js->replica->st, vm, to->id)) { /* D9 */
-            base_log(js->base, LOG_L_NOTICE, "%s '%s' is aborted: node '%s' sees different storage",
+            base_log(js->base, LOG_L_NOTICE, "aborting job %s '%s': node '%s' sees different storage",
                      job_row(r->job.kind)->word, r->job.subject, to->name);
             run_cancel(js->runs, r);
         } else if (((r->job.kind == JOB_MIGRATE || copies || warm) && to != NULL &&
                     (to->state == NODE_UNCLEAN || to->state == NODE_OFFLINE)) ||
                    cancel_interrupts(js, r) || (o != NULL && copies && o->state >= OPS_DONE)) {
-            base_log(js->base, LOG_L_NOTICE, "%s '%s' is ended: %s", job_row(r->job.kind)->word,
-                     r->job.subject, o != NULL && o->cancel ? "cancelled" : "that node is lost");
+            base_log(js->base, LOG_L_NOTICE, "aborting job %s '%s': %s", job_row(r->job.kind)->word,
+                     r->job.subject, o != NULL && o->cancel ? "cancelled" : "the target node is lost");
             run_cancel(js->runs, r);
         }
     }

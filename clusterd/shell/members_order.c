@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/units.h"
+
 #define ALIVE_LEVEL 7
 
 /* ---- creation (A10) ---- */
@@ -17,25 +19,28 @@ static int create_refused(const struct members *ms, int rc, struct err *err)
     }
     journal_status(ms->replica->j, status);
     if (status->role == JOURNAL_WAITING) {
-        rc = err_set(err, RC_BUSY, "this node waits for its store");
+        rc = err_set(err, RC_BUSY, "this node cannot access its journal on disk yet");
     } else if (status->role != JOURNAL_EMPTY) {
-        rc = err_set(err, RC_REFUSED, "this node belongs to a cluster already");
-        err_hint(err, "see `clusterctl status`");
+        rc = err_set(err, RC_REFUSED, "this node already belongs to a cluster");
+        err_hint(err, "to see that cluster, run: clusterctl status");
     } else if (ms->base->cfg.odd_quorum.rc != 0) {
-        rc = err_set(err, RC_REFUSED, "corosync's quorum is not the majority of the nodes: %s",
+        rc = err_set(err, RC_REFUSED, "corosync is not configured for a simple majority quorum: %s",
                      ms->base->cfg.odd_quorum.msg);
         err_hint(err, "%s", ms->base->cfg.odd_quorum.hint);
     } else if (rc == RC_NO_QUORUM) {
-        (void)err_set(err, rc,
-                      "corosync has no quorum: another part of the nodes could create a cluster too");
-        err_hint(err, "start corosync on more of the nodes in its node list, or take those that do not exist "
-                      "out of corosync.conf");
+        (void)err_set(
+            err, rc,
+            "corosync has no quorum, so the unreachable nodes could create a second cluster (split brain)");
+        err_hint(err, "start corosync on a majority of the nodes in its nodelist, or remove nodes that do "
+                      "not exist from corosync.conf");
     } else if (rc == RC_BUSY) {
-        (void)err_set(err, rc, "a node has not said yet whether it belongs to a cluster");
+        (void)err_set(err, rc, "another node has not yet reported whether it belongs to a cluster");
         err_hint(err, "try again in a second");
     } else {
-        (void)err_set(err, rc, "another node belongs to a cluster already: this one is to be taken in by it");
-        err_hint(err, "`clusterctl node add` there; see `clusterctl quorum` on the others");
+        (void)err_set(
+            err, rc,
+            "another node already belongs to a cluster; this node must be added to that cluster instead");
+        err_hint(err, "on a member of that cluster, run: clusterctl node add NODE --address ADDRESS");
     }
     free(status);
     return rc;
@@ -56,7 +61,7 @@ int members_create(struct members *ms, struct err *err)
     if (rc != 0) {
         return create_refused(ms, rc, err);
     }
-    base_log(ms->base, LOG_L_NOTICE, "the cluster is created by an operator's order");
+    base_log(ms->base, LOG_L_NOTICE, "creating the cluster at an operator's request");
     return 0;
 }
 
@@ -75,9 +80,11 @@ static int force_level(const struct members *ms, uint32_t id, struct err *err)
     if (known >= needed) {
         return 0;
     }
-    (void)err_set(err, RC_REFUSED, "%s knows feature level %u, and a forced quorum needs %u (A13)",
+    (void)err_set(err, RC_REFUSED,
+                  "%s supports only feature level %u, but forcing quorum requires level %u (A13)",
                   status_node_name(ms->status, id, name), known, needed);
-    err_hint(err, "install a newer version there, or switch it off and give it up, too");
+    err_hint(err, "upgrade clusterd on that node, or power the node off so that it is evicted too; then run: "
+                  "clusterctl quorum force");
     return RC_REFUSED;
 }
 
@@ -91,15 +98,17 @@ static int force_uncounted(const struct members *ms, const struct journal_peer_s
 
     presence_world(ms->presence, &w);
     if (p->anew) {
-        rc = err_set(err, RC_REFUSED, "%s has lost its journal, and its vote with it", name);
-        err_hint(err,
-                 "switch it off, force the quorum without it, too, and start it again: it is taken in anew");
+        rc = err_set(err, RC_REFUSED, "%s has lost its journal, so it cannot vote", name);
+        err_hint(err, "power that node off, force quorum without it (clusterctl quorum force), then power it "
+                      "on; it rejoins automatically");
     } else if ((w.observing & NODE_BIT(p->member.node)) != 0) {
-        rc = err_set(err, RC_REFUSED, "clusterd of %s only observes", name);
-        err_hint(err, "see its log; restart clusterd there, or switch it off and give it up, too");
+        rc = err_set(err, RC_REFUSED, "clusterd on %s is in observer mode, so it cannot vote", name);
+        err_hint(err, "check the log on that node and restart clusterd there (systemctl restart clusterd), "
+                      "or power the node off so that it is evicted too");
     } else {
-        rc = err_set(err, RC_BUSY, "%s has not said yet what it has: try again", name);
-        err_hint(err, "if it never does: see its log, or switch it off and give it up, too");
+        rc = err_set(err, RC_BUSY, "%s has not yet reported the state of its journal", name);
+        err_hint(err, "try again; if this persists, check the log on that node, or power the node off so "
+                      "that it is evicted too");
     }
     return rc;
 }
@@ -111,11 +120,13 @@ static int force_check(const struct members *ms, const struct journal_status *s,
     char name[NAME_SIZE];
 
     if (s->open || s->role == JOURNAL_LEADER || s->role == JOURNAL_FOLLOWER) {
-        return err_set(err, RC_REFUSED, "there is a coordinator: nothing has to be forced");
+        return err_set(err, RC_REFUSED, "the cluster has a coordinator, so there is no need to force quorum");
     }
     if (s->role == JOURNAL_EMPTY || !s->member || (!s->voter && s->present_votes > 0)) {
-        (void)err_set(err, RC_REFUSED, "this node has no vote: its journal is not one to go on with");
-        err_hint(err, "run it on a node whose vote counts; see `clusterctl quorum`");
+        (void)err_set(err, RC_REFUSED,
+                      "this node has no vote, so the cluster cannot continue from its journal");
+        err_hint(err,
+                 "run this command on a node that has a vote; to list the votes, run: clusterctl quorum");
         return RC_REFUSED;
     }
     for (size_t i = 0; i < s->n_peers; i++) {
@@ -130,35 +141,37 @@ static int force_check(const struct members *ms, const struct journal_status *s,
             continue; /* where no vote is left the newest journal goes on */
         }
         if (!p->present && (ms->presence->ring & bit) != 0) {
-            (void)err_set(err, RC_REFUSED, "N3: corosync of %s is here, so it is not down",
+            (void)err_set(err, RC_REFUSED, "%s is still running corosync, so it cannot be evicted (N3)",
                           status_node_name(ms->status, id, name));
-            err_hint(err, "start its clusterd, or switch it off");
+            err_hint(err, "start clusterd on that node (systemctl start clusterd), or power the node off");
             return RC_REFUSED;
         }
         if (!p->present) {
             if ((down & bit) == 0) {
                 /* One without a vote as well: the others may have given it one since, and be gone (A9). */
-                (void)err_set(err, RC_REFUSED, "%s is not here, and was not confirmed to be down",
+                (void)err_set(err, RC_REFUSED, "%s is absent, but you did not confirm that it is powered off",
                               status_node_name(ms->status, id, name));
-                err_hint(err, "name each one that is given up");
+                err_hint(err, "confirm every absent node by name when you run: clusterctl quorum force");
                 return RC_REFUSED;
             }
             *given |= bit;
         } else if ((down & bit) != 0) {
-            return err_set(err, RC_REFUSED, "N3: %s is here, so it is not down",
+            return err_set(err, RC_REFUSED, "%s is online, so it cannot be evicted (N3)",
                            status_node_name(ms->status, id, name));
         } else if (!p->counted) {
             return force_uncounted(ms, p, err);
         } else if (p->ahead) {
             (void)err_set(err, RC_REFUSED, "%s has a newer journal than this node",
                           status_node_name(ms->status, id, name));
-            err_hint(err, "run it there");
+            err_hint(err, "on that node, run: clusterctl quorum force");
             return RC_REFUSED;
         } else if (force_level(ms, id, err) != 0) {
             return RC_REFUSED;
         }
     }
-    return *given != 0 ? 0 : err_set(err, RC_REFUSED, "no voter is missing: nothing has to be forced");
+    return *given != 0
+               ? 0
+               : err_set(err, RC_REFUSED, "no voting node is absent, so there is no need to force quorum");
 }
 
 static int force_now(struct members *ms, const struct journal_status *s, node_set given, node_set alive,
@@ -168,6 +181,7 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
     uint32_t nodes[NODES_MAX + 1];
     struct buf b = BUF_INIT;
     struct event e;
+    int64_t age_ms;
     int rc;
 
     event_init(&e, EV_QUORUM_FORCED);
@@ -177,11 +191,14 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
     e.origin = ms->base->cfg.self;
     e.session = ms->base->cfg.session;
     e.time_ms = ms->base->p.clock.wall_ms(ms->base->p.clock.ctx);
+    age_ms = e.time_ms - ms->replica->st->time_ms;
     (void)snprintf(e.by, sizeof e.by, "%s", by);
-    (void)snprintf(e.why, sizeof e.why, "%s; this node knew up to entry %llu, %lld ms",
-                   off ? "A11: half of the votes are here, and the others are off"
-                       : "A16: the majority is gone for good",
-                   (unsigned long long)s->last, (long long)ms->replica->st->time_ms);
+    (void)snprintf(
+        e.why, sizeof e.why,
+        "%s; this node had the journal up to entry %llu, and its last applied change was %s old (%s)",
+        off ? "this partition has half of the votes, and the other nodes are powered off"
+            : "the majority of the votes is permanently lost",
+        (unsigned long long)s->last, duration_text(age_ms > 0 ? age_ms : 0).text, off ? "A11" : "A16");
     if (off) {
         base_put(ms->base, &e, "off", "1");
     }
@@ -206,15 +223,14 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
     rc = b.failed ? RC_NO_MEMORY : driver_feed(ms->driver, &ev, NULL);
     buf_fini(&b);
     if (rc != 0) {
-        return err_set(
-            err, rc,
-            rc == RC_BUSY
-                ? "a survivor has not said yet what it has: try again"
-                : "the votes that are here cannot be forced to a quorum, or a node that is here has a "
-                  "newer journal: run it there");
+        return err_set(err, rc,
+                       rc == RC_BUSY
+                           ? "a surviving node has not yet reported the state of its journal; try again"
+                           : "the surviving nodes cannot form a quorum, or one of them has a newer journal; "
+                             "in that case, force quorum on that node");
     }
     ms->expect_ms = ms->base->now; /* corosync need not be given time to say that it is not quorate */
-    base_log(ms->base, LOG_L_WARNING, "alarm: the quorum is forced by %s", by);
+    base_log(ms->base, LOG_L_WARNING, "alarm: quorum was forced by %s", by);
     return 0;
 }
 
@@ -225,11 +241,11 @@ static int force_alive(const struct members *ms, node_set alive, struct err *err
         return 0;
     }
     (void)err_set(err, RC_REFUSED,
-                  "evicting nodes that may be alive needs feature level %u, and the cluster has %u (A16)",
+                  "evicting nodes that may still be running requires feature level %u, but the cluster is at "
+                  "level %u (A16)",
                   ALIVE_LEVEL, ms->replica->st->level);
-    err_hint(
-        err,
-        "power them off, wait until the storage has released their locks, then: clusterctl quorum force");
+    err_hint(err, "power those nodes off, wait until the storage has released their locks, then run: "
+                  "clusterctl quorum force");
     return RC_REFUSED;
 }
 

@@ -53,7 +53,7 @@ static struct state *snapshot_state(struct persist *ps, const struct journal_sna
         st = NULL;
     }
     if (st == NULL) {
-        base_fail_read(ps->base, "the snapshot at", s->index, &err);
+        base_fail_read(ps->base, "the journal snapshot at entry", s->index, &err);
     }
     return st;
 }
@@ -77,8 +77,8 @@ void persist_write(struct persist *ps, const struct journal_persist *p)
     }
     ps->error[0] = '\0';
     if (rc != 0) {
-        snprintf(ps->error, sizeof ps->error, "the journal cannot be written: %s%s%s", err.hint,
-                 err.hint[0] ? ": " : "", err.msg);
+        snprintf(ps->error, sizeof ps->error, "the journal cannot be written: %s%s%s", err.msg,
+                 err.hint[0] ? "; " : "", err.hint);
         base_log(ps->base, LOG_L_ERROR, "%s", ps->error);
     }
     ev.persisted.seq = p->seq;
@@ -107,8 +107,8 @@ void persist_take_snapshot(struct persist *ps)
     }
     state_encode(ps->replica->st, &blob);
     if (blob.failed || blob.len > JOURNAL_SNAPSHOT_MAX) {
-        base_log(ps->base, LOG_L_ERROR, "no snapshot: %s",
-                 blob.failed ? "out of memory" : "the state is too large");
+        base_log(ps->base, LOG_L_ERROR, "cannot take a journal snapshot: %s",
+                 blob.failed ? "out of memory" : "the cluster state is too large");
         goto out;
     }
     s.size = blob.len;
@@ -116,7 +116,7 @@ void persist_take_snapshot(struct persist *ps)
     rc = ps->base->p.store.snapshot(ps->base->p.store.ctx, &s, blob.data, &fsync_failed, &err);
     base_clock(ps->base); /* C2: what was heard before may be old by now */
     if (rc != 0) {
-        base_log(ps->base, LOG_L_ERROR, "the snapshot could not be written: %s", err.msg);
+        base_log(ps->base, LOG_L_ERROR, "cannot write the journal snapshot: %s", err.msg);
         ps->is_void = ps->is_void || fsync_failed;
         goto out;
     }
@@ -136,8 +136,8 @@ int persist_copy_snapshot(struct persist *ps, uint64_t index, uint64_t offset, v
         /* Nobody can be brought up to date with it. This node is still whole in memory, and may be needed for
          * a majority: a new one takes its place; what else the disk has lost shows at the next start. */
         base_log(ps->base, LOG_L_ERROR,
-                 "alarm: the stored snapshot at %llu is damaged, and is taken anew: look at this "
-                 "host's disk",
+                 "alarm: the journal snapshot at entry %llu is corrupt on disk; taking a new snapshot; check "
+                 "this host's disk",
                  (unsigned long long)index);
         persist_take_snapshot(ps);
     }
@@ -197,9 +197,10 @@ int persist_start(struct persist *ps, const struct journal_load *load, struct er
 
     ps->replica->replayed = load->commit;
     if (rc == RC_REFUSED) {
-        (void)refuse_newer(err, "the stored journal was written by a newer clusterd; it is left as it is");
+        (void)refuse_newer(
+            err, "the journal on disk was written by a newer version of clusterd and was left unchanged");
     } else if (rc != 0) {
-        err_set(err, rc, "the stored journal cannot be used: %s", rc_key(rc));
+        err_set(err, rc, "cannot use the journal on disk: %s", rc_key(rc));
     }
     return rc;
 }
@@ -213,7 +214,7 @@ static void wait_for_disk(struct persist *ps, const char *what, const struct err
     snprintf(text, sizeof text, "the journal cannot be %s: %s", what, err->msg);
     if (strcmp(text, ps->error) != 0) {
         memcpy(ps->error, text, sizeof text);
-        base_log(ps->base, LOG_L_ERROR, "alarm: %s; look at this host's disk", text);
+        base_log(ps->base, LOG_L_ERROR, "alarm: %s; check this host's disk", text);
     }
     ps->reload_pause_ms = ps->reload_pause_ms == 0                  ? RELOAD_MS
                           : 2 * ps->reload_pause_ms < RELOAD_MAX_MS ? 2 * ps->reload_pause_ms
@@ -234,12 +235,13 @@ bool persist_set_aside(struct persist *ps, const char *why)
     struct err err = ERR_INIT;
 
     note_line(ps);
-    base_log(ps->base, LOG_L_ERROR, "alarm: the journal of this node is set aside: %s", why);
+    base_log(ps->base, LOG_L_ERROR,
+             "alarm: moving this node's journal aside and starting with an empty one: %s", why);
     if (ps->base->p.store.set_aside(ps->base->p.store.ctx, why, &err) != 0) {
         if (why != ps->aside_why) {
             snprintf(ps->aside_why, sizeof ps->aside_why, "%s", why);
         }
-        wait_for_disk(ps, "set aside", &err);
+        wait_for_disk(ps, "moved aside", &err);
         return false;
     }
     ps->aside_why[0] = '\0';

@@ -223,16 +223,34 @@ static bool read_output(const struct run_result *res, unsigned level, struct eve
     return whole && rc == 0 && output_copy(res->output, TO_HOST, level, e) == 0;
 }
 
+/* Nodes below level 7 word this reason differently. Keep the stored text, or old and new nodes would
+ * overwrite each other's in every round. False: out of memory. */
+static bool keep_fixed_text(const struct state *st, const struct vm *vm, struct event *e)
+{
+    for (unsigned i = 0; st->level < 7 && vm->fixed[0] != '\0' && i < e->kvs; i++) {
+        if (strcmp(e->kv[i].key, "fixed") == 0) {
+            char *stored = strdup(vm->fixed);
+
+            if (stored == NULL) {
+                return false;
+            }
+            free(e->kv[i].value);
+            e->kv[i].value = stored;
+        }
+    }
+    return true;
+}
+
 /* The cluster waits for what each node says of a new VM's block devices (D1, L2). */
 static void tell_unknown(struct places *p, const struct vm *vm, const char *reason)
 {
     char text[TEXT_SIZE];
     const struct event e = {.kind = EV_VM_HOST, .num = 1};
 
-    snprintf(text, sizeof text, "which disk it has is not known: %.300s", reason);
+    snprintf(text, sizeof text, "the node cannot identify the VM's disk: %.300s", reason);
     if ((vm_hosts_silent(p->replica->st, vm) & NODE_BIT(p->base->cfg.self)) != 0 &&
         propose_about(p->proposals, vm->name, &e, text) != 0) {
-        base_fail(p->base, "what VM '%s' takes from this host cannot be told", vm->name);
+        base_fail(p->base, "cannot report the host resources of VM '%s' to the cluster", vm->name);
     }
 }
 
@@ -249,13 +267,13 @@ static void places_done(void *module, struct run *r, const struct run_result *re
     if (vm == NULL || !hash_eq(vm->xml_hash, r->xml_hash) || r->cancelled) {
         /* it is another one by now, and was looked at as such */
     } else if (!res->started || res->timed_out || res->code != 0 ||
-               !read_output(res, p->replica->st->level, &e)) {
+               !read_output(res, p->replica->st->level, &e) || !keep_fixed_text(p->replica->st, vm, &e)) {
         base_log(p->base, LOG_L_WARNING,
-                 "it is not known whether this host has all that VM '%s' takes from it: %s", vm->name,
-                 res->reason);
+                 "cannot check whether this host has the files, devices and networks that VM '%s' needs: %s",
+                 vm->name, res->reason);
         tell_unknown(p, vm, res->reason);
     } else if (vm_host_differs(vm, &e) && propose(p->proposals, &e, 0) != 0) {
-        base_fail(p->base, "what VM '%s' takes from this host cannot be told", vm->name);
+        base_fail(p->base, "cannot report the host resources of VM '%s' to the cluster", vm->name);
     }
     event_fini(&e);
     run_free(p->runs, r);

@@ -163,12 +163,13 @@ static void log_news(struct presence *p, const struct world *w)
         const char *ails = core_ailment(w, id);
 
         if (ails != NULL && ails != core_ailment(&p->world, id) && (w->stopped & NODE_BIT(id)) == 0) {
-            base_log(p->base, LOG_L_ERROR, "alarm: node %u ails: %s", id, ails);
+            base_log(p->base, LOG_L_ERROR, "alarm: node %u is unhealthy: %s", id, ails);
         }
         if ((p->group & NODE_BIT(id)) != 0 && ((w->present | w->observing) & NODE_BIT(id)) == 0 &&
             (p->world.present & NODE_BIT(id)) != 0) {
-            base_log(p->base, LOG_L_ERROR, "alarm: clusterd of node %u has said nothing for %u s: it hangs",
-                     id, SILENT_MS / 1000);
+            base_log(p->base, LOG_L_ERROR,
+                     "alarm: clusterd on node %u appears to be hung: no heartbeat for %u s", id,
+                     SILENT_MS / 1000);
         }
     }
 }

@@ -92,7 +92,7 @@ static void processors_applied(void *module, const struct event *e)
 static void tell(struct processors *p, struct event *e, const char *features)
 {
     if ((features != NULL && event_set_text(e, features) != 0) || propose(p->proposals, e, 0) != 0) {
-        base_fail(p->base, "what the processors here are cannot be told");
+        base_fail(p->base, "cannot report this host's CPU features to the cluster");
     }
 }
 
@@ -168,8 +168,8 @@ static void processors_done(void *module, struct run *r, const struct run_result
     size_t len;
 
     if (!res->started || res->timed_out || res->code != 0) {
-        base_log(p->base, LOG_L_WARNING, "what this host's processors can do for guests is not known: %s",
-                 res->timed_out ? "libvirt takes too long" : res->reason);
+        base_log(p->base, LOG_L_WARNING, "cannot determine which CPU features this host offers to VMs: %s",
+                 res->timed_out ? "libvirt timed out" : res->reason);
     }
     while (!r->cancelled && res->started && (line = output_line(&at, &len)) != NULL) {
         (void)snprintf(text, sizeof text, "%.*s", (int)(len < sizeof text ? len : sizeof text - 1), line);

@@ -118,8 +118,8 @@ static void settle(struct proposals *q, const struct event *e, const struct appl
             answer(q, q->queue, a->rc, a->rc ? &a->err : NULL, a->op);
         } else { /* it came with a snapshot */
             err_set(&unseen, RC_TIMED_OUT,
-                    "the command's outcome was not seen on this node; it may have happened");
-            err_hint(&unseen, "look at `clusterctl events`");
+                    "this node did not receive the result of the command; the command may have taken effect");
+            err_hint(&unseen, "to check whether it took effect, run: clusterctl events");
             answer(q, q->queue, RC_TIMED_OUT, &unseen, 0);
         }
         queue_pop(q);
@@ -190,9 +190,12 @@ static void expire(struct proposals *q)
 
     for (struct proposal *p = q->queue; p != NULL; p = p->next) {
         if (q->base->now >= p->expires_ms) {
-            err_set(&err, RC_TIMED_OUT, "the command was not committed within %d s; it may still happen",
-                    COMMAND_MS / 1000);
-            err_hint(&err, "look at `clusterctl events` and `clusterctl quorum`");
+            err_set(
+                &err, RC_TIMED_OUT,
+                "a majority of the nodes did not confirm the command within %d s; it may still take effect",
+                COMMAND_MS / 1000);
+            err_hint(&err, "check whether it took effect (clusterctl events) and whether the cluster has "
+                           "quorum (clusterctl quorum)");
             answer(q, p, RC_TIMED_OUT, &err, 0);
             withdraw(q, p);
         }
@@ -226,7 +229,8 @@ static void announce(struct proposals *q)
         return;
     }
     if (q->announced && !known && n != NULL && n->session != 0) {
-        base_fail(q->base, "another daemon has announced itself as node %u", q->base->cfg.self);
+        base_fail(q->base, "another clusterd has joined the cluster with this node's ID (%u)",
+                  q->base->cfg.self);
         return;
     }
     event_init(&e, EV_NODE_UP);

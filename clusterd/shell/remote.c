@@ -78,8 +78,8 @@ static void fail(struct remote *rm, struct question *q, const struct err *err)
 static int refuse(const struct remote *rm, uint32_t node, const char *text, struct err *err)
 {
     if ((rm->presence->group & NODE_BIT(node)) == 0) {
-        (void)err_set(err, RC_UNREACHABLE, "no clusterd answers there");
-        err_hint(err, "is the host on, and does clusterd run there? (systemctl status clusterd)");
+        (void)err_set(err, RC_UNREACHABLE, "clusterd on that node is not reachable");
+        err_hint(err, "check that the host is powered on, then run there: systemctl status clusterd");
     } else if (strlen(text) > EVENT_TEXT_MAX) {
         (void)err_set(err, RC_BAD_INPUT, "the request is longer than %d bytes", EVENT_TEXT_MAX);
     }
@@ -246,7 +246,7 @@ static void begin(struct remote *rm, uint32_t from, uint64_t id, const char *act
             run_free(rm->runs, r);
         }
         free(e);
-        tell_failed(rm, from, id, "too much runs there: try again later");
+        tell_failed(rm, from, id, "that node is running too many agents; try again later");
         return;
     }
     *e = (struct errand){.next = rm->errands,
@@ -286,11 +286,11 @@ bool remote_asked(struct remote *rm, uint32_t from, struct rd *r)
         /* another one's */
     } else if (strcmp(action, "inspect") != 0 && strcmp(action, "probe") != 0 &&
                strcmp(action, "life") != 0) {
-        tell_failed(rm, from, id, "its clusterd does not do that for other nodes");
+        tell_failed(rm, from, id, "clusterd on that node does not accept this request from other nodes");
     } else if (rm->base->leaving) {
-        tell_failed(rm, from, id, "its clusterd is being stopped");
+        tell_failed(rm, from, id, "clusterd is stopping on that node");
     } else if (running(rm) >= REMOTE_RUNS_MAX) {
-        tell_failed(rm, from, id, "it answers many others already: try again later");
+        tell_failed(rm, from, id, "that node is busy with other requests; try again later");
     } else {
         begin(rm, from, id, action, text, timeout_ms);
     }
@@ -314,7 +314,8 @@ void remote_done(struct remote *rm, struct run *r, const struct run_result *res)
         buf_raw(&e->answer, res->output, strlen(res->output));
     }
     if (e->answer.len == 0 || e->answer.failed) {
-        tell_failed(rm, e->from, e->id, res->reason[0] != '\0' ? res->reason : "it gave no answer");
+        tell_failed(rm, e->from, e->id,
+                    res->reason[0] != '\0' ? res->reason : "the agent on that node returned no output");
         drop_errand(rm, e);
     } else {
         send_piece(rm, e);
@@ -328,13 +329,13 @@ static void give_up(struct remote *rm, struct question *q)
     struct err err = ERR_INIT;
 
     if ((rm->presence->group & NODE_BIT(q->node)) == 0) {
-        (void)err_set(&err, RC_UNREACHABLE, "its clusterd has gone before it could answer");
+        (void)err_set(&err, RC_UNREACHABLE, "clusterd on that node disconnected before it replied");
     } else if (q->heard) {
-        (void)err_set(&err, RC_TIMED_OUT, "it did not answer in time");
+        (void)err_set(&err, RC_TIMED_OUT, "timed out waiting for that node to reply");
     } else {
         (void)err_set(&err, RC_TIMED_OUT,
-                      "its clusterd does not answer: it is of an older version, or hangs");
-        err_hint(&err, "install this node's version there, too");
+                      "clusterd on that node is not responding; it is hung or too old for this request");
+        err_hint(&err, "install the same version of clusterd on that node as on this one");
     }
     fail(rm, q, &err);
 }

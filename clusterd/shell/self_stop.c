@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/units.h"
 #include "core/fence/disk_fence.h"
 #include "core/timing.h"
 #include "shell/agent_output.h"
@@ -98,7 +99,7 @@ static void halt(struct self_stop *s, const struct vm *vm)
     if (r == NULL) {
         return;
     }
-    base_log(s->base, LOG_L_WARNING, "no quorum: VM '%s' is paused", vm->name);
+    base_log(s->base, LOG_L_WARNING, "no quorum: pausing VM '%s'", vm->name);
     if (run_vm_agent(s->runs, r, vm, "pause", left_ms(s, ASK_PERCENT, 100), &param) != 0) {
         run_free(s->runs, r);
     }
@@ -118,7 +119,8 @@ static void stop(struct self_stop *s, const struct vm *vm)
     if (r->force) {
         params_put(&param, VM_PARAM(force), "1");
     }
-    base_log(s->base, LOG_L_WARNING, "no quorum: VM '%s' is %s", vm->name, r->force ? "killed" : "shut down");
+    base_log(s->base, LOG_L_WARNING, "no quorum: VM '%s' is being %s", vm->name,
+             r->force ? "killed" : "shut down");
     if (run_vm_agent(s->runs, r, vm, "stop", timeout, &param) != 0) {
         run_free(s->runs, r);
     }
@@ -256,7 +258,7 @@ static void force(struct self_stop *s)
 /* What was begun to end VMs is called off. */
 static void call_off(struct self_stop *s)
 {
-    base_log(s->base, LOG_L_NOTICE, "quorum is back: no more VMs are ended or paused");
+    base_log(s->base, LOG_L_NOTICE, "quorum is restored: no more VMs will be stopped or paused");
     s->begun = s->forced = s->ended = false;
     s->reset_ms = 0;
     buf_reset(&s->paused);
@@ -270,15 +272,15 @@ static void call_off(struct self_stop *s)
 
 static void begin(struct self_stop *s)
 {
-    static const char *const ways[] = {[NO_QUORUM_STOP] = "this node's VMs end",
-                                       [NO_QUORUM_PAUSE] = "this node's VMs are paused (no_quorum=pause)",
-                                       [NO_QUORUM_RESET] =
-                                           "this host is reset if it has VMs (no_quorum=reset)"};
+    static const char *const ways[] = {
+        [NO_QUORUM_STOP] = "stopping the VMs on this node",
+        [NO_QUORUM_PAUSE] = "pausing the VMs on this node (no_quorum=pause)",
+        [NO_QUORUM_RESET] = "the watchdog will reset this host if it runs any VMs (no_quorum=reset)"};
 
     s->begun = true;
     s->look_ms = s->base->now;
-    base_log(s->base, LOG_L_WARNING, "no quorum for %llu ms: %s (no_quorum_timeout_ms %u)",
-             (unsigned long long)(s->base->now - lease_heard_ms(s->lease)), ways[self_stop_way(s)],
+    base_log(s->base, LOG_L_WARNING, "no quorum for %s: %s (no_quorum_timeout_ms=%u)",
+             duration_text((int64_t)(s->base->now - lease_heard_ms(s->lease))).text, ways[self_stop_way(s)],
              replica_known(s->replica)->opt.no_quorum_timeout_ms);
 }
 
@@ -324,13 +326,13 @@ const char *self_stop_says(const struct self_stop *s)
         return NULL;
     }
     if (s->ended) {
-        return "no VM is left here";
+        return "no VMs are running on this node any more";
     }
     if (s->reset_ms != 0) {
-        return "this host's watchdog resets it, and its VMs with it (no_quorum=reset)";
+        return "the watchdog will reset this host, which kills its VMs (no_quorum=reset)";
     }
-    return spares_paused(s) ? "this node's VMs are paused until the quorum is back (no_quorum=pause)"
-                            : "this node's VMs are ended";
+    return spares_paused(s) ? "the VMs on this node are paused until quorum is restored (no_quorum=pause)"
+                            : "the VMs on this node are being stopped";
 }
 
 void self_stop_fini(struct self_stop *s)

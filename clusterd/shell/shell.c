@@ -289,8 +289,9 @@ struct shell *shell_new(const struct shell_config *c, const struct ports *p, str
     struct shell *sh;
 
     if (c->self < 1 || c->self > NODES_MAX) {
-        err_set(err, RC_REFUSED, "node id %u: only 1 to %d can be used", c->self, NODES_MAX);
-        err_hint(err, "set nodeid in corosync.conf");
+        err_set(err, RC_REFUSED, "node ID %u is not supported; it must be between 1 and %d", c->self,
+                NODES_MAX);
+        err_hint(err, "change this node's nodeid in corosync.conf");
         journal_load_fini(load);
         return NULL;
     }

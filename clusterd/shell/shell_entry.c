@@ -117,11 +117,10 @@ static void own_message(struct shell *sh, uint32_t from, const void *data, size_
     format = rd_u8(&r);
     if (!r.bad && format > SHELL_MESSAGE_FORMAT) {
         if (!sh->newer_said) {
-            base_log(
-                &sh->base, LOG_L_ERROR,
-                "alarm: node %u runs a newer clusterd, whose messages this one cannot read: install that "
-                "version here",
-                from);
+            base_log(&sh->base, LOG_L_ERROR,
+                     "alarm: cannot read messages from node %u because it runs a newer clusterd; upgrade "
+                     "this node to the same version",
+                     from);
         }
         sh->newer_said = true;
     } else if (r.bad || format != SHELL_MESSAGE_FORMAT || !take_message(sh, from, type, &r)) {
@@ -385,19 +384,19 @@ static int command(struct shell *sh, uint64_t request, struct event *e, struct e
     int rc;
 
     if (event_who(e->kind) != 'C') {
-        return err_set(err, RC_USAGE, "not a command");
+        return err_set(err, RC_USAGE, "the request is not a command");
     }
     if (sh->base.leaving) {
-        return err_set(err, RC_REFUSED, "this node's clusterd is being stopped");
+        return err_set(err, RC_REFUSED, "clusterd is stopping on this node");
     }
     if (!shell_quorate(sh, why, sizeof why)) {
         err_set(err, RC_NO_QUORUM, "no quorum: %s", why);
-        err_hint(err, "see `clusterctl quorum`");
+        err_hint(err, "to see which votes are missing, run: clusterctl quorum");
         return RC_NO_QUORUM;
     }
     if (sh->digest.disputed) {
         err_set(err, RC_REFUSED, "%s", sh->digest.why);
-        err_hint(err, "restart clusterd on the node that is wrong (systemctl restart clusterd)");
+        err_hint(err, "on the node whose state is wrong, run: systemctl restart clusterd");
         return RC_REFUSED;
     }
     if (event_level(e->kind) > sh->replica.st->level) {
@@ -405,12 +404,13 @@ static int command(struct shell *sh, uint64_t request, struct event *e, struct e
         return refuse_level(err, event_key(e->kind), event_level(e->kind), sh->replica.st->level);
     }
     if (e->kind == EV_CMD_WITNESS_ADD && sh->base.cfg.arbiter) {
-        err_set(err, RC_REFUSED, "corosync has a quorum device already, and counts one only");
-        err_hint(err, "take the section 'device' out of corosync.conf on every node and restart corosync");
+        err_set(err, RC_REFUSED, "corosync already has a quorum device and supports only one");
+        err_hint(err, "remove the 'device' section from corosync.conf on every node, then restart corosync");
         return RC_REFUSED;
     }
     if (sh->proposals.queued >= QUEUE_MAX) {
-        return err_set(err, RC_BUSY, "%u requests wait already on this node", sh->proposals.queued);
+        return err_set(err, RC_BUSY, "this node is busy: %u requests are already queued",
+                       sh->proposals.queued);
     }
     rc = propose(&sh->proposals, e, request);
     if (rc != 0) {
@@ -425,7 +425,8 @@ void shell_command(struct shell *sh, uint64_t request, struct event *e)
     int rc;
 
     if (!shell_enter(sh)) {
-        err_set(&err, RC_FAILED, "this daemon has stopped after a failure: see its log");
+        err_set(&err, RC_FAILED,
+                "clusterd on this node stopped after a fatal error; see its log (journalctl -u clusterd)");
         rc = RC_FAILED;
     } else {
         rc = command(sh, request, e, &err);
@@ -444,7 +445,9 @@ int shell_create(struct shell *sh, struct err *err)
     int rc;
 
     if (!shell_enter(sh)) {
-        return err_set(err, RC_FAILED, "this daemon has stopped after a failure: see its log");
+        return err_set(
+            err, RC_FAILED,
+            "clusterd on this node stopped after a fatal error; see its log (journalctl -u clusterd)");
     }
     rc = members_create(&sh->members, err);
     shell_settle(sh);
@@ -456,7 +459,9 @@ int shell_force(struct shell *sh, node_set down, node_set alive, const char *by,
     int rc;
 
     if (!shell_enter(sh)) {
-        return err_set(err, RC_FAILED, "this daemon has stopped after a failure: see its log");
+        return err_set(
+            err, RC_FAILED,
+            "clusterd on this node stopped after a fatal error; see its log (journalctl -u clusterd)");
     }
     rc = members_force(&sh->members, down, alive, by, false, err);
     shell_settle(sh);

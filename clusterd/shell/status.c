@@ -22,7 +22,7 @@ const char *status_node_name(const struct status *s, uint32_t id, char out[NAME_
 
 static void say_why(const struct status *s, const struct journal_status *j, char *why, size_t size)
 {
-    const char *between = ": waits for ";
+    const char *between = "; waiting for ";
     char name[NAME_SIZE];
     size_t at;
 
@@ -30,7 +30,8 @@ static void say_why(const struct status *s, const struct journal_status *j, char
         (void)snprintf(why, size, "%s", j->stopped[0] ? j->stopped : j->why);
         return;
     }
-    at = (size_t)snprintf(why, size, "%u of %u votes needed, have %u", j->quorum, j->votes, j->counted_votes);
+    at = (size_t)snprintf(why, size, "only %u of %u votes available, %u needed", j->counted_votes, j->votes,
+                          j->quorum);
     for (size_t i = 0; i < j->n_peers && at < size; i++) {
         if (j->peers[i].member.votes > 0 && !j->peers[i].counted && !j->peers[i].anew) {
             at += (size_t)snprintf(why + at, size - at, "%s%s", between,
@@ -40,7 +41,7 @@ static void say_why(const struct status *s, const struct journal_status *j, char
     }
     for (size_t i = 0; i < j->n_peers && at < size; i++) {
         if (j->peers[i].member.votes > 0 && j->peers[i].anew) { /* nobody can wait for that one */
-            at += (size_t)snprintf(why + at, size - at, "; %s has lost its journal, and its vote with it",
+            at += (size_t)snprintf(why + at, size - at, "; %s has lost its journal and cannot vote",
                                    status_node_name(s, j->peers[i].member.node, name));
         }
     }
@@ -65,8 +66,8 @@ bool status_quorate(const struct status *s, char *why, size_t size)
     }
     if (s->persist->error[0] != '\0') {
         snprintf(why, size, "%s%s", s->persist->error,
-                 lease_is_spared(s->lease) ? "; VMs that run here run on while corosync has the quorum, but "
-                                             "nothing can be done with them before this is mended"
+                 lease_is_spared(s->lease) ? "; VMs on this node keep running while corosync has quorum, but "
+                                             "cannot be managed until this is fixed"
                                            : "");
         return false;
     }
@@ -75,13 +76,13 @@ bool status_quorate(const struct status *s, char *why, size_t size)
         return false;
     }
     if (s->presence->ring == 0) {
-        snprintf(why, size, "corosync does not answer on this host");
+        snprintf(why, size, "corosync is not responding on this host");
         return false;
     }
     if (presence_is_deaf(s->presence)) {
         snprintf(why, size,
-                 "corosync delivers no messages, though its ring has the quorum: is the nodelist of "
-                 "/etc/corosync/corosync.conf the same on all nodes?");
+                 "corosync has quorum but delivers no messages; check that the nodelist in "
+                 "/etc/corosync/corosync.conf is the same on all nodes");
         return false;
     }
     status = malloc(sizeof *status);

@@ -43,15 +43,12 @@ static void add_detail(const struct state *st, const struct event *e, const stru
     }
 }
 
-/* Alerts carry core_describe()'s text in the state, so each version has to word it alike. */
-static void tidy(const struct event *e, char *text)
+/* A row is one line. */
+static void tidy(char *text)
 {
-    char *at = strstr(text, "; it took network '"), *to = text;
+    char *to = text;
 
-    if (at != NULL && e->kind == EV_JOB_RESULT && event_get(e, "passed") == NULL) {
-        *at = '\0'; /* "network" is what the VM has in its definition */
-    }
-    for (at = text; *at != '\0'; at++) { /* a volume's agents are a line each */
+    for (const char *at = text; *at != '\0'; at++) { /* a volume's agents are a line each */
         if (*at != '\n') {
             *to++ = *at;
         } else if (at[1] != ' ' && at[1] != '\0') {
@@ -81,7 +78,7 @@ void trail_begin(const struct trail *t, const struct event *e, struct history_ro
     snprintf(row->why, sizeof row->why, "%s", e->why);
     core_describe(st, e, row->text, sizeof row->text);
     secret_mask_command(row->text, sizeof row->text);
-    tidy(e, row->text);
+    tidy(row->text);
     add_detail(st, e, job, row->text, sizeof row->text);
     concerns_vm(t, e, job, row->vm);
     if (n != NULL) {

@@ -281,7 +281,7 @@ static void tell(struct volumes *vs, struct run *r, const char *why)
     e->num = why != NULL;
     (void)snprintf(e->subject, sizeof e->subject, "%s", r->job.subject);
     if ((why != NULL && event_set_text(e, why) != 0) || propose(vs->proposals, e, 0) != 0) {
-        base_fail(vs->base, "what was seen of volume '%s' cannot be kept", r->job.subject);
+        base_fail(vs->base, "cannot report the status of volume '%s' to the cluster", r->job.subject);
     }
 }
 
@@ -300,7 +300,7 @@ void volumes_done(struct volumes *vs, struct run *r, const struct run_result *re
         }
         run_keep_output(vs->runs, r, res);
         if (!works) {
-            tell(vs, r, res->code == NOT_MOUNTED ? "nothing is mounted there any more" : res->reason);
+            tell(vs, r, res->code == NOT_MOUNTED ? "the volume is no longer mounted" : res->reason);
         } else if (has_news(vs, v, &r->result)) {
             tell(vs, r, NULL);
         }

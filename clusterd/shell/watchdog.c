@@ -72,13 +72,13 @@ static void promise(struct watchdog *w)
 static void say_starved(struct watchdog *w, bool starved)
 {
     if (starved && !w->starved) {
-        base_log(
-            w->base, LOG_L_ERROR,
-            "alarm: W1: no majority has answered this node for too long, and its VMs have not all ended: its "
-            "watchdog resets this host in %.1f s%s",
-            port(w)->timeout_ms / 1e3, w->self_stop->reset_ms != 0 ? " (no_quorum=reset)" : "");
+        base_log(w->base, LOG_L_ERROR,
+                 "alarm: self-fencing: this node has lost contact with the majority and still has VMs; the "
+                 "watchdog will reset this host in %.1f s%s (W1)",
+                 port(w)->timeout_ms / 1e3,
+                 w->self_stop->reset_ms != 0 ? " because no_quorum=reset is set" : "");
     } else if (!starved && w->starved) {
-        base_log(w->base, LOG_L_NOTICE, "the watchdog is petted again");
+        base_log(w->base, LOG_L_NOTICE, "self-fencing is cancelled: clusterd is feeding the watchdog again");
     }
     w->starved = starved;
 }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/units.h"
+
 #define BLOCK        4096
 #define RETRY_MS     250
 #define RETRY_MAX_MS 5000 /* its vote is missing for so long after it has come back */
@@ -60,7 +62,7 @@ static void lose(struct witness_link *w, const struct err *err)
     shut(w);
     w->error = *err;
     if (new) {
-        base_log(w->base, LOG_L_ERROR, "the witness cannot be used here: %s%s%s", err->msg,
+        base_log(w->base, LOG_L_ERROR, "this node cannot use the witness: %s%s%s", err->msg,
                  err->hint[0] ? "; " : "", err->hint);
     }
     w->pause_ms = w->pause_ms == 0                 ? RETRY_MS
@@ -125,8 +127,7 @@ void witness_opened(struct witness_link *w, uint64_t size, const struct err *err
     w->open_ms = w->base->now;
     tell_size(w, size);
     if (w->error.rc == 0) {
-        base_log(w->base, LOG_L_INFO, "the witness is open: %s, %llu MiB", w->at.path,
-                 (unsigned long long)(size >> 20));
+        base_log(w->base, LOG_L_INFO, "opened the witness %s (%s)", w->at.path, size_text(size).text);
     }
 }
 
@@ -146,7 +147,7 @@ static void works(struct witness_link *w)
         return;
     }
     if (w->error.rc != 0) {
-        base_log(w->base, LOG_L_INFO, "the witness works again");
+        base_log(w->base, LOG_L_INFO, "the witness is usable again");
     }
     w->pause_ms = 0;
     w->error.rc = 0;
@@ -202,7 +203,7 @@ static void next_piece(struct witness_link *w)
                       w->io.piece);
     }
     if (rc != 0) {
-        err_set(&err, rc, "what carries out its I/O has ended");
+        err_set(&err, rc, "the helper process for witness I/O has exited");
         lose(w, &err);
     }
 }

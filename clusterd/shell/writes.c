@@ -45,11 +45,13 @@ bool writes_synced(struct writes *w, const struct run *r, const struct run_resul
 
     if (!res->started || res->timed_out || res->code != 0) {
         base_log(w->base, LOG_L_ERROR,
-                 "C4: VM %s has ended here, and starts nowhere before its last writes are on its volumes: %s",
+                 "VM %s has stopped on this node, but cannot start on any node until its cached writes are "
+                 "flushed to its volumes: %s (C4)",
                  r->uuid, res->reason);
         return false;
     }
-    base_log(w->base, LOG_L_INFO, "what VM %s had left in this host's page cache is on its volumes", r->uuid);
+    base_log(w->base, LOG_L_INFO, "flushed the cached writes of VM %s from this host to its volumes",
+             r->uuid);
     if (c != NULL) {
         noted_put(&w->synced, r->uuid, c->index);
     }
