@@ -20,26 +20,29 @@ const ofVms = [
     {
         key: "start", label: "Start", button: "Start", places: true,
         can: (vm) => vm.operation === null && (isDown(vm) || vm.state === "paused"),
-        says: "A saved one goes on from where it was.",
-        fields: [{key: "node", label: "On", choices: () => activeNodes("the best node")}],
+        says: "A saved VM resumes from its saved state.",
+        fields: [{key: "node", label: "Node", choices: () => activeNodes("Choose automatically")}],
         words: (names, {node}) => [["vm", "start", ...(node ? ["--node", node] : []), "--", ...names]],
     },
     {
         key: "stop", label: "Stop", button: "Stop",
         can: (vm) => !isDown(vm) || vm.wanted === "running",
         fields: [{
-            key: "how", label: "How",
+            key: "how", label: "Method",
             choices: () => [
                 {
                     value: "", label: "Shut down",
-                    help: "The guest is asked to shut down, and switched off when it has not within the setting " +
-                        "stop_timeout_ms.",
+                    help: "Asks the guest to shut down. Powers off the VM if it is still running after the time " +
+                        "set in stop_timeout_ms.",
                 },
                 {
                     value: "--save", label: "Save",
-                    help: "The memory is saved to the shared volume; the next start goes on from there.",
+                    help: "Saves the VM's memory to the shared volume. The next start resumes from this saved state.",
                 },
-                {value: "--force", label: "Switch off", help: "At once; also discards a saved state."},
+                {
+                    value: "--force", label: "Power off",
+                    help: "Powers off the VM immediately, without a guest shutdown. Discards any saved state.",
+                },
             ],
         }],
         words: (names, {how}) => [["vm", "stop", ...(how ? [how] : []), "--", ...names]],
@@ -48,13 +51,13 @@ const ofVms = [
         key: "migrate", label: "Migrate", button: "Migrate", dry: true,
         can: (vm) => vm.operation === null && live.nodes.size > 1,
         fields: [
-            {key: "to", label: "To", choices: () => activeNodes("the best node")},
+            {key: "to", label: "Target node", choices: () => activeNodes("Choose automatically")},
             {
-                key: "how", label: "How",
+                key: "how", label: "Method",
                 choices: () => [
-                    {value: "", label: "as its settings say"},
-                    {value: "--live", label: "live or not at all"},
-                    {value: "--quick", label: "save, hand over, restore"},
+                    {value: "", label: "Use the VM's settings"},
+                    {value: "--live", label: "Live migration only"},
+                    {value: "--quick", label: "Quick migration (save and restore)"},
                 ],
             },
         ],
@@ -64,7 +67,7 @@ const ofVms = [
     {
         key: "reset", label: "Reset", button: "Reset", danger: true,
         can: (vm) => vm.state === "running" && vm.operation === null,
-        says: "Presses the reset button. The guest loses what it has not written.",
+        says: "Resets the VM without a guest shutdown. Data that the guest has not written to disk is lost.",
         fields: [],
         words: (names) => names.map((name) => ["vm", "reset", "--", name]),
     },
@@ -75,13 +78,13 @@ const ofNodes = [
     {
         key: "drain", label: "Drain", button: "Drain", dry: true,
         can: (node) => node.mode !== "drained" && node.state === "online",
-        says: "The node takes no VMs until it is resumed.",
+        says: "Migrates all VMs to other nodes. The node accepts no VMs until you resume it.",
         fields: [{
-            key: "blocked", label: "A VM that cannot go its normal way",
+            key: "blocked", label: "If a VM cannot migrate normally",
             choices: () => [
-                {value: "wait", label: "stays and is named"},
-                {value: "quick", label: "goes quick: saved, handed over, restored"},
-                {value: "shutdown", label: "is shut down to start elsewhere"},
+                {value: "wait", label: "Leave it on the node and report it"},
+                {value: "quick", label: "Use quick migration (save and restore)"},
+                {value: "shutdown", label: "Shut it down and start it on another node"},
             ],
         }],
         words: (names, {blocked}) => [
@@ -90,29 +93,29 @@ const ofNodes = [
     {
         key: "resume", label: "Resume", button: "Resume",
         can: (node) => node.mode !== "active",
-        says: "The node takes VMs again.",
+        says: "The node accepts VMs again.",
         fields: [{
-            key: "failback", label: "The VMs that the drain took away",
+            key: "failback", label: "VMs that the drain moved to other nodes",
             choices: () => [
-                {value: "now", label: "come home now, each as it may move"},
-                {value: "no", label: "stay where they are"},
+                {value: "now", label: "Migrate them back now (fail back)"},
+                {value: "no", label: "Leave them on their current nodes"},
             ],
         }],
         words: (names, {failback}) => [["node", "resume", "--failback", failback, "--", ...names]],
     },
     {
-        key: "fence", label: "Fence", button: "Switch off", danger: true,
+        key: "fence", label: "Fence", button: "Fence", danger: true,
         can: (node) => node.state === "online" || node.state === "unclean",
-        says: "Switches the node off through its fence device. Its VMs crash and start on other nodes once the " +
-            "device has confirmed that the node is off.",
+        says: "Powers off the node through its fence device, without shutting down its VMs. The VMs restart on " +
+            "other nodes after the device confirms that the node is off.",
         fields: [],
         words: (names) => names.map((name) => ["node", "fence", "--", name]),
     },
     {
-        key: "confirm-down", label: "Confirm that it is off", button: "It is off", danger: true,
+        key: "confirm-down", label: "Confirm power-off", button: "Confirm power-off", danger: true,
         can: (node) => node.state === "unclean" || node.state === "fencing",
-        says: "For a node that is unclean and cannot be fenced. Look at the machine first: if it still runs, its VMs " +
-            "run twice.",
+        says: "Use this when a lost node cannot be fenced. First verify that the host is powered off. If it is " +
+            "still running, its VMs will run on two nodes, which can corrupt their disks.",
         fields: [],
         words: (names) => names.map((name) => ["node", "confirm-down", "--", name]),
     },
@@ -123,12 +126,12 @@ const ofCluster = [
     {
         key: "disarm", label: "Pause high availability", button: "Pause",
         can: (cluster) => cluster.armed,
-        says: "Nothing is fenced, recovered or started again by itself. What operators ask for goes on.",
+        says: "The cluster stops fencing nodes and restarting VMs automatically. Operator commands still work.",
         fields: [{
-            key: "for", label: "For",
+            key: "for", label: "Duration",
             choices: () => [
                 {value: "30m", label: "30 minutes"}, {value: "2h", label: "2 hours"}, {value: "8h", label: "8 hours"},
-                {value: "", label: "until it is resumed"},
+                {value: "", label: "Until resumed manually"},
             ],
         }],
         words: (_, choice) => [["disarm", ...(choice.for ? ["--for", choice.for] : [])]],
@@ -136,7 +139,7 @@ const ofCluster = [
     {
         key: "arm", label: "Resume high availability", button: "Resume",
         can: (cluster) => !cluster.armed,
-        says: "What was lost while it was paused is fenced and recovered now.",
+        says: "The cluster now fences any nodes that were lost during the pause, and recovers failed VMs.",
         fields: [],
         words: () => [["arm"]],
     },
@@ -145,9 +148,10 @@ const ofCluster = [
 /** @type {Action[]} */
 const ofOperations = [
     {
-        key: "cancel", label: "Cancel", button: "Cancel it",
+        key: "cancel", label: "Cancel", button: "Cancel operation",
         can: () => true,
-        says: "It ends as soon as that is safe. A drain stops where it is; a VM that is on its way arrives, or stays.",
+        says: "The operation stops as soon as it is safe to do so. A cancelled drain does not move VMs back. " +
+            "A migrating VM either completes its migration or stays on the source node.",
         fields: [],
         words: (names) => names.map((id) => ["ops", "cancel", "--", id]),
     },
@@ -189,7 +193,7 @@ export function actions(kind, ...names) {
         : kinds[kind].all.map((action) => ({action, n: able(kind, names, action).length})).filter(({n}) => n > 0);
 
     return possible.length === 0 ? null : element("span",
-        {class: "actions", role: "group", "aria-label": `Actions on ${about}`},
+        {class: "actions", role: "group", "aria-label": `Actions for ${about}`},
         ...possible.map(({action, n}) => element("button", {
             type: "button", class: action.danger && "danger", "data-key": `${kind} ${action.key} ${about}`,
             onclick: () => perform(action, kind, able(kind, names, action)),

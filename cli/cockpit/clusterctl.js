@@ -4,7 +4,7 @@
 export class Refusal extends Error {
     /** @param {{code?: string, message?: string, hint?: string|null, question?: string}} error */
     constructor(error) {
-        super(error.message || "clusterctl gave no answer");
+        super(error.message || "clusterctl exited without a response");
         this.code = error.code || "failed";
         this.hint = error.hint || null;
         /** What has to be confirmed first, by --yes. */

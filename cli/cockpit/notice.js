@@ -5,14 +5,15 @@ import {live} from "./state.js";
 
 const place = /** @type {HTMLElement} */ (document.getElementById("notice"));
 
-const NO_RIGHTS = "Turn on administrative access at the top of this window, " +
-    "or ask to be taken into the group clusterd.";
+const NO_RIGHTS = "Turn on administrative access at the top of this window. " +
+    "For read-only access, ask an administrator to add you to the group 'clusterd'.";
 /** What clusterctl cannot know: what the page's user can do about it in Cockpit. */
 const REMEDIES = {
     "access-denied": NO_RIGHTS,
     denied: NO_RIGHTS,
-    "not-found": "The package clusterd is not installed on this host, or not whole.",
-    unreachable: "A host that is in no cluster yet gets into one by clusterctl cluster setup, or cluster join.",
+    "not-found": "The clusterd package is missing or incomplete on this host. Install or reinstall it.",
+    unreachable: "If this host is not in a cluster yet, create one (clusterctl cluster setup NAME HOST…). " +
+        "Or add this host from a node of an existing cluster (clusterctl cluster join HOST).",
 };
 
 /** @param {{code: string, hint: string|null}} error */
@@ -32,11 +33,11 @@ export function notice(change) {
     }
     document.body.classList.toggle("old", error !== null && live.cluster !== null);
     place.replaceChildren(...!error ? [] : [element("section", {class: "notice"},
-        element("h2", {}, error.code === "not-found" ? "clusterctl is not there" : error.message),
+        element("h2", {}, error.code === "not-found" ? "clusterctl was not found" : error.message),
         ...remedies(error),
-        live.cluster && element("p", {}, `What is shown here is how it was at ${live.seen && when(live.seen)}. `,
-            "The page goes on by itself as soon as clusterd answers."),
+        live.cluster && element("p", {}, `This page shows the cluster as of ${live.seen && when(live.seen)}. `,
+            "It updates automatically when clusterd responds again."),
         error.code === "unreachable" && element("button", {
             onclick: () => cockpit.jump("/system/services#/clusterd.service"),
-        }, "Look at the service"))]);
+        }, "View the clusterd service"))]);
 }

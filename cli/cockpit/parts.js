@@ -33,7 +33,7 @@ export function menu(kind, name) {
             details.open = false;
             details.querySelector("summary")?.focus();
         }
-    }}, element("summary", {"aria-label": `Actions on ${name}`, title: "Actions"}, "⋮"), list);
+    }}, element("summary", {"aria-label": `Actions for ${name}`, title: "Actions"}, "⋮"), list);
 
     details.addEventListener("focusout", (event) => { // there is no property onfocusout
         details.open = details.contains(/** @type {Node|null} */ (event.relatedTarget)) && details.open;

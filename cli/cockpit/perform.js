@@ -24,7 +24,7 @@ function typed(words) {
  * @param {number} [all] so many there are, where not all are drawn
  */
 function table(heads, rows, all = rows.length) {
-    const label = {role: "group", "aria-label": "What would happen"};
+    const label = {role: "group", "aria-label": "Affected VMs"};
 
     return element("div", {class: "wide", tabindex: rows.length > 8 && 0, ...label},
         element("table", {},
@@ -38,7 +38,7 @@ function moveRow(move) {
     return element("tr", {class: move.refused ? "refused" : null},
         element("th", {scope: "row"}, element("bdi", {}, move.vm)),
         element("td", {}, move.from || "-"), element("td", {}, move.to || "-"),
-        element("td", {}, move.refused ? "cannot" : move.how),
+        element("td", {}, move.refused ? "blocked" : move.how),
         element("td", {}, move.why, move.hint && element("p", {class: "hint"}, "hint: ", move.hint)));
 }
 
@@ -48,10 +48,10 @@ function planned(plan) {
     const count = (/** @type {number} */ n) => `${n} VM${n === 1 ? "" : "s"}`;
 
     return element("div", {class: "plan"},
-        element("p", {}, plan.length === 0 ? "nothing would move" : [
-            go.length > 0 && `${count(go.length)} would move`, stay.length > 0 && `${count(stay.length)} cannot`,
+        element("p", {}, plan.length === 0 ? "No VMs would move" : [
+            go.length > 0 && `${count(go.length)} would move`, stay.length > 0 && `${count(stay.length)} cannot move`,
         ].filter(Boolean).join(", ")),
-        plan.length > 0 && table(["VM", "From", "To", "How", "Why"], [...stay, ...go].map(moveRow)));
+        plan.length > 0 && table(["VM", "From", "To", "Method", "Reason"], [...stay, ...go].map(moveRow)));
 }
 
 /**
@@ -166,7 +166,7 @@ export function perform(action, kind, names) {
             return;
         }
         go.disabled = true;
-        preview.replaceChildren(element("p", {}, "Looking what would go where…"));
+        preview.replaceChildren(element("p", {}, "Planning the migrations…"));
         const seen = await call(...words.slice(0, 2), "--dry-run", ...words.slice(2)).then(
             (/** @type {Plan} */ {plan}) => planned(plan), trouble);
 
@@ -179,7 +179,7 @@ export function perform(action, kind, names) {
     /** @param {boolean} agreed @param {string[][]} [commands] */
     async function begin(agreed, commands = action.words(names, choice)) {
         turn++;
-        foot.replaceChildren(element("p", {role: "status"}, "Asking the cluster…"));
+        foot.replaceChildren(element("p", {role: "status"}, "Sending the request…"));
         const {operations, errors, questions, asked} = await run(commands, agreed);
 
         if (questions.length > 0 && operations.length === 0) {
@@ -195,7 +195,7 @@ export function perform(action, kind, names) {
      * @param {string[][]} asked their commands
      */
     function ask(questions, asked) {
-        const yes = element("button", {type: "button", class: "danger", onclick: () => begin(true, asked)}, "Go on");
+        const yes = element("button", {type: "button", class: "danger", onclick: () => begin(true, asked)}, "Continue");
         const no = element("button", {type: "button", onclick: close}, "Cancel");
 
         body.replaceChildren(...questions.map((q) => element("p", {class: "question", role: "alert"}, q)));
@@ -209,10 +209,10 @@ export function perform(action, kind, names) {
         const done = element("button", {type: "button", onclick: close}, "Close");
         /** @param {number} failed */
         const end = (failed) => {
-            said.textContent = failed + errors.length === 0 ? "Done." : "Not all of it was done.";
+            said.textContent = failed + errors.length === 0 ? "Done." : "The action did not fully succeed.";
         };
 
-        said.textContent = "It goes on when you close this.";
+        said.textContent = "The operation continues if you close this dialog.";
         body.replaceChildren(...errors.map(trouble));
         foot.replaceChildren(done, said);
         done.focus();

@@ -121,7 +121,7 @@ function frame() {
         const b = under(event);
 
         box.title = !b ? ""
-            : `${b.vm.name}: ${b.kind === "coming" ? "moves here" : b.vm.state}, ${memory(b.vm.memory_mib)}`;
+            : `${b.vm.name}: ${b.kind === "coming" ? "incoming" : b.vm.state}, ${memory(b.vm.memory_mib)}`;
     }
 
     /** @param {MouseEvent} event */

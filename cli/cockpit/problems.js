@@ -56,7 +56,7 @@ export function problems(chosen = () => true) {
         title.textContent = `${all.length} ${all.length === 1 ? "problem" : "problems"}`;
         arrange(shown.map((p) => [p.text, p]));
         more.hidden = all.length <= FIRST + 1;
-        more.textContent = whole ? "Show the first ones only" : `Show ${all.length - FIRST} more`;
+        more.textContent = whole ? "Show fewer" : `Show ${all.length - FIRST} more`;
     }
 
     return {

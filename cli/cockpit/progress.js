@@ -32,7 +32,7 @@ function row(op) {
 /** @param {Ended} operation what keeps VMs where they are, and what would let them go */
 function remarks({blocked = [], remedies = []}) {
     return [
-        ...blocked.map((b) => element("p", {}, `${b.vm} stays: ${b.why}`)),
+        ...blocked.map((b) => element("p", {}, `VM '${b.vm}' was not moved: ${b.why}`)),
         ...remedies.map((r) => element("p", {class: "hint"}, `hint: ${r.vm}: ${r.hint}`)),
     ];
 }

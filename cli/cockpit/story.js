@@ -36,9 +36,9 @@ export function story(kind, name, more = async () => {}) {
     ask();
     return {
         elements: [
-            element("section", {}, element("h3", {}, "Why"), failed, why),
-            element("section", {}, element("h3", {}, "Last events"), events,
-                element("p", {}, element("a", {href: place("events", kind, name)}, "All its events"))),
+            element("section", {}, element("h3", {}, "Explanation"), failed, why),
+            element("section", {}, element("h3", {}, "Recent events"), events,
+                element("p", {}, element("a", {href: place("events", kind, name)}, "View all events"))),
         ],
         update: (change) => {
             if (change.cluster || change.nodes.size > 0 || change[kind === "vm" ? "vms" : "nodes"].has(name)) {

@@ -4,14 +4,14 @@ import {seconds} from "./moments.js";
 
 /** What a VM waits for, one after the other, with the time that ends it. */
 const PARTS = /** @type {const} */ ([
-    {part: "confirm", until: "confirmed", label: "to know that it was off"},
-    {part: "place", until: "decided", label: "to find a place"},
-    {part: "turn", until: "started", label: "to wait for its turn"},
-    {part: "start", until: "up", label: "to start"},
+    {part: "confirm", until: "confirmed", label: "power-off confirmation"},
+    {part: "place", until: "decided", label: "placement"},
+    {part: "turn", until: "started", label: "start queue"},
+    {part: "start", until: "up", label: "VM start"},
 ]);
 
 /** What no line shows: it is before the loss, or after the VM is up. */
-const BESIDE = {detect: "to see the loss", guest: "until its guest answered"};
+const BESIDE = {detect: "failure detection", guest: "guest boot"};
 
 const NAMED_MAX = 40; // more lines are thinner, and have no name beside them
 const HEIGHT = 20, THIN = 4, AXIS = 22;
@@ -64,12 +64,12 @@ function line(vm, lost, all, y, height) {
         const end = ms(vm[until]), to = end === null ? all : Math.min(end - lost, all);
 
         if (to > from) {
-            const not = end === null ? `, not yet: ${vm.error || vm.why || vm.state}` : "";
+            const not = end === null ? ` so far; not finished: ${vm.error || vm.why || vm.state}` : "";
 
             bars.push(svg("rect", {
                 class: end === null ? `${part} open` : part, x: percent(from, all), width: percent(to - from, all), y,
                 height: height > THIN ? height - 6 : height,
-            }, svg("title", {}, `${vm.vm}: ${seconds(to - from)} ${label}${not}`)));
+            }, svg("title", {}, `${vm.vm}: ${label}, ${seconds(to - from)}${not}`)));
         }
         if (end === null) {
             break;

@@ -48,6 +48,8 @@ interface Cluster {
 }
 
 interface Problem {
+    /** The kind of problem, such as "no-fence-device". An older clusterd omits it. */
+    code?: string;
     about: string;
     text: string;
     hint: string | null;

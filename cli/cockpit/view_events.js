@@ -46,7 +46,7 @@ export function eventRow(event) {
         // an operation's begin has the node that the VM comes from, and reads as if it began there
         event.node && event.kind !== "op-begin" && unnamed(event.node) &&
             element("span", {}, " ", link("node", event.node)),
-        why && element("p", {class: "why"}, "why: ", ...linked(why)));
+        why && element("p", {class: "why"}, "reason: ", ...linked(why)));
 }
 
 /** Those that match, newest first; only some of them are drawn, for there may be ten thousands. */
@@ -116,13 +116,13 @@ export const events = {
     title: "Events",
     listed: true,
     show(root, [kind = "", name = ""]) {
-        const search = element("input", {type: "search", placeholder: "text, why, kind, VM or node"});
+        const search = element("input", {type: "search", placeholder: "Text, reason, kind, VM or node"});
         const since = element("select", {}, ...[
-            ["", "the newest"], ["1h", "the last hour"], ["1d", "the last day"], ["7d", "the last week"],
-            ["3650d", "all"],
+            ["", "Most recent"], ["1h", "Last hour"], ["1d", "Last 24 hours"], ["7d", "Last 7 days"],
+            ["3650d", "All"],
         ].map(([value, label]) => element("option", {value}, label)));
-        const node = select("all", [...live.nodes.keys()], kind === "node" ? name : "");
-        const vm = element("input", {list: "vm-names", value: kind === "vm" ? name : "", placeholder: "all"});
+        const node = select("All", [...live.nodes.keys()], kind === "node" ? name : "");
+        const vm = element("input", {list: "vm-names", value: kind === "vm" ? name : "", placeholder: "All"});
         const failed = element("div"), list = new List();
         /** @type {ClusterEvent[]} come since the last frame */
         let fresh = [];
@@ -176,7 +176,7 @@ export const events = {
         root.append(
             element("h2", {}, "Events"),
             element("form", {class: "filter", role: "search", onsubmit: (e) => e.preventDefault()},
-                field("Search", search), field("Since", since), field("Node", node), field("VM", vm),
+                field("Search", search), field("Period", since), field("Node", node), field("VM", vm),
                 element("datalist", {id: "vm-names"},
                     ...[...live.vms.keys()].slice(0, 1000).map((value) => element("option", {value})))),
             failed, element("section", {}, list.root));

@@ -8,8 +8,8 @@ import {everything, live} from "./state.js";
 
 const OPERATIONS = 20; /* then they are counted */
 
-const LEGEND = [["here", "running"], ["busy", "starts, stops or moves"], ["coming", "moves here"],
-    ["lost", "paused or unknown"], ["mean", "average of all nodes"]];
+const LEGEND = [["here", "running"], ["busy", "starting, stopping or migrating"], ["coming", "incoming"],
+    ["lost", "paused, failed or unknown"], ["mean", "average of all nodes"]];
 
 /** The votes, as `clusterctl quorum` says it. */
 function votes() {
@@ -17,7 +17,7 @@ function votes() {
 
     return [
         c.quorate ? element("strong", {}, "quorate") : element("strong", {class: "bad"}, "NO QUORUM"),
-        `: ${c.votes} of ${c.expected_votes} votes are present, ${c.quorum} are needed`,
+        `: ${c.votes} of ${c.expected_votes} votes present, ${c.quorum} needed`,
         c.outlook && `; ${c.outlook}`,
     ];
 }
@@ -36,19 +36,22 @@ function counts() {
 const step = (title, text, ...commands) => element("li", {}, element("strong", {}, title), " ", text,
     element("pre", {}, commands.join("\n")));
 
+/** @param {Problem} p an older clusterd sends no code, so its hint identifies the problem */
+const isUnfenced = (p) => (p.code ? p.code === "no-fence-device" : p.hint?.startsWith("clusterctl fence add"));
+
 /** What `clusterctl cluster setup` says at its end, while it is still to be done. */
 function next() {
-    return live.vms.size ? [] : [element("h2", {}, "What comes next"), element("p", {}, "Typed on any of the hosts:"),
+    return live.vms.size ? [] : [element("h2", {}, "Next steps"), element("p", {}, "Run these commands on any node:"),
         element("ol", {},
-            live.problems.some((p) => p.hint?.startsWith("clusterctl fence add")) &&
-                step("A fence device for each host:",
-                    "without it nothing of a lost host ever starts elsewhere by itself.",
+            live.problems.some(isUnfenced) &&
+                step("Add a fence device for each node.",
+                    "Without one, the VMs of a lost node cannot restart automatically on another node.",
                     "clusterctl fence add ipmi-node1 --agent fence_ipmilan --nodes node1 " +
                         "ip=ADDRESS username=USER --from-file password=-"),
-            !live.volumes.size && step("A volume for the disks of VMs:",
-                "a folder that all hosts have mounted at the same path, such as an NFS share.",
+            !live.volumes.size && step("Add a volume for VM disks.",
+                "Use a directory that all nodes mount at the same path, such as an NFS share.",
                 "clusterctl volume add vol1 --source /mnt/vol1"),
-            step("The first VM:", "one that libvirt has on a node, or the domain XML that virt-install prints.",
+            step("Add the first VM.", "Import a libvirt VM from a node, or use domain XML from virt-install.",
                 "clusterctl vm add NAME --from NODE", "clusterctl vm add web1.xml --start"))];
 }
 
@@ -103,7 +106,7 @@ export const overview = {
         const room = element("p", {class: "note"});
         const summary = element("p", {class: "counts"}), todo = element("section", {class: "next"});
         const operations = element("ul", {class: "operations"}), volumes = element("ul", {class: "volumes"});
-        const under_way = element("section", {}, element("h2", {}, "Under way"), operations);
+        const under_way = element("section", {}, element("h2", {}, "Operations in progress"), operations);
         const storage = element("section", {}, element("h2", {}, "Volumes"), volumes);
         const drawOperations = children(operations, operation), drawVolumes = children(volumes, volume);
 
@@ -118,9 +121,9 @@ export const overview = {
             wrong.update(change);
             nodes.update(change);
             if (change.cluster || change.problems) {
-                calm.textContent = live.problems.length ? "" : "Nothing is wrong.";
+                calm.textContent = live.problems.length ? "" : "No problems found.";
                 quorum.replaceChildren(...votes().map((part) => part || ""));
-                room.textContent = live.cluster?.room ? `Room: ${live.cluster.room}.` : "";
+                room.textContent = live.cluster?.room ? `Failover capacity: ${live.cluster.room}.` : "";
             }
             if (change.vms.size) {
                 summary.replaceChildren("VMs:", ...counts());

@@ -8,8 +8,8 @@ import {partLabel, timeline} from "./timeline.js";
 
 const DRAWN = 20;
 const HOW = {
-    fenced: "fenced", off: "known to be off", operator: "confirmed off by an operator", returned: "back",
-    ended: "ended",
+    fenced: "fenced", off: "confirmed off by its fence devices", operator: "confirmed off by an operator",
+    returned: "rejoined",
 };
 
 /** @param {string|null} from @param {string|null} to */
@@ -17,25 +17,28 @@ const lasted = (from, to) => (from && to ? seconds(Date.parse(to) - Date.parse(f
 
 /** @param {Recovery} r */
 function beginning(r) {
+    if (r.vm) {
+        return `${r.vm} stopped unexpectedly at ${when(r.lost)} on ${r.node}`;
+    }
+    if (r.how === "ended") {
+        return `VMs on ${r.node} were found stopped at ${when(r.lost)}`;
+    }
     const how = r.how ? HOW[r.how] : "";
 
-    if (r.vm) {
-        return `${r.vm} ended ${when(r.lost)} on ${r.node}`;
-    }
     if (!r.seen) {
-        return `${r.node} went down unseen, ${how} at ${when(r.lost)}`;
+        return `${r.node} went down at an unknown time, ${how} at ${when(r.lost)}`;
     }
-    return `${r.node} lost ${when(r.lost)}, ` + (r.confirmed ? `${how} after ${lasted(r.lost, r.confirmed)}`
-        : `and not known to be off for ${lasted(r.lost, new Date().toISOString())}`);
+    return `${r.node} lost at ${when(r.lost)}, ` + (r.confirmed ? `${how} after ${lasted(r.lost, r.confirmed)}`
+        : `power-off still not confirmed after ${lasted(r.lost, new Date().toISOString())}`);
 }
 
 /** @param {Recovery} r how it went, in clusterctl's words */
 function summary(r) {
     const up = r.vms.filter((vm) => vm.up).length, n = r.vms.length;
-    const vms = n === 0 ? r.confirmed && ", no VM had to be started"
+    const vms = n === 0 ? r.confirmed && ", no VMs needed a restart"
         : `, ${up} of ${n} VM${n === 1 ? "" : "s"} up${r.ended && up > 0 ? ` after ${lasted(r.lost, r.ended)}` : ""}`;
-    const slowest = r.slowest &&
-        `; slowest: ${seconds(r.slowest.ms)} ${partLabel(r.slowest.part)}${r.slowest.vm ? `, ${r.slowest.vm}` : ""}`;
+    const slowest = r.slowest && `; slowest step: ${partLabel(r.slowest.part)} ` +
+        `(${seconds(r.slowest.ms)}${r.slowest.vm ? `, ${r.slowest.vm}` : ""})`;
 
     return beginning(r) + (vms || "") + (slowest || "");
 }
@@ -52,7 +55,7 @@ function row(vm) {
 
 /** @param {Recovery} r */
 function table(r) {
-    const heads = ["VM", "State", "On", "Decided", "Begun", "Started in", "Up after", "Why"];
+    const heads = ["VM", "State", "New node", "Placement", "Start queue", "VM start", "Total", "Reason"];
 
     return element("div", {class: "wide"}, element("table", {},
         element("thead", {}, element("tr", {}, ...heads.map((h) => element("th", {scope: "col"}, h)))),
@@ -105,11 +108,12 @@ export const recoveries = {
             const toggle = (/** @type {string} */ what) => (/** @type {boolean} */ open) => opened.set(what, open);
 
             return folded(text, opened.get(key) ?? i === 0, () => [
-                element("p", {}, "why: ", r.why),
-                ...(r.error ? [element("p", {role: "alert"}, `${r.fences} tries to fence it; ${r.error}`)] : []),
+                element("p", {}, "Reason: ", r.why),
+                ...(r.error ? [element("p", {role: "alert"}, `Fencing attempts: ${r.fences}; last error: ${r.error}`)]
+                    : []),
                 ...(r.vms.length === 0 ? [] : [
                     timeline(r, text),
-                    folded("As a table", opened.get(`${key} table`) ?? false, () => [table(r)], toggle(`${key} table`)),
+                    folded("Table view", opened.get(`${key} table`) ?? false, () => [table(r)], toggle(`${key} table`)),
                 ]),
             ], toggle(key));
         }
@@ -128,10 +132,10 @@ export const recoveries = {
                 return;
             }
             printed = text;
-            list.replaceChildren(...(all.length === 0 ? [element("p", {}, "no node was lost")]
+            list.replaceChildren(...(all.length === 0 ? [element("p", {}, "No recoveries have been recorded.")]
                 : all.slice(0, DRAWN).map(draw)));
             if (all.length > DRAWN) {
-                list.append(folded(`${all.length - DRAWN} older ones`, false,
+                list.append(folded(`Older recoveries (${all.length - DRAWN})`, false,
                     () => all.slice(DRAWN).map((r) => draw(r, 1))));
             }
         });

@@ -21,13 +21,14 @@ function facts(vm, more) {
     const cpus = more?.cpus ?? vm.cpus;
 
     return list([
-        ["State", element("span", {},
-            state(vm.state), more?.suspended && " (suspended by hand)", `, wanted ${vm.wanted}`)],
+        ["State", element("span", {}, state(vm.state), more?.suspended && " (suspended by an operator)")],
+        ["Desired state", vm.wanted],
         ["Node", vm.node && link("node", vm.node)],
         ["Owner", vm.owner !== vm.node && vm.owner && link("node", vm.owner)],
         ["Last error", vm.error],
-        ["Last end", more?.ended && `${when(more.ended.time)}, on node ${more.ended.node}, because ${more.ended.text}`],
-        ["Guest", more?.guest && `${more.guest} since ${when(more.guest_since)}`],
+        ["Last stop", more?.ended && `${when(more.ended.time)} on node ${more.ended.node}, because ${more.ended.text}`],
+        ["Guest", more?.guest &&
+            `${more.guest === "hangs" ? "not responding" : "responding"} since ${when(more.guest_since)}`],
         ["Restart needed", more?.restart_needed],
         ["Priority", vm.priority],
         ["Size", `${memory(vm.memory_mib)}, ${cpus} CPU${cpus === 1 ? "" : "s"}`],
@@ -53,7 +54,7 @@ export const vm = {
             const now = live.vms.get(name);
 
             tools.update();
-            how.replaceChildren(now ? facts(now, more) : element("p", {role: "alert"}, `There is no VM '${name}'.`));
+            how.replaceChildren(now ? facts(now, more) : element("p", {role: "alert"}, `VM '${name}' does not exist.`));
         }
 
         root.append(element("h2", {}, "VM ", element("bdi", {}, name)), tools.element, element("section", {}, how),
@@ -79,7 +80,7 @@ export const node = {
 
         root.append(element("h2", {}, "Node ", element("bdi", {}, name)), tools.element);
         if (!live.nodes.has(name)) {
-            root.append(element("p", {role: "alert"}, `There is no node '${name}'.`));
+            root.append(element("p", {role: "alert"}, `Node '${name}' does not exist.`));
         }
         root.append(wrong.element, element("section", {}, row.element), vms, ...tale.elements);
         const table = vmTable(vms, (one) => one.node === name || (!one.node && one.owner === name));

@@ -44,7 +44,7 @@ function note(vm) {
 
     return op ? `${op.kind}${op.to && op.to !== vm.node ? ` to ${op.to}` : ""}${
         op.progress === null ? "" : ` ${Math.round(op.progress * 100)} %`}`
-        : vm.error || (vm.guest === "hangs" ? "guest hangs" : vm.restart_needed ? "restart needed" : "");
+        : vm.error || (vm.guest === "hangs" ? "guest not responding" : vm.restart_needed ? "restart needed" : "");
 }
 
 /**
@@ -54,7 +54,7 @@ function note(vm) {
 function row(name, chosen) {
     const cells = COLUMNS.map(({key}) => (key === "name" ? element("th", {class: `of-${key}`, scope: "row"})
         : element("td", {class: `of-${key}`})));
-    const box = element("input", {type: "checkbox", "aria-label": `Choose ${name}`, value: name});
+    const box = element("input", {type: "checkbox", "aria-label": `Select ${name}`, value: name});
     const tr = element("tr", {}, element("td", {class: "of-choice"}, box), ...cells);
 
     cells[0].append(link("vm", name));
@@ -113,7 +113,7 @@ function seen(body, vms, height) {
  */
 function choice(chosen, clear) {
     const text = element("span", {role: "status"}), doing = element("span");
-    const bar = element("div", {class: "choice"}, text, doing, element("button", {onclick: clear}, "Choose none"));
+    const bar = element("div", {class: "choice"}, text, doing, element("button", {onclick: clear}, "Clear selection"));
     let offered = "";
 
     return {
@@ -122,7 +122,7 @@ function choice(chosen, clear) {
             const now = chosen.size ? actions("vm", ...chosen) : null;
 
             bar.hidden = chosen.size === 0;
-            text.textContent = chosen.size ? `${chosen.size.toLocaleString()} chosen` : "";
+            text.textContent = chosen.size ? `${chosen.size.toLocaleString()} selected` : "";
             if (offered !== (offered = `${now?.textContent} ${[...chosen]}`)) {
                 doing.replaceChildren(now || "");
             }
@@ -149,7 +149,7 @@ export function vmTable(root, within = () => true) {
             asked.column = key;
             choose();
         }}, title)));
-    const every = element("input", {type: "checkbox", "aria-label": "Choose all that are listed", onchange: () => {
+    const every = element("input", {type: "checkbox", "aria-label": "Select all listed VMs", onchange: () => {
         vms.forEach((vm) => (every.checked ? chosen.add(vm.name) : chosen.delete(vm.name)));
         choose(new Set(vms.map((vm) => vm.name)));
     }});

@@ -48,7 +48,7 @@ def test_a_change_touches_what_it_is_about(page):
     page.see("hint: look at it")
     assert run(page, "return kept.every((li) => li.isConnected) && document.activeElement.localName === 'summary'")
     run(page, "stand.change({nodes: {set: [], gone: ['node2']}, problems: []})")
-    page.see("Nothing is wrong.")
+    page.see("No problems found.")
     assert "node2" not in page.text(".nodes .head")
 
 
@@ -66,24 +66,35 @@ def test_the_last_picture_stays_while_clusterd_is_away(page):
     show(page, "three")
     run(page, "stand.line({error: {code: 'unreachable', message: 'no clusterd', hint: 'is it running?'}})")
     page.see("hint: is it running?", "#notice")
-    page.see("how it was at", "#notice")
+    page.see("shows the cluster as of", "#notice")
     assert "db1" in page.text("main") and page.all("body.old")
     run(page, "stand.line({status: {...stand.status, vms: []}})")
     page.until("a live picture", lambda: not page.all("body.old, #notice section"))
-    page.see("What comes next")
+    page.see("Next steps")
+
+
+def test_next_steps_find_the_fence_problem_by_code(page):
+    """By its hint only if clusterd is older and sends no code."""
+    show(page, "empty")
+    page.see("Add a fence device", ".next")
+    problem = {"about": "prod", "text": "another problem", "hint": "clusterctl fence add --help"}
+    run(page, "stand.change({problems: [arguments[0]]})", {**problem, "code": "another-code"})
+    page.until("no such step", lambda: "Add a fence device" not in page.text(".next"))
+    run(page, "stand.change({problems: [arguments[0]]})", problem)
+    page.see("Add a fence device", ".next")
 
 
 def test_it_comes_back_by_itself(page):
     """As after an upgrade of the package, or when Cockpit's bridge was ended."""
     show(page, "three")
     run(page, "stand.end()")
-    page.see("clusterctl was ended", "#notice")
+    page.see("clusterctl was terminated", "#notice")
     page.until("a live picture", lambda: not page.all("body.old, #notice section"))
 
 
 def test_why_there_is_nothing_to_see(page):
     for scene, remedy in (("denied", "administrative access"), ("unreachable", "systemctl status clusterd"),
-                          ("missing", "package clusterd")):
+                          ("missing", "clusterd package")):
         page.driver.get("about:blank")
         page.driver.get(f"{page.url}?scene={scene}")
         page.see(remedy, "#notice")

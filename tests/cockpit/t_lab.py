@@ -26,7 +26,7 @@ def ready():
 
 def test_vm_moves(page):
     page.go("/vm/db1")
-    page.see("it is here")
+    page.see("the VM is on this node")
     page.click("Migrate")
     page.see("1 VM would move", "dialog")
     page.click("Migrate", "dialog")
@@ -42,12 +42,12 @@ def test_host_dies(page):
     page.go("/")
     page.see("node3")
     page.lab.host("node3").crash()
-    page.see("was fenced, and is switched off", ".problems")
+    page.see("was fenced and is powered off", ".problems")
     page.until("its VMs run elsewhere", lambda: all(
         (vm.get("state"), vm.get("node") != "node3") == ("running", True)
         for vm in map(page.lab.vm, ("web1", "web2"))))
     page.go("/recoveries")
-    page.see("node3 lost")
+    page.see("node3 lost at")
     page.see("fenced after")
     page.see("2 of 2 VMs up after")
     assert page.driver.execute_script("return window.loaded") == "once"
@@ -97,5 +97,5 @@ def test_who_may_only_look(page):
     with real.cockpit(host, 9091, ("runuser", "-u", "looker", "--")) as own:
         own.see("node1")
         own.go("/vm/web1")
-        own.see("it is here")
+        own.see("the VM is on this node")
         assert not own.all("main .actions, header .actions"), own.text("main")

@@ -35,7 +35,7 @@ def test_each_view_of_each_cluster(page):
             if name:
                 page.driver.execute_script("cockpit.location.go([arguments[0], arguments[1]])", place, name)
                 page.until(f"{place} {name}", lambda name=name: name.strip()[:20] in page.text("main h2"))
-                page.see("is as it is")
+                page.see("is explained here")
         for view in ("vms", "recoveries", "events"):
             page.go(f"/{view}")
             page.until(view, lambda: page.all("main *"))
@@ -46,14 +46,14 @@ def test_each_view_of_each_cluster(page):
 
 def test_overview_says_what_may_be_lost(page):
     show(page, "three")
-    page.see("one more vote may be lost, not two")
-    page.see("Room: the VMs of any 2 nodes find a place on the others")
+    page.see("the cluster can lose one more vote")
+    page.see("Failover capacity: the VMs of any 2 nodes fit on the other nodes")
 
 
 def test_drain_shows_what_would_happen(page):
     show(page, "three", "/node/node2")
     page.click("Drain")
-    page.see("2 VMs would move, 1 VM cannot", "dialog")
+    page.see("2 VMs would move, 1 VM cannot move", "dialog")
     page.see("hint: clusterctl vm set", "dialog")
     assert not asked(page, "node", "drain", "--no-wait"), "nothing was begun before it was confirmed"
     page.click("Drain", "dialog")
@@ -68,10 +68,10 @@ def test_what_loses_something_asks_in_the_same_words(page):
     page.click("Stop")
     page.all("dialog [value='--force']")[0].click()
     page.click("Stop", "dialog")
-    page.see("db2 is switched off at once, like a machine whose cord is pulled", "dialog")
+    page.see("VM 'db2' will be powered off immediately", "dialog")
     assert page.focused() == "Cancel"
     assert not asked(page, "--yes")
-    page.click("Go on", "dialog")
+    page.click("Continue", "dialog")
     page.see("Done.", "dialog")
     assert len(asked(page, "--yes", "--force", "db2")) == 1
 
@@ -89,7 +89,7 @@ def test_several_at_once(page):
 def test_who_may_only_look(page):
     """As clusterctl lets the group look, and Cockpit knows of no administrator's rights."""
     show(page, "looks", "/vm/db2")
-    page.see("is as it is")
+    page.see("is explained here")
     assert not page.all("main .actions, header .actions"), page.text("main")
 
 

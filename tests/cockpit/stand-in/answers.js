@@ -14,13 +14,13 @@ function aRecovery(node, names, ago, open = 0) {
             decided: up ? at(640 - ago) : null, started: up ? at(turn - ago) : null,
             up: up ? at(turn + 350 + i % 7 * 90 - ago) : null,
             state: up ? "up" : "waiting", starts: up ? 1 : 0, error: null,
-            why: up ? `node 'node${1 + i % 2}' has most memory free (21092 MiB) of 2 possible` : "no node has room for it",
+            why: up ? `node 'node${1 + i % 2}' has the most free memory (20.6 GiB) of 2 eligible nodes` : "no node has enough free memory",
         };
     });
     const last = vms.filter((vm) => vm.up).sort((a, b) => Date.parse(a.up) - Date.parse(b.up)).pop();
 
     return {
-        node, vm: null, why: `node '${node}' is out of the membership and had not left`, lost: at(-ago), seen: true,
+        node, vm: null, why: `node '${node}' dropped out of the membership unexpectedly`, lost: at(-ago), seen: true,
         confirmed: at(620 - ago), how: "fenced", fences: 1, error: null, back: null, ended: open || !last ? null : last.up,
         slowest: last && !open ? {part: "turn", ms: Date.parse(last.started) - Date.parse(last.decided), vm: last.vm} : null, vms,
     };
@@ -47,7 +47,7 @@ function trail(words, {nodes, vms, cluster}) {
         return {
             time: at((i - n) * 60000), term: 4, index: cluster.index - n + i, kind: vm ? "job" : "node-up", node, vm, op: null,
             text: vm ? `start '${vm}' on node '${node}'` : `node-up node ${node}`,
-            why: vm && `node '${node}' has most memory free (${i} MiB) of 2 possible`,
+            why: vm && `node '${node}' has the most free memory (${i} MiB) of 2 eligible nodes`,
         };
     }).filter((e) => [about("--vm") || e.vm, about("--node") || e.node].join() === [e.vm, e.node].join() &&
         JSON.stringify(e).toLowerCase().includes(search));
@@ -59,7 +59,7 @@ function plan(words, {nodes, vms}) {
 
     return {plan: vms.filter((vm) => names.includes(drain ? vm.node : vm.name)).map((vm, i) => ({
         vm: vm.name, from: vm.node, to: i === 1 ? null : to, how: i === 1 ? null : "live-migrate", refused: i === 1,
-        why: i === 1 ? "its setting 'migration' is none" : `its node is being drained: live, by its priority; node '${to}' has most memory free`,
+        why: i === 1 ? "the VM's 'migration' setting is 'none'" : `the VM's node is being drained; node '${to}' has the most free memory`,
         hint: i === 1 ? `clusterctl vm set ${vm.name} migration=auto` : null,
     }))};
 }
@@ -86,9 +86,9 @@ function begin(words, status) {
 function question(words) {
     const name = words[words.length - 1];
 
-    return words[1] === "reset" ? `VM '${name}' is reset, like a machine whose reset button is pressed.`
-        : words.includes("--force") ? `${name} is switched off at once, like a machine whose cord is pulled; a saved state is discarded.`
-            : words[1] === "fence" ? `Node '${name}' is switched off at once; its VMs crash, and start on other nodes.` : null;
+    return words[1] === "reset" ? `VM '${name}' will be reset without a guest shutdown.`
+        : words.includes("--force") ? `VM '${name}' will be powered off immediately, and any saved state will be discarded.`
+            : words[1] === "fence" ? `Node '${name}' will be powered off immediately; its VMs will restart on other nodes.` : null;
 }
 
 /** @param {string[]} all the words after `clusterctl --json` */
@@ -102,7 +102,7 @@ function usual(all, status) {
         return words.includes("--recoveries") ? recoveries(status) : trail(words, status);
     }
     if (first === "explain") {
-        return {[second]: name, text: `${second === "vm" ? "VM" : "node"} '${name}' is as it is\nnodes:\n  node1: possible: 21092 of 21092 MiB are free\n`};
+        return {[second]: name, text: `${second === "vm" ? "VM" : "node"} '${name}' is explained here\nnodes:\n  node1: eligible: 20.6 GiB of 20.6 GiB free\n`};
     }
     if (second === "show") {
         return {...(status[`${first}s`].find((e) => e.name === name) || {}), disks: [`/var/lib/clusterd/volumes/vol1/${name}.qcow2`],
@@ -116,7 +116,7 @@ function usual(all, status) {
             : {operations: words.slice(2).map((id) => ended[id].operation), errors: []};
     }
     if (question(words) && !all.includes("--yes")) {
-        return {error: {code: "refused", message: `${question(words)} This needs a confirmation`, hint: null, question: question(words)}};
+        return {error: {code: "refused", message: `${question(words)} Confirmation is required`, hint: null, question: question(words)}};
     }
     return first === "vm" || first === "node" ? begin(words, status) : {};
 }

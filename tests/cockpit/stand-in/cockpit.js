@@ -24,7 +24,7 @@ const stand = {
     change(changes) {
         this.line({changes});
     },
-    end(exception = {message: "clusterctl was ended", problem: "terminated"}) {
+    end(exception = {message: "clusterctl was terminated", problem: "terminated"}) {
         [...this.streams].forEach((p) => p.finish(exception));
     },
 };

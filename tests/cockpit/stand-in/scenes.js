@@ -53,9 +53,9 @@ function aStatus(nodes, vms, volumes = [], operations = [], problems = [], clust
             name: "prod", quorate: there >= needed, coordinator: there >= needed ? nodes[0].name : null, term: 4, index: 912,
             armed: true, disarmed_by: null, disarmed_since: null, disarmed_until: null, votes: there,
             expected_votes: nodes.length, quorum: needed, can_lose: Math.max(0, there - needed), feature_level: 6,
-            outlook: there === needed ? "the loss of one more vote ends the quorum"
-                : there === needed + 1 ? "one more vote may be lost, not two" : "several more votes may be lost",
-            room: "the VMs of any 2 nodes find a place on the others, but if 2 are lost there is no quorum",
+            outlook: there === needed ? "losing one more vote would lose quorum"
+                : there === needed + 1 ? "the cluster can lose one more vote" : `the cluster can lose ${there - needed} more votes`,
+            room: "the VMs of any 2 nodes fit on the other nodes, but losing 2 nodes would lose quorum",
             problem: null, stopped: null, ...cluster,
         },
         problems, nodes, vms, volumes, operations,
@@ -68,7 +68,7 @@ const scenes = {
         const nodes = [1, 2, 3].map((i) => aNode(i));
 
         return aStatus(nodes, [], [], [], [{
-            about: "prod", text: "no fence device reaches node1, node2, node3: what is lost there stays down",
+            code: "no-fence-device", about: "prod", text: "no fence device covers node1, node2, node3: the VMs of a lost node stay down",
             hint: "clusterctl fence add --help",
         }]);
     },
@@ -77,7 +77,7 @@ const scenes = {
     one() {
         return aStatus([aNode(1, {memory_mib: 24105, cpus: 4})], [aVm("web1", "node1", {memory_mib: 1024, cpus: 1})],
             [aVolume("vol1", ["node1"], {size_bytes: 1e11, free_bytes: 4e10})], [], [],
-            {outlook: "the loss of one more vote ends the quorum"});
+            {outlook: "losing one more vote would lose quorum"});
     },
 
     /** An ordinary day: a VM moves. */
@@ -148,7 +148,7 @@ const scenes = {
             if (vm.node === "node2") {
                 vm.state = "unknown";
             } else if (vm.node === "node3") {
-                Object.assign(vm, {node: null, state: "stopped", error: "no node has room for 12288 MiB"});
+                Object.assign(vm, {node: null, state: "stopped", error: "no node has 12 GiB of free memory"});
             }
         }
         Object.assign(vms[4], {state: "failed", error: "cannot start: image '/var/lib/clusterd/volumes/vol1/app5.qcow2' is missing"});
@@ -158,18 +158,18 @@ const scenes = {
             aVolume("backup", [], {state: "offline", error: "mount.nfs: Connection refused"}),
         ], [
             anOperation(77, "fence", {node: "node2", state: "queued"}),
-            anOperation(78, "drain", {node: "node4", error: "2 VMs cannot leave"}),
+            anOperation(78, "drain", {node: "node4", error: "2 VMs cannot be migrated"}),
         ], [
-            {about: "node2", text: "node 'node2' is lost: fencing failed 3 times: fence_ipmilan: connection timed out; it is tried " +
-                "again; 8 VMs wait for that", hint: "when its power is off for certain: clusterctl node confirm-down node2"},
-            {about: "node3", text: "node 'node3' was fenced, and is switched off", hint: "find out why it was lost, then switch it on"},
-            {about: "node4", text: "node 'node4' could not be emptied: 2 VMs are left on it",
-                hint: "clusterctl node drain node4 tries again, clusterctl node resume node4 gives it up"},
-            {about: "prod", text: "high availability is paused by root since 02:10:11, until 04:10:11: nothing is fenced or started " +
-                "again by itself", hint: "clusterctl arm"},
-            {about: "vol1", text: "volume 'vol1' is not on node4: stale file handle", hint: null},
-            {about: "vol1", text: "volume 'vol1' is nearly full: 55.9 GiB of 3725.3 GiB are free; VMs on it: app1, app2, app3 and 37 more",
-                hint: "make room there, or enlarge it: VMs that write pause when it is full"},
+            {about: "node2", text: "node 'node2' is lost: fencing failed 3 times: fence_ipmilan: connection timed out; retrying; " +
+                "8 VMs are waiting", hint: "if you have verified that the host is powered off: clusterctl node confirm-down node2"},
+            {about: "node3", text: "node 'node3' was fenced and is powered off", hint: "find out why the node was lost, then power it on"},
+            {about: "node4", text: "node 'node4' could not be drained: 2 VMs remain on it",
+                hint: "retry the drain (clusterctl node drain node4), or resume the node (clusterctl node resume node4)"},
+            {about: "prod", text: "high availability is paused by root since 02:10:11, until 04:10:11: automatic fencing and VM " +
+                "restarts are disabled", hint: "clusterctl arm"},
+            {about: "vol1", text: "volume 'vol1' is not available on node4: stale file handle", hint: null},
+            {about: "vol1", text: "volume 'vol1' is nearly full: 55.9 GiB of 3.6 TiB are free; VMs on it: app1, app2, app3 and 37 more",
+                hint: "free up space or enlarge the volume; when it is full, VMs that write to it are paused"},
             ...vms.filter((vm) => vm.error).map((vm) => ({about: vm.name, text: `VM '${vm.name}' is ${vm.state}: ${vm.error}`,
                 hint: `clusterctl explain vm ${vm.name}`})),
         ], {
@@ -185,11 +185,11 @@ const scenes = {
         status.nodes[1].state = status.nodes[2].state = "offline";
         Object.assign(status.cluster, {
             quorate: false, coordinator: null, votes: 1, can_lose: 0, outlook: null,
-            problem: "waits for node2, node3 (1 of 3 votes are here, 2 are needed)",
+            problem: "waiting for node2, node3 (1 of 3 votes present, 2 needed)",
         });
-        status.problems = [{about: "prod", hint: "clusterctl quorum shows the votes",
-            text: "no quorum: waits for node2, node3 (1 of 3 votes are here, 2 are needed); commands are refused, and what is " +
-                "shown here may be old: only node1 answers"}];
+        status.problems = [{about: "prod", hint: "list the votes: clusterctl quorum",
+            text: "no quorum: waiting for node2, node3 (1 of 3 votes present, 2 needed); commands are refused, and this " +
+                "status may be out of date"}];
         return status;
     },
 
