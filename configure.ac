@@ -15,7 +15,7 @@ PKG_PROG_PKG_CONFIG
 dnl Each missing library is named together with the Debian package that has it.
 AC_DEFUN([CLUSTERD_NEED],
   [PKG_CHECK_MODULES([$1], [$2], [],
-    [AC_MSG_ERROR([$2 is missing: install the Debian package $3])])])
+    [AC_MSG_ERROR([$2 was not found: install the Debian package $3])])])
 
 CLUSTERD_NEED([GLIB], [glib-2.0 >= 2.66], [libglib2.0-dev])
 CLUSTERD_NEED([QB], [libqb >= 2.0], [libqb-dev])
@@ -43,26 +43,26 @@ AS_IF([test "$have_pe_status" = yes],
    AC_CHECK_HEADER([bzlib.h], [], [have_pe_status=no])
    CPPFLAGS=$save_CPPFLAGS])
 AS_IF([test "$have_pe_status" = no],
-  [AC_MSG_NOTICE([clusterctl config import will not read files of Pacemaker])])
+  [AC_MSG_NOTICE([Pacemaker 2 or bzip2 development files were not found: clusterctl config import will not support Pacemaker configurations])])
 dnl Its headers are not free of warnings.
 PE_STATUS_CFLAGS=$(echo "$PE_STATUS_CFLAGS" | sed 's|-I\([[^ ]]*pacemaker\)|-isystem \1|g')
 AM_CONDITIONAL([PE_STATUS], [test "$have_pe_status" = yes])
 CLUSTERD_NEED([CMOCKA], [cmocka], [libcmocka-dev])
 CLUSTERD_NEED([SYSTEMD], [libsystemd], [libsystemd-dev])
 
-AC_ARG_WITH([ocfdir], [AS_HELP_STRING([--with-ocfdir=DIR], [OCF root (default /usr/lib/ocf)])],
+AC_ARG_WITH([ocfdir], [AS_HELP_STRING([--with-ocfdir=DIR], [OCF root directory (default /usr/lib/ocf)])],
   [ocfrootdir=$withval], [ocfrootdir='${prefix}/lib/ocf'])
 AC_SUBST([ocfrootdir])
-AC_ARG_WITH([systemdsystemunitdir], [AS_HELP_STRING([--with-systemdsystemunitdir=DIR], [systemd units])],
+AC_ARG_WITH([systemdsystemunitdir], [AS_HELP_STRING([--with-systemdsystemunitdir=DIR], [directory for systemd unit files])],
   [systemdsystemunitdir=$withval], [systemdsystemunitdir='${prefix}/lib/systemd/system'])
 AC_SUBST([systemdsystemunitdir])
 
 AC_ARG_ENABLE([sanitizers], [AS_HELP_STRING([--enable-sanitizers], [build with ASAN and UBSAN])])
-AC_ARG_ENABLE([fuzzers], [AS_HELP_STRING([--enable-fuzzers], [build the fuzzers (clang)])])
+AC_ARG_ENABLE([fuzzers], [AS_HELP_STRING([--enable-fuzzers], [build the fuzzers (requires clang)])])
 AC_ARG_WITH([feature-level], [AS_HELP_STRING([--with-feature-level=N],
-  [build as an older version would be, for tests of rolling upgrades])])
-AC_ARG_ENABLE([coverage], [AS_HELP_STRING([--enable-coverage], [build with gcov])])
-AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors (CI)])])
+  [build with an older feature level, to test rolling upgrades])])
+AC_ARG_ENABLE([coverage], [AS_HELP_STRING([--enable-coverage], [build with gcov coverage instrumentation])])
+AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [treat compiler warnings as errors])])
 AM_CONDITIONAL([FUZZERS], [test "x$enable_fuzzers" = xyes])
 
 WARN_CFLAGS=
@@ -73,7 +73,7 @@ for flag in -Wall -Wextra -Wpedantic -Wshadow -Wstrict-prototypes -Wmissing-prot
   case $flag in *-off) continue;; esac
   save_CFLAGS=$CFLAGS
   CFLAGS="$CFLAGS -Werror $flag"
-  AC_MSG_CHECKING([whether $CC takes $flag])
+  AC_MSG_CHECKING([whether $CC accepts $flag])
   AC_COMPILE_IFELSE([AC_LANG_PROGRAM([], [])],
     [AC_MSG_RESULT([yes]); WARN_CFLAGS="$WARN_CFLAGS $flag"], [AC_MSG_RESULT([no])])
   CFLAGS=$save_CFLAGS

@@ -6,7 +6,7 @@ dist_ufw_DATA = packaging/ufw/clusterd
 firewallddir = $(prefix)/lib/firewalld/services
 dist_firewalld_DATA = packaging/firewalld/clusterd.xml
 
-# For monitoring: docs/metrics.md.
+# For monitoring: docs/monitoring.md.
 prometheusdir = $(pkgdatadir)/prometheus
 dist_prometheus_DATA = packaging/prometheus/clusterd.rules.yml
 grafanadir = $(pkgdatadir)/grafana

@@ -44,10 +44,10 @@ Recommends:     swtpm-tools
 %{?systemd_requires}
 
 %description
-clusterd keeps virtual machines running on a group of hosts: it finds a place
-for each, moves them live while a host is being maintained, and starts them
-elsewhere when their host has failed and was fenced. It works with corosync,
-libvirt and QEMU, and with any storage that all hosts can mount.
+clusterd provides high availability for KVM virtual machines. It places VMs on
+the nodes of a cluster and live-migrates them for host maintenance. When a host
+fails, clusterd fences it and restarts its VMs on other nodes. It works with
+corosync, libvirt, QEMU and any storage that all hosts can mount.
 
 %prep
 %autosetup
@@ -99,4 +99,4 @@ libvirt and QEMU, and with any storage that all hosts can mount.
 
 %changelog
 * Mon Dec 21 2026 clusterd maintainers <maintainers@users.noreply.clusterd.example> - 0.1.0-1
-- The first package
+- Initial release

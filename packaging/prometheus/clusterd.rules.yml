@@ -1,7 +1,7 @@
-# Alerts of clusterd for Prometheus: name this file under rule_files in prometheus.yml. docs/metrics.md explains them.
+# Prometheus alerts for clusterd. Add this file to rule_files in prometheus.yml. See docs/monitoring.md.
 #
-# Nodes, VMs and volumes are told of by the coordinator alone. When another node takes that over the label "instance"
-# changes, so it is left out of them.
+# Only the coordinator reports metrics for nodes, VMs and volumes. Their "instance" label changes when another node
+# becomes the coordinator, so the rules drop that label.
 groups:
   - name: clusterd
     rules:
@@ -11,8 +11,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Cluster {{ $labels.cluster }} has no quorum: nothing is decided, and its nodes end their VMs'
-          description: 'Start the missing nodes, or mend the network between them: clusterctl quorum names them. If they are gone for good, see clusterctl quorum force.'
+          summary: 'Cluster {{ $labels.cluster }} has no quorum: failover is not possible, and the nodes stop or pause their VMs'
+          description: 'List the missing nodes (clusterctl quorum), then start them or repair the network. If they are permanently lost, read: clusterctl quorum force --help'
 
       - alert: ClusterdNodeWithoutQuorum
         expr: clusterd_quorate == 0 and on (cluster) max by (cluster) (clusterd_quorate) == 1
@@ -20,8 +20,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: '{{ $labels.instance }} is cut off from the rest of cluster {{ $labels.cluster }}, and ends its VMs'
-          description: 'Look at its network, and at corosync there: corosync-cfgtool -s'
+          summary: '{{ $labels.instance }} is isolated from the rest of cluster {{ $labels.cluster }}: it has no quorum and stops or pauses its VMs'
+          description: 'Check the network and the corosync links on that host: corosync-cfgtool -s'
 
       - alert: ClusterdOneMoreLossEndsQuorum
         expr: max by (cluster) (clusterd_votes_spare == 0 and clusterd_coordinator == 1 and clusterd_votes < clusterd_votes_expected) == 0
@@ -29,8 +29,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Cluster {{ $labels.cluster }} loses its quorum with the next node'
-          description: 'Bring back the nodes that are missing: clusterctl quorum names them.'
+          summary: 'Cluster {{ $labels.cluster }} will lose quorum if one more node fails'
+          description: 'List the missing nodes (clusterctl quorum) and bring them back online.'
 
       - alert: ClusterdNodeLost
         expr: max by (cluster, node) (clusterd_node_state{state=~"unclean|fencing"}) == 1
@@ -38,8 +38,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Node {{ $labels.node }} of cluster {{ $labels.cluster }} is lost and not known to be off: its VMs wait'
-          description: 'clusterctl status says why it is not fenced. If its power is off for certain: clusterctl node confirm-down {{ $labels.node }}'
+          summary: 'Node {{ $labels.node }} of cluster {{ $labels.cluster }} is lost and has not been fenced: its VMs cannot restart on other nodes yet'
+          description: 'Find out why fencing has not succeeded (clusterctl status). If you have verified that the host is powered off, run: clusterctl node confirm-down {{ $labels.node }}'
 
       - alert: ClusterdNodeOff
         expr: max by (cluster, node) (clusterd_node_state{state=~"offline|awaited"} == 1 and on (cluster, node) clusterd_node_mode{mode="active"} == 1)
@@ -47,8 +47,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Node {{ $labels.node }} of cluster {{ $labels.cluster }} is off'
-          description: 'Find out why it was lost, then switch it on. If it is gone for good: clusterctl node remove {{ $labels.node }}'
+          summary: 'Node {{ $labels.node }} of cluster {{ $labels.cluster }} is offline'
+          description: 'Find out why the node went offline, then power it on. If it is permanently lost, run: clusterctl node remove {{ $labels.node }}'
 
       - alert: ClusterdDaemonDown
         expr: clusterd_up == 0
@@ -56,8 +56,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'clusterd does not answer on {{ $labels.instance }}'
-          description: 'VMs that end there stay down. Look there: systemctl status clusterd'
+          summary: 'clusterd is not responding on {{ $labels.instance }}'
+          description: 'VMs that stop on that host are not restarted. Check the service on that host: systemctl status clusterd'
 
       - alert: ClusterdMetricsStale
         expr: time() - node_textfile_mtime_seconds{file=~"(.*/)?clusterd.prom"} > 120
@@ -65,8 +65,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'What {{ $labels.instance }} tells of its cluster is old'
-          description: 'Look there: systemctl status clusterd-metrics.timer clusterd-metrics.service'
+          summary: 'The clusterd metrics from {{ $labels.instance }} are out of date'
+          description: 'Check the metrics timer and service on that host: systemctl status clusterd-metrics.timer clusterd-metrics.service'
 
       - alert: ClusterdVmDown
         expr: max by (cluster, vm) (clusterd_vm_up) == 0
@@ -74,8 +74,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'VM {{ $labels.vm }} of cluster {{ $labels.cluster }} is wanted running and does not run'
-          description: 'clusterctl explain vm {{ $labels.vm }} says what it waits for.'
+          summary: 'VM {{ $labels.vm }} of cluster {{ $labels.cluster }} should be running but is not'
+          description: 'To find out why, run: clusterctl explain vm {{ $labels.vm }}'
 
       - alert: ClusterdVolumeNearlyFull
         expr: max by (cluster, volume) (clusterd_volume_free_bytes < clusterd_volume_low_bytes)
@@ -83,8 +83,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Volume {{ $labels.volume }} of cluster {{ $labels.cluster }} is nearly full: {{ $value | humanize1024 }}B are free'
-          description: 'Make room there or enlarge it: VMs that write pause when it is full. clusterctl volume drain {{ $labels.volume }} --to VOLUME moves their disks away.'
+          summary: 'Volume {{ $labels.volume }} of cluster {{ $labels.cluster }} is nearly full: {{ $value | humanize1024 }}B free'
+          description: 'Free up space or enlarge the volume. When it is full, VMs that write to it are paused. To move their disks to another volume, run: clusterctl volume drain {{ $labels.volume }} --to VOLUME'
 
       - alert: ClusterdVolumeFullSoon
         expr: predict_linear(clusterd_volume_free_bytes[6h], 86400) < 0 and clusterd_volume_free_bytes < 0.2 * clusterd_volume_size_bytes
@@ -92,8 +92,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Volume {{ $labels.volume }} of cluster {{ $labels.cluster }} is full within a day if it goes on like this'
-          description: 'Make room there or enlarge it: VMs that write pause when it is full.'
+          summary: 'Volume {{ $labels.volume }} of cluster {{ $labels.cluster }} will be full within 24 hours at the current rate'
+          description: 'Free up space or enlarge the volume. When it is full, VMs that write to it are paused.'
 
       - alert: ClusterdVolumeLost
         expr: max by (cluster, volume) (clusterd_volume_nodes) == 0
@@ -101,8 +101,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'No node has volume {{ $labels.volume }} of cluster {{ $labels.cluster }}: its VMs cannot start'
-          description: 'Look at the storage behind it; clusterctl volume show {{ $labels.volume }} has the error.'
+          summary: 'No node can access volume {{ $labels.volume }} of cluster {{ $labels.cluster }}: its VMs cannot start'
+          description: 'Check the underlying storage. To see the error, run: clusterctl volume show {{ $labels.volume }}'
 
       - alert: ClusterdVolumeMissing
         expr: max by (cluster, volume) (clusterd_volume_missing_nodes) > 0 unless on (cluster, volume) clusterd_volume_nodes == 0
@@ -110,8 +110,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Volume {{ $labels.volume }} of cluster {{ $labels.cluster }} is missing on {{ $value }} nodes: its VMs cannot go there'
-          description: 'clusterctl volume show {{ $labels.volume }} names them. Mend the mount there; the volume comes back by itself.'
+          summary: 'Volume {{ $labels.volume }} of cluster {{ $labels.cluster }} is unavailable on {{ $value }} of the online nodes: its VMs cannot run on those nodes'
+          description: 'List the affected nodes (clusterctl volume show {{ $labels.volume }}) and fix the mount on each. The volume then comes back online automatically.'
 
       - alert: ClusterdHighAvailabilityPaused
         expr: max by (cluster) (clusterd_high_availability_paused) == 1
@@ -119,8 +119,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'High availability of cluster {{ $labels.cluster }} has been paused for hours: what fails stays down'
-          description: 'When the work is done: clusterctl arm'
+          summary: 'High availability of cluster {{ $labels.cluster }} has been paused for over 4 hours: failed VMs are not restarted'
+          description: 'When maintenance is finished, resume high availability: clusterctl arm'
 
       - alert: ClusterdFenceDeviceFailed
         expr: max by (cluster, device) (clusterd_fence_device_up) == 0
@@ -128,11 +128,11 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Fence device {{ $labels.device }} of cluster {{ $labels.cluster }} failed its last test, or was never tested'
-          description: 'Mend it, then: clusterctl fence test {{ $labels.device }}. The VMs of a node that it should switch off stay down until then.'
+          summary: 'Fence device {{ $labels.device }} of cluster {{ $labels.cluster }} failed its last test or has never been tested'
+          description: 'Fix the device, then test it (clusterctl fence test {{ $labels.device }}). Until then, VMs may stay down if a node that relies on this device is lost.'
 
       - alert: ClusterdNoRoomForALoss
-        # The largest node's VMs, and what is free there, against what is free in all.
+        # Compares the memory of the largest node (used and free) with the free memory of all active nodes.
         expr: |
           max by (cluster) (clusterd_node_memory_bytes and on (cluster, node) clusterd_node_state{state="online"} == 1)
             > sum by (cluster) (
@@ -144,8 +144,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Cluster {{ $labels.cluster }} has no room for the VMs of its largest node, should that be lost'
-          description: 'Add memory or a node, or give VMs that matter less a low priority: the others start first.'
+          summary: 'Cluster {{ $labels.cluster }} does not have enough free memory to restart all VMs if its largest node fails'
+          description: 'Add memory or a node. Or give less important VMs a low priority, so that the other VMs start first.'
 
       - alert: ClusterdVersionsDiffer
         expr: count by (cluster) (count by (cluster, version) (clusterd_build_info)) > 1
@@ -153,8 +153,8 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: 'The nodes of cluster {{ $labels.cluster }} run {{ $value }} versions of clusterd'
-          description: 'Finish the upgrade: new functions wait for the last node.'
+          summary: 'The nodes of cluster {{ $labels.cluster }} run {{ $value }} different versions of clusterd'
+          description: 'Upgrade the remaining nodes. New features become available only after all nodes are upgraded.'
 
       - alert: ClusterdProblems
         expr: max by (cluster) (clusterd_problems) > 0
@@ -162,5 +162,5 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: 'clusterctl status of cluster {{ $labels.cluster }} lists {{ $value }} problems'
-          description: 'Each has a hint there.'
+          summary: 'Cluster {{ $labels.cluster }} has reported problems for over an hour (currently {{ $value }})'
+          description: 'To list the problems and how to fix them, run: clusterctl status'

@@ -2,7 +2,7 @@
 rule_files: [clusterd.rules.yml]
 evaluation_interval: 15s
 tests:
-  - name: a node is lost with the coordinator's word, and its VM starts elsewhere once it is off
+  - name: the coordinator is lost, and its VM starts on another node after fencing
     interval: 1m
     input_series:
       - {series: 'clusterd_quorate{cluster="c",instance="node1"}', values: '1x40'}
@@ -27,15 +27,15 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, node: node3, severity: critical}
             exp_annotations:
-              summary: 'Node node3 of cluster c is lost and not known to be off: its VMs wait'
-              description: 'clusterctl status says why it is not fenced. If its power is off for certain: clusterctl node confirm-down node3'
+              summary: 'Node node3 of cluster c is lost and has not been fenced: its VMs cannot restart on other nodes yet'
+              description: 'Find out why fencing has not succeeded (clusterctl status). If you have verified that the host is powered off, run: clusterctl node confirm-down node3'
       - eval_time: 8m
         alertname: ClusterdVmDown
         exp_alerts:
           - exp_labels: {cluster: c, vm: web1, severity: critical}
             exp_annotations:
-              summary: 'VM web1 of cluster c is wanted running and does not run'
-              description: 'clusterctl explain vm web1 says what it waits for.'
+              summary: 'VM web1 of cluster c should be running but is not'
+              description: 'To find out why, run: clusterctl explain vm web1'
       - {eval_time: 12m, alertname: ClusterdNodeLost}
       - {eval_time: 12m, alertname: ClusterdVmDown}
       - {eval_time: 30m, alertname: ClusterdNoQuorum}
@@ -44,17 +44,17 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, severity: warning}
             exp_annotations:
-              summary: 'Cluster c loses its quorum with the next node'
-              description: 'Bring back the nodes that are missing: clusterctl quorum names them.'
+              summary: 'Cluster c will lose quorum if one more node fails'
+              description: 'List the missing nodes (clusterctl quorum) and bring them back online.'
       - eval_time: 25m
         alertname: ClusterdNodeOff
         exp_alerts:
           - exp_labels: {cluster: c, node: node3, severity: warning}
             exp_annotations:
-              summary: 'Node node3 of cluster c is off'
-              description: 'Find out why it was lost, then switch it on. If it is gone for good: clusterctl node remove node3'
+              summary: 'Node node3 of cluster c is offline'
+              description: 'Find out why the node went offline, then power it on. If it is permanently lost, run: clusterctl node remove node3'
 
-  - name: one node is cut off, then all are
+  - name: one node loses quorum, then all nodes do
     interval: 1m
     input_series:
       - {series: 'clusterd_quorate{cluster="c",instance="node1"}', values: '1x10 0x10'}
@@ -71,19 +71,19 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, instance: node2, severity: critical}
             exp_annotations:
-              summary: 'node2 is cut off from the rest of cluster c, and ends its VMs'
-              description: 'Look at its network, and at corosync there: corosync-cfgtool -s'
+              summary: 'node2 is isolated from the rest of cluster c: it has no quorum and stops or pauses its VMs'
+              description: 'Check the network and the corosync links on that host: corosync-cfgtool -s'
       - {eval_time: 14m, alertname: ClusterdNodeWithoutQuorum}
       - eval_time: 14m
         alertname: ClusterdNoQuorum
         exp_alerts:
           - exp_labels: {cluster: c, severity: critical}
             exp_annotations:
-              summary: 'Cluster c has no quorum: nothing is decided, and its nodes end their VMs'
-              description: 'Start the missing nodes, or mend the network between them: clusterctl quorum names them. If they are gone for good, see clusterctl quorum force.'
+              summary: 'Cluster c has no quorum: failover is not possible, and the nodes stop or pause their VMs'
+              description: 'List the missing nodes (clusterctl quorum), then start them or repair the network. If they are permanently lost, read: clusterctl quorum force --help'
       - {eval_time: 14m, alertname: ClusterdOneMoreLossEndsQuorum}
 
-  - name: volumes fill and go, and high availability stays paused
+  - name: a volume fills up and becomes unavailable, and high availability stays paused
     interval: 1m
     input_series:
       - {series: 'clusterd_volume_size_bytes{cluster="c",volume="v",instance="a"}', values: '1000000000000x400'}
@@ -102,63 +102,63 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, volume: v, severity: warning}
             exp_annotations:
-              summary: 'Volume v of cluster c is missing on 1 nodes: its VMs cannot go there'
-              description: 'clusterctl volume show v names them. Mend the mount there; the volume comes back by itself.'
+              summary: 'Volume v of cluster c is unavailable on 1 of the online nodes: its VMs cannot run on those nodes'
+              description: 'List the affected nodes (clusterctl volume show v) and fix the mount on each. The volume then comes back online automatically.'
       - {eval_time: 210m, alertname: ClusterdVolumeMissing}
       - eval_time: 210m
         alertname: ClusterdVolumeLost
         exp_alerts:
           - exp_labels: {cluster: c, volume: v, severity: critical}
             exp_annotations:
-              summary: 'No node has volume v of cluster c: its VMs cannot start'
-              description: 'Look at the storage behind it; clusterctl volume show v has the error.'
+              summary: 'No node can access volume v of cluster c: its VMs cannot start'
+              description: 'Check the underlying storage. To see the error, run: clusterctl volume show v'
       - {eval_time: 300m, alertname: ClusterdVolumeNearlyFull}
       - eval_time: 300m
         alertname: ClusterdVolumeFullSoon
         exp_alerts:
           - exp_labels: {cluster: c, volume: v, instance: a, severity: warning}
             exp_annotations:
-              summary: 'Volume v of cluster c is full within a day if it goes on like this'
-              description: 'Make room there or enlarge it: VMs that write pause when it is full.'
+              summary: 'Volume v of cluster c will be full within 24 hours at the current rate'
+              description: 'Free up space or enlarge the volume. When it is full, VMs that write to it are paused.'
       - eval_time: 360m
         alertname: ClusterdVolumeNearlyFull
         exp_alerts:
           - exp_labels: {cluster: c, volume: v, severity: critical}
             exp_annotations:
-              summary: 'Volume v of cluster c is nearly full: 5.588GiB are free'
-              description: 'Make room there or enlarge it: VMs that write pause when it is full. clusterctl volume drain v --to VOLUME moves their disks away.'
+              summary: 'Volume v of cluster c is nearly full: 5.588GiB free'
+              description: 'Free up space or enlarge the volume. When it is full, VMs that write to it are paused. To move their disks to another volume, run: clusterctl volume drain v --to VOLUME'
       - {eval_time: 250m, alertname: ClusterdHighAvailabilityPaused}
       - eval_time: 270m
         alertname: ClusterdHighAvailabilityPaused
         exp_alerts:
           - exp_labels: {cluster: c, severity: warning}
             exp_annotations:
-              summary: 'High availability of cluster c has been paused for hours: what fails stays down'
-              description: 'When the work is done: clusterctl arm'
+              summary: 'High availability of cluster c has been paused for over 4 hours: failed VMs are not restarted'
+              description: 'When maintenance is finished, resume high availability: clusterctl arm'
       - {eval_time: 18m, alertname: ClusterdMetricsStale}
       - eval_time: 30m
         alertname: ClusterdMetricsStale
         exp_alerts:
           - exp_labels: {instance: a, severity: warning, file: /var/lib/prometheus/node-exporter/clusterd.prom}
             exp_annotations:
-              summary: 'What a tells of its cluster is old'
-              description: 'Look there: systemctl status clusterd-metrics.timer clusterd-metrics.service'
+              summary: 'The clusterd metrics from a are out of date'
+              description: 'Check the metrics timer and service on that host: systemctl status clusterd-metrics.timer clusterd-metrics.service'
       - eval_time: 24m
         alertname: ClusterdDaemonDown
         exp_alerts:
           - exp_labels: {instance: a, severity: warning}
             exp_annotations:
-              summary: 'clusterd does not answer on a'
-              description: 'VMs that end there stay down. Look there: systemctl status clusterd'
+              summary: 'clusterd is not responding on a'
+              description: 'VMs that stop on that host are not restarted. Check the service on that host: systemctl status clusterd'
       - eval_time: 60m
         alertname: ClusterdFenceDeviceFailed
         exp_alerts:
           - exp_labels: {cluster: c, device: f, severity: warning}
             exp_annotations:
-              summary: 'Fence device f of cluster c failed its last test, or was never tested'
-              description: 'Mend it, then: clusterctl fence test f. The VMs of a node that it should switch off stay down until then.'
+              summary: 'Fence device f of cluster c failed its last test or has never been tested'
+              description: 'Fix the device, then test it (clusterctl fence test f). Until then, VMs may stay down if a node that relies on this device is lost.'
 
-  - name: what the largest node holds has to fit elsewhere
+  - name: the VMs of the largest node must fit on the other nodes
     interval: 1m
     input_series:
       - {series: 'clusterd_node_memory_bytes{cluster="c",node="n1",instance="a"}', values: '100x120'}
@@ -176,5 +176,5 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, severity: warning}
             exp_annotations:
-              summary: 'Cluster c has no room for the VMs of its largest node, should that be lost'
-              description: 'Add memory or a node, or give VMs that matter less a low priority: the others start first.'
+              summary: 'Cluster c does not have enough free memory to restart all VMs if its largest node fails'
+              description: 'Add memory or a node. Or give less important VMs a low priority, so that the other VMs start first.'
