@@ -38,7 +38,7 @@ enum alert_class {
 };
 
 #define ALERT_KINDS_HINT                                                                                     \
-    "it is problem, node, fencing, vm, volume, quorum, or a kind that clusterctl events prints"
+    "valid kinds: problem, node, fencing, vm, volume, quorum, or any event kind (clusterctl events)"
 /* The kind of entries of that name, or 0 and a class; neither is set when it is none. */
 uint32_t alert_kind(const char *word, uint32_t *class);
 bool alert_is_for(const struct alert *al, const struct notice *n);

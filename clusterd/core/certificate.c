@@ -26,10 +26,10 @@ int apply_node_certificate(struct apply *a)
 
     serials = serials != NULL ? serials : "";
     if (n == NULL || e->node != e->origin) {
-        return reject(a, RC_REFUSED, "only node %u can say what its certificate is", e->node);
+        return reject(a, RC_REFUSED, "only node %u can report its own certificate", e->node);
     }
     if (strlen(serials) >= sizeof n->serials || serials[strspn(serials, "0123456789abcdef ")] != '\0') {
-        return reject(a, RC_BAD_INPUT, "node '%s' has no such certificate", n->name);
+        return reject(a, RC_BAD_INPUT, "node '%s' reported an invalid certificate serial number", n->name);
     }
     if (serials[0] != '\0' && strcmp(n->serials, serials) != 0) { /* nobody else may use the old one */
         certificate_revoke(a->s, n);

@@ -18,30 +18,30 @@ static const char *check_vm(const struct state *s, const struct vm *vm)
             }
         }
         if (state_node(s, vm->claim[i].node) == NULL) {
-            return "a VM has a claim on a node that is not there";
+            return "a VM has a claim on a node that does not exist";
         }
         if (vm->claim[i].from != 0 && vm_claim(vm, vm->claim[i].from) == NULL) {
-            return "C1: a VM waits for the end of a migration whose source has no claim";
+            return "a VM is waiting for a migration from a node on which it has no claim (C1)";
         }
         if (vm->claim[i].obs == OBS_ABSENT && vm->claim[i].from == 0) {
-            return "C1: a VM has a claim where it is known to be absent";
+            return "a VM has a claim on a node where it is known not to exist (C1)";
         }
     }
     if (running > 1) {
-        return "S1: a VM was seen running on two nodes";
+        return "a VM was seen running on two nodes (S1)";
     }
     if (vm->copy != NULL && vm->copy->unsettled && vm->claims == 0) {
-        return "D2: a VM is nowhere, and which files it has there is not known";
+        return "a VM has no claim on any node, but is still marked as switching to new disk files (D2)";
     }
     if (vm->job != 0 && (j == NULL || strcmp(j->subject, vm->name) != 0)) {
-        return "a VM's job is not in flight";
+        return "a VM refers to a job that is not in progress";
     }
     if (vm->op != 0 && (o == NULL || o->state >= OPS_DONE)) {
-        return "a VM's operation has ended";
+        return "a VM refers to an operation that has already finished";
     }
     if (j != NULL && job_row(j->kind)->needs == NEEDS_NOWHERE &&
         (vm_claim_set(vm) & ~NODE_BIT(j->node)) != 0) {
-        return "S1: a VM is being launched while it may exist elsewhere";
+        return "a VM is being started while it may still exist on another node (S1)";
     }
     return NULL;
 }
@@ -51,16 +51,16 @@ static const char *check_node(const struct state *s, const struct node *n)
     bool lost = n->state == NODE_GRACE || n->state == NODE_UNCLEAN;
 
     if (lost != (n->loss != 0)) {
-        return "N1: a node is lost without the number of its loss, or has one and is not lost";
+        return "a lost node has no loss ID, or a node that is not lost has one (N1)";
     }
     if (n->inventory_term != 0 && n->state != NODE_ONLINE && n->state != NODE_JOINING) {
-        return "C3: a node that is not there is said to have spoken";
+        return "a node that is neither online nor joining has a current VM inventory (C3)";
     }
     if (((n->fence_wait && node_has_come(s, n)) || n->fence_wanted) && n->state != NODE_UNCLEAN) {
-        return "S3: a node waits for a fence and is not lost";
+        return "a node is waiting to be fenced but is not marked as lost (S3)";
     }
     if (n->stopped && n->state != NODE_GRACE) {
-        return "N2: a node counts as stopped in order, and is there or lost";
+        return "a node's clusterd is marked as stopped cleanly, which contradicts the node's state (N2)";
     }
     return NULL;
 }
@@ -70,10 +70,10 @@ static const char *check_job(const struct state *s, const struct job *j)
     const struct node *n = state_node(s, j->node);
 
     if (!j->orphan && (n == NULL || (n->state != NODE_ONLINE && n->state != NODE_JOINING))) {
-        return "C2: a job is in flight on a node that is not there";
+        return "a job is in progress on a node that is neither online nor joining (C2)";
     }
     if (j->orphan && j->kind != JOB_FENCE) {
-        return "N1: only a fence agent is waited for after its daemon is gone";
+        return "a job other than fencing is still recorded after clusterd on its node exited (N1)";
     }
     return NULL;
 }
@@ -121,13 +121,15 @@ const char *core_check(const struct state *s)
     for (unsigned i = 1; i < s->vms; i++) {
         if (strcmp(s->vm[i - 1]->name, s->vm[i]->name) >= 0 ||
             strcmp(s->by_uuid[i - 1]->uuid, s->by_uuid[i]->uuid) >= 0) {
-            return "the VMs are out of order";
+            return "the VM list in the cluster state is not sorted";
         }
     }
     for (unsigned i = 0; i < s->volumes; i++) {
         if (volume_is_exclusive(s->volume[i]) && (s->volume[i]->online & ~s->volume[i]->held) != 0) {
-            return "D5: a volume that one node mounts is mounted where it has no claim";
+            return "an exclusive volume is mounted on a node that has no claim on it (D5)";
         }
     }
-    return state_accounts(s) ? NULL : "what is derived from the state has not followed it";
+    return state_accounts(s)
+               ? NULL
+               : "cached values in the cluster state do not match the data they are derived from";
 }

@@ -115,11 +115,12 @@ static void say_why(const struct decide *d, const struct network *n, uint32_t fr
     uint32_t node = is_up(n, from) ? to : from;
 
     if (is_up(n, node)) {
-        text_format(out, TEXT_SIZE, "'%s' is in use", n->name);
+        text_format(out, TEXT_SIZE, "network '%s' is busy with other migrations", n->name);
     } else if (n->address[node][0] == '\0') {
-        text_format(out, TEXT_SIZE, "node '%s' has no address in '%s'", decide_node_name(d, node), n->name);
+        text_format(out, TEXT_SIZE, "node '%s' has no address on network '%s'", decide_node_name(d, node),
+                    n->name);
     } else {
-        text_format(out, TEXT_SIZE, "'%s' is down on node '%s'", n->name, decide_node_name(d, node));
+        text_format(out, TEXT_SIZE, "network '%s' is down on node '%s'", n->name, decide_node_name(d, node));
     }
 }
 
@@ -138,12 +139,13 @@ void network_choose(struct decide *d, struct event *job)
     }
     say_why(d, best, job->node, job->to, why);
     if (ways == 0) {
-        text_format(job->why + len, sizeof job->why - len, "; by corosync's network: %s", why);
+        text_format(job->why + len, sizeof job->why - len, "; using the corosync network because %s", why);
     } else if (way[0] != best) {
-        text_format(job->why + len, sizeof job->why - len, "; by network '%s': %s", way[0]->name, why);
+        text_format(job->why + len, sizeof job->why - len, "; using network '%s' because %s", way[0]->name,
+                    why);
     } else {
-        text_format(job->why + len, sizeof job->why - len, "; by network '%s', the first that is up",
-                    best->name);
+        text_format(job->why + len, sizeof job->why - len,
+                    "; using network '%s', the first available migration network", best->name);
     }
 }
 

@@ -9,14 +9,15 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "common/units.h"
 
 int volume_takes_files(const struct volume *v, struct err *e)
 {
     if (volume_has_files(v)) {
         return RC_OK;
     }
-    (void)err_set(e, RC_REFUSED, "volume '%s' has %s: no file can be made there", v->name, volume_has(v));
-    err_hint(e, "take one of type directory: clusterctl volume list");
+    (void)err_set(e, RC_REFUSED, "volume '%s' holds %s and cannot store files", v->name, volume_has(v));
+    err_hint(e, "choose a volume of type directory: clusterctl volume list");
     return RC_REFUSED;
 }
 
@@ -91,7 +92,8 @@ bool copy_group_is_busy(const struct state *s, const struct vm *vm, char why[TEX
         const struct volume *v = node != 0 ? copy_same_group(s, vm, other) : NULL;
 
         if (v != NULL) {
-            text_format(why, TEXT_SIZE, "D6: node '%s' changes the LVM group of volume '%s', for VM '%s'",
+            text_format(why, TEXT_SIZE,
+                        "node '%s' is modifying the LVM volume group of volume '%s' for VM '%s' (D6)",
                         s->node[node].name, v->name, other->name);
             return true;
         }
@@ -109,31 +111,43 @@ int check_groups(struct apply *a, const struct vm *vm)
     }
     return a->e->num != JOB_SETTLE && copy_needs_disks(a->s, vm->copy) &&
                    (o == NULL || (o->phase & STORAGE_MADE) == 0)
-               ? reject(a, RC_REFUSED, "D6: the logical volumes for the disks of VM '%s' are not made yet",
+               ? reject(a, RC_REFUSED,
+                        "the logical volumes for the disks of VM '%s' have not been created yet (D6)",
                         vm->name)
                : 0;
 }
 
 static int refuse_full(struct apply *a, const struct volume *v)
 {
-    (void)reject(a, RC_REFUSED, "volume '%s' has no room for a logical volume: 0 of %llu MiB are free",
-                 v->name, (unsigned long long)(v->size_bytes >> 20));
-    advise(a, "make room in the LVM group (lvremove, vgextend), or choose another volume: clusterctl volume "
-              "list");
+    if (a->s->level >= 7) {
+        (void)reject(a, RC_REFUSED,
+                     "volume '%s' has no free space for a logical volume: all %s are allocated", v->name,
+                     size_text(v->size_bytes).text);
+    } else {
+        (void)reject(a, RC_REFUSED, "volume '%s' has no room for a logical volume: 0 of %llu MiB are free",
+                     v->name, (unsigned long long)(v->size_bytes >> 20));
+    }
+    advise(a, "free up space in the LVM volume group (lvremove, vgextend), or choose another volume: "
+              "clusterctl volume list");
     return RC_REFUSED;
 }
 
+/* A13: a volume drain stores these refusals in the state (volume_drain_refused). */
 int check_takes_disks(struct apply *a, const struct volume *v)
 {
+    const char *released = strcmp(v->type, "network") == 0 ? "a server's disks" : volume_has(v);
+
     if (volume_has_files(v) || (volume_is_group(v) && v->free_bytes != 0)) {
         return 0;
     }
     if (volume_is_group(v) && v->size_bytes != 0) {
         return refuse_full(a, v);
     }
-    (void)reject(a, RC_REFUSED, "volume '%s' has %s, and the cluster can make none there", v->name,
-                 volume_has(v));
-    advise(a, "make one yourself; copy the disk to it while the VM is off (qemu-img convert), and name the "
-              "copy: clusterctl vm edit");
+    (void)reject(a, RC_REFUSED,
+                 WORDING(a->s, "volume '%s' holds %s, which the cluster cannot create",
+                         "volume '%s' has %s, and the cluster can make none there"),
+                 v->name, WORDING(a->s, volume_has(v), released));
+    advise(a, "create the disk yourself, stop the VM and copy its data (qemu-img convert), then put the new "
+              "disk in the definition: clusterctl vm edit VM");
     return RC_REFUSED;
 }

@@ -110,7 +110,7 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
 /* W2: so long after a node was lost its VMs may start elsewhere without a fence, for its watchdog has reset
  * it by then. 0: it has no such watchdog, or promises nothing now. */
 uint32_t core_takeover_ms(const struct state *s, const struct node *n);
-/* "30 s until its VMs have ended, 10 s of its watchdog, 1.4 s for clocks that differ". */
+/* "30 s for the node to stop its VMs, 10 s watchdog timeout, 1.4 s for clock drift". */
 void core_takeover_parts(const struct state *s, const struct node *n, char *out, size_t size);
 /* Why this time is over, for those whose end decides something (a `why`); empty: it speaks for itself. */
 void core_deadline_why(const struct state *s, enum deadline_kind kind, uint64_t id, char why[TEXT_SIZE]);

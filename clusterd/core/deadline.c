@@ -203,7 +203,7 @@ static int deadline_vm(struct apply *a)
             return 0;
         }
     }
-    return reject(a, RC_REFUSED, "that VM does not wait any more");
+    return reject(a, RC_REFUSED, "the VM is no longer waiting for a retry");
 }
 
 static int deadline_copy(struct apply *a)
@@ -218,7 +218,7 @@ static int deadline_copy(struct apply *a)
             return 0;
         }
     }
-    return reject(a, RC_REFUSED, "the files of that VM do not wait any more");
+    return reject(a, RC_REFUSED, "the VM's disk files are no longer waiting for a retry");
 }
 
 static int deadline_volume(struct apply *a)
@@ -233,7 +233,7 @@ static int deadline_volume(struct apply *a)
             }
         }
     }
-    return reject(a, RC_REFUSED, "that volume does not wait any more");
+    return reject(a, RC_REFUSED, "the volume is no longer waiting for a retry");
 }
 
 int apply_deadline(struct apply *a)
@@ -243,14 +243,14 @@ int apply_deadline(struct apply *a)
     switch ((enum deadline_kind)a->e->num) {
     case DL_GRACE:
         if (n == NULL || n->state != NODE_GRACE || n->loss != a->e->index) {
-            return reject(a, RC_REFUSED, "that node's clusterd is back");
+            return reject(a, RC_REFUSED, "clusterd on the node is running again");
         }
         node_become(a, n, NODE_UNCLEAN); /* N2 */
         losses_count(a, n);
         return 0;
     case DL_FENCE:
         if (n == NULL || !n->fence_wait || n->fence_tries != a->e->index) {
-            return reject(a, RC_REFUSED, "that node's fence does not wait any more");
+            return reject(a, RC_REFUSED, "fencing of the node is no longer waiting for a retry");
         }
         n->fence_wait = false;
         return 0;
@@ -262,16 +262,16 @@ int apply_deadline(struct apply *a)
         return apply_job_overdue(a);
     case DL_STARTUP:
         if (a->e->id != a->s->term) {
-            return reject(a, RC_REFUSED, "that term is over");
+            return reject(a, RC_REFUSED, "the timer was set in an earlier term");
         }
         if (a->s->level >= 6 && a->e->index != startup_n(a->s)) {
-            return reject(a, RC_REFUSED, "that time was changed since");
+            return reject(a, RC_REFUSED, "startup_grace_ms was changed after the timer was set");
         }
         a->s->startup = false;
         return 0;
     case DL_ARM:
         if (a->e->id != a->s->disarm.index) {
-            return reject(a, RC_REFUSED, "that pause of high availability is over");
+            return reject(a, RC_REFUSED, "this pause of high availability is no longer in effect");
         }
         memset(&a->s->disarm, 0, sizeof a->s->disarm);
         return 0;
@@ -298,6 +298,6 @@ int apply_deadline(struct apply *a)
     case DL_LOSS:
         return deadline_loss(a);
     default:
-        return reject(a, RC_BAD_INPUT, "a deadline of unknown kind");
+        return reject(a, RC_BAD_INPUT, "unknown kind of timer");
     }
 }

@@ -84,23 +84,22 @@ int definition_check(struct apply *a, const struct vm_next *d)
         if (v != NULL && v->removing && a->s->level >= 2) {
             (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is on volume '%s', which is being removed",
                          d->disk[i], a->e->subject, v->name);
-            advise(a,
-                   "put it on another one, or end the removal: clusterctl ops list, clusterctl ops cancel");
+            advise(a, "put the disk on another volume, or cancel the removal: clusterctl ops list, then "
+                      "clusterctl ops cancel ID");
             return RC_REFUSED;
         }
         if (v != NULL && v->drains_to[0] != '\0' &&
             (vm == NULL || !disks_have(vm->disk, vm->disks, d->disk[i]))) { /* a drain moves what is there */
             (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is on volume '%s', which is being drained",
                          d->disk[i], a->e->subject, v->name);
-            advise(a, "put it on volume '%s', where the others go", v->drains_to);
+            advise(a, "put the disk on volume '%s', the target of the drain", v->drains_to);
             return RC_REFUSED;
         }
         if (v == NULL) {
-            (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is on no shared volume", d->disk[i],
+            (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is not on a shared volume", d->disk[i],
                          a->e->subject);
-            advise(
-                a,
-                "put it below a volume's path (clusterctl volume list), so that every node can run the VM");
+            advise(a, "move the disk under the path of a volume, so that every node can run the VM: "
+                      "clusterctl volume list");
             return RC_REFUSED;
         }
     }
@@ -214,17 +213,17 @@ int cmd_vm_edit(struct apply *a)
         return a->out->rc;
     }
     if (!definition_is_whole(e) || was == NULL) {
-        return reject(a, RC_BAD_INPUT, "the description of VM '%s' is not whole", e->subject);
+        return reject(a, RC_BAD_INPUT, "the definition of VM '%s' is incomplete", e->subject);
     }
     if (strcmp(event_get(e, "uuid"), vm->uuid) != 0) {
-        (void)reject(a, RC_REFUSED, "VM '%s' has the UUID %s, and keeps it", vm->name, vm->uuid);
-        advise(a, "leave <uuid> as it is, or add another VM: clusterctl vm add");
+        (void)reject(a, RC_REFUSED, "the UUID of VM '%s' cannot be changed from %s", vm->name, vm->uuid);
+        advise(a, "leave <uuid> unchanged, or add the definition as a new VM: clusterctl vm add FILE");
         return RC_REFUSED;
     }
     hash_hex(vm_next_counts(vm) ? vm->next->xml_hash : vm->xml_hash, hash);
     if (strcmp(was, hash) != 0) {
-        (void)reject(a, RC_REFUSED, "the definition of VM '%s' has changed meanwhile", vm->name);
-        advise(a, "change the new one: clusterctl vm edit %s", vm->name);
+        (void)reject(a, RC_REFUSED, "the definition of VM '%s' changed while you were editing it", vm->name);
+        advise(a, "repeat your changes on the current definition: clusterctl vm edit %s", vm->name);
         return RC_REFUSED;
     }
     set = vm->set;
@@ -319,10 +318,14 @@ static void rebase_next(struct apply *a, struct vm *vm, const struct vm_next *no
     }
     text_copy(left, sizeof left, next->left);
     alarm_raise(
-        a, "VM '%s' was given other devices, so its next start does not bring what was changed before: %s",
+        a,
+        "the devices of VM '%s' changed, so these pending changes will not be applied at its next start: %s",
         vm->name, left);
-    text_format(next->left, sizeof next->left,
-                "nothing: it was given other devices after this was changed: %.200s; change it again", left);
+    text_format(
+        next->left, sizeof next->left,
+        WORDING(a->s, "none, because the VM's devices changed later; make these changes again: %.200s",
+                "nothing: it was given other devices after this was changed: %.200s; change it again"),
+        left);
 }
 
 /* Fills d's disks from the event. */
@@ -358,7 +361,8 @@ static int follow_next(struct apply *a, struct vm *vm)
     if (d == NULL) {
         return a->out->rc != 0
                    ? a->out->rc
-                   : reject(a, RC_REFUSED, "what is to change in VM '%s' is something else now", vm->name);
+                   : reject(a, RC_REFUSED, "the pending changes of VM '%s' were replaced in the meantime",
+                            vm->name);
     }
     take_disks(a, vm, d);
     d->based_on = (struct hash){.hi = a->e->num, .lo = a->e->id};
@@ -423,12 +427,14 @@ int apply_vm_disks(struct apply *a)
         return a->out->rc;
     }
     if (e->text == NULL || (count_key(e, "disk") == 0 && !whole) || count_key(e, "network") > NETWORKS_MAX) {
-        return reject(a, RC_BAD_INPUT, "the description of VM '%s' is not whole", e->subject);
+        return reject(a, RC_BAD_INPUT, "the definition of VM '%s' is incomplete", e->subject);
     }
     if (e->node != e->origin ||
         (!is_copied(a, vm) &&
          (c == NULL || c->index > e->index || (c->obs != OBS_RUNNING && (c->half || vm->claims > 1))))) {
-        return reject(a, RC_REFUSED, "VM '%s' is not known to have run on node %u since", vm->name, e->node);
+        return reject(a, RC_REFUSED,
+                      "the report is out of date: VM '%s' is not known to be running on node %u", vm->name,
+                      e->node);
     }
     if (whole && event_get(e, "left") != NULL) {
         return follow_next(a, vm);
@@ -442,7 +448,10 @@ int apply_vm_disks(struct apply *a)
         char why[TEXT_SIZE];
 
         if (v != NULL && v->removing) { /* L1: else the VM could start nowhere once it is gone */
-            text_format(why, sizeof why, "a disk of VM '%s' has moved to it", vm->name);
+            text_format(why, sizeof why,
+                        WORDING(a->s, "a disk of VM '%s' was moved to the volume",
+                                "a disk of VM '%s' has moved to it"),
+                        vm->name);
             volume_keep(a, state_volume(a->s, v->name), why);
         }
     }

@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/units.h"
+
 static void say_nodes(const struct state *s, const char *what, node_set set, char *out, size_t size)
 {
     const char *between = what;
@@ -34,8 +36,8 @@ void core_describe_rule(const struct state *s, const struct rule *r, char *out, 
             (void)snprintf(out + len, size - len, " %s", r->vm[i]->name);
         }
     }
-    say_nodes(s, ", possible on ", r->possible, out, size);
-    say_nodes(s, ", preferably on ", r->preferred, out, size);
+    say_nodes(s, ", possible owners: ", r->possible, out, size);
+    say_nodes(s, ", preferred owners: ", r->preferred, out, size);
 }
 
 static const char *node_name(const struct state *s, uint32_t id)
@@ -45,25 +47,57 @@ static const char *node_name(const struct state *s, uint32_t id)
     return n != NULL ? n->name : "?";
 }
 
+/* What a job does, before the name of its subject. cli/recoveries/recoveries.c parses the rows of starts,
+ * restores and fences, so these keep the job's word. */
+static const char *job_phrase(enum job_kind kind)
+{
+    static const char *const phrases[JOB_KINDS] = {
+        [JOB_PROBE] = "check the status of",
+        [JOB_FENCE_STATUS] = "query fence device",
+        [JOB_VOLUME_START] = "activate volume",
+        [JOB_VOLUME_STOP] = "deactivate volume",
+        [JOB_LOCK_HOLD] = "hold a test lock on volume",
+        [JOB_LOCK_TRY] = "try the test lock on volume",
+        [JOB_UPDATE] = "apply definition changes to",
+        [JOB_MIRROR] = "mirror the disks of",
+        [JOB_SETTLE] = "clean up the interrupted disk copy of",
+        [JOB_COPY] = "copy the disks of",
+        [JOB_DELETE] = "delete the unused disk files of",
+        [JOB_HAND_OVER] = "hand over",
+        [JOB_ASK] = "query the external host about",
+        [JOB_RELEASE] = "let the external host resume",
+        [JOB_TAKE_OVER] = "take over",
+        [JOB_ALERT] = "send alert",
+        [JOB_KEY] = "register the key for fence device",
+        [JOB_VOLUME_LOOK] = "check the status of volume",
+        [JOB_MAKE_DISKS] = "create logical volumes for",
+    };
+
+    return phrases[kind] != NULL ? phrases[kind] : job_row(kind)->word;
+}
+
 static void describe_job(const struct state *s, const struct event *e, char *out, size_t size)
 {
     enum job_kind kind = job_kind_of(e->num);
 
     if (kind == JOB_ALERT) {
-        text_format(out, size, "alert '%s' on node '%s'", e->subject, node_name(s, e->node));
+        text_format(out, size, "send alert '%s' from node '%s'", e->subject, node_name(s, e->node));
     } else if (job_row(kind)->subject == OF_FENCE) {
         text_format(out, size, "%s node '%s' by device '%s' from node '%s'",
                     kind == JOB_FENCE ? "fence"
-                    : kind == JOB_KEY ? "register the key of"
-                                      : "ask the power of",
+                    : kind == JOB_KEY ? "register the fencing key of"
+                                      : "query the status of",
                     node_name(s, e->to), e->subject, node_name(s, e->node));
+    } else if (kind == JOB_LOCK_TRY) {
+        text_format(out, size, "%s '%s' on node '%s' against node '%s'", job_phrase(kind), e->subject,
+                    node_name(s, e->node), node_name(s, e->to));
     } else if (e->to != 0) {
-        text_format(out, size, "%s '%s' on node '%s' towards node '%s'%s", job_row(kind)->word, e->subject,
+        text_format(out, size, "%s '%s' from node '%s' to node '%s'%s", job_phrase(kind), e->subject,
                     node_name(s, e->node), node_name(s, e->to),
-                    (e->flags & EVF_PAUSED) != 0 ? ", to arrive paused" : "");
+                    (e->flags & EVF_PAUSED) != 0 ? ", leaving the VM paused on the target" : "");
     } else {
-        text_format(out, size, "%s '%s' on node '%s'%s", job_row(kind)->word, e->subject,
-                    node_name(s, e->node), (e->flags & EVF_FORCE) != 0 ? ", by force" : "");
+        text_format(out, size, "%s '%s' on node '%s'%s", job_phrase(kind), e->subject, node_name(s, e->node),
+                    (e->flags & EVF_FORCE) != 0 ? " (forced)" : "");
     }
 }
 
@@ -83,7 +117,7 @@ static void describe_command(const struct state *s, const struct event *e, char 
     }
     if (e->kind == EV_CMD_VM_EDIT) {
         text_format(out, size, "%s %s: %s", event_key(e->kind), e->subject,
-                    event_get(e, "left") ? event_get(e, "left") : "another definition");
+                    event_get(e, "left") ? event_get(e, "left") : "new definition");
         return;
     }
     for (unsigned i = 0; i < e->kvs && e->kind != EV_CMD_VM_ADD; i++) {
@@ -118,41 +152,42 @@ static void describe_result(const struct state *s, const struct event *e, char *
     bool power = j && j->kind == JOB_FENCE_STATUS && (e->num == 0 || e->num == 2); /* off is no failure */
     bool absent = j && j->kind == JOB_VOLUME_LOOK && e->num == VOLUME_ABSENT;      /* nor is that */
     const char *text = power || absent ? NULL : e->text;
-    char what[NAME_SIZE + 48], end[32] = "done";
+    char what[NAME_SIZE + 48], end[64] = "done";
 
     if (j) {
-        text_format(what, sizeof what, "%s '%s'", job_row(j->kind)->word, j->subject);
+        text_format(what, sizeof what, "%s '%s'", job_phrase(j->kind), j->subject);
         if (power) {
             text_format(end, sizeof end,
-                        is_of_disks(s, j) ? "says that it can%s write" : "says that the power is %s",
+                        is_of_disks(s, j) ? "reports that the queried node can%s write to the disks"
+                                          : "reports that the power is %s",
                         is_of_disks(s, j) ? (e->num == 0 ? "" : "not")
                         : e->num == 0     ? "on"
                                           : "off");
         } else if (absent) {
-            text_copy(end, sizeof end, "does not find it mounted");
+            text_copy(end, sizeof end, "found that it is not mounted");
         } else if (e->num != 0) {
-            text_format(end, sizeof end, "failed (%lld)", (long long)e->num);
+            text_format(end, sizeof end, "failed (exit code %lld)", (long long)e->num);
         }
     } else {
         text_format(what, sizeof what, "job %llu", (unsigned long long)e->id);
-        text_format(end, sizeof end, "ended with %llu", (unsigned long long)e->num);
+        text_format(end, sizeof end, "finished with exit code %llu", (unsigned long long)e->num);
     }
     text_format(out, size, "%s on node '%s' %s%s%s%s%s", what, node_name(s, e->node), end,
                 of_vm || !j ? ", VM " : "", of_vm || !j ? obs_key(e->obs) : "", text ? ": " : "",
                 text ? text : "");
-    if (event_get(e, "network") != NULL) {
+    if (event_get(e, "network") != NULL && event_get(e, "passed") != NULL) {
         size_t len = strlen(out);
 
-        text_format(out + len, size - len, "; it took network '%s': %s", event_get(e, "network"),
-                    event_get(e, "passed") != NULL ? event_get(e, "passed") : "");
+        text_format(out + len, size - len, "; migration used network '%s': %s", event_get(e, "network"),
+                    event_get(e, "passed"));
     }
     if (event_get(e, "transport") != NULL) {
         const char *way = event_get(e, "transport");
         size_t len = strlen(out);
 
-        text_format(out + len, size - len, "; its memory went %s",
-                    strcmp(way, "tls") == 0   ? "encrypted, by TLS"
-                    : strcmp(way, "ssh") == 0 ? "encrypted, through SSH"
+        text_format(out + len, size - len, "; memory was transferred %s",
+                    strcmp(way, "tls") == 0   ? "encrypted with TLS"
+                    : strcmp(way, "ssh") == 0 ? "through an SSH tunnel"
                                               : "unencrypted");
     }
 }
@@ -169,15 +204,42 @@ static void describe_forced(const struct state *s, const struct event *e, char *
 {
     size_t at;
 
-    text_format(out, size, "the quorum is forced by %s; known up to entry %llu (term %llu); given up:", e->by,
-                (unsigned long long)e->index, (unsigned long long)e->num);
+    text_format(out, size,
+                "%s forced quorum, with the journal known up to entry %llu (term %llu); evicted nodes:",
+                e->by, (unsigned long long)e->index, (unsigned long long)e->num);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         at = strlen(out);
         if ((e->id & NODE_BIT(id)) != 0 && at + 1 < size) {
             (void)snprintf(out + at, size - at, " %s%s", node_name(s, id),
-                           (event_get_u64(e, "alive", 0) & NODE_BIT(id)) != 0 ? " (may be alive)" : "");
+                           (event_get_u64(e, "alive", 0) & NODE_BIT(id)) != 0 ? " (may still be running)"
+                                                                              : "");
         }
     }
+}
+
+/* What a timer has measured. */
+static const char *deadline_phrase(uint64_t kind)
+{
+    static const char *const phrases[] = {
+        [DL_GRACE] = "time for clusterd on a node to restart",
+        [DL_FENCE] = "delay before fencing is retried",
+        [DL_VM] = "delay before an action on a VM is retried",
+        [DL_VOLUME] = "delay before a failed volume is retried",
+        [DL_JOB] = "time for a node to report the result of a job",
+        [DL_STARTUP] = "time for nodes to join after the cluster start",
+        [DL_ARM] = "pause of high availability",
+        [DL_DRAIN] = "time to migrate VMs off a host that is shutting down",
+        [DL_COPY] = "delay before a step of a storage migration is retried",
+        [DL_ALERT] = "delay before an alert is retried",
+        [DL_ORDER] = "time that a VM waits for the VMs in its start_after setting",
+        [DL_BOOT] = "delay before more VMs may start from a volume",
+        [DL_SELF_FENCE] = "time for the watchdog to reset a lost node",
+        [DL_ENDED] = "time for a lost node to stop its VMs",
+        [DL_KEY] = "delay before a node retries registering its fencing key",
+        [DL_LOSS] = "time for a node to regain access to a volume",
+    };
+
+    return kind < sizeof phrases / sizeof phrases[0] && phrases[kind] != NULL ? phrases[kind] : "no details";
 }
 
 /* What is done: operations, jobs, and times that are over. False: it is about something else. */
@@ -189,11 +251,11 @@ static bool describe_work(const struct state *s, const struct event *e, char *ou
         describe_result(s, e, out, size);
     } else if (e->kind == EV_OP_BEGIN) {
         if (e->num == OP_CONFIRM) {
-            text_format(out, size, "is node '%s' off?", node_name(s, e->node));
+            text_format(out, size, "checking whether node '%s' is powered off", node_name(s, e->node));
         } else {
             bool vm = op_row(e->num)->subject != OF_NODE || e->subject[0] != '\0';
 
-            text_format(out, size, "%s %s '%s' begins", op_row(e->num)->word, vm ? "VM" : "node",
+            text_format(out, size, "%s %s '%s': operation started", op_row(e->num)->word, vm ? "VM" : "node",
                         vm ? e->subject : node_name(s, e->node));
         }
     } else if (e->kind == EV_OP_END) {
@@ -203,11 +265,12 @@ static bool describe_work(const struct state *s, const struct event *e, char *ou
     } else if (e->kind == EV_DEADLINE) {
         if (e->num == DL_OUTAGE || e->num == DL_STEADY) {
             text_format(out, size,
-                        e->num == DL_OUTAGE ? "node '%s' has not come back in time"
-                                            : "node '%s' has been quiet, and takes VMs again",
+                        e->num == DL_OUTAGE ? "node '%s' did not rejoin within the grace period"
+                                            : "node '%s' is stable again and accepts VMs",
                         node_name(s, e->id <= NODES_MAX ? (uint32_t)e->id : 0));
         } else {
-            text_format(out, size, "a time is over (%s)", deadline_key((enum deadline_kind)e->num));
+            text_format(out, size, "%s timer expired (%s)", deadline_key((enum deadline_kind)e->num),
+                        deadline_phrase(e->num));
         }
     } else {
         return false;
@@ -221,13 +284,15 @@ static void describe_disks(const struct state *s, const struct event *e, char *o
     const char *restart = event_get(e, "restart");
 
     if (event_get(e, "memory_mib") != NULL && e->why[0] == '\0') {
-        text_format(out, size, "VM '%s' was compared with its definition on node '%s'%s%s", e->subject,
-                    node_name(s, e->node), restart ? "; restart needed: " : "", restart ? restart : "");
+        text_format(out, size, "VM '%s' on node '%s' was compared with its definition%s%s", e->subject,
+                    node_name(s, e->node), restart ? "; restart required: " : "", restart ? restart : "");
     } else if (event_get(e, "memory_mib") != NULL && !is_off(s, e->subject)) {
-        text_format(out, size, "VM '%s' was changed on node '%s' while it ran, and its definition follows",
+        text_format(out, size,
+                    "VM '%s' was modified while running on node '%s'; its definition was updated to match",
                     e->subject, node_name(s, e->node));
     } else {
-        text_format(out, size, "the disks of VM '%s' have moved on node '%s', and its definition follows",
+        text_format(out, size,
+                    "the disks of VM '%s' were moved on node '%s'; its definition was updated to match",
                     e->subject, node_name(s, e->node));
     }
 }
@@ -239,24 +304,34 @@ static bool describe_vm(const struct state *s, const struct event *e, char *out,
     if (e->kind == EV_VM_DISKS) {
         describe_disks(s, e, out, size);
     } else if (e->kind == EV_VM_ENDED) {
-        text_format(out, size, "VM '%s' has ended on node '%s', and the cluster did not order it%s%s",
+        text_format(out, size,
+                    WORDING(s, "VM '%s' stopped on node '%s' although the cluster did not request it%s%s",
+                            "VM '%s' has ended on node '%s', and the cluster did not order it%s%s"),
                     e->subject, node_name(s, e->node), colon, text);
+    } else if (e->kind == EV_CONSUME) {
+        text_format(out, size, "the saved state of VM '%s' is marked as used and cannot be restored again",
+                    e->subject);
+    } else if (e->kind == EV_VOID) {
+        text_format(out, size, "the saved state of VM '%s' was discarded", e->subject);
+    } else if (e->kind == EV_ASSIGN) {
+        text_format(out, size, "VM '%s' was assigned to node '%s'", e->subject, node_name(s, e->to));
     } else if (e->kind == EV_VM_DOWN) {
-        text_format(out, size, "VM '%s' is down, and nothing can start it now", e->subject);
+        text_format(out, size, "VM '%s' is down and cannot be started at the moment", e->subject);
     } else if (e->kind == EV_VM_GUEST) {
-        text_format(out, size, "the guest of VM '%s' %s%s%s", e->subject,
-                    e->num == GUEST_HANGS     ? "hangs"
+        text_format(out, size, "the guest %s of VM '%s' %s%s%s", e->num == GUEST_HANGS ? "OS" : "agent",
+                    e->subject,
+                    e->num == GUEST_HANGS     ? "is hung"
                     : e->num == GUEST_ANSWERS ? "answers"
-                                              : "is not heard any more",
+                                              : "no longer responds",
                     colon, text);
     } else if (e->kind == EV_VM_HOST) {
-        text_format(out, size, "node '%s' %s what VM '%s' takes from its host%s%s", node_name(s, e->node),
-                    e->num == 0 ? "has" : "lacks", e->subject, colon, text);
+        text_format(out, size, "node '%s' %s host resources that VM '%s' needs%s%s", node_name(s, e->node),
+                    e->num == 0 ? "has all" : "is missing", e->subject, colon, text);
     } else if (e->kind == EV_VM_IMAGES) {
         images_describe(e, out, size);
     } else if (e->kind == EV_VM_PROCESSOR) {
-        text_format(out, size, "node '%s' knows which features of its processor VM '%s' uses",
-                    node_name(s, e->node), e->subject);
+        text_format(out, size, "node '%s' reported the CPU features that VM '%s' uses", node_name(s, e->node),
+                    e->subject);
     } else if (e->kind == EV_VM_STEP) {
         text_format(out, size, "live migration of VM '%s' on node '%s': %s", e->subject,
                     node_name(s, e->node), e->text ? e->text : "?");
@@ -276,9 +351,9 @@ static void describe_networks(const char *name, const struct event *e, char *out
         const char *value = e->kv[i].value;
         size_t len = strlen(out);
 
-        text_format(out + len, size - len, "%s %.*s%s in network '%s'%s", i > 0 ? "," : "",
+        text_format(out + len, size - len, "%s %.*s%s on network '%s'%s", i > 0 ? "," : "",
                     (int)strcspn(value, ","), value, value[0] == '\0' ? "no address" : "", e->kv[i].key,
-                    strchr(value, ',') != NULL ? " (its link is down)" : "");
+                    strchr(value, ',') != NULL ? " (link down)" : "");
     }
 }
 
@@ -289,41 +364,65 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
     if (e->kind == EV_NODE_UP) {
         text_format(out, size, "node '%s' is up", event_get(e, "name") ? event_get(e, "name") : "?");
     } else if (e->kind == EV_INVENTORY) {
-        text_format(out, size, "inventory of node '%s': %u VMs%s", name, e->kvs,
-                    (e->flags & EVF_COMPLETE) != 0 ? ", complete" : "");
+        text_format(out, size, "node '%s' reported its VM inventory: %u VMs%s", name, e->kvs,
+                    (e->flags & EVF_COMPLETE) != 0 ? " (complete list)" : "");
     } else if (e->kind == EV_NODE_AWAITED) {
-        text_format(out, size, "node '%s' gets time to come back", name);
+        text_format(out, size, "node '%s' has a grace period to rejoin before it is fenced", name);
     } else if (e->kind == EV_NODE_UNSTEADY) {
-        text_format(out, size, "node '%s' is lost again and again", name);
+        text_format(out, size, "node '%s' is unstable: it was lost repeatedly", name);
     } else if (e->kind == EV_NODE_STOPPED) {
-        text_format(out, size, "clusterd of node '%s' was asked to end; VMs run on there", name);
+        text_format(out, size, "clusterd on node '%s' was stopped; its VMs keep running", name);
     } else if (e->kind == EV_NODE_ARMED) {
         if (e->num == 0) {
-            text_format(out, size, "no watchdog answers for node '%s' any more", name);
+            text_format(out, size, "the watchdog of node '%s' is no longer armed", name);
         } else {
-            text_format(out, size, "the watchdog of node '%s' resets it within %.1f s of its last word", name,
-                        (double)e->num / 1e3);
+            text_format(out, size, "the watchdog of node '%s' is armed: an isolated node is reset within %s",
+                        name, duration_text((int64_t)e->num).text);
         }
     } else if (e->kind == EV_NODE_NETWORKS) {
         describe_networks(name, e, out, size);
     } else if (e->kind == EV_NODE_PROCESSOR) {
-        text_format(out, size, "node '%s' says what its processors can do for guests", name);
+        text_format(out, size, "node '%s' reported its CPU features", name);
     } else if (e->kind == EV_NODE_CERTIFICATE) {
-        text_format(out, size, "certificates of node '%s': %s", name, e->text != NULL ? e->text : "good");
+        text_format(out, size, "certificates of node '%s': %s", name, e->text != NULL ? e->text : "valid");
     } else if (e->kind == EV_FENCE_SEEN) {
         text_format(out, size, "node '%s' queried fence device '%s' about node '%s': %s", name, e->subject,
                     node_name(s, e->to),
                     e->num == FENCE_SAYS_ON    ? "ON"
                     : e->num == FENCE_SAYS_OFF ? "OFF"
                     : e->text != NULL          ? e->text
-                                               : "no answer");
+                                               : "no response");
     } else if (e->kind == EV_FENCE_REFUTED) {
         text_format(out, size, "node '%s' is running, although fence device '%s' reported OFF", name,
                     e->subject);
     } else if (e->kind == EV_NODE_LISTS) {
-        text_format(out, size, "corosync.conf of node '%s' names all members", name);
+        text_format(out, size, "corosync.conf on node '%s' now lists all cluster nodes", name);
     } else if (e->kind == EV_NODE_FORGOTTEN) {
-        text_format(out, size, "corosync need not know node %u any more, which was removed", e->node);
+        text_format(out, size, "removed node %u no longer needs to be listed in corosync.conf", e->node);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* A node has joined or left the cluster, or is about to. */
+static bool describe_member(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    static const char *const phrases[EV_COUNT] = {
+        [EV_NODE_LOST] = "is lost",
+        [EV_NODE_LEFT] = "left the cluster cleanly",
+        [EV_NODE_DRAINED] = "is drained",
+        [EV_NODE_DOWN] = "is confirmed as powered off",
+        [EV_NODE_ADDED] = "was added to the cluster",
+        [EV_NODE_REMOVED] = "was removed from the cluster",
+        [EV_NODE_ADDRESS] = "reported its corosync addresses",
+        [EV_NODE_GIVEN_UP] = "was evicted by forced quorum",
+    };
+
+    if (e->kind == EV_NODE_LOST && e->num == 0) {
+        text_format(out, size, "clusterd on node '%s' is not responding", node_name(s, e->node));
+    } else if (e->kind < EV_COUNT && phrases[e->kind] != NULL) {
+        text_format(out, size, "node '%s' %s", node_name(s, e->node), phrases[e->kind]);
     } else {
         return false;
     }
@@ -333,17 +432,17 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
 static bool describe_cluster(const struct state *s, const struct event *e, char *out, size_t size)
 {
     if (e->kind == EV_OPEN) {
-        text_format(out, size, "term %llu is open, coordinator is node %u", (unsigned long long)e->num,
+        text_format(out, size, "term %llu started; the coordinator is node %u", (unsigned long long)e->num,
                     e->origin);
     } else if (e->kind == EV_LEVEL) {
-        text_format(out, size, "the cluster has feature level %llu from here on", (unsigned long long)e->num);
+        text_format(out, size, "the cluster's feature level was raised to %llu", (unsigned long long)e->num);
     } else if (e->kind == EV_QUORUM_FORCED) {
         describe_forced(s, e, out, size);
     } else if (e->kind == EV_WITNESS_REMOVED) {
-        text_format(out, size, "the witness is removed");
+        text_format(out, size, "the witness was removed");
     } else if (e->kind == EV_VOLUME_SEEN) {
         text_format(out, size, "volume '%s' %s on node '%s'%s%s", e->subject,
-                    e->num == 0 ? "works" : "has failed", node_name(s, e->node), e->text ? ": " : "",
+                    e->num == 0 ? "is working" : "has failed", node_name(s, e->node), e->text ? ": " : "",
                     e->text ? e->text : "");
     } else if (e->kind == EV_VOLUME_NONCE) {
         describe_nonce(e, node_name(s, e->node), out, size);
@@ -351,7 +450,8 @@ static bool describe_cluster(const struct state *s, const struct event *e, char 
         text_format(out, size, "volume '%s' is no longer verified on node '%s'", e->subject,
                     node_name(s, e->node));
     } else if (e->kind == EV_WITHDRAWN) {
-        text_format(out, size, "%s%s%s from node '%s' is withdrawn: it was not committed in time",
+        text_format(out, size,
+                    "command %s%s%s from node '%s' was withdrawn because it was not committed in time",
                     e->text ? e->text : "?", e->subject[0] ? " " : "", e->subject, node_name(s, e->node));
     } else {
         return false;
@@ -364,7 +464,8 @@ void core_describe(const struct state *s, const struct event *e, char *out, size
     if (event_who(e->kind) == 'C') {
         describe_command(s, e, out, size);
     } else if (!describe_work(s, e, out, size) && !describe_vm(s, e, out, size) &&
-               !describe_node(s, e, out, size) && !describe_cluster(s, e, out, size)) {
+               !describe_node(s, e, out, size) && !describe_member(s, e, out, size) &&
+               !describe_cluster(s, e, out, size)) {
         text_format(out, size, "%s%s%s%s%s", event_key(e->kind), e->subject[0] ? " " : "", e->subject,
                     e->node ? " node " : "", e->node ? node_name(s, e->node) : "");
     }

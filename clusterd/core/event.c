@@ -202,8 +202,8 @@ static void decode_kvs(struct event *e, struct rd *r)
 
 static int newer(struct err *err, const char *what, unsigned is, unsigned known)
 {
-    return refuse_newer(err, "an event of %s %u is newer than this clusterd, which knows up to %u", what, is,
-                        known);
+    return refuse_newer(err, "an event has %s %u, but this version of clusterd supports only up to %u", what,
+                        is, known);
 }
 
 int event_decode(struct event *e, const void *data, size_t len, struct err *err)
@@ -247,7 +247,7 @@ int event_decode(struct event *e, const void *data, size_t len, struct err *err)
     }
     if (!rd_done(&r) || e->kind == EV_NONE || e->obs >= OBS_COUNT) {
         event_fini(e);
-        return err_set(err, RC_CORRUPT, "an event of %zu bytes is damaged", len);
+        return err_set(err, RC_CORRUPT, "a journal event is corrupt (%zu bytes)", len);
     }
     return 0;
 }

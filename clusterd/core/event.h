@@ -224,7 +224,7 @@
     X(EV_VM_IMAGES, "vm-images", 'F', 7)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
-#define LEVEL_HINT "it rises by itself once every node runs a version that can"
+#define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"
 /* Refuses a kind of event or an option (its name) of a later level than the cluster's. Returns RC_REFUSED. */
 int refuse_level(struct err *err, const char *what, unsigned needed, unsigned has);
 /* Refuses what a newer version wrote, which is no damage: the text says what it is. Returns RC_REFUSED. */

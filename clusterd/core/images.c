@@ -23,7 +23,7 @@ static int set_record(struct apply *a, struct vm *vm, const char *text)
 
     text = text != NULL ? text : "";
     if (strlen(text) > IMAGE_RECORD_MAX || !image_list_is_valid(text)) {
-        return reject(a, RC_BAD_INPUT, "the list of images of VM '%s' is malformed", vm->name);
+        return reject(a, RC_BAD_INPUT, "the list of disk images of VM '%s' is malformed", vm->name);
     }
     record = strdup(text);
     if (record == NULL) {
@@ -56,7 +56,7 @@ int apply_vm_images(struct apply *a)
     /* D10: a late report would replace the files that the VM has run on since. */
     if (e->node != e->origin || e->index < vm->images.changed ||
         (sealed ? !may_seal(a, vm) : c == NULL || c->half || c->index > e->index)) {
-        return reject(a, RC_REFUSED, "the report on the images of VM '%s' is out of date", vm->name);
+        return reject(a, RC_REFUSED, "the report on the disk images of VM '%s' is out of date", vm->name);
     }
     if (set_record(a, vm, e->text) != 0) {
         return a->out->rc;
@@ -75,11 +75,11 @@ void images_describe(const struct event *e, char *out, size_t size)
     struct image_entry lost;
 
     if (e->num == 0 && find_kind(e->text, IMAGE_LOST, &lost)) {
-        text_format(out, size, "image '%s' of running VM '%s' was deleted or replaced", lost.path,
+        text_format(out, size, "disk image '%s' of running VM '%s' was deleted or replaced", lost.path,
                     e->subject);
     } else {
-        text_format(out, size, "recorded the images that VM '%s' %s on", e->subject,
-                    e->num == 0 ? "runs" : "stopped");
+        text_format(out, size, "recorded the disk images that VM '%s' %s", e->subject,
+                    e->num == 0 ? "is running on" : "had when it stopped");
     }
 }
 
@@ -302,7 +302,7 @@ int last_copy_check(struct apply *a, const struct vm *vm)
         return 0;
     }
     (void)reject(a, RC_REFUSED, "%s", why);
-    advise(a, "%s; clusterctl vm stop --force %s discards the data", hint, vm->name);
+    advise(a, "%s; or discard the data: clusterctl vm stop --force %s", hint, vm->name);
     return RC_REFUSED;
 }
 

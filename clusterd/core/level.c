@@ -8,7 +8,8 @@
 
 int refuse_level(struct err *err, const char *what, unsigned needed, unsigned has)
 {
-    (void)err_set(err, RC_REFUSED, "'%s' needs feature level %u, and the cluster has %u", what, needed, has);
+    (void)err_set(err, RC_REFUSED, "'%s' requires feature level %u, but the cluster is at level %u", what,
+                  needed, has);
     err_hint(err, LEVEL_HINT);
     return RC_REFUSED;
 }
@@ -22,6 +23,6 @@ int refuse_newer(struct err *err, const char *fmt, ...)
     (void)vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
     (void)err_set(err, RC_REFUSED, "%s", text);
-    err_hint(err, "install the newer version that the other nodes have");
+    err_hint(err, "upgrade clusterd on this node to the version that the other nodes run");
     return RC_REFUSED;
 }

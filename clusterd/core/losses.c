@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/units.h"
+
 #define AT_ONCE_MS 5000 /* corosync sees a switch fail by one change of its ring, or by a few */
 
 void losses_count(struct apply *a, struct node *n)
@@ -42,7 +44,8 @@ int apply_node_awaited(struct apply *a)
     struct node *n = state_node(a->s, a->e->node);
 
     if (n == NULL || n->state != NODE_UNCLEAN || n->loss != a->e->id || n->patience != PATIENCE_NONE) {
-        return reject(a, RC_REFUSED, "node %u is not lost any more, or was waited for", a->e->node);
+        return reject(a, RC_REFUSED, "node %u is no longer lost, or has already had its grace period",
+                      a->e->node);
     }
     n->patience = PATIENCE_RUNS;
     return 0;
@@ -60,7 +63,9 @@ static void ask_the_power(struct decide *d, const struct node *n)
             return;
         }
     }
-    e = decide_emit(d, EV_OP_BEGIN, "L1: if node '%s' is off, nothing has to wait for it", n->name);
+    e = decide_emit(d, EV_OP_BEGIN,
+                    "if node '%s' is already powered off, recovery does not need to wait for it (L1)",
+                    n->name);
     if (e != NULL) {
         e->num = OP_CONFIRM;
         e->node = n->id;
@@ -77,9 +82,9 @@ static bool begins(struct decide *d, const struct node *n)
         return false;
     }
     e = decide_emit(d, EV_NODE_AWAITED,
-                    "%u of %u nodes were lost at once, so the network may have failed: node '%s' gets %u ms "
-                    "to come back before it is fenced (outage_grace_ms)",
-                    lost, of, n->name, d->s->opt.outage_grace_ms);
+                    "%u of %u nodes were lost simultaneously, which may be a network failure; node '%s' has "
+                    "%s to rejoin before it is fenced (outage_grace_ms)",
+                    lost, of, n->name, duration_text(d->s->opt.outage_grace_ms).text);
     if (e != NULL) {
         e->node = n->id;
         e->id = n->loss;
@@ -93,8 +98,8 @@ bool losses_wait(struct decide *d, const struct node *n)
         n->given_up != 0 || (n->patience != PATIENCE_RUNS && !begins(d, n))) {
         return false;
     }
-    decide_note(d, "half of the nodes or more were lost at once, so the network may have failed: it gets "
-                   "outage_grace_ms to come back");
+    decide_note(d, "at least half of the nodes were lost simultaneously, which may be a network failure; "
+                   "fencing is delayed by outage_grace_ms so the node can rejoin");
     if (n->patience == PATIENCE_RUNS) {
         ask_the_power(d, n);
     }
@@ -121,12 +126,11 @@ void losses_judge(struct decide *d, const struct node *n)
     if (n->unsteady || opt->unsteady_losses == 0 || losses_of(d->s, n) < opt->unsteady_losses) {
         return;
     }
-    e = decide_emit(
-        d, EV_NODE_UNSTEADY,
-        "node '%s' was lost %u time%s within %u s: it gets no VMs that other nodes can take, before "
-        "it was not lost for so long, or clusterctl node resume %s",
-        n->name, losses_of(d->s, n), losses_of(d->s, n) == 1 ? "" : "s", opt->unsteady_window_ms / 1000,
-        n->name);
+    e = decide_emit(d, EV_NODE_UNSTEADY,
+                    "node '%s' was lost %u time%s within %s; until it has been stable for that long, VMs go "
+                    "to other nodes if possible; to clear this now: clusterctl node resume %s",
+                    n->name, losses_of(d->s, n), losses_of(d->s, n) == 1 ? "" : "s",
+                    duration_text(opt->unsteady_window_ms).text, n->name);
     if (e != NULL) {
         e->node = n->id;
     }
@@ -137,7 +141,8 @@ int apply_node_unsteady(struct apply *a)
     struct node *n = state_node(a->s, a->e->node);
 
     if (n == NULL || n->unsteady || n->lost_ms[0] == 0) {
-        return reject(a, RC_REFUSED, "the losses of node %u do not count any more", a->e->node);
+        return reject(a, RC_REFUSED, "node %u is already marked as unstable, or its failure count was reset",
+                      a->e->node);
     }
     n->unsteady = true;
     return 0;
@@ -169,7 +174,7 @@ void losses_deadlines(const struct state *s, const struct node *n,
 int deadline_outage(struct apply *a, struct node *n)
 {
     if (n == NULL || n->patience != PATIENCE_RUNS || n->loss != a->e->index) {
-        return reject(a, RC_REFUSED, "that node is not waited for any more");
+        return reject(a, RC_REFUSED, "the node's grace period is no longer running");
     }
     n->patience = PATIENCE_OVER;
     return 0;
@@ -178,7 +183,7 @@ int deadline_outage(struct apply *a, struct node *n)
 int deadline_steady(struct apply *a, struct node *n)
 {
     if (n == NULL || !n->unsteady || (uint64_t)n->lost_ms[0] != a->e->index) {
-        return reject(a, RC_REFUSED, "that node takes VMs, or was lost once more");
+        return reject(a, RC_REFUSED, "the node is no longer marked as unstable, or was lost again");
     }
     losses_forget(n);
     return 0;

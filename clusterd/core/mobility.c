@@ -22,7 +22,7 @@ static const char *node_is(const struct state *s, const struct node *n)
     const char *key = node_state_key(s, n);
 
     return strcmp(key, "fencing") == 0 ? "being fenced"
-           : node_may_come(s, n)       ? "awaited since the cluster was started"
+           : node_may_come(s, n)       ? "still expected to join after the cluster start"
                                        : key;
 }
 
@@ -37,7 +37,7 @@ static const struct claim *claim_with(const struct decide *d, const struct vm *v
 }
 
 /* The copy that a node has paused for want of a quorum. */
-#define GIVEN_UP "W5: its node had paused it for want of a quorum, and it may have run elsewhere since"
+#define GIVEN_UP "the VM was paused when its node lost quorum, and may have run on another node since (W5)"
 
 static void stop_half(struct decide *d, const struct vm *vm, const struct claim *c, const char *why)
 {
@@ -49,13 +49,13 @@ static void stop_half(struct decide *d, const struct vm *vm, const struct claim 
         return;
     }
     if (vm->wait) {
-        decide_note(d, "its leftover half on node '%s' could not be ended yet: %s",
+        decide_note(d, "the incomplete copy of the VM on node '%s' could not be stopped yet: %s",
                     decide_node_name(d, c->node), vm->error);
         return;
     }
     e = decide_emit_job(d, vm, JOB_STOP, c->node,
                         vm_is_cut_off(d->s, vm, c->node)
-                            ? "D7: its disks were cut off from that node, and may have changed since"
+                            ? "the node was fenced off from the VM's disks, which may have changed since (D7)"
                             : why);
     if (e != NULL) {
         e->flags = EVF_FORCE;
@@ -79,7 +79,7 @@ static bool goes_on_unseen(struct decide *d, const struct vm *vm, uint32_t node)
     } else if (o->cancel) {
         decide_op_end(d, o, OPS_CANCELLED, "cancelled by the operator");
     } else if (vm->unclear_looks >= UNCLEAR_LOOKS_MAX) {
-        text_format(why, sizeof why, "node '%s' cannot say whether it runs there%s%.300s",
+        text_format(why, sizeof why, "node '%s' cannot determine whether it is running the VM%s%.300s",
                     decide_node_name(d, node), o->error[0] ? "; " : "", o->error);
         decide_op_end(d, o, OPS_FAILED, why);
     } else {
@@ -111,9 +111,11 @@ static bool learn(struct decide *d, const struct vm *vm)
             return true;
         }
         if (vm->wait) {
-            decide_note(d, "node '%s' cannot say yet whether it runs there", decide_node_name(d, c->node));
+            decide_note(d, "node '%s' cannot determine yet whether it is running the VM",
+                        decide_node_name(d, c->node));
         } else {
-            (void)decide_emit_job(d, vm, JOB_PROBE, c->node, "C1: whether it exists there is not known");
+            (void)decide_emit_job(d, vm, JOB_PROBE, c->node,
+                                  "it is unknown whether the VM exists on the node (C1)");
         }
         return true;
     }
@@ -139,16 +141,16 @@ static void settle(struct decide *d, const struct vm *vm)
             const struct node *n = state_node(d->s, c->node);
 
             if (n != NULL && n->state == NODE_OFFLINE) {
-                decide_note(d, "C5: a migration from node '%s' may still bring it to node '%s'",
+                decide_note(d, "a migration from node '%s' may still deliver the VM to node '%s' (C5)",
                             decide_node_name(d, c->from), n->name);
             } else {
-                decide_note(d, "S3: it may exist on node '%s', which is %s", decide_node_name(d, c->node),
-                            n ? node_is(d->s, n) : "gone");
+                decide_note(d, "the VM may exist on node '%s', which is %s (S3)",
+                            decide_node_name(d, c->node), n ? node_is(d->s, n) : "not a member");
             }
             continue;
         }
         if (c->obs == OBS_INCOMING && c->from != 0 && !decide_ready(d, c->from)) {
-            decide_note(d, "S6: node '%s' is lost, but may still deliver it to node '%s'",
+            decide_note(d, "node '%s' is lost, but its migration may still deliver the VM to node '%s' (S6)",
                         decide_node_name(d, c->from), decide_node_name(d, c->node));
             continue;
         }
@@ -156,10 +158,12 @@ static void settle(struct decide *d, const struct vm *vm)
             continue; /* two that run: nothing here may choose; core_check cries */
         }
         if (c->obs == OBS_INCOMING || runs != NULL || (i > 0 && decide_ready(d, vm->claim[0].node))) {
-            stop_half(d, vm, c,
-                      c->halted      ? GIVEN_UP
-                      : runs != NULL ? "C5: it runs on the other node; this half never ran on its own"
-                                     : "C5: a half that came in is never taken for the VM");
+            stop_half(
+                d, vm, c,
+                c->halted ? GIVEN_UP
+                : runs != NULL
+                    ? "the VM is running on another node; this is an incomplete copy left by a migration (C5)"
+                    : "an interrupted migration left an incomplete copy of the VM, which must not run (C5)");
             return;
         }
     }
@@ -173,7 +177,7 @@ static bool is_unseen(struct decide *d, const struct vm *vm)
     if (vm->unseen == 0 || vm->wanted != WANT_RUNNING || (o != NULL && o->cancel)) {
         return false;
     }
-    decide_note(d, "C1: node '%s' has not said yet whether it runs there already",
+    decide_note(d, "node '%s' has not yet reported whether it is already running the VM (C1)",
                 decide_node_name(d, (uint32_t)__builtin_ctzll(vm->unseen) + 1));
     return true;
 }
@@ -187,8 +191,8 @@ static bool is_untold(struct decide *d, const struct vm *vm)
     if (silent == 0 || vm->wanted != WANT_RUNNING || (o != NULL && o->cancel)) {
         return false;
     }
-    decide_note(d, "D1: node '%s' has not said yet which disk '%s' is there", decide_node_name(d, silent),
-                vm_device(d->s, vm));
+    decide_note(d, "node '%s' has not yet reported the identity of disk '%s' (D1)",
+                decide_node_name(d, silent), vm_device(d->s, vm));
     return true;
 }
 
@@ -221,30 +225,31 @@ static bool is_clear(struct decide *d, const struct vm *vm)
         return false;
     }
     if (!decide_ready(d, c->node) && vm_is_cut_off(d->s, vm, c->node)) {
-        decide_note(d, "D7: its disks are cut off from node '%s', which gets the time to end it",
-                    decide_node_name(d, c->node));
+        decide_note(
+            d, "node '%s' is fenced off from the VM's disks, and is being given time to stop the VM (D7)",
+            decide_node_name(d, c->node));
         return false;
     }
     if (!decide_ready(d, c->node)) {
         const struct node *n = state_node(d->s, c->node);
 
-        decide_note(d, "S3: it may still run on node '%s', which is %s", decide_node_name(d, c->node),
-                    n == NULL                                            ? "gone"
+        decide_note(d, "the VM may still be running on node '%s', which is %s (S3)",
+                    decide_node_name(d, c->node),
+                    n == NULL                                            ? "not a member"
                     : n->state == NODE_ONLINE && !node_may_come(d->s, n) ? "not ready yet"
                                                                          : node_is(d->s, n));
         return false;
     }
     if (c->obs == OBS_INCOMING) {
-        stop_half(d, vm, c, "C5: a half that came in is never taken for the VM");
+        stop_half(d, vm, c,
+                  "an interrupted migration left an incomplete copy of the VM, which must not run (C5)");
         return false;
     }
     if (c->obs == OBS_PAUSED && c->half) {
-        stop_half(
-            d, vm, c,
-            c->halted
-                ? GIVEN_UP
-                : "C5, S6: the end of its migration is not known: the VM may have run on elsewhere, and this "
-                  "memory is older than the disks then");
+        stop_half(d, vm, c,
+                  c->halted ? GIVEN_UP
+                            : "the result of the migration is unknown; the VM may have run on another node, "
+                              "so this paused copy may be older than the disks (C5, S6)");
         return false;
     }
     return !vm_is_found_paused(d->s, vm) || !is_unseen(d, vm);
@@ -275,7 +280,10 @@ bool vm_comes_back(const struct vm *vm)
 /* Wanted running, and nowhere. */
 static void recover(struct decide *d, const struct vm *vm)
 {
-    static const char wanted[] = "it is wanted running and exists nowhere (its claims are empty)";
+    /* cli/recoveries/recoveries.c parses this, also on nodes that run an older version. */
+    const char *wanted =
+        WORDING(d->s, "the VM should be running but is not running on any node (it has no claim)",
+                "it is wanted running and exists nowhere (its claims are empty)");
     const struct place p = {.need_room = true};
     char why[TEXT_SIZE], text[TEXT_SIZE];
     bool soon = false, slot;
@@ -287,27 +295,30 @@ static void recover(struct decide *d, const struct vm *vm)
             decide_down(d, vm, why);
         }
     } else if (vm->set.priority == PRIO_NONE && !vm_is_saved(vm)) {
-        decide_note(d, "priority=none: it is never restarted by itself");
+        decide_note(d, "priority=none: the VM is never restarted automatically");
     } else if (vm->restarts > vm->set.restart_limit) {
         decide_note(d,
-                    "restart_limit: it ended by itself too often (%u); start it by hand when that is mended",
-                    vm->restarts);
+                    "the VM stopped unexpectedly %u time%s, which exceeds restart_limit; fix the cause, then "
+                    "run: clusterctl vm start %s",
+                    vm->restarts, vm->restarts == 1 ? "" : "s", vm->name);
     } else if (vm->nodes_lost_in_start >= NODES_LOST_MAX) {
-        decide_note(
-            d, "%u nodes in a row went down while it was started there; start it by hand when that is mended",
-            vm->nodes_lost_in_start);
-        decide_down(d, vm, "one node after the other went down while it was started there");
+        decide_note(d,
+                    "%u nodes in a row went down while starting the VM; fix the cause, then run: clusterctl "
+                    "vm start %s",
+                    vm->nodes_lost_in_start, vm->name);
+        decide_down(d, vm, "several nodes in a row went down while starting the VM");
     } else if (!vm_is_saved(vm) && decide_paused(d)) {
         return;
     } else if (vm->wait) {
-        decide_note(d, "%s; the next try comes by itself", vm->error);
+        decide_note(d, "%s; will retry automatically", vm->error);
     } else if (vm->unit == 0 && owner_soon(d, vm)) {
-        decide_note(d, "node '%s', where it was, is coming", decide_node_name(d, vm->owner));
+        decide_note(d, "the VM's previous node '%s' is expected to be ready shortly",
+                    decide_node_name(d, vm->owner));
     } else {
         node = place_of(d, vm, &p, &soon, why);
         if (node == 0 && !soon && decide_ready(d, vm->owner) && place_back(d, vm, vm->owner, 0) != 0) {
             node = vm->owner;
-            text_format(why, sizeof why, "no other node can take it, so it starts where it was");
+            text_format(why, sizeof why, "no other node can take the VM, so it starts on its previous node");
         }
         if (node == 0) {
             decide_note(d, "%s", why);
@@ -315,17 +326,18 @@ static void recover(struct decide *d, const struct vm *vm)
                 decide_down(d, vm, why);
             }
         } else if (vm->saved.tag != 0 && vm->saved.consumed) {
-            decide_emit_vm(
-                d, vm, EV_VOID,
-                "C6: its saved state was consumed and the VM is gone: it crashed, and starts cold");
+            decide_emit_vm(d, vm, EV_VOID,
+                           "the VM crashed after its saved state was restored; that state cannot be reused, "
+                           "so the VM boots from disk (C6)");
         } else {
             /* Where no start is free there it has its place at least: those that need one are placed as a
              * set. */
             slot = decide_may_start(d, vm, node);
             text_format(text, sizeof text, "%s%s%s%s%s", wanted,
                         strcmp(vm->error, ENDED_UNHEARD) == 0 ? "; " ENDED_UNHEARD : "",
-                        vm->suspended && vm->saved.tag == 0 ? "; it was suspended, but its memory is gone"
-                                                            : "",
+                        vm->suspended && vm->saved.tag == 0
+                            ? "; the VM was suspended, but its memory state is lost"
+                            : "",
                         slot ? "" : "; ", slot ? "" : why);
             place_take(d, vm, node);
             if (decide_emit_begin(d, vm, OP_START, 0, vm->owner, node, text) != NULL && slot) {
@@ -341,16 +353,18 @@ static void recover(struct decide *d, const struct vm *vm)
 static bool is_abroad(struct decide *d, const struct vm *vm)
 {
     if ((vm->abroad == ABROAD_COMES || vm->abroad == ABROAD_STAYS) && !vm->wait) {
-        (void)decide_emit_begin(d, vm, OP_ARRIVE, 0, 0, 0, "H1: whether its host still has it is not known");
+        (void)decide_emit_begin(d, vm, OP_ARRIVE, 0, 0, 0,
+                                "it is unknown whether the external host still has the VM (H1)");
     }
     return vm->abroad != ABROAD_NO;
 }
 
 static const char *why_resumed(const struct vm *vm)
 {
-    return vm->saved.tag != 0 ? "it was restored and still stands paused"
-           : vm_is_halted(vm) ? "W5: its node had paused it for want of a quorum, and it is still that node's"
-                              : "S6: it stands paused, and exists nowhere else";
+    return vm->saved.tag != 0 ? "the VM was restored from its saved state and is still paused"
+           : vm_is_halted(vm)
+               ? "the VM was paused when its node lost quorum, and is still assigned to that node (W5)"
+               : "the VM is paused and does not exist on any other node (S6)";
 }
 
 static void without_op(struct decide *d, const struct vm *vm)
@@ -383,7 +397,7 @@ static void without_op(struct decide *d, const struct vm *vm)
         return;
     }
     if (vm->wanted == WANT_RUNNING && c->obs == OBS_PAUSED && vm->suspended) {
-        decide_note(d, "it was suspended by hand; clusterctl vm start %s lets it go on", vm->name);
+        decide_note(d, "the VM was suspended manually; to resume it, run: clusterctl vm start %s", vm->name);
         return;
     }
     if (vm->wanted == WANT_RUNNING && decide_dead_mount(d, vm)) {
@@ -393,15 +407,17 @@ static void without_op(struct decide *d, const struct vm *vm)
         (vm_is_halted(vm) || !decide_paused(d)) && !vm_may_be_at_site(vm)) {
         (void)decide_emit_begin(d, vm, OP_START, 0, c->node, c->node, why_resumed(vm));
     } else if ((vm->wanted == WANT_STOPPED || vm->wanted == WANT_SAVED) && !vm->wait) {
-        (void)decide_emit_begin(d, vm, OP_STOP, 0, c->node, 0, "it runs though it is wanted stopped");
+        (void)decide_emit_begin(d, vm, OP_STOP, 0, c->node, 0, "the VM is running but should be stopped");
     } else if (vm->wait) {
         decide_note(d, "%s", vm->error);
     } else if (guest_is_reset(vm) && !decide_paused(d)) {
         (void)decide_emit_begin(
             d, vm, OP_RESET, 0, c->node, c->node,
-            "on_hang=reset: its guest agent does not answer any more, and it does nothing");
+            "the guest agent no longer responds and the guest shows no activity (on_hang=reset)");
     } else if (guest_hangs(vm) && vm->set.on_hang == HANG_RESET && vm->restarts >= vm->set.restart_limit) {
-        decide_note(d, "restart_limit: its guest hangs, and it was reset or has ended too often (%u)",
+        decide_note(d,
+                    "the guest is hung, but the VM is not reset because it has reached its restart_limit "
+                    "(restarts: %u)",
                     vm->restarts);
     }
 }
@@ -501,7 +517,7 @@ uint32_t vm_unheard(const struct decide *d, const struct vm *vm)
 
 void vm_why_unheard(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
-    text_format(why, TEXT_SIZE, "S3: it may exist on node '%s', which cannot tell: %s",
+    text_format(why, TEXT_SIZE, "the VM may exist on node '%s', which cannot report its state: %s (S3)",
                 decide_node_name(d, node), decide_unheard(d, node));
 }
 
@@ -514,7 +530,8 @@ static void go_without(struct decide *d, const struct vm *vm, const struct op *o
 
     vm_why_unheard(d, node, why);
     if (o != NULL && o->kind == OP_STOP && runs != NULL && !o->cancel && o->tries == 0) {
-        (void)decide_emit_job(d, vm, JOB_STOP, runs->node, "it is to stop where it is known to run");
+        (void)decide_emit_job(d, vm, JOB_STOP, runs->node,
+                              "the VM should be stopped, and is known to be running on this node");
     } else if (o != NULL && o->kind == OP_STOP && decide_ready(d, vm->claim[0].node)) {
         decide_vm_op(d, vm, o);
     } else if (o != NULL) {
@@ -536,8 +553,9 @@ void decide_vm(struct decide *d, const struct vm *vm)
         const char *mute = decide_unheard(d, j->node);
 
         decide_note(d,
-                    mute != NULL ? "%s on node '%s' is in flight, and that node cannot tell how it ends: %s"
-                                 : "%s on node '%s' is in flight",
+                    mute != NULL
+                        ? "the %s job on node '%s' is in progress, but its result cannot be reported: %s"
+                        : "the %s job on node '%s' is in progress",
                     job_row(j->kind)->word, decide_node_name(d, j->node), mute);
         return;
     }

@@ -85,14 +85,15 @@ static void judge_lost(const struct apply *a, const struct node *node, struct no
 
     text_copy(n->node, sizeof n->node, node->name);
     if (!lost) {
-        say(n, ALERT_NODE, false, "clusterd of node '%s' is gone, and its host is there", node->name);
+        say(n, ALERT_NODE, false, "clusterd on node '%s' is not responding, but the host is still up",
+            node->name);
     } else {
         say(n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' is lost%s", node->name,
-            state_fences_of(a->s, node->id) == 0
-                ? ", and no fence device reaches it: its VMs wait until somebody confirms that it is off"
+            state_fences_of(a->s, node->id) == 0 ? " and has no fence device; its VMs cannot be recovered "
+                                                   "until an operator confirms that the node is powered off"
             : !fence_is_possible(a->s, node->id) && node->armed_ms == 0
-                ? ", and no verified fence device reaches it: its VMs wait until somebody confirms that it "
-                  "is off"
+                ? " and has no verified fence device; its VMs cannot be recovered until an operator confirms "
+                  "that the node is powered off"
                 : "");
     }
 }
@@ -104,14 +105,14 @@ static void judge_node(const struct apply *a, const struct before *b, struct not
         uint32_t class;
         const char *is;
     } rows[] = {
-        {EV_NODE_UP, ALERT_NODE, "is there"},
-        {EV_NODE_LEFT, ALERT_NODE, "has left in order"},
-        {EV_NODE_STOPPED, ALERT_NODE, "has no clusterd any more, which was stopped; its VMs run on"},
+        {EV_NODE_UP, ALERT_NODE, "is up"},
+        {EV_NODE_LEFT, ALERT_NODE, "left the cluster cleanly"},
+        {EV_NODE_STOPPED, ALERT_NODE, "is unmanaged because its clusterd was stopped; its VMs keep running"},
         {EV_NODE_DRAINED, ALERT_NODE, "is drained"},
         {EV_NODE_ADDED, ALERT_NODE, "was added"},
         {EV_NODE_REMOVED, ALERT_NODE, "was removed"},
-        {EV_NODE_DOWN, ALERT_FENCING, "is off, by an operator's word"},
-        {EV_NODE_AWAITED, ALERT_NODE, "gets time to come back before it is fenced"},
+        {EV_NODE_DOWN, ALERT_FENCING, "was confirmed as powered off by an operator"},
+        {EV_NODE_AWAITED, ALERT_NODE, "has a grace period to rejoin before it is fenced"},
     };
     bool over = a->e->kind == EV_DEADLINE && a->e->num == DL_GRACE;
     const struct node *node = state_node(a->s, over ? (uint32_t)a->e->id : a->e->node);
@@ -120,7 +121,8 @@ static void judge_node(const struct apply *a, const struct before *b, struct not
         judge_lost(a, node, n);
     }
     if (node != NULL && a->e->kind == EV_NODE_UNSTEADY) {
-        say(n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' is lost again and again", node->name);
+        say(n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' is unstable: it was lost repeatedly",
+            node->name);
     }
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (rows[i].kind == a->e->kind) {
@@ -145,10 +147,10 @@ static void judge_fence(const struct apply *a, const struct before *b, struct no
     }
     text_copy(n->node, sizeof n->node, node->name);
     if (node->state == NODE_OFFLINE && node->fenced) {
-        say(n, ALERT_FENCING | ALERT_PROBLEM, true, "node '%s' was fenced: it is off", node->name);
+        say(n, ALERT_FENCING | ALERT_PROBLEM, true, "node '%s' was fenced and is powered off", node->name);
     } else if (node->state == NODE_UNCLEAN) {
         say(n, ALERT_FENCING | (!b->spent && fence_is_spent(a->s, node) ? ALERT_PROBLEM : 0), false,
-            "node '%s' could not be fenced, so its VMs are not started elsewhere: %s", node->name,
+            "node '%s' could not be fenced, so its VMs cannot be restarted on other nodes: %s", node->name,
             node->error);
     }
 }
@@ -166,11 +168,13 @@ static void judge_op(const struct apply *a, struct vm *vm, const struct op *o, s
             "VM '%s' cannot be started: %s", vm->name, o->error);
         vm->told_down = vm->told_down || o->recovery;
     } else if (failed) {
-        say(n, ALERT_VM, false, "%s of VM '%s' failed: %s", op_row(o->kind)->word, vm->name, o->error);
+        say(n, ALERT_VM, false, "operation %s on VM '%s' failed: %s", op_row(o->kind)->word, vm->name,
+            o->error);
     } else if (o->state == OPS_DONE && o->kind == OP_START) {
-        say(n, ALERT_VM, true, "VM '%s' runs%s on node '%s'", vm->name, o->recovery ? " again" : "", n->node);
+        say(n, ALERT_VM, true, "VM '%s' is running%s on node '%s'", vm->name, o->recovery ? " again" : "",
+            n->node);
     } else {
-        say(n, ALERT_VM, true, "%s of VM '%s' is %s", op_row(o->kind)->word, vm->name,
+        say(n, ALERT_VM, true, "operation %s on VM '%s' is %s", op_row(o->kind)->word, vm->name,
             op_state_key(o->state));
     }
 }
@@ -180,8 +184,9 @@ static void judge_together(const struct apply *a, const struct op *o, struct not
 {
     name_node(a->s, n, o->state == OPS_DONE ? o->to : o->from);
     text_copy(n->why, sizeof n->why, o->why);
-    say(n, ALERT_VM, o->state != OPS_FAILED, "%s of VM '%s' and all that rules keep together with it %s%s%s",
-        op_row(o->kind)->word, o->subject, o->state == OPS_FAILED ? "failed" : "is ",
+    say(n, ALERT_VM, o->state != OPS_FAILED,
+        "operation %s on VM '%s' and the VMs grouped with it by together rules %s%s%s", op_row(o->kind)->word,
+        o->subject, o->state == OPS_FAILED ? "failed" : "is ",
         o->state == OPS_FAILED ? ": " : op_state_key(o->state), o->state == OPS_FAILED ? o->error : "");
 }
 
@@ -196,16 +201,16 @@ static void judge_replica(const struct event *e, const struct vm *vm, struct not
     if (r->taken_over) {
         bool planned = r->wish != 0;
 
-        say(n, ALERT_VM | (planned ? 0 : ALERT_PROBLEM), planned, "site '%s' has taken VM '%s' over", r->site,
+        say(n, ALERT_VM | (planned ? 0 : ALERT_PROBLEM), planned, "site '%s' has taken over VM '%s'", r->site,
             vm->name);
     } else if (r->health == REPLICA_UNPROVEN) {
-        say(n, ALERT_VM | ALERT_PROBLEM, false, "a copy of VM '%s' did not come up at site '%s': %s",
-            vm->name, r->site, r->text);
+        say(n, ALERT_VM | ALERT_PROBLEM, false,
+            "the test boot of the replica of VM '%s' at site '%s' failed: %s", vm->name, r->site, r->text);
     } else if (r->health >= REPLICA_BEHIND) {
         say(n, ALERT_VM | ALERT_PROBLEM, false, "the replica of VM '%s' at site '%s' is not up to date: %s",
             vm->name, r->site, r->text);
     } else {
-        say(n, ALERT_VM, true, "the replica of VM '%s' at site '%s' is kept", vm->name, r->site);
+        say(n, ALERT_VM, true, "replication of VM '%s' to site '%s' is working", vm->name, r->site);
     }
 }
 
@@ -229,20 +234,21 @@ static void judge_vm(const struct apply *a, const struct before *b, struct notic
             a->e->why);
     } else if (a->e->kind == EV_VM_GUEST && vm->guest == GUEST_HANGS) {
         name_node(a->s, n, a->e->node);
-        say(n, ALERT_VM | ALERT_PROBLEM, false, "the guest of VM '%s' hangs%s%s", vm->name,
+        say(n, ALERT_VM | ALERT_PROBLEM, false, "the guest OS of VM '%s' is hung%s%s", vm->name,
             a->e->text ? ": " : "", a->e->text ? a->e->text : "");
     } else if (a->e->kind == EV_VM_IMAGES && last_copy_say(a->s, vm, why, n->why)) {
         name_node(a->s, n, a->e->node);
-        say(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' loses a disk when it stops: %s", vm->name, why);
+        say(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' will lose a disk when it stops: %s", vm->name, why);
     } else if (a->e->kind == EV_CMD_REPLICA_REPORT) {
         judge_replica(a->e, vm, n);
     } else if (vm->end.time_ms != 0 && vm->end.time_ms != b->end_ms) {
         bool missed = vm->wanted == WANT_RUNNING;
 
         name_node(a->s, n, vm->end.node);
-        say(n, ALERT_VM | (missed ? ALERT_PROBLEM : 0), !missed, "VM '%s' has ended on node '%s'%s%s%s",
-            vm->name, n->node, vm->end.text[0] ? ": " : "", vm->end.text,
-            missed && !vm_comes_back(vm) ? "; it is not started again by itself" : "");
+        say(n, ALERT_VM | (missed ? ALERT_PROBLEM : 0), !missed,
+            "VM '%s' stopped on node '%s' without a request from the cluster%s%s%s", vm->name, n->node,
+            vm->end.text[0] ? ": " : "", vm->end.text,
+            missed && !vm_comes_back(vm) ? "; the VM will not be restarted automatically" : "");
     } else if (o != NULL && o->state >= OPS_DONE && !op_is_together(a->s, o)) {
         judge_op(a, vm, o, n);
     }
@@ -259,10 +265,11 @@ static void judge_loss(const struct apply *a, const struct before *b, const stru
     name_node(a->s, n, node);
     if ((v->lost & changed) != 0) {
         loss_say(a->s, v, node, what);
-        say(n, ALERT_VOLUME | ALERT_PROBLEM, false, "node '%s' has lost volume '%s'; %s%s%s", n->node,
-            v->name, what, v->error[0] ? "; " : "", v->error);
+        say(n, ALERT_VOLUME | ALERT_PROBLEM, false, "node '%s' has lost access to volume '%s'; %s%s%s",
+            n->node, v->name, what, v->error[0] ? "; " : "", v->error);
     } else {
-        say(n, ALERT_VOLUME | ALERT_PROBLEM, true, "node '%s' has volume '%s' again", n->node, v->name);
+        say(n, ALERT_VOLUME | ALERT_PROBLEM, true, "node '%s' has regained access to volume '%s'", n->node,
+            v->name);
     }
 }
 
@@ -275,7 +282,7 @@ static void judge_volume(const struct apply *a, const struct before *b, struct n
     } else if (v != NULL && b->broken != (v->error[0] != '\0')) {
         name_node(a->s, n, a->e->node);
         say(n, ALERT_VOLUME | (b->broken ? 0 : ALERT_PROBLEM), b->broken, "volume '%s'%s%s", v->name,
-            b->broken ? " works again" : ": ", v->error);
+            b->broken ? " is working again" : ": ", v->error);
     }
 }
 
@@ -285,10 +292,10 @@ static void judge_site(const struct apply *a, const struct before *b, struct not
     const struct site *site = a->e->kind == EV_CMD_SITE_REPORT ? state_site(a->s, b->subject) : NULL;
 
     if (site != NULL && site->unproven > b->unproven) {
-        say(n, ALERT_VM | ALERT_PROBLEM, false, "a replica of site '%s' does not come up here: %s",
+        say(n, ALERT_VM | ALERT_PROBLEM, false, "a replica received from site '%s' failed its test boot: %s",
             site->name, site->unproven_text);
     } else if (site != NULL && site->unproven == 0 && b->unproven > 0) {
-        say(n, ALERT_VM, true, "all replicas of site '%s' come up here", site->name);
+        say(n, ALERT_VM, true, "all replicas received from site '%s' passed their test boot", site->name);
     }
 }
 
@@ -298,7 +305,7 @@ static void judge_quorum(const struct apply *a, const struct before *b, struct n
         say(n, ALERT_QUORUM | ALERT_PROBLEM, false, "%s", b->text);
     } else if (a->e->kind == EV_OPEN) {
         name_node(a->s, n, a->e->origin);
-        say(n, ALERT_QUORUM, true, "node '%s' coordinates the cluster from now on", n->node);
+        say(n, ALERT_QUORUM, true, "node '%s' is now the cluster coordinator", n->node);
     }
 }
 

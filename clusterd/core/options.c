@@ -148,7 +148,7 @@ static int hours_set(const struct option_row *row, void *base, const char *value
 
     if (strcmp(value, "none") != 0 && !day_hours_parse(value, &from, &to)) {
         return err_set(err, RC_USAGE,
-                       "'%s' is no value of %s: it is hours of the day, as 22:00-04:00, or none", value,
+                       "invalid value '%s' for %s: expected a time range such as 22:00-04:00, or none", value,
                        row->key);
     }
     *field_of(row, base) = HOURS(from, to);
@@ -196,10 +196,12 @@ static bool list_is_valid(const char *value)
 static int list_set(const struct option_row *row, void *base, const char *value, struct err *err)
 {
     if (strlen(value) >= OPTION_TEXT_SIZE) {
-        return err_set(err, RC_USAGE, "%s is longer than %d characters", row->key, OPTION_TEXT_SIZE - 1);
+        return err_set(err, RC_USAGE, "the value of %s is longer than %d characters", row->key,
+                       OPTION_TEXT_SIZE - 1);
     }
     if (!list_is_valid(value)) {
-        return err_set(err, RC_USAGE, "'%s' is no value of %s: it is names of VMs, each once: NAME[,NAME]",
+        return err_set(err, RC_USAGE,
+                       "invalid value '%s' for %s: expected comma-separated VM names without duplicates",
                        value, row->key);
     }
     memset(list_of(row, base), 0, OPTION_TEXT_SIZE); /* equal lists are equal bytes */
@@ -218,7 +220,7 @@ static int row_set(const struct option_row *row, void *base, const char *value, 
         int c = choice_find(row->choices, value);
 
         if (c < 0) {
-            return err_set(err, RC_USAGE, "'%s' is no value of %s: it is one of %s", value, row->key,
+            return err_set(err, RC_USAGE, "invalid value '%s' for %s: expected one of %s", value, row->key,
                            row->choices);
         }
         v = (uint32_t)c;
@@ -226,7 +228,7 @@ static int row_set(const struct option_row *row, void *base, const char *value, 
         v = MOVES_AUTO;
     } else if ((number_parse(value, &v) != 0 && rate_option_parse(row, value, &v) != 0) || v < row->min ||
                v > row->max) {
-        return err_set(err, RC_USAGE, "'%s' is no value of %s: it is a whole number from %u to %u%s", value,
+        return err_set(err, RC_USAGE, "invalid value '%s' for %s: expected an integer from %u to %u%s", value,
                        row->key, row->min, row->max, may_be_auto(row) ? ", or auto" : "");
     }
     *field_of(row, base) = v;
@@ -250,8 +252,8 @@ static int rows_set(const struct option_row *rows, unsigned n, void *base, unsig
     for (unsigned i = 0; i < n && len < sizeof known; i++) {
         len += (size_t)snprintf(known + len, sizeof known - len, "%s%s", i ? ", " : "", rows[i].key);
     }
-    (void)err_set(err, RC_USAGE, "'%s' is no %s", key, what);
-    err_hint(err, "%s%s", hint != NULL ? hint : "the known ones: ", hint != NULL ? "" : known);
+    (void)err_set(err, RC_USAGE, "'%s' is not a %s", key, what);
+    err_hint(err, "%s%s", hint != NULL ? hint : "valid settings: ", hint != NULL ? "" : known);
     return RC_USAGE;
 }
 
@@ -272,14 +274,14 @@ int options_set(struct options *o, unsigned level, const char *key, const char *
     int rc = check_choice(level, key, value, err);
 
     return rc != 0 ? rc
-                   : rows_set(option_table, ROWS(option_table), o, level, "option of the cluster",
-                              "clusterctl option list shows them", key, value, err);
+                   : rows_set(option_table, ROWS(option_table), o, level, "cluster option",
+                              "list the options: clusterctl option list", key, value, err);
 }
 
 int vm_settings_set(struct vm_settings *s, unsigned level, const char *key, const char *value,
                     struct err *err)
 {
-    return rows_set(vm_table, ROWS(vm_table), s, level, "setting of a VM", NULL, key, value, err);
+    return rows_set(vm_table, ROWS(vm_table), s, level, "VM setting", NULL, key, value, err);
 }
 
 void option_text(const struct option_row *row, const void *base, char *out, size_t size)

@@ -17,98 +17,112 @@
  */
 #define OPTION_NUMBERS(X)                                                                                    \
     X(no_quorum_timeout_ms, 30000, 5000, 3600000, 1,                                                         \
-      "a node without quorum has ended its VMs within this time")                                            \
+      "time within which a node that has lost quorum stops its VMs")                                         \
     X(migrations_per_node, 2, 1, 64, 1,                                                                      \
-      "simultaneous migrations from one node, and to one; auto: as many as end soonest on its line")         \
-    X(starts_per_node, 4, 1, 256, 1, "simultaneous starts on one node")                                      \
+      "maximum simultaneous migrations from a node, and to a node; auto: based on the measured bandwidth")   \
+    X(starts_per_node, 4, 1, 256, 1, "maximum simultaneous VM starts on one node")                           \
     X(restart_grace_ms, 15000, 0, 600000, 1,                                                                 \
-      "a node whose clusterd is gone, or that is absent when the quorum comes back, is unclean after this")  \
+      "time for a node to rejoin after its clusterd exits or quorum is restored, before it becomes unclean") \
     X(startup_grace_ms, 600000, 0, 3600000, 1,                                                               \
-      "after a cold start, absent nodes are not fenced before this")                                         \
-    X(monitor_interval_ms, 10000, 1000, 600000, 1, "how often each node looks at what it runs")              \
-    X(vm_overhead_mib, 128, 0, 65536, 1, "memory of a VM's QEMU beyond the guest's")                         \
-    X(fence_timeout_ms, 60000, 1000, 600000, 1, "a fence agent is ended after this")                         \
-    X(history_max_days, 90, 1, 36500, 1, "the audit trail's age")                                            \
-    X(history_max_mib, 256, 1, 1048576, 1, "the audit trail's size")                                         \
+      "time for nodes to join after the whole cluster starts, before they are fenced")                       \
+    X(monitor_interval_ms, 10000, 1000, 600000, 1,                                                           \
+      "interval at which each node checks the status of its VMs")                                            \
+    X(vm_overhead_mib, 128, 0, 65536, 1,                                                                     \
+      "memory allocated to each VM for QEMU itself, in addition to the guest's memory")                      \
+    X(fence_timeout_ms, 60000, 1000, 600000, 1, "timeout for one run of a fence agent")                      \
+    X(history_max_days, 90, 1, 36500, 1, "number of days for which events are kept in the audit trail")      \
+    X(history_max_mib, 256, 1, 1048576, 1, "maximum size of the audit trail")                                \
     X(memory_reserve_mib, 0, 0, 16777216, 2,                                                                 \
-      "memory of each node that VMs never get, beyond what its memory_mib leaves out")                       \
-    X(cpu_reserve, 0, 0, 4096, 2, "CPUs of each node that do not count for VMs")                             \
+      "memory on each node that is not available to VMs, subtracted from the node's memory_mib")             \
+    X(cpu_reserve, 0, 0, 4096, 2, "number of CPUs on each node that are not available to VMs")               \
     X(cpu_overcommit_percent, 1600, 0, 100000, 2,                                                            \
-      "vCPUs of VMs for each 100 CPUs of a node; 0: not counted")                                            \
-    X(storage_migrations, 2, 1, 64, 4,                                                                       \
-      "VMs whose disks move at the same time on one node, and to or from one volume")                        \
-    X(storage_limit, 0, 0, 4294967295, 4, "bytes a second that each move of disks may write; 0: no limit")   \
+      "maximum vCPUs on a node, as a percentage of its CPUs; 0: no limit")                                   \
+    X(storage_migrations, 2, 1, 64, 4, "maximum simultaneous storage migrations per node and per volume")    \
+    X(storage_limit, 0, 0, 4294967295, 4,                                                                    \
+      "bandwidth limit for each storage migration, in bytes per second; 0: no limit")                        \
     X(outage_grace_ms, 15000, 0, 600000, 6,                                                                  \
-      "when half of the nodes are lost at once, they are not fenced before this; 0: at once")                \
+      "delay before fencing when at least half of the nodes are lost simultaneously; 0: no delay")           \
     X(unsteady_losses, 3, 0, 10, 6,                                                                          \
-      "a node that was lost so often within unsteady_window_ms gets no VMs that others can take; 0: any")    \
+      "a node lost this many times within unsteady_window_ms gets VMs only as a last resort; 0: disabled")   \
     X(unsteady_window_ms, 3600000, 60000, 86400000, 6,                                                       \
-      "the window of unsteady_losses, and how long such a node has to be quiet")                             \
+      "period in which unsteady_losses are counted, and for which such a node must then stay up")            \
     X(starts_per_volume, 32, 0, 65536, 6,                                                                    \
-      "VMs that start from one volume within 20 s, a guest reading most while it boots; 0: no limit")        \
+      "maximum VM starts from one volume within 20 s, to limit boot storms; 0: no limit")                    \
     X(start_after_timeout_ms, 600000, 1000, 86400000, 6,                                                     \
-      "a VM waits no longer than this for those that it starts after")                                       \
+      "maximum time that a VM waits for the VMs in its start_after setting")                                 \
     X(spare_nodes, 0, 0, 63, 6,                                                                              \
-      "nodes that may be lost while all VMs still find a place: no start takes that room unasked")           \
+      "number of node failures to reserve failover capacity for; a manual VM start that would use this "     \
+      "capacity needs --use-spare")                                                                          \
     X(guest_hang_ms, 120000, 5000, 3600000, 6,                                                               \
-      "a guest hangs whose agent does not answer any more, and which has done nothing for so long")          \
+      "a guest counts as hung after this long with no activity and no response from its guest agent")        \
     X(storage_loss_ms, 30000, 1000, 3600000, 6,                                                              \
-      "storage_loss=move: VMs leave a node that has missed their volume for so long")
+      "with storage_loss=move, how long a node may be without a volume before the affected VMs are moved")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */
 #define OPTION_WORDS(X)                                                                                      \
     X(no_quorum, 0, "stop|pause|reset", 1,                                                                   \
-      "what a node without quorum does: shuts its VMs down, pauses them, or has its watchdog reset it")      \
+      "action when a node loses quorum: shut down its VMs, pause them, or reset the host by watchdog")       \
     X(quick_priority, 1, "none|low|medium|high", 1,                                                          \
-      "VMs of this priority and below move by quick migration in a drain")                                   \
+      "a drain moves VMs of this priority or lower by quick migration (save and restore)")                   \
     X(live_arrival, 0, "direct|paused", 2,                                                                   \
-      "a live migration's target runs at once where image locks hold, or only after its source has ended")   \
+      "when a live-migrated VM resumes on the target node: immediately if image locks are verified, or "     \
+      "only after the source has stopped")                                                                   \
     X(quick_method, 2, "cold|warm|auto", 6,                                                                  \
-      "a quick migration stops the guest first, or only when most of its memory is at the other node; "      \
-      "auto: the latter where the VM and its volume allow it")                                               \
+      "quick migration pauses the guest at the start (cold) or after copying most of its memory (warm); "    \
+      "auto: warm if the VM and its volume allow it")                                                        \
     X(storage_loss, 0, "wait|move", 6,                                                                       \
-      "a node has lost a volume that others have: its VMs wait there, or leave it, by a fence if need be")   \
+      "action when a node loses a volume that other nodes can still use: its VMs wait, or move to other "    \
+      "nodes, which may require fencing the node")                                                           \
     X(on_busy, 0, "quick|stay", 6,                                                                           \
-      "a VM that changes its memory as fast as the line carries it is saved and restored, or stays")         \
+      "action when a VM changes its memory too fast for live migration: use quick migration, or leave the "  \
+      "VM on its node")                                                                                      \
     X(migration_method, 0, "auto|single|parallel|compressed|rdma", 6,                                        \
-      "how memory crosses the line: in one stream, in several, compressed, or by RDMA")                      \
+      "how live migration transfers memory: in a single stream, in parallel streams, compressed, or by "     \
+      "RDMA")                                                                                                \
     X(migration_transport, 0, "auto|tls|plain|ssh", 6,                                                       \
-      "whether memory is encrypted on its way: where it can be, always, never, or through SSH")
+      "encryption of live migration traffic: TLS if available, always TLS, none, or an SSH tunnel")
 
 /* X(field, level, help) for hours of the day; the field holds HOURS(), 0 for none. By default none. */
 #define OPTION_HOURS(X)                                                                                      \
-    X(quiet_hours, 6, "when `node resume --failback later` brings VMs home: 22:00-04:00, or none")
+    X(quiet_hours, 6,                                                                                        \
+      "hours in which `node resume --failback later` fails VMs back, such as 22:00-04:00, or none")
 #define HOURS(from, to) ((from)*1441 + (to)) /* minutes of the day */
 
 #define VM_NUMBERS(X)                                                                                        \
-    X(restart_limit, 5, 0, 1000, 1, "restarts after crashes within the window, then it stays failed")        \
-    X(restart_window_ms, 3600000, 1000, 604800000, 1, "the window")                                          \
-    X(start_timeout_ms, 120000, 1000, 3600000, 1, "a start is ended after this")                             \
+    X(restart_limit, 5, 0, 1000, 1,                                                                          \
+      "maximum automatic restarts within restart_window_ms; after that the VM stays failed")                 \
+    X(restart_window_ms, 3600000, 1000, 604800000, 1,                                                        \
+      "period in which restarts count towards restart_limit")                                                \
+    X(start_timeout_ms, 120000, 1000, 3600000, 1, "timeout for starting the VM")                             \
     X(stop_timeout_ms, 90000, 1000, 3600000, 1,                                                              \
-      "a stop is ended after this; the guest has most of it to shut down")                                   \
+      "timeout for stopping the VM; the guest has most of this time to shut down before it is powered off")  \
     X(migrate_timeout_ms, 1800000, 1000, 86400000, 1,                                                        \
-      "a migration is ended after this; the VM stays on its source")                                         \
+      "timeout for a migration; when it expires, the VM stays on the source node")                           \
     X(migrate_downtime_ms, 2000, 100, 60000, 6,                                                              \
-      "the longest stop at the end of a live migration, for a VM that changes its memory fast")
+      "maximum downtime at the end of a live migration, for a VM that changes its memory quickly")
 #define VM_WORDS(X)                                                                                          \
     X(priority, 2, "none|low|medium|high", 1,                                                                \
-      "order of restarts and moves; none: never restarted by itself")                                        \
-    X(on_guest_shutdown, 0, "stay|restart", 1, "when the guest shuts itself down")                           \
-    X(migration, 0, "auto|live|quick|none", 1, "how it may move")                                            \
-    X(on_hang, 0, "report|reset", 6, "when its guest hangs, as its guest agent and what it does show")       \
+      "VMs of higher priority are restarted and migrated first; none: never restarted automatically")        \
+    X(on_guest_shutdown, 0, "stay|restart", 1,                                                               \
+      "action when the guest OS shuts itself down: stay stopped, or restart")                                \
+    X(migration, 0, "auto|live|quick|none", 1, "how the VM may be migrated")                                 \
+    X(on_hang, 0, "report|reset", 6,                                                                         \
+      "action when the guest is hung (no activity and no response from its guest agent)")                    \
     X(cpu, 0, "definition|cluster", 6,                                                                       \
-      "the processor that it gets at its next start: its definition's, or the newest that all nodes have")   \
+      "CPU model from the next start on: the one in the definition, or the newest that all nodes support")   \
     X(host_cache, 0, "refuse|accept", 3,                                                                     \
-      "whether its disks may write through their host's page cache; then it never moves live")               \
+      "whether the VM's disks may use the host's page cache for writes; accept rules out live migration")    \
     X(storage_loss, 0, "default|wait|move", 6,                                                               \
-      "when its node loses its volume; default: as the cluster's option says")                               \
+      "action when the VM's node loses access to its volume; default: use the cluster option")               \
     X(on_busy, 0, "default|quick|stay", 6,                                                                   \
-      "when it cannot move live, for it changes its memory too fast; default: as the cluster's option says") \
+      "action when the VM changes its memory too fast for live migration; default: use the cluster option")  \
     X(post_copy, 0, "no|yes", 6,                                                                             \
-      "whether it may go on at its new node before all of its memory is there: if either node fails then, "  \
-      "it has crashed")
+      "allow the VM to resume on the target node before all its memory is copied; if either node fails "     \
+      "during that phase, the VM crashes")
 
 /* X(field, level, help) for lists of VMs; the field holds their names, with commas */
-#define VM_LISTS(X) X(start_after, 6, "VMs that run, and whose guests answer, before it starts: NAME[,NAME]")
+#define VM_LISTS(X)                                                                                          \
+    X(start_after, 6,                                                                                        \
+      "VMs that must be running, with their guest agents responding, before this VM starts: NAME[,NAME]")
 
 /* migrations_per_node=auto: clusterd chooses by what it has measured. */
 #define MOVES_AUTO       0

@@ -11,6 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/units.h"
+
 #define CHAIN_MAX 20    /* VMs that start one after the other */
 #define BOOT_MS   20000 /* a guest reads most from its disks while it boots */
 
@@ -74,18 +76,18 @@ int order_check(struct apply *a, const char *vm, const char *list)
 
     for (const char *at = list; list_next(&at, name);) {
         if (state_vm(a->s, name) == NULL) {
-            (void)reject(a, RC_NOT_FOUND, "start_after: there is no VM '%s'", name);
-            advise(a, "clusterctl vm list shows them");
+            (void)reject(a, RC_NOT_FOUND, "start_after: VM '%s' does not exist", name);
+            advise(a, "list the VMs: clusterctl vm list");
             return a->out->rc;
         }
     }
     if (leads_back(a->s, &w, list)) {
         say_way(&w, text, sizeof text);
         (void)reject(a, RC_REFUSED,
-                     w.n > CHAIN_MAX ? "start_after: too many VMs would start one after the other: %s%s"
-                                     : "start_after: none of these could start first: %s%s",
+                     w.n > CHAIN_MAX ? "start_after: the chain of dependencies is too long: %s%s"
+                                     : "start_after: circular dependency: %s%s",
                      vm, text);
-        advise(a, "clusterctl vm set VM start_after= takes one of them out of the order");
+        advise(a, "clear the setting on one of these VMs: clusterctl vm set VM start_after=");
         return a->out->rc;
     }
     return 0;
@@ -176,8 +178,8 @@ void order_say_without(const struct state *s, const struct vm *vm, char why[TEXT
         const struct vm *first = state_vm(s, name);
 
         if (first != NULL && !is_up(s, first)) {
-            text_format(text, sizeof text, "%.200s; without VM '%s' (start_after), which is %s", why, name,
-                        vm_state_key(s, first));
+            text_format(text, sizeof text, "%.200s; starting without VM '%s' (start_after), which is %s", why,
+                        name, vm_state_key(s, first));
             text_copy(why, TEXT_SIZE, text);
             return;
         }
@@ -230,7 +232,8 @@ void order_say_ahead(const struct vm *vm, char why[TEXT_SIZE])
     char text[TEXT_SIZE];
 
     if (vm->ahead_of != NULL) {
-        text_format(text, sizeof text, "%.200s; with priority %s, for VM '%s' starts after it", why,
+        text_format(text, sizeof text,
+                    "%.200s; starting with priority %s because VM '%s' depends on this VM (start_after)", why,
                     priority_key((enum priority)order_priority(vm)), vm->ahead_of->name);
         text_copy(why, TEXT_SIZE, text);
     }
@@ -259,7 +262,7 @@ int deadline_order(struct apply *a)
     struct op *o = state_op(a->s, a->e->id);
 
     if (o == NULL || o->kind != OP_START || o->state != OPS_QUEUED || (o->phase & START_WAITED) != 0) {
-        return reject(a, RC_REFUSED, "that start does not wait any more");
+        return reject(a, RC_REFUSED, "the VM start is no longer waiting for other VMs");
     }
     o->phase |= START_WAITED;
     return 0;
@@ -356,7 +359,7 @@ int deadline_boot(struct apply *a)
             return 0;
         }
     }
-    return reject(a, RC_REFUSED, "nobody waits for that volume any more");
+    return reject(a, RC_REFUSED, "no VM start is waiting for the volume any longer");
 }
 
 void order_count(const struct state *s)
@@ -405,12 +408,13 @@ bool order_say(struct decide *d, const struct vm *vm)
     const struct volume *v = full_volume(d->s, vm);
 
     if (first != NULL) {
-        decide_note(d, "start_after: it starts once VM '%s' %s, or after %u s", first->name,
-                    first->has_agent ? "runs and its guest answers" : "runs",
-                    d->s->opt.start_after_timeout_ms / 1000);
+        decide_note(d, "the VM starts when VM '%s' is running%s (start_after), or after %s at the latest",
+                    first->name, first->has_agent ? " and its guest agent responds" : "",
+                    duration_text(d->s->opt.start_after_timeout_ms).text);
     } else if (v != NULL) {
-        decide_note(d, "starts_per_volume: it waits for its turn, %u VMs are being started from volume '%s'",
-                    v->booting, v->name);
+        decide_note(
+            d, "the start is queued because %u VMs are already starting from volume '%s' (starts_per_volume)",
+            v->booting, v->name);
     }
     return first != NULL || v != NULL;
 }

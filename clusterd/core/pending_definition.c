@@ -57,8 +57,11 @@ void given_compare(struct apply *a, struct vm *vm, struct vm_next *running)
         return;
     }
     given->based_on = vm->xml_hash;
-    text_format(given->left, sizeof given->left, "it was added otherwise than it runs%s%.300s",
-                a->e->why[0] != '\0' ? ": " : "", a->e->why);
+    text_format(
+        given->left, sizeof given->left,
+        WORDING(a->s, "the definition that the VM was added with, which differs from the running VM%s%.300s",
+                "it was added otherwise than it runs%s%.300s"),
+        a->e->why[0] != '\0' ? ": " : "", a->e->why);
     if (has_disks_of(given, vm->disk, vm->disks)) {
         vm->next = given;
     } else {
@@ -128,7 +131,9 @@ int given_later(struct apply *a, struct vm *vm)
     d->cpus = (uint32_t)event_get_u64(e, PREFIX "cpus", vm->cpus);
     d->based_on = vm->xml_hash;
     d->after = AFTER_INSTALL;
-    text_format(d->left, sizeof d->left, "it is installed, and starts from its disk");
+    text_format(d->left, sizeof d->left,
+                WORDING(a->s, "the VM boots from its disk once the installation has finished",
+                        "it is installed, and starts from its disk"));
     vm->next = d;
     return definition_check(a, d);
 }

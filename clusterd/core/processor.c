@@ -226,7 +226,7 @@ int apply_node_processor(struct apply *a)
     const struct processor *p;
 
     if (n == NULL || e->node != e->origin) {
-        return reject(a, RC_REFUSED, "only node %u can say what its processor is", e->node);
+        return reject(a, RC_REFUSED, "only node %u can report its own CPU features", e->node);
     }
     p = processor_keep(a->s, e->text != NULL ? e->text : "", models != NULL ? models : "");
     if (p == NULL) {
@@ -248,11 +248,11 @@ int apply_vm_processor(struct apply *a)
         return a->out->rc;
     }
     if (e->node != e->origin || c == NULL || vm->claims != 1 || e->index < c->index) {
-        return reject(a, RC_REFUSED, "VM '%s' does not run on node %u any more", vm->name, e->node);
+        return reject(a, RC_REFUSED, "VM '%s' is no longer running on node %u", vm->name, e->node);
     }
     p = e->text != NULL ? processor_keep(a->s, e->text, "") : processor_find(a->s, e->id);
     if (p == NULL) {
-        return reject(a, RC_REFUSED, "the features of VM '%s' are not known", vm->name);
+        return reject(a, RC_REFUSED, "the CPU features of VM '%s' are unknown", vm->name);
     }
     vm->processor = p->id;
     return 0;
@@ -297,10 +297,10 @@ bool vm_processor_lacks(const struct state *s, const struct vm *vm, uint32_t nod
     has = processor_find(s, s->node[node].processor);
     missing = count_missing(p->features, has != NULL ? has->features : "", names, sizeof names);
     if (why != NULL && missing > NAMED_MAX) {
-        text_format(why, TEXT_SIZE, "its processor lacks %s and %u more features, which the VM uses", names,
+        text_format(why, TEXT_SIZE, "the node's CPU lacks %s and %u more features that the VM uses", names,
                     missing - NAMED_MAX);
     } else if (why != NULL) {
-        text_format(why, TEXT_SIZE, "its processor lacks %s, which the VM uses", names);
+        text_format(why, TEXT_SIZE, "the node's CPU lacks features that the VM uses: %s", names);
     }
     return true;
 }
@@ -311,7 +311,8 @@ bool vm_processor_differs(const struct state *s, const struct vm *vm, char why[T
         strcmp(vm->cpu_model, s->cpu_model) == 0) {
         return false;
     }
-    text_format(why, TEXT_SIZE, "a restart gives it the CPU model %s, the newest that all nodes have%s%s",
+    text_format(why, TEXT_SIZE,
+                "after a restart the VM will use CPU model %s, the newest that all nodes support%s%s",
                 s->cpu_model, vm->cpu_model[0] != '\0' ? ", instead of " : "", vm->cpu_model);
     return true;
 }

@@ -487,7 +487,7 @@ bool volume_has_files(const struct volume *v)
 const char *volume_has(const struct volume *v)
 {
     return strcmp(v->type, "device") == 0    ? "block devices"
-           : strcmp(v->type, "network") == 0 ? "a server's disks"
+           : strcmp(v->type, "network") == 0 ? "network disks"
                                              : "files";
 }
 

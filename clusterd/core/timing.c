@@ -27,7 +27,7 @@ void timing_quorum(struct time_order *o, int64_t ms, int64_t ring)
     *o = (struct time_order){
         .ms = ms,
         .holds = ms >= least,
-        .why = "while corosync takes a dead host out, the others hear nobody, and must not end their VMs"};
+        .why = "otherwise healthy nodes stop their VMs while corosync is still removing a failed node"};
     (void)snprintf(o->name, sizeof o->name, "no_quorum_timeout_ms");
     (void)snprintf(o->bound, sizeof o->bound, "at least %s", timing_span(least).text);
     (void)snprintf(o->remedy, sizeof o->remedy, "clusterctl option set no_quorum_timeout_ms=%" PRId64, least);
@@ -37,7 +37,8 @@ void timing_grace(struct time_order *o, int64_t ms)
 {
     *o = (struct time_order){.ms = ms,
                              .holds = ms >= RESTART_MS,
-                             .why = "else a node is fenced while its clusterd is being updated"};
+                             .why =
+                                 "otherwise a node is fenced while its clusterd restarts during an upgrade"};
     (void)snprintf(o->name, sizeof o->name, "restart_grace_ms");
     (void)snprintf(o->bound, sizeof o->bound, "at least %s", timing_span(RESTART_MS).text);
     (void)snprintf(o->remedy, sizeof o->remedy, "clusterctl option set restart_grace_ms=15000");
@@ -45,7 +46,7 @@ void timing_grace(struct time_order *o, int64_t ms)
 
 void timing_err(const struct time_order *o, struct err *err)
 {
-    (void)err_set(err, RC_REFUSED, "%s would be %s, and has to be %s: %s", o->name, timing_span(o->ms).text,
+    (void)err_set(err, RC_REFUSED, "%s would be %s but must be %s: %s", o->name, timing_span(o->ms).text,
                   o->bound, o->why);
-    err_hint(err, "%s; or --force", o->remedy);
+    err_hint(err, "%s; to skip this check, repeat your command with --force", o->remedy);
 }

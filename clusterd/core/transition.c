@@ -23,7 +23,7 @@ const char *node_move_wrong(enum node_state from, enum node_state to)
             return NULL;
         }
     }
-    return "a node's state moved as no rule allows (core/transition.h)";
+    return "a node made an invalid state transition (core/transition.h)";
 }
 
 const char *op_move_wrong(enum op_state from, enum op_state to)
@@ -33,5 +33,5 @@ const char *op_move_wrong(enum op_state from, enum op_state to)
             return NULL;
         }
     }
-    return "an operation's state moved as no rule allows (core/transition.h)";
+    return "an operation made an invalid state transition (core/transition.h)";
 }

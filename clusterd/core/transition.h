@@ -9,33 +9,38 @@
 
 /* X(from, to, why) */
 #define NODE_TRANSITIONS(X)                                                                                  \
-    X(NODE_OFFLINE, NODE_JOINING, "its daemon announces itself")                                             \
-    X(NODE_OFFLINE, NODE_GRACE, "A16: it was given up and is seen again")                                    \
+    X(NODE_OFFLINE, NODE_JOINING, "clusterd on the node connects")                                           \
+    X(NODE_OFFLINE, NODE_GRACE, "an evicted node reappears (A16)")                                           \
     X(NODE_OFFLINE, NODE_UNCLEAN,                                                                            \
-      "C5: a migration may have reached it after it was proven off; A16: given up, and back with that boot") \
-    X(NODE_JOINING, NODE_ONLINE, "C3: it has said what it runs; N1: no fence agent acts against it")         \
-    X(NODE_JOINING, NODE_OFFLINE, "N2: empty, leaving")                                                      \
-    X(NODE_JOINING, NODE_GRACE, "N2: its clusterd is gone, its corosync is there")                           \
-    X(NODE_JOINING, NODE_UNCLEAN, "N2: it is out of the membership; or an operator's fence; A16: given up")  \
-    X(NODE_ONLINE, NODE_JOINING, "its daemon announces itself anew")                                         \
-    X(NODE_ONLINE, NODE_OFFLINE, "N2: empty, leaving; S3: found to be off after a cold start")               \
-    X(NODE_ONLINE, NODE_GRACE, "N2: its clusterd is gone, its corosync is there")                            \
-    X(NODE_ONLINE, NODE_UNCLEAN, "N2: it is out of the membership; or an operator's fence; A16: given up")   \
-    X(NODE_GRACE, NODE_JOINING, "its daemon is back")                                                        \
+      "a migration may have reached it after fencing (C5); an evicted node is back without a reboot (A16)")  \
+    X(NODE_JOINING, NODE_ONLINE,                                                                             \
+      "it has reported its VM inventory (C3) and no fence agent is acting on it (N1)")                       \
+    X(NODE_JOINING, NODE_OFFLINE, "it leaves cleanly with no VMs (N2)")                                      \
+    X(NODE_JOINING, NODE_GRACE, "clusterd is down but corosync is running (N2)")                             \
+    X(NODE_JOINING, NODE_UNCLEAN,                                                                            \
+      "it drops out of the membership (N2), an operator fences it, or it is evicted (A16)")                  \
+    X(NODE_ONLINE, NODE_JOINING, "clusterd on the node reconnects")                                          \
+    X(NODE_ONLINE, NODE_OFFLINE,                                                                             \
+      "it leaves cleanly with no VMs (N2), or is found powered off after a cold start (S3)")                 \
+    X(NODE_ONLINE, NODE_GRACE, "clusterd is down but corosync is running (N2)")                              \
+    X(NODE_ONLINE, NODE_UNCLEAN,                                                                             \
+      "it drops out of the membership (N2), an operator fences it, or it is evicted (A16)")                  \
+    X(NODE_GRACE, NODE_JOINING, "clusterd is running again")                                                 \
     X(NODE_GRACE, NODE_UNCLEAN,                                                                              \
-      "N2: restart_grace_ms is over, its corosync is gone too; or an operator's fence; A16: given up")       \
-    X(NODE_GRACE, NODE_OFFLINE, "S3: stopped in order, and found to be off after a cold start")              \
-    X(NODE_UNCLEAN, NODE_JOINING, "N1: it is back; a new boot proves that its old VMs are gone")             \
-    X(NODE_UNCLEAN, NODE_OFFLINE, "S3: the fence of this very loss is confirmed; N3: an operator's word")
+      "restart_grace_ms expires or corosync stops (N2), an operator fences it, or it is evicted (A16)")      \
+    X(NODE_GRACE, NODE_OFFLINE, "it was stopped cleanly and is found powered off after a cold start (S3)")   \
+    X(NODE_UNCLEAN, NODE_JOINING, "it rejoins; a reboot proves that its old VMs are gone (N1)")              \
+    X(NODE_UNCLEAN, NODE_OFFLINE,                                                                            \
+      "fencing succeeds (S3), or an operator confirms that it is powered off (N3)")
 
 #define OP_TRANSITIONS(X)                                                                                    \
-    X(OPS_QUEUED, OPS_RUNNING, "its first job is decided")                                                   \
-    X(OPS_QUEUED, OPS_DONE, "what it wants is so already")                                                   \
-    X(OPS_QUEUED, OPS_FAILED, "it cannot be, or the object is gone")                                         \
-    X(OPS_QUEUED, OPS_CANCELLED, "by an operator, or with what it is part of")                               \
-    X(OPS_RUNNING, OPS_DONE, "what it wants is so")                                                          \
-    X(OPS_RUNNING, OPS_FAILED, "L2: its tries are used up, or it cannot be any more")                        \
-    X(OPS_RUNNING, OPS_CANCELLED, "by an operator, once no job of it is in flight")
+    X(OPS_QUEUED, OPS_RUNNING, "its first job is scheduled")                                                 \
+    X(OPS_QUEUED, OPS_DONE, "its goal is already met")                                                       \
+    X(OPS_QUEUED, OPS_FAILED, "its goal is impossible, or the object was removed")                           \
+    X(OPS_QUEUED, OPS_CANCELLED, "an operator cancels it or its parent operation")                           \
+    X(OPS_RUNNING, OPS_DONE, "its goal is met")                                                              \
+    X(OPS_RUNNING, OPS_FAILED, "all attempts failed, or its goal became impossible (L2)")                    \
+    X(OPS_RUNNING, OPS_CANCELLED, "an operator cancels it, and its last job has finished")
 
 /* NULL, or what is wrong with the move (static storage). Staying is no move. */
 const char *node_move_wrong(enum node_state from, enum node_state to);

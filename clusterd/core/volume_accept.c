@@ -126,14 +126,14 @@ static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
 
     if (node == 0 || (volume_verified(v) & NODE_BIT(node)) != 0 ||
         ((v->id.different | v->online) & NODE_BIT(node)) == 0) {
-        (void)reject(a, RC_REFUSED, "%s different storage as volume '%s'",
-                     a->e->to != 0 ? "that node does not see" : "no node sees", v->name);
-        advise(a, "clusterctl volume show %s", v->name);
+        (void)reject(a, RC_REFUSED, "%s storage that differs from volume '%s', so there is nothing to accept",
+                     a->e->to != 0 ? "the given node does not see" : "no node sees", v->name);
+        advise(a, "check the state of the volume: clusterctl volume show %s", v->name);
         return RC_REFUSED;
     }
     if (v->id.disputed && a->e->to == 0) {
-        (void)reject(a, RC_REFUSED, "the nodes disagree about which storage is volume '%s'", v->name);
-        advise(a, "name the node that sees the right storage: clusterctl volume accept %s --node NODE",
+        (void)reject(a, RC_REFUSED, "the nodes see different storage for volume '%s'", v->name);
+        advise(a, "specify the node that sees the correct storage: clusterctl volume accept %s --node NODE",
                v->name);
     } else if (volume_verified(v) != 0 && a->e->to == 0) {
         (void)reject(a, RC_REFUSED, "node '%s' still sees the current storage of volume '%s'", holder,
@@ -145,7 +145,7 @@ static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
     } else if (vm != NULL) {
         (void)reject(a, RC_REFUSED, "VM '%s' is running on the current storage of volume '%s'", vm->name,
                      v->name);
-        advise(a, "clusterctl vm stop %s", vm->name);
+        advise(a, "stop the VM first: clusterctl vm stop %s", vm->name);
     }
     return a->out->rc;
 }
@@ -164,7 +164,7 @@ int cmd_volume_accept(struct apply *a)
     uint32_t node = a->e->to;
 
     if (v == NULL || v->removing) {
-        return reject(a, RC_NOT_FOUND, "there is no volume '%s'", a->e->subject);
+        return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
     }
     if (node == 0) {
         node = default_node(v, a->e->origin);

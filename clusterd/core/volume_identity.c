@@ -36,15 +36,18 @@ const struct volume *vm_volume_being_verified(const struct state *s, const struc
 bool volume_is_missing_briefly(const struct volume *v, uint32_t node, char why[TEXT_SIZE])
 {
     if ((v->online & NODE_BIT(node)) == 0) {
-        text_format(why, TEXT_SIZE, "volume '%s' is not online there%s%s", v->name, v->error[0] ? ": " : "",
-                    v->error);
+        text_format(why, TEXT_SIZE, "volume '%s' is not online on the node%s%s", v->name,
+                    v->error[0] ? ": " : "", v->error);
         return ((v->wait | v->failed) & NODE_BIT(node)) == 0;
     }
     if ((v->id.different & NODE_BIT(node)) != 0) {
-        text_format(why, TEXT_SIZE, "the node sees different storage at the source of volume '%s' (D9)",
+        text_format(why, TEXT_SIZE, "the node sees different storage at the source path of volume '%s' (D9)",
                     v->name);
     } else if (v->id.disputed) {
-        text_format(why, TEXT_SIZE, "the nodes disagree about which storage is volume '%s' (D9)", v->name);
+        text_format(
+            why, TEXT_SIZE,
+            "the nodes see different storage for volume '%s', and it is unknown which is correct (D9)",
+            v->name);
     } else if (!volume_is_being_verified(v, node)) {
         text_format(why, TEXT_SIZE, "volume '%s' cannot be verified on the node: %s", v->name, v->id.error);
     } else {

@@ -156,7 +156,8 @@ static void settle(struct apply *a, struct volume *v)
 static int on_announce(struct apply *a, struct volume *v)
 {
     if (a->e->node != nonce_writer(v)) {
-        return reject(a, RC_REFUSED, "another node writes the nonce of volume '%s'", v->name);
+        return reject(a, RC_REFUSED,
+                      "another node is responsible for writing the identity marker of volume '%s'", v->name);
     }
     close_round(v);
     v->id.writer = a->e->node;
@@ -253,7 +254,7 @@ static int apply_step(struct apply *a, struct volume *v)
     case NONCE_WRITTEN:
     case NONCE_FULL:
         if (!is_its_round(a, v)) {
-            return reject(a, RC_REFUSED, "that nonce of volume '%s' is no longer pending", v->name);
+            return reject(a, RC_REFUSED, "this identity marker of volume '%s' is no longer pending", v->name);
         }
         if (a->e->num == NONCE_WRITTEN) {
             on_written(a, v);
@@ -331,16 +332,16 @@ void describe_nonce(const struct event *e, const char *node, char *out, size_t s
         text_format(out, size, "volume '%s' cannot be verified on node '%s': %s", e->subject, node,
                     e->text != NULL ? e->text : "no reason given");
     } else if (e->num == NONCE_REMOUNTED) {
-        text_format(out, size, "another file system was mounted at the path of volume '%s' on node '%s'",
+        text_format(out, size, "a different file system was mounted at the path of volume '%s' on node '%s'",
                     e->subject, node);
     } else if (e->num == NONCE_ANNOUNCE || e->num == NONCE_FULL) {
-        text_format(out, size, "node '%s' %s the next nonce of volume '%s'", node,
-                    e->num == NONCE_FULL ? "has no space for" : "announces", e->subject);
+        text_format(out, size, "node '%s' %s a new identity marker on volume '%s'", node,
+                    e->num == NONCE_FULL ? "has no free space to write" : "announces", e->subject);
     } else if (e->id < e->index) {
-        text_format(out, size, "node '%s' has read nonce %llu of volume '%s' instead of %llu", node,
+        text_format(out, size, "node '%s' read identity marker %llu on volume '%s', but expected %llu", node,
                     (unsigned long long)e->id, e->subject, (unsigned long long)e->index);
     } else {
-        text_format(out, size, "node '%s' has read nonce %llu of volume '%s'", node,
+        text_format(out, size, "node '%s' read identity marker %llu on volume '%s'", node,
                     (unsigned long long)e->id, e->subject);
     }
 }

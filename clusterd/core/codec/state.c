@@ -318,8 +318,10 @@ struct state *state_decode(const void *data, size_t len, struct err *err)
     rd_init(&r, data, len);
     s->level = c.level = rd_u32(&r);
     if (!r.bad && s->level > FEATURE_LEVEL) {
-        (void)refuse_newer(err, "the state is of feature level %u, and this clusterd knows %u", s->level,
-                           FEATURE_LEVEL);
+        (void)refuse_newer(
+            err,
+            "the cluster state has feature level %u, but this version of clusterd supports only up to %u",
+            s->level, FEATURE_LEVEL);
         state_free(s);
         return NULL;
     }
@@ -340,7 +342,7 @@ struct state *state_decode(const void *data, size_t len, struct err *err)
     }
     if (!rd_done(&r)) {
         state_free(s);
-        (void)err_set(err, RC_CORRUPT, "a snapshot of %zu bytes is damaged", len);
+        (void)err_set(err, RC_CORRUPT, "a snapshot of the cluster state is corrupt (%zu bytes)", len);
         return NULL;
     }
     return s;

@@ -173,8 +173,8 @@ bool decide_paused(struct decide *d)
     if (p->index == 0) {
         return false;
     }
-    decide_note(d, "N4: high availability is paused (by %s, %s): clusterctl arm goes on",
-                p->by[0] ? p->by : "root", p->ms ? "for a time" : "until it is armed");
+    decide_note(d, "high availability was paused by %s %s (N4); to resume it, run: clusterctl arm",
+                p->by[0] ? p->by : "root", p->ms ? "for a limited time" : "until further notice");
     return true;
 }
 
@@ -197,8 +197,10 @@ struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_ki
      */
     if (o != NULL && op_row(o->kind)->moves && (kind == JOB_MIGRATE || kind == JOB_SAVE) &&
         vm->abroad == ABROAD_GOES) {
-        text_format(text, sizeof text, "it cannot be migrated until '%s' confirms that it is not there (H1)",
-                    vm->abroad_uri);
+        text_format(
+            text, sizeof text,
+            "the VM cannot be migrated until external host '%s' confirms that it does not have the VM (H1)",
+            vm->abroad_uri);
         decide_op_failed(d, o, text);
         return NULL;
     }
@@ -267,7 +269,7 @@ static void decide_level(struct decide *d)
     }
     if (level > d->s->level && members != 0) {
         struct event *e =
-            decide_emit(d, EV_LEVEL, "A13: all %d members run a version that knows feature level %u",
+            decide_emit(d, EV_LEVEL, "all %d nodes run a version that supports feature level %u (A13)",
                         __builtin_popcountll(members), level);
 
         if (e != NULL) {
@@ -342,7 +344,7 @@ static void decide_lists(struct decide *d)
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         struct event *e = (d->s->lingering & NODE_BIT(id)) != 0
-                              ? decide_emit(d, EV_NODE_FORGOTTEN, "A9: all members are here")
+                              ? decide_emit(d, EV_NODE_FORGOTTEN, "all nodes are present (A9)")
                               : NULL;
 
         if (e != NULL) {
@@ -355,7 +357,7 @@ static void decide_lists(struct decide *d)
 static void decide_witness(struct decide *d)
 {
     if (d->s->witness.removing && !d->w->witness) {
-        (void)decide_emit(d, EV_WITNESS_REMOVED, "A12: the witness has no vote any more");
+        (void)decide_emit(d, EV_WITNESS_REMOVED, "the witness no longer has a vote (A12)");
     }
 }
 

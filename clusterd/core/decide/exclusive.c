@@ -132,17 +132,17 @@ void exclusive_say(const struct decide *d, const struct volume *v, uint32_t node
 
     if (v->online != 0) {
         *soon |= leaves_from(d, v, &stays) != 0;
-        text_format(why, TEXT_SIZE, "D5: volume '%s' is mounted on node '%s' alone%s%s%s", v->name,
+        text_format(why, TEXT_SIZE, "exclusive volume '%s' is mounted on node '%s'%s%s%s (D5)", v->name,
                     decide_node_name(d, (uint32_t)__builtin_ctzll(v->online) + 1),
-                    stays != NULL ? ", where VM '" : "", stays != NULL ? stays->name : "",
-                    stays != NULL ? "' has to stay" : "");
+                    stays != NULL ? ", and VM '" : "", stays != NULL ? stays->name : "",
+                    stays != NULL ? "' cannot leave that node" : "");
         return;
     }
     *soon |= (v->failed & NODE_BIT(node)) == 0;
     if (held != 0) {
-        text_format(why, TEXT_SIZE, "D5: volume '%s' may still be mounted on node '%s'%s%.200s", v->name,
-                    decide_node_name(d, (uint32_t)__builtin_ctzll(held) + 1), v->error[0] ? ": " : "",
-                    v->error);
+        text_format(why, TEXT_SIZE, "exclusive volume '%s' may still be mounted on node '%s'%s%.200s (D5)",
+                    v->name, decide_node_name(d, (uint32_t)__builtin_ctzll(held) + 1),
+                    v->error[0] ? ": " : "", v->error);
     } else {
         text_format(why, TEXT_SIZE, "volume '%s' is not mounted yet%s%.200s", v->name,
                     v->error[0] ? ": " : "", v->error);
@@ -187,9 +187,9 @@ static void clear_up(struct decide *d, const struct volume *v, uint32_t node)
     }
     if (stop) {
         emit(d, v, JOB_VOLUME_STOP, node,
-             "D5: it is mounted elsewhere only when it is surely unmounted here");
+             "the volume must be confirmed as unmounted on this node before another node can mount it (D5)");
     } else {
-        emit(d, v, JOB_VOLUME_LOOK, node, "D5: whether it is mounted there is not known");
+        emit(d, v, JOB_VOLUME_LOOK, node, "it is unknown whether the volume is mounted on the node (D5)");
     }
 }
 
@@ -203,10 +203,10 @@ static const char *why_unmount(const struct decide *d, const struct volume *v, u
         return NULL;
     }
     if (v->removing) {
-        return "it is being removed";
+        return "the volume is being removed";
     }
     return d->s->node[node].mode != MODE_ACTIVE && (drain == NULL || goes_down || d->open != 0)
-               ? "its node is being drained, and none of its VMs is there any more"
+               ? "the node is being drained, and no VM on it uses the volume any longer"
                : NULL;
 }
 
@@ -222,7 +222,8 @@ static void mount(struct decide *d, const struct volume *v)
     }
     to = best_node(d, v, nodes, &most, &all);
     if (to != 0) {
-        text_format(why, sizeof why, "D5: it is mounted nowhere; node '%s' can take %u of its %u VMs",
+        text_format(why, sizeof why,
+                    "the volume is not mounted on any node; node '%s' can take %u of its %u VMs (D5)",
                     decide_node_name(d, to), most, all);
         emit(d, v, JOB_VOLUME_START, to, why);
     }

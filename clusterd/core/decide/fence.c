@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+#include "common/units.h"
+
 /* ---- the devices ---- */
 
 /* The first device (by name) of the lowest level from this one on that reaches the node, and has not done yet
@@ -124,18 +126,22 @@ static void note_watchdog(struct decide *d, const struct node *n)
     char parts[TEXT_SIZE / 2];
 
     core_takeover_parts(d->s, n, parts, sizeof parts);
-    decide_note(
-        d, "it is lost: its own watchdog resets it, and its VMs start elsewhere %.1f s after its loss (%s)",
-        core_takeover_ms(d->s, n) / 1e3, parts);
+    decide_note(d,
+                "the node is lost and its watchdog will reset it; its VMs restart on other nodes %s after it "
+                "was lost (%s)",
+                duration_text(core_takeover_ms(d->s, n)).text, parts);
 }
 
 /* It was lost with the quorum, or with all power, and may come back by itself. */
 static bool may_return(struct decide *d, const struct node *n)
 {
     if (d->s->startup && n->loss < d->s->cold.index && d->s->level >= 2) {
-        decide_note(d, "it was lost before the cluster was started: it gets startup_grace_ms to come");
+        decide_note(d, "the node was lost before the cluster was restarted; it has startup_grace_ms to join "
+                       "before it is fenced");
     } else if ((d->w->coming & NODE_BIT(n->id)) != 0) {
-        decide_note(d, "it was lost as the quorum was: it gets restart_grace_ms to come back");
+        decide_note(
+            d,
+            "the node was lost when quorum was lost; it has restart_grace_ms to rejoin before it is fenced");
     } else {
         return false;
     }
@@ -150,18 +156,17 @@ static void note_unfenced(struct decide *d, const struct node *n)
     if (n->armed_ms != 0) {
         note_watchdog(d, n);
     } else if (fence_node_unverified(d->s, n->id, why) != NULL) {
-        decide_note(d, "%.250s; power the host off, then: clusterctl node confirm-down %s", why, n->name);
+        decide_note(d, "%.250s; power off the host, then run: clusterctl node confirm-down %s", why, n->name);
     } else if (node_is_cut_off(d->s, n->id)) {
-        decide_note(
-            d,
-            "D7: its disks are cut off, and no fence device switches its power off: VMs that have files "
-            "elsewhere wait until it has booted, or is confirmed to be off (clusterctl node "
-            "confirm-down %s)",
-            n->name);
+        decide_note(d,
+                    "the node is fenced off from the shared disks, but no fence device can power it off "
+                    "(D7); VMs that also use other storage wait until it reboots, or until you power it off "
+                    "and run: clusterctl node confirm-down %s",
+                    n->name);
     } else {
         decide_note(d,
-                    "it is lost and no fence device reaches it: confirm that its power is off "
-                    "(clusterctl node confirm-down %s), or bring it back",
+                    "the node is lost and has no fence device; bring it back online, or power it off and "
+                    "then run: clusterctl node confirm-down %s",
                     n->name);
     }
 }
@@ -170,14 +175,14 @@ static void note_unfenced(struct decide *d, const struct node *n)
 static bool fence_waits(struct decide *d, const struct node *n)
 {
     if (fence_runs(d->s, n->id)) {
-        decide_note(d, "it is being fenced");
+        decide_note(d, "the node is being fenced");
         return true;
     }
     if (!n->fence_wanted && decide_paused(d)) {
         return true;
     }
     if (n->fence_wait || (n->fence_wanted && fence_is_spent(d->s, n))) { /* the order is about to end */
-        decide_note(d, "%s; the next try comes by itself", n->error);
+        decide_note(d, "%s; will retry automatically", n->error);
         return true;
     }
     return losses_wait(d, n);
@@ -186,12 +191,11 @@ static bool fence_waits(struct decide *d, const struct node *n)
 static void fence_by(struct decide *d, const struct node *n, const struct fence_device *f, uint32_t executor)
 {
     char names[TEXT_SIZE];
-    struct event *e =
-        decide_emit(d, EV_JOB,
-                    "S3: node '%s' is lost (loss %llu): nothing of it may start elsewhere before it is "
-                    "confirmed off; try %u, device %s from node '%s'",
-                    n->name, (unsigned long long)n->loss, n->fence_tries + 1,
-                    fence_names(d->s, n->id, f, names), decide_node_name(d, executor));
+    struct event *e = decide_emit(d, EV_JOB,
+                                  "node '%s' is lost, and its VMs cannot start elsewhere until it is fenced; "
+                                  "attempt %u, using device %s from node '%s' (S3)",
+                                  n->name, n->fence_tries + 1, fence_names(d->s, n->id, f, names),
+                                  decide_node_name(d, executor));
 
     if (e != NULL) {
         e->num = JOB_FENCE;
@@ -212,7 +216,7 @@ void decide_fence(struct decide *d, const struct node *n)
         return;
     }
     if ((d->w->present & ~d->w->late & NODE_BIT(n->id)) != 0 && !n->outcast && !n->fence_wanted) {
-        decide_note(d, "N1: it is there again, and about to say what it runs");
+        decide_note(d, "the node is back and is about to report its VM inventory (N1)");
         return;
     }
     if (f == NULL) {
@@ -224,7 +228,7 @@ void decide_fence(struct decide *d, const struct node *n)
     }
     executor = fence_executor(d, f, n->id, n->fence_tries / levels);
     if (executor == 0) {
-        decide_note(d, "no node is ready to fence it yet");
+        decide_note(d, "no other node is ready to run the fence agent yet");
         return;
     }
     fence_by(d, n, f, executor);
@@ -243,20 +247,24 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
         return NULL; /* W2: its watchdog resets it in time */
     }
     if (state_fences_of(d->s, node) == 0) {
-        return "it is lost, and no fence device reaches it (clusterctl node confirm-down)";
+        return "the node is lost and has no fence device (once it is powered off: clusterctl node "
+               "confirm-down NODE)";
     }
     if (!fence_is_possible(d->s, node)) {
-        return "it is lost, and no verified fence device reaches it (clusterctl node confirm-down)";
+        return "the node is lost and has no verified fence device (once it is powered off: clusterctl node "
+               "confirm-down NODE)";
     }
     if (node_is_cut_off(d->s, node) &&
         (fences_of_power(d->s, node) == 0 || verified_from(d->s, node, 0) == NULL)) {
-        return n->ended ? "its disks are cut off, and its power may be on (clusterctl node confirm-down)"
+        return n->ended ? "the node is fenced off from the shared disks but may still be running (once it is "
+                          "powered off: clusterctl node confirm-down NODE)"
                         : NULL;
     }
     if (d->s->disarm.index != 0 && !n->fence_wanted) {
-        return "it is lost, and not fenced while high availability is paused";
+        return "the node is lost, and is not fenced while high availability is paused";
     }
-    return fence_is_spent(d->s, n) ? "it is lost, and could not be fenced (clusterctl node confirm-down)"
+    return fence_is_spent(d->s, n) ? "the node is lost and fencing failed (once it is powered off: "
+                                     "clusterctl node confirm-down NODE)"
                                    : NULL;
 }
 
@@ -285,8 +293,8 @@ void fence_ask_status(struct decide *d, const struct op *o, const struct fence_d
     }
     e = decide_emit(d, EV_JOB,
                     fence_cuts_disks(d->s, f)
-                        ? "ask fence device '%s' whether the node can write to its disks"
-                        : "ask fence device '%s' whether the power is on",
+                        ? "checking with fence device '%s' whether the node can write to the shared disks"
+                        : "checking with fence device '%s' whether the node is powered on",
                     f->name);
     if (e != NULL) {
         e->num = JOB_FENCE_STATUS;
@@ -324,9 +332,10 @@ void decide_keys(struct decide *d, const struct node *n)
             (f->nodes & ~(f->keyed | f->busy | f->wait | f->cut) & NODE_BIT(n->id)) == 0) {
             continue;
         }
-        e = decide_emit(d, EV_JOB,
-                        "D7: node '%s' cannot write to the disks of '%s' before it has registered its key",
-                        n->name, f->name);
+        e = decide_emit(
+            d, EV_JOB,
+            "node '%s' must register its key before it can write to the disks of fence device '%s' (D7)",
+            n->name, f->name);
         if (e != NULL) {
             e->num = JOB_KEY;
             e->node = e->to = n->id;

@@ -10,6 +10,8 @@
 
 #include <string.h>
 
+#include "common/units.h"
+
 #define LIVE_TRIES 2 /* another target each time */
 
 /* ---- one VM ---- */
@@ -52,24 +54,23 @@ static void note_waits(struct decide *d, const struct vm *vm, const struct volum
 
     if (!vm_moves_on_loss(d->s, vm)) {
         decide_note(d,
-                    "D8: node '%s' has lost volume '%s': it goes on by itself once the node has that again "
-                    "(storage_loss=wait)",
+                    "node '%s' has lost access to volume '%s'; with storage_loss=wait, the VM resumes "
+                    "automatically when access returns (D8)",
                     name, v->name);
     } else if ((v->lost_long & NODE_BIT(node)) == 0 && loss_fences_failed(d->s, v, node) != 0) {
-        decide_note(
-            d,
-            "D8: node '%s' has lost volume '%s', and could not be fenced for that: the next try comes "
-            "by itself",
-            name, v->name);
+        decide_note(d,
+                    "node '%s' has lost access to volume '%s', and fencing the node failed; will retry "
+                    "automatically (D8)",
+                    name, v->name);
     } else if ((v->lost_long & NODE_BIT(node)) == 0) {
         decide_note(d,
-                    "D8: node '%s' has lost volume '%s': it leaves the node if that lasts for %u s "
-                    "(storage_loss_ms)",
-                    name, v->name, d->s->opt.storage_loss_ms / 1000);
+                    "node '%s' has lost access to volume '%s'; the VM is moved to another node if this lasts "
+                    "for %s (storage_loss_ms, D8)",
+                    name, v->name, duration_text(d->s->opt.storage_loss_ms).text);
     } else {
         decide_note(d,
-                    "D8: node '%s' has lost volume '%s', and no other node is known to write to it: moving "
-                    "would not help",
+                    "node '%s' has lost access to volume '%s'; the VM is not moved because no other node is "
+                    "known to have write access (D8)",
                     name, v->name);
     }
 }
@@ -88,13 +89,14 @@ static void move_live(struct decide *d, const struct vm *vm, const struct volume
         to = place_choose(d, vm, &p, &soon, why);
     }
     if (to == 0) {
-        decide_note(d, "D8: node '%s' has lost volume '%s', and it cannot leave: %.200s",
+        decide_note(d, "node '%s' has lost access to volume '%s', and the VM cannot be moved: %.200s (D8)",
                     decide_node_name(d, from), v->name, why);
         return;
     }
     place_take(d, vm, to);
     text_format(text, sizeof text,
-                "D8: node '%s' has lost volume '%s', which others can write to (storage_loss=move); %.200s",
+                "node '%s' has lost access to volume '%s', which other nodes can still write to "
+                "(storage_loss=move); %.200s (D8)",
                 decide_node_name(d, from), v->name, why);
     e = decide_emit_begin(d, vm, OP_LIVE, 0, from, to, text);
     if (e != NULL) {
@@ -125,7 +127,7 @@ bool decide_loss(struct decide *d, const struct vm *vm)
     if (!may_move_live(d->s, vm, node, &tried)) {
         (void)empties(d, &d->s->node[node]);
     } else if (vm->wait) {
-        decide_note(d, "%s; the next try comes by itself", vm->error);
+        decide_note(d, "%s; will retry automatically", vm->error);
     } else {
         move_live(d, vm, v, node, tried);
     }
@@ -152,8 +154,8 @@ bool decide_dead_mount(struct decide *d, const struct vm *vm)
             continue;
         }
         text_format(why, sizeof why,
-                    "D8: the mount of volume '%s' on node '%s' has died, and its open files with it: it is "
-                    "ended, and starts anew",
+                    "the mount of volume '%s' on node '%s' is stale, so the VM's open files are unusable; "
+                    "the VM is stopped and restarted (D8)",
                     v->name, decide_node_name(d, node));
         e = decide_emit_begin(d, vm, OP_STOP, 0, node, 0, why);
         if (e != NULL) {
@@ -184,7 +186,7 @@ bool decide_stale_files(struct decide *d, const struct vm *vm)
             return false; /* the resume is tried again */
         }
         decide_note(d,
-                    "its open disk files fail on node '%s' although the storage works, and %s prevents an "
+                    "the VM gets I/O errors on node '%s' although the storage works, and %s prevents an "
                     "automatic restart; run: clusterctl vm stop --force %s && clusterctl vm start %s",
                     decide_node_name(d, c->node),
                     vm->set.priority == PRIO_NONE ? "priority=none" : "restart_limit", vm->name, vm->name);
@@ -194,8 +196,8 @@ bool decide_stale_files(struct decide *d, const struct vm *vm)
         return false;
     }
     text_format(why, sizeof why,
-                "its open disk files fail on node '%s' although the storage works and has free space, as "
-                "after lost NFS locks: it is stopped and restarted (D8)",
+                "the VM gets I/O errors on node '%s' although the storage works and has free space (typical "
+                "of lost NFS locks); the VM is stopped and restarted (D8)",
                 decide_node_name(d, c->node));
     e = decide_emit_begin(d, vm, OP_STOP, 0, c->node, 0, why);
     if (e != NULL) {
@@ -243,7 +245,9 @@ static bool is_called_off(const struct state *s, const struct vm *vm, uint32_t n
 
         if (o->kind == OP_DRAIN && o->cancel && o->node == node && (o->flags & EVF_LOSS) != 0 &&
             o->id >= v->lost_at[node]) {
-            text_format(why, TEXT_SIZE, "an operator has called that off (clusterctl node fence %s does it)",
+            text_format(why, TEXT_SIZE,
+                        "an operator cancelled the automatic fencing (to fence it manually: clusterctl node "
+                        "fence %s)",
                         s->node[node].name);
             return true;
         }
@@ -274,7 +278,8 @@ static bool all_fit(struct decide *d, uint32_t node, char why[TEXT_SIZE])
             d->used.mib[to] += place_need_mib(d->s, vm);
             d->used.cpus[to] += vm->cpus;
         } else {
-            text_format(why, TEXT_SIZE, "VM '%s' would start nowhere: %.250s", vm->name, reason);
+            text_format(why, TEXT_SIZE, "VM '%s' could not be restarted on another node: %.250s", vm->name,
+                        reason);
         }
     }
     d->used = before;
@@ -298,7 +303,7 @@ static bool others_can_leave(struct decide *d, const struct op *drain, bool *res
         *rest = d->noting = true;
         memcpy(note, d->note, sizeof note);
         if (drain_blocked(d, vm, drain)) {
-            text_format(why, TEXT_SIZE, "VM '%s' would be lost, too: %.250s", vm->name, d->note);
+            text_format(why, TEXT_SIZE, "fencing would also stop VM '%s': %.250s", vm->name, d->note);
             d->noting = noting;
             return false;
         }
@@ -314,7 +319,7 @@ static bool is_possible(struct decide *d, const struct vm *stuck, const struct o
     const struct node *n = &d->s->node[drain->node];
 
     if (!members_suffice(d, n->id)) {
-        text_format(why, TEXT_SIZE, "S2: the other nodes would have no quorum");
+        text_format(why, TEXT_SIZE, "the remaining nodes would lose quorum (S2)");
         return false;
     }
     return !is_called_off(d->s, stuck, n->id, why) && loss_allows(d->s, n, false, why) &&
@@ -324,9 +329,10 @@ static bool is_possible(struct decide *d, const struct vm *stuck, const struct o
 static struct event *emit(struct decide *d, enum op_kind kind, uint32_t node, const char *vm,
                           const char *then)
 {
-    struct event *e =
-        decide_emit(d, EV_OP_BEGIN, "D8: VM '%s' cannot leave node '%s' live, which has lost its volume: %s",
-                    vm, decide_node_name(d, node), then);
+    struct event *e = decide_emit(
+        d, EV_OP_BEGIN,
+        "VM '%s' cannot be live-migrated off node '%s', which has lost access to its volume; %s (D8)", vm,
+        decide_node_name(d, node), then);
 
     if (e != NULL) {
         e->num = kind;
@@ -348,11 +354,14 @@ static const struct vm *empties(struct decide *d, const struct node *n)
         return NULL;
     }
     if (n->op != 0) {
-        decide_note(d, "D8: VM '%s' cannot leave the node live: it is fenced once all others have left it",
+        decide_note(d,
+                    "VM '%s' cannot be live-migrated off the node, so the node will be fenced after all "
+                    "other VMs have left (D8)",
                     stuck->name);
     } else if (!is_possible(d, stuck, &would, &rest, why)) {
-        decide_note(d, "D8: VM '%s' cannot leave the node live, and the node is not fenced: %.250s",
-                    stuck->name, why);
+        decide_note(
+            d, "VM '%s' cannot be live-migrated off the node, and the node is not being fenced: %.250s (D8)",
+            stuck->name, why);
     } else {
         return stuck;
     }
@@ -364,7 +373,7 @@ void decide_loss_of_node(struct decide *d, const struct node *n)
     const struct vm *stuck = empties(d, n);
 
     if (stuck != NULL) {
-        (void)emit(d, OP_DRAIN, n->id, stuck->name, "all others leave the node, then it is fenced");
+        (void)emit(d, OP_DRAIN, n->id, stuck->name, "the other VMs are moved off, then the node is fenced");
     }
 }
 
@@ -378,12 +387,12 @@ void loss_drain_next(struct decide *d, const struct op *drain)
     if (stuck == NULL) {
         decide_op_end(d, drain, OPS_FAILED,
                       n == NULL || n->state != NODE_ONLINE
-                          ? "the node was lost; its VMs are recovered, not drained"
-                          : "D8: no VM needs a fence of the node any more");
+                          ? "the node was lost during the drain; its VMs are handled by failover instead"
+                          : "the node no longer needs to be fenced to recover a VM (D8)");
     } else if (!is_possible(d, stuck, drain, &rest, why)) {
         decide_op_end(d, drain, OPS_FAILED, why);
     } else if (!rest && loss_allows(d->s, n, true, why)) {
-        (void)emit(d, OP_FENCE, n->id, stuck->name, "no other VM is there any more, so it is fenced");
+        (void)emit(d, OP_FENCE, n->id, stuck->name, "all other VMs have left, so the node is fenced");
     }
 }
 

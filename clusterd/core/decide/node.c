@@ -11,13 +11,13 @@ const char *core_ailment(const struct world *w, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
 
-    return (w->stopped & bit) != 0     ? "its clusterd was stopped"
-           : (w->observing & bit) != 0 ? "its clusterd only observes (its log says why)"
-           : (w->unstored & bit) != 0  ? "it cannot write its journal"
-           : (w->blind & bit) != 0     ? "its libvirt does not answer"
-           : (w->late & bit) != 0      ? "it has not said for a long time what it runs"
-           : (w->barred & bit) != 0    ? "N1: a fence agent of another node may still act against it"
-                                       : NULL;
+    return (w->stopped & bit) != 0     ? "clusterd was stopped on the node"
+           : (w->observing & bit) != 0 ? "clusterd on the node is in observer mode (its log gives the reason)"
+           : (w->unstored & bit) != 0  ? "the node cannot write its journal"
+           : (w->blind & bit) != 0     ? "libvirt on the node is not responding"
+           : (w->late & bit) != 0      ? "the node's VM inventory is long overdue"
+           : (w->barred & bit) != 0 ? "a fence agent running on another node may still fence this node (N1)"
+                                    : NULL;
 }
 
 /* ---- nodes that are gone (N1, N2) ---- */
@@ -36,8 +36,7 @@ static void decide_lost(struct decide *d, const struct node *n)
     if (n->outcast && n->state == NODE_OFFLINE && ring) {
         e = decide_emit(
             d, EV_NODE_LOST,
-            "A16: node '%s' was given up and is seen again: it joins within restart_grace_ms, or it is "
-            "fenced",
+            "evicted node '%s' has reappeared; it is fenced unless it joins within restart_grace_ms (A16)",
             n->name);
         if (e != NULL) {
             e->node = n->id;
@@ -50,37 +49,37 @@ static void decide_lost(struct decide *d, const struct node *n)
         return;
     }
     if (d->s->startup && is_booting(d->s, n)) {
-        decide_note(d, "the cluster has just been started: it gets startup_grace_ms to come");
+        decide_note(d, "the cluster has just started; the node has startup_grace_ms to join");
         return;
     }
     if ((d->w->coming & NODE_BIT(n->id)) != 0) {
-        decide_note(d, "the quorum has just come back: it gets restart_grace_ms to come back as well");
+        decide_note(d, "quorum has just been restored; the node has restart_grace_ms to rejoin");
         return;
     }
     if (n->stopped && (d->w->stopped & NODE_BIT(n->id)) != 0) {
-        decide_note(
-            d, ring && n->loss < d->s->cold.index
-                   ? "N2: its clusterd was stopped in order before the cluster was started: if its host "
-                     "has booted since, its VMs are down until clusterd is started there"
-               : ring ? "N2: its clusterd was stopped in order: its VMs run on, and are left alone while "
-                        "its corosync is there"
-                      : "N2: its clusterd was stopped in order, and its corosync has gone, too: it gets "
-                        "restart_grace_ms to come back");
+        decide_note(d, ring && n->loss < d->s->cold.index
+                           ? "clusterd on the node was stopped cleanly before the cluster restarted; if the "
+                             "host has rebooted since, its VMs stay down until you start clusterd on it (N2)"
+                       : ring ? "clusterd on the node was stopped cleanly; its VMs keep running unmanaged as "
+                                "long as corosync is running on the node (N2)"
+                              : "clusterd on the node was stopped cleanly, and its corosync is now down too; "
+                                "the node has restart_grace_ms to rejoin (N2)");
         return;
     }
     if (n->state == NODE_GRACE && (d->w->observing & NODE_BIT(n->id)) != 0) {
-        decide_note(d, "A15: its clusterd only observes: what runs there is left alone");
+        decide_note(d, "clusterd on the node is in observer mode; its VMs keep running unmanaged (A15)");
         return;
     }
     if (n->state == NODE_GRACE && ring) {
-        decide_note(d, "its clusterd is gone, its corosync is there: it gets restart_grace_ms to come back");
+        decide_note(d, "clusterd on the node is not responding, but corosync is still running; the node has "
+                       "restart_grace_ms to rejoin");
         return;
     }
-    e = decide_emit(d, EV_NODE_LOST,
-                    ring ? "N2: clusterd of node '%s' is gone, its corosync is there%s"
-                         : "N2: node '%s' is out of the membership and had not left%s",
-                    n->name,
-                    !ring && n->stopped ? ": its clusterd was stopped, and has not come back in time" : "");
+    e = decide_emit(
+        d, EV_NODE_LOST,
+        ring ? "clusterd on node '%s' is not responding, but corosync is still running%s (N2)"
+             : "node '%s' dropped out of the corosync membership without leaving the cluster cleanly%s (N2)",
+        n->name, !ring && n->stopped ? "; its clusterd was stopped and did not restart in time" : "");
     if (e != NULL) {
         e->node = n->id;
         e->num = ring ? 0 : 1;
@@ -94,7 +93,7 @@ static void decide_given_up(struct decide *d, const struct node *n)
     struct event *e;
 
     if (n->given_up != 0 && n->given_up == n->loss && n->state == NODE_UNCLEAN) {
-        e = decide_emit(d, EV_NODE_GIVEN_UP, "N3: node '%s' was said to be down when the quorum was forced",
+        e = decide_emit(d, EV_NODE_GIVEN_UP, "the operator declared node '%s' down when forcing quorum (N3)",
                         n->name);
         if (e != NULL) {
             e->node = n->id;
@@ -124,7 +123,8 @@ static void ask_the_power(struct decide *d, const struct node *n)
             return;
         }
     }
-    e = decide_emit(d, EV_OP_BEGIN, "L1: node '%s' has not come since the cluster was started: it may be off",
+    e = decide_emit(d, EV_OP_BEGIN,
+                    "node '%s' has not joined since the cluster started and may be powered off (L1)",
                     n->name);
     if (e != NULL) {
         e->num = OP_CONFIRM;
@@ -169,12 +169,13 @@ static void note_barred(struct decide *d, const struct node *n)
     if (by != NULL && by->state == NODE_UNCLEAN) {
         decide_note(
             d,
-            "N1: a fence agent of node '%s' may still act against it, and that node is lost: it joins "
-            "once that one is fenced, back, or confirmed to be off (clusterctl node confirm-down %s)",
+            "a fence agent on lost node '%s' may still fence this node (N1); this node can join once the "
+            "lost node is fenced, rejoins, or is confirmed as powered off (clusterctl node confirm-down %s)",
             by->name, by->name);
     } else if (by != NULL) {
         decide_note(d,
-                    "N1: a fence agent of node '%s' may still act against it: it joins once that has ended",
+                    "a fence agent on node '%s' may still fence this node; this node joins when that agent "
+                    "has exited (N1)",
                     by->name);
     }
 }

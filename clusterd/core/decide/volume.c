@@ -47,7 +47,8 @@ void decide_volume(struct decide *d, const struct volume *v)
         }
         under_way = true;
         e = decide_emit(d, EV_JOB,
-                        v->removing ? "volume '%s' is being removed" : "volume '%s' belongs on every node",
+                        v->removing ? "volume '%s' is being removed"
+                                    : "volume '%s' should be online on every node",
                         v->name);
         if (e != NULL) {
             e->num = v->removing ? JOB_VOLUME_STOP : JOB_VOLUME_START;
@@ -118,18 +119,20 @@ void decide_locks(struct decide *d, const struct volume *v)
         }
         under_way = under_way || (v->busy & bit) != 0 || !v->holding;
         if (turn && (v->busy & bit) == 0 && ((v->holding ? v->refused : v->granted) & bit) == 0) {
-            (void)emit_lock_job(d, v, JOB_LOCK_TRY, b,
-                                v->holding
-                                    ? "C5: another node holds the image lock, so it must be refused here"
-                                    : "C5: the image lock is free again, so it must be granted here");
+            (void)emit_lock_job(
+                d, v, JOB_LOCK_TRY, b,
+                v->holding
+                    ? "image lock test: another node holds the lock, so this node must be refused (C5)"
+                    : "image lock test: the lock was released, so this node must be able to take it (C5)");
             turn = false;
         }
     }
     for (uint32_t a = 1; a <= NODES_MAX && !under_way; a++) {
         if ((set & NODE_BIT(a)) != 0 && (set & ~v->proven[a] & ~NODE_BIT(a)) != 0 &&
             (v->busy & NODE_BIT(a)) == 0) {
-            (void)emit_lock_job(d, v, JOB_LOCK_HOLD, a,
-                                "C5: do image locks hold between this node and the others?");
+            (void)emit_lock_job(
+                d, v, JOB_LOCK_HOLD, a,
+                "image lock test: checking that a lock held by this node blocks the other nodes (C5)");
             return;
         }
     }

@@ -33,9 +33,9 @@ int fence_check_agent(const char *agent, struct err *err)
     if (!fence_is_message(agent)) {
         return 0;
     }
-    (void)err_set(err, RC_USAGE, "%.63s cannot confirm a fence: %s (N5)", agent, FENCE_MESSAGE_WHY);
-    err_hint(err, "use a device that switches the power (clusterctl fence agents), or set `watchdog` in "
-                  "clusterd.conf");
+    (void)err_set(err, RC_USAGE, "%.63s cannot confirm that a node was fenced: %s (N5)", agent,
+                  FENCE_MESSAGE_WHY);
+    err_hint(err, "use a power fencing device (clusterctl fence agents), or set `watchdog` in clusterd.conf");
     return RC_USAGE;
 }
 
@@ -106,19 +106,23 @@ int fence_check(const char *agent, const char *const *node, unsigned nodes, cons
         const char *key = param[i].key, *dot = strchr(key, '.');
 
         if (strncmp(key, "pcmk_", 5) == 0) {
-            (void)err_set(err, RC_USAGE, "'%s' is a parameter of Pacemaker, not of a fence agent", key);
-            err_hint(err, "--nodes names the nodes; what is for one of them is said as plug.node1=3");
+            (void)err_set(err, RC_USAGE, "'%s' is a Pacemaker parameter, not a fence agent parameter", key);
+            err_hint(err, "list the nodes with --nodes, and give per-node values as KEY.NODE=VALUE, such as "
+                          "plug.node1=3");
             return RC_USAGE;
         }
         if (dot != NULL && !is_one_of(node, nodes, dot + 1)) {
-            return err_set(err, RC_USAGE, "'%s' is for a node that the device does not reach", key);
+            return err_set(err, RC_USAGE,
+                           "parameter '%s' refers to a node that is not in the device's node list", key);
         }
         told = told || (dot != NULL && tells_apart(node, nodes, param, params, key, (size_t)(dot - key)));
     }
     if (!told) {
-        (void)err_set(err, RC_USAGE, "S1: nothing tells its agent which of the %u nodes to switch off",
-                      nodes);
-        err_hint(err, "say it for each of them, e.g. plug.%s=1 plug.%s=2", node[0], node[1]);
+        (void)err_set(
+            err, RC_USAGE,
+            "the device covers %u nodes, but no parameter tells the fence agent which one to power off (S1)",
+            nodes);
+        err_hint(err, "give each node its own value, such as plug.%s=1 plug.%s=2", node[0], node[1]);
         return RC_USAGE;
     }
     return 0;

@@ -21,7 +21,7 @@ enum fence_kind fence_kind(const char *agent);
 
 /* N5: the agent reports OFF as soon as it has left a message for the node, which may still run. */
 bool fence_is_message(const char *agent);
-#define FENCE_MESSAGE_WHY "SBD reports that a message was written, not that the host is off"
+#define FENCE_MESSAGE_WHY "SBD only reports that a message was written, not that the host is powered off"
 /* Refuses such an agent for a new device (RC_USAGE, err says why). Stored ones and documents stay valid. */
 int fence_check_agent(const char *agent, struct err *err);
 

@@ -7,6 +7,8 @@
 
 #include <stdio.h>
 
+#include "common/units.h"
+
 #define PROMISE_MAX_MS 7200000
 #define MARGIN_MS      1000 /* watchdogs count in seconds … */
 #define MARGIN_PERCENT 1    /* … and clocks differ by far less than this */
@@ -25,6 +27,14 @@ uint32_t core_takeover_ms(const struct state *s, const struct node *n)
 void core_takeover_parts(const struct state *s, const struct node *n, char *out, size_t size)
 {
     (void)s;
+    (void)snprintf(out, size, "%s for the node to stop its VMs, %s watchdog timeout, %s for clock drift",
+                   duration_text(n->armed_ms - n->watchdog_ms).text, duration_text(n->watchdog_ms).text,
+                   duration_text(margin_ms(n)).text);
+}
+
+/* A13: the same as it is stored in the state up to feature level 6. */
+static void released_parts(const struct node *n, char *out, size_t size)
+{
     (void)snprintf(
         out, size,
         "%.1f s in which it has ended its VMs, %.1f s of its watchdog, %.1f s for clocks that differ",
@@ -39,19 +49,17 @@ void core_deadline_why(const struct state *s, enum deadline_kind kind, uint64_t 
     why[0] = '\0';
     if (n != NULL) {
         core_takeover_parts(s, n, parts, sizeof parts);
-        text_format(why, TEXT_SIZE,
-                    "W2: the watchdog of node '%s' has reset it by now: it was lost %.1f s ago (%s)", n->name,
-                    core_takeover_ms(s, n) / 1e3, parts);
+        text_format(why, TEXT_SIZE, "node '%s' was lost %s ago, so its watchdog has reset it by now: %s (W2)",
+                    n->name, duration_text(core_takeover_ms(s, n)).text, parts);
     } else if (kind == DL_STARTUP) {
         text_format(why, TEXT_SIZE,
-                    "L1: the nodes that have not come had %u s to boot since the cluster was started "
-                    "(startup_grace_ms)",
-                    s->opt.startup_grace_ms / 1000);
+                    "the missing nodes did not join within %s (startup_grace_ms) of the cluster start (L1)",
+                    duration_text(s->opt.startup_grace_ms).text);
     } else if (kind == DL_LOSS) {
-        text_format(
-            why, TEXT_SIZE,
-            "D8: a node has missed a volume for %u s (storage_loss_ms): VMs with storage_loss=move leave it",
-            s->opt.storage_loss_ms / 1000);
+        text_format(why, TEXT_SIZE,
+                    "a node has had no access to a volume for %s (storage_loss_ms), so VMs with "
+                    "storage_loss=move are moved off the node (D8)",
+                    duration_text(s->opt.storage_loss_ms).text);
     }
 }
 
@@ -70,13 +78,13 @@ int apply_node_armed(struct apply *a)
     struct node *n = state_node(a->s, e->node);
 
     if (n == NULL || e->origin != e->node || e->num > PROMISE_MAX_MS || e->index > e->num) {
-        return reject(a, RC_BAD_INPUT, "node %u says nonsense of its watchdog", e->node);
+        return reject(a, RC_BAD_INPUT, "node %u sent an invalid watchdog report", e->node);
     }
     if (n->state != NODE_ONLINE && n->state != NODE_JOINING) {
-        return reject(a, RC_REFUSED, "node '%s' is lost: its watchdog can promise nothing now", n->name);
+        return reject(a, RC_REFUSED, "node '%s' is lost, so its watchdog cannot be armed", n->name);
     }
     if (a->s->disarm.index != 0 && e->num != 0) {
-        return reject(a, RC_REFUSED, "N4: high availability is paused, and with it all watchdogs");
+        return reject(a, RC_REFUSED, "watchdogs cannot be armed while high availability is paused (N4)");
     }
     n->armed_ms = (uint32_t)e->num;
     n->watchdog_ms = (uint32_t)e->index;
@@ -89,9 +97,13 @@ int deadline_self_fence(struct apply *a)
     char parts[TEXT_SIZE / 2];
 
     if (n == NULL || n->state != NODE_UNCLEAN || n->loss != a->e->index || n->armed_ms == 0) {
-        return reject(a, RC_REFUSED, "that loss of the node is over");
+        return reject(a, RC_REFUSED, "the timer belongs to an earlier failure of the node");
     }
-    core_takeover_parts(a->s, n, parts, sizeof parts);
+    if (a->s->level >= 7) {
+        core_takeover_parts(a->s, n, parts, sizeof parts);
+    } else {
+        released_parts(n, parts, sizeof parts);
+    }
     node_down(a, n, false);
     op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
     if (n->state == NODE_OFFLINE) {

@@ -53,10 +53,11 @@ const char *fence_why_unverified(const struct fence_device *f, bool refuted, con
                                  char out[TEXT_SIZE])
 {
     text_format(out, TEXT_SIZE, "fence device '%s' is not verified for %.150s: %s", f->name, names,
-                fence_is_message(f->agent)           ? FENCE_MESSAGE_WHY
-                : refuted                            ? "it reported OFF while the node was running"
-                : fence_kind(f->agent) == FENCE_KEYS ? "the node has not registered its key yet"
-                                                     : "it has not reported ON while the node was up");
+                fence_is_message(f->agent) ? FENCE_MESSAGE_WHY
+                : refuted                  ? "the device reported OFF while the node was running"
+                : fence_kind(f->agent) == FENCE_KEYS
+                    ? "the node has not registered its key yet"
+                    : "the device has not yet reported ON while the node was up");
     return out;
 }
 
@@ -132,12 +133,12 @@ int apply_fence_seen(struct apply *a)
     char text[TEXT_SIZE];
 
     if (f == NULL || !answer_counts(a->s, f, e->to, e->index)) {
-        return reject(a, RC_REFUSED, "the answer of fence device '%s' about node %u is out of date",
+        return reject(a, RC_REFUSED, "the status that fence device '%s' reported for node %u is out of date",
                       e->subject, e->to);
     }
     if (e->num != FENCE_SAYS_ON && e->num != FENCE_SAYS_OFF) {
         text_format(text, sizeof text, "node '%s': %.300s", a->s->node[e->to].name,
-                    e->text != NULL ? e->text : "the agent failed without saying why");
+                    e->text != NULL ? e->text : "the fence agent failed without an error message");
         fence_note(a, f->name, text);
         return 0;
     }
@@ -156,8 +157,9 @@ int apply_fence_refuted(struct apply *a)
 
     if (f == NULL || e->node != e->origin || (f->said_off & NODE_BIT(e->node)) == 0 ||
         e->index < f->said_off_at) {
-        return reject(a, RC_REFUSED, "node %u refutes an outdated report of fence device '%s'", e->node,
-                      e->subject);
+        return reject(a, RC_REFUSED,
+                      "node %u contradicted an OFF report of fence device '%s' that is already out of date",
+                      e->node, e->subject);
     }
     f->verified &= ~NODE_BIT(e->node);
     f->said_off &= ~NODE_BIT(e->node);

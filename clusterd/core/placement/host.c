@@ -63,18 +63,24 @@ node_set vm_hosts_silent(const struct state *s, const struct vm *vm)
     return silent;
 }
 
-/* A block device has no name but its host's, unless storage or LVM gives it one. */
-static bool device_differs(const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+/* A block device has no name but its host's, unless storage or LVM gives it one.
+ * A13: a volume drain stores these texts in the state (volume_drain_refused). */
+static bool device_differs(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
     if (vm->files == NULL || vm->files[node] == 0 || has_files(vm, node)) {
         return false; /* it has not said yet, or the same */
     }
     if (files_meant(vm) != 0) {
-        text_format(why, TEXT_SIZE, "D1: %s is another disk there", vm->tied);
+        text_format(why, TEXT_SIZE,
+                    WORDING(s, "%s is a different disk on the node (D1)", "D1: %s is another disk there"),
+                    vm->tied);
     } else {
         text_format(why, TEXT_SIZE,
-                    "D1: %s is not the same disk on all hosts; clusterctl vm start %s --node NODE says which "
-                    "is meant",
+                    WORDING(s,
+                            "%s is not the same disk on all nodes (D1); choose the node with the correct "
+                            "disk: clusterctl vm start %s --node NODE",
+                            "D1: %s is not the same disk on all hosts; clusterctl vm start %s --node NODE "
+                            "says which is meant"),
                     vm->tied, vm->name);
     }
     return true;
@@ -87,22 +93,22 @@ bool vm_host_lacks(const struct state *s, const struct vm *vm, uint32_t node, ch
         return true;
     }
     if (vm_device(s, vm) != NULL && vm->files_ran != NOT_NAMED) {
-        return device_differs(vm, node, why);
+        return device_differs(s, vm, node, why);
     }
     if ((vm->files == NULL && vm->files_ran == 0) || has_files(vm, node)) {
         return false;
     }
     if (vm->files_ran == NOT_NAMED) {
-        text_format(why, TEXT_SIZE, "D1: %s", vm->tied);
+        text_format(why, TEXT_SIZE, WORDING(s, "%s (D1)", "D1: %s"), vm->tied);
     } else if (files_meant(vm) == 0) {
-        text_format(
-            why, TEXT_SIZE,
-            "D1: %s is another file on each host, and nobody knows which is meant: put it on a volume",
-            vm->tied);
+        text_format(why, TEXT_SIZE,
+                    "%s differs between the nodes, and it is unknown which copy is correct; move it to a "
+                    "shared volume (D1)",
+                    vm->tied);
     } else if (vm->files != NULL && vm->files[node] != 0) {
-        text_format(why, TEXT_SIZE, "D1: %s is another file there", vm->tied);
+        text_format(why, TEXT_SIZE, "%s has different contents on the node (D1)", vm->tied);
     } else {
-        text_format(why, TEXT_SIZE, "%s is on no shared volume, and not there", vm->tied);
+        text_format(why, TEXT_SIZE, "%s is not on a shared volume and does not exist on the node", vm->tied);
     }
     return true;
 }
@@ -117,14 +123,14 @@ bool vm_is_tied(const struct state *s, const struct vm *vm, node_set *to, char w
     }
     *to = all & (vm_hosts(vm) | vm_hosts_silent(s, vm));
     if (why != NULL && disk != NULL) {
-        text_format(why, TEXT_SIZE, "disk '%s' is on no shared volume", disk);
+        text_format(why, TEXT_SIZE, "disk '%s' is not on a shared volume", disk);
     } else if (why != NULL && vm->lacks != 0) {
-        text_format(why, TEXT_SIZE, "%s%s", *to != 0 ? "elsewhere " : "", vm->lacks_what);
+        text_format(why, TEXT_SIZE, "%s%s", *to != 0 ? "on the other nodes, " : "", vm->lacks_what);
     } else if (why != NULL) {
         text_format(why, TEXT_SIZE,
                     vm->files_ran == NOT_NAMED ? "%s"
-                    : vm_device(s, vm) != NULL ? "%s is another disk elsewhere"
-                                               : "%s is on no shared volume",
+                    : vm_device(s, vm) != NULL ? "%s is a different disk on the other nodes"
+                                               : "%s is not on a shared volume",
                     vm->tied);
     }
     return *to != all && (vm->disk_only_on == 0 || disk != NULL);
@@ -209,7 +215,8 @@ int apply_vm_host(struct apply *a)
         return a->out->rc;
     }
     if (e->node != e->origin || state_node(a->s, e->node) == NULL) {
-        return reject(a, RC_REFUSED, "only node %u can say what VM '%s' lacks there", e->node, vm->name);
+        return reject(a, RC_REFUSED, "only node %u can report which of its host resources VM '%s' is missing",
+                      e->node, vm->name);
     }
     ran = ran_after(vm, e);
     if (put_files(vm, e->node, files_of(e)) != 0) {

@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#include "common/units.h"
+
 #define CRASHES_THERE 2 /* of a VM, within its window */
 #define HOST_ENDS_MS  600000
 
@@ -56,19 +58,20 @@ static enum place_bar barred(const struct state *s, const struct usage *u, const
     }
     if (mib < need) {
         if (why != NULL) {
-            text_format(why, TEXT_SIZE,
-                        "no room: needs %llu MiB (%llu and %u overhead), %llu of %llu are free",
-                        (unsigned long long)need, (unsigned long long)vm->memory_mib, s->opt.vm_overhead_mib,
-                        (unsigned long long)mib, (unsigned long long)node_memory_mib(s, n));
+            text_format(
+                why, TEXT_SIZE,
+                "not enough memory: the VM needs %s (including %s overhead), but only %s of %s is free",
+                mib_text(need).text, mib_text(s->opt.vm_overhead_mib).text, mib_text(mib).text,
+                mib_text(node_memory_mib(s, n)).text);
         }
         return BAR_ROOM;
     }
     if (cpus < vm->cpus) {
         if (why != NULL) {
-            text_format(
-                why, TEXT_SIZE,
-                "no CPUs left: needs %u, %u of %u vCPUs are free (%u CPUs, cpu_overcommit_percent=%u)",
-                vm->cpus, cpus, node_vcpus(s, n), n->cpus, s->opt.cpu_overcommit_percent);
+            text_format(why, TEXT_SIZE,
+                        "not enough vCPUs: the VM needs %u, but only %u of %u are free (%u CPUs, "
+                        "cpu_overcommit_percent=%u)",
+                        vm->cpus, cpus, node_vcpus(s, n), n->cpus, s->opt.cpu_overcommit_percent);
         }
         return BAR_ROOM;
     }
@@ -144,8 +147,8 @@ static bool volumes_fit(const struct decide *d, const struct vm *vm, uint32_t no
     }
     if (f != NULL) {
         *soon |= (fence_awaits_keys(d->s, f) & NODE_BIT(node)) != 0;
-        text_format(why, TEXT_SIZE, "D7: it has not registered its key with fence device '%s'%s%s", f->name,
-                    f->error[0] ? ": " : "", f->error);
+        text_format(why, TEXT_SIZE, "the node has not registered its key with fence device '%s'%s%.250s (D7)",
+                    f->name, f->error[0] ? ": " : "", f->error);
         return false;
     }
     for (unsigned i = 0; i < vm->disks; i++) {
@@ -155,10 +158,11 @@ static bool volumes_fit(const struct decide *d, const struct vm *vm, uint32_t no
             continue; /* it has come to lie there while the VM ran */
         }
         if (v == NULL) {
-            text_format(why, TEXT_SIZE, "disk '%s' is on no shared volume", vm->disk[i]);
+            text_format(why, TEXT_SIZE, "disk '%s' is not on a shared volume", vm->disk[i]);
             if (vm->disk_only_on != 0) {
-                text_format(why, TEXT_SIZE, "disk '%s' is on no shared volume: only node '%s' has it",
-                            vm->disk[i], d->s->node[vm->disk_only_on].name);
+                text_format(why, TEXT_SIZE,
+                            "disk '%s' is not on a shared volume and exists only on node '%s'", vm->disk[i],
+                            d->s->node[vm->disk_only_on].name);
             }
             return false;
         }
@@ -168,7 +172,8 @@ static bool volumes_fit(const struct decide *d, const struct vm *vm, uint32_t no
     }
     if ((vm_hosts_silent(d->s, vm) & NODE_BIT(node)) != 0) {
         *soon = true;
-        text_format(why, TEXT_SIZE, "D1: it has not said yet which disk '%s' is there", vm_device(d->s, vm));
+        text_format(why, TEXT_SIZE, "the node has not yet reported the identity of disk '%s' (D1)",
+                    vm_device(d->s, vm));
         return false;
     }
     return saved == NULL || is_online(d, vm, saved, node, soon, why);
@@ -195,7 +200,7 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
     const struct vm *ended;
 
     if ((p->avoid & NODE_BIT(node)) != 0) {
-        text_format(why, TEXT_SIZE, "it is to leave that node");
+        text_format(why, TEXT_SIZE, "the VM is being moved off this node");
         return false;
     }
     if (ails != NULL) { /* nothing waits for it */
@@ -213,7 +218,8 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
     }
     if (!decide_ready(d, node)) {
         *soon = true;
-        text_format(why, TEXT_SIZE, "its inventory of this term is not there yet");
+        text_format(why, TEXT_SIZE,
+                    "the node has not yet reported its VM inventory to the current coordinator");
         return false;
     }
     if (live_goes_not_to(d, vm, node)) {
@@ -221,7 +227,7 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
         return false;
     }
     if ((p->tried & NODE_BIT(node)) != 0) {
-        text_format(why, TEXT_SIZE, "it was tried there in this operation and failed");
+        text_format(why, TEXT_SIZE, "this operation already failed on the node");
         return false;
     }
     if (!volumes_fit(d, vm, node, soon, why) ||
@@ -235,13 +241,15 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
     ended = p->alone ? ended_for_it(d, vm, node) : NULL;
     if (ended != NULL) {
         *soon = true;
-        text_format(why, TEXT_SIZE, "VM '%s' is being shut down to start there, and needs the room",
-                    ended->name);
+        text_format(
+            why, TEXT_SIZE,
+            "the node's free capacity is reserved for VM '%s', which is shutting down to restart on it",
+            ended->name);
         return false;
     }
-    text_format(why, TEXT_SIZE, "possible: %llu of %llu MiB are free",
-                (unsigned long long)own_free_mib(d->s, &d->used, vm, node),
-                (unsigned long long)node_memory_mib(d->s, n));
+    text_format(why, TEXT_SIZE, "eligible: %s of %s memory is free",
+                mib_text(own_free_mib(d->s, &d->used, vm, node)).text,
+                mib_text(node_memory_mib(d->s, n)).text);
     return true;
 }
 
@@ -341,26 +349,27 @@ static void say_choice(const struct decide *d, const struct choice *c, char why[
 
     switch (c->ground) {
     case GROUND_ASKED:
-        text_format(why, TEXT_SIZE, "node '%s' was asked for and can take it", name);
+        text_format(why, TEXT_SIZE, "node '%s' was requested and can take the VM", name);
         return;
     case GROUND_WAS:
-        text_format(why, TEXT_SIZE, "node '%s' is where it was", name);
+        text_format(why, TEXT_SIZE, "node '%s' is the VM's previous node", name);
         return;
     case GROUND_PREFERRED:
-        text_format(why, TEXT_SIZE, "node '%s' is a preferred owner", name);
+        text_format(why, TEXT_SIZE, "node '%s' is a preferred owner of the VM", name);
         return;
     case GROUND_ROOM:
-        text_format(why, TEXT_SIZE, "node '%s' has most memory free (%llu MiB) of %u possible", name,
-                    (unsigned long long)c->free_mib, c->possible);
+        text_format(why, TEXT_SIZE, "node '%s' has the most free memory (%s) of %u eligible node%s", name,
+                    mib_text(c->free_mib).text, c->possible, c->possible == 1 ? "" : "s");
         return;
     case GROUND_HOST:
     case GROUND_ELSEWHERE:
-        text_format(why, TEXT_SIZE, "%s where it was; of %u others node '%s' has most memory free (%llu MiB)",
-                    c->ground == GROUND_HOST ? "its host has ended it" : "it keeps ending", c->possible - 1,
-                    name, (unsigned long long)c->free_mib);
+        text_format(why, TEXT_SIZE, "%s; node '%s' has the most free memory (%s) of %u other eligible node%s",
+                    c->ground == GROUND_HOST ? "the VM's previous host terminated it"
+                                             : "the VM stopped repeatedly on its previous node",
+                    name, mib_text(c->free_mib).text, c->possible - 1, c->possible == 2 ? "" : "s");
         return;
     case GROUND_ASIDE:
-        text_format(why, TEXT_SIZE, "node '%s' can take it when all that need a place are placed together",
+        text_format(why, TEXT_SIZE, "node '%s' was chosen so that the other VMs waiting for a node also fit",
                     name);
         return;
     }
@@ -372,9 +381,10 @@ static void say_parted(const struct decide *d, const struct vm *vm, uint32_t nod
     const struct vm *other = place_may_go_alone(vm) ? place_held_elsewhere(d->s, vm, node) : NULL;
 
     if (other != NULL) {
-        text_format(why, TEXT_SIZE,
-                    "node '%s' can take it; VM '%s', which a rule keeps together with it, is elsewhere",
-                    decide_node_name(d, node), other->name);
+        text_format(
+            why, TEXT_SIZE,
+            "node '%s' can take the VM, although a together rule groups it with VM '%s' on another node",
+            decide_node_name(d, node), other->name);
     }
 }
 
@@ -394,15 +404,16 @@ void place_say_none(const struct decide *d, const struct vm *vm, const struct pl
             const struct unit *u = &d->unit[vm->unit - 1];
 
             text_format(reason, sizeof reason,
-                        "no room: it and what rules keep with it need %llu MiB and %u vCPUs",
-                        (unsigned long long)u->mib, u->cpus);
+                        "not enough capacity: the VM and the VMs grouped with it by together rules need %s "
+                        "of memory and %u vCPUs",
+                        mib_text(u->mib).text, u->cpus);
         }
         if (is_open >= open && (last[0] == '\0' || (p->avoid & NODE_BIT(id)) == 0)) {
             open = is_open;
             text_format(last, sizeof last, "node '%s': %s", d->s->node[id].name, reason);
         }
     }
-    text_format(why, TEXT_SIZE, "no node can take it; %s", last);
+    text_format(why, TEXT_SIZE, "no node can take the VM; %s", last);
 }
 
 uint32_t place_choose(const struct decide *d, const struct vm *vm, const struct place *p, bool *soon,

@@ -451,9 +451,10 @@ static void clear_way(struct decide *d, const struct unit *u, uint32_t node)
                 continue;
             }
             text_format(why, sizeof why,
-                        vm->queued != 0     ? "VM '%s' has a higher priority, and needs the room"
-                        : down->claims == 0 ? "VM '%s' is down, and needs the place"
-                                            : "the host of VM '%s' goes down, and it needs the place",
+                        vm->queued != 0 ? "VM '%s' has a higher priority and needs the capacity"
+                        : down->claims == 0
+                            ? "VM '%s' is down and needs the target node in order to restart"
+                            : "VM '%s' needs the target node because its own host is shutting down",
                         vm->queued != 0 ? u->vm[0]->name : down->name);
             decide_op_end(d, o, OPS_CANCELLED, why);
             d->used.mib[node] -= vm->reserved_mib;

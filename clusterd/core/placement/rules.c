@@ -171,21 +171,21 @@ bool place_rules_bar(const struct state *s, const struct vm *vm, uint32_t node, 
     }
     if ((place_possible(vm) & NODE_BIT(node)) == 0) {
         if (why != NULL) {
-            text_format(why, TEXT_SIZE, "it is none of its possible owners (rule owners)");
+            text_format(why, TEXT_SIZE, "an owners rule does not allow the VM on this node");
         }
         return true;
     }
     other = in_the_way(vm, node, &r);
     if (other != NULL) {
         if (why != NULL) {
-            text_format(why, TEXT_SIZE, "rule %llu keeps it apart from VM '%s', which is there",
+            text_format(why, TEXT_SIZE, "rule %llu keeps the VM apart from VM '%s', which is on this node",
                         (unsigned long long)r->id, other->name);
         }
         return true;
     }
     other = alone || place_may_go_alone(vm) ? NULL : place_held_elsewhere(s, vm, node);
     if (other != NULL && why != NULL) {
-        text_format(why, TEXT_SIZE, "a rule keeps it together with VM '%s', which is on another node",
+        text_format(why, TEXT_SIZE, "a rule keeps the VM together with VM '%s', which is on another node",
                     other->name);
     }
     return other != NULL;
