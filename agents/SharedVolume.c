@@ -77,9 +77,8 @@ static int identify(void)
     }
     if (!is_word(v.name) || !is_word(v.node)) {
         return ocf_fail(OCF_ERR_CONFIGURED,
-                        "volume '%.64s' of node '%.64s': names have 1 to 63 letters, digits, '.', '_' or "
-                        "'-', and begin with none "
-                        "of '.'",
+                        "invalid volume name '%.64s' or node name '%.64s': use 1 to 63 letters, digits, '.', "
+                        "'_' or '-', and do not start with '.'",
                         v.name, v.node);
     }
     if (driver != NULL && driver->remote) {
@@ -88,9 +87,10 @@ static int identify(void)
     (void)snprintf(path, sizeof path, "/var/lib/clusterd/volumes/%s", v.name);
     if (*ocf_get("path")) {
         if (!is_path(ocf_get("path"))) {
-            return ocf_fail(OCF_ERR_CONFIGURED,
-                            "volume '%s': parameter 'path' is '%.200s'; give an absolute path without '..'",
-                            v.name, ocf_get("path"));
+            return ocf_fail(
+                OCF_ERR_CONFIGURED,
+                "volume '%s': invalid parameter 'path' ('%.200s'): expected an absolute path without '..'",
+                v.name, ocf_get("path"));
         }
         (void)snprintf(path, sizeof path, "%s", ocf_get("path"));
     }
@@ -104,9 +104,10 @@ static int need_source(void)
     int rc = ocf_need("source");
 
     if (rc == OCF_SUCCESS && !driver->remote && !is_path(v.source)) {
-        rc = ocf_fail(OCF_ERR_CONFIGURED,
-                      "volume '%s': parameter 'source' is '%.200s'; give an absolute path without '..'",
-                      v.name, v.source);
+        rc = ocf_fail(
+            OCF_ERR_CONFIGURED,
+            "volume '%s': invalid parameter 'source' ('%.200s'): expected an absolute path without '..'",
+            v.name, v.source);
     }
     return rc;
 }
@@ -117,9 +118,10 @@ static int prepare(bool needs_source)
     int rc;
 
     if (find_driver() == NULL) {
-        return ocf_fail(OCF_ERR_CONFIGURED,
-                        "parameter 'type' is '%.64s'; it is directory, device, network or exclusive",
-                        ocf_get("type"));
+        return ocf_fail(
+            OCF_ERR_CONFIGURED,
+            "invalid parameter 'type' ('%.64s'): expected directory, device, network or exclusive",
+            ocf_get("type"));
     }
     rc = identify();
     return rc == OCF_SUCCESS && (needs_source || driver->needs_source) ? need_source() : rc;
@@ -144,7 +146,7 @@ static int locked(volume_operation *operation, enum bounded_late late)
     int fd = lock_take(ocf_get("lock_dir"), v.name, wait_ms, &e);
 
     if (fd < 0) {
-        err_wrap(&e, "%s of volume '%s' on %s", ocf_action(), v.name, v.node);
+        err_wrap(&e, "%s of volume '%s' on %s failed", ocf_action(), v.name, v.node);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     lock_note(fd, ocf_action());
@@ -152,7 +154,7 @@ static int locked(volume_operation *operation, enum bounded_late late)
      * mounted. */
     if (late == BOUNDED_LEAVE && ocf_int("launcher") != 0 && getppid() != ocf_int("launcher")) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "%s of volume '%s': process %ld, which launched it, has ended; nothing was done",
+                        "%s of volume '%s' was skipped because the calling process (pid %ld) has exited",
                         ocf_action(), v.name, ocf_int("launcher"));
     }
     program_hold(fd);
@@ -241,15 +243,17 @@ static int proof(volume_operation *operation)
         return rc;
     }
     if (!is_word(ocf_get("proof"))) {
-        return ocf_fail(OCF_ERR_CONFIGURED,
-                        "parameter 'proof' is '%.64s'; give 1 to 63 letters, digits, '.', '_' or '-'",
-                        ocf_get("proof"));
+        return ocf_fail(
+            OCF_ERR_CONFIGURED,
+            "invalid parameter 'proof' ('%.64s'): expected 1 to 63 letters, digits, '.', '_' or '-'",
+            ocf_get("proof"));
     }
     mounted = mounts_at(v.path);
     if (mounted != 1) {
-        return mounted < 0 ? filesystem_fail_mountinfo(&v)
-                           : ocf_fail(OCF_ERR_GENERIC, "volume '%s' is not mounted on %s; start it first",
-                                      v.name, v.node);
+        return mounted < 0
+                   ? filesystem_fail_mountinfo(&v)
+                   : ocf_fail(OCF_ERR_GENERIC, "volume '%s' is not mounted on %s; run the start action first",
+                              v.name, v.node);
     }
     return run_in_child(operation, BOUNDED_KILL); /* no turns: holding and trying overlap on purpose */
 }
@@ -272,27 +276,26 @@ static const struct ocf_action actions[] = {
     {"monitor", 20, 10, monitor, NULL},
     {"validate-all", 20, 0, validate, NULL},
     {"mount", 30, 0, mount_source,
-     "mounts the source as /etc/fstab has it, if it is not mounted yet, and checks it as validate-all does."},
+     "mounts the source from its /etc/fstab entry unless it is already mounted, then runs the checks of "
+     "validate-all."},
     {"verify", 10, 0, verify,
-     "writes write_nonce if it is set, then reads the volume's nonce uncached and prints it."},
+     "writes write_nonce to the volume if it is set, then reads the volume's nonce, bypassing the cache, and "
+     "prints it."},
     {"lock-hold", 30, 0, lock_hold,
-     "takes QEMU's image lock on a file of the volume, prints held (or refused), and keeps it until its "
-     "standard input, if a "
-     "pipe, closes, or hold_ms."},
+     "takes QEMU's image lock on a test file on the volume and prints 'lock: held' or 'lock: refused'. Holds "
+     "the lock until standard input (if a pipe) closes or hold_ms expires."},
     {"lock-try", 10, 0, lock_try,
-     "tries that lock and gives it back: prints lock: granted or lock: refused."},
+     "tries to take the same lock as lock-hold, then releases it. Prints 'lock: granted' or 'lock: "
+     "refused'."},
     {NULL, 0, 0, NULL, NULL},
 };
 
 static const struct ocf_agent agent = {
     "SharedVolume",
-    "A folder on shared storage, at the same path on each node",
-    "Binds a folder of the host, on storage that all nodes share, at the volume's path, and checks that this "
-    "node can write "
-    "there: by a stamp file, written durably and read again. A full volume works, with a note. Runs on each "
-    "node (a clone). Storage that hangs "
-    "makes an action "
-    "fail in time, never hang.",
+    "A directory on shared storage, mounted at the same path on every node",
+    "Bind-mounts a directory on shared storage at the volume's path. Verifies that this node can write to "
+    "the volume by syncing a stamp file and reading it back. A full volume causes a warning, not a failure. "
+    "Runs on every node (a clone). If the storage hangs, the action fails within its timeout.",
     params,
     actions,
 };

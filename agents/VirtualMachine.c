@@ -55,11 +55,9 @@ static const struct action_row *const actions[] = {
 static const struct ocf_agent agent = {
     "VirtualMachine",
     "A virtual machine (libvirt, QEMU)",
-    "Starts, stops, watches and moves a virtual machine. libvirt is asked, and /proc is looked at: a VM "
-    "counts as not running "
-    "only when libvirt says so and no QEMU process of it exists, so neither a restart nor a hang of libvirtd "
-    "is taken for "
-    "its death.",
+    "Starts, stops, monitors and migrates a virtual machine. A VM counts as stopped only if libvirt reports "
+    "it as stopped and /proc shows no QEMU process for it. A restart or hang of libvirtd is therefore never "
+    "mistaken for a VM failure.",
     params,
     NULL,
 };

@@ -84,7 +84,7 @@ static pid_t start_anew(const char *path, const char *input, size_t len)
     int file = memfd_create("fence-input", MFD_CLOEXEC);
 
     if (file < 0 || !write_all(file, input, len) || lseek(file, 0, SEEK_SET) < 0) {
-        say("cannot make the input of", path);
+        say("cannot create the input file for", path);
         return -1;
     }
     return start(path, file);

@@ -106,16 +106,19 @@ static void write_mail(FILE *f)
                 "Content-Transfer-Encoding: 8bit\n\n",
                 f);
     (void)fprintf(f, "%s\n\n", said("CLUSTERD_TEXT"));
-    put_fact(f, "Why:", said("CLUSTERD_WHY"));
-    put_fact(f, "When:", said("CLUSTERD_TIME"));
+    put_fact(f, "Reason:", said("CLUSTERD_WHY"));
+    put_fact(f, "Time:", said("CLUSTERD_TIME"));
     put_fact(f, "Node:", said("CLUSTERD_NODE"));
     put_fact(f, "VM:", said("CLUSTERD_VM"));
     put_fact(f, "Volume:", said("CLUSTERD_VOLUME"));
     if (strcmp(said("CLUSTERD_MISSED"), "0") != 0) {
-        (void)fprintf(f, "\n%s more events could not be told before this one: clusterctl events\n",
-                      said("CLUSTERD_MISSED"));
+        (void)fprintf(
+            f, "\nNo alert could be sent for %s earlier events. To list them, run: clusterctl events\n",
+            said("CLUSTERD_MISSED"));
     }
-    (void)fprintf(f, "\nclusterctl status shows how the cluster is now. This is event %s, by alert '%s'.\n",
+    (void)fprintf(f,
+                  "\nThis is event %s, sent by alert '%s'. For the current state of the cluster, run: "
+                  "clusterctl status\n",
                   said("CLUSTERD_INDEX"), said("CLUSTERD_ALERT"));
 }
 
@@ -136,7 +139,7 @@ static int hand_over(char *program, FILE *mail)
     pid_t pid;
 
     if (fflush(mail) != 0 || fseek(mail, 0, SEEK_SET) != 0) {
-        return fail("cannot write a mail for", program);
+        return fail("cannot write the mail to a temporary file for", program);
     }
     (void)posix_spawn_file_actions_init(&files);
     rc = posix_spawn_file_actions_adddup2(&files, fileno(mail), STDIN_FILENO);
@@ -161,14 +164,14 @@ int main(void)
     int rc;
 
     if (program == NULL) {
-        (void)fputs(
-            "this host has no sendmail: install a mail server or one that only sends, such as msmtp-mta\n",
-            stderr);
+        (void)fputs("cannot send mail: sendmail is not installed on this host; install a mail server, or a "
+                    "relay such as msmtp-mta\n",
+                    stderr);
         return 1;
     }
     mail = tmpfile();
     if (mail == NULL) {
-        return fail("cannot write a mail for", program);
+        return fail("cannot write the mail to a temporary file for", program);
     }
     write_mail(mail);
     rc = hand_over(program, mail);

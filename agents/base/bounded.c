@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/ocf.h"
+#include "common/units.h"
 
 #define ASK_MAX (4u << 20)
 #define KILL_MS 50
@@ -212,9 +213,10 @@ static int code(int status, const char *hangs)
     if (WIFEXITED(status)) {
         return WEXITSTATUS(status);
     }
-    return ocf_fail(OCF_ERR_GENERIC,
-                    "%s: the agent's child that asks %s was killed by signal %d; see the system's log",
-                    ocf_action(), hangs, WTERMSIG(status));
+    return ocf_fail(
+        OCF_ERR_GENERIC,
+        "%s: the agent's child process that accesses %s was killed by signal %d; check the system log",
+        ocf_action(), hangs, WTERMSIG(status));
 }
 
 static int give_up(struct bounded_child *c, enum bounded_late late, const char *hangs, int said)
@@ -226,18 +228,16 @@ static int give_up(struct bounded_child *c, enum bounded_late late, const char *
         (void)kill(c->pid, SIGTERM);
         return said != OCF_SUCCESS
                    ? said
-                   : ocf_fail(
-                         OCF_ERR_GENERIC,
-                         "%s: %s has not answered within %ld ms; whether the request will still be carried "
-                         "out is not known, "
-                         "so process %d goes on waiting and holds the lock; look at %s, or restart it",
-                         ocf_action(), hangs, ms, (int)c->pid, hangs);
+                   : ocf_fail(OCF_ERR_GENERIC,
+                              "%s: %s did not respond within %s; the request may still complete, so process "
+                              "%d keeps waiting and holds the lock; check or restart %s",
+                              ocf_action(), hangs, duration_text(ms).text, (int)c->pid, hangs);
     }
     (void)kill(c->pid, SIGKILL);
     (void)hear(c, ocf_now_ms() + KILL_MS, NULL,
                &status); /* one that hangs in the kernel outlives even this */
-    return ocf_fail(OCF_ERR_GENERIC, "%s: %s has not answered within %ld ms; look at %s", ocf_action(), hangs,
-                    ms, hangs);
+    return ocf_fail(OCF_ERR_GENERIC, "%s: %s did not respond within %s; check %s", ocf_action(), hangs,
+                    duration_text(ms).text, hangs);
 }
 
 int bounded_run(int (*fn)(void), enum bounded_late late, const char *hangs, const struct bounded_last *last)
@@ -251,8 +251,8 @@ int bounded_run(int (*fn)(void), enum bounded_late late, const char *hangs, cons
 
     if (!spawn(&c, fn, late)) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "%s: cannot start a child: %s; are processes or descriptors used up?", ocf_action(),
-                        strerror(errno));
+                        "%s: cannot start a child process: %s; check the limits on processes and open files",
+                        ocf_action(), strerror(errno));
     }
     forward_to = c.pid;
     handle(SIGTERM, last ? on_call_off : on_forward);
@@ -264,7 +264,8 @@ int bounded_run(int (*fn)(void), enum bounded_late late, const char *hangs, cons
     }
     if (!ended && called_off) {
         said = ocf_fail(OCF_ERR_GENERIC,
-                        "%s: it was called off; process %d still waits for %s, and holds the lock until then",
+                        "%s was cancelled, but process %d is still waiting for %s and holds the lock until "
+                        "it gets a response",
                         ocf_action(), (int)c.pid, hangs);
     }
     rc = ended ? code(status, hangs) : give_up(&c, late, hangs, said);

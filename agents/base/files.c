@@ -13,6 +13,7 @@
 #include "common/cleanup.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
+#include "common/units.h"
 
 bool files_same(const char *a, const char *b)
 {
@@ -27,7 +28,7 @@ int files_mkdirs(const char *path, mode_t mode, struct err *e)
     size_t n = strlen(path);
 
     if (n == 0 || n >= sizeof p) {
-        return err_set(e, RC_BAD_INPUT, "'%.100s' is no name of a folder", path);
+        return err_set(e, RC_BAD_INPUT, "'%.100s' is not a valid directory name", path);
     }
     memcpy(p, path, n + 1);
     for (size_t i = 1; i <= n; i++) {
@@ -36,7 +37,7 @@ int files_mkdirs(const char *path, mode_t mode, struct err *e)
         }
         p[i] = '\0';
         if (mkdir(p, mode) < 0 && errno != EEXIST) {
-            return err_set(e, RC_IO, "cannot make the folder '%s': %s", p, strerror(errno));
+            return err_set(e, RC_IO, "cannot create directory '%s': %s", p, strerror(errno));
         }
         p[i] = path[i];
     }
@@ -112,14 +113,15 @@ int files_read(const char *path, size_t max, struct buf *out, struct err *e)
         return err_set(e, RC_BAD_INPUT, "'%s' is not a regular file", path);
     }
     if ((unsigned long long)st.st_size > max) {
-        return err_set(e, RC_BAD_INPUT, "'%s' has %lld bytes; at most %zu are taken", path,
-                       (long long)st.st_size, max);
+        return err_set(e, RC_BAD_INPUT, "'%s' is too large (%lld bytes; the limit is %s)", path,
+                       (long long)st.st_size, size_text(max).text);
     }
     if (read_fd(fd, max, out) < 0) {
         return err_set(e, RC_IO, "cannot read '%s': %s", path, strerror(errno));
     }
     if (out->len > max) {
-        return err_set(e, RC_BAD_INPUT, "'%s' grew past %zu bytes while it was read", path, max);
+        return err_set(e, RC_BAD_INPUT, "'%s' grew beyond the limit of %s while it was being read", path,
+                       size_text(max).text);
     }
     return RC_OK;
 }
@@ -148,7 +150,7 @@ int files_sync_folder(const char *path, struct err *e)
     folder_of(path, dir);
     fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || fsync(fd) < 0) {
-        return err_set(e, RC_IO, "cannot sync the folder '%s': %s", dir, strerror(errno));
+        return err_set(e, RC_IO, "cannot sync directory '%s': %s", dir, strerror(errno));
     }
     return RC_OK;
 }
@@ -159,11 +161,11 @@ int files_replace(const char *path, const void *data, size_t len, mode_t mode, s
     int fd, rc = RC_OK;
 
     if (snprintf(tmp, sizeof tmp, "%s.tmp", path) >= (int)sizeof tmp) {
-        return err_set(e, RC_BAD_INPUT, "the name '%.100s…' is too long", path);
+        return err_set(e, RC_BAD_INPUT, "path '%.100s…' is too long", path);
     }
     fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, mode);
     if (fd < 0) {
-        return err_set(e, RC_IO, "cannot make '%s': %s", tmp, strerror(errno));
+        return err_set(e, RC_IO, "cannot create '%s': %s", tmp, strerror(errno));
     }
     if (write_all(fd, data, len) < 0 || fsync(fd) < 0) {
         rc = err_set(e, RC_IO, "cannot write '%s': %s", tmp, strerror(errno));
@@ -233,9 +235,9 @@ static int wait_for(int fd, const char *path, long wait_ms, struct err *e)
         }
         if (ocf_now_ms() >= until) {
             holder(fd, who, sizeof who);
-            (void)err_set(e, RC_BUSY, "another agent is at work on it: '%s' is held by %s%s", path,
-                          *who ? "process " : "an unnamed process", who);
-            err_hint(e, "wait until that one has ended, or end it");
+            (void)err_set(e, RC_BUSY, "another agent action is in progress: lock file '%s' is held by %s%s",
+                          path, *who ? "process " : "an unknown process", who);
+            err_hint(e, "wait for that process to exit, or terminate it");
             return RC_BUSY;
         }
         ocf_sleep_ms(POLL_MS);
@@ -249,7 +251,7 @@ int lock_take(const char *dir, const char *name, long wait_ms, struct err *e)
     int fd, rc;
 
     if (snprintf(path, sizeof path, "%s/%s.lock", dir, name) >= (int)sizeof path) {
-        return err_set(e, RC_BAD_INPUT, "the lock folder's name is too long");
+        return err_set(e, RC_BAD_INPUT, "the path of the lock directory is too long");
     }
     rc = files_mkdirs(dir, 0700, e);
     if (rc != RC_OK) {
@@ -257,7 +259,7 @@ int lock_take(const char *dir, const char *name, long wait_ms, struct err *e)
     }
     fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
-        return err_set(e, RC_IO, "cannot open the lock '%s': %s", path, strerror(errno));
+        return err_set(e, RC_IO, "cannot open lock file '%s': %s", path, strerror(errno));
     }
     rc = wait_for(fd, path, wait_ms, e);
     if (rc != RC_OK) {
@@ -320,10 +322,11 @@ static int add(struct paths *p, const char *line, const char *list, struct err *
     struct net_disk served;
 
     if (*line != '/' && !net_disk_read(line, &served)) {
-        return err_set(e, RC_BAD_INPUT, "'%s', line %zu: '%.100s' is no absolute path", list, p->n + 1, line);
+        return err_set(e, RC_BAD_INPUT, "'%s', line %zu: '%.100s' is not an absolute path", list, p->n + 1,
+                       line);
     }
     if (p->n == PATHS_MAX) {
-        return err_set(e, RC_BAD_INPUT, "'%s' has more than %d paths", list, PATHS_MAX);
+        return err_set(e, RC_BAD_INPUT, "'%s' lists more than %d paths", list, PATHS_MAX);
     }
     p->v[p->n++] = line;
     return RC_OK;
@@ -337,7 +340,8 @@ int paths_read(struct paths *p, bool pairs, struct err *e)
 
     memset(p, 0, sizeof *p);
     if (*list == '\0') {
-        return err_set(e, RC_BAD_INPUT, "parameter 'paths' is not set; name a file that has one path a line");
+        return err_set(e, RC_BAD_INPUT,
+                       "required parameter 'paths' is not set: expected a file with one path per line");
     }
     rc = files_read(list, TEXT_MAX, &p->text, e);
     for (char *line = rc == RC_OK ? strtok_r((char *)p->text.data, "\n", &save) : NULL;
@@ -345,8 +349,9 @@ int paths_read(struct paths *p, bool pairs, struct err *e)
         rc = add(p, line, list, e);
     }
     if (rc == RC_OK && (p->n == 0 || (pairs && p->n % 2 != 0))) {
-        rc = err_set(e, RC_BAD_INPUT, "'%s' has %zu paths; give %s", list, p->n,
-                     pairs ? "FROM and TO in turns, one a line" : "one a line");
+        rc = err_set(e, RC_BAD_INPUT, "'%s' lists %zu paths; expected %s", list, p->n,
+                     pairs ? "pairs of source and destination, one path per line"
+                           : "at least one path, one per line");
     }
     return rc;
 }

@@ -168,7 +168,7 @@ int ocf_need(const char *name)
     if (*ocf_get(name)) {
         return OCF_SUCCESS;
     }
-    return ocf_fail(OCF_ERR_CONFIGURED, "parameter '%s' is not set; give the %s", name,
+    return ocf_fail(OCF_ERR_CONFIGURED, "required parameter '%s' is not set (%s)", name,
                     p ? p->shortdesc : "value");
 }
 
@@ -192,8 +192,8 @@ static int check_value(const struct ocf_param *p)
                         OCF_VALUE_MAX - 1);
     }
     if (*v && ((p->type == OCF_INTEGER && number(v) < 0) || (p->type == OCF_BOOLEAN && boolean(v) < 0))) {
-        return ocf_fail(OCF_ERR_CONFIGURED, "parameter '%s' is '%.100s'; give %s", p->name, v,
-                        p->type == OCF_INTEGER ? "a whole number, 0 or more" : "0 or 1");
+        return ocf_fail(OCF_ERR_CONFIGURED, "invalid parameter '%s' ('%.100s'): expected %s", p->name, v,
+                        p->type == OCF_INTEGER ? "a non-negative integer" : "0 or 1");
     }
     return OCF_SUCCESS;
 }
@@ -205,7 +205,7 @@ static int check_values(void)
     timeout_ms = *t ? number(t) : action->timeout_s * 1000L;
     if (timeout_ms <= 0) {
         return ocf_fail(OCF_ERR_CONFIGURED,
-                        "the action's time-out is '%.100s'; give milliseconds, more than 0", t);
+                        "invalid action timeout '%.100s': expected a positive number of milliseconds", t);
     }
     for (const struct ocf_param *p = agent->params; p->name; p++) {
         int rc = check_value(p);
@@ -306,8 +306,8 @@ static int usage(FILE *out, int rc)
     for (const struct ocf_action *a = agent->actions; a->name; a++) {
         (void)fprintf(out, "%s|", a->name);
     }
-    (void)fprintf(
-        out, "meta-data\nParameters come as OCF_RESKEY_name in the environment; meta-data describes them.\n");
+    (void)fprintf(out, "meta-data\nPass parameters as OCF_RESKEY_name environment variables. The meta-data "
+                       "action describes them.\n");
     return rc;
 }
 
@@ -331,7 +331,8 @@ int ocf_main(const struct ocf_agent *self, int argc, char **argv)
     }
     if (!action->name) {
         action = NULL;
-        return ocf_fail(OCF_ERR_UNIMPLEMENTED, "%s has no action '%.100s'", agent->name, argv[1]);
+        return ocf_fail(OCF_ERR_UNIMPLEMENTED, "agent %s does not support action '%.100s'", agent->name,
+                        argv[1]);
     }
     rc = check_values();
     return rc == OCF_SUCCESS ? action->run() : rc;
@@ -342,9 +343,9 @@ int ocf_main(const struct ocf_agent *self, int argc, char **argv)
 static const struct {
     const char *words, *instead; /* never longer */
 } phrases[] = {
-    {"internal error: process exited while connecting to monitor: ", "QEMU has ended: "},
-    {"internal error: QEMU unexpectedly closed the monitor", "QEMU has ended"},
-    {"internal error: qemu unexpectedly closed the monitor", "QEMU has ended"},
+    {"internal error: process exited while connecting to monitor: ", "QEMU exited: "},
+    {"internal error: QEMU unexpectedly closed the monitor", "QEMU exited"},
+    {"internal error: qemu unexpectedly closed the monitor", "QEMU exited"},
 };
 
 /* How long the time at the beginning of a text is, "2026-12-21T17:00:16.646000Z "; 0: there is none. */

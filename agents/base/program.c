@@ -117,7 +117,7 @@ static const char *last_line(const char *said)
 
     last = last != NULL ? last + 1 : said;
     last += strspn(last, " ");
-    return *last ? last : "it gave no reason";
+    return *last ? last : "no error message";
 }
 
 static int run(const char *const *args, int out, bool (*heard)(const char *said), struct err *e)
@@ -132,9 +132,9 @@ static int run(const char *const *args, int out, bool (*heard)(const char *said)
         return RC_OK;
     }
     if (WIFEXITED(status) && WEXITSTATUS(status) == NO_SUCH) {
-        return err_set(e, RC_NOT_FOUND, "there is no '%s' on this host", args[0]);
+        return err_set(e, RC_NOT_FOUND, "program '%s' is not installed on this host", args[0]);
     }
-    return err_set(e, RC_FAILED, "'%s' has failed: %s", args[0], last_line(said));
+    return err_set(e, RC_FAILED, "'%s' failed: %s", args[0], last_line(said));
 }
 
 int program_status(const char *const *args, struct err *e)

@@ -23,7 +23,7 @@ struct qemu {
 };
 
 /* RC_IO in a sentence for the operator. */
-#define QEMU_BLIND "/proc does not tell (does a QEMU process hang in its exit?)"
+#define QEMU_BLIND "/proc is not fully readable (a QEMU process may be stuck while exiting)"
 
 /* All QEMUs with a UUID. *out is the caller's to free. Returns their number, or RC_IO, RC_NO_MEMORY. */
 int qemu_scan(struct qemu **out);

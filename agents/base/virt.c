@@ -56,7 +56,7 @@ int virt_open(const char *uri, bool readonly, virConnectPtr *conn, struct err *e
         return RC_OK;
     }
     (void)err_set(e, RC_UNREACHABLE, "cannot connect to libvirt at '%s': %s", uri, virt_why());
-    err_hint(e, "is libvirtd running? see: systemctl status libvirtd");
+    err_hint(e, "check that libvirtd is running: systemctl status libvirtd");
     return RC_UNREACHABLE;
 }
 
@@ -212,7 +212,7 @@ void virt_mark(virDomainPtr dom)
 {
     if (virDomainSetMetadata(dom, VIR_DOMAIN_METADATA_ELEMENT, "<mark/>", "clusterd", MARK_URI,
                              VIR_DOMAIN_AFFECT_LIVE) < 0) {
-        ocf_say("note: it could not be marked as clusterd's: %s", virt_why());
+        ocf_say("note: cannot mark the VM as managed by clusterd in its libvirt metadata: %s", virt_why());
     }
 }
 

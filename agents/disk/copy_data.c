@@ -11,6 +11,7 @@
 
 #include "base/bounded.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "base/ocf.h"
 #include "volume/volume.h"
 
@@ -90,19 +91,18 @@ static int check_room(struct copy *c, uint64_t need)
         return RC_OK;
     }
     (void)err_set(c->e, RC_IO,
-                  "the volume of '%s' is full: %llu MiB are still to be written, and of the %llu MiB that "
-                  "are free %llu stay for the VMs there",
-                  c->to_name, (unsigned long long)((need + (1 << 20) - 1) >> 20),
-                  (unsigned long long)(room >> 20), VOLUME_RESERVE >> 20);
-    err_hint(c->e, "make room there, or choose another volume");
+                  "not enough free space for '%s': %s remain to be written, but the volume has %s free, "
+                  "including %s reserved for running VMs",
+                  c->to_name, size_text(need).text, size_text(room).text, size_text(VOLUME_RESERVE).text);
+    err_hint(c->e, "free some space on that volume, or choose another volume");
     return RC_IO;
 }
 
 static int fail_write(struct copy *c)
 {
     if (errno == ENOSPC || errno == EDQUOT) {
-        (void)err_set(c->e, RC_IO, "the volume of '%s' is full", c->to_name);
-        err_hint(c->e, "make room there, or choose another volume");
+        (void)err_set(c->e, RC_IO, "cannot write '%s': the volume is full", c->to_name);
+        err_hint(c->e, "free some space on that volume, or choose another volume");
         return RC_IO;
     }
     return err_set(c->e, RC_IO, "cannot write '%s': %s", c->to_name, strerror(errno));
@@ -166,7 +166,7 @@ static ssize_t copy_by_hand(struct copy *c, off_t at, size_t len)
     if (n <= 0) {
         return n < 0 && errno == EINTR ? 0
                                        : err_set(c->e, RC_IO, "cannot read '%s': %s", c->from_name,
-                                                 n < 0 ? strerror(errno) : "it has become shorter");
+                                                 n < 0 ? strerror(errno) : "the file shrank during the copy");
     }
     for (size_t i = 0; i < (size_t)n; i += BLOCK) {
         size_t part = (size_t)n - i < BLOCK ? (size_t)n - i : BLOCK;
@@ -220,7 +220,7 @@ static int copy_extent(struct copy *c, off_t at, off_t end)
         c->pace->copied += (uint64_t)n;
         keep_pace(c->pace);
         if (bounded_cancelled()) {
-            return err_set(c->e, RC_FAILED, "it was cancelled");
+            return err_set(c->e, RC_FAILED, "the operation was cancelled");
         }
     }
     return RC_OK;
@@ -262,7 +262,7 @@ int copy_data(struct copy_pace *p, int from, const char *from_name, int to, cons
         p->began_ms = ocf_now_ms();
     }
     if (fstat(from, &st) < 0) {
-        return err_set(e, RC_IO, "cannot look at '%s': %s", from_name, strerror(errno));
+        return err_set(e, RC_IO, "cannot access '%s': %s", from_name, strerror(errno));
     }
     if (ioctl(to, FICLONE, from) < 0) {
         forget(&c, 0, 0); /* another host has written it */

@@ -192,7 +192,7 @@ static int hear(int fd, struct err *e)
         (void)poll(&p, 1, (int)left);
     }
     if (p.revents == 0) {
-        ocf_say("note: a volume does not answer: the VM goes on without a lock on its disks there");
+        ocf_say("note: a volume is not responding, so the VM continues without disk locks on that volume");
         return RC_OK;
     }
     n = read(fd, text, sizeof text - 1);
@@ -268,8 +268,8 @@ void disk_keeper_join(const char *volume, const char *stamp)
     }
     (void)unlink(link);
     if (files_mkdirs(STAMPS, 0755, NULL) != RC_OK || symlink(stamp, link) < 0) {
-        ocf_say("note: cannot make '%s': %s; VMs on block devices have no locks there", link,
-                strerror(errno));
+        ocf_say("note: cannot create '%s': %s; this volume will not hold disk locks for VMs on block devices",
+                link, strerror(errno));
     }
 }
 

@@ -98,7 +98,7 @@ static int take_own(const struct disk_locks *l, int fd, struct err *e)
     for (unsigned i = 0; i < l->n; i++) {
         if (byte(fd, F_OFD_SETLK, l->disk[i].at, &f) < 0) {
             return errno == EAGAIN || errno == EACCES
-                       ? err_set(e, RC_BUSY, "disk '%s' is in use by another VM of this host",
+                       ? err_set(e, RC_BUSY, "disk '%s' is in use by another VM on this host",
                                  l->disk[i].path)
                        : err_set(e, RC_IO, "cannot lock disk '%s': %s", l->disk[i].path, strerror(errno));
         }

@@ -143,7 +143,8 @@ static int write_word(int fd, const char *path, const uint8_t *h, const char *wa
     (void)snprintf(word, sizeof word, "%.*s", (int)size, (const char *)h + at);
     len = new_word(word, was, below, new);
     if (len > NAME_LEN_MAX || bits > 31 || at + (uint64_t)len > UINT64_C(1) << bits) {
-        return err_set(e, RC_REFUSED, "the header of '%s' has no room for the name '%s'", path, below);
+        return err_set(e, RC_REFUSED, "the qcow2 header of '%s' is too small for the backing file name '%s'",
+                       path, below);
     }
     return pwrite(fd, new, (size_t)len, (off_t)at) == len &&
                    pwrite(fd, (uint8_t[]){0, 0, (uint8_t)(len >> 8), (uint8_t)len}, 4, 16) == 4 &&
@@ -245,7 +246,7 @@ int qcow2_read(const char *path, struct qcow2 *out, struct err *e)
         return err_set(e, RC_IO, "cannot read '%s': %s", path, strerror(errno));
     }
     if (n < V2_HEADER_SIZE || memcmp(h, magic, sizeof magic) != 0) {
-        return err_set(e, RC_BAD_INPUT, "'%s' is no qcow2 image", path);
+        return err_set(e, RC_BAD_INPUT, "'%s' is not a qcow2 image", path);
     }
     parse_options(h, out);
     return RC_OK;

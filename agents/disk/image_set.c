@@ -58,7 +58,8 @@ int image_set_parse(const char *text, struct image_set *out, struct err *e)
     while (rc == RC_OK && image_list_next(&text, &file.entry)) {
         rc = add(out, &file, e);
     }
-    return rc == RC_OK && *text != '\0' ? err_set(e, RC_BAD_INPUT, "the list of images is malformed") : rc;
+    return rc == RC_OK && *text != '\0' ? err_set(e, RC_BAD_INPUT, "the list of disk images is malformed")
+                                        : rc;
 }
 
 const struct image_entry *image_set_find(const struct image_set *set, const char *path, enum image_kind first,
@@ -146,7 +147,7 @@ int image_set_of(const struct domain *d, const char *volume_dir, struct image_se
     int rc = shared_init(&w.mounts, 0, volume_dir);
 
     if (rc != RC_OK) {
-        (void)err_set(e, rc, "cannot read the mounts of this host");
+        (void)err_set(e, rc, "cannot read the mount table of this host");
     }
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d->disks[i];

@@ -261,13 +261,13 @@ static int parse_lines(const char *text, size_t len, struct state *s, struct err
         memcpy(line, text, n);
         line[n] = line[n + 1] = '\0';
         if (number == 1 ? strcmp(line, MAGIC) != 0 : !take_line(s, line)) {
-            return err_set(e, RC_CORRUPT, "line %d: '%.40s' is not understood", number, line);
+            return err_set(e, RC_CORRUPT, "line %d: cannot parse '%.40s'", number, line);
         }
         text += n + 1;
         len -= n + 1;
     }
     if (!*s->uuid || !*s->tag || !s->bytes || s->n_names % 2 != 0) {
-        return err_set(e, RC_CORRUPT, "its uuid, tag or size is missing");
+        return err_set(e, RC_CORRUPT, "the UUID, tag or size is missing");
     }
     return RC_OK;
 }
@@ -279,7 +279,7 @@ int state_parse(const char *text, size_t len, struct state *s, struct err *e)
 
     state_init(s);
     rc = n ? parse_lines(text, n, s, e)
-           : err_set(e, RC_CORRUPT, "it is torn or was changed: its last line does not fit it");
+           : err_set(e, RC_CORRUPT, "checksum mismatch: the file is incomplete or was modified");
     if (rc != RC_OK) {
         state_fini(s);
     }
@@ -314,7 +314,7 @@ static int look_at_served(const char *disk, struct state_disk *d, struct err *e)
     memset(d, 0, sizeof *d);
     (void)snprintf(d->path, sizeof d->path, "%s", disk);
     rc = strchr(disk, '\n') == NULL ? disk_mark_served(disk, &d->size, &mark, e)
-                                    : err_set(e, RC_REFUSED, "a disk's name has two lines");
+                                    : err_set(e, RC_REFUSED, "the disk name contains a newline");
     d->mtime_ns = (int64_t)(mark >> 1);
     return rc;
 }
@@ -334,12 +334,13 @@ static int look(const char *path, struct state_disk *d, struct err *e)
         why = disk_mark(path, &d->size, &mark);
     }
     if (why != 0) {
-        rc = err_set(e, RC_IO, "cannot look at disk '%s': %s", path, strerror(why));
+        rc = err_set(e, RC_IO, "cannot access disk '%s': %s", path, strerror(why));
     } else if ((!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)) ||
                (size_t)snprintf(d->path, sizeof d->path, "%s", path) >= sizeof d->path ||
                strchr(path, '\n') || *path != '/') {
         rc = err_set(e, RC_REFUSED,
-                     "disk '%.200s' is not an ordinary file, so nothing tells whether it was written since",
+                     "disk '%.200s' is not a regular file or block device, so changes made after the save "
+                     "cannot be detected",
                      path);
     } else if (S_ISBLK(st.st_mode)) {
         d->mtime_ns = (int64_t)(mark >> 1); /* its number is another one on each host */
@@ -391,10 +392,10 @@ int state_check_disks(const struct state *s, struct err *e)
             return rc;
         }
         if (is.size != was->size || is.mtime_ns != was->mtime_ns || is.inode != was->inode) {
-            return err_set(e, RC_REFUSED, "disk '%s' has changed since the save (%s)", was->path,
-                           is.inode != was->inode ? "it is another file"
-                           : is.size != was->size ? "its size differs"
-                                                  : "it was written");
+            return err_set(e, RC_REFUSED, "disk '%s' has changed since the VM was saved (%s)", was->path,
+                           is.inode != was->inode ? "the file was replaced"
+                           : is.size != was->size ? "the size differs"
+                                                  : "the contents were modified");
         }
     }
     return RC_OK;
@@ -529,7 +530,7 @@ static int read_size(const char *url, uint64_t *bytes, struct err *e)
     bool known;
     int rc = image_virtual_size(url, "raw", bytes, &known, e);
 
-    return rc == RC_OK && !known ? err_set(e, RC_FAILED, "qemu-img does not say its size") : rc;
+    return rc == RC_OK && !known ? err_set(e, RC_FAILED, "qemu-img did not report the disk size") : rc;
 }
 
 /* Lines "OFFSET:  BYTES…"; those with the times that it took are other ones each time. */
@@ -555,7 +556,7 @@ int disk_mark_served(const char *disk, uint64_t *bytes, uint64_t *mark, struct e
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     size_t n = 5;
     int rc =
-        net_disk_url(disk, url) ? read_size(url, bytes, e) : err_set(e, RC_BAD_INPUT, "it is at no server");
+        net_disk_url(disk, url) ? read_size(url, bytes, e) : err_set(e, RC_BAD_INPUT, "not a network disk");
 
     for (uint64_t i = 0; i <= BLOCKS && rc == RC_OK; i++) {
         uint64_t at = *bytes / BLOCK * i / (BLOCKS + 1) * BLOCK, left = *bytes - at,
@@ -574,8 +575,9 @@ int disk_mark_served(const char *disk, uint64_t *bytes, uint64_t *mark, struct e
     }
     if (rc != RC_OK) {
         err_wrap(e, "cannot read disk '%s'", disk);
-        err_hint(e, "the host itself has to reach it without a secret: only so it is seen whether it was "
-                    "written since");
+        err_hint(
+            e,
+            "the host must be able to read the disk without a secret, to detect changes made after the save");
     }
     return rc == RC_OK ? RC_OK : RC_IO;
 }

@@ -49,7 +49,7 @@ static int describe_fence_agent(stonith_t *pacemaker, const char *agent, struct 
     int rc;
 
     if (strncmp(agent, "fence_", 6) != 0 || !name_valid(agent)) {
-        (void)err_set(err, RC_NOT_FOUND, "'%.63s' is no fence agent", agent);
+        (void)err_set(err, RC_NOT_FOUND, "'%.63s' is not a fence agent", agent);
         return RC_NOT_FOUND;
     }
     rc = pacemaker->cmds->metadata(pacemaker, 0, agent, NULL, &xml, DEADLINE_S);
@@ -58,7 +58,8 @@ static int describe_fence_agent(stonith_t *pacemaker, const char *agent, struct 
     } else if (rc == -ENODEV || rc == -ENOENT) {
         (void)err_set(err, RC_NOT_FOUND, "fence agent '%s' is not installed on this host", agent);
     } else {
-        rc = err_set(err, RC_FAILED, "fence agent '%s' does not describe itself: %s", agent, strerror(-rc));
+        rc =
+            err_set(err, RC_FAILED, "cannot read the metadata of fence agent '%s': %s", agent, strerror(-rc));
     }
     return rc == 0 ? RC_OK : err->rc;
 }
@@ -70,7 +71,7 @@ int fence_agents(struct json_object *request, struct json_object *result, struct
     int rc;
 
     if (pacemaker == NULL) {
-        return err_set(err, RC_NO_MEMORY, "there is no memory left");
+        return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     rc = agent != NULL ? describe_fence_agent(pacemaker, agent, result, err)
                        : list_fence_agents(pacemaker, result, err);
@@ -133,7 +134,7 @@ int ocf_agents(struct json_object *request, struct json_object *result, struct e
     int rc;
 
     if (pacemaker == NULL) {
-        return err_set(err, RC_NO_MEMORY, "there is no memory left");
+        return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     rc = agent != NULL ? describe_ocf_agent(pacemaker, agent, result, err)
                        : list_ocf_agents(pacemaker, result, err);

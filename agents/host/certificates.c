@@ -70,23 +70,23 @@ static const char *fault(const struct held *h)
     unsigned status = 0, usage = 0, critical;
 
     if (!fits(h)) {
-        return "its key is another one's";
+        return "the private key does not match the certificate";
     }
     if (gnutls_x509_crt_list_verify(&h->cert, 1, &h->ca, 1, NULL, 0, 0, &status) < 0) {
-        return "it cannot be checked";
+        return "the certificate cannot be verified";
     }
     if ((status & GNUTLS_CERT_EXPIRED) != 0) {
-        return "it has expired";
+        return "the certificate has expired";
     }
     if ((status & GNUTLS_CERT_NOT_ACTIVATED) != 0) {
-        return "it is not in force yet: is the host's clock right?";
+        return "the certificate is not valid yet; check the host's clock";
     }
     if (status != 0) {
-        return "it is not from the authority that this host trusts";
+        return "the certificate was not issued by the certificate authority (CA) that this host trusts";
     }
     if (gnutls_x509_crt_get_key_usage(h->cert, &usage, &critical) == 0 &&
         (usage & GNUTLS_KEY_KEY_ENCIPHERMENT) == 0) {
-        return "its key usage lacks keyEncipherment, which libvirt and QEMU ask for";
+        return "the certificate's key usage lacks keyEncipherment, which libvirt and QEMU require";
     }
     return NULL;
 }
@@ -157,12 +157,12 @@ static void inspect_certificate(struct json_object *all, const char *use, const 
     put_text(o, "file", cert);
     put_bool(o, "ours", is_ours(cert));
     if (import(cert, h.cert, NULL) < 0) {
-        put_text(o, "fault", "it cannot be read");
+        put_text(o, "fault", "cannot read the certificate");
     } else {
         put_int(o, "days", (gnutls_x509_crt_get_expiration_time(h.cert) - time(NULL)) / DAY);
         put_json(o, "names", names_of(h.cert));
         if (import(ca, h.ca, NULL) < 0 || import(key, NULL, h.key) < 0) {
-            put_text(o, "fault", "its authority or its key cannot be read");
+            put_text(o, "fault", "cannot read the CA certificate or the private key");
         } else {
             put_authority(o, h.ca);
             put_text(o, "fault", fault(&h));
@@ -269,7 +269,7 @@ int renew(void)
     say(result, "done");
     say(result, "notes");
     if (rc != RC_OK) {
-        (void)fprintf(stderr, "the host's certificate cannot be renewed: %s\n", err.msg);
+        (void)fprintf(stderr, "cannot renew the host certificate: %s\n", err.msg);
     }
     return rc_exit_status(rc);
 }
@@ -331,15 +331,14 @@ static void judge_authority(char *out, size_t size)
 
     if (out[0] == '\0' && files_read(PKI_DIR "/ca.pem", OWN_PEM_MAX, &ca, NULL) == RC_OK &&
         pki_left((const char *)ca.data) < AUTHORITY_PERCENT) {
-        (void)snprintf(
-            out, size,
-            "the cluster's authority ends within three years: clusterctl cluster setup --new-authority "
-            "makes another one");
+        (void)snprintf(out, size,
+                       "the cluster's certificate authority (CA) expires within three years; replace it: "
+                       "clusterctl cluster setup NAME HOST... --new-authority");
     }
     if (out[0] == '\0' && stat(PKI_DIR "/" PKI_OTHER_CA, &st) == 0 && time(NULL) - st.st_mtime > HOUR) {
         (void)snprintf(out, size,
-                       "two authorities are trusted, for a change of them has not ended: repeat clusterctl "
-                       "cluster setup");
+                       "two certificate authorities are trusted because a CA change is unfinished; complete "
+                       "it: clusterctl cluster setup NAME HOST...");
     }
 }
 
@@ -357,7 +356,7 @@ int keep_certificates(void)
     rc = rc == RC_OK ? renew_own(result, &e) : rc;
     rc = rc == RC_OK ? pki_refuse_revoked(result, &e) : rc;
     if (rc != RC_OK) {
-        (void)snprintf(trouble, sizeof trouble, "they cannot be renewed: %s%s%s", e.msg,
+        (void)snprintf(trouble, sizeof trouble, "cannot renew the certificates: %s%s%s", e.msg,
                        e.hint[0] != '\0' ? ": " : "", e.hint);
     }
     find_trouble(trouble, sizeof trouble);
@@ -389,7 +388,7 @@ static int put_authkey(bool fresh, struct json_object *result, struct err *err)
     }
     if (rc == RC_OK && ((fresh && gnutls_rnd(GNUTLS_RND_KEY, made, sizeof made) != 0) ||
                         gnutls_base64_encode2(&key, &text) != 0)) {
-        rc = err_set(err, RC_FAILED, "cannot make a key for corosync");
+        rc = err_set(err, RC_FAILED, "cannot generate the corosync key");
     }
     if (rc == RC_OK) {
         put_json(result, "authkey", json_object_new_string_len((char *)text.data, (int)text.size));
@@ -404,7 +403,7 @@ static int read_pem(const char *path, char **text, struct err *err)
     int rc = files_read(path, OWN_PEM_MAX, &b, err);
 
     if (rc == RC_OK && (*text = strdup((const char *)b.data)) == NULL) {
-        rc = err_set(err, RC_NO_MEMORY, "there is no memory left");
+        rc = err_set(err, RC_NO_MEMORY, "out of memory");
     }
     return rc;
 }
@@ -420,12 +419,13 @@ static int put_host(const struct pki_pair *ca, struct json_object *host, struct 
     int rc;
 
     if (name == NULL || n > NAMES_MAX) {
-        return err_set(err, RC_BAD_INPUT, "a host has no name, or more than %d addresses", NAMES_MAX);
+        return err_set(err, RC_BAD_INPUT, "a host in the request has no name, or more than %d addresses",
+                       NAMES_MAX);
     }
     for (size_t i = 0; i < n; i++) {
         also[i] = text_at(addresses, i);
         if (also[i] == NULL) {
-            return err_set(err, RC_BAD_INPUT, "an address of '%.63s' is none", name);
+            return err_set(err, RC_BAD_INPUT, "host '%.63s' has an invalid address", name);
         }
     }
     rc = pki_issue(ca, name, also, (unsigned)n, &own, err);
@@ -447,7 +447,7 @@ int issue(struct json_object *request, struct json_object *result, struct err *e
     size_t n = list_length(hosts);
     struct pki_pair ca = {NULL, NULL};
     int rc = cluster != NULL ? put_authkey(get_bool(request, "new_key"), result, err)
-                             : err_set(err, RC_BAD_INPUT, "the request names no cluster");
+                             : err_set(err, RC_BAD_INPUT, "the request has no cluster name");
 
     put_json(result, "pki", all);
     if (rc == RC_OK && n > 0 && get_bool(request, "new_ca")) {
@@ -487,12 +487,12 @@ static int put_secret(struct json_object *result, struct err *err)
     const char *text;
 
     if (gnutls_rnd(GNUTLS_RND_KEY, made, sizeof made) != 0) {
-        return err_set(err, RC_FAILED, "cannot make a secret");
+        return err_set(err, RC_FAILED, "cannot generate a secret");
     }
     put_hex(result, "secret", made, sizeof made);
     text = get_text(result, "secret");
     if (gnutls_hash_fast(GNUTLS_DIG_SHA256, text, 2 * sizeof made, hash) != 0) {
-        return err_set(err, RC_FAILED, "cannot make a secret");
+        return err_set(err, RC_FAILED, "cannot generate a secret");
     }
     put_hex(result, "hash", hash, sizeof hash);
     return RC_OK;
@@ -506,10 +506,10 @@ int site_key(struct json_object *request, struct json_object *result, struct err
 
     (void)request;
     if (rc == RC_OK && !pki_fingerprint((const char *)ca.data, authority)) {
-        rc = err_set(err, RC_CORRUPT, "'" PKI_DIR "/ca.pem' has no certificate");
+        rc = err_set(err, RC_CORRUPT, "'" PKI_DIR "/ca.pem' contains no certificate");
     }
     if (rc != RC_OK) {
-        err_hint(err, "clusterctl cluster setup gives the cluster its certificates");
+        err_hint(err, "create the cluster's certificates: clusterctl cluster setup NAME HOST...");
     } else {
         put_text(result, "authority", authority);
         put_json(result, "firewalls", network_firewalls());

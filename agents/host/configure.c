@@ -58,13 +58,13 @@ int configure_run(const char *const *args, struct err *err)
     }
     rc = program_run(bounded, &why);
     if (rc == RC_NOT_FOUND) {
-        return err_set(err, rc, "there is no '%s' on this host", args[0]);
+        return err_set(err, rc, "program '%s' is not installed on this host", args[0]);
     }
     reason = strstr(why.msg, ": ");
     return rc == RC_OK ? rc
-                       : err_set(err, rc, "'%s %s %s' has failed%s", args[0], args[1] != NULL ? args[1] : "",
+                       : err_set(err, rc, "'%s %s %s' failed%s", args[0], args[1] != NULL ? args[1] : "",
                                  args[1] != NULL && args[2] != NULL ? args[2] : "",
-                                 reason != NULL && reason[2] != '\0' ? reason : " or took too long");
+                                 reason != NULL && reason[2] != '\0' ? reason : " or timed out");
 }
 
 bool configure_is(const char *program, const char *verb, const char *what)
@@ -114,7 +114,7 @@ static int add_rule(const struct apparmor_rule *r, struct err *err)
         }
         buf_raw(&b, r->rule, strlen(r->rule));
         buf_u8(&b, '\n');
-        rc = b.failed ? err_set(err, RC_NO_MEMORY, "there is no memory left")
+        rc = b.failed ? err_set(err, RC_NO_MEMORY, "out of memory")
                       : files_replace(r->file, b.data, b.len, 0644, err);
     }
     return rc;
@@ -136,10 +136,13 @@ static int configure_apparmor(struct json_object *result, struct err *err)
         if (rc != RC_OK) {
             return rc;
         }
-        configure_done(result, "AppArmor: %s has '%s'", r->file, r->rule);
+        configure_done(result, "AppArmor: added rule '%s' to %s", r->rule, r->file);
         if (apparmor_is_on() &&
             configure_run((const char *const[]){"apparmor_parser", "-r", r->profile, NULL}, &why) != RC_OK) {
-            configure_note(result, "AppArmor does not use its new rule yet: %s", why.msg);
+            configure_note(
+                result,
+                "the new AppArmor rule is not active yet, because the profile could not be reloaded: %s",
+                why.msg);
         }
     }
     return rc;
@@ -260,7 +263,7 @@ static int read_peers(struct json_object *peers, struct json_object *networks, s
             char network[INET6_ADDRSTRLEN + 8];
 
             if (!network_of(address, network, sizeof network)) {
-                return err_set(err, RC_BAD_INPUT, "'%.60s' is no address", address);
+                return err_set(err, RC_BAD_INPUT, "'%.60s' is not an IP address", address);
             }
             put_bool(networks, network, true);
         }
@@ -294,9 +297,9 @@ static int configure_firewall(struct json_object *request, struct json_object *r
         }
         rc = open_for(&firewalls[f], networks, err);
         if (rc == RC_OK) {
-            configure_done(result,
-                           "%s lets in corosync, libvirt and live migrations of the cluster's network",
-                           firewalls[f].name);
+            configure_done(
+                result, "%s now allows corosync, libvirt and live migration traffic from the cluster network",
+                firewalls[f].name);
         }
     }
     return rc;
@@ -319,8 +322,8 @@ static int check_membership(const char *cluster, bool *member, struct err *err)
         corosync_conf_read((const char *)text.data, conf);
         *member = !corosync_conf_is_free(conf);
         if (*member && strcmp(conf->cluster, cluster) != 0) {
-            rc = err_set(err, RC_REFUSED, "this host belongs to cluster '%s'", conf->cluster);
-            err_hint(err, "take it out there first: clusterctl node remove");
+            rc = err_set(err, RC_REFUSED, "this host already belongs to cluster '%s'", conf->cluster);
+            err_hint(err, "remove the host from that cluster first: clusterctl node remove NODE");
         }
     }
     free(conf);
@@ -338,11 +341,12 @@ static int put_key(const char *base64, bool member, bool *changed, struct err *e
         return rc;
     }
     if (gnutls_base64_decode2(&in, &key) != 0 || key.size < 128) {
-        rc = err_set(err, RC_BAD_INPUT, "the key for corosync is none");
+        rc = err_set(err, RC_BAD_INPUT, "the corosync key is invalid");
     } else if (rc == RC_OK && old.len == key.size && memcmp(old.data, key.data, key.size) == 0) {
         rc = RC_OK;
     } else if (rc == RC_OK && member) {
-        rc = err_set(err, RC_REFUSED, "this host has the key of another cluster of the same name");
+        rc = err_set(err, RC_REFUSED,
+                     "this host has the corosync key of a different cluster with the same name");
     } else {
         rc = files_replace(COROSYNC_KEY, key.data, key.size, 0400, err);
         *changed = rc == RC_OK;
@@ -357,7 +361,7 @@ static int configure_allowed(struct json_object *request, struct err *err)
     const char *cluster = get_text(request, "cluster");
     bool member;
 
-    return cluster == NULL ? err_set(err, RC_BAD_INPUT, "the request names no cluster")
+    return cluster == NULL ? err_set(err, RC_BAD_INPUT, "the request has no cluster name")
                            : check_membership(cluster, &member, err);
 }
 
@@ -374,13 +378,13 @@ static int configure_corosync(struct json_object *request, struct json_object *r
     rc = rc != RC_OK || key == NULL ? rc : files_mkdirs(COROSYNC_DIR, 0755, err);
     rc = rc != RC_OK || key == NULL ? rc : put_key(key, member, changed, err);
     if (rc == RC_OK && *changed) {
-        configure_done(result, "the cluster's key is in " COROSYNC_KEY);
+        configure_done(result, "installed the cluster's corosync key as " COROSYNC_KEY);
     }
     if (rc == RC_OK && conf != NULL && !member) { /* a member's own is clusterd's, and the operator's */
         rc = files_replace(COROSYNC_CONF, conf, strlen(conf), 0644, err);
         *changed = true;
         if (rc == RC_OK) {
-            configure_done(result, COROSYNC_CONF " has cluster '%s'", cluster);
+            configure_done(result, COROSYNC_CONF " is configured for cluster '%s'", cluster);
         }
     }
     return rc;
@@ -402,9 +406,9 @@ static int start_unit(const char *unit, struct json_object *result, struct err *
 
     rc = rc != RC_OK || active ? rc : systemctl("start", unit, err);
     if (rc == RC_OK && (!enabled || !active)) {
-        configure_done(result, "%s runs, also after a boot", unit);
+        configure_done(result, "%s is running and enabled at boot", unit);
     } else if (rc != RC_OK) {
-        err_hint(err, "see there: journalctl -b -u %s", unit);
+        err_hint(err, "check the log on that host: journalctl -b -u %s", unit);
     }
     return rc;
 }
@@ -417,7 +421,8 @@ static int disable_guests(struct json_object *result, struct err *err)
     if (configure_is("systemctl", "is-enabled", "libvirt-guests.service")) {
         rc = systemctl("disable", "libvirt-guests.service", err);
         if (rc == RC_OK) {
-            configure_done(result, "libvirt-guests.service no longer starts and ends VMs: the cluster does");
+            configure_done(
+                result, "disabled libvirt-guests.service, because the cluster now starts and stops the VMs");
         }
     }
     return rc;
@@ -429,7 +434,7 @@ static int start_corosync(bool changed, struct json_object *result, struct err *
 
     if (changed) { /* it may run with its distribution's sample, or have failed for lack of a key */
         rc = systemctl("restart", "corosync.service", err);
-        err_hint(err, rc == RC_OK ? "" : "see there: journalctl -b -u corosync");
+        err_hint(err, rc == RC_OK ? "" : "check the log on that host: journalctl -b -u corosync");
     }
     return rc;
 }
@@ -451,8 +456,8 @@ static int configure_services(struct json_object *result, bool changed, struct e
     int rc;
 
     if (access("/run/systemd/system", F_OK) != 0) {
-        configure_note(result,
-                       "there is no systemd: start libvirtd, corosync and clusterd, also after a boot");
+        configure_note(result, "this host does not use systemd: start libvirtd, corosync and clusterd "
+                               "manually, and enable them at boot");
         return RC_OK;
     }
     rc = disable_guests(result, err);

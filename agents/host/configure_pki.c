@@ -99,9 +99,9 @@ static int try_address(const char *cert, struct err *err)
     code = bounded_ask(try_uri, TRY_MS, &said);
     buf_u8(&said, 0);
     if (code != 0) {
-        (void)err_set(err, RC_FAILED, "libvirt does not answer at '%s': %s", tls_uri,
-                      code < 0 || said.failed ? "it takes too long" : (const char *)said.data);
-        err_hint(err, "see there: journalctl -b -u libvirtd");
+        (void)err_set(err, RC_FAILED, "cannot connect to libvirt at '%s': %s", tls_uri,
+                      code < 0 || said.failed ? "timed out" : (const char *)said.data);
+        err_hint(err, "check the log on that host: journalctl -b -u libvirtd");
     }
     return code == 0 ? RC_OK : RC_FAILED;
 }
@@ -124,7 +124,7 @@ static int tls_serve(const char *cert, bool changed, struct json_object *result,
     if (systemd && !configure_is("systemctl", "is-active", tls)) {
         rc = listen_tls(daemon, err);
         if (rc == RC_OK) {
-            configure_done(result, "%s lets the other hosts in by TLS", daemon);
+            configure_done(result, "%s now accepts TLS connections from the other hosts", daemon);
         }
     } else if (changed) {
         rc = configure_run(
@@ -132,8 +132,8 @@ static int tls_serve(const char *cert, bool changed, struct json_object *result,
     }
     rc = rc == RC_OK ? try_address(cert, err) : rc;
     if (rc != RC_OK && !systemd) {
-        configure_note(result, "libvirtd takes no TLS yet: set listen_tls = 1 in /etc/libvirt/libvirtd.conf, "
-                               "and start it again with --listen");
+        configure_note(result, "libvirtd does not accept TLS connections yet: set listen_tls = 1 in "
+                               "/etc/libvirt/libvirtd.conf, and restart libvirtd with --listen");
         rc = RC_OK;
     }
     return rc;
@@ -246,7 +246,7 @@ static int put(const char *folder, const char *file, const char *text, mode_t mo
     free(old);
     if (rc == RC_OK && (stat(path, &st) != 0 || st.st_gid != group || (st.st_mode & 07777) != mode) &&
         (chown(path, 0, group) != 0 || chmod(path, mode) != 0)) {
-        rc = err_set(err, RC_IO, "cannot set who may read '%s'", path);
+        rc = err_set(err, RC_IO, "cannot set the owner and permissions of '%s'", path);
     }
     return rc;
 }
@@ -298,7 +298,7 @@ static int fill(const struct place *p, const struct pki_pair *ca, const struct p
 {
     bool qemu = p->part == PKI_QEMU, key = p->kind == KEY;
     char *text = p->kind == CA ? trusted(ca->cert, p->part) : pki_part(key ? host->key : host->cert, p->part);
-    int rc = text == NULL ? err_set(err, RC_BAD_INPUT, "the certificates lack the part of %s",
+    int rc = text == NULL ? err_set(err, RC_BAD_INPUT, "the certificate bundle has no entry for %s",
                                     qemu ? "QEMU" : "libvirt")
                           : put(p->folder, p->file, text,
                                 !key   ? 0644
@@ -408,7 +408,7 @@ int pki_refuse_revoked(struct json_object *result, struct err *err)
         rc = rc == RC_OK ? tls_serve(host, changed, result, err) : rc;
         rc = rc == RC_OK ? put(PKI_DIR, done, now, 0644, 0, &changed, err) : rc;
         if (rc == RC_OK) {
-            configure_done(result, "libvirt and QEMU refuse the certificates of hosts that have left");
+            configure_done(result, "libvirt and QEMU now reject the certificates of removed hosts");
         }
     }
     free(now);
@@ -459,16 +459,17 @@ static int pki_install(const struct pki_pair *ca, const struct pki_pair *offered
     int rc;
 
     if (find_foreign(path, sizeof path)) {
-        configure_note(result,
-                       "'%s' was not made by clusterd, so libvirt keeps its own certificates here: let root "
-                       "reach the other hosts by SSH without a password, or set migration_uri (clusterd(8))",
-                       path);
+        configure_note(
+            result,
+            "'%s' was not created by clusterd, so libvirt's existing certificates were kept; for migration, "
+            "give root passwordless SSH access to the other hosts, or set migration_uri (see clusterd(8))",
+            path);
         return RC_OK;
     }
     read_own(&own);
     enough = is_enough(ca->cert, &own, offered);
     rc = install(ca, enough ? &own : offered, !enough,
-                 "libvirt and QEMU have this host's certificate of the cluster", result, err);
+                 "installed this host's cluster certificate for libvirt and QEMU", result, err);
     pki_fini(&own);
     return rc;
 }
@@ -483,7 +484,7 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
     read_own(&own);
     if (own.cert != NULL && (ca.cert == NULL || ca.key == NULL)) {
         rc = err_set(err, RC_NOT_FOUND, "'" PKI_DIR "/ca.%s' is missing", ca.cert == NULL ? "pem" : "key");
-        err_hint(err, "copy it from another node of the cluster, as root and for root alone");
+        err_hint(err, "copy the file from another node of the cluster, and make it readable only by root");
     }
     /* A clock that is wrong by years, as after a dead battery, says nothing of a certificate's time. */
     if (rc == RC_OK && own.cert != NULL && pki_left(ca.cert) >= 1 && pki_left(ca.cert) <= 100) {
@@ -510,11 +511,12 @@ static int trust(const char *other, struct json_object *result, struct err *err)
     read_own(&own);
     if (ca.cert != NULL && own.cert != NULL && own.key != NULL && !find_foreign(path, sizeof path)) {
         rc = put(PKI_DIR, OTHER, one ? ca.cert : other, 0644, 0, &changed, err);
-        rc = rc == RC_OK ? install(&ca, &own, false,
-                                   one ? "libvirt and QEMU trust one authority alone"
-                                       : "libvirt and QEMU trust the next authority, too",
-                                   result, err)
-                         : rc;
+        rc = rc == RC_OK
+                 ? install(&ca, &own, false,
+                           one ? "libvirt and QEMU now trust only the current certificate authority (CA)"
+                               : "libvirt and QEMU now also trust the new certificate authority (CA)",
+                           result, err)
+                 : rc;
         rc = rc == RC_OK ? pki_refuse_revoked(result, err) : rc; /* as the present authority says it */
         if (rc == RC_OK && one && unlink(PKI_DIR "/" OTHER) != 0) {
             rc = err_set(err, RC_IO, "cannot remove '" PKI_DIR "/" OTHER "': %s", strerror(errno));
@@ -541,7 +543,7 @@ int configure_pki(struct json_object *request, struct json_object *result, struc
     if (json_object_object_get_ex(request, "trust", &other)) {
         return json_object_is_type(other, json_type_string)
                    ? trust(json_object_get_string(other), result, err)
-                   : err_set(err, RC_BAD_INPUT, "'trust' is no text");
+                   : err_set(err, RC_BAD_INPUT, "'trust' must be a string");
     }
     if (!json_object_object_get_ex(request, "pki", &pki)) {
         return RC_OK;
@@ -549,7 +551,7 @@ int configure_pki(struct json_object *request, struct json_object *result, struc
     ca = (struct pki_pair){member(pki, "ca"), member(pki, "ca_key")};
     host = (struct pki_pair){member(pki, "cert"), member(pki, "key")};
     rc = ca.cert == NULL || host.cert == NULL || host.key == NULL
-             ? err_set(err, RC_BAD_INPUT, "'pki' needs ca, cert and key")
+             ? err_set(err, RC_BAD_INPUT, "'pki' requires the members ca, cert and key")
              : pki_install(&ca, &host, result, err);
     pki_fini(&ca);
     pki_fini(&host);

@@ -352,7 +352,7 @@ static struct json_object *hear(struct bounded_child *child)
 
     if (facts == NULL) {
         facts = json_object_new_object();
-        put_text(facts, "error", "it did not answer in time");
+        put_text(facts, "error", "the check timed out");
     }
     return facts;
 }
@@ -379,7 +379,7 @@ int inspect(struct json_object *request, struct json_object *result, struct err 
     for (size_t i = 0; i < TOPICS; i++) {
         topic = &topics[i];
         if (is_asked(request, topic->name) && !bounded_begin(&child[i], run_topic, TOPIC_MS)) {
-            return err_set(err, RC_FAILED, "cannot start a process that looks at %s: %s", topic->name,
+            return err_set(err, RC_FAILED, "cannot start a process to inspect %s: %s", topic->name,
                            strerror(errno));
         }
     }

@@ -113,7 +113,7 @@ static void put_daemon(struct json_object *facts, struct bounded_child *child)
     AUTO_JSON struct json_object *o = read_child(child);
 
     if (o == NULL) {
-        put_text(facts, "refuses", "libvirt does not answer");
+        put_text(facts, "refuses", "libvirt is not responding");
         return;
     }
     put_all(facts, o);
@@ -236,7 +236,7 @@ void inspect_libvirt(struct json_object *request, struct json_object *facts)
     if (is_asked) {
         put_daemon(facts, &child);
     } else {
-        put_text(facts, "refuses", "no process could be started that asks it");
+        put_text(facts, "refuses", "cannot start a process to query libvirt");
     }
 }
 
@@ -434,10 +434,10 @@ static int run_guest(int kvm, int vm, int cpu)
         size > 0 ? mmap(NULL, (size_t)size, PROT_READ | PROT_WRITE, MAP_SHARED, cpu, 0) : MAP_FAILED;
 
     if (state == MAP_FAILED || give_code(vm, cpu) < 0 || ioctl(cpu, KVM_RUN, 0) < 0) {
-        return kvm_fail("cannot run a guest");
+        return kvm_fail("cannot run a test VM");
     }
     if (state->exit_reason != KVM_EXIT_HLT) {
-        printf("a guest ends with reason %u, not with its own halt", state->exit_reason);
+        printf("the test VM stopped with KVM exit reason %u instead of halting", state->exit_reason);
         return 1;
     }
     return 0;
@@ -464,7 +464,7 @@ static int try_guest(void)
     }
     vm = ioctl(kvm, KVM_CREATE_VM, 0);
     cpu = vm < 0 ? -1 : ioctl(vm, KVM_CREATE_VCPU, 0);
-    return cpu < 0 ? kvm_fail("cannot create a guest") : run_guest(kvm, vm, cpu);
+    return cpu < 0 ? kvm_fail("cannot create a test VM") : run_guest(kvm, vm, cpu);
 }
 
 /* Runs one instruction in a VM of its own, for at most 9 s. Writes "works", "absent", "hangs", or why not. */

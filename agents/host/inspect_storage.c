@@ -158,7 +158,7 @@ static void end_inspection(struct look *l)
     AUTO_JSON struct json_object *said = l->begun ? read_child(&l->child) : NULL;
 
     if (said == NULL) {
-        put_text(l->facts, "error", "it does not answer");
+        put_text(l->facts, "error", "the storage is not responding");
     } else {
         put_all(l->facts, said);
     }
@@ -321,7 +321,7 @@ void inspect_witness(struct json_object *request, struct json_object *facts)
     } else if (stat(path, &st) < 0) {
         put_text(facts, "missing", strerror(errno));
     } else if (!S_ISBLK(st.st_mode)) {
-        put_text(facts, "missing", "it is no disk");
+        put_text(facts, "missing", "not a block device");
     } else {
         look_at_device(&st, facts);
     }

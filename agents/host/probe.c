@@ -115,7 +115,7 @@ static struct json_object *names_found(struct names *all, int64_t until_ms)
             freeaddrinfo(all->ask[i].ar_result);
             break;
         case EAI_INPROGRESS:
-            put_text(o, "error", "the name server does not answer");
+            put_text(o, "error", "the DNS server is not responding");
             break;
         default:
             put_text(o, "error", gai_strerror(gai_error(all->list[i])));
@@ -358,7 +358,7 @@ static int read_paths(struct probe *p, struct json_object *peers, struct err *er
 {
     p->path = calloc(length(peers, PROBE_PEERS) * PROBE_ADDRESSES + 1, sizeof *p->path);
     if (p->path == NULL) {
-        return err_set(err, RC_NO_MEMORY, "there is no memory left");
+        return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     for (size_t i = 0; i < length(peers, PROBE_PEERS); i++) {
         struct json_object *peer = json_object_array_get_idx(peers, i);
@@ -373,7 +373,7 @@ static int read_paths(struct probe *p, struct json_object *peers, struct err *er
                                       json_object_get_boolean(get_typed(peer, "corosync", json_type_boolean)),
                                   .control = -1};
             if (path->peer == NULL || !address_parse(path->text, &path->to)) {
-                return err_set(err, RC_BAD_INPUT, "a peer needs a name, and IP addresses");
+                return err_set(err, RC_BAD_INPUT, "each peer needs a name and valid IP addresses");
             }
             path_find_way(path);
             p->paths++;

@@ -1,8 +1,9 @@
 #include "move/converge.h"
 
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+
+#include "common/units.h"
 
 #define MIB 1048576.0
 #define GETS_ON                                                                                              \
@@ -77,16 +78,17 @@ struct converge_next converge_decide(const struct converge_facts *f)
     char why[160];
 
     if (need > f->time_ms) { /* for post-copy, too, which cannot be ended any more */
-        return answer(CONVERGE_GIVE_UP, 0, "%.0f MiB are left, which take %" PRIu64 " s at %.1f MiB/s",
-                      (double)f->left / MIB, need / 1000, (double)f->rate / MIB);
+        return answer(CONVERGE_GIVE_UP, 0,
+                      "the remaining %s of memory would take %s at %.1f MiB/s, which exceeds the time limit",
+                      size_text(f->left).text, duration_text((int64_t)need).text, (double)f->rate / MIB);
     }
     if (need <= f->stop_ms || gets_on(f) || is_slowing(f)) {
-        return answer(CONVERGE_GOES_ON, 0, "it gets on");
+        return answer(CONVERGE_GOES_ON, 0, "the migration is converging");
     }
     (void)snprintf(why, sizeof why,
-                   "its memory changes as fast as it is copied (%.1f MiB/s): %.0f MiB are left again, "
-                   "a stop of %.1f s",
-                   (double)f->rate / MIB, (double)f->left / MIB, (double)need / 1000);
+                   "the guest changes memory as fast as it is copied (%.1f MiB/s); the remaining %s would "
+                   "need %s of downtime",
+                   (double)f->rate / MIB, size_text(f->left).text, duration_text((int64_t)need).text);
     if (f->stop_ms < f->stop_max_ms) {
         return answer(CONVERGE_STOP, next_stop(f), "%s", why);
     }

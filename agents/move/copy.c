@@ -15,6 +15,7 @@
 #include "common/err.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "domain/domain.h"
 #include "base/bounded.h"
 #include "base/files.h"
@@ -65,7 +66,7 @@ static void deactivate(const char *path, bool activated)
     struct err e = ERR_INIT;
 
     if (activated && lvm_volume_activate(path, false, &e) != RC_OK) {
-        ocf_say("note: '%s' stays active on this host: %s", path, e.msg);
+        ocf_say("note: cannot deactivate logical volume '%s' on this host: %s", path, e.msg);
     }
 }
 
@@ -76,9 +77,10 @@ static int check_image(const char *path, const char *format, struct err *e)
     int rc = strcmp(format, "qcow2") == 0 && path[0] == '/' ? qcow2_read(path, &q, e) : RC_OK;
 
     if (rc == RC_OK && strcmp(format, "qcow2") == 0 && path[0] == '/' && (q.snapshots > 0 || q.encrypted)) {
-        (void)err_set(e, RC_REFUSED, "'%s' has %s, which a raw copy would lose", path,
-                      q.snapshots > 0 ? "internal snapshots" : "encrypted contents");
-        err_hint(e, q.snapshots > 0 ? "delete them first: virsh snapshot-delete" : "decrypt it first");
+        (void)err_set(e, RC_REFUSED, "'%s' has %s, which would be lost in a raw copy", path,
+                      q.snapshots > 0 ? "internal snapshots" : "encryption");
+        err_hint(e, q.snapshots > 0 ? "delete the snapshots first: virsh snapshot-delete VM SNAPSHOT"
+                                    : "decrypt the image first");
         return RC_REFUSED;
     }
     return rc;
@@ -90,7 +92,7 @@ static int ask_size(const char *path, const char *format, uint64_t *bytes, struc
     bool known;
     int rc = image_virtual_size(net_disk_url(path, url) ? url : path, format, bytes, &known, e);
 
-    return rc == RC_OK && !known ? err_set(e, RC_FAILED, "qemu-img does not say how large '%s' is", path)
+    return rc == RC_OK && !known ? err_set(e, RC_FAILED, "qemu-img did not report the size of '%s'", path)
                                  : rc;
 }
 
@@ -132,9 +134,9 @@ static int check_room(const char *to, uint64_t bytes, struct err *e)
         return RC_OK;
     }
     return err_set(e, RC_REFUSED,
-                   "the volume of '%s' has %llu MiB free, of which %llu stay for the VMs there, "
-                   "and the disk has %" PRIu64 " MiB; make room first",
-                   to, room >> 20, VOLUME_RESERVE >> 20, bytes >> 20);
+                   "not enough free space for '%s': the disk needs %s, but the volume has %s free, including "
+                   "%s reserved for running VMs; free some space first",
+                   to, size_text(bytes).text, size_text(room).text, size_text(VOLUME_RESERVE).text);
 }
 
 static int convert(const char *from, const char *format, const char *to, struct err *e)
@@ -155,7 +157,7 @@ static int convert(const char *from, const char *format, const char *to, struct 
     args[n++] = net_disk_url(from, url) ? url : from;
     args[n] = to;
     rc = program_ask(args, heard, e);
-    return bounded_cancelled() ? err_set(e, RC_FAILED, "it was cancelled") : rc;
+    return bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled") : rc;
 }
 
 /*
@@ -244,7 +246,8 @@ static int open_original(struct copy_file *f, struct err *e)
     f->folder = S_ISDIR(f->st.st_mode) && firmware_folder_is(f->from);
     return f->folder || S_ISREG(f->st.st_mode)
                ? RC_OK
-               : err_set(e, RC_REFUSED, "'%s' is neither a file nor the folder of its firmware", f->from);
+               : err_set(e, RC_REFUSED, "'%s' is neither a regular file nor the VM's firmware directory",
+                         f->from);
 }
 
 /* D3: the name was never used before; and below that of a volume that is not mounted is the host's own disk.
@@ -257,27 +260,27 @@ static int check_place(const struct copy_file *f, struct err *e)
         return RC_OK;
     }
     if (!volume_of(f->to, volume)) {
-        return err_set(e, RC_REFUSED, "'%s' is on no volume", f->to);
+        return err_set(e, RC_REFUSED, "'%s' is not on a cluster volume", f->to);
     }
     if (!volume_is_mounted(volume)) {
-        return err_set(e, RC_NOT_FOUND, "the volume of '%s' is not mounted on this host", f->to);
+        return err_set(e, RC_NOT_FOUND, "the volume for '%s' is not mounted on this host", f->to);
     }
     return f->folder || (access(f->to, F_OK) < 0 && errno == ENOENT)
                ? RC_OK
-               : err_set(e, RC_REFUSED, "'%s' is there already", f->to);
+               : err_set(e, RC_REFUSED, "'%s' already exists", f->to);
 }
 
 static int refuse_format(const char *path, const char *format, struct err *e)
 {
-    (void)err_set(e, RC_REFUSED, "'%s' is an image of the format %s", path, format);
-    err_hint(e, "only raw and qcow2 images move; qemu-img convert -O qcow2 makes one of it");
+    (void)err_set(e, RC_REFUSED, "image '%s' has the unsupported format %s", path, format);
+    err_hint(e, "only raw and qcow2 images can be moved; convert the image with qemu-img convert -O qcow2");
     return RC_REFUSED;
 }
 
 static int refuse_data_file(const char *path, const char *data, struct err *e)
 {
-    (void)err_set(e, RC_REFUSED, "the image '%s' has its data in another file, '%s'", path, data);
-    err_hint(e, "qemu-img convert -O qcow2 makes one file of them");
+    (void)err_set(e, RC_REFUSED, "image '%s' uses an external data file, '%s'", path, data);
+    err_hint(e, "merge the two files with qemu-img convert -O qcow2");
     return RC_REFUSED;
 }
 
@@ -297,7 +300,9 @@ static int look_below(struct copy_files *c, const char *path, const char *format
         }
         if (depth == IMAGE_CHAIN_MAX || image_read(image, kind, &b) != RC_OK) {
             return err_set(e, RC_IO,
-                           depth < IMAGE_CHAIN_MAX ? "cannot read '%s'" : "the images below '%s' have no end",
+                           depth < IMAGE_CHAIN_MAX
+                               ? "cannot read '%s'"
+                               : "the backing chain of '%s' is too long or contains a loop",
                            depth < IMAGE_CHAIN_MAX ? image : path);
         }
         if (f != NULL && b.data[0] != '\0') {
@@ -343,10 +348,10 @@ static int fail_locked(const char *path, struct err *e)
 
     (void)err_set(e, RC_BUSY, "'%s' is in use", path);
     if (qemu_with_file(path, &q) == 1) {
-        err_hint(e, "QEMU process %d of VM '%.100s' on this host has it open", (int)q.pid, q.name);
+        err_hint(e, "QEMU process %d of VM '%.100s' on this host has the file open", (int)q.pid, q.name);
     } else {
-        err_hint(
-            e, "no QEMU of this host has it open: another host has, or a dead host's lock has not gone yet");
+        err_hint(e, "no QEMU on this host has the file open; another host is using it, or the lock of a "
+                    "failed host has not been released yet");
     }
     return RC_BUSY;
 }
@@ -399,7 +404,7 @@ static int take_after(const struct copy_file *f, struct err *e)
     const struct timespec times[2] = {f->st.st_atim, f->st.st_mtim};
 
     if (fchown(f->out, f->st.st_uid, f->st.st_gid) < 0 && errno != EPERM) {
-        return err_set(e, RC_IO, "cannot give '%s' its owner: %s", f->to, strerror(errno));
+        return err_set(e, RC_IO, "cannot set the owner of '%s': %s", f->to, strerror(errno));
     }
     (void)fchmod(f->out, f->st.st_mode & 07777);
     (void)futimens(f->out, times);
@@ -415,7 +420,7 @@ static int make_copy(struct copy_file *f, struct err *e)
     }
     f->out = open(f->to, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (f->out < 0) {
-        return err_set(e, RC_IO, "cannot make '%s': %s", f->to, strerror(errno));
+        return err_set(e, RC_IO, "cannot create '%s': %s", f->to, strerror(errno));
     }
     f->made = true;
     return RC_OK;
@@ -536,12 +541,13 @@ static int copy_state_read(struct copy_state *s, const char *const *names, size_
         }
     }
     if (rc == RC_OK && is) {
-        rc = strcmp(s->state.uuid, vm.uuid) == 0 ? state_check_disks(&s->state, e)
-                                                 : err_set(e, RC_REFUSED, "it is of VM %s", s->state.uuid);
+        rc = strcmp(s->state.uuid, vm.uuid) == 0
+                 ? state_check_disks(&s->state, e)
+                 : err_set(e, RC_REFUSED, "it belongs to VM %s", s->state.uuid);
     }
     if (rc != RC_OK) {
-        err_wrap(e, "its saved state cannot be restored any more");
-        err_hint(e, "start the VM, which begins it cold, and move it then");
+        err_wrap(e, "the VM's saved state can no longer be restored");
+        err_hint(e, "start the VM (it will cold boot), then move its disks");
     }
     return rc;
 }
@@ -575,7 +581,7 @@ static void copy_state_fini(struct copy_state *s)
 
 static int fail(const struct err *e)
 {
-    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': its disks are not copied: %s%s%s; it is as it was", vm.name,
+    return ocf_fail(OCF_ERR_GENERIC, "cannot copy the disks of VM '%s': %s%s%s; the VM is unchanged", vm.name,
                     e->msg, e->hint[0] ? "; " : "", e->hint);
 }
 
@@ -584,9 +590,10 @@ static int check_off(struct err *e)
 {
     int pid = qemu_find(vm.uuid);
 
-    return pid == 0  ? RC_OK
-           : pid < 0 ? err_set(e, RC_IO, "whether it runs on this host is not known: " QEMU_BLIND)
-                     : err_set(e, RC_BUSY, "it runs on this host (process %d)", pid);
+    return pid == 0 ? RC_OK
+           : pid < 0
+               ? err_set(e, RC_IO, "cannot determine whether the VM is running on this host: " QEMU_BLIND)
+               : err_set(e, RC_BUSY, "the VM is running on this host (pid %d)", pid);
 }
 
 /* All that is the VM's names the copies, and nothing else does yet: so the old files count until the cluster
@@ -598,7 +605,7 @@ static int copy_all(struct copy_files *c, const struct paths *names, struct err 
 
     rc = rc == RC_OK ? copy_files_run(c, e) : rc;
     rc = rc == RC_OK ? copy_state_write(&saved, names->v, names->n, e) : rc;
-    rc = rc == RC_OK && bounded_cancelled() ? err_set(e, RC_FAILED, "it was cancelled") : rc;
+    rc = rc == RC_OK && bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled") : rc;
     rc = rc == RC_OK ? vm_tell_renamed(names->v, names->n, e) : rc;
     if (rc != RC_OK) {
         copy_state_drop(&saved);
@@ -629,15 +636,15 @@ static int copy(struct action *a)
 static int prepare_copy(struct action *a)
 {
     (void)a;
-    bounded_by_silence(ocf_int("stall_ms"), "a volume that it is copied from or to");
+    bounded_by_silence(ocf_int("stall_ms"), "the source or target volume");
     return OCF_SUCCESS;
 }
 
 const struct action_row action_copy = {
     .name = "copy",
     .timeout_s = 600,
-    .description =
-        "copies files of a VM that is off, as `paths` says, and tells the definition that names the copies.",
+    .description = "copies the files of a stopped VM as listed in `paths`, and prints the domain XML that "
+                   "refers to the copies.",
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK,
     .prepare = prepare_copy,
     .run = copy,
@@ -656,7 +663,8 @@ static int size_of(virDomainPtr dom, const struct domain_disk *k, uint64_t *byte
         return copy_disk_size(k->source, image_format(k), bytes, e);
     }
     if (virDomainGetBlockInfo(dom, k->target, &info, 0) < 0) {
-        return err_set(e, RC_FAILED, "libvirt does not tell the size of disk %s: %s", k->target, virt_why());
+        return err_set(e, RC_FAILED, "cannot get the size of disk %s from libvirt: %s", k->target,
+                       virt_why());
     }
     *bytes = info.capacity;
     return RC_OK;
@@ -714,17 +722,17 @@ static int unmet_make_disks(struct action *a, enum action_unmet what)
 {
     say_state(a);
     return what == UNMET_LOOKUP
-               ? err_set(&a->error, RC_FAILED, "libvirt does not tell whether it runs: %s", virt_why())
+               ? err_set(&a->error, RC_FAILED, "cannot get the VM's state from libvirt: %s", virt_why())
                : action_unmet(a, what);
 }
 
 const struct action_row action_make_disks = {
     .name = "make_disks",
     .timeout_s = 120,
-    .description = "makes a logical volume for each disk that moves to an LVM group, as `paths` says; they "
-                   "are active nowhere.",
+    .description =
+        "creates an inactive logical volume for each disk that `paths` moves to an LVM volume group.",
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK | NEEDS_LIVE_XML,
-    .failure = "its disks get no logical volumes",
+    .failure = "cannot create logical volumes for its disks",
     .unmet = unmet_make_disks,
     .run = make_disks,
 };

@@ -57,12 +57,12 @@ static void keep_file(const char *path)
 
     for (size_t i = 0; i < n_waste; i++) {
         if (lvm_volume_is(path) && strcmp(waste[i].path, path) == 0) {
-            keep(&waste[i], RC_REFUSED, "the VM's definition names it");
+            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to it");
         }
     }
     for (size_t i = 0; *path == '/' && stat(path, &st) == 0 && i < n_waste; i++) {
         if (waste[i].there && waste[i].st.st_dev == st.st_dev && waste[i].st.st_ino == st.st_ino) {
-            keep(&waste[i], RC_REFUSED, "the VM's definition names it: '%s'", path);
+            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to it as '%s'", path);
         }
     }
 }
@@ -90,7 +90,7 @@ static void keep_folder(const char *path)
         size_t len = strlen(waste[i].path);
 
         if (strncmp(path, waste[i].path, len) == 0 && path[len] == '/') {
-            keep(&waste[i], RC_REFUSED, "the VM's definition names something in it: '%s'", path);
+            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to '%s' in this directory", path);
         }
     }
 }
@@ -128,9 +128,9 @@ static void check_file(struct waste *w)
     int used = imagelock_is_used(w->path);
 
     if (used == 1) {
-        keep(w, RC_BUSY, "somebody has it open: a QEMU, or a copy that has not ended yet");
+        keep(w, RC_BUSY, "the file is open in a QEMU process or an unfinished copy");
     } else if (used < 0) {
-        keep(w, RC_IO, "whether somebody has it open cannot be told: %s", strerror(errno));
+        keep(w, RC_IO, "cannot check whether the file is in use: %s", strerror(errno));
     }
 }
 
@@ -142,12 +142,12 @@ static void check(struct waste *w)
         return; /* whose it is, and whether it is open, is looked at as it goes */
     }
     if (!volume_of(w->path, volume)) {
-        keep(w, RC_REFUSED, "it is on no volume");
+        keep(w, RC_REFUSED, "the file is not on a cluster volume");
     } else if (!volume_is_mounted(volume)) {
-        keep(w, RC_BUSY, "the volume '%s' is not mounted on this host", volume);
+        keep(w, RC_BUSY, "volume '%s' is not mounted on this host", volume);
     } else if (lstat(w->path, &w->st) < 0) {
         if (errno != ENOENT && errno != ENOTDIR) {
-            keep(w, RC_IO, "it cannot be looked at: %s", strerror(errno));
+            keep(w, RC_IO, "cannot access the file: %s", strerror(errno));
         }
     } else if (S_ISREG(w->st.st_mode)) {
         w->there = true;
@@ -156,7 +156,8 @@ static void check(struct waste *w)
         w->there = true;
     } else {
         keep(w, RC_REFUSED, "%s",
-             S_ISLNK(w->st.st_mode) ? "it is a link, whose file may be used elsewhere" : "it is no file");
+             S_ISLNK(w->st.st_mode) ? "it is a symbolic link, and its target may be in use elsewhere"
+                                    : "not a regular file");
     }
 }
 
@@ -169,9 +170,9 @@ static void keep_backing_files(void)
 
     for (size_t i = 0; i < n_waste; i++) {
         if (waste[i].there && S_ISREG(waste[i].st.st_mode) && bases[i].above[0] != '\0') {
-            keep(&waste[i], RC_REFUSED, "the image '%s' lies on it", bases[i].above);
+            keep(&waste[i], RC_REFUSED, "it is the backing file of '%s'", bases[i].above);
         } else if (waste[i].there && S_ISREG(waste[i].st.st_mode) && rc != RC_OK) {
-            keep(&waste[i], RC_IO, "whether an image lies on it cannot be told: %s", e.msg);
+            keep(&waste[i], RC_IO, "cannot check whether it is the backing file of another image: %s", e.msg);
         }
     }
     while (more) {
@@ -180,7 +181,7 @@ static void keep_backing_files(void)
             size_t on = bases[i].on;
 
             if (waste[i].why.rc == RC_OK && on > 0 && waste[on - 1].why.rc != RC_OK) {
-                keep(&waste[i], waste[on - 1].why.rc, "the image '%s', which stays, lies on it",
+                keep(&waste[i], waste[on - 1].why.rc, "it is the backing file of '%s', which was not deleted",
                      waste[on - 1].path);
                 more = true;
             }
@@ -202,7 +203,7 @@ static void drop(struct waste *w)
     } else if (w->there) {
         rc = unlink(w->path) == 0 || errno == ENOENT
                  ? files_sync_folder(w->path, &w->why)
-                 : err_set(&w->why, RC_IO, "it cannot be deleted: %s", strerror(errno));
+                 : err_set(&w->why, RC_IO, "cannot delete the file: %s", strerror(errno));
     }
     if (rc == RC_OK && snprintf(beside, sizeof beside, "%s.meta", w->path) < (int)sizeof beside) {
         (void)unlink(beside); /* of a saved state */
@@ -242,22 +243,22 @@ static int delete_files(struct action *a)
     if (first == NULL || first->why.rc == RC_REFUSED) {
         return OCF_SUCCESS; /* that will not change */
     }
-    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': %zu of its old files stay%s: '%s': %s", vm.name, n,
-                    n == 1 ? "s" : "", first->path, first->why.msg);
+    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': %zu old file%s could not be deleted: '%s': %s", vm.name, n,
+                    n == 1 ? "" : "s", first->path, first->why.msg);
 }
 
 static int prepare_delete(struct action *a)
 {
     (void)a;
-    bounded_by_silence(SILENT_MS, "a volume");
+    bounded_by_silence(SILENT_MS, "the VM's storage");
     return OCF_SUCCESS;
 }
 
 const struct action_row action_delete = {
     .name = "delete",
     .timeout_s = 600,
-    .description =
-        "deletes the files of `paths` if nothing needs them any more; says of each that stays why.",
+    .description = "deletes the files listed in `paths` that are no longer needed, and prints the reason for "
+                   "each file that is kept.",
     .needs = NEEDS_DEFINITION | NEEDS_PATHS | NEEDS_LOCK,
     .prepare = prepare_delete,
     .run = delete_files,

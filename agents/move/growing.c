@@ -61,8 +61,7 @@ int growing_create(const char *path, struct err *e)
 
     (void)unlink(path);
     fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_DIRECT | O_DSYNC | O_CLOEXEC, 0600);
-    return fd < 0 ? err_set(e, RC_IO, "cannot write '%s' past the page cache: %s", path, strerror(errno))
-                  : fd;
+    return fd < 0 ? err_set(e, RC_IO, "cannot open '%s' for direct I/O: %s", path, strerror(errno)) : fd;
 }
 
 int growing_tell(int fd, const struct growing *g, struct err *e)
@@ -72,7 +71,7 @@ int growing_tell(int fd, const struct growing *g, struct err *e)
     growing_format(g, block);
     return pwrite(fd, block, sizeof block, 0) == (ssize_t)sizeof block
                ? RC_OK
-               : err_set(e, RC_IO, "cannot tell how far its memory is written: %s", strerror(errno));
+               : err_set(e, RC_IO, "cannot write the progress file of the save: %s", strerror(errno));
 }
 
 int growing_ask(const char *path, struct growing *g, struct err *e)

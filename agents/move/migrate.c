@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
+#include "common/units.h"
 #include "base/job.h"
 #include "base/ocf.h"
 #include "base/qemu.h"
@@ -55,7 +56,8 @@ static void make_optional(virDomainPtr dom, const struct domain_disk *k)
     (void)xmlSetProp(k->source_node, X("startupPolicy"), X("optional"));
     if (b == NULL || xmlNodeDump(b, k->node->doc, k->node, 0, 0) <= 0 ||
         virDomainUpdateDeviceFlags(dom, (const char *)xmlBufferContent(b), VIR_DOMAIN_AFFECT_LIVE) < 0) {
-        ocf_say("note: '%s' in drive %s may hold up the move: %s", k->source, k->target, virt_why());
+        ocf_say("note: cannot mark medium '%s' in drive %s as optional, so it may block the migration: %s",
+                k->source, k->target, virt_why());
     }
     xmlBufferFree(b);
 }
@@ -210,7 +212,7 @@ static int copying_check(struct copying *c, virDomainPtr dom, struct err *e)
 {
     c->transport = transport_from(ocf_get("migrate_method"));
     if (c->transport == TRANSPORT_COUNT) {
-        return err_set(e, RC_USAGE, "parameter 'migrate_method' is '%.100s'; give %s",
+        return err_set(e, RC_USAGE, "invalid parameter 'migrate_method' ('%.100s'): expected %s",
                        ocf_get("migrate_method"), TRANSPORT_WORDS);
     }
     if (channel_check(c->channel, c->transport == TRANSPORT_RDMA, c->transport == TRANSPORT_PARALLEL, e) !=
@@ -259,7 +261,7 @@ static void pack_from_the_beginning(struct copying *c, virDomainPtr dom)
     if (kib_s != 0 && transport_should_pack(kib_s * 1024, used_kib(dom) * 1000 / kib_s)) {
         c->transport = TRANSPORT_COMPRESSED;
         c->packed = true;
-        ocf_say("progress: step: its memory is compressed: the line carries %.1f MiB/s",
+        ocf_say("progress: step: compressing memory because the network link is slow (%.1f MiB/s)",
                 (double)kib_s / 1024);
     }
 }
@@ -287,10 +289,9 @@ static bool goes_without_post_copy(struct copying *c)
         return false;
     }
     c->no_post_copy = true;
-    ocf_say(
-        "progress: step: it goes without post-copy: Linux does not let QEMU do that at %s; allow it there: "
-        "sysctl vm.unprivileged_userfaultfd=1",
-        c->target);
+    ocf_say("progress: step: continuing without post-copy, because the kernel on %s does not allow it; to "
+            "allow it, run on that node: sysctl vm.unprivileged_userfaultfd=1",
+            c->target);
     return true;
 }
 
@@ -303,7 +304,7 @@ static bool tries_again(struct copying *c, enum job_end end, long until)
     return (end == JOB_FAILED || stalled) && !c->steer.switched && ocf_now_ms() < until &&
            vm_state_afterwards() == VIRT_RUNNING && vm_state_at(c->route.uri) == VIRT_ABSENT &&
            (goes_without_post_copy(c) ||
-            lanes_next(&c->lanes, stalled ? "carries nothing any more" : c->why));
+            lanes_next(&c->lanes, stalled ? "stopped transferring data" : c->why));
 }
 
 /* C5: the link has failed after the switch to post-copy. Each failed attempt moves on to the next network. */
@@ -315,14 +316,14 @@ static enum job_end resume(struct copying *c, const struct job_watch *watch, enu
     while (end != JOB_DONE && c->steer.switched &&
            post_copy_await(&c->steer, c->route.uri, given_up, sizeof given_up)) {
         if (!c->resumes) {
-            ocf_say("progress: step: the link has failed during post-copy; the guest may freeze until the "
-                    "migration is resumed, for at most %d s",
-                    POST_COPY_STALL_MS / 1000);
+            ocf_say("progress: step: the network link failed during post-copy; the guest may freeze for up "
+                    "to %s until the migration resumes",
+                    duration_text(POST_COPY_STALL_MS).text);
         }
         c->resumes = true;
         end = job_run_watched(c->steer.dom, perform, c, watch, remaining);
         if (end == JOB_DONE) {
-            ocf_say("progress: step: the migration was resumed, and all memory has arrived");
+            ocf_say("progress: step: the migration resumed, and all memory has been transferred");
         } else if (lanes_next(&c->lanes, c->why)) {
             share_begin(&c->steer.share, &c->lanes, c->steer.dom);
             c->limit_mib = c->steer.share.mib;
@@ -438,9 +439,10 @@ static int fill(const char *param, const char *node, char *out, size_t size)
 
     if (!s || strchr(s + 2, '%') || memchr(t, '%', (size_t)(s - t)) ||
         snprintf(out, size, "%.*s%s%s", (int)(s - t), t, node, s + 2) >= (int)size) {
-        return ocf_fail(OCF_ERR_CONFIGURED,
-                        "parameter '%s' is '%.100s'; give a URI with one %%s for the target's name", param,
-                        t);
+        return ocf_fail(
+            OCF_ERR_CONFIGURED,
+            "invalid parameter '%s' ('%.100s'): expected a URI with one %%s for the name of the target node",
+            param, t);
     }
     return OCF_SUCCESS;
 }
@@ -456,15 +458,15 @@ static int check_ends(struct action *a)
     if (!is_node_name(source) || !is_node_name(target)) {
         return ocf_fail(
             OCF_ERR_ARGS,
-            "VM '%s': cannot migrate it from '%.100s' to '%.100s'; set OCF_RESKEY_CRM_meta_migrate_"
-            "source and _target to names of nodes",
+            "cannot migrate VM '%s' from '%.100s' to '%.100s': OCF_RESKEY_CRM_meta_migrate_source and "
+            "OCF_RESKEY_CRM_meta_migrate_target must be node names",
             vm.name, source, target);
     }
     if (strcasecmp(source, target) == 0 ||
         (strcmp(ocf_action(), "migrate_to") == 0 && strcasecmp(target, here) == 0)) {
         return ocf_fail(OCF_ERR_ARGS,
-                        "VM '%s': cannot migrate it to '%s': it is there already; name another node", vm.name,
-                        target);
+                        "cannot migrate VM '%s' to '%s': the VM is already on that node; choose another node",
+                        vm.name, target);
     }
     return OCF_SUCCESS;
 }
@@ -482,11 +484,11 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
     int pid;
 
     if (end == JOB_TIMED_OUT && m.c.steer.why[0] != '\0') {
-        (void)snprintf(what, sizeof what, "was given up: %s", m.c.steer.why);
+        (void)snprintf(what, sizeof what, "was aborted: %s", m.c.steer.why);
     } else if (end == JOB_TIMED_OUT) { /* it has only been too slow */
-        (void)snprintf(what, sizeof what,
-                       "was not done in its time (%ld ms; %lld MiB of memory were left to copy)",
-                       ocf_timeout_ms(), remaining < 0 ? -1 : remaining >> 20);
+        (void)snprintf(what, sizeof what, "timed out after %s (memory left to copy: %s)",
+                       duration_text(ocf_timeout_ms()).text,
+                       remaining < 0 ? "unknown" : size_text((uint64_t)remaining).text);
     } else if (end == JOB_CANCELLED) {
         (void)snprintf(what, sizeof what, "was cancelled");
     } else {
@@ -499,33 +501,34 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
         if (end == JOB_TIMED_OUT && m.c.steer.pace.pass > 0) {
             ocf_say("busy: yes"); /* nothing was wrong but that */
         }
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': its live migration from %s to %s %s; it runs on at %s",
-                        vm.name, source, target, what, source);
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "live migration of VM '%s' from %s to %s %s; the VM is still running on %s", vm.name,
+                        source, target, what, source);
     }
     if (here == VIRT_PAUSED && virt_never_switched(m.c.why)) {
         ocf_say("switched: no"); /* C5: its memory here is the only one, and can go on */
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': its live migration from %s to %s %s; it has never left %s, where it is %s; "
-                        "is its volume full, or its storage gone?",
+                        "live migration of VM '%s' from %s to %s %s; the VM is still on %s and is %s; check "
+                        "whether its volume is full or unreachable",
                         vm.name, source, target, what, source, virt_state_word(here));
     }
     there = vm_state_at(m.c.route.uri);
     if (m.c.stands_still && here == VIRT_PAUSED && there == VIRT_ABSENT) {
         return ocf_fail(
             OCF_ERR_GENERIC,
-            "VM '%s': its live migration from %s to %s %s; it has never left %s, where its disk fails",
+            "live migration of VM '%s' from %s to %s %s; the VM is still on %s, paused by a disk I/O error",
             vm.name, source, target, what, source);
     }
     pid = qemu_find(vm.uuid);
     if (here == VIRT_ABSENT && there == VIRT_ABSENT && pid == 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': its live migration from %s to %s %s; it runs on neither: it has ended "
-                        "meanwhile, as when its guest shuts down",
+                        "live migration of VM '%s' from %s to %s %s; the VM stopped during the migration "
+                        "(the guest may have shut down) and runs on neither node",
                         vm.name, source, target, what);
     }
     return ocf_fail(OCF_ERR_GENERIC,
-                    "VM '%s': its live migration from %s to %s %s; at %s it is %s (QEMU process %d), at %s "
-                    "it is %s; find out where it lives before anything is resumed",
+                    "live migration of VM '%s' from %s to %s %s; state on %s: %s (QEMU pid %d), on %s: %s; "
+                    "find out which copy is current before resuming either",
                     vm.name, source, target, what, source, virt_state_word(here), pid, target,
                     virt_state_word(there));
 }
@@ -550,19 +553,20 @@ static int check_target(const char *source, const char *target)
     m.c.channel = channel_from(ocf_get("migrate_transport"));
     if (m.c.channel == CHANNEL_COUNT) {
         ocf_say("begun: no");
-        return ocf_fail(OCF_ERR_CONFIGURED, "parameter 'migrate_transport' is '%.100s'; give %s",
+        return ocf_fail(OCF_ERR_CONFIGURED, "invalid parameter 'migrate_transport' ('%.100s'): expected %s",
                         ocf_get("migrate_transport"), CHANNEL_WORDS);
     }
     if (reach(m.c.channel, ocf_get("node_addresses"), m.uri, ocf_left_ms() / 3, &m.c.route, &there, &e) !=
         RC_OK) {
         ocf_say("begun: no");
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot migrate it: %s; it runs on at %s; %s", vm.name,
-                        e.msg, source, e.hint);
+        return ocf_fail(OCF_ERR_GENERIC, "cannot migrate VM '%s': %s; the VM is still running on %s; %s",
+                        vm.name, e.msg, source, e.hint);
     }
     if (there != VIRT_ABSENT) {
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': cannot migrate it: %s has it already, %s; stop that one first", vm.name,
-                        target, virt_state_word(there));
+        return ocf_fail(
+            OCF_ERR_GENERIC,
+            "cannot migrate VM '%s': it already exists on target node %s (state: %s); stop that copy first",
+            vm.name, target, virt_state_word(there));
     }
     return OCF_SUCCESS;
 }
@@ -589,7 +593,7 @@ static int check_running(void)
     if (moves != OCF_SUCCESS) {
         return moves;
     }
-    return ocf_fail(OCF_ERR_GENERIC, "%s; it moves live once it was stopped and started", e.msg);
+    return ocf_fail(OCF_ERR_GENERIC, "%s; stop and start the VM to make live migration possible", e.msg);
 }
 
 static int check_method(void)
@@ -600,7 +604,7 @@ static int check_method(void)
         return OCF_SUCCESS;
     }
     ocf_say("begun: no");
-    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot migrate it: %s%s%s", vm.name, e.msg,
+    return ocf_fail(OCF_ERR_GENERIC, "cannot migrate VM '%s': %s%s%s", vm.name, e.msg,
                     e.hint[0] != '\0' ? "; " : "", e.hint);
 }
 
@@ -613,11 +617,10 @@ static int take_snapshots(void)
         return OCF_SUCCESS;
     }
     ocf_say("begun: no");
-    return ocf_fail(
-        OCF_ERR_GENERIC,
-        "VM '%s': cannot migrate it live: its snapshots would be lost: %s; make room or mend that, "
-        "or delete them: virsh snapshot-list %s",
-        vm.name, e.msg, vm.name);
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "cannot live-migrate VM '%s' because its snapshots would be lost: %s; fix that error, or "
+                    "delete the snapshots (virsh snapshot-list %s)",
+                    vm.name, e.msg, vm.name);
 }
 
 /* D4: what its firmware keeps goes where its disks are already. */
@@ -631,7 +634,8 @@ static int take_firmware(void)
     snapshots_return(m.dom);
     ocf_say("begun: no");
     return ocf_fail(OCF_ERR_GENERIC,
-                    "VM '%s': cannot migrate it live: what its firmware keeps cannot follow its disks: %s",
+                    "cannot live-migrate VM '%s': cannot move its firmware state (UEFI variables, TPM) to "
+                    "the volume of its disks: %s",
                     vm.name, e.msg);
 }
 
@@ -646,9 +650,12 @@ static int say_firmware(void)
     }
     free(m.xml);
     m.xml = NULL;
-    return rc == RC_OK ? OCF_SUCCESS
-                       : ocf_fail(OCF_ERR_GENERIC, "VM '%s' has moved, but its definition cannot be told: %s",
-                                  vm.name, e.msg);
+    return rc == RC_OK
+               ? OCF_SUCCESS
+               : ocf_fail(
+                     OCF_ERR_GENERIC,
+                     "VM '%s' was migrated, but its new definition cannot be reported to the cluster: %s",
+                     vm.name, e.msg);
 }
 
 static int migrate_dom(const char *source, const char *target)
@@ -667,9 +674,10 @@ static int migrate_dom(const char *source, const char *target)
         if (!virt_may_have_moved(m.dom)) {
             ocf_say("begun: no"); /* C5: paused by a full volume, or by hand, it can go on here */
         }
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': cannot migrate it live: it is %s; save and restore it instead", vm.name,
-                        virt_state_word(state));
+        return ocf_fail(
+            OCF_ERR_GENERIC,
+            "cannot live-migrate VM '%s' in state %s; use quick migration (save and restore) instead",
+            vm.name, virt_state_word(state));
     }
     rc = check_running();
     rc = rc == OCF_SUCCESS ? check_target(source, target) : rc;
@@ -687,11 +695,10 @@ static int migrate_dom(const char *source, const char *target)
 
         if (here == VIRT_CRASHED && m.c.steer.switched) {
             copying_end_halves(&m.c);
-            return ocf_fail(
-                OCF_ERR_GENERIC,
-                "VM '%s' has crashed: it went on at %s, and the rest of its memory could not follow "
-                "from %s (post_copy): %s",
-                vm.name, target, source, m.c.why);
+            return ocf_fail(OCF_ERR_GENERIC,
+                            "VM '%s' crashed during post-copy migration: it was already running on %s, but "
+                            "its remaining memory could not be copied from %s: %s",
+                            vm.name, target, source, m.c.why);
         }
         /* libvirt may have gone on without us. It says "migrated" only once the target has confirmed it. */
         if (here != VIRT_ABSENT || !ending_was(vm.name, "migrated", since)) {
@@ -705,8 +712,8 @@ static int migrate_dom(const char *source, const char *target)
     left = qemu_wait_end(vm.uuid, ocf_left_ms());
     if (left != 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s' has moved to %s, but its QEMU process %d at %s has not ended (C4)", vm.name,
-                        target, left, source);
+                        "VM '%s' was migrated to %s, but its old QEMU process %d on %s has not exited (C4)",
+                        vm.name, target, left, source);
     }
     copying_say_moved(&m.c, began);
     return say_firmware();
@@ -730,7 +737,7 @@ static int prepare_migrate_to(struct action *a)
 static int unmet_migrate_to(struct action *a, enum action_unmet what)
 {
     if (what == UNMET_RUNNING) {
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot migrate it: it does not run on %s", vm.name,
+        return ocf_fail(OCF_ERR_GENERIC, "cannot migrate VM '%s': it is not running on %s", vm.name,
                         ocf_meta("migrate_source"));
     }
     if (what == UNMET_LIBVIRT) {
@@ -804,11 +811,10 @@ static int migrate_from(struct action *a)
 
     ocf_say("state: %s", virt_state_word(state));
     if (state != wanted) {
-        return ocf_fail(
-            OCF_ERR_GENERIC,
-            "VM '%s' has not arrived from %s: here it is %s; does it run there? stop it here with force=1 "
-            "unless it is absent",
-            vm.name, ocf_meta("migrate_source"), virt_state_word(state));
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "VM '%s' has not arrived from %s (state on this host: %s); check whether it still "
+                        "runs on the source node, and stop any copy on this host with force=1",
+                        vm.name, ocf_meta("migrate_source"), virt_state_word(state));
     }
     say_figures(dom);
     return state == VIRT_RUNNING ? vm_check_exclusive(dom) : OCF_SUCCESS;
@@ -819,7 +825,7 @@ const struct action_row action_migrate_from = {
     .name = "migrate_from",
     .timeout_s = 60,
     .needs = NEEDS_UUID | NEEDS_LIBVIRT,
-    .hangs = "libvirtd or the disks' storage",
+    .hangs = "libvirtd or the VM's storage",
     .prepare = check_ends,
     .run = migrate_from,
 };

@@ -37,16 +37,15 @@ static bool is_held(char out[300])
 
     for (size_t i = 0; i < m.n; i++) {
         if (virDomainGetBlockJobInfo(m.dom, m.v[i].disk, &info, 0) == 1) {
-            (void)snprintf(
-                out, 300,
-                "disk %s has a block job already; see: virsh blockjob %.60s %s --info; it ends with: "
-                "--abort",
-                m.v[i].disk, vm.name, m.v[i].disk);
+            (void)snprintf(out, 300,
+                           "disk %s already has an active block job; wait for it, or cancel it: virsh "
+                           "blockjob %.60s %s --abort",
+                           m.v[i].disk, vm.name, m.v[i].disk);
             return true;
         }
     }
     if (virDomainGetJobInfo(m.dom, &job) == 0 && job.type != VIR_DOMAIN_JOB_NONE) {
-        (void)snprintf(out, 300, "a backup or a dump of it is in progress; see: virsh domjobinfo %.60s",
+        (void)snprintf(out, 300, "a backup or dump of the VM is in progress (virsh domjobinfo %.60s)",
                        vm.name);
         return true;
     }
@@ -103,8 +102,9 @@ static int begin(const struct mirror *v)
                                      limit > 0 ? limit : 1);
     }
     rc = rc == 0 ? copy(v, xml, params, n, flags) : rc;
-    rc = rc == 0 ? RC_OK
-                 : err_set(&why, RC_FAILED, "the copy of disk %s cannot begin: %s", v->disk, virt_why());
+    rc = rc == 0
+             ? RC_OK
+             : err_set(&why, RC_FAILED, "cannot start the block copy of disk %s: %s", v->disk, virt_why());
     virTypedParamsFree(params, n);
     return rc;
 }
@@ -189,7 +189,7 @@ static int switch_all(void)
         if (!v->switched &&
             virDomainBlockJobAbort(m.dom, v->disk,
                                    VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT | VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC) < 0) {
-            (void)err_set(&why, RC_FAILED, "disk %s does not take its new file: %s", v->disk, virt_why());
+            (void)err_set(&why, RC_FAILED, "cannot switch disk %s to its new file: %s", v->disk, virt_why());
             break;
         }
     }
@@ -197,8 +197,8 @@ static int switch_all(void)
     for (size_t i = 0; i < m.n; i++) {
         if (!m.v[i].switched) {
             return why.msg[0] ? RC_FAILED
-                              : err_set(&why, RC_FAILED, "disk %s has not taken its new file%s", m.v[i].disk,
-                                        ended ? "" : " in time");
+                              : err_set(&why, RC_FAILED, "disk %s did not switch to its new file%s",
+                                        m.v[i].disk, ended ? "" : " in time");
         }
     }
     return RC_OK;
@@ -212,10 +212,10 @@ static int say_definition(void)
     struct err e = ERR_INIT;
     AUTO_FREE char *live = virDomainGetXMLDesc(m.dom, 0);
     int rc = live != NULL ? vm_tell_moved(live, &e)
-                          : err_set(&e, RC_FAILED, "cannot read its XML: %s", virt_why());
+                          : err_set(&e, RC_FAILED, "cannot read the domain XML: %s", virt_why());
 
     if (rc != RC_OK) {
-        (void)err_set(&why, rc, "its definition cannot be told: %s", e.msg);
+        (void)err_set(&why, rc, "cannot report the VM's new definition to the cluster: %s", e.msg);
     }
     return rc;
 }
@@ -227,16 +227,17 @@ static int fail(bool suspended)
     enum virt_state state;
 
     if (suspended && (!switching || (ended && !any_switched())) && virDomainResume(m.dom) < 0) {
-        ocf_say("note: it could not be resumed: %s", virt_why());
+        ocf_say("note: cannot resume the VM: %s", virt_why());
     }
     mirrors_drop_files(&m);
     /* D2: where some have the new files, which are the same, that is what it goes on with. */
     ocf_say("settled: %s", ended && say_definition() == RC_OK ? "yes" : "no");
     state = virt_state(m.dom);
     ocf_say("state: %s", virt_state_word(state));
-    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': its disks have not moved%s: %s%s%s; on this host it is %s%s",
-                    vm.name, any_switched() ? " all" : "", why.msg, why.hint[0] ? "; " : "", why.hint,
-                    virt_state_word(state), ended ? "" : ", and a copy of a disk has not ended yet");
+    return ocf_fail(
+        OCF_ERR_GENERIC, "storage migration of VM '%s' failed%s: %s%s%s; state of the VM on this host: %s%s",
+        vm.name, any_switched() ? " after some disks had moved" : "", why.msg, why.hint[0] ? "; " : "",
+        why.hint, virt_state_word(state), ended ? "" : "; a block copy is still active");
 }
 
 /* What libvirt knows of its snapshots and checkpoints is looked for beside its first disk. */
@@ -247,7 +248,7 @@ static int copy_snapshots(void)
     if (m.folder == NULL || snapshots_move(m.dom, m.folder, &e) == RC_OK) {
         return RC_OK;
     }
-    return err_set(&why, RC_IO, "the descriptions of its snapshots cannot move: %s", e.msg);
+    return err_set(&why, RC_IO, "cannot move the VM's snapshot metadata: %s", e.msg);
 }
 
 static int move(void)
@@ -267,7 +268,7 @@ static int move(void)
     stopped = ocf_now_ms();
     if (rc == RC_OK && state == VIRT_RUNNING) {
         suspended = virDomainSuspend(m.dom) == 0;
-        rc = suspended ? RC_OK : err_set(&why, RC_FAILED, "it cannot be suspended: %s", virt_why());
+        rc = suspended ? RC_OK : err_set(&why, RC_FAILED, "cannot pause the VM: %s", virt_why());
     }
     rc = rc == RC_OK ? mirrors_watch(&m, true, &why) : rc;
     rc = rc == RC_OK ? switch_all() : rc;
@@ -285,7 +286,7 @@ static int move(void)
 static int refuse(void)
 {
     ocf_say("begun: no");
-    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': its disks cannot move: %s%s%s", vm.name, why.msg,
+    return ocf_fail(OCF_ERR_GENERIC, "cannot move the disks of VM '%s': %s%s%s", vm.name, why.msg,
                     why.hint[0] ? "; " : "", why.hint);
 }
 
@@ -295,7 +296,7 @@ static int settle(void)
     int rc = RC_OK;
 
     if (!end_copies()) {
-        rc = why.msg[0] ? RC_FAILED : err_set(&why, RC_FAILED, "a copy of a disk does not end");
+        rc = why.msg[0] ? RC_FAILED : err_set(&why, RC_FAILED, "a block copy job could not be stopped");
     }
     rc = rc == RC_OK ? say_definition() : rc;
     ocf_say("state: %s", virt_state_word(virt_state(m.dom)));
@@ -303,7 +304,8 @@ static int settle(void)
         ocf_say("settled: yes");
         return OCF_SUCCESS;
     }
-    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': which files it has is not known yet: %s", vm.name, why.msg);
+    return ocf_fail(OCF_ERR_GENERIC, "cannot determine yet which disk files VM '%s' uses: %s", vm.name,
+                    why.msg);
 }
 
 static bool is_done(void)
@@ -322,7 +324,7 @@ static int mirror(void)
     int rc;
 
     if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
-        (void)err_set(&why, RC_REFUSED, "it is %s", virt_state_word(state));
+        (void)err_set(&why, RC_REFUSED, "the VM's state is %s", virt_state_word(state));
         return refuse();
     }
     rc = mirrors_init(&m, true, &why);
@@ -373,7 +375,7 @@ static int run_settle(struct action *a)
 static int unmet(struct action *a, enum action_unmet what)
 {
     ocf_say("begun: no");
-    return what == UNMET_RUNNING ? ocf_fail(OCF_ERR_GENERIC, "VM '%s': it does not run on this host", vm.name)
+    return what == UNMET_RUNNING ? ocf_fail(OCF_ERR_GENERIC, "VM '%s' is not running on this host", vm.name)
                                  : action_unmet(a, what);
 }
 
@@ -388,8 +390,8 @@ static int prepare_mirror(struct action *a)
 const struct action_row action_mirror = {
     .name = "mirror",
     .timeout_s = 604800,
-    .description = "copies a running VM's disks to new files, which it has from then on; leaves it paused, "
-                   "and says its new definition. A failure before that moment leaves all as it was.",
+    .description = "copies a running VM's disks to new files and switches the VM to them. Leaves the VM "
+                   "paused and prints its new domain XML. A failure before the switch changes nothing.",
     .needs = NEEDS_DEFINITION | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
     .hangs = "libvirtd or a volume of the VM",
     .prepare = prepare_mirror,
@@ -400,7 +402,7 @@ const struct action_row action_mirror = {
 const struct action_row action_settle = {
     .name = "settle",
     .timeout_s = 60,
-    .description = "ends what is left of a mirror whose agent has died, and says which files the VM has.",
+    .description = "cleans up after an interrupted mirror action, and reports which disk files the VM uses.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
     .unmet = unmet,
     .run = run_settle,

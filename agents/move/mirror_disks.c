@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
+#include "common/units.h"
 #include "domain/xml_read.h"
 #include "base/bounded.h"
 #include "base/files.h"
@@ -80,7 +81,7 @@ static int add(struct mirrors *m, size_t disk, const char *from, const char *to,
     struct mirror *v = &m->v[m->n];
 
     if (m->n == MIRRORS_MAX) {
-        return err_set(e, RC_REFUSED, "more than %d disks cannot move at once", MIRRORS_MAX);
+        return err_set(e, RC_REFUSED, "cannot move more than %d disks at a time", MIRRORS_MAX);
     }
     *v = (struct mirror){.from = from, .to = to, .format = image_format(k)};
     v->old_format = v->format;
@@ -121,7 +122,7 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
         if (firmware_folder_is(from)) {
             m->folder = to;
         } else if (!find_disk(m, from, to, &disk)) {
-            rc = all ? err_set(e, RC_NOT_FOUND, "'%s' is no image of the running VM any more", from) : RC_OK;
+            rc = all ? err_set(e, RC_NOT_FOUND, "the running VM no longer uses image '%s'", from) : RC_OK;
         } else if (image_is_medium(&m->live.disks[disk])) {
             ocf_say("stays: %s",
                     from); /* another medium in its drive is nothing that a guest would not notice */
@@ -220,12 +221,12 @@ static int reconnect(struct mirrors *m, struct err *e)
             }
             (void)virConnectClose(new);
             if (found == 0) {
-                return err_set(e, RC_NOT_FOUND, "it has ended meanwhile");
+                return err_set(e, RC_NOT_FOUND, "the VM stopped during the copy");
             }
         }
         ocf_sleep_ms(LOOK_MS);
     } while (ocf_now_ms() < until);
-    return err_set(e, RC_UNREACHABLE, "libvirtd does not answer any more");
+    return err_set(e, RC_UNREACHABLE, "libvirtd stopped responding");
 }
 
 int mirrors_look(struct mirrors *m, struct err *e)
@@ -256,18 +257,18 @@ static void folder_of(const char *path, char out[PATH_MAX])
 
 static int check_qcow2(const struct mirror *v, const struct qcow2 *q, struct err *e)
 {
-    const char *has = q->snapshots > 0 ? "internal snapshots, which a running VM's copy would lose"
-                      : q->encrypted   ? "encrypted contents, which cannot be copied while it runs"
-                      : q->data_file   ? "its contents in another file, which cannot be copied while it runs"
-                                       : NULL;
+    const char *has = q->snapshots > 0 ? "internal snapshots, which would be lost in a live storage migration"
+                      : q->encrypted   ? "encrypted contents, which cannot be copied while the VM is running"
+                      : q->data_file ? "an external data file, which cannot be copied while the VM is running"
+                                     : NULL;
 
     if (has == NULL) {
         return RC_OK;
     }
     (void)err_set(e, RC_REFUSED, "disk %s (%s) has %s", v->disk, v->from, has);
-    err_hint(e, q->snapshots > 0
-                    ? "delete them (virsh snapshot-delete), or stop the VM: then they move as well"
-                    : "stop the VM first: then it moves as it is");
+    err_hint(e, q->snapshots > 0 ? "delete the snapshots (virsh snapshot-delete), or stop the VM first so "
+                                   "that they move with the disk"
+                                 : "stop the VM, then move the disk");
     return RC_REFUSED;
 }
 
@@ -331,11 +332,10 @@ static int check_room(const struct mirrors *m, const struct mirror *first, struc
     }
     return rc == RC_OK
                ? RC_OK
-               : err_set(
-                     e, RC_REFUSED,
-                     "its disks take %llu MiB, and in '%s' %llu MiB are free, of which %llu stay for the VMs "
-                     "there; make room first",
-                     need >> 20, folder, room >> 20, VOLUME_RESERVE >> 20);
+               : err_set(e, RC_REFUSED,
+                         "not enough free space: the disks need %s, but '%s' has %s free, including "
+                         "%s reserved for running VMs; free some space first",
+                         size_text(need).text, folder, size_text(room).text, size_text(VOLUME_RESERVE).text);
 }
 
 /* ---- making them ---- */
@@ -345,11 +345,12 @@ static int fill_raw(const struct mirrors *m, const struct mirror *v, int fd, str
     unsigned long long size = size_of(m, v);
 
     if (size == 0) {
-        return err_set(e, RC_FAILED, "libvirt does not tell the size of disk %s: %s", v->disk, virt_why());
+        return err_set(e, RC_FAILED, "cannot get the size of disk %s from libvirt: %s", v->disk, virt_why());
     }
-    return ftruncate(fd, (off_t)size) == 0 ? RC_OK
-                                           : err_set(e, RC_IO, "cannot make '%s' as large as disk %s: %s",
-                                                     v->to, v->disk, strerror(errno));
+    return ftruncate(fd, (off_t)size) == 0
+               ? RC_OK
+               : err_set(e, RC_IO, "cannot resize '%s' to the size of disk %s: %s", v->to, v->disk,
+                         strerror(errno));
 }
 
 static int fill_qcow2(const struct mirror *v, struct err *e)
@@ -378,12 +379,14 @@ static int make(struct mirrors *m, struct mirror *v, struct err *e)
     int fd, rc;
 
     if (strcmp(v->format, "raw") != 0 && strcmp(v->format, "qcow2") != 0) {
-        return err_set(e, RC_REFUSED, "disk %s (%s) is a %s image: only raw and qcow2 move while a VM runs",
-                       v->disk, v->from, v->format);
+        return err_set(
+            e, RC_REFUSED,
+            "disk %s (%s) has format %s; only raw and qcow2 images can be moved while the VM is running",
+            v->disk, v->from, v->format);
     }
     fd = open(v->to, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
-        return err_set(e, RC_IO, "cannot make '%s': %s", v->to, strerror(errno));
+        return err_set(e, RC_IO, "cannot create '%s': %s", v->to, strerror(errno));
     }
     v->made = true;
     if (stat(v->from, &st) == 0 && S_ISREG(st.st_mode)) {

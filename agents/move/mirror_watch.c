@@ -7,6 +7,7 @@
 
 #include "base/bounded.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "base/ocf.h"
 #include "base/virt.h"
 
@@ -114,9 +115,9 @@ static int check_lost(const struct mirrors *m, struct err *e)
         const struct mirror *v = &m->v[i];
 
         if (!v->switched && v->state == MIRROR_NONE) {
-            return err_set(e, RC_FAILED, "the copy of disk %s to '%s' has ended: %s", v->disk, v->to,
-                           mirror_is_full(v) ? "that volume is full"
-                                             : "it could not be written, or was aborted");
+            return err_set(e, RC_FAILED, "the copy of disk %s to '%s' failed: %s", v->disk, v->to,
+                           mirror_is_full(v) ? "the target volume is full"
+                                             : "a write failed, or the block job was aborted");
         }
     }
     return RC_OK;
@@ -127,15 +128,16 @@ static int stalled(struct err *e)
     if (p.total - p.left > p.done + SMALL) {
         (void)err_set(
             e, RC_TIMED_OUT,
-            "its guest writes as fast as its disks can be copied: %llu MiB are left again and again",
-            p.left >> 20);
-        err_hint(e, "move it when it writes less, %slet it stand still for the rest: --quick",
-                 ocf_int("limit") > 0 ? "raise the limit, or " : "or ");
+            "the disk copy cannot catch up, because the guest writes as fast as the data is copied (%s left)",
+            size_text(p.left).text);
+        err_hint(e, "retry when the VM is less busy, %sadd --quick to pause the VM for the rest of the copy",
+                 ocf_int("limit") > 0 ? "raise the bandwidth limit, or " : "or ");
         return RC_TIMED_OUT;
     }
-    return err_set(e, RC_TIMED_OUT,
-                   "nothing was copied for %ld s (%llu MiB are left): does the volume that it moves to hang?",
-                   ocf_int("stall_ms") / 1000, p.left >> 20);
+    return err_set(
+        e, RC_TIMED_OUT,
+        "the disk copy made no progress for %s (%s left); check whether the target volume is hanging",
+        duration_text(ocf_int("stall_ms")).text, size_text(p.left).text);
 }
 
 /* still: the guest stands still; so all has to be there. */
@@ -164,7 +166,7 @@ int mirrors_watch(struct mirrors *m, bool still, struct err *e)
         }
         count(m);
         if (bounded_cancelled()) {
-            return err_set(e, RC_FAILED, "it was cancelled");
+            return err_set(e, RC_FAILED, "the operation was cancelled");
         }
         if (is_enough(m, still)) {
             return RC_OK;

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
+#include "common/units.h"
 #include "domain/rename.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
@@ -133,7 +134,7 @@ static int open_pipe(struct err *e)
     (void)unlink(r.pipe);
     r.out = mkfifo(r.pipe, 0600) == 0 ? open(r.pipe, O_RDWR | O_NONBLOCK | O_CLOEXEC) : -1;
     if (r.out < 0) {
-        return err_set(e, RC_IO, "cannot make '%s': %s", r.pipe, strerror(errno));
+        return err_set(e, RC_IO, "cannot create '%s': %s", r.pipe, strerror(errno));
     }
     (void)fcntl(r.out, F_SETPIPE_SZ, PIPE_SIZE);
     return RC_OK;
@@ -141,16 +142,17 @@ static int open_pipe(struct err *e)
 
 static int stopped(struct err *e)
 {
-    return bounded_cancelled() ? err_set(e, RC_FAILED, "nobody waits for it any more")
+    return bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled")
            : r.restored < 0    ? err_set(e, RC_FAILED, "%s", r.why)
-           : ocf_left_ms() < 0 ? err_set(e, RC_FAILED, "it was not done in its time")
+           : ocf_left_ms() < 0 ? err_set(e, RC_FAILED, "the operation timed out")
                                : RC_OK;
 }
 
 static int stalled(long read_at, struct err *e)
 {
     return ocf_now_ms() - read_at > STALL_MS
-               ? err_set(e, RC_TIMED_OUT, "libvirt has read none of its memory for %d s", STALL_MS / 1000)
+               ? err_set(e, RC_TIMED_OUT, "libvirt has not read any of the saved memory for %s",
+                         duration_text(STALL_MS).text)
                : stopped(e);
 }
 
@@ -215,13 +217,14 @@ static ssize_t take(uint64_t upto, struct err *e)
 
     while ((n = pread(r.data, r.chunk, whole, (off_t)r.at)) < (ssize_t)want) {
         if (n < 0 || ocf_now_ms() > until) {
-            return err_set(e, RC_IO, "cannot read its memory: %s",
-                           n < 0 ? strerror(errno) : "it is shorter here than at its source");
+            return err_set(e, RC_IO, "cannot read the saved memory: %s",
+                           n < 0 ? strerror(errno)
+                                 : "the file is shorter on this node than on the source node");
         }
         ocf_sleep_ms(LOOK_MS);
     }
     if (r.at == 0 && !growing_finish_head(r.chunk, want)) {
-        return err_set(e, RC_CORRUPT, "it does not begin as libvirt's files do");
+        return err_set(e, RC_CORRUPT, "the saved memory does not start with a libvirt save header");
     }
     growing_sum_add(r.sum, r.chunk, want);
     r.at += want;
@@ -232,7 +235,9 @@ static int compare(const struct growing *g, struct err *e)
 {
     return hash_eq(growing_sum_now(r.sum), g->sum)
                ? RC_OK
-               : err_set(e, RC_CORRUPT, "what is read here is not what its source has written");
+               : err_set(
+                     e, RC_CORRUPT,
+                     "checksum mismatch: the data read on this node differs from what the source node wrote");
 }
 
 /* Reads and passes on what there is up to there, but for the last chunk of the whole file: *last. */
@@ -262,7 +267,8 @@ static int finish(const struct growing *g, ssize_t last, struct state *st, struc
 
     if (rc == RC_OK && (strcmp(st->tag, g->tag) != 0 || strcmp(st->uuid, vm.uuid) != 0 ||
                         st->bytes != g->bytes || !hash_eq(st->checksum, g->sum) || last == 0)) {
-        rc = err_set(e, RC_CORRUPT, "'%s' is not about what was read", f.meta);
+        rc = err_set(e, RC_CORRUPT, "metadata file '%s' does not match the saved memory that was read",
+                     f.meta);
     }
     rc = rc == RC_OK ? state_check_disks(st, e) : rc;
     rc = rc == RC_OK ? feed(r.chunk, (size_t)last, e) : rc;
@@ -293,15 +299,17 @@ static int receive(struct state *st, struct err *e)
         if (known == RC_OK && strcmp(g.tag, f.tag) == 0) {
             heard = g.beat != beat ? ocf_now_ms() : heard;
             beat = g.beat;
-            rc = g.is == GROWING_GIVEN_UP ? err_set(e, RC_REFUSED, "its source saves it as ever")
-                                          : follow(&g, &last, e);
+            rc = g.is == GROWING_GIVEN_UP
+                     ? err_set(e, RC_REFUSED, "the source node fell back to a normal save")
+                     : follow(&g, &last, e);
             if (rc == RC_OK && g.is == GROWING_WHOLE) {
                 return finish(&g, last, st, e);
             }
         }
         if (rc == RC_OK && r.at == before) {
-            rc = ocf_now_ms() - heard > SILENT_MS ? err_set(e, RC_UNREACHABLE, "its source is silent")
-                                                  : stopped(e);
+            rc = ocf_now_ms() - heard > SILENT_MS
+                     ? err_set(e, RC_UNREACHABLE, "the source node stopped reporting progress")
+                     : stopped(e);
             ocf_sleep_ms(LOOK_MS);
         }
     }
@@ -354,7 +362,7 @@ static int nothing_here(void)
     }
     return found == 0 && qemu_find(vm.uuid) == 0
                ? vm_refuse_other_starters(r.conn)
-               : ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot receive it: it may exist on this host already",
+               : ocf_fail(OCF_ERR_GENERIC, "cannot receive VM '%s': it may already exist on this host",
                           vm.name);
 }
 
@@ -374,7 +382,9 @@ static int run_receive(struct action *a)
     if (rc == OCF_SUCCESS && (receive(&st, &e) != RC_OK || leave_note(&st, NULL, &e) != RC_OK)) {
         undo();
         (void)leave_note(&st, e.msg, NULL);
-        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': it does not come while it runs: %s", vm.name, e.msg);
+        rc = ocf_fail(OCF_ERR_GENERIC,
+                      "cannot preload the memory of VM '%s' while it runs on the source node: %s", vm.name,
+                      e.msg);
     }
     (void)unlink(r.pipe);
     return rc;
@@ -395,8 +405,8 @@ static int prepare_receive(struct action *a)
 const struct action_row action_receive = {
     .name = "receive",
     .timeout_s = 600,
-    .description = "reads a VM's memory here while another host saves it with warm=1, into a domain that "
-                   "stands paused; restore with warm=1 takes it.",
+    .description = "reads a VM's memory into a paused domain on this host while another host saves the VM "
+                   "with warm=1. A restore with warm=1 then uses that domain.",
     .needs = NEEDS_UUID | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_LIBVIRT,
     .params = {"state_file", "tag"},
     .prepare = prepare_receive,
@@ -408,8 +418,8 @@ const struct action_row action_receive = {
 static int refuse(const char *what)
 {
     return ocf_fail(OCF_ERR_GENERIC,
-                    "VM '%s': its saved state '%s' is not restored (S7): %s; nothing was started; start the "
-                    "VM cold instead",
+                    "cannot restore VM '%s' from saved state '%s': %s; nothing was started; cold boot the VM "
+                    "instead (S7)",
                     vm.name, f.file, what);
 }
 
@@ -417,10 +427,10 @@ static int refuse(const char *what)
 static int check_owner(const struct state *st, struct err *e)
 {
     if (strcmp(st->uuid, vm.uuid) != 0) {
-        return err_set(e, RC_REFUSED, "it is of another VM, %s", st->uuid);
+        return err_set(e, RC_REFUSED, "the state belongs to another VM (%s)", st->uuid);
     }
     if (strcmp(st->tag, f.tag) != 0) {
-        return err_set(e, RC_REFUSED, "its tag is '%s', wanted is '%s'", st->tag, f.tag);
+        return err_set(e, RC_REFUSED, "the state has tag '%s' instead of '%s'", st->tag, f.tag);
     }
     return RC_OK;
 }
@@ -436,11 +446,11 @@ static int check(const struct state *st, struct err *e)
         rc = state_checksum(f.file, &bytes, &sum, e);
     }
     if (rc == RC_OK && (bytes != st->bytes || !hash_eq(sum, st->checksum))) {
-        rc = err_set(e, RC_CORRUPT, "the file is damaged: its %s differs from the save's",
+        rc = err_set(e, RC_CORRUPT, "the file is damaged: its %s has changed since the save",
                      bytes != st->bytes ? "size" : "checksum");
     }
     return rc == RC_OK && bounded_cancelled()
-               ? err_set(e, RC_FAILED, "it was cancelled or not done in its time")
+               ? err_set(e, RC_FAILED, "the operation was cancelled or timed out")
                : rc;
 }
 
@@ -476,7 +486,7 @@ static int absent(virConnectPtr conn, const struct state *st, bool *received)
         (void)receive_took(st); /* says why not */
     }
     if (found < 0) {
-        return vm_fail("ask libvirt about it");
+        return vm_fail("query libvirt for");
     }
     if (*received) {
         return OCF_SUCCESS;
@@ -484,7 +494,7 @@ static int absent(virConnectPtr conn, const struct state *st, bool *received)
     tpm_end(vm.uuid); /* that of a launch that was given up */
     if (found > 0 || qemu_find(vm.uuid) != 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': cannot restore it: it exists on this host already; stop it first", vm.name);
+                        "cannot restore VM '%s': it already exists on this host; stop it first", vm.name);
     }
     return OCF_SUCCESS;
 }
@@ -507,7 +517,7 @@ static int begin_with_cpu(const char *saved)
     xmlNode *root = xmlDocGetRootElement(vm.domain.tree), *old = xml_child(root, "cpu", true), *cpu;
     CLEANUP(domain_fini) struct domain was = {.tree = NULL};
     struct err e = ERR_INIT;
-    int rc = domain_load(saved, strlen(saved), "the domain in the saved state", &was, &e);
+    int rc = domain_load(saved, strlen(saved), "the domain XML in the saved state", &was, &e);
 
     cpu = rc == RC_OK ? xml_child(xmlDocGetRootElement(was.tree), "cpu", true) : NULL;
     if (rc == RC_OK && old != NULL) {
@@ -533,7 +543,7 @@ static int renamed(virConnectPtr conn, const struct state *st, char **xml)
     }
     saved = virDomainSaveImageGetXMLDesc(conn, f.file, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
     if (saved == NULL) {
-        return vm_fail("read the domain in its saved state");
+        return vm_fail("read the domain XML in the saved state of");
     }
     if (st->moved_ms != 0) {
         int rc = begin_with_cpu(saved);
@@ -552,7 +562,7 @@ static int restore_file(virConnectPtr conn, const struct state *st)
     int rc = renamed(conn, st, &xml);
 
     if (rc == OCF_SUCCESS && virDomainRestoreFlags(conn, f.file, xml, VIR_DOMAIN_SAVE_PAUSED) < 0) {
-        rc = vm_fail_start("restore it");
+        rc = vm_fail_start("restore");
     }
     free(xml);
     return rc;
@@ -583,8 +593,8 @@ static int restore_in(virConnectPtr conn, const struct state *st, long checksum_
     ocf_say("state: %s", virt_state_word(state));
     if (bounded_cancelled() || state != VIRT_PAUSED) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': the restore %s and was undone; its state file is as it was", vm.name,
-                        state != VIRT_PAUSED ? "did not leave it paused" : "was cancelled");
+                        "VM '%s': the restore %s and was rolled back; the saved state is unchanged", vm.name,
+                        state != VIRT_PAUSED ? "did not leave the VM paused" : "was cancelled");
     }
     ocf_say("restored: checksum_ms=%ld restore_ms=%ld", checksum_ms, ocf_now_ms() - began);
     return OCF_SUCCESS;
@@ -606,8 +616,9 @@ static int bring_firmware(const struct state *st)
     struct err e = ERR_INIT;
 
     if (!*ocf_get("config")) {
-        return st->moved_ms != 0 ? refuse("it is from another site, and the VM's definition is not given")
-                                 : OCF_SUCCESS;
+        return st->moved_ms != 0
+                   ? refuse("the state comes from another site, and parameter 'config' is not set")
+                   : OCF_SUCCESS;
     }
     if (vm_definition(&vm.domain, &e) != RC_OK) {
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
@@ -653,8 +664,8 @@ static int restore(struct action *a)
 const struct action_row action_restore = {
     .name = "restore",
     .timeout_s = 600,
-    .description =
-        "reads it back, paused; refused when the tag, the file or a disk is not as it was at the save.",
+    .description = "restores the VM from state_file and leaves it paused. Fails if the tag, the file or a "
+                   "disk has changed since the save.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_LIBVIRT,
     .params = {"state_file", "tag"},
     .prepare = prepare_files,

@@ -56,8 +56,8 @@ static unsigned list_tls(const char *addresses, struct route *routes, unsigned m
 static const char *plain(const char *why)
 {
     return strstr(why, "verify peer's certificate") != NULL || strstr(why, "TLS confirmation") != NULL
-               ? "the certificate of one of the two hosts has expired, was revoked or is another cluster's: "
-                 "clusterctl validate says which"
+               ? "the certificate of one of the two hosts is expired, revoked or from another cluster; to "
+                 "see which, run: clusterctl validate"
                : why;
 }
 
@@ -78,9 +78,10 @@ static unsigned list_routes(enum channel channel, const char *addresses, const c
         (void)snprintf(routes[n++].uri, sizeof routes->uri, "%s", uri);
     } else if (n == 0) {
         (void)err_set(err, RC_REFUSED,
-                      "migration_transport=tls, and corosync.conf has no IP address of that host: '%.200s'",
+                      "migration_transport=tls requires an IP address for the target node, but corosync.conf "
+                      "has none (found '%.200s')",
                       addresses);
-        err_hint(err, "certificates need one: write ring0_addr there as an IP address, on all hosts");
+        err_hint(err, "set that node's ring0_addr to an IP address in corosync.conf on all nodes");
     }
     return n;
 }
@@ -106,17 +107,18 @@ int reach(enum channel channel, const char *addresses, const char *uri, long ms,
             channel_set(channel, route);
             return RC_OK;
         }
-        len += (size_t)snprintf(why + len, sizeof why - len, "%s'%s' (%s)", i > 0 ? ", nor at " : "",
+        len += (size_t)snprintf(why + len, sizeof why - len, "%s'%s' (%s)", i > 0 ? " or at " : "",
                                 route->uri, plain(e.msg));
         len = len < sizeof why ? len : sizeof why - 1;
     }
     if (channel == CHANNEL_TLS) {
-        (void)err_set(err, RC_UNREACHABLE, "migration_transport=tls, and libvirt cannot be reached at %.440s",
-                      why);
-        err_hint(err, "clusterctl validate says which host lacks a good certificate; or: " CHANNEL_ANY);
+        (void)err_set(err, RC_UNREACHABLE,
+                      "cannot reach libvirt over TLS (required by migration_transport=tls) at %.440s", why);
+        err_hint(err,
+                 "check the certificates (clusterctl validate), or allow other transports: " CHANNEL_ANY);
     } else {
-        (void)err_set(err, RC_UNREACHABLE, "libvirt cannot be reached at %.480s", why);
-        err_hint(err, "try: virsh -c %s list", routes[0].uri);
+        (void)err_set(err, RC_UNREACHABLE, "cannot reach libvirt at %.480s", why);
+        err_hint(err, "test the connection: virsh -c %s list", routes[0].uri);
     }
     return RC_UNREACHABLE;
 }
@@ -139,8 +141,8 @@ static int print_route(struct action *a)
 const struct action_row action_reach = {
     .name = "reach",
     .timeout_s = 30,
-    .description =
-        "prints the URI by which this host reaches the libvirt at node_addresses or else at hypervisor.",
+    .description = "prints the URI at which this host can reach another host's libvirt, trying "
+                   "node_addresses first and then hypervisor.",
     .run = print_route,
 };
 
@@ -231,7 +233,7 @@ static void note(struct lanes *l, const struct lane *lane, const char *why)
     size_t len = strlen(l->passed);
 
     (void)snprintf(l->passed + len, sizeof l->passed - len, "%s%s%s%s%s", len > 0 ? "; " : "",
-                   lane->name[0] != '\0' ? "network '" : "corosync's network", lane->name,
+                   lane->name[0] != '\0' ? "network '" : "the corosync network", lane->name,
                    lane->name[0] != '\0' ? "' " : " ", why);
 }
 
@@ -263,7 +265,7 @@ void lanes_try(struct lanes *l)
     }
     for (unsigned i = 0;
          i + 1 < was.n && !answers[i] && n > 0 && strcmp(l->lane[0].name, was.lane[i].name) != 0; i++) {
-        note(l, &was.lane[i], "does not answer");
+        note(l, &was.lane[i], "is unreachable");
     }
 }
 

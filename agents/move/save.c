@@ -14,6 +14,7 @@
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "base/bounded.h"
 #include "base/files.h"
 #include "base/job.h"
@@ -55,12 +56,14 @@ int save_files_find(struct save_files *f)
 {
     f->tag = ocf_get("tag");
     if (!state_tag_ok(f->tag)) {
-        return ocf_fail(OCF_ERR_CONFIGURED,
-                        "parameter 'tag' is '%.100s'; give 1 to %d printable characters without spaces",
-                        f->tag, STATE_TAG_MAX - 1);
+        return ocf_fail(
+            OCF_ERR_CONFIGURED,
+            "invalid parameter 'tag' ('%.100s'): expected 1 to %d printable characters without spaces",
+            f->tag, STATE_TAG_MAX - 1);
     }
     if (!name_all(f, ocf_get("state_file"))) {
-        return ocf_fail(OCF_ERR_CONFIGURED, "parameter 'state_file' is '%.100s'; give an absolute path",
+        return ocf_fail(OCF_ERR_CONFIGURED,
+                        "invalid parameter 'state_file' ('%.100s'): expected an absolute path",
                         ocf_get("state_file"));
     }
     files_look_anew(f->file); /* libvirt opens it by its name */
@@ -115,7 +118,7 @@ static int bring_up_to_date(const char *folder, long until, struct err *e)
     }
     return figures.done > first.done
                ? RC_OK
-               : err_set(e, RC_TIMED_OUT, "its replica was not brought up to date in time");
+               : err_set(e, RC_TIMED_OUT, "timed out waiting for the replica to catch up");
 }
 
 static int await_last(const char *folder, uint64_t tag, long until, struct err *e)
@@ -126,19 +129,18 @@ static int await_last(const char *folder, uint64_t tag, long until, struct err *
          read_figures(folder, &figures)) {
         ocf_sleep_ms(CYCLE_POLL_MS);
     }
-    return figures.still == tag
-               ? RC_OK
-               : err_set(e, RC_TIMED_OUT,
-                         "what it had written last was not at the other site in %d s: it writes "
-                         "faster than the line bears",
-                         STILL_MS / 1000);
+    return figures.still == tag ? RC_OK
+                                : err_set(e, RC_TIMED_OUT,
+                                          "the VM's last writes did not reach the other site within %d s, "
+                                          "because the VM writes faster than the network link can transfer",
+                                          STILL_MS / 1000);
 }
 
 static int stand_still(virDomainPtr dom, struct err *e)
 {
     /* Whoever finds it so, should this process die, lets it go on (W5). */
     if (virt_state(dom) == VIRT_RUNNING && (!virt_note_halt(dom, true) || virDomainSuspend(dom) < 0)) {
-        return err_set(e, RC_FAILED, "it cannot be suspended: %s", virt_why());
+        return err_set(e, RC_FAILED, "cannot pause the VM: %s", virt_why());
     }
     return RC_OK;
 }
@@ -216,9 +218,9 @@ static int fail_running(enum job_end end, enum virt_state state)
         (void)unlink(files.tmp); /* else it may be all that is left of its memory */
     }
     tell_target(false);
-    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: %s; on this host it is now %s", vm.name,
-                    end == JOB_TIMED_OUT   ? "it was not done in its time and was aborted"
-                    : end == JOB_CANCELLED ? "it was cancelled"
+    return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': %s; its state on this host is now %s", vm.name,
+                    end == JOB_TIMED_OUT   ? "the save timed out and was aborted"
+                    : end == JOB_CANCELLED ? "the operation was cancelled"
                                            : s.why,
                     virt_state_word(state));
 }
@@ -253,14 +255,13 @@ static int fail_ended(const struct err *e, const char *file)
     tell_target(false);
     if (virDomainRestoreFlags(s.conn, file, NULL, VIR_DOMAIN_SAVE_PAUSED) < 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': cannot save it: %s; and it cannot be brought back: %s; what it had in "
-                        "memory is in '%s', which "
-                        "may be damaged: start it cold, or look at that file first",
+                        "cannot save VM '%s': %s; restoring the VM also failed: %s; its memory is in '%s' "
+                        "and may be damaged; inspect that file, or cold boot the VM",
                         vm.name, e->msg, virt_why(), file);
     }
     runs = take_name_away() && runs && !bounded_cancelled() && resume();
     (void)unlink(file);
-    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: %s; it is %s%s", vm.name, e->msg,
+    return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': %s; the VM is %s%s", vm.name, e->msg,
                     runs ? "running" : "paused", runs == s.state.was_running ? " as before" : "");
 }
 
@@ -274,7 +275,7 @@ static int sync_file(const char *path, struct err *e)
 
 static int not_cancelled(struct err *e)
 {
-    return bounded_cancelled() ? err_set(e, RC_FAILED, "it was cancelled or not done in its time") : RC_OK;
+    return bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled or timed out") : RC_OK;
 }
 
 /* Everything about the saved file that can be known before it gets its name. */
@@ -293,7 +294,7 @@ static int harden(struct err *e)
     }
     s.checksum_ms = ocf_now_ms() - t;
     if (rc == RC_OK && qemu_wait_end(vm.uuid, ocf_left_ms()) != 0) {
-        rc = err_set(e, RC_FAILED, "its QEMU process has not ended (C4)");
+        rc = err_set(e, RC_FAILED, "the QEMU process has not exited (C4)");
     }
     if (rc == RC_OK) {
         s.state.n_disks = 0;
@@ -397,9 +398,9 @@ static int read_saved_xml(struct err *e)
     if (xml == NULL) {
         return err_set(e, RC_FAILED, "%s", virt_why());
     }
-    rc = domain_parse(xml, strlen(xml), "the domain in the saved state", &s.live, e);
+    rc = domain_parse(xml, strlen(xml), "the domain XML in the saved state", &s.live, e);
     if (rc == RC_OK && !ending_was(s.live.name, "from snapshot", 0) && !ending_was(s.live.name, "saved", 0)) {
-        rc = err_set(e, RC_REFUSED, "its QEMU has not ended by that save");
+        rc = err_set(e, RC_REFUSED, "the QEMU log does not show that the save completed");
     }
     return rc == RC_OK ? chain_name(&s.live) : rc;
 }
@@ -416,7 +417,7 @@ static int take_up_ended(void)
     if (read_saved_xml(&e) != RC_OK) {
         tell_target(false);
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': the agent that saved it was killed, and what it has left is not whole: %s",
+                        "cannot save VM '%s': the agent was killed and left an incomplete saved state: %s",
                         vm.name, e.msg);
     }
     s.state.was_running = ocf_bool("warm"); /* else the cluster knows it, and lets it go on */
@@ -445,8 +446,8 @@ static int take_up_running(enum virt_state state)
     (void)unlink(files.file);
     tell_target(false);
     return ocf_fail(OCF_ERR_GENERIC,
-                    "VM '%s': cannot save it: its agent was killed; on this host it is now %s", vm.name,
-                    runs ? "running, as before" : virt_state_word(state));
+                    "cannot save VM '%s': the agent was killed; the VM's state on this host is now %s",
+                    vm.name, runs ? "running, as before" : virt_state_word(state));
 }
 
 /* libvirt has gone on with the save. A guest that still runs simply goes on; else what was saved counts. */
@@ -467,8 +468,8 @@ static int take_up(void)
     return state == VIRT_RUNNING || state == VIRT_PAUSED
                ? take_up_running(state)
                : ocf_fail(OCF_ERR_GENERIC,
-                          "VM '%s': cannot save it: its agent was killed; on this host it is now %s", vm.name,
-                          virt_state_word(state));
+                          "cannot save VM '%s': the agent was killed; the VM's state on this host is now %s",
+                          vm.name, virt_state_word(state));
 }
 
 /* ---- save, from its beginning ---- */
@@ -498,12 +499,11 @@ static int check_room(void)
 
     return has_room(need, &room)
                ? OCF_SUCCESS
-               : ocf_fail(
-                     OCF_ERR_GENERIC,
-                     "VM '%s': cannot save it: its memory takes %llu MiB, and in '%.*s' %llu MiB are free, "
-                     "of which %llu stay for the VMs there; make room, or move it live",
-                     vm.name, need >> 20, (int)(strrchr(files.file, '/') - files.file) + 1, files.file,
-                     room >> 20, VOLUME_RESERVE >> 20);
+               : ocf_fail(OCF_ERR_GENERIC,
+                          "cannot save VM '%s': its memory needs %s, but '%.*s' has %s free, including %s "
+                          "reserved for running VMs; free some space, or use live migration",
+                          vm.name, size_text(need).text, (int)(strrchr(files.file, '/') - files.file) + 1,
+                          files.file, size_text(room).text, size_text(VOLUME_RESERVE).text);
 }
 
 /*
@@ -518,7 +518,8 @@ static bool save_warm(enum job_end *end)
     s.warm = (struct warm){.file = files.tmp, .most = used + used / 2};
     s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* the rest is for the other way */
     if (rc == RC_OK && !has_room(s.warm.most, &room)) {
-        rc = err_set(&e, RC_REFUSED, "its volume has no room for what it may change meanwhile");
+        rc = err_set(&e, RC_REFUSED,
+                     "the volume has too little free space for a save while the guest keeps running");
     }
     if (rc == RC_OK) {
         *end = warm_save(s.dom, &s.live, &s.warm);
@@ -556,14 +557,13 @@ static int save_domain(void)
     int rc;
 
     if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: it is %s", vm.name,
-                        virt_state_word(state));
+        return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s' in state %s", vm.name, virt_state_word(state));
     }
     s.state.was_running = state == VIRT_RUNNING;
     /* A disk whose changes could not be told later is found before the VM stops. */
     if (vm_parse_live(s.dom, &s.live, &e) != RC_OK || state_look_at_disks(&s.live, &s.state, &e) != RC_OK ||
         snapshots_keep(s.dom, &e) != RC_OK) {
-        err_wrap(&e, "VM '%s': cannot save it", vm.name);
+        err_wrap(&e, "cannot save VM '%s'", vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     rc = check_room();
@@ -572,7 +572,7 @@ static int save_domain(void)
     }
     begin_files();
     if (*ocf_get("last_cycle") && last_cycle(s.dom, ocf_get("last_cycle"), files.tag, &e) != RC_OK) {
-        err_wrap(&e, "VM '%s': it stays", vm.name);
+        err_wrap(&e, "cannot move VM '%s' to the other site", vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     (void)snprintf(s.why, sizeof s.why, "cannot start a thread");
@@ -601,7 +601,7 @@ static int save_or_take_up(struct action *a)
         return action_unmet(a, UNMET_RUNNING);
     }
     if (ocf_bool("again")) { /* C2 */
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot save it: its agent was killed before it had begun",
+        return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': the agent was killed before the save started",
                         vm.name);
     }
     (void)vm_adopt(s.dom);
@@ -680,8 +680,9 @@ static int prepare_save(struct action *a)
 const struct action_row action_save = {
     .name = "save",
     .timeout_s = 600,
-    .description = "writes the memory to state_file and ends the VM; a failure leaves it running. Refused "
-                   "where the memory would fill the volume, which would pause all VMs there.",
+    .description =
+        "writes the VM's memory to state_file and stops the VM. After a failure the VM keeps running. "
+        "Refused if the file would fill the volume, because that would pause all VMs on it.",
     .needs = NEEDS_IMAGE_GUARD | NEEDS_UUID | NEEDS_LAUNCHER | NEEDS_NO_PENDING_STOP | NEEDS_LOCK |
              NEEDS_DOMAIN | NEEDS_LIVE_NAME,
     .params = {"state_file", "tag"},

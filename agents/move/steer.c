@@ -11,6 +11,7 @@
 
 #include "common/json.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "base/bounded.h"
 #include "base/ocf.h"
 #include "vm/vm.h"
@@ -158,7 +159,7 @@ static bool carry_out(struct steer *s, const struct converge_next *next)
     case CONVERGE_STOP:
         s->stop_ms = next->value;
         if (virDomainMigrateSetMaxDowntime(s->dom, next->value, 0) == 0) {
-            say_step(next, "it may stand still for %u ms at the end", next->value);
+            say_step(next, "raising the allowed downtime to %s", duration_text(next->value).text);
         }
         return true;
     case CONVERGE_SLOW:
@@ -166,7 +167,7 @@ static bool carry_out(struct steer *s, const struct converge_next *next)
         s->slowed = false;
         s->slow_since = s->pass;
         if (slow_down(s, next->value)) {
-            say_step(next, "its CPUs are slowed by %u %%", next->value);
+            say_step(next, "throttling the guest's vCPUs by %u %%", next->value);
         } else {
             s->may_slow = false;
         }
@@ -176,13 +177,14 @@ static bool carry_out(struct steer *s, const struct converge_next *next)
             s->switched = true;
             s->post_copy_moved = ocf_now_ms();
             /* clusterd looks for "(post-copy)" in this step */
-            say_step(next, "it goes on at the other node now, and the rest follows (post-copy)");
+            say_step(next,
+                     "the VM now runs on the target node while its remaining memory is copied (post-copy)");
         } else {
             s->may_post_copy = false;
         }
         return true;
     case CONVERGE_GIVE_UP:
-        say_step(next, "its live migration is given up");
+        say_step(next, "aborting the live migration");
         (void)snprintf(s->why, sizeof s->why, "%s", next->why);
         return false;
     case CONVERGE_GOES_ON:
@@ -265,7 +267,8 @@ static bool should_pack(struct steer *s, const struct pace *p, long now)
 
     s->slow_line = p->pass == 1 && gone > 0 && transport_should_pack(s->rate_max, p->left * ms / gone);
     if (s->slow_line) {
-        ocf_say("progress: step: it begins anew with its memory compressed: the line carries %.1f MiB/s",
+        ocf_say("progress: step: restarting with memory compression because the network link is slow (%.1f "
+                "MiB/s)",
                 (double)s->rate_max / (double)MIB);
     }
     s->may_pack = false;
@@ -410,12 +413,12 @@ bool post_copy_await(struct steer *s, const char *uri, char *why, size_t size)
             return give_up(why, size, "the migration could not be resumed in time");
         }
         if (vm_state_at(uri) == VIRT_ABSENT) {
-            return give_up(why, size, "its QEMU on the target has exited");
+            return give_up(why, size, "QEMU has exited on the target node");
         }
         local = version_at(ocf_get("hypervisor"));
         remote = version_at(uri);
         if (RESUME_FLAG == 0 || local == CANNOT_RESUME || remote == CANNOT_RESUME) {
-            return give_up(why, size, "libvirt before 8.5, 11.2 and 11.3 cannot resume a migration");
+            return give_up(why, size, "libvirt 11.2, 11.3 and versions before 8.5 cannot resume a migration");
         }
         if (here == VIRT_CRASHED && local == RESUMES && remote == RESUMES) {
             return true;

@@ -49,10 +49,10 @@ static bool is_by(const char *uri, const char *protocol)
 
 static int refuse_uri(const char *uri, const char *word, struct err *e)
 {
-    (void)err_set(e, RC_REFUSED, "migration_transport=%s, and this host's migration_uri is '%.200s'", word,
-                  uri);
-    err_hint(e, "take migration_uri out of /etc/clusterd/clusterd.conf there and restart clusterd, "
-                "or: " CHANNEL_ANY);
+    (void)err_set(e, RC_REFUSED, "migration_transport=%s conflicts with this host's migration_uri '%.200s'",
+                  word, uri);
+    err_hint(e, "remove migration_uri from /etc/clusterd/clusterd.conf on that host and restart clusterd, or "
+                "run: " CHANNEL_ANY);
     return RC_REFUSED;
 }
 
@@ -70,9 +70,10 @@ int channel_routes(enum channel c, bool has_certificate, bool has_addresses, con
     if (!has_addresses) {
         return refuse_uri(uri, "tls", e);
     }
-    (void)err_set(e, RC_REFUSED, "migration_transport=tls, and this host has no certificate of the cluster");
-    err_hint(e, "repeat clusterctl cluster setup, with the cluster's name and hosts: each gets one; "
-                "or: " CHANNEL_ANY);
+    (void)err_set(e, RC_REFUSED,
+                  "migration_transport=tls requires a cluster certificate, but this host has none");
+    err_hint(e, "issue the certificates (clusterctl cluster setup NAME HOST...), or allow other "
+                "transports: " CHANNEL_ANY);
     return RC_REFUSED;
 }
 
@@ -85,13 +86,18 @@ void channel_set(enum channel c, struct route *route)
 int channel_check(enum channel c, bool rdma, bool parallel, struct err *e)
 {
     if (rdma && (c == CHANNEL_TLS || c == CHANNEL_SSH)) {
-        (void)err_set(e, RC_REFUSED, "RDMA encrypts nothing, and migration_transport=%s", channel_words[c]);
-        err_hint(e, "choose another method: migration_method=auto; or migration_transport=plain");
+        (void)err_set(e, RC_REFUSED,
+                      "RDMA is not encrypted, so it cannot be used with migration_transport=%s",
+                      channel_words[c]);
+        err_hint(e, "choose another method (clusterctl option set migration_method=auto), or allow "
+                    "unencrypted migration: clusterctl option set migration_transport=plain");
         return RC_REFUSED;
     }
     if (parallel && c == CHANNEL_SSH) {
-        (void)err_set(e, RC_REFUSED, "several streams do not go through SSH, and migration_transport=ssh");
-        err_hint(e, "choose another method: migration_method=auto; or migration_transport=tls");
+        (void)err_set(e, RC_REFUSED,
+                      "parallel migration streams cannot be used with migration_transport=ssh");
+        err_hint(e, "choose another method (clusterctl option set migration_method=auto), or use TLS: "
+                    "clusterctl option set migration_transport=tls");
         return RC_REFUSED;
     }
     return RC_OK;
@@ -151,7 +157,7 @@ int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e)
     bool limited;
 
     if (!has_rdma(virDomainGetConnect(dom))) {
-        return err_set(e, RC_REFUSED, "this host has no network card with RDMA");
+        return err_set(e, RC_REFUSED, "the source node has no RDMA-capable network adapter");
     }
     if (virt_open(there, true, &conn, e) != RC_OK) {
         return RC_UNREACHABLE;
@@ -159,13 +165,15 @@ int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e)
     limited = has_rdma(conn);
     (void)virConnectClose(conn);
     if (!limited) {
-        return err_set(e, RC_REFUSED, "the other host has no network card with RDMA");
+        return err_set(e, RC_REFUSED, "the target node has no RDMA-capable network adapter");
     }
     xml = virDomainGetXMLDesc(dom, 0);
     limited = xml != NULL && strstr(xml, "<hard_limit") != NULL;
     if (!limited) {
-        (void)err_set(e, RC_REFUSED, "its definition sets no limit of its memory, which RDMA locks");
-        err_hint(e, "add <memtune><hard_limit> to it: clusterctl vm edit");
+        (void)err_set(
+            e, RC_REFUSED,
+            "RDMA locks the VM's memory and requires a memory hard limit, but the domain XML has none");
+        err_hint(e, "add <memtune><hard_limit> to the domain XML: clusterctl vm edit VM");
         return RC_REFUSED;
     }
     return RC_OK;

@@ -54,11 +54,11 @@ static struct {
 int warm_check(const struct domain *live, struct err *e)
 {
     if (firmware_tpm(live) != NULL) {
-        return err_set(e, RC_REFUSED, "its TPM can be open on one host only");
+        return err_set(e, RC_REFUSED, "the VM has a TPM, which only one host can open at a time");
     }
     for (size_t i = 0; i < live->n_disks; i++) {
         if (live->disks[i].writable && strcmp(live->disks[i].type, "file") != 0) {
-            return err_set(e, RC_REFUSED, "disk %s is no file", live->disks[i].target);
+            return err_set(e, RC_REFUSED, "disk %s is not a file", live->disks[i].target);
         }
     }
     return RC_OK;
@@ -255,7 +255,7 @@ static bool begin(const struct domain *live)
     t.sum = growing_sum_new();
     t.chunk = aligned_alloc(GROWING_BLOCK, GROWING_CHUNK);
     (void)snprintf(t.w->why, sizeof t.w->why, "%s",
-                   t.told < 0 ? "its volume takes no writes past the page cache" : "out of memory");
+                   t.told < 0 ? "the volume does not support direct I/O" : "out of memory");
     return t.told >= 0 && t.xml != NULL && t.sum != NULL && t.chunk != NULL && define() == 0;
 }
 

@@ -89,7 +89,8 @@ static int make_disk(const char *path, const char *mac, const char *address, str
                   (const struct fat_file[]){
                       {"meta-data", meta.data}, {"user-data", user_data}, {"network-config", network.data}},
                   3);
-    rc = rc == 0 ? files_replace(path, image, FAT_BYTES, 0644, err) : err_set(err, RC_BAD_INPUT, "too long");
+    rc = rc == 0 ? files_replace(path, image, FAT_BYTES, 0644, err)
+                 : err_set(err, RC_BAD_INPUT, "the guest's network configuration is too long");
     free(image);
     return rc;
 }
@@ -149,7 +150,9 @@ char *address_give(const char *xml, const char *address, const char *path, struc
 
     attribute(card != NULL ? xml_child(card, "mac", true) : NULL, "address", mac);
     if (mac[0] == '\0' || strspn(mac, "0123456789abcdefABCDEF:") != strlen(mac)) {
-        (void)err_set(err, RC_REFUSED, "the VM has no network card that could get the address %s", address);
+        (void)err_set(err, RC_REFUSED,
+                      "cannot assign address %s: the VM has no network interface with a MAC address",
+                      address);
     } else if (make_disk(path, mac, address, err) == RC_OK) {
         add_disk(devices, path);
         out = adapt_text(doc, err);

@@ -22,6 +22,7 @@
 #include "common/json.h"
 #include "common/json_access.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "domain/adapt.h"
 #include "domain/domain.h"
 #include "domain/firmware.h"
@@ -84,7 +85,8 @@ static int copy_rest(const struct sender *s, int from, const char *path, uint64_
         }
     }
     if (to < 0 || n < 0 || (uint64_t)next < size) {
-        (void)err_set(e, RC_IO, "cannot write '%s': %s", path, n == 0 ? "it is cut short" : strerror(errno));
+        (void)err_set(e, RC_IO, "cannot write '%s': %s", path,
+                      n == 0 ? "the source data is truncated" : strerror(errno));
     }
     return to >= 0 && (uint64_t)next >= size ? RC_OK : RC_IO;
 }
@@ -154,7 +156,7 @@ static void show(void)
     }
     now.said_ms = monotonic_ms();
     now.drawn = bar;
-    (void)fprintf(stderr, "%s%s: %.1f of %.1f GiB of its disks are read%s", bar ? "\r" : "", now.name,
+    (void)fprintf(stderr, "%s%s: read %.1f of %.1f GiB from the disks%s", bar ? "\r" : "", now.name,
                   (double)now.news.bytes / (1 << 30), (double)now.news.of / (1 << 30), bar ? "\033[K" : "\n");
 }
 
@@ -163,7 +165,7 @@ static bool waits(const struct err *e, int64_t until, char said[512])
 {
     wipe();
     if (!now.quiet && strcmp(said, e->msg) != 0) {
-        (void)fprintf(stderr, "%s: waits: %s\n", now.name, e->msg);
+        (void)fprintf(stderr, "%s: waiting: %s\n", now.name, e->msg);
         (void)snprintf(said, 512, "%s", e->msg);
     }
     (void)sleep(AGAIN_S);
@@ -201,8 +203,8 @@ static int read_wish(struct backup *b, struct json_object *request, struct err *
     now.name = b->vm.name;
     now.quiet = message_flag(request, "quiet");
     if (dir[0] != '/' || stat(dir, &st) < 0 || !S_ISDIR(st.st_mode)) {
-        (void)err_set(e, RC_NOT_FOUND, "there is no folder '%s' on this host", dir);
-        err_hint(e, "mount what the backup is to lie on; clusterd does not make that folder");
+        (void)err_set(e, RC_NOT_FOUND, "directory '%s' does not exist on this host", dir);
+        err_hint(e, "mount the backup storage first; clusterd does not create this directory");
         return RC_NOT_FOUND;
     }
     return folder_in(dir, b->vm.name, b->vm.uuid, b->site.folder, e);
@@ -237,7 +239,7 @@ static int finish(const struct backup *b, struct json_object *result, struct err
         return rc;
     }
     if (!now.quiet && s.points > s.keep) {
-        (void)fprintf(stderr, "%s: points beyond %u go\n", now.name, s.keep);
+        (void)fprintf(stderr, "%s: removing old recovery points, keeping the newest %u\n", now.name, s.keep);
     }
     rc = store_apply(&s, e);
     if (rc == RC_OK && s.points > 0) {
@@ -255,7 +257,7 @@ static int finish(const struct backup *b, struct json_object *result, struct err
 int backup_make(struct json_object *request, struct json_object *result, struct err *e)
 {
     struct backup *b = calloc(1, sizeof *b);
-    int rc = b != NULL ? read_wish(b, request, e) : err_set(e, RC_NO_MEMORY, "there is no memory left"), lock;
+    int rc = b != NULL ? read_wish(b, request, e) : err_set(e, RC_NO_MEMORY, "out of memory"), lock;
 
     if (b != NULL && rc == RC_OK) { /* two would take each other's marks */
         lock = lock_take(LOCKS, b->vm.uuid, b->wait_ms, e);
@@ -364,7 +366,6 @@ int backup_look(struct json_object *request, struct json_object *result, struct 
 /* ---- restoring ---- */
 
 #define X(text) ((const xmlChar *)(text))
-#define MIB(n)  ((uint64_t)(n) >> 20)
 
 struct restore {
     struct store store;
@@ -432,7 +433,8 @@ static void drop_missing(struct restore *r)
         const struct domain_disk *k = &r->domain.disks[i];
 
         if (k->below == 0 && k->writable && k->source_node != NULL && find_image(r, k->target) == NULL) {
-            (void)snprintf(line, sizeof line, "its disk %.64s is not in the backup, and is left out\n",
+            (void)snprintf(line, sizeof line,
+                           "disk %.64s is not in the backup and was left out of the restored VM\n",
                            k->target);
             buf_raw(&r->said, line, strlen(line));
             xml_drop(k->node);
@@ -446,7 +448,7 @@ static int make_definition(struct restore *r, struct err *e)
     struct domain_arrival to = {.folder = r->volume};
     char *xml = r->copy ? adapt_definition(r->xml, NULL, true, "", e) : strdup(r->xml);
     int rc = xml != NULL ? domain_load(xml, strlen(xml), "the definition in the backup", &r->domain, e)
-                         : err_set(e, RC_NO_MEMORY, "there is no memory left");
+                         : err_set(e, RC_NO_MEMORY, "out of memory");
 
     free(xml);
     if (rc != RC_OK) {
@@ -457,10 +459,10 @@ static int make_definition(struct restore *r, struct err *e)
     drop_missing(r);
     firmware_strip(r->domain.tree); /* its place is beside the new disks */
     if (rc != RC_OK || domain_renew(&r->domain) != RC_OK || getrandom(&to.chance, sizeof to.chance, 0) < 0) {
-        return rc != RC_OK ? rc : err_set(e, RC_NO_MEMORY, "there is no memory left");
+        return rc != RC_OK ? rc : err_set(e, RC_NO_MEMORY, "out of memory");
     }
     adapt_arrival(&r->domain, r->name, &to, &r->said);
-    return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "there is no memory left");
+    return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
 /* ---- its disks ---- */
@@ -495,13 +497,13 @@ static int check_room(const struct restore *r, struct err *e)
         return rc;
     }
     if (!volume_is_mounted(r->volume) || statvfs(r->volume, &fs) < 0) {
-        return err_set(e, RC_NOT_FOUND, "the volume '%s' is not mounted on this host", r->volume);
+        return err_set(e, RC_NOT_FOUND, "volume '%s' is not mounted on this host", r->volume);
     }
     left = (uint64_t)fs.f_bavail * fs.f_frsize;
     if (left < bytes) {
-        (void)err_set(e, RC_REFUSED, "the disks need %" PRIu64 " MiB, and '%s' has %" PRIu64 " MiB free",
-                      MIB(bytes) + 1, r->volume, MIB(left));
-        err_hint(e, "make room there, or choose another one with --volume");
+        (void)err_set(e, RC_REFUSED, "the disks need %s, but '%s' has only %s free", size_text(bytes).text,
+                      r->volume, size_text(left).text);
+        err_hint(e, "free some space on that volume, or choose another one with --volume");
         return RC_REFUSED;
     }
     return RC_OK;
@@ -529,12 +531,12 @@ static int copy_disk(struct restore *r, const struct domain_disk *k, struct err 
     }
     fd = open(k->file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
-        return err_set(e, RC_IO, "cannot make '%s': %s", k->file, strerror(errno));
+        return err_set(e, RC_IO, "cannot create '%s': %s", k->file, strerror(errno));
     }
     (void)close(fd);
     append_text(r->files, k->file);
     if (!r->quiet) {
-        (void)fprintf(stderr, "%s: %s comes to '%s'\n", r->name, k->target, k->file);
+        (void)fprintf(stderr, "%s: restoring disk %s to '%s'\n", r->name, k->target, k->file);
     }
     rc = r->quiet || isatty(STDERR_FILENO) != 1 ? program_run(args, e) : program_show(args, e);
     return rc == RC_OK ? image_sync(k->file, e) : rc;
@@ -572,7 +574,7 @@ static int bring(struct restore *r, uint64_t point, struct err *e)
 
     (void)snprintf(volume_dir, sizeof volume_dir, "%s", r->volume);
     if (rc == RC_OK && strrchr(volume_dir, '/') == NULL) {
-        rc = err_set(e, RC_BAD_INPUT, "'%s' is no path of a volume", volume_dir);
+        rc = err_set(e, RC_BAD_INPUT, "'%s' is not a volume path", volume_dir);
     }
     rc = rc == RC_OK ? make_definition(r, e) : rc;
     rc = rc == RC_OK ? copy_disks(r, e) : rc;
@@ -615,7 +617,7 @@ int backup_restore(struct json_object *request, struct json_object *result, stru
 {
     struct restore *r = calloc(1, sizeof *r);
     int rc = r != NULL ? backup_read(&r->store, message_text(request, "folder"), e)
-                       : err_set(e, RC_NO_MEMORY, "there is no memory left");
+                       : err_set(e, RC_NO_MEMORY, "out of memory");
 
     if (r != NULL && rc == RC_OK) {
         r->name = message_text(request, "name");

@@ -184,7 +184,7 @@ static int end_vm(const struct copy *c, struct err *e)
         copy_firmware_delete(disks);
     }
     json_object_put(vm);
-    return vm == NULL || rc == RC_OK ? RC_OK : err_set(e, rc, "the copy '%s' does not end", c->name);
+    return vm == NULL || rc == RC_OK ? RC_OK : err_set(e, rc, "cannot stop and remove test VM '%s'", c->name);
 }
 
 /* Nothing of it is left. */
@@ -292,10 +292,11 @@ static void judge_end(struct json_object *vm, bool ran, struct proof *proof)
     struct json_object *ended = get_json(vm, "ended");
 
     if (ran) {
-        (void)snprintf(proof->error, sizeof proof->error, "it ended before it was up%s%s",
+        (void)snprintf(proof->error, sizeof proof->error,
+                       "the test VM stopped before it finished booting%s%s",
                        message_text(ended, "text")[0] != '\0' ? ": " : "", message_text(ended, "text"));
     } else if (message_number(vm, "tries") > 0) {
-        (void)snprintf(proof->error, sizeof proof->error, "it does not start: %s", error);
+        (void)snprintf(proof->error, sizeof proof->error, "the test VM failed to start: %s", error);
     } else {
         (void)snprintf(proof->waits, sizeof proof->waits, "%s", error);
     }
@@ -308,7 +309,7 @@ static bool look(const struct copy *c, struct json_object *vm, bool *ran, struct
     char last[200];
 
     if (vm == NULL) {
-        (void)snprintf(proof->waits, sizeof proof->waits, "somebody has removed its copy");
+        (void)snprintf(proof->waits, sizeof proof->waits, "the test VM was removed during the test");
         return true;
     }
     if (runs && strcmp(message_text(vm, "guest"), "answers") == 0) {
@@ -332,11 +333,10 @@ static void say_silent(const struct copy *c, struct proof *proof)
     char last[200];
 
     (void)read_console(c, last);
-    (void)snprintf(
-        proof->error, sizeof proof->error,
-        "neither its guest agent nor its serial console has said within %d minutes that it is up; the "
-        "console ends with: %s",
-        PROVE_LOOKS * PROVE_LOOK_S / 60, last[0] != '\0' ? last : "nothing");
+    (void)snprintf(proof->error, sizeof proof->error,
+                   "neither the guest agent nor the serial console showed a completed boot within %d "
+                   "minutes; last console output: %s",
+                   PROVE_LOOKS * PROVE_LOOK_S / 60, last[0] != '\0' ? last : "none");
 }
 
 static void watch(const struct copy *c, struct proof *proof)
@@ -350,7 +350,8 @@ static void watch(const struct copy *c, struct proof *proof)
         c->p->rest();
         if (is_in_the_way(c, &needed)) {
             (void)snprintf(proof->waits, sizeof proof->waits,
-                           "a node was lost or is being emptied, or another VM waits for its start");
+                           "the test was postponed because a node is lost or draining, or another VM is "
+                           "waiting to start");
             return;
         }
         vm = show(c);

@@ -92,7 +92,7 @@ static int fleece_make(const char *path, uint64_t size, uid_t uid, gid_t gid, st
     (void)unlink(path);
     fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0 || write_image(fd, size) < 0 || fchown(fd, uid, gid) < 0) {
-        rc = err_set(e, RC_IO, "cannot make '%s': %s", path, strerror(errno));
+        rc = err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
         (void)unlink(path);
     }
     return rc;
@@ -137,7 +137,7 @@ static int capture_check_moves(const struct capture *c, struct err *e)
     int rc;
 
     if (c->uuid != NULL && !c->leaving && lock_held(CAPTURE_LOCKS, c->uuid) == 1) {
-        return err_set(e, RC_BUSY, "an agent is at work on the VM");
+        return err_set(e, RC_BUSY, "another operation on the VM is in progress");
     }
     rc = qmp_call(c->qmp, "query-migrate", NULL, &m, e);
     moves = rc == RC_OK;
@@ -145,7 +145,7 @@ static int capture_check_moves(const struct capture *c, struct err *e)
     for (size_t i = 0; i < sizeof still / sizeof *still; i++) {
         moves = moves && strcmp(qmp_text(m, "status"), still[i]) != 0;
     }
-    return moves ? err_set(e, RC_BUSY, "the VM is being moved or saved") : rc;
+    return moves ? err_set(e, RC_BUSY, "the VM is being migrated or saved") : rc;
 }
 
 /* ---- whoever holds a capture lives on to end it ---- */
@@ -223,7 +223,8 @@ static int end_jobs(const struct capture *c, struct err *e)
     left = count_jobs(c, e);
     for (long waited = 0; left > 0; waited += POLL_NS / 1000000) {
         if (waited > JOB_MS) {
-            return err_set(e, RC_TIMED_OUT, "QEMU does not end its reading of a moment: a disk hangs");
+            return err_set(e, RC_TIMED_OUT,
+                           "timed out waiting for QEMU to stop its backup job; a disk may be hanging");
         }
         (void)nanosleep(&poll, NULL);
         left = count_jobs(c, e);
@@ -344,7 +345,8 @@ int capture_begin(struct capture *c, struct err *e)
     e = e != NULL ? e : &own;
     c->serving = false;
     if (c->point != 0 && c->since != 0 && !marks_are_settled(c->disks, c->since)) {
-        return err_set(e, RC_FAILED, "what was written is counted in more than one place");
+        return err_set(e, RC_FAILED,
+                       "the changed blocks are spread over several dirty bitmaps that have not been merged");
     }
     rc = take_turn(c, e);
     if (rc != RC_OK) {
@@ -473,7 +475,7 @@ static int connect_disk(struct reading *r, const struct mark_disk *d, struct err
     /* Without it everything would pass for clean. */
     return nbd_can_meta_context(r->nbd, context) == 1
                ? RC_OK
-               : err_set(e, RC_FAILED, "QEMU does not tell what has changed on disk %s", d->name);
+               : err_set(e, RC_FAILED, "QEMU does not report the changed blocks of disk %s", d->name);
 }
 
 static int heard(void *arg, const char *context, uint64_t offset, uint32_t *entries, size_t n, int *error)
@@ -501,8 +503,8 @@ static int look_around(struct reading *r, struct err *e)
     r->looked_ms = ms;
     if (r->c->moment && statvfs(r->c->folder, &fs) == 0 &&
         (uint64_t)fs.f_bavail * fs.f_frsize < VOLUME_RESERVE) {
-        (void)err_set(e, RC_IO, "the volume of '%s' is full", r->c->folder);
-        err_hint(e, "make room there: the next cycle has all changes");
+        (void)err_set(e, RC_IO, "the volume that holds '%s' is full", r->c->folder);
+        err_hint(e, "free some space on that volume; the next replication cycle will include all changes");
         return RC_IO;
     }
     return capture_check_moves(r->c, e);
@@ -612,7 +614,7 @@ int capture_read(struct capture *c, capture_take *take, void *ctx, struct err *e
 
     if (r == NULL || (r->data = malloc(READ_MAX)) == NULL) {
         free(r);
-        return err_set(e, RC_NO_MEMORY, "there is no memory left");
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     r->c = c;
     r->take = take;

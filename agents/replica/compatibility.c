@@ -56,16 +56,15 @@ static bool has_arguments(const struct domain *d)
 /* What does not come along QEMU would miss in the saved memory. */
 static void name_lost(const struct domain *was, const struct domain *is, struct errs *all)
 {
-    const char *lost = has_arguments(was) ? "arguments of its own for QEMU" : "";
+    const char *lost = has_arguments(was) ? "custom QEMU arguments" : "";
 
     if (count(was) != count(is)) {
-        lost = "a disk or a device that does not come along";
+        lost = "a disk or device that is not replicated";
     }
     if (lost[0] != '\0') {
-        (void)errs_keep(all, err_set(errs_next(all), RC_REFUSED,
-                                     "it has %s, without which its memory is worth "
-                                     "nothing",
-                                     lost));
+        (void)errs_keep(
+            all, err_set(errs_next(all), RC_REFUSED,
+                         "the VM has %s, so its saved memory cannot be restored at the replica site", lost));
     }
 }
 
@@ -102,7 +101,10 @@ static int join(const struct errs *all, struct err *e)
         (void)snprintf(text + used, sizeof text - used, "%s%s%s%s", i > 0 ? "; " : "", all->v[i].msg,
                        all->v[i].hint[0] != '\0' ? ": " : "", all->v[i].hint);
     }
-    return all->n == 0 ? RC_OK : err_set(e, RC_REFUSED, "it could not go on here with its memory: %s", text);
+    return all->n == 0
+               ? RC_OK
+               : err_set(e, RC_REFUSED,
+                         "the VM cannot be resumed from its saved memory at the replica site: %s", text);
 }
 
 int compatibility_check(struct store *s, struct json_object *networks, uint64_t *memory_mib, struct err *e)

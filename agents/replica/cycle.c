@@ -12,6 +12,7 @@
 #include "common/buf.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "move/save.h"
 #include "replica/clock.h"
 #include "replica/cycle_impl.h"
@@ -54,7 +55,8 @@ static int cycle_head(struct cycle *c, uint64_t point, struct err *e)
     firmware_disks_fini(&c->firmware);
     rc = firmware_disks_read(&c->firmware, c->vm->xml, e);
     if (rc == RC_OK && d->disks + c->firmware.disks > DELTA_DISKS_MAX) {
-        rc = err_set(e, RC_REFUSED, "it has more than %u disks, with what its firmware keeps",
+        rc = err_set(e, RC_REFUSED,
+                     "the VM has more than %u disks, counting its firmware state (UEFI variables, TPM)",
                      DELTA_DISKS_MAX);
     }
     if (rc != RC_OK) {
@@ -421,7 +423,7 @@ static int cycle_copy(struct cycle *c, struct err *e)
     int rc = RC_OK;
 
     if (!c->news->may_copy) {
-        return err_set(e, RC_BUSY, "other VMs read all of their disks now");
+        return err_set(e, RC_BUSY, "waiting for the full disk copies of other VMs to finish");
     }
     c->base = c->there.coming > 0 ? c->there.coming : c->there.newest;
     c->compare = c->base > 0;
@@ -442,8 +444,6 @@ static int cycle_copy(struct cycle *c, struct err *e)
 }
 
 /* ---- free space for a backup on the VM's own volume ---- */
-
-#define MIB_UP(bytes) (((uint64_t)(bytes) + (1u << 20) - 1) >> 20)
 
 static uint64_t least(uint64_t a, uint64_t b)
 {
@@ -485,10 +485,10 @@ static int backup_check_space(struct cycle *c, struct err *e)
     }
     (void)err_set(
         e, RC_REFUSED,
-        "not enough free space in '%.200s', which is on the VM's own volume: %" PRIu64
-        " MiB are free, %llu MiB of them are reserved for running VMs, and the backup needs %" PRIu64
-        " MiB plus %" PRIu64 " MiB of temporary files",
-        dir, free_bytes >> 20, VOLUME_RESERVE >> 20, MIB_UP(data), MIB_UP(temporary(c, data)));
+        "not enough free space in '%.200s', which is on the VM's own volume: the backup needs %s plus %s of "
+        "temporary files; %s are free, including %s reserved for running VMs",
+        dir, size_text(data).text, size_text(temporary(c, data)).text, size_text(free_bytes).text,
+        size_text(VOLUME_RESERVE).text);
     err_hint(e, "free some space, or use other storage: clusterctl vm backup %s --to DIRECTORY",
              c->to->vm->name);
     return RC_REFUSED;
@@ -627,13 +627,14 @@ static int run(struct cycle *c, struct err *e)
     c->news->proven_ms = c->there.proven_ms;
     (void)snprintf(c->news->unproven, sizeof c->news->unproven, "%s", c->there.unproven);
     if (told == RC_OK && c->there.taken_over) {
-        (void)err_set(e, RC_REFUSED, "the other site has taken the VM over: nothing is sent any more");
-        err_hint(e, "decide which of the two is the original, and remove the other");
+        (void)err_set(e, RC_REFUSED,
+                      "replication has stopped because the VM was failed over to the other site");
+        err_hint(e, "decide which site's copy of the VM to keep, and remove the other copy");
         return RC_REFUSED;
     }
     still = stands_still(c);
     if (still != 0 && still == c->figures.still) {
-        return err_set(e, RC_BUSY, "the other site has all that it has written, and it is being saved");
+        return err_set(e, RC_BUSY, "the VM is being saved, and the other site already has all its writes");
     }
     rc = told == RC_OK ? cycle_turn(c, e) : told;
     c->figures.still = rc == RC_OK && still != 0 ? still : c->figures.still;
@@ -653,7 +654,7 @@ int cycle_run(struct sender *to, struct cycle_news *news, struct err *e)
 
     e = e != NULL ? e : &own;
     if (c == NULL) {
-        return err_set(e, RC_NO_MEMORY, "there is no memory left");
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     c->to = to;
     c->news = news;

@@ -438,13 +438,13 @@ int store_definition(const char *xml, const struct placed_disk *disk, unsigned d
     } else if (doc == NULL) {
         rc = RC_BAD_INPUT;
     } else if (root == NULL || strcmp((const char *)root->name, "domain") != 0) {
-        rc = err_set(e, RC_BAD_INPUT, "what the other site has sent is no definition of a VM");
+        rc = err_set(e, RC_BAD_INPUT, "the other site sent something that is not a domain XML");
     } else {
         judge(root, disk, disks);
         if (text != NULL && xmlNodeDump(text, doc, root, 0, 0) >= 0) {
             *out = strdup((const char *)xmlBufferContent(text));
         }
-        rc = *out != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "there is no memory left");
+        rc = *out != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
     }
     xmlBufferFree(text);
     xmlFreeDoc(doc);

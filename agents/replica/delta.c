@@ -223,7 +223,7 @@ static int write_at(int fd, const uint8_t *data, size_t len, off_t at, struct er
             return err_set(e, RC_IO, "the volume is full");
         }
         if (n < 0 && errno != EINTR) {
-            return err_set(e, RC_IO, "cannot write the changes: %s", strerror(errno));
+            return err_set(e, RC_IO, "cannot write the delta file: %s", strerror(errno));
         }
         if (n > 0) {
             data += n;
@@ -236,7 +236,7 @@ static int write_at(int fd, const uint8_t *data, size_t len, off_t at, struct er
 
 static int flush(struct delta_writer *w, struct err *e)
 {
-    int rc = w->out.failed ? err_set(e, RC_NO_MEMORY, "there is no memory left")
+    int rc = w->out.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
                            : write_at(w->fd, w->out.data, w->out.len, w->at, e);
 
     w->at += (off_t)w->out.len;
@@ -262,11 +262,11 @@ int delta_begin(struct delta_writer **out, int fd, const struct delta_head *head
     }
     if (w == NULL || w->zstd == NULL || w->packed == NULL || b.failed) {
         delta_abandon(w);
-        return err_set(e, RC_NO_MEMORY, "there is no memory left");
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     if (w->head_at < 0) {
         delta_abandon(w);
-        return err_set(e, RC_IO, "cannot write the changes: %s", strerror(errno));
+        return err_set(e, RC_IO, "cannot write the delta file: %s", strerror(errno));
     }
     *out = w;
     return RC_OK;
@@ -278,7 +278,8 @@ static int put(struct delta_writer *w, struct delta_record *r, const void *data,
 
     if (r->disk >= w->head.disks || r->disk < w->disk || (r->disk == w->disk && r->offset < w->offset) ||
         r->len == 0 || end > w->head.disk[r->disk].size) {
-        return err_set(e, RC_BAD_INPUT, "changes of disk %u at %llu are out of their order or beyond its end",
+        return err_set(e, RC_BAD_INPUT,
+                       "a change to disk %u at offset %llu is out of order or beyond the end of the disk",
                        r->disk, (unsigned long long)r->offset);
     }
     w->disk = r->disk;
@@ -319,7 +320,7 @@ int delta_put(struct delta_writer *w, unsigned disk, uint64_t offset, const void
         return delta_put_zeros(w, disk, offset, len, e);
     }
     if (len > DELTA_BLOCK) {
-        return err_set(e, RC_BAD_INPUT, "%u bytes are more than a block", len);
+        return err_set(e, RC_BAD_INPUT, "a change of %u bytes exceeds the block size", len);
     }
     w->changed += len;
     n = ZSTD_compressCCtx(w->zstd, w->packed, w->packed_size, data, len, LEVEL);
@@ -349,7 +350,7 @@ int delta_end(struct delta_writer *w, bool last, struct err *e)
     rc = flush(w, e);
     delta_put_head(&head, &w->head);
     if (rc == RC_OK) {
-        rc = head.failed ? err_set(e, RC_NO_MEMORY, "there is no memory left")
+        rc = head.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
                          : write_at(w->fd, head.data, head.len, w->head_at, e);
     }
     delta_abandon(w);
@@ -375,7 +376,7 @@ struct delta_reader {
 
 static int damaged(const struct delta_reader *r, const char *how, struct err *e)
 {
-    return err_set(e, RC_BAD_INPUT, "the changes are damaged: %s after %llu of their records", how,
+    return err_set(e, RC_BAD_INPUT, "the delta file is damaged: %s after %llu records", how,
                    (unsigned long long)r->records);
 }
 
@@ -391,7 +392,7 @@ static int fill(struct delta_reader *r, size_t want, size_t *have, struct err *e
         ssize_t n = pread(r->fd, r->in + r->to, CHUNK - r->to, r->at);
 
         if (n < 0 && errno != EINTR) {
-            return err_set(e, RC_IO, "cannot read the changes: %s", strerror(errno));
+            return err_set(e, RC_IO, "cannot read the delta file: %s", strerror(errno));
         }
         if (n == 0) {
             break;
@@ -408,7 +409,7 @@ static int need(struct delta_reader *r, size_t want, struct err *e)
     size_t have = 0;
     int rc = fill(r, want, &have, e);
 
-    return rc == RC_OK && have < want ? damaged(r, "they end", e) : rc;
+    return rc == RC_OK && have < want ? damaged(r, "unexpected end of file", e) : rc;
 }
 
 static int read_head(struct delta_reader *r, struct delta_head *head, struct err *e)
@@ -422,15 +423,16 @@ static int read_head(struct delta_reader *r, struct delta_head *head, struct err
     }
     len = delta_head_length(r->in, &version);
     if (len > 0 && version > DELTA_VERSION) {
-        return err_set(e, RC_REFUSED, "the changes are of a newer version (%u) than this host knows (%u)",
+        return err_set(e, RC_REFUSED,
+                       "the delta file has format version %u, but this host supports only versions up to %u",
                        version, DELTA_VERSION);
     }
     if (len == 0 || version == 0) {
-        return err_set(e, RC_BAD_INPUT, "this is no file of changes, or half of one");
+        return err_set(e, RC_BAD_INPUT, "the file is not a delta file, or is incomplete");
     }
     rc = need(r, len, e);
     if (rc == RC_OK && !delta_get_head(r->in, len, &r->head)) {
-        rc = err_set(e, RC_BAD_INPUT, "the changes are damaged at their beginning");
+        rc = err_set(e, RC_BAD_INPUT, "the header of the delta file is damaged");
     }
     r->from = len;
     *head = r->head;
@@ -450,7 +452,7 @@ int delta_open(struct delta_reader **out, int fd, struct delta_head *head, struc
         r->zstd = ZSTD_createDCtx();
     }
     rc = r == NULL || r->in == NULL || r->block == NULL || r->zstd == NULL
-             ? err_set(e, RC_NO_MEMORY, "there is no memory left")
+             ? err_set(e, RC_NO_MEMORY, "out of memory")
              : read_head(r, head, e);
     if (rc != RC_OK) {
         delta_close(r);
@@ -490,7 +492,7 @@ static int check_end(struct delta_reader *r, struct err *e)
 
     rd_init(&sum, r->in + r->from, have < 8 ? have : 8);
     if (rc == RC_OK && (have != 8 || rd_u64(&sum) != delta_chain(r->chain, r->records))) {
-        rc = damaged(r, "their end is wrong", e);
+        rc = damaged(r, "invalid trailer", e);
     }
     return rc;
 }
@@ -505,7 +507,7 @@ static int unpack(struct delta_reader *r, const struct delta_record *x, struct d
         out->data = data;
     } else if (x->kind == DELTA_ZSTD) {
         if (ZSTD_decompressDCtx(r->zstd, r->block, x->len, data, x->stored) != x->len) {
-            return damaged(r, "one does not unpack", e);
+            return damaged(r, "decompression failed", e);
         }
         out->data = r->block;
     }
@@ -524,7 +526,7 @@ int delta_next(struct delta_reader *r, struct delta_extent *out, struct err *e)
     }
     delta_get_record(r->in + r->from, &x);
     if (!is_possible(r, &x)) {
-        return damaged(r, "one says what cannot be", e);
+        return damaged(r, "invalid record", e);
     }
     rc = need(r, DELTA_RECORD + x.stored, e);
     if (rc != RC_OK) {
@@ -532,7 +534,7 @@ int delta_next(struct delta_reader *r, struct delta_extent *out, struct err *e)
     }
     bytes = r->in + r->from;
     if (!delta_is_sound(bytes, bytes + DELTA_RECORD)) {
-        return damaged(r, "a checksum is wrong", e);
+        return damaged(r, "checksum mismatch", e);
     }
     r->from += DELTA_RECORD;
     if (x.kind == DELTA_END) {

@@ -31,8 +31,8 @@ static int fail(const struct disk *d, const char *what, struct err *e)
     int why = nbd_get_errno();
 
     if (why == ENOSPC) {
-        (void)err_set(e, RC_IO, "cannot write '%s': its volume is full", d->path);
-        err_hint(e, "make room there: what came is kept, and applied then");
+        (void)err_set(e, RC_IO, "cannot write '%s': the volume is full", d->path);
+        err_hint(e, "free some space on that volume; the received changes are kept and will then be applied");
         return RC_IO;
     }
     return err_set(e, RC_IO, "cannot %s '%s': %s", what, d->path, nbd_get_error());
@@ -68,13 +68,15 @@ static int start(struct disk *d, struct err *e)
     if (d->nbd == NULL || nbd_add_meta_context(d->nbd, LIBNBD_CONTEXT_BASE_ALLOCATION) < 0 ||
         nbd_connect_systemd_socket_activation(d->nbd, (char **)(uintptr_t)args) < 0) {
         (void)fail(d, "open", e);
-        err_hint(e, "'qemu-img info --backing-chain %s' says why; qemu-nbd is in the package qemu-utils",
+        err_hint(e,
+                 "check that qemu-nbd is installed (package qemu-utils), and inspect the image: qemu-img "
+                 "info --backing-chain %s",
                  d->path);
         return RC_IO;
     }
     size = nbd_get_size(d->nbd);
     d->size = size > 0 ? (uint64_t)size : 0;
-    return size > 0 ? RC_OK : fail(d, "learn the size of", e);
+    return size > 0 ? RC_OK : fail(d, "get the size of", e);
 }
 
 int disk_open(struct disk **out, const char *path, bool write, struct err *e)
@@ -85,7 +87,7 @@ int disk_open(struct disk **out, const char *path, bool write, struct err *e)
     *out = NULL;
     if (d == NULL || (d->path = strdup(path)) == NULL) {
         free(d);
-        return err_set(e, RC_NO_MEMORY, "there is no memory left");
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     d->write = write;
     rc = start(d, e);
@@ -150,10 +152,10 @@ int disk_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero, stru
         d->from = d->to = offset;
         if (nbd_block_status(d->nbd, ask, offset, (nbd_extent_callback){.callback = heard, .user_data = d},
                              0) < 0) {
-            return fail(d, "learn what is in", e);
+            return fail(d, "get the allocation map of", e);
         }
         if (d->to <= offset) {
-            return err_set(e, RC_IO, "qemu-nbd does not say what is in '%s'", d->path);
+            return err_set(e, RC_IO, "qemu-nbd returned no allocation map for '%s'", d->path);
         }
     }
     *len = d->to - offset;
@@ -203,7 +205,7 @@ int image_make(const char *path, uint64_t size, const char *below, struct err *e
     (void)unlink(path); /* of a try that has not come to its end */
     fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
-        return err_set(e, RC_IO, "cannot make '%s': %s", path, strerror(errno));
+        return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
     }
     (void)close(fd);
     rc = qcow2_make(path, &like, below, "qcow2", e);

@@ -52,7 +52,7 @@ static int add(struct firmware_disks *f, const char *name, const char *path, str
         buf_raw(to, file.data, file.len);
         buf_raw(to, zeros, (DELTA_BLOCK - to->len % DELTA_BLOCK) % DELTA_BLOCK);
         f->disk[f->disks++].name = name;
-        rc = to->failed ? err_set(e, RC_NO_MEMORY, "there is no memory left") : RC_OK;
+        rc = to->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
     }
     return rc == RC_NOT_FOUND ? RC_OK : rc; /* the VM has not started yet, or never will need it */
 }
@@ -100,11 +100,11 @@ static int read_disk(struct disk *d, uint8_t **data, uint64_t *len, struct err *
     struct rd r;
 
     if (size <= LENGTH || size > FILE_MAX + DELTA_BLOCK) {
-        return err_set(e, RC_CORRUPT, "it has no file in it");
+        return err_set(e, RC_CORRUPT, "the image does not contain a valid firmware file");
     }
     *data = malloc(size);
     if (*data == NULL) {
-        return err_set(e, RC_NO_MEMORY, "there is no memory left");
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     for (uint64_t at = 0; at < size && rc == RC_OK; at += DELTA_BLOCK) {
         uint64_t n = size - at < DELTA_BLOCK ? size - at : DELTA_BLOCK;
@@ -115,7 +115,7 @@ static int read_disk(struct disk *d, uint8_t **data, uint64_t *len, struct err *
     *len = rc == RC_OK ? rd_u64(&r) : 0;
     return rc != RC_OK || (*len > 0 && *len <= size - LENGTH)
                ? rc
-               : err_set(e, RC_CORRUPT, "it has no file in it");
+               : err_set(e, RC_CORRUPT, "the image does not contain a valid firmware file");
 }
 
 /* Writes that file anew from the disk's qcow2 image. */
@@ -131,7 +131,7 @@ static int firmware_disk_unpack(const char *image, const char *path, struct err 
     rc = rc == RC_OK ? files_replace(path, data + LENGTH, len, MODE, e) : rc;
     free(data);
     if (rc != RC_OK) {
-        err_wrap(e, "what the firmware keeps, of '%s'", image);
+        err_wrap(e, "cannot restore the firmware state from '%s'", image);
     }
     return rc;
 }
@@ -139,7 +139,9 @@ static int firmware_disk_unpack(const char *image, const char *path, struct err 
 /* ---- restoring a VM's firmware state (D4, H3) ---- */
 
 #define PATH (FIRMWARE_PATH_SIZE + 64)
-#define NEW  "This VM was restored, and has not started yet: what is missing here is made anew at its start.\n"
+#define NEW                                                                                                  \
+    "This VM was restored and has not started yet. Missing firmware files will be created at its next "      \
+    "start.\n"
 
 /* As the agents do with what is from an earlier life of the VM. */
 static void set_aside(const char *folder, const char *name)

@@ -80,7 +80,8 @@ static int add_marks(struct mark_disks *d, struct json_object *node, struct err 
             continue;
         }
         if (disk->marks == MARKS_MAX) {
-            return err_set(e, RC_FAILED, "disk %s has more than %u bitmaps of ours", disk->name, MARKS_MAX);
+            return err_set(e, RC_FAILED, "disk %s has more than %u clusterd dirty bitmaps", disk->name,
+                           MARKS_MAX);
         }
         m = &disk->mark[disk->marks++];
         m->number = number;
@@ -240,7 +241,9 @@ int marks_settle(const struct qmp *q, struct mark_disks *d, uint64_t keep, struc
         const struct mark *m = keep > 0 ? whole_mark(disk, keep) : NULL;
 
         if (keep > 0 && m == NULL) {
-            rc = err_set(e, RC_NOT_FOUND, "disk %s: what was written since point %" PRIu64 " is not known",
+            rc = err_set(e, RC_NOT_FOUND,
+                         "disk %s: the changes since recovery point %" PRIu64
+                         " are unknown, because the dirty bitmap is missing or incomplete",
                          disk->name, keep);
         } else if (m != NULL) {
             merged = merge(disk, m, steps) || merged;

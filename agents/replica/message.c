@@ -77,10 +77,11 @@ bool message_is(struct json_object *m, const char *type)
 int message_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct err *e)
 {
     *len = (size_t)head[0] << 24 | (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
-    return *len > 0 && *len <= MESSAGE_MAX
-               ? RC_OK
-               : err_set(e, RC_BAD_INPUT, "a message cannot have %zu bytes: is the other side clusterd's?",
-                         *len);
+    return *len > 0 && *len <= MESSAGE_MAX ? RC_OK
+                                           : err_set(e, RC_BAD_INPUT,
+                                                     "invalid message length (%zu bytes); check that the "
+                                                     "remote address belongs to a clusterd site",
+                                                     *len);
 }
 
 int message_read(const void *text, size_t len, struct json_object **m, size_t *data, struct err *e)
@@ -104,7 +105,7 @@ int message_read(const void *text, size_t len, struct json_object **m, size_t *d
     if (*m == NULL || message_text(*m, "type")[0] == '\0' || bytes > MESSAGE_DATA_MAX) {
         json_object_put(*m);
         *m = NULL;
-        return err_set(e, RC_BAD_INPUT, "a message of the other site cannot be read");
+        return err_set(e, RC_BAD_INPUT, "cannot parse a message from the other site");
     }
     *data = (size_t)bytes;
     return RC_OK;
@@ -182,14 +183,15 @@ int request_read(struct json_object *m, struct request *r, struct err *e)
         k++;
     }
     if (k == sizeof kinds / sizeof kinds[0]) {
-        return err_set(e, RC_USAGE, "this site's clusterd does not know the request '%.40s'", type);
+        return err_set(e, RC_USAGE,
+                       "the clusterd version at the replica site does not support request '%.40s'", type);
     }
     r->kind = (enum request_kind)k;
     if (kinds[k].vm && (!is_uuid(message_text(m, "vm")) || !name_valid(message_text(m, "name")))) {
-        return err_set(e, RC_BAD_INPUT, "the request '%s' names no VM", type);
+        return err_set(e, RC_BAD_INPUT, "request '%s' has no valid VM name or UUID", type);
     }
     if (kinds[k].disk && !is_disk(message_text(m, "disk"))) {
-        return err_set(e, RC_BAD_INPUT, "the request '%s' names no disk", type);
+        return err_set(e, RC_BAD_INPUT, "request '%s' has no valid disk name", type);
     }
     (void)snprintf(r->vm, sizeof r->vm, "%s", kinds[k].vm ? message_text(m, "vm") : "");
     (void)snprintf(r->name, sizeof r->name, "%s", kinds[k].vm ? message_text(m, "name") : "");

@@ -23,7 +23,7 @@ static int send_by_libvirt(void *ctx, const char *command, char **answer, struct
                    why != NULL && (why->code == VIR_ERR_NO_DOMAIN || why->code == VIR_ERR_OPERATION_INVALID)
                        ? RC_NOT_FOUND
                        : RC_FAILED,
-                   "%s", why != NULL ? why->message : "libvirt does not say why");
+                   "%s", why != NULL ? why->message : "libvirt gave no reason");
 }
 
 void qmp_of_domain(struct qmp *q, virDomainPtr dom)
@@ -44,8 +44,8 @@ static int read_answer(const char *command, const char *text, struct json_object
         }
     } else {
         value = qmp_member(answer, "error.desc");
-        rc = err_set(e, RC_FAILED, "QEMU refuses '%s': %s", command,
-                     value != NULL ? json_object_get_string(value) : "it does not say why");
+        rc = err_set(e, RC_FAILED, "QEMU rejected command '%s': %s", command,
+                     value != NULL ? json_object_get_string(value) : "no reason given");
     }
     return rc;
 }

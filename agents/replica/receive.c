@@ -79,8 +79,8 @@ static int check_version(struct json_object *hello, struct err *e)
     if (message_number(hello, "oldest") <= WIRE_VERSION && message_number(hello, "version") >= WIRE_OLDEST) {
         return RC_OK;
     }
-    (void)err_set(e, RC_REFUSED, "the two sites' clusterd are too far apart to replicate");
-    err_hint(e, "upgrade the older one");
+    (void)err_set(e, RC_REFUSED, "the clusterd versions of the two sites are too different for replication");
+    err_hint(e, "upgrade the site with the older version");
     return RC_REFUSED;
 }
 
@@ -91,7 +91,7 @@ static int answer_hello(struct receiver *r, struct err *e)
     int rc = wire_receive(r->wire, &hello, NULL, NULL, HELLO_MS, e);
 
     if (rc == RC_OK && !message_is(hello, "hello")) {
-        rc = err_set(e, RC_BAD_INPUT, "the first message has to be 'hello'");
+        rc = err_set(e, RC_BAD_INPUT, "protocol error: the first message must be 'hello'");
     }
     rc = rc == RC_OK ? check_version(hello, e) : rc;
     rc = rc == RC_OK ? look_up(r, e) : rc;
@@ -100,12 +100,14 @@ static int answer_hello(struct receiver *r, struct err *e)
         return rc;
     }
     if (r->site == NULL) {
-        (void)err_set(e, RC_DENIED, "this cluster is not accepted there");
-        err_hint(e, "clusterctl site accept on the other site prints a new key for clusterctl site add");
+        (void)err_set(e, RC_DENIED, "the replica site has not authorized this cluster");
+        err_hint(e, "get a new key at the replica site (clusterctl site accept NAME --volume VOLUME), then "
+                    "run the command that it prints on this cluster");
         return RC_DENIED;
     }
     if (r->site->folder[0] == '\0') {
-        return err_set(e, RC_REFUSED, "the volume for replicas of site '%s' is not on this host",
+        return err_set(e, RC_REFUSED,
+                       "the volume for replicas from site '%s' is not available on the receiving host",
                        r->site->name);
     }
     welcome = message_new("welcome");
@@ -221,7 +223,7 @@ static int answer_sums(struct receiver *r, const struct request *q, struct json_
     int rc;
 
     if (sum == NULL) {
-        return err_set(e, RC_BAD_INPUT, "%u checksums are too many for one answer", q->count);
+        return err_set(e, RC_BAD_INPUT, "too many checksums requested (%u)", q->count);
     }
     rc = open_store(r, q, false, &s, e);
     if (rc == RC_OK) {
@@ -331,7 +333,7 @@ static int lock_file(int fd, const char *path, uint64_t at, struct err *e)
     }
     return flock(fd, LOCK_EX | LOCK_NB) == 0 && (uint64_t)st.st_size == at
                ? RC_OK
-               : err_set(e, RC_BUSY, "another connection brings these changes");
+               : err_set(e, RC_BUSY, "another connection is already sending these changes");
 }
 
 /* The data that are still missing, to the end of the file, which has `at` bytes. */
@@ -347,11 +349,12 @@ static int take_data(struct receiver *r, const char *path, uint64_t at, uint64_t
         task_alive();
         rc = wire_receive(r->wire, &m, r->data, &len, WIRE_SILENT_MS, e);
         if (rc == RC_OK && (!message_is(m, "data") || len == 0 || len > missing)) {
-            rc = err_set(e, RC_BAD_INPUT, "something else has come than the rest of a delta");
+            rc = err_set(e, RC_BAD_INPUT,
+                         "protocol error: unexpected message during the transfer of a delta file");
         }
         if (rc == RC_OK && write(fd, r->data, len) != (ssize_t)len) {
-            rc =
-                err_set(e, RC_IO, "cannot write '%s': %s", path, errno != 0 ? strerror(errno) : "it is full");
+            rc = err_set(e, RC_IO, "cannot write '%s': %s", path,
+                         errno != 0 ? strerror(errno) : "the volume is full");
         }
         missing -= rc == RC_OK ? len : 0;
     }
@@ -439,7 +442,7 @@ static int answer(struct receiver *r, const struct request *q, struct err *e)
     int rc = look_up(r, e);
 
     if (rc == RC_OK && r->site == NULL) {
-        return err_set(e, RC_DENIED, "this cluster is not accepted there any more");
+        return err_set(e, RC_DENIED, "the replica site no longer authorizes this cluster");
     }
     rc = rc == RC_OK ? wire_busy(r->wire, e) : rc;
     if (rc != RC_OK) {
@@ -470,7 +473,7 @@ static int answer(struct receiver *r, const struct request *q, struct err *e)
     case REQUEST_HELLO:
     case REQUEST_DATA:
     default:
-        rc = err_set(e, RC_BAD_INPUT, "that has no place here");
+        rc = err_set(e, RC_BAD_INPUT, "protocol error: unexpected request");
     }
     wire_idle(r->wire);
     return m != NULL ? wire_send(r->wire, m, r->data, e) : rc;

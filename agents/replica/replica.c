@@ -360,7 +360,7 @@ static int tell(struct replicator *r, const char *command, struct json_object *a
     int rc = daemon_command(&r->daemon, command, args, &e);
 
     if (rc != RC_OK && strcmp(r->refusal, e.msg) != 0) {
-        say(LOG_WARNING, "clusterd does not take '%s': %s", command, e.msg);
+        say(LOG_WARNING, "clusterd rejected request '%s': %s", command, e.msg);
     }
     (void)snprintf(r->refusal, sizeof r->refusal, "%s", e.msg);
     return rc;
@@ -637,8 +637,10 @@ int main(int argc, char **argv)
         return switchover_move_main();
     }
     if (argc != 1) {
-        (void)fprintf(stderr, "usage: %s\nclusterd-replica.service runs it on each node: see clusterd(8)\n",
-                      argv[0]);
+        (void)fprintf(
+            stderr,
+            "usage: %s\nThis program is started by clusterd-replica.service on each node; see clusterd(8).\n",
+            argv[0]);
         return 2;
     }
     (void)sigemptyset(&set);
@@ -651,7 +653,7 @@ int main(int argc, char **argv)
     r.daemon = (struct daemon){call, &r.client};
     r.sites = (struct sites){&r.tasks, &r.work, &r.daemon, begin_task, &r, 0};
     if (r.signals < 0 || tasks_begin(&r.tasks, &e) != RC_OK) {
-        say(LOG_ERR, "cannot start: %s", e.msg[0] != '\0' ? e.msg : strerror(errno));
+        say(LOG_ERR, "cannot start the replication service: %s", e.msg[0] != '\0' ? e.msg : strerror(errno));
         return 1;
     }
     return run(&r);

@@ -421,7 +421,8 @@ static struct json_object *read_request(struct err *err)
     if (!json_object_is_type(o, json_type_object)) {
         json_object_put(o);
         o = NULL;
-        (void)err_set(err, RC_BAD_INPUT, "the request is no JSON object of less than %u bytes", REQUEST_MAX);
+        (void)err_set(err, RC_BAD_INPUT, "the request must be a JSON object smaller than %u bytes",
+                      REQUEST_MAX);
     }
     return o;
 }

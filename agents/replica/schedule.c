@@ -194,11 +194,13 @@ bool schedule_judge(struct turn *t, const struct work_vm *vm, int64_t now)
         (!t->whole && t->failures > 0 && !is_passing(t->err.rc))) {
         say(t, "failed", t->err.msg);
     } else if (t->whole) {
-        say(t, "ok", "it is off, and the other site has all that it has written");
+        say(t, "ok", "the VM is stopped, and the replica has all its writes");
     } else if (t->copies) {
         say(t, "copying", "");
     } else if (age > late) {
-        say(t, "behind", t->err.msg[0] != '\0' ? t->err.msg : "its cycles take longer than they may");
+        say(t, "behind",
+            t->err.msg[0] != '\0' ? t->err.msg
+                                  : "replication cycles take too long for the configured interval");
     } else if (t->safe != 0 && t->failures == 0) {
         say(t, t->unproven[0] != '\0' ? "unproven" : "ok", t->unproven);
     }

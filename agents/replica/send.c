@@ -52,9 +52,9 @@ static int hear(struct sender *s, const char *wanted, struct json_object **answe
     is_alive(s);
     rc = message_error(*answer, e);
     if (rc == RC_OK && !message_is(*answer, wanted)) {
-        rc = err_set(e, RC_FAILED, "the other site answers '%.40s' where '%s' should come",
+        rc = err_set(e, RC_FAILED, "protocol error: the other site replied '%.40s' instead of '%s'",
                      message_text(*answer, "type"), wanted);
-        err_hint(e, "compare the versions: clusterctl --version on both sites");
+        err_hint(e, "compare the versions on both sites: clusterctl --version");
     }
     if (rc != RC_OK) {
         json_object_put(*answer);
@@ -119,7 +119,8 @@ static int open_line(struct sender *s, struct err *e)
         n++;
     }
     if (n == 0 || s->site->peer[0] == '\0') {
-        return err_set(e, RC_NOT_FOUND, "there is no way to site '%s'", s->vm->site);
+        return err_set(e, RC_NOT_FOUND, "site '%s' has no address, or is not paired with this cluster",
+                       s->vm->site);
     }
     for (size_t i = 0; s->vm->uuid[i] != '\0'; i++) {
         first += (unsigned char)s->vm->uuid[i];
@@ -266,7 +267,7 @@ static int ask_sums(struct sender *s, const char *disk, uint64_t first, size_t n
     message_put_number(m, "count", n);
     rc = ask(s, m, "sums", &answer, data, &len, e);
     if (rc == RC_OK && len != 16 * n) {
-        return err_set(e, RC_FAILED, "the other site has sent %zu checksums instead of %zu", len / 16, n);
+        return err_set(e, RC_FAILED, "the other site sent %zu checksums instead of %zu", len / 16, n);
     }
     for (size_t i = 0; rc == RC_OK && i < n; i++) {
         out[i] = (struct block_sum){read_u64(data + 16 * i), read_u64(data + 16 * i + 8)};
@@ -353,8 +354,8 @@ static int put_piece(struct sender *s, struct stream *t, uint8_t *data, struct e
     int rc;
 
     if (n <= 0) {
-        return err_set(e, RC_IO, "cannot read what is to be sent: %s",
-                       n < 0 ? strerror(errno) : "it has become shorter");
+        return err_set(e, RC_IO, "cannot read the file to send: %s",
+                       n < 0 ? strerror(errno) : "the file shrank during the transfer");
     }
     m = message_new("data");
     message_put_number(m, "bytes", (uint64_t)n);
@@ -404,7 +405,8 @@ static int send_file(struct sender *s, struct json_object *m, int fd,
     t.at = message_number(answer, "at");
     json_object_put(answer);
     if (t.at > t.size) {
-        return err_set(e, RC_FAILED, "the other site has more of it than there is");
+        return err_set(e, RC_FAILED,
+                       "protocol error: the other site reports more received data than the file contains");
     }
     rc = stream(s, &t, progress, ctx, e);
     rc = rc == RC_OK ? hear(s, "done", &answer, NULL, NULL, e) : rc;

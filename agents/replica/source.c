@@ -21,6 +21,7 @@
 #include "common/cleanup.h"
 #include "common/image_list.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "domain/domain.h"
 #include "domain/firmware.h"
 #include "domain/xml_edit.h"
@@ -53,8 +54,8 @@ static int add_disk(struct source *s, const struct domain_disk *disk, struct err
 
     if (name == NULL || s->disks.disks == DELTA_DISKS_MAX) {
         xmlFree(name);
-        return err_set(e, RC_REFUSED, "disk %s has no name in QEMU, or the VM has more than %u", disk->target,
-                       DELTA_DISKS_MAX);
+        return err_set(e, RC_REFUSED, "disk %s has no QEMU device alias, or the VM has more than %u disks",
+                       disk->target, DELTA_DISKS_MAX);
     }
     s->disks.disks++;
     (void)snprintf(d->name, sizeof d->name, "%s", disk->target);
@@ -92,7 +93,7 @@ static int read_disks(struct source *s, const char *only, struct err *e)
     AUTO_FREE char *live = virDomainGetXMLDesc(s->dom, 0);
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     int rc = live != NULL ? domain_load(live, strlen(live), "the running domain's XML", &d, e)
-                          : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
+                          : err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
 
     for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d.disks[i];
@@ -103,8 +104,8 @@ static int read_disks(struct source *s, const char *only, struct err *e)
         }
     }
     if (rc == RC_OK && s->disks.disks == 0) {
-        rc = err_set(e, RC_REFUSED, "it has no disk that is to be replicated (%s)",
-                     *only != '\0' ? only : "any");
+        rc = err_set(e, RC_REFUSED, "the VM has no disk to replicate (disk selection: %s)",
+                     *only != '\0' ? only : "all");
     }
     s->agent = rc == RC_OK && has_agent(&d);
     return rc;
@@ -116,14 +117,15 @@ static int read_definition(struct source *s, struct err *e)
     AUTO_FREE char *xml = virDomainGetXMLDesc(s->dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     int rc = xml != NULL ? domain_load(xml, strlen(xml), "the domain's XML", &d, e)
-                         : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
+                         : err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
 
     if (rc == RC_OK && firmware_disconnect(&d)) {
         rc = domain_renew(&d);
     }
     s->xml = rc == RC_OK ? strdup(d.xml) : NULL;
     if (rc == RC_OK && (s->xml == NULL || strlen(s->xml) >= DELTA_XML_MAX)) {
-        return err_set(e, RC_REFUSED, "its definition has more than %u bytes", DELTA_XML_MAX);
+        return err_set(e, RC_REFUSED, "the VM's domain XML exceeds the limit of %s",
+                       size_text(DELTA_XML_MAX).text);
     }
     return rc;
 }
@@ -142,7 +144,7 @@ static int find_user(struct source *s, struct err *e)
     rc = files_read(path, 32, &b, e);
     if (rc == RC_OK) {
         (void)snprintf(process, sizeof process, "/proc/%ld", strtol((const char *)b.data, NULL, 10));
-        rc = stat(process, &st) == 0 ? RC_OK : err_set(e, RC_NOT_FOUND, "its QEMU has ended");
+        rc = stat(process, &st) == 0 ? RC_OK : err_set(e, RC_NOT_FOUND, "the VM's QEMU process has exited");
     }
     if (rc == RC_OK) {
         s->capture.uid = st.st_uid;
@@ -162,7 +164,7 @@ static int make_folder(struct source *s, const char *uuid, struct err *e)
     rc = files_mkdirs(SOCKETS, 0711, e);
     rc = rc == RC_OK ? files_mkdirs(folder, 0700, e) : rc;
     return rc == RC_OK && chown(folder, s->capture.uid, s->capture.gid) < 0
-               ? err_set(e, RC_IO, "cannot hand over '%s': %s", folder, strerror(errno))
+               ? err_set(e, RC_IO, "cannot give the QEMU user ownership of '%s': %s", folder, strerror(errno))
                : rc;
 }
 
@@ -174,7 +176,7 @@ int source_open(struct source *s, const char *uuid, const char *only, const char
     memset(s, 0, sizeof *s);
     (void)snprintf(s->uuid, sizeof s->uuid, "%s", uuid);
     if (!leaving && lock_held(CAPTURE_LOCKS, uuid) == 1) {
-        return err_set(e, RC_BUSY, "an agent is at work on the VM");
+        return err_set(e, RC_BUSY, "another operation on the VM is in progress");
     }
     rc = virt_open("qemu:///system", false, &s->conn, e);
     if (rc != RC_OK) {
@@ -182,8 +184,8 @@ int source_open(struct source *s, const char *uuid, const char *only, const char
     }
     rc = virt_find(s->conn, uuid, &s->dom);
     if (rc != 1) {
-        return rc == 0 ? err_set(e, RC_NOT_FOUND, "the VM does not run here")
-                       : err_set(e, RC_FAILED, "libvirt does not tell whether it runs: %s", virt_why());
+        return rc == 0 ? err_set(e, RC_NOT_FOUND, "the VM is not running on this host")
+                       : err_set(e, RC_FAILED, "cannot get the VM's state from libvirt: %s", virt_why());
     }
     qmp_of_domain(&s->qmp, s->dom);
     s->capture = (struct capture){.qmp = &s->qmp, .disks = &s->disks, .socket = s->socket, .folder = folder};
@@ -321,7 +323,7 @@ static int start_paused(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_
 
     return dom != NULL && virDomainGetUUIDString(dom, uuid) == 0
                ? RC_OK
-               : err_set(e, RC_BUSY, "the disks of the VM, which is off, cannot be opened: %s", virt_why());
+               : err_set(e, RC_BUSY, "cannot open the disks of the stopped VM: %s", virt_why());
 }
 
 int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,
@@ -335,7 +337,7 @@ int source_open_offline(struct source *s, const char *definition, const char *on
 
     memset(s, 0, sizeof *s);
     if (rc == RC_OK && ((xml = make_domain(&d)) == NULL || (offline = mark_images(&d)) == NULL)) {
-        rc = err_set(e, RC_NO_MEMORY, "there is no memory left");
+        rc = err_set(e, RC_NO_MEMORY, "out of memory");
     }
     rc = rc == RC_OK ? virt_open("qemu:///system", false, &conn, e) : rc;
     rc = rc == RC_OK ? start_paused(conn, xml, offline->uuid, e) : rc;
@@ -345,7 +347,7 @@ int source_open_offline(struct source *s, const char *definition, const char *on
     if (rc == RC_OK) {
         free(s->xml);
         s->xml = strdup(definition);
-        rc = s->xml != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "there is no memory left");
+        rc = s->xml != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
     }
     free(xml);
     return rc;

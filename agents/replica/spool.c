@@ -13,6 +13,7 @@
 #include "base/files.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "volume/volume.h"
 
 #define FOLDER   "%.4000s/.clusterd"
@@ -28,7 +29,7 @@ int spool_open(struct spool *s, const char *volume, const char *uuid, struct err
     s->part = SPOOL_PART;
     n = snprintf(s->folder, sizeof s->folder, FOLDER "/replica/%.40s", volume, uuid);
     if (n >= (int)sizeof s->folder) {
-        return err_set(e, RC_BAD_INPUT, "the path of the volume '%.100s…' is too long", volume);
+        return err_set(e, RC_BAD_INPUT, "volume path '%.100s…' is too long", volume);
     }
     rc = files_mkdirs(s->folder, 0711, e);
     if (rc == RC_OK) {
@@ -90,9 +91,9 @@ static int fit_part(struct spool *s, struct err *e)
 
     if (free_bytes < VOLUME_RESERVE + 2 * PART_MIN) {
         (void)err_set(e, RC_IO,
-                      "cannot write temporary files in '%.200s': the volume is full (%" PRIu64
-                      " MiB are free, and %llu MiB are reserved for running VMs)",
-                      s->folder, free_bytes >> 20, VOLUME_RESERVE >> 20);
+                      "cannot write temporary files in '%.200s': the volume is full (%s free, %s reserved "
+                      "for running VMs)",
+                      s->folder, size_text(free_bytes).text, size_text(VOLUME_RESERVE).text);
         err_hint(e, "free some space on that volume; no changes are lost");
         return RC_IO;
     }
@@ -108,7 +109,7 @@ static int open_file(struct spool *s, struct err *e)
     path_of(s, s->head.point, s->head.part, path);
     s->fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (s->fd < 0) {
-        return err_set(e, RC_IO, "cannot make '%s': %s", path, strerror(errno));
+        return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
     }
     rc = delta_begin(&s->out, s->fd, &s->head, e);
     if (rc != RC_OK) {

@@ -57,14 +57,15 @@ bool store_keeps(int64_t before_ms, int64_t time_ms)
 int store_writable(const struct store *s, struct err *e)
 {
     if (s->lock < 0) {
-        return err_set(e, RC_REFUSED, "the replica was opened to be read only");
+        return err_set(e, RC_REFUSED, "the replica is open read-only");
     }
     if (s->has->lost) {
-        return err_set(e, RC_IO, "'%s' could not be read again after an error", s->folder);
+        return err_set(e, RC_IO, "cannot reload the replica in '%s' after an error", s->folder);
     }
     if (s->state != STORE_RECEIVING) {
-        return err_set(e, RC_REFUSED, "the replica of '%s' was taken over: the VM is this site's own now",
-                       s->name);
+        return err_set(
+            e, RC_REFUSED,
+            "VM '%s' was failed over to the replica site, so its replica no longer accepts changes", s->name);
     }
     return RC_OK;
 }
@@ -427,11 +428,12 @@ static int store_load(struct store *s, struct err *e)
     if (rc == RC_OK) {
         doc = json_tokener_parse((const char *)b.data);
         if (number(doc, "version") > STORE_VERSION) {
-            rc = err_set(e, RC_REFUSED, "'%s' is of version %" PRIu64 ", which a newer clusterd has written",
-                         path, number(doc, "version"));
+            rc =
+                err_set(e, RC_REFUSED, "'%s' has format version %" PRIu64 ", which requires a newer clusterd",
+                        path, number(doc, "version"));
         } else if (!read_all(s, doc)) {
             rc = err_set(e, RC_CORRUPT, "'%s' is damaged", path);
-            err_hint(e, "move the folder away: then the replica begins anew");
+            err_hint(e, "move the replica's directory aside; replication then restarts with a full copy");
         }
     }
     return rc;
@@ -545,7 +547,7 @@ int store_save(struct store *s, struct err *e)
 
     store_path(s, path, "replica.json");
     return text_of != NULL ? files_replace(path, text_of, strlen(text_of), 0600, e)
-                           : err_set(e, RC_NO_MEMORY, "there is no memory left");
+                           : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
 /* ---- opening ---- */
@@ -566,8 +568,8 @@ static int place(struct store *s, const char *folder, struct err *e)
         snprintf(s->name, sizeof s->name, "%.*s", (int)(len - UUID_LENGTH - 1), name + 1) >=
             (int)sizeof s->name ||
         !name_valid(s->name)) {
-        return err_set(e, RC_BAD_INPUT, "'%.200s' is no folder of a replica: it ends with SITE/NAME-UUID",
-                       folder);
+        return err_set(e, RC_BAD_INPUT,
+                       "'%.200s' is not a replica directory: the path must end with SITE/NAME-UUID", folder);
     }
     if (snprintf(s->site, sizeof s->site, "%.*s", (int)(name - site), site) >= (int)sizeof s->site ||
         !name_valid(s->site)) {
@@ -576,7 +578,7 @@ static int place(struct store *s, const char *folder, struct err *e)
     memcpy(s->folder, folder, strlen(folder) + 1);
     memcpy(s->uuid, name + 1 + len - UUID_LENGTH, UUID_LENGTH + 1);
     s->has = calloc(1, sizeof *s->has);
-    return s->has != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "there is no memory left");
+    return s->has != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
 static int read_folder(struct store *s, struct err *e)
@@ -617,7 +619,7 @@ int store_open(struct store *s, const char *folder, bool make, struct err *e)
     }
 
     if (rc == RC_OK && !make && access(folder, F_OK) < 0) {
-        rc = err_set(e, RC_NOT_FOUND, "there is no replica of '%s' from site '%s' here", s->name, s->site);
+        rc = err_set(e, RC_NOT_FOUND, "no replica of VM '%s' from site '%s' was found", s->name, s->site);
     }
     rc = rc == RC_OK ? files_mkdirs(folder, STORE_FOLDER_MODE, e) : rc;
     rc = rc == RC_OK ? take_lock(s, e) : rc;
@@ -690,7 +692,7 @@ int folder_in(const char *above, const char *name, const char *uuid, char out[40
     char last[256];
 
     if (strlen(above) > 3800) {
-        return err_set(e, RC_BAD_INPUT, "'%.200s…' is too long for a folder of VMs", above);
+        return err_set(e, RC_BAD_INPUT, "directory path '%.200s…' is too long", above);
     }
     if (!find_entry(above, uuid, last)) {
         (void)snprintf(last, sizeof last, "%s-%s", name, uuid);
@@ -705,13 +707,13 @@ int folder_find(const char *volume, const char *site, const char *name, const ch
     char folder[3800];
 
     if (volume[0] == '\0') {
-        return err_set(e, RC_REFUSED, "no replicas of site '%s' are taken here", site);
+        return err_set(e, RC_REFUSED, "no volume is configured for replicas from site '%s'", site);
     }
     if (!volume_is_mounted(volume)) {
         return err_set(e, RC_IO, "the volume for replicas is not mounted at '%.200s'", volume);
     }
     if (snprintf(folder, sizeof folder, "%s/replicas/%s", volume, site) >= (int)sizeof folder) {
-        return err_set(e, RC_BAD_INPUT, "'%.200s…' is too long for replicas", volume);
+        return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume);
     }
     return folder_in(folder, name, uuid, out, e);
 }

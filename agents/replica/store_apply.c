@@ -57,7 +57,8 @@ static int add_layer(struct writing *w, struct err *e)
     struct layer *l = h->layers < STORE_LAYERS_MAX ? calloc(1, sizeof *l) : NULL;
 
     if (l == NULL) {
-        return err_set(e, RC_NO_MEMORY, "there is no room for another recovery point");
+        return err_set(e, RC_NO_MEMORY,
+                       "cannot add a recovery point: too many recovery points, or out of memory");
     }
     h->layer[h->layers++] = l;
     w->on = l;
@@ -183,7 +184,7 @@ static int note(struct store *s, struct layer *l, const struct delta_head *d, st
         free(l->xml);
         l->xml = strdup(d->xml);
         if (l->xml == NULL) {
-            return err_set(e, RC_NO_MEMORY, "there is no memory left");
+            return err_set(e, RC_NO_MEMORY, "out of memory");
         }
     }
     l->coming = d->last ? 0 : d->point;
@@ -234,7 +235,7 @@ static int write_waiting(struct writing *w, const struct waiting *one, struct er
     }
     rc = write_delta(w, fd, e);
     if (rc != RC_OK) {
-        err_wrap(e, "applying '%s'", path);
+        err_wrap(e, "cannot apply '%s'", path);
     }
     return rc;
 }
@@ -435,7 +436,7 @@ static int sum_blocks(struct disk *d, uint64_t first, size_t n, struct block_sum
     int rc = RC_OK;
 
     if (data == NULL) {
-        return err_set(e, RC_NO_MEMORY, "there is no memory left");
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     for (size_t i = 0; i < n && rc == RC_OK && first + i < disk_size(d) / DELTA_BLOCK + 1; i++) {
         uint64_t at = (first + i) * DELTA_BLOCK;

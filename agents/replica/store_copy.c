@@ -36,13 +36,13 @@ static int find_point(const struct store *s, uint64_t point, struct layer **l, s
         return RC_OK;
     }
     if (s->points == 0) {
-        return err_set(e, RC_NOT_FOUND, "the replica of '%s' has no whole point yet", s->name);
+        return err_set(e, RC_NOT_FOUND, "the replica of VM '%s' has no complete recovery point yet", s->name);
     }
     for (unsigned i = s->points; i-- > 0 && n < sizeof have - 24;) {
         n += (size_t)snprintf(have + n, sizeof have - n, " %" PRIu64, s->point[i].point);
     }
-    (void)err_set(e, RC_NOT_FOUND, "the replica of '%s' has no point %" PRIu64, s->name, point);
-    err_hint(e, "it has%.200s", have);
+    (void)err_set(e, RC_NOT_FOUND, "the replica of VM '%s' has no recovery point %" PRIu64, s->name, point);
+    err_hint(e, "available recovery points:%.200s", have);
     return RC_NOT_FOUND;
 }
 
@@ -53,8 +53,9 @@ int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsign
     int rc = RC_OK;
 
     if (l == NULL && s->lock < 0 && s->has->waitings > 0) {
-        return err_set(e, RC_REFUSED,
-                       "its newest changes are not in its images yet, and nothing can be written");
+        return err_set(
+            e, RC_REFUSED,
+            "the newest changes have not been applied to the images yet, and the images are open read-only");
     }
     if (l == NULL) {
         rc = store_flush(s, e);
@@ -69,7 +70,7 @@ int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsign
     }
     *disks = l->disks;
     *xml = l == s->has->own ? l->xml : store_xml_at(s, l);
-    return *xml != NULL ? RC_OK : err_set(e, RC_NOT_FOUND, "it has no definition of the VM");
+    return *xml != NULL ? RC_OK : err_set(e, RC_NOT_FOUND, "the recovery point contains no VM definition");
 }
 
 /* ---- copies for a test ---- */
@@ -88,7 +89,7 @@ static int make_copies(const struct store *s, const struct layer *l, const char 
     int rc;
 
     if (to == NULL) {
-        return err_set(e, RC_NO_MEMORY, "there is no memory left");
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     rc = files_mkdirs(folder, STORE_FOLDER_MODE, e);
     for (unsigned i = 0; i < l->disks && rc == RC_OK; i++) {
@@ -121,13 +122,14 @@ int store_test(struct store *s, uint64_t point, const char *folder, char **xml, 
     rc = rc == RC_OK ? store_flush(s, e) : rc;
     rc = rc == RC_OK ? find_point(s, point, &l, e) : rc;
     if (rc == RC_OK && (folder[0] != '/' || strlen(folder) >= STORE_PATH - 64)) {
-        rc = err_set(e, RC_BAD_INPUT, "'%.200s' is no folder for a test", folder);
+        rc = err_set(e, RC_BAD_INPUT, "'%.200s' is not a valid directory for a test copy", folder);
     }
     if (rc == RC_OK && (s->tests == STORE_TESTS_MAX || find_test(s, folder) >= 0)) {
         rc = err_set(e, RC_REFUSED,
-                     find_test(s, folder) >= 0 ? "its replica is being tested already"
-                                               : "as many tests of its replica run as there may be");
-        err_hint(e, "end that first: clusterctl replica test --end %s", s->name);
+                     find_test(s, folder) >= 0
+                         ? "a test of this replica is already running"
+                         : "the maximum number of tests of this replica is already running");
+        err_hint(e, "stop the running test first: clusterctl replica test --end %s", s->name);
     }
     if (rc != RC_OK) {
         return rc;
@@ -151,8 +153,8 @@ static int remove_copies(const struct layer *l, const char *folder, struct err *
     for (unsigned i = 0; i < l->disks; i++) {
         test_image(folder, l->disk[i].name, path);
         if (imagelock_is_written(path) == 1) {
-            (void)err_set(e, RC_BUSY, "the test copy still runs: it writes '%s'", path);
-            err_hint(e, "stop it first");
+            (void)err_set(e, RC_BUSY, "the test VM is still running and has '%s' open for writing", path);
+            err_hint(e, "stop the test VM first");
             return RC_BUSY;
         }
     }
@@ -195,7 +197,7 @@ static int make_own(struct store *s, const struct layer *l, struct err *e)
 
     if (own == NULL || (xml != NULL && (own->xml = strdup(xml)) == NULL)) {
         layer_free(own);
-        return err_set(e, RC_NO_MEMORY, "there is no memory left");
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     own->at = l->at;
     own->disks = l->disks;
@@ -227,7 +229,7 @@ static int own_definition(const struct store *s, char **xml, struct err *e)
     int rc;
 
     if (to == NULL) {
-        return err_set(e, RC_NO_MEMORY, "there is no memory left");
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     for (unsigned i = 0; i < own->disks; i++) {
         to[i].name = own->disk[i].name;
@@ -245,8 +247,8 @@ int store_take_over(struct store *s, uint64_t point, char **xml, struct err *e)
 
     if (rc == RC_OK && s->has->own != NULL) {
         if (point != 0 && point != s->has->own->at.point) {
-            return err_set(e, RC_REFUSED, "the VM '%s' has gone on from point %" PRIu64 " already", s->name,
-                           s->has->own->at.point);
+            return err_set(e, RC_REFUSED, "VM '%s' was already failed over to recovery point %" PRIu64,
+                           s->name, s->has->own->at.point);
         }
         return own_definition(s, xml, e);
     }
@@ -272,8 +274,9 @@ static int check_off(const struct store *s, const struct layer *own, struct err 
     for (unsigned i = 0; i < own->disks; i++) {
         store_image(s, &own->disk[i], path);
         if (imagelock_is_written(path) == 1) {
-            (void)err_set(e, RC_BUSY, "the VM '%s' still runs here: it writes '%s'", s->name, path);
-            err_hint(e, "stop it, and remove it from this cluster");
+            (void)err_set(e, RC_BUSY, "VM '%s' is still running at this site and has '%s' open for writing",
+                          s->name, path);
+            err_hint(e, "stop the VM and remove it from this cluster");
             return RC_BUSY;
         }
     }
@@ -327,8 +330,8 @@ static int find_format(const char *file, const char **format, struct err *e)
 
     *format = qcow2_read(file, &q, NULL) == RC_OK ? "qcow2" : "raw";
     if (strcmp(*format, "qcow2") == 0 && (image_read(file, *format, &below) != 0 || !below.whole)) {
-        (void)err_set(e, RC_REFUSED, "'%s' is an image that needs another file", file);
-        err_hint(e, "qemu-img convert -O qcow2 makes one file of them, where they come from");
+        (void)err_set(e, RC_REFUSED, "image '%s' depends on a backing file or an external data file", file);
+        err_hint(e, "on the system that the image came from, merge the files with qemu-img convert -O qcow2");
         return RC_REFUSED;
     }
     return RC_OK;
@@ -370,7 +373,7 @@ static int put_disk(struct store *s, const char *name, uint32_t image, uint64_t 
         i++;
     }
     if (l == NULL || i == DELTA_DISKS_MAX) {
-        return err_set(e, RC_NO_MEMORY, "there is no room for another disk");
+        return err_set(e, RC_NO_MEMORY, "cannot add a disk to the replica: too many disks, or out of memory");
     }
     l->disks += i == l->disks;
     l->disk[i] = (struct layer_disk){.size = size, .image = image};
@@ -393,11 +396,11 @@ int store_seed(struct store *s, const char *disk, const char *file, struct err *
     int rc = store_writable(s, e);
 
     if (rc == RC_OK && s->newest != 0) {
-        rc =
-            err_set(e, RC_REFUSED, "the replica of '%s' is whole: what changes is all that is sent", s->name);
+        rc = err_set(e, RC_REFUSED, "the replica of VM '%s' is already complete and does not need seeding",
+                     s->name);
     }
     if (rc == RC_OK && (!store_is_disk(disk) || strlen(disk) >= sizeof to.name)) {
-        rc = err_set(e, RC_BAD_INPUT, "'%.40s' is no disk's name, such as vda", disk);
+        rc = err_set(e, RC_BAD_INPUT, "'%.40s' is not a valid disk name (for example vda)", disk);
     }
     rc = rc == RC_OK ? store_flush(s, e) : rc;
     if (rc != RC_OK) {
@@ -468,7 +471,7 @@ static int share_wishes(const char *home, const char *to, struct err *e)
         (void)rmdir(here); /* of a time when the site's replicas were on that volume */
     }
     return rc == RC_OK && symlink(there, here) < 0
-               ? err_set(e, RC_IO, "cannot make '%s': %s", here, strerror(errno))
+               ? err_set(e, RC_IO, "cannot create '%s': %s", here, strerror(errno))
                : rc;
 }
 
@@ -480,19 +483,22 @@ static int check_move(const struct store *s, const char *volume, const char *to,
         return rc;
     }
     if (!volume_is_mounted(volume)) {
-        return err_set(e, RC_REFUSED, "no volume for files is mounted at '%.200s' on this host", volume);
+        return err_set(e, RC_REFUSED, "no directory volume is mounted at '%.200s' on this host", volume);
     }
     if (strcmp(s->folder, to) == 0) {
-        return err_set(e, RC_REFUSED, "the replica of '%s' is on that volume already", s->name);
+        return err_set(e, RC_REFUSED, "the replica of VM '%s' is already on that volume", s->name);
     }
     if (s->tests > 0) {
-        (void)err_set(e, RC_REFUSED, "a copy of '%s' for a test lies upon its replica", s->name);
-        err_hint(e, "clusterctl replica test --end %s, or wait until its daily proof has ended", s->name);
+        (void)err_set(e, RC_REFUSED, "a test copy of VM '%s' is using the replica", s->name);
+        err_hint(
+            e, "stop the test (clusterctl replica test --end %s), or wait for the daily boot test to finish",
+            s->name);
         return RC_REFUSED;
     }
     return s->wanted == WANTED_NOT
                ? RC_OK
-               : err_set(e, RC_REFUSED, "H1: VM '%s' is on its way to this site", s->name);
+               : err_set(e, RC_REFUSED, "a planned failover of VM '%s' to this site is in progress (H1)",
+                         s->name);
 }
 
 static int copy_folder(const struct store *s, const char *to, struct err *e)
@@ -543,7 +549,7 @@ int store_move(struct store *s, const char *volume, const char *home, struct err
 
     if (snprintf(to, sizeof to, "%s/replicas/%s/%s", volume, s->site, strrchr(s->folder, '/') + 1) >=
         (int)sizeof s->folder - 256) {
-        return err_set(e, RC_BAD_INPUT, "'%.200s…' is too long for replicas", volume);
+        return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume);
     }
     rc = check_move(s, volume, to, e);
     if (rc != RC_OK) {

@@ -31,7 +31,7 @@
 static int store_check_wish(const struct store *s, uint64_t wish, struct err *e)
 {
     if (s->wanted == WANTED_NOT || s->wish != wish) {
-        return err_set(e, RC_REFUSED, "H1: that VM '%s' comes here was called off", s->name);
+        return err_set(e, RC_REFUSED, "the planned failover of VM '%s' was cancelled (H1)", s->name);
     }
     return RC_OK;
 }
@@ -71,7 +71,7 @@ int store_memory_take(struct store *s, uint64_t wish, const char *sum, struct er
     char part[STORE_PATH], path[STORE_PATH];
 
     if (rc == RC_OK && strlen(sum) != sizeof s->memory - 1) {
-        rc = err_set(e, RC_BAD_INPUT, "the memory of the VM has come without a checksum");
+        rc = err_set(e, RC_BAD_INPUT, "the VM's saved memory arrived without a checksum");
     }
     if (rc != RC_OK) {
         return rc;
@@ -129,7 +129,7 @@ static int describe(const struct store *s, const char *path, const char *xml, st
     st->moved_ms = s->still_ms > 0 ? s->still_ms : 1;
     st->bytes = rc == RC_OK ? (uint64_t)file.st_size : 0;
     if (rc == RC_OK && !state_hash(s->memory, &st->checksum)) {
-        rc = err_set(e, RC_CORRUPT, "'%.40s' is no checksum", s->memory);
+        rc = err_set(e, RC_CORRUPT, "'%.40s' is not a valid checksum", s->memory);
     }
     return rc == RC_OK ? state_look_at_disks(&d, st, e) : rc;
 }
@@ -205,7 +205,7 @@ int store_wish(struct store *s, struct err *e)
         return rc;
     }
     if (s->points == 0) {
-        return err_set(e, RC_NOT_FOUND, "the replica of '%s' has no whole point yet", s->name);
+        return err_set(e, RC_NOT_FOUND, "the replica of VM '%s' has no complete recovery point yet", s->name);
     }
     ms = (uint64_t)realtime_ms();
     store_memory_forget(s);
@@ -222,7 +222,7 @@ int store_give(struct store *s, uint64_t wish, const struct store_gift *g, struc
         return rc;
     }
     if (g->memory && s->memory[0] == '\0') {
-        return err_set(e, RC_REFUSED, "the memory of VM '%s' has not come", s->name);
+        return err_set(e, RC_REFUSED, "the saved memory of VM '%s' has not arrived", s->name);
     }
     if (!g->memory) { /* it was discarded since */
         store_memory_forget(s);
@@ -248,7 +248,7 @@ int store_check_given(const struct store *s, uint64_t wish, struct err *e)
     int rc = s->state == STORE_TAKEN_OVER ? RC_OK : store_check_wish(s, wish, e);
 
     if (rc == RC_OK && s->state != STORE_TAKEN_OVER && s->wanted != WANTED_GIVEN) {
-        rc = err_set(e, RC_REFUSED, "H1: its own site has not given VM '%s' away yet", s->name);
+        rc = err_set(e, RC_REFUSED, "the primary site has not released VM '%s' yet (H1)", s->name);
     }
     return rc;
 }

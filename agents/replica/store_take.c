@@ -13,6 +13,7 @@
 #include "base/ocf.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "replica/store_impl.h"
 #include "volume/volume.h"
 
@@ -25,7 +26,6 @@
 
 /* What a site may fill, and what its volume has left for the VMs that write there. */
 
-#define MIB(bytes) ((uint64_t)(bytes) >> 20)
 /* Thousands of replicas have many files: they are counted for a hundredth of the time at most. */
 #define PART_OF_TIME 100
 #define LEAST_MS     5000
@@ -87,17 +87,17 @@ int store_volume_room(const struct store *s, uint64_t bytes, struct err *e)
     }
     if (s->each) {
         (void)err_set(e, RC_REFUSED,
-                      "the target '%.160s' is full: the next part of the backup needs %" PRIu64
-                      " MiB, %" PRIu64 " MiB are free, and %llu MiB must stay free",
-                      s->folder, MIB(bytes) + 1, MIB(left), VOLUME_RESERVE >> 20);
+                      "backup target '%.160s' is full: the next part of the backup needs %s, but only %s are "
+                      "free, and %s must stay free",
+                      s->folder, size_text(bytes).text, size_text(left).text, size_text(VOLUME_RESERVE).text);
         err_hint(e, "free some space and repeat the command; it continues where it stopped");
         return RC_REFUSED;
     }
     (void)err_set(e, RC_REFUSED,
-                  "the volume of its replica is full: %" PRIu64 " MiB are needed, and %" PRIu64
-                  " MiB are free, of which %llu stay for the VMs there",
-                  MIB(bytes) + 1, MIB(left), VOLUME_RESERVE >> 20);
-    err_hint(e, "make room in '%.160s', or keep fewer recovery points", s->folder);
+                  "the replica's volume is full: %s are needed, but only %s are free, including %s reserved "
+                  "for running VMs",
+                  size_text(bytes).text, size_text(left).text, size_text(VOLUME_RESERVE).text);
+    err_hint(e, "free some space in '%.160s' at the replica site, or keep fewer recovery points", s->folder);
     return RC_REFUSED;
 }
 
@@ -107,10 +107,10 @@ int store_room(const struct store *s, uint64_t bytes, struct err *e)
 
     if (s->limit != 0 && (bytes > s->limit || takes > s->limit - bytes)) {
         (void)err_set(e, RC_REFUSED,
-                      "the replicas of site '%s' take %" PRIu64 " MiB, %" PRIu64
-                      " MiB more are needed, and %" PRIu64 " MiB are their share",
-                      s->site, MIB(takes), MIB(bytes) + 1, MIB(s->limit));
-        err_hint(e, "give the site a larger share there, or keep fewer recovery points");
+                      "the replicas from site '%s' use %s and need %s more, which exceeds their quota of %s",
+                      s->site, size_text(takes).text, size_text(bytes).text, size_text(s->limit).text);
+        err_hint(e, "keep fewer recovery points, or raise the quota at the replica site: clusterctl site "
+                    "accept NAME --volume VOLUME --share SIZE");
         return RC_REFUSED;
     }
     return store_volume_room(s, bytes, e);
@@ -133,11 +133,11 @@ static int check_order(const struct store *s, uint64_t point, uint64_t base, uin
         return RC_OK;
     }
     (void)err_set(e, RC_REFUSED,
-                  "part %" PRIu32 " of point %" PRIu64 " on point %" PRIu64
-                  " does not fit: the replica is at point %" PRIu64 ", and has %" PRIu32
+                  "received changes out of order: part %" PRIu32 " of recovery point %" PRIu64
+                  " is based on point %" PRIu64 ", but the replica is at point %" PRIu64 " and has %" PRIu32
                   " parts of point %" PRIu64,
                   part, point, base, s->newest, s->parts, s->coming);
-    err_hint(e, "the next cycle compares everything, and sends what differs");
+    err_hint(e, "the next replication cycle will compare the disks and send the differences");
     return RC_REFUSED;
 }
 
@@ -162,8 +162,9 @@ int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, u
         rc = store_call_off(s, e);
     }
     if (rc == RC_OK && (bytes == 0 || bytes > STORE_DELTA_MAX)) {
-        rc = err_set(e, RC_REFUSED, "a file of %" PRIu64 " bytes is not taken: 1 to %llu", bytes,
-                     STORE_DELTA_MAX);
+        rc =
+            err_set(e, RC_REFUSED, "cannot accept a delta file of %s: it must not be empty or larger than %s",
+                    size_text(bytes).text, size_text(STORE_DELTA_MAX).text);
     }
     rc = rc == RC_OK ? check_order(s, point, base, part, e) : rc;
     if (rc != RC_OK) {
@@ -198,19 +199,22 @@ static int check_disks(const struct delta_head *h, struct err *e)
         const struct delta_disk *d = &h->disk[i];
 
         if (!store_is_disk(d->name)) {
-            return err_set(e, RC_BAD_INPUT, "a disk's name has other signs than small letters and digits");
+            return err_set(e, RC_BAD_INPUT,
+                           "a disk name contains characters other than lowercase letters and digits");
         }
         if (d->size == 0 || d->size % SECTOR != 0 || d->size > DISK_MAX) {
-            return err_set(e, RC_BAD_INPUT, "disk %s has %" PRIu64 " bytes: whole sectors, at most %llu TiB",
+            return err_set(e, RC_BAD_INPUT,
+                           "disk %s has an invalid size of %" PRIu64
+                           " bytes: it must be a whole number of sectors and at most %llu TiB",
                            d->name, d->size, DISK_MAX >> 40);
         }
         for (unsigned k = 0; k < i; k++) {
             if (strcmp(d->name, h->disk[k].name) == 0) {
-                return err_set(e, RC_BAD_INPUT, "disk %s is named twice", d->name);
+                return err_set(e, RC_BAD_INPUT, "disk %s is listed twice", d->name);
             }
         }
     }
-    return h->disks > 0 ? RC_OK : err_set(e, RC_BAD_INPUT, "it names no disk");
+    return h->disks > 0 ? RC_OK : err_set(e, RC_BAD_INPUT, "the delta file lists no disks");
 }
 
 /* Reads all of it, and what it will take in the images. */
@@ -222,7 +226,7 @@ static int read_through(struct delta_reader *r, const struct delta_head *h, uint
     *bytes = 0;
     while ((rc = delta_next(r, &x, e)) > 0) {
         if (x.disk >= h->disks || x.len > h->disk[x.disk].size || x.offset > h->disk[x.disk].size - x.len) {
-            return err_set(e, RC_BAD_INPUT, "it writes beyond the end of a disk");
+            return err_set(e, RC_BAD_INPUT, "the delta file writes beyond the end of a disk");
         }
         *bytes += x.zero ? 0 : x.len;
     }
@@ -241,7 +245,9 @@ static int judge(const struct store *s, int fd, uint64_t point, uint32_t part, s
     }
     *w = (struct waiting){h.point, h.base, 0, h.part, h.last, h.quiesced, h.time_ms};
     if (h.point != point || h.part != part) {
-        rc = err_set(e, RC_BAD_INPUT, "it is part %" PRIu32 " of point %" PRIu64, h.part, h.point);
+        rc = err_set(e, RC_BAD_INPUT,
+                     "the delta file unexpectedly contains part %" PRIu32 " of recovery point %" PRIu64,
+                     h.part, h.point);
     }
     rc = rc == RC_OK ? check_order(s, h.point, h.base, h.part, e) : rc;
     rc = rc == RC_OK ? check_disks(&h, e) : rc;
@@ -295,7 +301,7 @@ int store_take(struct store *s, uint64_t point, uint32_t part, struct err *e)
     rc = rc == RC_OK ? name_it(s, fd, path, &w, e) : rc;
     (void)close(fd);
     if (rc != RC_OK) {
-        err_wrap(e, "the changes up to point %" PRIu64 " of '%s'", point, s->name);
+        err_wrap(e, "cannot store recovery point %" PRIu64 " of VM '%s'", point, s->name);
         (void)unlink(path);
         return rc;
     }

@@ -127,17 +127,20 @@ static int64_t stands_still_ms(const struct work_vm *vm)
 static const char *what_is_done(const struct work_vm *vm, bool whole)
 {
     if (vm->running && !vm->busy) {
-        return vm->error[0] != '\0' ? vm->error : "it runs on there: its stop has failed, or was cancelled";
+        return vm->error[0] != '\0'
+                   ? vm->error
+                   : "the VM is still running at the primary site, because its stop failed or was cancelled";
     }
     if (!vm->off) {
-        return vm->leaving ? "it runs on there while its last changes are sent"
-                           : "it is being shut down there";
+        return vm->leaving ? "the VM keeps running at the primary site while its last changes are sent"
+                           : "the VM is shutting down at the primary site";
     }
     if (!whole) {
-        return vm->memory[0] != '\0' ? "it stands still, and its memory is sent"
-                                     : "it is off there, and what it has written last is sent";
+        return vm->memory[0] != '\0'
+                   ? "the VM is suspended, and its memory is being sent"
+                   : "the VM is stopped at the primary site, and its last changes are being sent";
     }
-    return "all that it has written is here";
+    return "all of the VM's changes have arrived at the replica site";
 }
 
 int switchover_report(struct sender *to, bool whole, enum given *said, struct err *e)
@@ -167,8 +170,7 @@ static int check_still(const struct work_vm *vm, struct err *e)
     return (uint64_t)f.still == vm->memory_tag
                ? RC_OK
                : err_set(e, RC_REFUSED,
-                         "it was saved, and nobody can tell whether the other site has all that it had "
-                         "written");
+                         "the VM was saved, but it is unknown whether the replica site has all its writes");
 }
 
 int switchover_send_memory(struct sender *to, struct err *e)
@@ -248,7 +250,7 @@ int switchover_move_main(void)
     is_quiet = message_flag(request, "quiet");
     transcript = json_object_new_array();
     rc = request != NULL ? request_move(request, &e)
-                         : err_set(&e, RC_BAD_INPUT, "the request is no JSON object");
+                         : err_set(&e, RC_BAD_INPUT, "the request is not a JSON object");
     put_json(answer, "rc", json_object_new_int(rc));
     result = rc == RC_OK ? json_object_new_object() : message_of_error(&e);
     if (rc == RC_OK) {
@@ -300,7 +302,7 @@ static int start_command(struct command *c, const struct work_site *site, const 
     int fd[2], none = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
     if (none < 0 || pipe2(fd, O_CLOEXEC) < 0) {
-        return err_set(e, RC_FAILED, "no command can be started: %s", strerror(errno));
+        return err_set(e, RC_FAILED, "cannot start clusterctl at the replica site: %s", strerror(errno));
     }
     *c = (struct command){.pid = fork(), .out = fd[0]};
     if (c->pid == 0) {
@@ -311,7 +313,9 @@ static int start_command(struct command *c, const struct work_site *site, const 
     }
     (void)close(none);
     (void)close(fd[1]);
-    return c->pid > 0 ? RC_OK : err_set(e, RC_FAILED, "no command can be started: %s", strerror(errno));
+    return c->pid > 0
+               ? RC_OK
+               : err_set(e, RC_FAILED, "cannot start clusterctl at the replica site: %s", strerror(errno));
 }
 
 static int send_output(struct wire *wire, const char *text, bool came, struct err *e)
@@ -374,10 +378,11 @@ int switchover_serve_move(struct wire *wire, const struct work_site *site, const
     int rc, status = 0;
 
     if (!site->moves) {
-        (void)err_set(e, RC_DENIED, "site '%s' may not move VMs here by itself", site->name);
+        (void)err_set(e, RC_DENIED, "the replica site does not allow site '%s' to start a migration",
+                      site->name);
         err_hint(e,
-                 "there: clusterctl site accept %s --volume VOLUME --moves; or clusterctl replica failover "
-                 "--live %s",
+                 "at the replica site, allow such migrations (clusterctl site accept %s --volume VOLUME "
+                 "--moves), or run: clusterctl replica failover --live %s",
                  site->name, q->name);
         return RC_DENIED;
     }
@@ -394,7 +399,8 @@ int switchover_serve_move(struct wire *wire, const struct work_site *site, const
     }
     return WIFEXITED(status) && WEXITSTATUS(status) == 0
                ? send_output(wire, "", true, e)
-               : err_set(e, RC_REFUSED, "%s", c.error[0] != '\0' ? c.error : "the command there has failed");
+               : err_set(e, RC_REFUSED, "%s",
+                         c.error[0] != '\0' ? c.error : "the failover command at the replica site failed");
 }
 
 /* ---- failback ---- */
@@ -411,7 +417,7 @@ static int check_theirs(struct json_object *vm, const char *uuid, const char *si
         return RC_NOT_FOUND;
     }
     if (strcmp(state, "leaving") == 0) {
-        return err_set(e, RC_BUSY, "its old site has not heard yet that the VM was taken over");
+        return err_set(e, RC_BUSY, "the former primary site has not yet been notified of the VM's failover");
     }
     return strcmp(state, "taken-over") == 0 && strcmp(message_text(vm, "state"), "stopped") == 0
                ? RC_OK
@@ -476,7 +482,9 @@ static int begin_copy(struct store *s, struct json_object *vm, struct err *e)
         _exit(0);
     }
     return pid < 0 ? err_set(e, RC_FAILED, "cannot start a process")
-                   : err_set(e, RC_BUSY, "its old disks are copied there first, to be compared with");
+                   : err_set(e, RC_BUSY,
+                             "the replica site is first copying the VM's old disks, so that only the "
+                             "differences need to be sent");
 }
 
 int switchover_prepare_failback(const struct daemon *d, const struct work_site *site, const struct request *q,

@@ -16,7 +16,7 @@ int tasks_begin(struct tasks *t, struct err *e)
         mmap(NULL, TASKS_MAX * sizeof *t->task, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (t->task == MAP_FAILED) {
         t->task = NULL;
-        return err_set(e, RC_NO_MEMORY, "no memory for tasks: %s", strerror(errno));
+        return err_set(e, RC_NO_MEMORY, "cannot allocate the task table: %s", strerror(errno));
     }
     return RC_OK;
 }
@@ -88,11 +88,12 @@ struct task *tasks_ended(struct tasks *t)
             continue;
         }
         if (WIFSIGNALED(status)) {
-            one->rc = WTERMSIG(status) == SIGALRM
-                          ? err_set(&one->news.err, RC_TIMED_OUT, "nothing has moved for %d minutes",
-                                    TASK_SILENT_S / 60)
-                          : err_set(&one->news.err, RC_FAILED, "its process was killed by signal %d",
-                                    WTERMSIG(status));
+            one->rc =
+                WTERMSIG(status) == SIGALRM
+                    ? err_set(&one->news.err, RC_TIMED_OUT,
+                              "the replication task made no progress for %d minutes", TASK_SILENT_S / 60)
+                    : err_set(&one->news.err, RC_FAILED, "the replication task was killed by signal %d",
+                              WTERMSIG(status));
         }
         return one;
     }

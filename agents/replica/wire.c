@@ -91,7 +91,7 @@ static int dial(const char *address, long ms, const char **why)
     int rc, fd = -1;
 
     if (!split(address, strlen(address), host, port)) {
-        *why = "that is no address";
+        *why = "invalid address";
         return -1;
     }
     rc = getaddrinfo(host, port, &hints, &list);
@@ -125,9 +125,8 @@ static char *read_part(const char *pki, const char *name, struct err *e)
         free(text);
     }
     if (part == NULL) {
-        (void)err_set(e, RC_NOT_FOUND, "this host has no certificate of its cluster: '%s' cannot be read",
-                      path);
-        err_hint(e, "clusterctl cluster setup gives one to each host");
+        (void)err_set(e, RC_NOT_FOUND, "this host has no cluster certificate: cannot read '%s'", path);
+        err_hint(e, "issue the certificates: clusterctl cluster setup NAME HOST...");
     }
     return part;
 }
@@ -191,7 +190,7 @@ static int identity_load(gnutls_certificate_credentials_t *out, const char *pki,
     if (rc < 0) {
         gnutls_certificate_free_credentials(*out);
         *out = NULL;
-        return err_set(e, RC_FAILED, "this host's certificate in '%s' cannot be used: %s", pki,
+        return err_set(e, RC_FAILED, "cannot use this host's certificate in '%s': %s", pki,
                        gnutls_strerror(rc));
     }
     return RC_OK;
@@ -201,9 +200,9 @@ static int identity_load(gnutls_certificate_credentials_t *out, const char *pki,
 
 static const char *fault(unsigned status)
 {
-    return status & GNUTLS_CERT_NOT_ACTIVATED ? "is not in force yet by this host's clock"
-           : status & GNUTLS_CERT_EXPIRED     ? "has run out by this host's clock"
-                                              : "was not issued by the authority that is shown with it";
+    return status & GNUTLS_CERT_NOT_ACTIVATED ? "is not valid yet according to this host's clock"
+           : status & GNUTLS_CERT_EXPIRED     ? "has expired according to this host's clock"
+                                          : "was not issued by the certificate authority (CA) sent with it";
 }
 
 static int judge(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct err *e)
@@ -215,8 +214,8 @@ static int judge(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct err *e)
         return RC_OK;
     }
     (void)err_set(e, RC_DENIED, "the certificate of the other site's host %s",
-                  rc != 0 ? "cannot be checked" : fault(status));
-    err_hint(e, "compare the clocks of both hosts; clusterd renews its certificate when it starts");
+                  rc != 0 ? "cannot be verified" : fault(status));
+    err_hint(e, "compare the clocks of both hosts; clusterd renews a host's certificate at startup");
     return RC_DENIED;
 }
 
@@ -234,19 +233,20 @@ static int identity_judge(gnutls_session_t tls, char authority[PKI_FINGERPRINT],
 
     authority[0] = '\0';
     if (chain == NULL || n != 2) {
-        return err_set(e, RC_DENIED, "the other side shows no certificate of a cluster: is it clusterd's?");
+        return err_set(e, RC_DENIED,
+                       "the remote host did not present a cluster certificate; check that it runs clusterd");
     }
     if (gnutls_x509_crt_init(&host) != 0 || gnutls_x509_crt_init(&ca) != 0) {
         (void)err_set(e, RC_NO_MEMORY, "out of memory");
     } else if (gnutls_x509_crt_import(host, &chain[0], GNUTLS_X509_FMT_DER) != 0 ||
                gnutls_x509_crt_import(ca, &chain[1], GNUTLS_X509_FMT_DER) != 0 ||
                gnutls_x509_crt_export2(ca, GNUTLS_X509_FMT_PEM, &pem) != 0) {
-        (void)err_set(e, RC_DENIED, "the certificate of the other site's host cannot be read");
+        (void)err_set(e, RC_DENIED, "cannot read the certificate of the other site's host");
     } else {
         rc = judge(host, ca, e);
     }
     if (rc == RC_OK && !pki_fingerprint((const char *)pem.data, authority)) {
-        rc = err_set(e, RC_DENIED, "the authority of the other site's host cannot be read");
+        rc = err_set(e, RC_DENIED, "cannot read the CA certificate of the other site's host");
     }
     gnutls_free(pem.data);
     gnutls_x509_crt_deinit(host);
@@ -278,7 +278,7 @@ struct wire {
 
 static int dead(struct err *e, const char *why)
 {
-    return err_set(e, RC_UNREACHABLE, "the line to the other site is dead: %s", why);
+    return err_set(e, RC_UNREACHABLE, "lost the connection to the other site: %s", why);
 }
 
 /* Until the socket can be read or written; RC_TIMED_OUT: not by then. */
@@ -300,12 +300,12 @@ static int retry(struct wire *w, ssize_t rc, int64_t until, struct err *e)
         return RC_OK;
     }
     if (rc != GNUTLS_E_AGAIN) {
-        return dead(e, rc == 0 || rc == GNUTLS_E_PREMATURE_TERMINATION ? "it was closed there"
+        return dead(e, rc == 0 || rc == GNUTLS_E_PREMATURE_TERMINATION ? "closed by the remote host"
                                                                        : gnutls_strerror((int)rc));
     }
     waited = await(w->fd, gnutls_record_get_direction(w->tls) == 1 ? POLLOUT : POLLIN, until);
     return waited == RC_OK          ? RC_OK
-           : waited == RC_TIMED_OUT ? err_set(e, RC_TIMED_OUT, "the other site is silent")
+           : waited == RC_TIMED_OUT ? err_set(e, RC_TIMED_OUT, "timed out waiting for the other site")
                                     : dead(e, strerror(errno));
 }
 
@@ -350,7 +350,7 @@ static int make(struct wire **out, const char *pki, int fd, unsigned end, struct
     rc = rc == 0 ? gnutls_priority_set_direct(w->tls, PRIORITY, NULL) : rc;
     rc = rc == 0 ? gnutls_credentials_set(w->tls, GNUTLS_CRD_CERTIFICATE, w->cred) : rc;
     if (rc != 0) {
-        return err_set(e, RC_FAILED, "cannot begin TLS: %s", gnutls_strerror(rc));
+        return err_set(e, RC_FAILED, "cannot set up TLS: %s", gnutls_strerror(rc));
     }
     gnutls_transport_set_int(w->tls, fd);
     return RC_OK;
@@ -395,7 +395,7 @@ static int greet(struct wire **out, const char *pki, int fd, const char *peer, i
     rc = rc == RC_OK ? shake_hands(*out, until, e) : rc;
     rc = rc == RC_OK ? identity_judge((*out)->tls, authority, e) : rc;
     if (rc == RC_OK && strcmp(authority, peer) != 0) {
-        rc = err_set(e, RC_DENIED, "another cluster answers there than the one whose key was given");
+        rc = err_set(e, RC_DENIED, "the cluster at this address does not match the site's key");
     }
     if (rc != RC_OK) {
         wire_close(*out);
@@ -414,7 +414,8 @@ int wire_connect(struct wire **out, const char *pki, const char *address, const 
     *out = NULL;
     if (fd < 0) {
         (void)err_set(e, RC_UNREACHABLE, "%s", why);
-        err_hint(e, "is its port open for this host? clusterctl site list");
+        err_hint(e, "check the site's address (clusterctl site list), and that its firewall allows "
+                    "connections from this host");
         return RC_UNREACHABLE;
     }
     return greet(out, pki, fd, peer, until, e);
@@ -492,7 +493,7 @@ static int put(struct wire *w, const uint8_t *data, size_t len, struct err *e)
         while (n < 0) {
             rc = retry(w, n, until, e);
             if (rc != RC_OK) {
-                return rc == RC_TIMED_OUT ? dead(e, "it takes nothing any more") : rc;
+                return rc == RC_TIMED_OUT ? dead(e, "timed out while sending") : rc;
             }
             n = gnutls_record_send(w->tls, data, len);
         }
@@ -534,7 +535,7 @@ static int get(struct wire *w, void *to, size_t len, int64_t first, struct err *
         int rc = n > 0 ? RC_OK : retry(w, n, until, e);
 
         if (rc != RC_OK) {
-            return rc == RC_TIMED_OUT && begun ? dead(e, "it has become silent within a message") : rc;
+            return rc == RC_TIMED_OUT && begun ? dead(e, "timed out in the middle of a message") : rc;
         }
         if (n > 0) {
             data += n;
@@ -558,7 +559,7 @@ static int get_message(struct wire *w, struct json_object **message, void *data,
     rc = rc == RC_OK ? message_read(w->text, text, message, len, e) : rc;
     if (rc == RC_OK && *len > 0) {
         rc = data != NULL ? get(w, data, *len, WIRE_SILENT_MS, e)
-                          : err_set(e, RC_BAD_INPUT, "the other site sends data that nobody asked for");
+                          : err_set(e, RC_BAD_INPUT, "protocol error: the other site sent unexpected data");
     }
     if (rc != RC_OK) {
         json_object_put(*message);
@@ -583,7 +584,7 @@ int wire_receive(struct wire *w, struct json_object **message, void *data, size_
         json_object_put(*message);
         *message = NULL;
     }
-    return err_set(e, RC_TIMED_OUT, "the other site has worked on one answer for %d minutes",
+    return err_set(e, RC_TIMED_OUT, "timed out after the other site spent %d minutes on one request",
                    BUSY_MAX * BUSY_S / 60);
 }
 

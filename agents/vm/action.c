@@ -35,10 +35,10 @@ int action_unmet(struct action *a, enum action_unmet what)
     case UNMET_LIBVIRT:
         return ocf_fail_err(OCF_ERR_GENERIC, &a->error);
     case UNMET_LOOKUP:
-        return vm_fail("ask libvirt about it");
+        return vm_fail("query libvirt for");
     case UNMET_RUNNING:
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot %s it: it does not run on this host", vm.name,
-                        ocf_action());
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': action %s failed: the VM is not running on this host",
+                        vm.name, ocf_action());
     case UNMET_LIVE_XML:
         return RC_FAILED;
     case UNMET_REMOTE:
@@ -152,10 +152,10 @@ static int await_pending_stop(void)
 
         if (found == 0) {
             ocf_say("begun: no");
-            return ocf_fail(
-                OCF_ERR_GENERIC,
-                "VM '%s': cannot %s it: it does not run on this host, where it was asked to shut down",
-                vm.name, ocf_action());
+            return ocf_fail(OCF_ERR_GENERIC,
+                            "VM '%s': action %s failed: the VM has stopped on this host after an earlier "
+                            "shutdown request",
+                            vm.name, ocf_action());
         }
         if (found < 0 || qemu_began(q.pid) >= noted) {
             break; /* that was an earlier life, and it has come back by a migration */
@@ -211,7 +211,7 @@ static int run_locked(const struct bounded_last *last)
         if (last && last->without_lock) {
             (void)last->fn();
         }
-        err_wrap(&e, "%s of VM '%s'", ocf_action(), vm.name);
+        err_wrap(&e, "action %s on VM '%s' failed", ocf_action(), vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     lock_note(lock_fd, ocf_action());
@@ -222,7 +222,7 @@ static int run_locked(const struct bounded_last *last)
      */
     if (launcher && getppid() != launcher) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "%s of VM '%s': process %ld, which launched it, has ended; nothing was done",
+                        "action %s on VM '%s' was skipped because the calling process (pid %ld) has exited",
                         ocf_action(), vm.name, launcher);
     }
     return bounded_run(execute_locked, BOUNDED_LEAVE, "libvirtd", last);

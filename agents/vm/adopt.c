@@ -38,7 +38,9 @@ static void keep_tpm(virDomainPtr dom)
     AUTO_DOMAIN virDomainPtr defined = xml ? virDomainDefineXML(virDomainGetConnect(dom), xml) : NULL;
 
     if (xml != NULL && defined == NULL) {
-        ocf_say("note: libvirt will delete its TPM's state when it ends: %s", virt_why());
+        ocf_say("note: libvirt will delete the VM's TPM state when the VM stops, because defining the domain "
+                "failed: %s",
+                virt_why());
     }
 }
 
@@ -57,7 +59,8 @@ static void undefine(virDomainPtr dom)
         return;
     }
     if (virDomainUndefineFlags(dom, KEEP) < 0) {
-        ocf_say("note: libvirt on this host keeps a definition of it, which must not be started there: %s",
+        ocf_say("note: cannot undefine the VM in libvirt on this host; do not start it from that leftover "
+                "definition: %s",
                 virt_why());
     }
 }
@@ -70,7 +73,7 @@ bool vm_adopt(virDomainPtr dom)
         virt_mark(dom);
     }
     if (virDomainGetAutostart(dom, &autostart) < 0 || (autostart && virDomainSetAutostart(dom, 0) < 0)) {
-        ocf_say("note: libvirt's autostart could not be switched off: %s", virt_why());
+        ocf_say("note: cannot disable libvirt autostart for the VM: %s", virt_why());
         return false;
     }
     undefine(dom);
@@ -83,16 +86,16 @@ static int adopt(struct action *a)
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(a->conn, vm.uuid);
 
     if (dom == NULL) {
-        return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? OCF_SUCCESS : vm_fail("ask libvirt about it");
+        return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? OCF_SUCCESS : vm_fail("query libvirt for");
     }
-    return vm_adopt(dom) ? OCF_SUCCESS : vm_fail("switch off libvirt's autostart of it");
+    return vm_adopt(dom) ? OCF_SUCCESS : vm_fail("disable libvirt autostart for");
 }
 
 const struct action_row action_adopt = {
     .name = "adopt",
     .timeout_s = 30,
-    .description = "takes over a VM that libvirt knows without clusterd: marks it as clusterd's if it runs, "
-                   "and switches libvirt's autostart off.",
+    .description = "takes control of a VM that was defined in libvirt outside the cluster. Marks the VM as "
+                   "managed by clusterd if it is running, and disables libvirt autostart.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_LIBVIRT,
     .run = adopt,
 };
@@ -125,8 +128,8 @@ static int fail_unknown(virConnectPtr conn)
         }
         (void)virDomainFree(doms[i]);
     }
-    return ocf_fail(OCF_ERR_INSTALLED, "libvirt has no VM '%.200s' there%s%.*s", ocf_get("domain"),
-                    n > 0 ? "; it has " : ", and no other", (int)names.len,
+    return ocf_fail(OCF_ERR_INSTALLED, "VM '%.200s' does not exist in libvirt on that host%s%.*s",
+                    ocf_get("domain"), n > 0 ? "; available VMs: " : ", which has no VMs", (int)names.len,
                     names.len > 0 ? (const char *)names.data : "");
 }
 
@@ -137,9 +140,8 @@ static int check_saved(virDomainPtr dom)
         return OCF_SUCCESS;
     }
     return ocf_fail(OCF_ERR_CONFIGURED,
-                    "VM '%s' is off there, and libvirt keeps its memory (a managed save), which the cluster "
-                    "cannot take over; start it first (virsh start %s), or discard that memory (virsh "
-                    "managedsave-remove %s)",
+                    "VM '%s' is stopped with a libvirt managed save image, which the cluster cannot import; "
+                    "start the VM first (virsh start %s), or discard the image (virsh managedsave-remove %s)",
                     virDomainGetName(dom), virDomainGetName(dom), virDomainGetName(dom));
 }
 
@@ -151,7 +153,7 @@ static int print_xml(virDomainPtr dom)
 
     return xml != NULL && fputs(xml, stdout) != EOF && fflush(stdout) == 0
                ? OCF_SUCCESS
-               : ocf_fail(OCF_ERR_GENERIC, "cannot read the XML of VM '%s': %s", virDomainGetName(dom),
+               : ocf_fail(OCF_ERR_GENERIC, "cannot read the domain XML of VM '%s': %s", virDomainGetName(dom),
                           virt_why());
 }
 
@@ -172,8 +174,8 @@ static int dump(struct action *a)
 const struct action_row action_dump = {
     .name = "dump",
     .timeout_s = 10,
-    .description = "prints the XML of any domain of the libvirt at hypervisor, with its consoles' passwords: "
-                   "the running one's, or that which it would start with.",
+    .description = "prints the XML of any libvirt domain at the hypervisor URI, including console passwords. "
+                   "Prints the live XML of a running domain, and the persistent XML otherwise.",
     .needs = NEEDS_LIBVIRT,
     .params = {"domain"},
     .hangs = "libvirtd",

@@ -109,12 +109,12 @@ static void killed(const struct life *life, struct cause *c)
     set(c, life->pid == 1 ? CAUSE_HOST : CAUSE_KILLED);
     if (life->pid == 1) {
         (void)snprintf(c->text, sizeof c->text,
-                       "systemd of its host ended its QEMU (signal %d), as when the host shuts down",
+                       "systemd on the host terminated QEMU (signal %d), as happens during a host shutdown",
                        life->signal);
     } else {
         bool known = life->who[0] != '\0' && life->who[0] != '<'; /* it had ended before QEMU looked */
 
-        (void)snprintf(c->text, sizeof c->text, "process %ld%s%s%s of its host ended its QEMU (signal %d)",
+        (void)snprintf(c->text, sizeof c->text, "process %ld%s%s%s on the host terminated QEMU (signal %d)",
                        life->pid, known ? " (" : "", known ? life->who : "", known ? ")" : "", life->signal);
     }
 }
@@ -141,7 +141,7 @@ void cause_in_log(const char *log, struct cause *c)
     } else if (c->kind == CAUSE_CRASHED && life.signal != 0) {
         set(c, CAUSE_PANICKED); /* QEMU has lived on, and libvirt has ended it for that */
     } else if (c->kind == CAUSE_CRASHED && life.last[0] != '\0') {
-        (void)snprintf(c->text, sizeof c->text, "its QEMU crashed or was killed; its last line was: %s",
+        (void)snprintf(c->text, sizeof c->text, "QEMU crashed or was killed; its last log line was: %s",
                        life.last);
     }
 }
@@ -171,12 +171,11 @@ static void ask_kernel(const char *name, time_t ended, struct cause *c)
         break;
     case KERNLOG_LIMIT:
         set(c, CAUSE_MEMORY);
-        (void)snprintf(
-            c->text, sizeof c->text,
-            "its QEMU needed more memory than its control group may have, and the kernel killed it");
+        (void)snprintf(c->text, sizeof c->text,
+                       "QEMU exceeded the memory limit of its cgroup, and the kernel killed it");
         break;
     case KERNLOG_FAULT:
-        (void)snprintf(c->text, sizeof c->text, "its QEMU crashed; the kernel's log says: %s", line);
+        (void)snprintf(c->text, sizeof c->text, "QEMU crashed; kernel log: %s", line);
         break;
     case KERNLOG_NOTHING:
         break;

@@ -12,17 +12,21 @@
 /* X(word for programs, text for people: what has ended it, as after "because") */
 #define CAUSES(X)                                                                                            \
     /* its owner's wish; libvirt keeps no word of who has asked the guest */                                 \
-    X(CAUSE_SHUTDOWN, "shutdown", "its guest shut down, by itself or asked to by virsh or virt-manager")     \
-    X(CAUSE_DESTROYED, "destroyed", "it was ended by force on its host, as virsh destroy does")              \
-    X(CAUSE_HOST, "host", "libvirt-guests of its host shut it down")                                         \
-    X(CAUSE_KILLED, "killed", "a process of its host ended its QEMU")                                        \
-    X(CAUSE_MEMORY, "memory", "its host was out of memory, and the kernel killed its QEMU")                  \
-    X(CAUSE_PANICKED, "panicked", "its guest crashed (it panicked)")                                         \
-    X(CAUSE_CRASHED, "crashed", "its QEMU crashed or was killed; neither its log nor the kernel's says why") \
-    X(CAUSE_SAVED, "saved", "it was saved on its host past the cluster, as virsh save does")                 \
-    X(CAUSE_MOVED, "moved", "it was migrated past the cluster, as virsh migrate does")                       \
-    X(CAUSE_NO_LIFE, "no-life", "its guest never ran there: its start or its arrival had failed")            \
-    X(CAUSE_UNKNOWN, "unknown", "its QEMU ended, and its host does not know why")
+    X(CAUSE_SHUTDOWN, "shutdown",                                                                            \
+      "the guest shut down, from inside or on a request from virsh or virt-manager")                         \
+    X(CAUSE_DESTROYED, "destroyed",                                                                          \
+      "the VM was forcibly stopped on its host, for example with virsh destroy")                             \
+    X(CAUSE_HOST, "host", "the host's libvirt-guests service shut the VM down")                              \
+    X(CAUSE_KILLED, "killed", "a process on the host terminated the VM's QEMU process")                      \
+    X(CAUSE_MEMORY, "memory", "the host ran out of memory, and the kernel killed the VM's QEMU process")     \
+    X(CAUSE_PANICKED, "panicked", "the guest crashed (kernel panic)")                                        \
+    X(CAUSE_CRASHED, "crashed", "QEMU crashed or was killed; neither its log nor the kernel log shows why")  \
+    X(CAUSE_SAVED, "saved", "the VM was saved outside the cluster's control, for example with virsh save")   \
+    X(CAUSE_MOVED, "moved",                                                                                  \
+      "the VM was migrated outside the cluster's control, for example with virsh migrate")                   \
+    X(CAUSE_NO_LIFE, "no-life",                                                                              \
+      "the guest never ran on that node, because the start or incoming migration failed")                    \
+    X(CAUSE_UNKNOWN, "unknown", "QEMU exited for an unknown reason")
 
 enum cause_kind {
 #define X(kind, word, text) kind,

@@ -62,10 +62,9 @@ static uint64_t balloon_kib(void)
 /* Why it needs a restart before it is as its definition d says, and whether it must not move live before. */
 static int say_restart(const struct domain *d, const char *live, const struct buf *apart, struct err *e)
 {
-    static const char given[] = "it was given what only this host has, and its definition has not: ";
-    static const char firmware[] =
-        "what its firmware keeps (UEFI variables, TPM) is in a folder of this host; a "
-        "stop brings it to the VM's volume";
+    static const char given[] = "the running VM uses host-local resources that are not in its definition: ";
+    static const char firmware[] = "its firmware state (UEFI variables, TPM) is stored locally on its host; "
+                                   "stopping the VM moves the state to its volume";
     bool stuck = apart->len > 0;
     CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
     CLEANUP(buf_fini) struct buf why = BUF_INIT;
@@ -101,7 +100,7 @@ static int tell(const char *live, struct err *e)
     int rc;
 
     if (live == NULL) {
-        return err_set(e, RC_FAILED, "cannot read its XML: %s", virt_why());
+        return err_set(e, RC_FAILED, "cannot read the domain XML: %s", virt_why());
     }
     rc = definition_load(&d, &next, e);
     d.host_cache = ocf_bool("host_cache");
@@ -140,7 +139,7 @@ void vm_tell_last_changes(virDomainPtr dom)
     struct err e = ERR_INIT;
 
     if (!told && vm_tell_changes(dom, &e) != RC_OK) {
-        ocf_say("note: it is not known whether it was changed while it ran: %s", e.msg);
+        ocf_say("note: cannot check whether the VM's configuration changed while it was running: %s", e.msg);
     }
     told = true;
 }
@@ -162,8 +161,8 @@ static int disks(struct action *a)
 const struct action_row action_disks = {
     .name = "disks",
     .timeout_s = 10,
-    .description = "tells whether a running VM is as config says; if it was changed, as by a snapshot or an "
-                   "attached device, the domain XML that it has from now on.",
+    .description = "reports whether a running VM still matches config. If the VM has changed (for example by "
+                   "a snapshot or a hot-plugged device), prints the new domain XML.",
     .needs = NEEDS_DEFINITION | NEEDS_DOMAIN,
     .hangs = "libvirtd",
     .run = disks,

@@ -214,7 +214,7 @@ static int rename_files(struct domain *d, const char *const *names, size_t n, st
     rc = rc == RC_OK ? domain_load(xml, strlen(xml), "the VM's definition", d, e) : rc;
     if (rc == RC_OK) {
         domain_images(d, ocf_bool("whole"), images);
-        rc = add_below(d, images) == RC_OK ? RC_OK : err_set(e, RC_IO, "its images cannot be read");
+        rc = add_below(d, images) == RC_OK ? RC_OK : err_set(e, RC_IO, "cannot read the VM's disk images");
     }
     return rc;
 }

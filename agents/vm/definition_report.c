@@ -114,7 +114,8 @@ int definition_load(struct domain *d, struct domain *next, struct err *e)
 
     if (rc == RC_OK && *path && ocf_bool("whole")) {
         rc = files_read(path, DOMAIN_XML_MAX, &b, e);
-        rc = rc == RC_OK ? domain_load((const char *)b.data, b.len, "the VM's next definition", next, e) : rc;
+        rc = rc == RC_OK ? domain_load((const char *)b.data, b.len, "the VM's pending definition", next, e)
+                         : rc;
     }
     return rc;
 }

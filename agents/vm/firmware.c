@@ -28,7 +28,8 @@
 #define LOCK_MS   5000
 #define LOCK_POLL 20
 #define NEW_TEXT                                                                                             \
-    "This VM has not started from this folder yet: what is missing here is made anew at its next start.\n"
+    "This VM has not started from this directory yet. Missing firmware files will be created at its next "   \
+    "start.\n"
 
 static int fail(const struct err *e)
 {
@@ -82,7 +83,7 @@ static int copy_variables(const char *from, const char *to, struct err *e)
     int rc = files_copy(from, to, FILE_MAX, e);
 
     if (rc == RC_OK) {
-        ocf_say("note: the UEFI variables of '%s' are on the VM's volume now", from);
+        ocf_say("note: copied the UEFI variables from '%s' to the VM's volume", from);
     }
     return rc;
 }
@@ -94,11 +95,11 @@ static int copy_tpm(const char *from, const char *state, const char *to, struct 
     int rc = files_mkdirs(to, 0700, e);
 
     if (rc == RC_OK && snprintf(path, sizeof path, "%s%s", to, strrchr(state, '/')) >= (int)sizeof path) {
-        rc = err_set(e, RC_BAD_INPUT, "'%s' is too long", to);
+        rc = err_set(e, RC_BAD_INPUT, "path '%s' is too long", to);
     }
     rc = rc == RC_OK ? files_copy(state, path, FILE_MAX, e) : rc;
     if (rc == RC_OK) {
-        ocf_say("note: the TPM's state of '%s' is on the VM's volume now", from);
+        ocf_say("note: copied the TPM state from '%s' to the VM's volume", from);
     }
     return rc;
 }
@@ -128,7 +129,7 @@ static int make_folder(const char *folder, struct err *e)
     rc = files_mkdirs(own, 0711, e);
     rc = rc == RC_OK ? files_replace(word, NEW_TEXT, sizeof NEW_TEXT - 1, 0644, e) : rc;
     if (rc == RC_OK && rename(own, folder) < 0 && errno != EEXIST && errno != ENOTEMPTY) {
-        rc = err_set(e, RC_IO, "cannot make the folder '%s': %s", folder, strerror(errno));
+        rc = err_set(e, RC_IO, "cannot create directory '%s': %s", folder, strerror(errno));
     }
     (void)unlink(word); /* where another host was first */
     (void)rmdir(own);
@@ -150,7 +151,7 @@ static int lock_new(const char *folder, int *fd, struct err *e)
     while (fcntl(*fd, F_OFD_SETLK, &l) < 0) {
         if (ocf_now_ms() >= until) {
             (void)close(*fd);
-            return err_set(e, RC_BUSY, "another host has locked '%s'", path);
+            return err_set(e, RC_BUSY, "'%s' is locked by another host", path);
         }
         ocf_sleep_ms(LOCK_POLL);
     }
@@ -224,9 +225,10 @@ static int gather_firmware(struct action *a)
         rc = make_folder(folder, &a->error);
         rc = rc == RC_OK ? lock_new(folder, &fd, &a->error) : rc;
     } else if (f.pid != 0 || f.variables || f.tpm) {
-        rc = err_set(&a->error, RC_NOT_FOUND,
-                     "this host has %s of it, and the volume of '%s' is not mounted here",
-                     f.tpm ? "the TPM" : "the UEFI variables", folder);
+        rc = err_set(
+            &a->error, RC_NOT_FOUND,
+            "cannot copy the VM's %s from this host to '%s', because that volume is not mounted on this host",
+            f.tpm ? "TPM state" : "UEFI variables", folder);
     }
     if (rc == RC_OK && fd >= 0) {
         rc = gather_into(folder, &f, &a->error);
@@ -240,8 +242,7 @@ static int gather_firmware(struct action *a)
 const struct action_row action_firmware = {
     .name = "firmware",
     .timeout_s = 60,
-    .description =
-        "copies the UEFI variables and the TPM's state that this host has of a new VM to the VM's volume.",
+    .description = "copies the UEFI variables and TPM state of a new VM from this host to the VM's volume.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK,
     .run = gather_firmware,
 };
@@ -258,10 +259,10 @@ static bool is_new(const char *folder)
 
 static int say_gone(const char *what, const char *path, const char *folder, struct err *e)
 {
-    (void)err_set(e, RC_REFUSED, "it is not started, for %s were in '%s', and are gone", what, path);
+    (void)err_set(e, RC_REFUSED, "cannot start the VM because %s are missing from '%s'", what, path);
     err_hint(e,
-             "put them back from a backup; or, if they may be lost, allow new ones: mkdir -p '%s' && touch "
-             "'%s/new'",
+             "restore them from a backup; or, to accept their loss and create new ones, run: mkdir -p '%s' "
+             "&& touch '%s/new'",
              folder, folder);
     return RC_REFUSED;
 }
@@ -287,7 +288,7 @@ static int check_tpm(const struct domain *d, const char *dir, struct err *e)
         return RC_OK;
     }
     if (!firmware_folder(dir, folder) || !is_new(folder)) {
-        return say_gone("the keys of its TPM", dir, folder, e);
+        return say_gone("its TPM keys", dir, folder, e);
     }
     rc = files_mkdirs(dir, 0700, e);
     return rc == RC_OK ? tpm_make(d, dir, e) : rc;
@@ -304,9 +305,10 @@ static int check_libvirts(const struct domain *d, struct err *e)
     if (find_host_state(d, dir, state) || mounts_at(SWTPM_DIR) == 1) {
         return RC_OK;
     }
-    (void)err_set(e, RC_REFUSED, "it is not started, for the keys of its TPM are not on this host ('%s')",
+    (void)err_set(e, RC_REFUSED, "cannot start the VM because its TPM keys are not on this host (in '%s')",
                   SWTPM_DIR);
-    err_hint(e, "start it where they are; to have them on its volume, stop it, and remove and add it again");
+    err_hint(e, "start the VM on the host that has the keys; to move them to its volume, stop the VM, remove "
+                "it from the cluster and add it again");
     return RC_REFUSED;
 }
 
@@ -345,7 +347,7 @@ static int bring(struct domain *d, struct err *e)
         set_aside(device->source);
         rc = find_state(tpm, state)
                  ? copy_tpm(tpm, state, device->source, e)
-                 : err_set(e, RC_NOT_FOUND, "the keys of its TPM were in '%s', and are gone", tpm);
+                 : err_set(e, RC_NOT_FOUND, "the VM's TPM keys are missing from '%s'", tpm);
     }
     return rc;
 }
@@ -429,10 +431,12 @@ void firmware_ended(const char *live)
     int rc = *ocf_get("config") && live != NULL ? vm_definition(&d, &e) : RC_NOT_FOUND;
 
     if (rc == RC_OK && firmware_is_here(&d)) {
-        rc = domain_load(live, strlen(live), "the VM's last XML", &was, &e);
+        rc = domain_load(live, strlen(live), "the VM's last domain XML", &was, &e);
         rc = rc == RC_OK ? bring_after_end(&d, &was, &e) : rc;
         if (rc != RC_OK) {
-            ocf_say("note: what its firmware keeps is still on this host alone: %s", e.msg);
+            ocf_say(
+                "note: the VM's firmware state (UEFI variables, TPM) is still stored only on this host: %s",
+                e.msg);
         }
     }
 }
@@ -456,8 +460,8 @@ static int expect(struct action *a)
 const struct action_row action_expect = {
     .name = "expect",
     .timeout_s = 20,
-    .description = "prepares for a VM that is about to arrive by live migration: refuses it if a volume is "
-                   "not verified, and starts the emulator of its TPM. libvirt's hook calls it.",
+    .description = "prepares for an incoming live migration. Refuses the VM if one of its volumes is not "
+                   "verified, and starts its TPM emulator. Called by the libvirt hook.",
     .run = expect,
 };
 
@@ -514,7 +518,7 @@ static int copy_one(const char *from, const char *to, const char *name, struct e
     }
     return errno == ENOENT && (unlink(target) == 0 || errno == ENOENT || errno == ENOTDIR)
                ? RC_OK
-               : err_set(e, RC_IO, "cannot look at '%s': %s", source, strerror(errno));
+               : err_set(e, RC_IO, "cannot access '%s': %s", source, strerror(errno));
 }
 
 /* What is volatile in a TPM is of no use to another life of the VM. */
@@ -613,7 +617,7 @@ static int move_xml(virDomainPtr dom, const char *from, const char *to, char **x
     AUTO_FREE char *live = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     int rc = live != NULL ? domain_load(live, strlen(live), "the running domain's XML", &d, e)
-                          : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
+                          : err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
 
     if (rc == RC_OK && firmware_move(&d, from, to)) {
         rc = domain_renew(&d);

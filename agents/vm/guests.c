@@ -167,13 +167,15 @@ static int run_guests(struct action *a)
     (void)fwrite(b.data, 1, b.len, stdout);
     return rc == OCF_SUCCESS || rc < 0
                ? OCF_SUCCESS
-               : ocf_fail(OCF_ERR_GENERIC, "guests: libvirtd does not answer at '%s'", ocf_get("hypervisor"));
+               : ocf_fail(OCF_ERR_GENERIC,
+                          "cannot check the guest agents: libvirtd is not responding at '%s'",
+                          ocf_get("hypervisor"));
 }
 
 const struct action_row action_guests = {
     .name = "guests",
     .timeout_s = 90,
-    .description = "says of each of `guests` whether its guest agent answers; of one that is silent, "
-                   "checksums of what the guest has read, written and sent, and of its display.",
+    .description = "reports whether the guest agent of each VM in `guests` responds. If not, also prints "
+                   "checksums of the VM's disk activity, network output and screen.",
     .run = run_guests,
 };

@@ -51,11 +51,12 @@ static void lack(struct look *l, const struct domain_need *need, const char *pat
 /* A link may be there that leads to another host's file. */
 static void lack_file(struct look *l, const struct domain_need *need, const char *path)
 {
-    char to[PATH_MAX], why[400] = "is not there";
+    char to[PATH_MAX], why[400] = "does not exist";
     ssize_t n = readlink(path, to, sizeof to - 1);
 
     if (n > 0) {
-        (void)snprintf(why, sizeof why, "leads to '%.*s', which is not there", n < 300 ? (int)n : 300, to);
+        (void)snprintf(why, sizeof why, "is a symbolic link to '%.*s', which does not exist",
+                       n < 300 ? (int)n : 300, to);
     }
     lack(l, need, path, why);
 }
@@ -156,7 +157,7 @@ static void look_at_served(struct look *l, const struct domain_need *need)
     const struct hash zero = {0, 0};
 
     if (of_host && !ceph_cluster(CEPH_CONF, cluster, sizeof cluster)) {
-        lack(l, need, need->name, "names no monitors, nor does this host's " CEPH_CONF);
+        lack(l, need, need->name, "lists no Ceph monitors, and neither does the host's " CEPH_CONF);
         return;
     }
     (void)snprintf(id, sizeof id, "%s at %s", need->name, cluster);
@@ -176,7 +177,8 @@ static int look_below(struct look *l, const struct domain_need *need, const char
 
     if (rc != RC_OK || depth >= CHAIN_MAX) {
         return rc != RC_OK ? err_set(l->e, rc, "cannot read '%s'", path)
-                           : err_set(l->e, RC_REFUSED, "the images below '%s' have no end", need->name);
+                           : err_set(l->e, RC_REFUSED,
+                                     "the backing chain of '%s' is too long or contains a loop", need->name);
     }
     if (b.data[0] != '\0') {
         rc = look_at_file(l, need, b.data, "raw", need->writable && depth == 0, depth + 1);
@@ -228,7 +230,7 @@ static int look_at_file(struct look *l, const struct domain_need *need, const ch
     }
     if (!resolve(path, real) || stat(real, &st) < 0) {
         if (errno != ENOENT && errno != ENOTDIR) {
-            return err_set(l->e, RC_IO, "cannot look at '%s': %s", path, strerror(errno));
+            return err_set(l->e, RC_IO, "cannot access '%s': %s", path, strerror(errno));
         }
         if (!need->optional && !is_on_another_node(l, path)) {
             lack_file(l, need, path);
@@ -260,7 +262,7 @@ static void look_at_open(struct look *l, const struct domain_need *need)
         qemu_has_open(l->running, &st) == 0) {
         l->out->unnamed = true;
         (void)snprintf(l->out->own, sizeof l->out->own,
-                       "%s: it runs on another file than the one that is at '%.300s' now", need->what,
+                       "%s: '%.300s' was replaced, and the running VM still uses the old file", need->what,
                        need->name);
     }
 }
@@ -322,12 +324,12 @@ static const char *pci_missing(const char *name)
 
     (void)snprintf(path, sizeof path, "/sys/bus/pci/devices/%.64s", name);
     if (access(path, F_OK) < 0) {
-        return "is not there";
+        return "does not exist";
     }
     (void)snprintf(path, sizeof path, "/sys/bus/pci/devices/%.64s/driver", name);
     return realpath(path, real) != NULL && strcmp(strrchr(real, '/'), "/vfio-pci") == 0
                ? NULL
-               : "is not given to vfio-pci (driverctl set-override)";
+               : "is not bound to the vfio-pci driver (see driverctl set-override)";
 }
 
 static bool has_path(const struct domain_need *need)
@@ -357,15 +359,15 @@ static const char *device_missing(const struct domain_need *need)
         return has_usb(need->name) ? NULL : "is not plugged in";
     }
     if (need->kind == NEED_ADDRESS) {
-        return has_address(need->name) ? NULL : "is another host's";
+        return has_address(need->name) ? NULL : "is not an address of the host";
     }
     if (need->kind == NEED_NETDEV) {
-        return if_nametoindex(need->name) != 0 ? NULL : "is not there";
+        return if_nametoindex(need->name) != 0 ? NULL : "does not exist";
     }
     if (need->kind == NEED_OTHER || need->kind == NEED_NETWORK || has_path(need)) {
         return NULL; /* libvirt's networks: preflight.c */
     }
-    return need->kind == NEED_PARENT ? "has no folder" : "is not there";
+    return need->kind == NEED_PARENT ? "has no parent directory" : "does not exist";
 }
 
 /* ---- the whole ---- */
@@ -400,7 +402,7 @@ int places_look(const struct domain_needs *needs, const char *volume_dir, const 
 
     memset(out, 0, sizeof *out);
     if (rc != RC_OK) {
-        (void)err_set(e, rc, "cannot read this host's mounts");
+        (void)err_set(e, rc, "cannot read the mount table of this host");
     }
     (void)files_read(sums, SUMS_MAX, &l.known, NULL);
     for (size_t i = 0; i < needs->n && rc == RC_OK; i++, out->looked++) {

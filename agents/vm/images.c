@@ -155,8 +155,8 @@ static bool differs(const struct check *c, const struct image_file *file, char w
     }
     if (is_modified(file, before)) {
         (void)snprintf(why, REASON_SIZE,
-                       "'%.100s' of disk %s was modified while the VM was off, and may be an older copy: its "
-                       "time is %s instead of %s",
+                       "'%.100s' of disk %s was modified while the VM was off, and may be an older copy "
+                       "(modified %s, expected %s)",
                        tail(now->path), now->target, time_text(now->mtime_ns, is),
                        time_text(before->mtime_ns, was));
         return true;
@@ -225,7 +225,7 @@ static int check_start(struct check *c)
     n = say_objections(c, first);
     if (n > 0 && !mode_is("confirmed") && !mode_is("add")) {
         if (n > 1) {
-            (void)snprintf(more, sizeof more, "; %u more like it", n - 1);
+            (void)snprintf(more, sizeof more, "; %u more like this", n - 1);
         }
         return err_set(&c->e, RC_REFUSED, "%s%s" IMAGE_RULE, first, more);
     }
@@ -376,7 +376,7 @@ static void keep_overlays(struct check *c, int pid)
 static int check_running(struct check *c, bool guard)
 {
     int pid = qemu_find(vm.uuid),
-        rc = pid > 0 ? read_files(c) : err_set(&c->e, RC_NOT_FOUND, "it does not run");
+        rc = pid > 0 ? read_files(c) : err_set(&c->e, RC_NOT_FOUND, "the VM is not running");
     const char *lost = NULL;
 
     rc = rc == RC_OK ? keep_files(c, pid, &lost) : rc;
@@ -458,7 +458,7 @@ const struct action_row action_images = {
     .name = "images",
     .timeout_s = 20,
     .description = "compares the VM's image files with the record in `images`, and prints the new record.",
-    .hangs = "its storage",
+    .hangs = "the VM's storage",
     .prepare = prepare_images,
     .run = check_images,
 };
@@ -500,9 +500,8 @@ static int ask(int (*fn)(void))
 int images_guard(void)
 {
     return mode_is("guard") && ask(do_guard) == OCF_ERR_GENERIC
-               ? ocf_fail(OCF_ERR_GENERIC,
-                          "an image was deleted or replaced, and only the running VM still has "
-                          "its data (D11)")
+               ? ocf_fail(OCF_ERR_GENERIC, "a disk image was deleted or replaced, and its data now exists "
+                                           "only in the running VM (D11)")
                : OCF_SUCCESS;
 }
 

@@ -132,7 +132,7 @@ int kept_parse(const void *data, size_t len, struct kept *k, struct err *e)
     }
     if (!good) {
         kept_fini(k);
-        return err_set(e, RC_CORRUPT, "it is damaged, or of another version");
+        return err_set(e, RC_CORRUPT, "the file is damaged or has an unsupported version");
     }
     return RC_OK;
 }

@@ -185,7 +185,7 @@ static void clock_set(virDomainPtr dom)
         return;
     }
     if (clock_lag(dom, &behind_s) && virDomainSetTime(dom, 0, 0, VIR_DOMAIN_TIME_SYNC) == 0) {
-        (void)ocf_fail(OCF_SUCCESS, "its guest's clock was %.1f s behind, and is set", behind_s);
+        (void)ocf_fail(OCF_SUCCESS, "corrected the guest clock, which was %.1f s behind", behind_s);
     }
     /* This is libvirt's initial value. Its "DEFAULT" means 5 s, which is too short for a freeze. */
     (void)virDomainAgentSetResponseTimeout(dom, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK, 0);
@@ -227,14 +227,15 @@ static int start(struct action *a)
     }
     found = vm_find_before_launch(a->conn, &dom);
     if (found < 0) {
-        return vm_fail("ask libvirt about it");
+        return vm_fail("query libvirt for");
     }
     if (!found) {
         tpm_end(vm.uuid); /* that of a start that was given up */
     }
     if (!found && qemu_find(vm.uuid) != 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': a QEMU process of it exists that libvirt does not know (S1); stop it first",
+                        "cannot start VM '%s': it already has a QEMU process that libvirt does not manage; "
+                        "stop that process first (S1)",
                         vm.name);
     }
     if (!found) {
@@ -252,7 +253,7 @@ static int start(struct action *a)
         }
         dom = virDomainCreateXML(a->conn, vm.domain.xml, 0);
         if (!dom) {
-            rc = vm_fail_start("start it");
+            rc = vm_fail_start("start");
             tpm_end(vm.uuid);
             disk_keeper_end(vm.uuid);
             return rc;
@@ -264,15 +265,16 @@ static int start(struct action *a)
         /* Nobody waits for it any more: what comes this late, after a hang of libvirtd, may have been decided
          * otherwise. */
         (void)virDomainDestroy(dom);
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': the start was cancelled and undone", vm.name);
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': the start was cancelled and rolled back", vm.name);
     }
     state = virt_state(dom);
     ocf_say("state: %s", virt_state_word(state));
     if (state != VIRT_RUNNING) {
         /* C5, S7: a paused half or a restored state is resumed by its own decision, never by a start. */
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s' is %s on this host, not running; resume it or stop it first", vm.name,
-                        virt_state_word(state));
+        return ocf_fail(
+            OCF_ERR_GENERIC,
+            "cannot start VM '%s': it already exists on this host in state %s; resume or stop it first",
+            vm.name, virt_state_word(state));
     }
     spent();
     return OCF_SUCCESS;
@@ -319,7 +321,8 @@ static int end_by_signal(void)
     if (pid <= 0 || bounded_cancelled()) {
         return pid;
     }
-    ocf_say("note: libvirt cannot end it; QEMU process %d gets SIGTERM, then SIGKILL", pid);
+    ocf_say("note: cannot stop the VM through libvirt; sending SIGTERM, then SIGKILL, to QEMU process %d",
+            pid);
     qemu_signal(vm.uuid, SIGTERM);
     pid = qemu_wait_end(vm.uuid, left < SIGTERM_WAIT_MS ? left : SIGTERM_WAIT_MS);
     if (pid > 0) {
@@ -334,13 +337,13 @@ static int fail_undead(int pid)
 {
     if (pid < 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': not known whether a QEMU process of it is left: " QEMU_BLIND
-                        "; if one does, only fencing this host ends it",
+                        "cannot confirm that VM '%s' has stopped: " QEMU_BLIND
+                        "; a stuck process can only be removed by fencing this host",
                         vm.name);
     }
     return ocf_fail(OCF_ERR_GENERIC,
-                    "VM '%s': QEMU process %d cannot be ended (C4); does it hang on its storage? "
-                    "If the process stays, only fencing this host ends it",
+                    "cannot stop VM '%s': QEMU process %d cannot be killed and may be stuck on its storage; "
+                    "if it does not exit, this host must be fenced (C4)",
                     vm.name, pid);
 }
 
@@ -396,7 +399,7 @@ static int stop_in(virConnectPtr conn, long until)
             snapshots_keep_last(dom);
         }
         if (!shut_down(dom, until) && !bounded_cancelled() && virDomainDestroy(dom) < 0) {
-            ocf_say("note: libvirt could not destroy it: %s", virt_why());
+            ocf_say("note: libvirt could not forcibly stop the VM: %s", virt_why());
         }
     }
     if (found == 0 || ocf_now_ms() >= until) {
@@ -415,16 +418,16 @@ static int fail_stop(const char *libvirt)
     int pid = qemu_find(vm.uuid);
 
     if (bounded_cancelled()) {
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': the stop was cancelled; it may still run", vm.name);
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': the stop was cancelled, and the VM may still be running",
+                        vm.name);
     }
     if (pid != 0) {
         return fail_undead(pid);
     }
-    return ocf_fail(
-        OCF_ERR_GENERIC,
-        "VM '%s': no QEMU process of it is left, but libvirtd does not say that it is gone (C3): %s; look at "
-        "libvirtd, or restart it, then stop the VM again",
-        vm.name, libvirt);
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "VM '%s': the QEMU process has exited, but libvirtd has not confirmed the stop: %s; "
+                    "check or restart libvirtd, then stop the VM again (C3)",
+                    vm.name, libvirt);
 }
 
 static int stop(struct action *a)
@@ -435,7 +438,7 @@ static int stop(struct action *a)
     while (rc != OCF_SUCCESS && ocf_left_ms() > 0 && !bounded_cancelled()) {
         virConnectPtr conn;
 
-        (void)err_set(&a->error, RC_FAILED, "it still lists the VM");
+        (void)err_set(&a->error, RC_FAILED, "libvirt still lists the VM");
         if (virt_open(ocf_get("hypervisor"), false, &conn, &a->error) == RC_OK) {
             rc = stop_in(conn, until);
             (void)virConnectClose(conn);
@@ -502,8 +505,8 @@ static int watch_writes(virDomainPtr dom)
                                 vm.name);
             }
             return ocf_fail(OCF_ERR_GENERIC,
-                            "VM '%s': QEMU has paused it again: a disk cannot be written (I/O error); is its "
-                            "volume full?",
+                            "cannot resume VM '%s': QEMU paused it again after a disk I/O error; check "
+                            "whether its volume is full",
                             vm.name);
         }
     }
@@ -523,7 +526,7 @@ static void say_moved(void)
     if (*file != '\0' && files_read(path, STATE_META_MAX, &b, NULL) == RC_OK &&
         state_parse((const char *)b.data, b.len, &st, NULL) == RC_OK && st.moved_ms != 0) {
         (void)clock_gettime(CLOCK_REALTIME, &now);
-        (void)ocf_fail(OCF_SUCCESS, "it has come from another site, and stood still for %.1f s",
+        (void)ocf_fail(OCF_SUCCESS, "the VM arrived from another site after %.1f s of downtime",
                        (double)((int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 - st.moved_ms) / 1000);
     }
 }
@@ -541,14 +544,14 @@ static int resume(struct action *a)
     if (state ==
         VIRT_CRASHED) { /* its guest panicked, and <on_crash> is preserve: nothing but a new boot helps */
         if (virDomainReset(a->dom, 0) < 0) {
-            return vm_fail("reset it after its guest's crash");
+            return vm_fail("reset crashed");
         }
-        ocf_say("note: its guest had crashed, and boots anew");
+        ocf_say("note: the guest had crashed and is rebooting");
         state = VIRT_PAUSED;
     }
     /* C5: an incoming half is resumed by its migration alone. */
     if (state != VIRT_PAUSED && state != VIRT_RUNNING) {
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot resume it: it is %s, not paused", vm.name,
+        return ocf_fail(OCF_ERR_GENERIC, "cannot resume VM '%s': its state is %s, not paused", vm.name,
                         virt_state_word(state));
     }
     if (state == VIRT_PAUSED) {
@@ -556,7 +559,7 @@ static int resume(struct action *a)
 
         vm_take_images(a->dom);
         if (virDomainResume(a->dom) < 0) {
-            return vm_fail_start("resume it"); /* it may take its image locks only now */
+            return vm_fail_start("resume"); /* it may take its image locks only now */
         }
         if (vm_check_exclusive(a->dom) != OCF_SUCCESS) {
             (void)virDomainSuspend(a->dom);
@@ -581,8 +584,8 @@ static int resume(struct action *a)
 const struct action_row action_resume = {
     .name = "resume",
     .timeout_s = 30,
-    .description = "resumes a paused VM (never the incoming half of a migration); given a state_file, "
-                   "deletes it then (S7).",
+    .description = "resumes a paused VM, but never the target of an unfinished migration. If state_file is "
+                   "set, deletes that file afterwards (S7).",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
     .run = resume,
 };
@@ -594,38 +597,38 @@ static int halt(struct action *a)
 
     if (state == VIRT_RUNNING) {
         if (!virt_note_halt(a->dom, true)) {
-            return vm_fail("note that it is paused");
+            return vm_fail("record the pause in the metadata of");
         }
         if (bounded_cancelled() || virDomainSuspend(a->dom) < 0) {
             (void)virt_note_halt(a->dom, false);
-            return vm_fail("pause it");
+            return vm_fail("pause");
         }
         state = virt_state(a->dom);
     }
     ocf_say("state: %s", virt_state_word(state));
     return state == VIRT_PAUSED ? OCF_SUCCESS
-                                : ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot pause it: it is %s", vm.name,
+                                : ocf_fail(OCF_ERR_GENERIC, "cannot pause VM '%s': its state is %s", vm.name,
                                            virt_state_word(state));
 }
 
 const struct action_row action_pause = {
     .name = "pause",
     .timeout_s = 30,
-    .description = "pauses a running VM for want of a quorum, and notes that in its domain; one that stands "
-                   "paused already stays as it is.",
+    .description = "pauses a running VM after a loss of quorum, and records this in the domain's metadata. A "
+                   "VM that is already paused is not changed.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
     .run = halt,
 };
 
 static int reset(struct action *a)
 {
-    return virDomainReset(a->dom, 0) < 0 ? vm_fail("reset it") : OCF_SUCCESS;
+    return virDomainReset(a->dom, 0) < 0 ? vm_fail("reset") : OCF_SUCCESS;
 }
 
 const struct action_row action_reset = {
     .name = "reset",
     .timeout_s = 30,
-    .description = "resets a running VM as by its reset button.",
+    .description = "hard-resets a running VM, like a reset button.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
     .run = reset,
 };
@@ -638,7 +641,8 @@ static int sync_image(const char *path)
 
     if (fd < 0 || fsync(fd) < 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': what it wrote to '%s' may still be in this host's memory alone (C4): %s",
+                        "VM '%s': cannot sync '%s', so the VM's last writes may exist only in this host's "
+                        "page cache: %s (C4)",
                         vm.name, path, strerror(errno));
     }
     return OCF_SUCCESS;
@@ -652,7 +656,8 @@ static int sync_images(struct action *a)
 
     (void)a;
     if (qemu_find(vm.uuid) != 0) {
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': a QEMU process of it may still write", vm.name);
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "cannot sync the disks of VM '%s': its QEMU process may still be running", vm.name);
     }
     for (size_t i = 0; i < d->n_disks && rc == OCF_SUCCESS; i++) {
         if (d->disks[i].writable && *d->disks[i].source == '/') {
@@ -665,8 +670,7 @@ static int sync_images(struct action *a)
 const struct action_row action_sync = {
     .name = "sync",
     .timeout_s = 20,
-    .description =
-        "after a VM's end: has what it wrote through this host's page cache written to its volumes.",
+    .description = "flushes a stopped VM's writes from this host's page cache to its volumes.",
     .needs = NEEDS_DEFINITION,
     .hangs = "a volume of the VM",
     .run = sync_images,

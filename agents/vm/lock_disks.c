@@ -13,11 +13,10 @@ static int lock_disks(enum disk_use use)
         return OCF_SUCCESS;
     }
     ocf_say("conflict: disk-lock");
-    return ocf_fail(
-        OCF_ERR_GENERIC,
-        "VM '%s': %s (C7); end the VM that has it there; if that host has crashed, a file server may "
-        "keep its locks for a while",
-        vm.name, e.msg);
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "VM '%s': %s; stop the VM that uses the disk; if its host crashed, wait for the file "
+                    "server to release the lock (C7)",
+                    vm.name, e.msg);
 }
 
 /* What Ceph keeps for a host that is off. It gives that up by itself later: no reason to keep the VM down. */
@@ -27,9 +26,8 @@ static void shut_out(void)
 
     if (rbd_locks_break(&vm.domain, &e) != RC_OK) {
         (void)ocf_fail(OCF_SUCCESS,
-                       "if a host that is off had it, its first writes may wait for half a minute: this one "
-                       "cannot put that "
-                       "host's client on Ceph's blocklist: %s%s%s",
+                       "cannot add the disk's previous client to the Ceph blocklist, so the VM's first "
+                       "writes may stall for 30 s after a host failure: %s%s%s",
                        e.msg, e.hint[0] != '\0' ? "; " : "", e.hint);
     }
 }
@@ -66,8 +64,8 @@ static int lock_any(struct action *a)
 const struct action_row action_lock_disks = {
     .name = "lock-disks",
     .timeout_s = 20,
-    .description = "locks the block devices of the domain in config, as long as its QEMU lives; refused "
-                   "where another host has one in use. libvirt's hook calls it before each start.",
-    .hangs = "its storage",
+    .description = "locks the block devices of the domain in config until its QEMU process exits. Fails if "
+                   "another host is using one of them. Called by the libvirt hook before each start.",
+    .hangs = "the VM's storage",
     .run = lock_any,
 };

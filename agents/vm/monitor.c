@@ -42,30 +42,34 @@ static struct inventory_seen look(void)
 
 static int answer(struct inventory_seen s, enum virt_state state)
 {
-    const char *p = s.exits      ? "its QEMU process exits (does it hang on its storage?)"
-                    : s.pid > 0  ? "a QEMU process of it exists"
-                    : s.pid == 0 ? "no QEMU process of it exists"
+    const char *p = s.exits      ? "its QEMU process is exiting (and may be stuck on storage)"
+                    : s.pid > 0  ? "its QEMU process exists"
+                    : s.pid == 0 ? "it has no QEMU process"
                                  : QEMU_BLIND;
 
     ocf_say("state: %s", virt_state_word(state));
     if (!s.answered && s.pid > 0) {
         /* A libvirtd that restarts or hangs is not the VM's death. */
-        ocf_say("note: libvirtd does not answer; the VM's QEMU is process %d", (int)s.pid);
+        ocf_say("note: libvirtd is not responding, but the VM's QEMU process (pid %d) exists", (int)s.pid);
         return OCF_SUCCESS;
     }
     if (!s.answered) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': not known whether it runs: libvirtd does not answer, %s; look at "
-                        "libvirtd, or restart it",
+                        "cannot determine whether VM '%s' is running: libvirtd is not responding, and %s; "
+                        "check or restart libvirtd",
                         vm.name, p);
     }
     if (state == VIRT_UNKNOWN) {
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': not known whether it runs: libvirt says %s, %s; stop it",
-                        vm.name, virt_state_word(s.said), p);
+        return ocf_fail(
+            OCF_ERR_GENERIC,
+            "cannot determine whether VM '%s' is running: libvirt reports state %s, but %s; stop the VM",
+            vm.name, virt_state_word(s.said), p);
     }
     if (virt_state_rc(state) == OCF_ERR_GENERIC) {
-        return ocf_fail(OCF_ERR_GENERIC, "VM '%s' is %s here, not running; stop it with force=1", vm.name,
-                        virt_state_word(state));
+        return ocf_fail(
+            OCF_ERR_GENERIC,
+            "VM '%s' is in state %s on this host instead of running; run the stop action with force=1",
+            vm.name, virt_state_word(state));
     }
     return virt_state_rc(state);
 }
@@ -267,14 +271,14 @@ static int list_inventory(struct action *a)
         rc = take(&inv);
     }
     if (rc != RC_OK) {
-        rc = ocf_fail(OCF_ERR_GENERIC, "inventory: %s; nothing can be said of this host's VMs",
+        rc = ocf_fail(OCF_ERR_GENERIC, "cannot list the VMs on this host: %s",
                       rc == RC_NO_MEMORY ? "out of memory" : QEMU_BLIND);
     } else {
         inventory_print(&inv, ocf_bool("detail"), stdout);
         rc = inv.answered ? OCF_SUCCESS
                           : ocf_fail(OCF_ERR_GENERIC,
-                                     "inventory: libvirtd does not answer at '%s'; look at libvirtd, or "
-                                     "restart it",
+                                     "cannot list the VMs on this host: libvirtd is not responding at '%s'; "
+                                     "check or restart libvirtd",
                                      ocf_get("hypervisor"));
     }
     inventory_fini(&inv);
@@ -285,6 +289,6 @@ const struct action_row action_inventory = {
     .name = "inventory",
     .timeout_s = 5,
     .description =
-        "one line for each VM on this host, whoever knows of it: libvirt, /proc or a lock that is held.",
+        "prints one line for each VM on this host that appears in libvirt or /proc, or whose lock is held.",
     .run = list_inventory,
 };

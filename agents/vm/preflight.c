@@ -58,13 +58,12 @@ static int check_secret(struct search *s, xmlNode *n)
     if (secret != NULL) {
         (void)virSecretFree(secret);
     } else if (rc == RC_OK && virGetLastErrorCode() == VIR_ERR_NO_SECRET) {
-        (void)snprintf(
-            s->why, 512,
-            "the secret %.200s of its disk %.60s is not in this host's libvirt: virsh secret-define, then "
-            "secret-set-value",
-            name, s->target);
+        (void)snprintf(s->why, 512,
+                       "libvirt secret %.200s for disk %.60s does not exist; create it with virsh "
+                       "secret-define and virsh secret-set-value",
+                       name, s->target);
     } else if (rc == RC_OK) {
-        rc = err_set(s->e, RC_FAILED, "cannot look for secret %s: %s", name, virt_why());
+        rc = err_set(s->e, RC_FAILED, "cannot look up libvirt secret %s: %s", name, virt_why());
     }
     xmlFree(type);
     xmlFree(uuid);
@@ -114,9 +113,9 @@ static void describe_network_fault(virNetworkPtr net, const char *name, char why
     AUTO_FREE char *bridge = virNetworkGetBridgeName(net);
 
     if (virNetworkIsActive(net) == 0) {
-        (void)snprintf(why, 512, "its network '%.200s' is off: virsh net-start", name);
+        (void)snprintf(why, 512, "libvirt network '%.200s' is inactive (virsh net-start %.200s)", name, name);
     } else if (bridge != NULL && if_nametoindex(bridge) == 0) {
-        (void)snprintf(why, 512, "the bridge '%.60s' of its network '%.200s' is not there", bridge, name);
+        (void)snprintf(why, 512, "bridge '%.60s' of libvirt network '%.200s' does not exist", bridge, name);
     }
 }
 
@@ -127,9 +126,9 @@ static int find_network_fault(virConnectPtr conn, const char *name, char why[512
     if (net != NULL) {
         describe_network_fault(net, name, why);
     } else if (virGetLastErrorCode() == VIR_ERR_NO_NETWORK) {
-        (void)snprintf(why, 512, "its network '%.200s' is not there", name);
+        (void)snprintf(why, 512, "libvirt network '%.200s' does not exist", name);
     } else {
-        return err_set(e, RC_FAILED, "cannot look for network '%s': %s", name, virt_why());
+        return err_set(e, RC_FAILED, "cannot look up libvirt network '%s': %s", name, virt_why());
     }
     return RC_OK;
 }
@@ -209,12 +208,12 @@ static int report_needs(struct action *a)
 static int still_so(const struct places *p)
 {
     if (p->lacks[0] != '\0') {
-        return ocf_fail(OCF_ERR_INSTALLED, "VM '%s': %s on this host", vm.name, p->lacks);
+        return ocf_fail(OCF_ERR_INSTALLED, "VM '%s' cannot run on this host: %s", vm.name, p->lacks);
     }
     if (p->files != strtoull(ocf_get("files"), NULL, 10)) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': what it takes from this host is not what was there when the cluster looked "
-                        "(D1)%s%s; it looks again",
+                        "VM '%s': the host-local files or devices that it uses have changed since the last "
+                        "check%s%s; the cluster will check them again (D1)",
                         vm.name, p->own[0] != '\0' ? ": " : "", p->own);
     }
     return OCF_SUCCESS;
@@ -259,18 +258,17 @@ static int check_open(const struct shared *mounts, int pid, const struct domain_
     }
     if (realpath(k->source, real) == NULL || stat(real, &st) < 0 || qemu_has_open(pid, &st) == 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s': cannot move it live: it runs on another file than the one that is at '%s' "
-                        "now (D1)",
+                        "cannot live-migrate VM '%s': '%s' was deleted or replaced, and the VM still uses "
+                        "the old file (D1)",
                         vm.name, k->source);
     }
     return S_ISBLK(st.st_mode) ||
                    shared_has(mounts, real, NULL) /* which disk it is there the cluster knows */
                ? OCF_SUCCESS
-               : ocf_fail(
-                     OCF_ERR_GENERIC,
-                     "VM '%s': cannot move it live: its disk '%s' is on this host alone (D1); move it to a "
-                     "volume: virsh blockcopy --pivot",
-                     vm.name, real);
+               : ocf_fail(OCF_ERR_GENERIC,
+                          "cannot live-migrate VM '%s': disk '%s' exists only on this host; move it to a "
+                          "cluster volume with virsh blockcopy --pivot (D1)",
+                          vm.name, real);
 }
 
 int vm_check_moves(const struct domain *live)
@@ -282,7 +280,7 @@ int vm_check_moves(const struct domain *live)
         return OCF_SUCCESS;
     }
     if (shared_init(&mounts, 0, ocf_get("volume_dir")) != RC_OK) {
-        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot read this host's mounts", vm.name);
+        rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot read the mount table of this host", vm.name);
     }
     for (size_t i = 0; i < live->n_disks && rc == OCF_SUCCESS; i++) {
         rc = check_open(&mounts, pid, &live->disks[i]);
@@ -293,10 +291,10 @@ int vm_check_moves(const struct domain *live)
 const struct action_row action_needs = {
     .name = "needs",
     .timeout_s = 600,
-    .description = "tells what the VM takes from this host: files on no shared volume, with a checksum, and "
-                   "what is missing.",
+    .description = "reports the host-local resources that the VM depends on: files outside shared volumes "
+                   "(with a checksum), and anything that is missing.",
     .needs = NEEDS_DEFINITION,
-    .hangs = "its storage",
+    .hangs = "the VM's storage",
     .run = report_needs,
 };
 
@@ -311,13 +309,16 @@ static int check_disk(const struct domain_disk *d)
         return OCF_SUCCESS; /* of another kind, or an empty drive */
     }
     if (stat(d->source, &st) < 0) {
-        return ocf_fail(OCF_ERR_INSTALLED, "VM '%s': disk %s: '%s': %s; is its volume mounted on this host?",
-                        vm.name, d->target, d->source, strerror(errno));
+        return ocf_fail(
+            OCF_ERR_INSTALLED,
+            "VM '%s': cannot access disk %s ('%s'): %s; check that its volume is mounted on this host",
+            vm.name, d->target, d->source, strerror(errno));
     }
     if (file ? !S_ISREG(st.st_mode) : !S_ISBLK(st.st_mode)) {
-        return ocf_fail(OCF_ERR_CONFIGURED,
-                        "VM '%s': disk %s: '%s' is not a %s; correct its type or its source", vm.name,
-                        d->target, d->source, file ? "regular file" : "block device");
+        return ocf_fail(
+            OCF_ERR_CONFIGURED,
+            "VM '%s': disk %s ('%s') is not a %s; correct the disk's type or source in the domain XML",
+            vm.name, d->target, d->source, file ? "regular file" : "block device");
     }
     return OCF_SUCCESS;
 }
@@ -328,9 +329,10 @@ static int check_network(virConnectPtr conn, const char *name)
     int active = net ? virNetworkIsActive(net) : 0;
 
     if (!net) {
-        return ocf_fail(OCF_ERR_INSTALLED,
-                        "VM '%s': network '%s' does not exist on this host; define it: virsh net-define",
-                        vm.name, name);
+        return ocf_fail(
+            OCF_ERR_INSTALLED,
+            "VM '%s': network '%s' does not exist on this host; create it with: virsh net-define FILE",
+            vm.name, name);
     }
     if (active != 1) {
         return ocf_fail(OCF_ERR_INSTALLED,
@@ -351,8 +353,8 @@ static int check_nic(virConnectPtr conn, const struct domain_device *n)
     if ((strcmp(n->type, "bridge") == 0 || strcmp(n->type, "direct") == 0) &&
         if_nametoindex(n->source) == 0) {
         return ocf_fail(OCF_ERR_INSTALLED,
-                        "VM '%s': %s '%s' does not exist on this host; make it, or correct the <source> of "
-                        "the interface",
+                        "VM '%s': %s '%s' does not exist on this host; create it, or correct the interface's "
+                        "<source> in the domain XML",
                         vm.name, strcmp(n->type, "bridge") == 0 ? "bridge" : "network device", n->source);
     }
     return OCF_SUCCESS;
@@ -377,22 +379,23 @@ static int check_cpu(virConnectPtr conn)
     }
     free(models);
     if (n < 0) {
-        return vm_fail("ask libvirt for its CPU models");
+        return vm_fail("list libvirt's CPU models for");
     }
     if (n > 0 && !known) {
         return ocf_fail(OCF_ERR_CONFIGURED,
-                        "VM '%s': CPU model '%s' is unknown on this host; see: virsh cpu-models %s", vm.name,
-                        d->cpu, d->arch);
+                        "VM '%s': CPU model '%s' is unknown on this host; list the known models with: virsh "
+                        "cpu-models %s",
+                        vm.name, d->cpu, d->arch);
     }
     n = virConnectCompareHypervisorCPU(conn, *d->emulator ? d->emulator : NULL, d->arch, NULL, d->type,
                                        d->cpu_xml, 0);
     if (n == VIR_CPU_COMPARE_INCOMPATIBLE) {
         return ocf_fail(OCF_ERR_INSTALLED,
-                        "VM '%s': this host cannot run CPU model '%s'; choose one that all nodes have, see: "
-                        "virsh hypervisor-cpu-baseline",
+                        "VM '%s': this host does not support CPU model '%s'; choose a model that all nodes "
+                        "support (see virsh hypervisor-cpu-baseline)",
                         vm.name, d->cpu);
     }
-    return n == VIR_CPU_COMPARE_ERROR ? vm_fail("compare its CPU with this host's") : OCF_SUCCESS;
+    return n == VIR_CPU_COMPARE_ERROR ? vm_fail("compare this host's CPU with the CPU of") : OCF_SUCCESS;
 }
 
 static int check_libvirt(void)
@@ -415,8 +418,10 @@ static int validate(struct action *a)
 
     (void)a;
     if (*vm.domain.emulator && access(vm.domain.emulator, X_OK) < 0) {
-        return ocf_fail(OCF_ERR_INSTALLED, "VM '%s': emulator '%s': %s; install QEMU, or correct <emulator>",
-                        vm.name, vm.domain.emulator, strerror(errno));
+        return ocf_fail(
+            OCF_ERR_INSTALLED,
+            "VM '%s': cannot run emulator '%s': %s; install QEMU, or correct <emulator> in the domain XML",
+            vm.name, vm.domain.emulator, strerror(errno));
     }
     for (size_t i = 0; i < vm.domain.n_disks && rc == OCF_SUCCESS; i++) {
         rc = check_disk(&vm.domain.disks[i]);
@@ -429,6 +434,6 @@ const struct action_row action_validate_all = {
     .name = "validate-all",
     .timeout_s = 30,
     .needs = NEEDS_SAFE_DEFINITION,
-    .hangs = "libvirtd or the disks' storage",
+    .hangs = "libvirtd or the VM's storage",
     .run = validate,
 };

@@ -171,7 +171,7 @@ static int ask(void)
     }
     (void)virConnectClose(conn);
     if (capabilities == NULL) {
-        return ocf_fail(OCF_ERR_GENERIC, "processors: libvirt does not say what this host offers: %s",
+        return ocf_fail(OCF_ERR_GENERIC, "cannot get this host's CPU capabilities from libvirt: %s",
                         virt_why());
     }
     free(capabilities);
@@ -185,15 +185,16 @@ static int run_processors(struct action *a)
 
     (void)a;
     (void)fwrite(b.data, 1, b.len, stdout);
-    return rc == OCF_SUCCESS ? OCF_SUCCESS
-                             : ocf_fail(OCF_ERR_GENERIC, "processors: libvirtd does not answer at '%s'",
-                                        ocf_get("hypervisor"));
+    return rc == OCF_SUCCESS
+               ? OCF_SUCCESS
+               : ocf_fail(OCF_ERR_GENERIC, "cannot list the CPU features: libvirtd is not responding at '%s'",
+                          ocf_get("hypervisor"));
 }
 
 const struct action_row action_processors = {
     .name = "processors",
     .timeout_s = 60,
-    .description = "lists the features and CPU models that this host can offer to guests, and the features "
-                   "that each of `vms` uses.",
+    .description = "lists the CPU features and models that this host can offer to guests, and the features "
+                   "that each VM in `vms` uses.",
     .run = run_processors,
 };

@@ -129,17 +129,19 @@ static int break_lock(const struct domain_disk *k, const char *user, struct err 
 
 static void say_remedy(const char *user, int rc, struct err *e)
 {
-    static const char failed[] = "has failed: "; /* says who only watches the time */
+    static const char failed[] = "' failed: "; /* says who only watches the time */
     const char *said = strstr(e->msg, failed);
     char why[sizeof e->msg];
 
     (void)snprintf(why, sizeof why, "%s", said != NULL ? said + strlen(failed) : e->msg);
     if (rc == RC_NOT_FOUND) {
-        (void)err_set(e, rc, "it has no program 'rbd', or no 'ceph'");
+        (void)err_set(e, rc, "program 'rbd' or 'ceph' is not installed on this host");
         err_hint(e, "apt install ceph-common");
     } else {
         (void)err_set(e, rc, "%s", why);
-        err_hint(e, "it needs /etc/ceph/ceph.client.%s.keyring, with a key for \"mon 'profile rbd'\"", user);
+        err_hint(e,
+                 "this host needs /etc/ceph/ceph.client.%s.keyring with the capability \"mon 'profile rbd'\"",
+                 user);
     }
 }
 

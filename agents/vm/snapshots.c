@@ -35,7 +35,7 @@ static int count(virDomainPtr dom)
 /* While one is being made, libvirt may not know its name yet. */
 static int no_answer(virDomainPtr dom, struct err *e)
 {
-    (void)err_set(e, RC_FAILED, "libvirt does not tell its snapshots: %s", virt_why());
+    (void)err_set(e, RC_FAILED, "cannot list the VM's snapshots in libvirt: %s", virt_why());
     return virt_is_held(dom) ? RC_BUSY : RC_FAILED;
 }
 
@@ -160,7 +160,7 @@ static int find_file(struct sides *s, struct err *e)
     char folder[FIRMWARE_PATH_SIZE];
 
     if (rc == RC_OK && !firmware_new_folder(def, def->name, def->uuid, ocf_get("volume_dir"), folder)) {
-        rc = err_set(e, RC_NOT_FOUND, "none of its disks is on a volume of the cluster");
+        rc = err_set(e, RC_NOT_FOUND, "none of the VM's disks is on a cluster volume");
     }
     if (rc == RC_OK) {
         (void)snprintf(s->path, sizeof s->path, "%s/snapshots", folder);
@@ -211,7 +211,7 @@ static int read_file(struct sides *s, struct err *e)
     rc = kept_parse(s->text.data, s->text.len, &s->file, e);
     if (rc == RC_CORRUPT) {
         (void)snprintf(aside, sizeof aside, "%s.damaged", s->path);
-        ocf_say("event: the descriptions of its snapshots in '%s' cannot be read (%s); they are in '%s' now",
+        ocf_say("event: cannot read the snapshot metadata in '%s' (%s); the file was renamed to '%s'",
                 s->path, e->msg, aside);
         buf_reset(&s->text);
         rc = rename(s->path, aside) < 0 ? err_set(e, RC_IO, "'%s': %s", s->path, strerror(errno)) : RC_OK;
@@ -287,7 +287,8 @@ static void clear_checkpoint(const struct sides *s, const struct kept_item *item
 
     if (checkpoint) {
         if (virDomainCheckpointDelete(checkpoint, 0) < 0) {
-            ocf_say("note: what is left of checkpoint '%s' stays in its images: %s", item->name, virt_why());
+            ocf_say("note: cannot remove the leftover bitmaps of checkpoint '%s' from the disk images: %s",
+                    item->name, virt_why());
             (void)virDomainCheckpointDelete(checkpoint, VIR_DOMAIN_CHECKPOINT_DELETE_METADATA_ONLY);
         }
         (void)virDomainCheckpointFree(checkpoint);
@@ -309,11 +310,11 @@ static void give(struct sides *s)
         }
         if (item->kind == KEPT_SNAPSHOT && !give_snapshot(s, item)) {
             item->refused = true;
-            ocf_say("event: libvirt does not take back its snapshot '%.80s': %.200s; it stays in the images, "
-                    "and is tried again at the next start",
+            ocf_say("event: cannot redefine snapshot '%.80s' in libvirt: %.200s; its data remains in the "
+                    "disk images, and the next start will retry",
                     item->name, virt_why());
         } else if (item->kind == KEPT_CHECKPOINT && !give_checkpoint(s, item)) {
-            ocf_say("event: its checkpoint '%.80s' is dropped, the next backup has to be a full one: %.200s",
+            ocf_say("event: checkpoint '%.80s' was dropped, so the next backup must be a full backup: %.200s",
                     item->name, virt_why());
             clear_checkpoint(s, item);
         }
@@ -358,7 +359,9 @@ void snapshots_tell(virDomainPtr dom)
     int rc = snapshots_follow(dom, &e);
 
     if (rc != RC_OK && rc != RC_BUSY) {
-        ocf_say("note: its snapshots are not kept yet, and would be unknown elsewhere: %s", e.msg);
+        ocf_say("note: the VM's snapshot metadata is not saved to its volume yet, so other nodes would not "
+                "see the snapshots: %s",
+                e.msg);
     }
     if (rc != RC_OK) {
         ocf_say("again: %s", e.msg);
@@ -425,8 +428,8 @@ void snapshots_keep_last(virDomainPtr dom)
 
     if (!tried && begin(&s, dom, &e) == RC_OK && may_have_changed(&s) &&
         bounded_ask(keep_last, LAST_MS, &said) != OCF_SUCCESS) {
-        ocf_say(
-            "note: if it got a snapshot in its last moment, libvirt does not know that at its next start");
+        ocf_say("note: cannot save the VM's latest snapshot metadata; a snapshot taken just before the stop "
+                "will be unknown to libvirt at the next start");
     }
     tried = true;
 }
@@ -475,7 +478,8 @@ int snapshots_take(virDomainPtr dom, struct err *e)
             lock_note(moving.lock, "they are in the file"); /* wherever it runs next, here included */
         }
         if (taken && (forget_snapshots(dom) < 0 || forget_checkpoints(dom) < 0)) {
-            rc = err_set(e, RC_FAILED, "libvirt does not let go of its snapshots: %s", virt_why());
+            rc = err_set(e, RC_FAILED, "cannot remove the VM's snapshot metadata from libvirt: %s",
+                         virt_why());
             snapshots_return(dom);
         }
     }
@@ -491,7 +495,7 @@ void snapshots_return(virDomainPtr dom)
         kept_fini(&moving.file);
         kept_fini(&moving.libvirt);
         if (agree(&moving, &e) != RC_OK) {
-            ocf_say("note: its snapshots are not given back yet: %s", e.msg);
+            ocf_say("note: cannot redefine the VM's snapshots in libvirt yet: %s", e.msg);
         }
     }
     end(&moving);

@@ -142,11 +142,11 @@ static int run(const char *const *args, struct owner who, const char *name, stru
         return RC_OK;
     }
     if (WIFEXITED(status) && WEXITSTATUS(status) == 127) {
-        (void)err_set(e, RC_NOT_FOUND, "there is no '%s' on this host", args[0]);
+        (void)err_set(e, RC_NOT_FOUND, "program '%s' is not installed on this host", args[0]);
         err_hint(e, "install the packages swtpm and swtpm-tools");
         return RC_NOT_FOUND;
     }
-    return err_set(e, RC_FAILED, "'%s' has failed: see " LOG_DIR "/%s-swtpm.log", args[0], name);
+    return err_set(e, RC_FAILED, "'%s' failed; see " LOG_DIR "/%s-swtpm.log", args[0], name);
 }
 
 /* A program that stays when we have gone: its parent is the host's first process. */
@@ -212,7 +212,7 @@ static int listen_at(const char *path, struct err *e)
     (void)unlink(path);
     if (fd < 0 || bind(fd, (const struct sockaddr *)&a, sizeof a) < 0 || chmod(path, 0600) < 0 ||
         chown(path, qemu.st_uid, qemu.st_gid) < 0 || listen(fd, 1) < 0) {
-        (void)err_set(e, RC_IO, "cannot listen at '%s': %s", path, strerror(errno));
+        (void)err_set(e, RC_IO, "cannot listen on socket '%s': %s", path, strerror(errno));
         if (fd >= 0) {
             (void)close(fd);
         }
@@ -271,7 +271,9 @@ static int watch(const char *uuid, struct err *e)
     }
     while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
     }
-    return pid > 0 && status == 0 ? RC_OK : err_set(e, RC_IO, "cannot start a process");
+    return pid > 0 && status == 0
+               ? RC_OK
+               : err_set(e, RC_IO, "cannot start the process that monitors the TPM emulator");
 }
 
 int tpm_start(const struct domain *d, const char *state, bool comes, struct err *e)

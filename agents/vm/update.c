@@ -60,7 +60,7 @@ static bool detach(struct live *l)
         ocf_sleep_ms(there ? GONE_MS : 0);
     }
     if (there) {
-        (void)snprintf(l->why, sizeof l->why, "its guest does not let go of it");
+        (void)snprintf(l->why, sizeof l->why, "the guest did not release the device");
     }
     return !there;
 }
@@ -145,9 +145,10 @@ static int read_next(struct action *a)
     struct err *e = &a->error;
     int rc = files_read(ocf_get("next"), DOMAIN_XML_MAX, &b, e);
 
-    rc = rc != RC_OK ? rc : domain_parse((const char *)b.data, b.len, "the VM's next definition", &next, e);
+    rc =
+        rc != RC_OK ? rc : domain_parse((const char *)b.data, b.len, "the VM's pending definition", &next, e);
     if (rc == RC_OK && strcmp(next.uuid, vm.uuid) != 0) {
-        rc = err_set(e, RC_REFUSED, "the VM's next definition is that of another VM");
+        rc = err_set(e, RC_REFUSED, "the pending definition has the UUID of a different VM");
     }
     /* C4, S8: what is attached now obeys them as what is started does. */
     rc = rc != RC_OK ? rc : domain_safe(&next, e);
@@ -160,8 +161,9 @@ static int read_next(struct action *a)
 const struct action_row action_update = {
     .name = "update",
     .timeout_s = 30,
-    .description = "changes a running VM from config to next: disks, media, network cards, and memory and "
-                   "processors up to its maximum; says what is left for its next start.",
+    .description = "applies the differences between config and next to a running VM: disks, media, network "
+                   "interfaces, and memory and vCPUs up to their maximum. Reports the changes that must wait "
+                   "for the next cold start.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING,
     .params = {"next"},
     .prepare = read_next,

@@ -15,6 +15,7 @@
 #include "base/qemu.h"
 #include "common/err.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "volume/imagelock.h"
 #include "volume/mounts.h"
 
@@ -46,7 +47,7 @@ int vm_configure(void)
     }
     rc = vm_definition(&vm.domain, &e);
     if (rc == RC_NOT_FOUND || rc == RC_DENIED) {
-        err_hint(&e, "is the volume with the VM's definition mounted on this host?");
+        err_hint(&e, "check that the volume with the VM's definition is mounted on this host");
         return ocf_fail_err(OCF_ERR_INSTALLED, &e);
     }
     if (rc != RC_OK) {
@@ -54,7 +55,7 @@ int vm_configure(void)
     }
     if (*ocf_get("uuid") && strcasecmp(ocf_get("uuid"), vm.domain.uuid) != 0) {
         return ocf_fail(OCF_ERR_CONFIGURED,
-                        "parameter 'uuid' is %.40s, but '%s' is the VM %s; correct one of them",
+                        "parameter 'uuid' is %.40s, but the domain XML '%s' has UUID %s; correct one of them",
                         ocf_get("uuid"), ocf_get("config"), vm.domain.uuid);
     }
     vm.domain.host_cache = ocf_bool("host_cache");
@@ -73,8 +74,8 @@ int vm_identify(void)
         return rc == OCF_ERR_INSTALLED ? OCF_ERR_GENERIC : rc;
     }
     if (!qemu_uuid(uuid, vm.uuid)) {
-        return ocf_fail(OCF_ERR_CONFIGURED, "parameter 'uuid' is '%.40s'; give 8-4-4-4-12 hexadecimal digits",
-                        uuid);
+        return ocf_fail(OCF_ERR_CONFIGURED,
+                        "invalid parameter 'uuid' ('%.40s'): expected 8-4-4-4-12 hexadecimal digits", uuid);
     }
     (void)snprintf(vm.name, sizeof vm.name, "%s", vm.uuid);
     return OCF_SUCCESS;
@@ -112,7 +113,7 @@ int vm_ask(const char *uri, long ms, enum virt_state *state, struct err *err)
     if (code == OCF_SUCCESS && !b.failed) {
         *state = virt_state_from((const char *)b.data);
     } else if (code < 0 || b.failed) {
-        (void)err_set(err, RC_UNREACHABLE, "no answer within %ld ms", ms);
+        (void)err_set(err, RC_UNREACHABLE, "no response within %s", duration_text(ms).text);
     } else {
         (void)err_set(err, RC_UNREACHABLE, "%s", (const char *)b.data);
     }
@@ -161,7 +162,7 @@ int vm_load_live(virDomainPtr dom, struct domain *d, struct err *e)
     AUTO_FREE char *xml = virDomainGetXMLDesc(dom, 0);
 
     return xml != NULL ? domain_load(xml, strlen(xml), "the running domain's XML", d, e)
-                       : err_set(e, RC_FAILED, "libvirt does not tell its XML: %s", virt_why());
+                       : err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
 }
 
 int vm_parse_live(virDomainPtr dom, struct domain *d, struct err *e)
@@ -169,12 +170,12 @@ int vm_parse_live(virDomainPtr dom, struct domain *d, struct err *e)
     AUTO_FREE char *xml = virDomainGetXMLDesc(dom, 0);
 
     return xml != NULL ? domain_parse(xml, strlen(xml), "the running domain's XML", d, e)
-                       : err_set(e, RC_FAILED, "cannot read its XML: %s", virt_why());
+                       : err_set(e, RC_FAILED, "cannot read the domain XML: %s", virt_why());
 }
 
 int vm_fail(const char *what)
 {
-    return ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot %s: %s", vm.name, what, virt_why());
+    return ocf_fail(OCF_ERR_GENERIC, "cannot %s VM '%s': %s", what, vm.name, virt_why());
 }
 
 int vm_refuse_other_starters(virConnectPtr conn)
@@ -183,24 +184,22 @@ int vm_refuse_other_starters(virConnectPtr conn)
     int autostart = 0;
 
     if (!dom) {
-        return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? OCF_SUCCESS : vm_fail("ask libvirt about it");
+        return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? OCF_SUCCESS : vm_fail("query libvirt for");
     }
     if (virDomainGetAutostart(dom, &autostart) < 0) {
-        return vm_fail("read its autostart flag");
+        return vm_fail("read the autostart flag of");
     }
     if (autostart) {
         return ocf_fail(OCF_ERR_CONFIGURED,
-                        "VM '%s' is also defined in libvirt on this host with autostart on, so a boot could "
-                        "start it behind "
-                        "the cluster's back; run: virsh autostart --disable %s",
+                        "VM '%s' has libvirt autostart enabled on this host, so a reboot could start it "
+                        "outside the cluster's control; run: virsh autostart --disable %s",
                         vm.name, vm.uuid);
     }
     if (virDomainHasManagedSaveImage(dom, 0) != 0) {
         return ocf_fail(
             OCF_ERR_CONFIGURED,
-            "VM '%s' has a managed-save image in libvirt on this host, which a start would restore "
-            "onto disks "
-            "that have been written since; run: virsh managedsave-remove %s",
+            "VM '%s' has a libvirt managed save image on this host; a start would restore outdated memory "
+            "onto disks that have changed since; run: virsh managedsave-remove %s",
             vm.name, vm.uuid);
     }
     return OCF_SUCCESS;
@@ -209,16 +208,14 @@ int vm_refuse_other_starters(virConnectPtr conn)
 int vm_fail_locked(const char *image)
 {
     const char *disk = "a disk";
-    char holder[320] =
-        "no other QEMU of this host has it open: another host, or a dead host's lock that the file "
-        "server still keeps";
+    char holder[320] = "another host, or a crashed host whose lock the file server still keeps";
     long lease = netmount_lease(image);
     struct qemu q;
 
     if (lease > 0) {
         (void)snprintf(holder, sizeof holder,
-                       "another host, or one that has crashed, whose locks the NFS server keeps for %ld s",
-                       lease);
+                       "another host, or a crashed host whose locks the NFS server keeps for %s",
+                       duration_text(lease * 1000).text);
     }
     if (qemu_with_file(image, &q) == 1 && strcmp(q.uuid, vm.uuid) != 0) {
         (void)snprintf(holder, sizeof holder, "QEMU process %d of VM '%.200s' on this host", (int)q.pid,
@@ -230,11 +227,10 @@ int vm_fail_locked(const char *image)
         }
     }
     ocf_say("conflict: image-lock %s", image);
-    return ocf_fail(
-        OCF_ERR_GENERIC,
-        "VM '%s': image lock conflict (C7): the lock of disk %s (%s) is held by another: %s; after a "
-        "confirmed fence a dead host's lock goes by itself",
-        vm.name, disk, image, holder);
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "VM '%s': image lock conflict on %s (%s): the lock is held by %s; the lock of a fenced "
+                    "host is released automatically (C7)",
+                    vm.name, disk, image, holder);
 }
 
 int vm_fail_start(const char *what)
@@ -310,7 +306,8 @@ static int owner_give(const char *path, pid_t qemu, struct err *e)
     if (qemu_user(qemu, &uid, &gid) != RC_OK || can_write(path, uid, gid) || chown(path, uid, gid) == 0) {
         return RC_OK;
     }
-    return err_set(e, RC_DENIED, "QEMU's user cannot write to '%s', nor be given it: %s", path,
+    return err_set(e, RC_DENIED,
+                   "the QEMU user cannot write to '%s', and changing the file's owner failed: %s", path,
                    strerror(errno));
 }
 
@@ -336,7 +333,7 @@ int vm_find_before_launch(virConnectPtr conn, virDomainPtr *dom)
     if (found <= 0 || !virt_is_halted(*dom)) {
         return found;
     }
-    ocf_say("note: what was left of it here, paused for want of a quorum, is ended");
+    ocf_say("note: stopping an old instance of the VM on this host, which was paused after a loss of quorum");
     if (virDomainDestroy(*dom) < 0) {
         return found;
     }

@@ -56,7 +56,7 @@ enum virt_state vm_state_afterwards(void);
  */
 int vm_load_live(virDomainPtr dom, struct domain *d, struct err *e);
 int vm_parse_live(virDomainPtr dom, struct domain *d, struct err *e);
-/* Fails with libvirt's last error: "VM 'x': cannot WHAT: …". */
+/* Fails with libvirt's last error: "cannot WHAT VM 'x': …". */
 int vm_fail(const char *what);
 
 /* C3: refuses (OCF_ERR_CONFIGURED) a VM that something else may start: libvirt's autostart, a managed-save

@@ -155,8 +155,8 @@ static int check_state(unsigned minor, struct err *e)
 
         if (len != (int)strlen("UpToDate") || strncmp(state, "UpToDate", (size_t)len) != 0) {
             rc = err_set(e, RC_REFUSED,
-                         "is %.*s by DRBD's word, and not UpToDate: what was written last may be missing "
-                         "(D6); drbdadm status shows why",
+                         "has DRBD state %.*s instead of UpToDate and may lack the latest writes; check with "
+                         "drbdadm status (D6)",
                          len, state);
         }
     }
@@ -180,11 +180,11 @@ bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
     }
     *rc = *rc == RC_OK ? check_state(minor(dev), e) : *rc;
     if (*rc == RC_OK && id[0] == '\0') {
-        *rc = err_set(e, RC_REFUSED, "has no peer by DRBD's word: 'drbdsetup show' names none");
+        *rc = err_set(e, RC_REFUSED, "has no DRBD peer in the output of 'drbdsetup show'");
     } else if (*rc == RC_OK && !fenced) {
         *rc = err_set(e, RC_REFUSED,
-                      "would pass for up to date after it was cut off: its DRBD resource needs 'fencing "
-                      "resource-and-stonith;' (D6)");
+                      "could appear up to date after a network partition; add 'fencing "
+                      "resource-and-stonith;' to its DRBD resource (D6)");
     }
     return true;
 }

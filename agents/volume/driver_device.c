@@ -46,8 +46,9 @@ static struct {
 
 static int fail(const char *why)
 {
-    return ocf_fail(OCF_ERR_INSTALLED, "volume '%s' on %s: %s; is its storage connected to this host?",
-                    v.name, v.node, why);
+    return ocf_fail(OCF_ERR_INSTALLED,
+                    "volume '%s' on %s: %s; check that the storage is connected to this host", v.name, v.node,
+                    why);
 }
 
 /* DRBD 8.4 lets nobody open the copy that is not written to: the other host's is. */
@@ -121,8 +122,8 @@ static int say(uint64_t size_bytes, uint64_t free_bytes)
     char luns[240], why[PATH_MAX + 100];
 
     if (v.answer == 0) {
-        (void)snprintf(why, sizeof why, "'%s' does not answer: %s", v.silent, strerror(v.why));
-        return v.n == 0 ? fail("there is no block device for VMs in it") : fail(why);
+        (void)snprintf(why, sizeof why, "device '%s' is not responding: %s", v.silent, strerror(v.why));
+        return v.n == 0 ? fail("no block devices for VMs were found") : fail(why);
     }
     if (luns_below_all("/sys", v.dev, v.n, luns, sizeof luns)) {
         ocf_say("luns: %s", luns);
@@ -149,8 +150,9 @@ static void note_group(const char *group)
     }
     fd = files_mkdirs(GROUPS, 0755, NULL) == RC_OK ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644) : -1;
     if (fd < 0) {
-        ocf_say("note: cannot make '%s': %s; its VMs find their disks only where these are active", path,
-                strerror(errno));
+        ocf_say("note: cannot create '%s': %s; the disks of this volume will not be activated automatically "
+                "when a VM starts",
+                path, strerror(errno));
     } else {
         (void)close(fd);
     }
@@ -185,8 +187,8 @@ static int look_at_group(const struct lvm_group *g)
         v.answer = 0; /* a volume may lie on each of them */
     }
     if (g->by_itself) {
-        ocf_say("note: volume '%s': each host activates all of LVM group '%s' as it boots, which is for the "
-                "cluster to do: vgchange --setautoactivation n %s",
+        ocf_say("note: volume '%s': LVM group '%s' is activated on every host at boot, but only the cluster "
+                "should activate it; run: vgchange --setautoactivation n %s",
                 v.name, v.source + 5, v.source + 5);
     }
     note_group(v.source + 5);
@@ -227,7 +229,7 @@ static int look_at_folder(const char *lvm)
     }
     if (!read) {
         (void)snprintf(why, sizeof why, "cannot read '%s': %s%s%s", v.source, strerror(errno),
-                       *lvm != '\0' ? "; nor is it an LVM group: " : "", lvm);
+                       *lvm != '\0' ? "; it is not an LVM volume group either: " : "", lvm);
         return fail(why);
     }
     if (is_drbd(v.source)) {

@@ -21,10 +21,10 @@ static int look_at_both(const struct volume *v, bool *same)
     struct stat a, b;
 
     if (stat(v->source, &a) < 0) {
-        return filesystem_fail(v, OCF_ERR_INSTALLED, "find the folder", v->source);
+        return filesystem_fail(v, OCF_ERR_INSTALLED, "find directory", v->source);
     }
     if (stat(v->path, &b) < 0) {
-        return filesystem_fail(v, OCF_ERR_GENERIC, "look at", v->path);
+        return filesystem_fail(v, OCF_ERR_GENERIC, "access", v->path);
     }
     *same = a.st_dev == b.st_dev && a.st_ino == b.st_ino;
     return OCF_SUCCESS;
@@ -33,8 +33,8 @@ static int look_at_both(const struct volume *v, bool *same)
 static int fail_other(const struct volume *v)
 {
     return ocf_fail(OCF_ERR_GENERIC,
-                    "volume '%s' on %s: something other than '%s' is mounted at '%s'; unmount it, or choose "
-                    "another path",
+                    "volume '%s' on %s: expected '%s' at mount point '%s', but something else is mounted "
+                    "there; unmount that, or choose another path",
                     v->name, v->node, v->source, v->path);
 }
 
@@ -44,10 +44,11 @@ static int fail_in_use(const struct volume *v, const char *what)
 {
     char who[1024];
 
-    return ocf_fail(OCF_ERR_GENERIC,
-                    "volume '%s' on %s: %s'%s' is in use%s%s; stop or move what uses it first", v->name,
-                    v->node, what, v->path,
-                    mounts_users(v->path, who, sizeof who) ? " by " : " by somebody outside of /proc", who);
+    return ocf_fail(
+        OCF_ERR_GENERIC,
+        "volume '%s' on %s: %s'%s' is in use%s%s; first stop or migrate whatever uses the mount", v->name,
+        v->node, what, v->path,
+        mounts_users(v->path, who, sizeof who) ? " by " : " by a process that is not visible in /proc", who);
 }
 
 /*
@@ -64,13 +65,13 @@ static int check_known(const struct volume *v)
         return verify_storage(v->source);
     }
     if (errno != ENOENT) {
-        return filesystem_fail(v, OCF_ERR_GENERIC, "look at", folder);
+        return filesystem_fail(v, OCF_ERR_GENERIC, "access", folder);
     }
     ocf_say("different: empty");
     return ocf_fail(
         OCF_ERR_INSTALLED,
-        "volume '%s' on %s: '%s' is not the volume: it has no folder '.clusterd'; is the storage mounted on "
-        "this host? If it is and lost that folder, make it again",
+        "volume '%s' on %s: '%s' has no '.clusterd' directory, so it is not the volume's storage; check that "
+        "the storage is mounted on this host, and if it is, create that directory again",
         v->name, v->node, v->source);
 }
 
@@ -99,10 +100,10 @@ static int check_source(const struct volume *v)
     struct stat st;
 
     if (stat(v->source, &st) < 0) {
-        return filesystem_fail(v, OCF_ERR_INSTALLED, "find the folder", v->source);
+        return filesystem_fail(v, OCF_ERR_INSTALLED, "find directory", v->source);
     }
     if (!S_ISDIR(st.st_mode)) {
-        return ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': source '%s' is not a folder; name one", v->name,
+        return ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': source '%s' is not a directory", v->name,
                         v->source);
     }
     return is_refused(v) ? filesystem_fail(v, OCF_ERR_PERM, "write to", v->source) : check_known(v);
@@ -132,7 +133,7 @@ static int bind_source(const struct volume *v)
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     return mount(v->source, v->path, NULL, MS_BIND, NULL) < 0
-               ? filesystem_fail(v, OCF_ERR_GENERIC, "bind its folder at", v->path)
+               ? filesystem_fail(v, OCF_ERR_GENERIC, "bind-mount the source directory at", v->path)
                : OCF_SUCCESS;
 }
 
@@ -184,7 +185,7 @@ static int keep_or_unmount(const struct volume *v, int *mounted)
         if (busy && dead) {
             ocf_say("dead: yes"); /* D8: nothing of those who use it reaches the storage any more */
         }
-        return busy ? fail_in_use(v, "its storage was mounted anew, but the old mount at ")
+        return busy ? fail_in_use(v, "the storage was remounted, but the old mount at ")
                     : filesystem_fail(v, OCF_ERR_GENERIC, "unmount", v->path);
     }
     *mounted = mounts_at(v->path);

@@ -59,9 +59,9 @@ static int read_links(const struct volume *v, struct links *l)
             l->link[l->n - 1].to = l->words;
         }
     }
-    return *at == '\0'
-               ? OCF_SUCCESS
-               : ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': its agents have too many parameters", v->name);
+    return *at == '\0' ? OCF_SUCCESS
+                       : ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': its OCF agents have too many parameters",
+                                  v->name);
 }
 
 static int validate(const struct volume *v)
@@ -172,8 +172,8 @@ static int fail(const struct volume *v, const struct link *one, const char *acti
                         v->name, v->node, one->name);
     }
     return ocf_fail(code > 0 && code != OCF_NOT_RUNNING ? code : OCF_ERR_GENERIC,
-                    "volume '%s' on %s: %s of %s has failed (%d): %s", v->name, v->node, action, one->name,
-                    code, why);
+                    "volume '%s' on %s: action %s of agent %s failed with exit code %d: %s", v->name, v->node,
+                    action, one->name, code, why);
 }
 
 /* Nobody on this host has the device mounted, or anything made of it. */
@@ -194,11 +194,10 @@ static bool is_free(const struct volume *v)
 
 static int say_in_use(const struct volume *v)
 {
-    return ocf_fail(
-        OCF_ERR_GENERIC,
-        "volume '%s' on %s: its agents have stopped, and '%s' is still in use on this host; lsblk %s shows "
-        "by what",
-        v->name, v->node, v->source, v->source);
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "volume '%s' on %s: the volume's OCF agents are stopped, but device '%s' is still in use "
+                    "on this host; to see what uses it, run: lsblk %s",
+                    v->name, v->node, v->source, v->source);
 }
 
 /* OCF_NOT_RUNNING only if nothing of the volume is left on this host. */
@@ -225,8 +224,9 @@ static int monitor_agents(const struct volume *v)
         return is_free(v) ? OCF_NOT_RUNNING : say_in_use(v);
     }
     if (running < l.n || mounts_at(v->path) != 1) {
-        return ocf_fail(OCF_ERR_GENERIC, "volume '%s' on %s: %u of its %u agents run, and '%s' is %smounted",
-                        v->name, v->node, running, l.n, v->path, mounts_at(v->path) == 1 ? "" : "not ");
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "volume '%s' on %s: %u of %u OCF agents are running, and '%s' is %smounted", v->name,
+                        v->node, running, l.n, v->path, mounts_at(v->path) == 1 ? "" : "not ");
     }
     return OCF_SUCCESS;
 }
@@ -246,11 +246,10 @@ static int start_agents(const struct volume *v)
         rc = code == OCF_SUCCESS ? OCF_SUCCESS : fail(v, &l.link[i], "start", code, &e);
     }
     if (rc == OCF_SUCCESS && mounts_at(v->path) != 1) {
-        rc = ocf_fail(
-            OCF_ERR_CONFIGURED,
-            "volume '%s' on %s: its agents have started, and nothing is mounted at '%s'; the last one is to "
-            "mount it, e.g. ocf:heartbeat:Filesystem",
-            v->name, v->node, v->path);
+        rc = ocf_fail(OCF_ERR_CONFIGURED,
+                      "volume '%s' on %s: the volume's OCF agents started, but nothing is mounted at '%s'; "
+                      "the last agent must mount the file system, e.g. ocf:heartbeat:Filesystem",
+                      v->name, v->node, v->path);
     }
     return rc;
 }
@@ -291,11 +290,12 @@ static int stop_agents(const struct volume *v)
     }
     rc = monitor_agents(v); /* their word is not enough: the next node mounts it at once */
     return rc == OCF_NOT_RUNNING ? OCF_SUCCESS
-           : rc == OCF_SUCCESS   ? ocf_fail(OCF_ERR_GENERIC,
-                                            "volume '%s' on %s: its agents have stopped, and it is still "
-                                              "mounted",
-                                            v->name, v->node)
-                                 : rc;
+           : rc == OCF_SUCCESS
+               ? ocf_fail(
+                     OCF_ERR_GENERIC,
+                     "volume '%s' on %s: the volume is still mounted although its OCF agents were stopped",
+                     v->name, v->node)
+               : rc;
 }
 
 /* What a failed start leaves is stopped before another node begins. */

@@ -25,12 +25,13 @@ static bool any_monitor(long ms, char why[256])
     long until = ocf_now_ms() + ms;
 
     if (!ceph_monitors(CEPH_CONF, list, sizeof list)) {
-        (void)snprintf(why, 256,
-                       CEPH_CONF
-                       " names no monitors (mon_host); `ceph config generate-minimal-conf` prints that file");
+        (void)snprintf(
+            why, 256,
+            CEPH_CONF
+            " lists no Ceph monitors (mon_host); generate the file with: ceph config generate-minimal-conf");
         return false;
     }
-    (void)snprintf(why, 256, "none of its monitors");
+    (void)snprintf(why, 256, "no Ceph monitor responded");
     while (ceph_monitor_next(&at, host, port)) {
         long left = until - ocf_now_ms();
 
@@ -62,8 +63,9 @@ static int monitor(const struct volume *v)
     bool good;
 
     if (!net_disk_read(v->location, &d)) {
-        return ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': parameter 'source' is '%.200s'; " NET_DISK_HELP,
-                        v->name, v->location);
+        return ocf_fail(OCF_ERR_CONFIGURED,
+                        "volume '%s': invalid parameter 'source' ('%.200s'); " NET_DISK_HELP, v->name,
+                        v->location);
     }
     if (d.host[0] == '\0' && verify_ceph() != OCF_SUCCESS) {
         return OCF_ERR_INSTALLED;
@@ -72,7 +74,7 @@ static int monitor(const struct volume *v)
                ? any_monitor(ms, why)
                : server_answers(d.host, d.port, strcmp(d.protocol, "nbd") == 0 ? "NBDMAGIC" : NULL, ms, why);
     return good ? OCF_SUCCESS
-                : ocf_fail(OCF_ERR_INSTALLED, "volume '%s' on %s: '%s' does not answer this host: %s",
+                : ocf_fail(OCF_ERR_INSTALLED, "volume '%s' on %s: cannot reach '%s' from this host: %s",
                            v->name, v->node, v->location, why);
 }
 
@@ -87,8 +89,8 @@ static int check_secret(const struct volume *v, const char *uuid)
         return OCF_SUCCESS; /* without virsh the first start of a VM tells */
     }
     return ocf_fail(OCF_ERR_INSTALLED,
-                    "volume '%s' on %s: libvirt does not have its secret %s there: virsh secret-define, then "
-                    "secret-set-value (%s)",
+                    "volume '%s' on %s: cannot find libvirt secret %s on this host (%s); create it with "
+                    "virsh secret-define and virsh secret-set-value",
                     v->name, v->node, uuid, e.msg);
 }
 

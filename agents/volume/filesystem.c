@@ -27,13 +27,15 @@
 int filesystem_fail(const struct volume *v, int rc, const char *what, const char *path)
 {
     return ocf_fail(
-        rc, "volume '%s' on %s: cannot %s '%s': %s; is the storage mounted there and writable for this node?",
+        rc,
+        "volume '%s' on %s: cannot %s '%s': %s; check that the storage is mounted and writable on this node",
         v->name, v->node, what, path, strerror(errno));
 }
 
 int filesystem_fail_mountinfo(const struct volume *v)
 {
-    return ocf_fail(OCF_ERR_GENERIC, "volume '%s' on %s: cannot read /proc/self/mountinfo; is /proc mounted?",
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "volume '%s' on %s: cannot read /proc/self/mountinfo; check that /proc is mounted",
                     v->name, v->node);
 }
 
@@ -71,9 +73,10 @@ static int write_stamp(const struct volume *v)
     (void)clock_gettime(CLOCK_REALTIME, &now);
     n = snprintf(text, sizeof text, "%s %lld.%09ld\n", v->node, (long long)now.tv_sec, now.tv_nsec);
     if (mkdir(folder, 0700) < 0 && errno != EEXIST) {
-        rc = err_set(&e, RC_IO, "cannot make '%s': %s", folder, strerror(errno));
+        rc = err_set(&e, RC_IO, "cannot create '%s': %s", folder, strerror(errno));
     } else if ((why = write_in_place(v, text, (size_t)n)) == ENOSPC || why == EDQUOT) {
-        ocf_say("note: volume '%s' is full: its VMs pause at the next write that needs room; make some",
+        ocf_say("note: volume '%s' is full: its VMs will pause at the next write that needs more space; free "
+                "some space",
                 v->name);
         return OCF_SUCCESS; /* the storage has answered, and what lies there can be used */
     } else if (why != 0) {
@@ -82,11 +85,11 @@ static int write_stamp(const struct volume *v)
         rc = files_read(v->stamp, sizeof text, &b, &e);
     }
     if (rc == RC_OK && (b.data == NULL || b.len != (size_t)n || memcmp(b.data, text, b.len) != 0)) {
-        rc = err_set(&e, RC_IO, "'%s' does not read as it was written", v->stamp);
+        rc = err_set(&e, RC_IO, "the data read back from '%s' differs from what was written", v->stamp);
     }
     if (rc != RC_OK) {
         err_wrap(&e, "volume '%s' on %s", v->name, v->node);
-        err_hint(&e, "is the storage there, and writable for this node?");
+        err_hint(&e, "check that the storage is mounted and writable on this node");
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     return OCF_SUCCESS;
@@ -97,7 +100,7 @@ static int say_space(const struct volume *v)
     struct statvfs s;
 
     if (statvfs(v->path, &s) < 0) {
-        return filesystem_fail(v, OCF_ERR_GENERIC, "ask for the space of", v->path);
+        return filesystem_fail(v, OCF_ERR_GENERIC, "get the free space of", v->path);
     }
     ocf_say("free_bytes: %llu", (unsigned long long)s.f_bavail * s.f_frsize);
     ocf_say("size_bytes: %llu", (unsigned long long)s.f_blocks * s.f_frsize);
@@ -143,15 +146,14 @@ static int open_proof(const struct volume *v, int *fd)
     struct statfs fs;
 
     if (statfs(v->path, &fs) < 0) {
-        return filesystem_fail(v, OCF_ERR_GENERIC, "look at", v->path);
+        return filesystem_fail(v, OCF_ERR_GENERIC, "access", v->path);
     }
     if (fs.f_type == FUSE_SUPER_MAGIC) {
         /* GlusterFS is one: when its bricks restart, all locks are gone, and nobody is told. */
-        return ocf_fail(
-            OCF_ERR_GENERIC,
-            "volume '%s' on %s: it is a FUSE file system, whose server can lose image locks unnoticed (C5), "
-            "so they are not relied upon",
-            v->name, v->node);
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "volume '%s' on %s: image locks are not trusted on a FUSE file system, because its "
+                        "server can lose them silently (C5)",
+                        v->name, v->node);
     }
     (void)snprintf(path, sizeof path, "%s/.clusterd/%s.lock", v->path, ocf_get("proof"));
     *fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -189,15 +191,16 @@ int filesystem_lock_hold(const struct volume *v)
         (void)poll(NULL, 0, 5); /* another node that tries has it for a moment at a time */
     }
     if (got < 0) {
-        return filesystem_fail(v, OCF_ERR_GENERIC, "lock a file of", v->path);
+        return filesystem_fail(v, OCF_ERR_GENERIC, "lock the test file in", v->path);
     }
     ocf_say("lock: %s", got ? "held" : "refused");
     if (got) {
         long wish = ocf_int("hold_ms"), most = ocf_left_ms() - 200;
 
         hold(wish && wish < most ? wish : most);
-        return imagelock_drop(fd) < 0 ? filesystem_fail(v, OCF_ERR_GENERIC, "unlock a file of", v->path)
-                                      : OCF_SUCCESS;
+        return imagelock_drop(fd) < 0
+                   ? filesystem_fail(v, OCF_ERR_GENERIC, "unlock the test file in", v->path)
+                   : OCF_SUCCESS;
     }
     return OCF_SUCCESS;
 }
@@ -214,13 +217,13 @@ int filesystem_lock_try(const struct volume *v)
     for (;;) {
         got = imagelock_take(fd);
         if (got < 0) {
-            return filesystem_fail(v, OCF_ERR_GENERIC, "lock a file of", v->path);
+            return filesystem_fail(v, OCF_ERR_GENERIC, "lock the test file in", v->path);
         }
         if (*want == '\0' || strcmp(want, got ? "granted" : "refused") == 0 || ocf_now_ms() > until) {
             break;
         }
         if (got && imagelock_drop(fd) < 0) {
-            return filesystem_fail(v, OCF_ERR_GENERIC, "unlock a file of", v->path);
+            return filesystem_fail(v, OCF_ERR_GENERIC, "unlock the test file in", v->path);
         }
         (void)poll(NULL, 0, 20);
     }

@@ -10,6 +10,7 @@
 #include "base/program.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "common/units.h"
 
 #define DISKS_MAX 32
 
@@ -81,7 +82,7 @@ int lvm_group_read(const char *name, struct lvm_group *out, struct err *e)
         (void)snprintf(out->uuid, sizeof out->uuid, "%s", field(&row));
     }
     if (rc == RC_OK && out->disks.len == 0) {
-        rc = err_set(e, RC_FAILED, "'vgs' has said nothing of group '%s'", name);
+        rc = err_set(e, RC_FAILED, "'vgs' returned no data for volume group '%s'", name);
     }
     return rc;
 }
@@ -163,17 +164,17 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
         (void)snprintf(uuid, sizeof uuid, "%s", field(&row));
         attributes = field(&row);
         if (attributes[0] != '-') {
-            rc = err_set(
-                e, RC_REFUSED,
-                "is no plain logical volume (lvs shows '%s'), which only one host may use at a time (D6)",
-                attributes);
+            rc = err_set(e, RC_REFUSED,
+                         "is not a plain logical volume (lvs attributes '%s'), so only one host at a time "
+                         "may activate it (D6)",
+                         attributes);
         } else if (!add_disks(d, sys, row)) {
-            rc = err_set(e, RC_NOT_FOUND, "lies on disks without a world wide name");
+            rc = err_set(e, RC_NOT_FOUND, "is stored on disks that have no WWN (World Wide Name)");
             (void)snprintf(out, DISK_ID_SIZE, "LVM %s", uuid);
         }
     }
     if (rc == RC_OK && (uuid[0] == '\0' || !name_all(d, uuid, out))) {
-        rc = err_set(e, RC_FAILED, "'lvs' has said too little of '%s', or too much", path);
+        rc = err_set(e, RC_FAILED, "unexpected output from 'lvs' for '%s'", path);
     }
     free(d);
     return rc;
@@ -216,9 +217,9 @@ static int check_room(const char *group, uint64_t bytes, struct err *e)
     int rc = lvm_group_read(group, &g, e);
 
     if (rc == RC_OK && g.free_bytes < bytes) {
-        rc = err_set(e, RC_REFUSED, "LVM group '%s' has %" PRIu64 " MiB free, and %" PRIu64 " MiB are needed",
-                     group, g.free_bytes >> 20, (bytes + (1 << 20) - 1) >> 20);
-        err_hint(e, "make room there (lvremove, vgextend), or choose another volume");
+        rc = err_set(e, RC_REFUSED, "LVM volume group '%s' has only %s free, but %s are needed", group,
+                     size_text(g.free_bytes).text, size_text(bytes).text);
+        err_hint(e, "free some space in the group (lvremove, vgextend), or choose another volume");
     }
     return rc;
 }
@@ -310,12 +311,12 @@ int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e)
         return rc;
     }
     if (open) {
-        return err_set(e, RC_BUSY, "somebody on this host has it open");
+        return err_set(e, RC_BUSY, "the logical volume is open on this host");
     }
     if (!ours) {
         (void)lvm_volume_activate(path, false, NULL); /* its VM is not there any more */
-        (void)err_set(e, RC_REFUSED, "the cluster has not made it");
-        err_hint(e, "once nobody needs it: lvremove %s", name_of(path));
+        (void)err_set(e, RC_REFUSED, "the logical volume was not created by the cluster");
+        err_hint(e, "when it is no longer needed, run: lvremove %s", name_of(path));
         return RC_REFUSED;
     }
     return program_run(args, e);

@@ -232,13 +232,13 @@ bool netmount_due(const char *fstab, const char *path, char *point, size_t size,
 /* mount's own words, without those about the program that watches its time; that one says nothing itself. */
 static int refuse(const char *point, struct err *e)
 {
-    static const char failed[] = "has failed: ", silent[] = "it gave no reason";
+    static const char failed[] = "' failed: ", silent[] = "no error message";
     const char *said = strstr(e->msg, failed);
     char why[sizeof e->msg];
 
     (void)snprintf(why, sizeof why, "%s", said != NULL ? said + strlen(failed) : e->msg);
-    return err_set(e, RC_FAILED, "cannot mount '%.200s', as /etc/fstab has it: %.250s", point,
-                   strcmp(why, silent) == 0 ? "no answer within " MOUNT_S " s" : why);
+    return err_set(e, RC_FAILED, "cannot mount '%.200s' from /etc/fstab: %.250s", point,
+                   strcmp(why, silent) == 0 ? "timed out after " MOUNT_S " s" : why);
 }
 
 int netmount_try(const char *path, struct err *e)

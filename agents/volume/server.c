@@ -54,13 +54,14 @@ static bool greets(int fd, const char *greeting, long until, char why[256])
 
         if (n <= 0) {
             (void)snprintf(why, 256,
-                           "it takes the connection and says nothing: does it serve as many clients?");
+                           "the server accepted the connection but sent no greeting; it may have reached its "
+                           "client limit");
             return false;
         }
         have += (size_t)n;
     }
     if (memcmp(said, greeting, len) != 0) {
-        (void)snprintf(why, 256, "another kind of server answers there");
+        (void)snprintf(why, 256, "the server at that address uses a different protocol");
         return false;
     }
     return true;

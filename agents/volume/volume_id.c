@@ -259,13 +259,15 @@ static int check(const struct volume_id *v, uint64_t current, struct err *e)
     int rc;
 
     if (mount_has_changed(v)) {
-        return err_set(e, RC_REFUSED, "another file system was mounted at '%s', the path of volume '%s' (D9)",
+        return err_set(e, RC_REFUSED,
+                       "a different file system is now mounted at '%s', the path of volume '%s' (D9)",
                        v->root, v->volume);
     }
     rc = nonce_read(v, &nonce, e);
     if (rc == RC_OK && nonce < current) {
-        return err_set(e, RC_REFUSED, "this node sees different storage at '%s' than volume '%s' (D9)",
-                       v->root, v->volume);
+        return err_set(e, RC_REFUSED,
+                       "the storage at '%s' on this node is not the storage of volume '%s' (D9)", v->root,
+                       v->volume);
     }
     return rc;
 }
@@ -378,8 +380,8 @@ static int check_hold(const char *volume, const char *xml, struct err *e)
     }
     rc = nonce_read(&v, &nonce, e);
     if (rc == RC_OK && nonce <= h.nonce) {
-        return err_set(e, RC_REFUSED, "volume '%s' is not verified on this node since it was mounted (D9)",
-                       volume);
+        return err_set(e, RC_REFUSED,
+                       "volume '%s' has not been verified on this node since it was mounted (D9)", volume);
     }
     return rc;
 }

@@ -44,9 +44,8 @@ static int check_owner(const struct volume_id *v)
     }
     ocf_say("different: yes");
     ocf_say("owner: %s", owner.name);
-    return ocf_fail(OCF_ERR_INSTALLED, "the storage of volume '%s' belongs to %s cluster '%s'", v->volume,
-                    strcmp(owner.name, ocf_get("cluster")) == 0 ? "another or an earlier" : "the",
-                    owner.name);
+    return ocf_fail(OCF_ERR_INSTALLED, "the storage of volume '%s' belongs to %scluster '%s'", v->volume,
+                    strcmp(owner.name, ocf_get("cluster")) == 0 ? "a different or earlier " : "", owner.name);
 }
 
 int verify_storage(const char *root)
@@ -65,8 +64,9 @@ int verify_storage(const char *root)
         return OCF_SUCCESS;
     }
     ocf_say("different: yes");
-    return ocf_fail(OCF_ERR_INSTALLED, "'%s' is different storage than volume '%s': %s (D9)", root, v.volume,
-                    nonce == 0 ? "the cluster has not written its nonce there" : "it is an older copy");
+    return ocf_fail(OCF_ERR_INSTALLED, "'%s' is not the storage of volume '%s': %s (D9)", root, v.volume,
+                    nonce == 0 ? "it lacks the marker (nonce) that the cluster wrote to the volume"
+                               : "it is an outdated copy");
 }
 
 int verify_storage_id(const char *id)
@@ -78,7 +78,8 @@ int verify_storage_id(const char *id)
     }
     if (*known != '\0' && strcmp(id, known) != 0) {
         ocf_say("different: yes");
-        return ocf_fail(OCF_ERR_INSTALLED, "this node sees different storage as volume '%s': %s, not %s (D9)",
+        return ocf_fail(OCF_ERR_INSTALLED,
+                        "volume '%s' has different storage on this node: found %s, expected %s (D9)",
                         ocf_get("name"), id, known);
     }
     ocf_say("storage_id: %s", id);
@@ -118,7 +119,7 @@ void verify_started(const char *root, bool bound)
     }
     if (is_enabled() && (owner_is("check") || owner_is("take")) &&
         owner_write(&v, ocf_get("cluster"), &e) != RC_OK) {
-        ocf_say("note: the owner of volume '%s' is not recorded yet: %s", v.volume, e.msg);
+        ocf_say("note: cannot record this cluster as the owner of volume '%s' yet: %s", v.volume, e.msg);
     }
 }
 
@@ -153,7 +154,8 @@ int verify_nonce(const char *root)
 
     if (!is_enabled() || ocf_int("node_id") < 1 || ocf_int("node_id") > NONCE_NODES_MAX) {
         return ocf_fail(OCF_ERR_CONFIGURED,
-                        "verify needs the parameters 'cluster_id' and 'node_id' (1 to %d)", NONCE_NODES_MAX);
+                        "the verify action requires the parameters 'cluster_id' and 'node_id' (1 to %d)",
+                        NONCE_NODES_MAX);
     }
     if (mount_has_changed(&v)) {
         ocf_say("remounted: yes");
@@ -165,7 +167,8 @@ int verify_nonce(const char *root)
         rc = renew(&v, &full, &e);
         rc = rc == RC_OK ? nonce_read(&v, &nonce, &e) : rc;
         if (rc == RC_OK && !full && nonce < number("write_nonce")) {
-            rc = err_set(&e, RC_IO, "the nonce does not read back as it was written");
+            rc = err_set(&e, RC_IO,
+                         "the marker (nonce) read back from the volume differs from the one just written");
         }
     }
     while (rc == RC_OK && nonce < number("await_nonce") && ocf_now_ms() < until) {
