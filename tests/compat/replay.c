@@ -13,7 +13,7 @@
 #include "core/core.h"
 
 #define RELEASED_LEVEL 6
-#define WATCHER        "replay" /* an alert for everything, so that the texts of notices are in the digest */
+#define WATCHER        "replay" /* an alert for everything, so that its notices are in the digest */
 
 static void die(const char *what, const char *path)
 {
