@@ -75,7 +75,7 @@ static uint32_t next_slow(const struct converge_facts *f)
 struct converge_next converge_decide(const struct converge_facts *f)
 {
     uint64_t need = need_ms(f);
-    char why[160];
+    char why[200];
 
     if (need > f->time_ms) { /* for post-copy, too, which cannot be ended any more */
         return answer(CONVERGE_GIVE_UP, 0,
