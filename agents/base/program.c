@@ -25,7 +25,7 @@ void program_hold(int fd)
     held = fd;
 }
 
-static void become(const char *const *args, int out, int err)
+static void become(const char *const *args, char *const *env, int out, int err)
 {
     int null = open("/dev/null", O_RDWR);
 
@@ -36,7 +36,7 @@ static void become(const char *const *args, int out, int err)
     }
     (void)signal(SIGPIPE, SIG_DFL);
     (void)signal(SIGUSR1, SIG_IGN); /* until it listens to that */
-    (void)execvp(args[0], (char *const *)(uintptr_t)args);
+    (void)execvpe(args[0], (char *const *)(uintptr_t)args, env);
     _exit(NO_SUCH);
 }
 
@@ -82,8 +82,8 @@ static void ask(int fd, pid_t pid, bool (*heard)(const char *said), char said[SA
 
 /* out: its standard output; -1: nowhere. heard: as in program_ask(), or NULL. said: the beginning of its
  * standard error, or the end. 0, or RC_FAILED. */
-static int run_to_end(const char *const *args, int out, bool (*heard)(const char *said), char said[SAID_MAX],
-                      int *status, struct err *e)
+static int run_to_end(const char *const *args, char *const *env, int out, bool (*heard)(const char *said),
+                      char said[SAID_MAX], int *status, struct err *e)
 {
     int fds[2];
     pid_t pid;
@@ -93,7 +93,7 @@ static int run_to_end(const char *const *args, int out, bool (*heard)(const char
     }
     pid = fork();
     if (pid == 0) {
-        become(args, out, fds[1]);
+        become(args, env, out, fds[1]);
     }
     (void)close(fds[1]);
     if (pid < 0) {
@@ -123,7 +123,7 @@ static const char *last_line(const char *said)
 static int run(const char *const *args, int out, bool (*heard)(const char *said), struct err *e)
 {
     char said[SAID_MAX];
-    int status = 0, rc = run_to_end(args, out, heard, said, &status, e);
+    int status = 0, rc = run_to_end(args, environ, out, heard, said, &status, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -137,12 +137,12 @@ static int run(const char *const *args, int out, bool (*heard)(const char *said)
     return err_set(e, RC_FAILED, "'%s' failed: %s", args[0], last_line(said));
 }
 
-int program_status(const char *const *args, struct err *e)
+int program_status(const char *const *args, char *const *env, struct err *e)
 {
     char said[SAID_MAX];
     int status = 0;
 
-    if (run_to_end(args, -1, NULL, said, &status, e) != RC_OK) {
+    if (run_to_end(args, env, -1, NULL, said, &status, e) != RC_OK) {
         return -1;
     }
     (void)err_set(e, RC_FAILED, "%s", last_line(said));

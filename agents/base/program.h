@@ -16,8 +16,11 @@
  */
 int program_run(const char *const *args, struct err *e);
 
-/* The same; returns its exit status, or -1 when it did not end by itself. e has what it said last, always. */
-int program_status(const char *const *args, struct err *e);
+/*
+ * The same, with env (NULL-terminated, borrowed) as its whole environment. Returns its exit status, or -1 if
+ * it did not exit normally. e always gets its last line of standard error.
+ */
+int program_status(const char *const *args, char *const *env, struct err *e);
 
 /* The same as program_run(); out (initialised) gets what it has printed. */
 int program_read(const char *const *args, struct buf *out, struct err *e);

@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "base/program.h"
+#include "common/cleanup.h"
 #include "common/ocf_agents.h"
 #include "common/rc.h"
 #include "volume/driver.h"
@@ -25,8 +27,6 @@
 #define RELEASE_MS  3000 /* udev looks at a device that was let go */
 #define RELEASE_TRY 50
 #define NO_SUCH     127 /* program.c: this host has no such agent */
-
-extern char **environ;
 
 /* One agent of the chain, and its parameters. */
 struct link {
@@ -71,71 +71,73 @@ static int validate(const struct volume *v)
     return read_links(v, &l);
 }
 
-/* The parameters of whoever was meant before are none of the next one's. */
-static void forget_parameters(void)
-{
-    for (char **e = environ; e != NULL && *e != NULL;) {
-        char key[256];
+/* The environment of one OCF agent. */
+struct environment {
+    char **v; /* owned "NAME=VALUE" strings, then NULL */
+    size_t n;
+    bool failed; /* out of memory */
+};
 
-        if (strncmp(*e, PREFIX, sizeof PREFIX - 1) != 0) {
-            e++;
-            continue;
-        }
-        (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(*e, "="), *e);
-        if (unsetenv(key) != 0) {
-            return;
-        }
-        e = environ;
+static void environment_fini(struct environment *env)
+{
+    for (size_t i = 0; i < env->n; i++) {
+        free(env->v[i]);
     }
+    free(env->v);
 }
 
-static void set_environment(const struct volume *v, const struct links *l, const struct link *one,
-                            long left_ms)
-{
-    char text[OCF_AGENTS_SIZE];
+static void environment_put(struct environment *env, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
 
-    forget_parameters();
-    (void)setenv("OCF_ROOT", OCF_ROOT, 1);
-    (void)setenv("OCF_RA_VERSION_MAJOR", "1", 1);
-    (void)setenv("OCF_RA_VERSION_MINOR", "1", 1);
-    (void)setenv("OCF_RESOURCE_INSTANCE", v->name, 1);
-    (void)setenv(PREFIX "directory", v->path, 1);
-    (void)snprintf(text, sizeof text, "%ld", left_ms);
-    (void)setenv(PREFIX "CRM_meta_timeout", text, 1);
+/* Adds "NAME=VALUE", or replaces the variable of that name. */
+static void environment_put(struct environment *env, const char *fmt, ...)
+{
+    char **grown = realloc(env->v, (env->n + 2) * sizeof *grown), *entry;
+    size_t i = 0;
+    va_list ap;
+    int len;
+
+    if (grown == NULL) {
+        env->failed = true;
+        return;
+    }
+    env->v = grown;
+    va_start(ap, fmt);
+    len = vasprintf(&entry, fmt, ap);
+    va_end(ap);
+    if (len < 0) {
+        env->failed = true;
+        return;
+    }
+    while (i < env->n && strncmp(env->v[i], entry, strcspn(entry, "=") + 1) != 0) {
+        i++;
+    }
+    if (i < env->n) {
+        free(env->v[i]);
+    } else {
+        env->v[++env->n] = NULL;
+    }
+    env->v[i] = entry;
+}
+
+/* This process's environment, with the agent's parameters in place of SharedVolume's own. */
+static void environment_fill(struct environment *env, const struct volume *v, const struct links *l,
+                             const struct link *one)
+{
+    for (char **own = environ; own != NULL && *own != NULL; own++) {
+        if (strncmp(*own, PREFIX, sizeof PREFIX - 1) != 0) {
+            environment_put(env, "%s", *own);
+        }
+    }
+    environment_put(env, "OCF_ROOT=" OCF_ROOT);
+    environment_put(env, "OCF_RA_VERSION_MAJOR=1");
+    environment_put(env, "OCF_RA_VERSION_MINOR=1");
+    environment_put(env, "OCF_RESOURCE_INSTANCE=%s", v->name);
+    environment_put(env, PREFIX "directory=%s", v->path);
+    environment_put(env, PREFIX "CRM_meta_timeout=%ld", ocf_left_ms());
     for (unsigned i = one->from; i < one->to; i++) {
-        size_t key = strcspn(l->text[i], "=");
-
-        (void)snprintf(text, sizeof text, PREFIX "%.*s", (int)key, l->text[i]);
-        (void)setenv(text, l->text[i] + key + 1, 1);
+        environment_put(env, PREFIX "%s", l->text[i]);
     }
-}
-
-/* Returns a copy of the environment's list, or NULL if out of memory. The strings are shared. */
-static char **save_environment(void)
-{
-    size_t n = 0;
-    char **saved;
-
-    while (environ != NULL && environ[n] != NULL) {
-        n++;
-    }
-    saved = calloc(n + 1, sizeof *saved);
-    for (size_t i = 0; saved != NULL && i < n; i++) {
-        saved[i] = environ[i];
-    }
-    return saved;
-}
-
-/* D9: the storage checks read this agent's own parameters after other agents have run. Frees `saved`. */
-static bool restore_environment(char **saved)
-{
-    bool ok = clearenv() == 0;
-
-    for (size_t i = 0; ok && saved[i] != NULL; i++) {
-        ok = putenv(saved[i]) == 0;
-    }
-    free(saved);
-    return ok;
 }
 
 /* Its exit status, an OCF code; -1: it did not end by itself. */
@@ -145,20 +147,16 @@ static int run(const struct volume *v, const struct links *l, const struct link 
     const char *provider = one->name + 4, *type = strchr(provider, ':') + 1;
     char program[300];
     const char *args[] = {program, action, NULL};
-    char **saved = save_environment();
-    int code = -1;
+    CLEANUP(environment_fini) struct environment env = {.v = NULL};
 
     (void)snprintf(program, sizeof program, OCF_ROOT "/resource.d/%.*s/%s", (int)(type - 1 - provider),
                    provider, type);
-    if (saved != NULL) {
-        set_environment(v, l, one, ocf_left_ms());
-        code = program_status(args, e);
-    }
-    if (saved == NULL || !restore_environment(saved)) {
+    environment_fill(&env, v, l, one);
+    if (env.failed) {
         (void)err_set(e, RC_NO_MEMORY, "out of memory");
         return -1;
     }
-    return code;
+    return program_status(args, env.v, e);
 }
 
 static int fail(const struct volume *v, const struct link *one, const char *action, int code,
