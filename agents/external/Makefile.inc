@@ -4,5 +4,6 @@ libagents_a_SOURCES += \
 
 agents_VirtualMachine_SOURCES += \
 	agents/external/arrival.c agents/external/arrival.h \
-	agents/external/hand_over.c \
-	agents/external/take_over.c
+	agents/external/hand_over.c agents/external/hand_over.h \
+	agents/external/take_over.c \
+	agents/external/target_host.c
