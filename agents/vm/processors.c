@@ -161,19 +161,20 @@ static int ask(void)
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     capabilities = virConnectGetDomainCapabilities(conn, NULL, NULL, NULL, NULL, 0);
-    if (capabilities != NULL) {
-        print_host(conn, capabilities);
+    if (capabilities == NULL) { /* closing the connection resets libvirt's last error */
+        int rc =
+            ocf_fail(OCF_ERR_GENERIC, "cannot get this host's CPU capabilities from libvirt: %s", virt_why());
+
+        (void)virConnectClose(conn);
+        return rc;
     }
-    for (int n = 0; capabilities != NULL && sscanf(at, " %36s%n", word, &n) == 1; at += n) {
+    print_host(conn, capabilities);
+    for (int n = 0; sscanf(at, " %36s%n", word, &n) == 1; at += n) {
         if (qemu_uuid(word, uuid)) {
             print_vm(conn, uuid, capabilities);
         }
     }
     (void)virConnectClose(conn);
-    if (capabilities == NULL) {
-        return ocf_fail(OCF_ERR_GENERIC, "cannot get this host's CPU capabilities from libvirt: %s",
-                        virt_why());
-    }
     free(capabilities);
     return OCF_SUCCESS;
 }
