@@ -177,7 +177,7 @@ static int32_t on_accept(qb_ipcs_connection_t *c, uid_t uid, gid_t gid)
     (void)c;
     the_ipc->looks = uid != 0;
     if (uid != 0 && (the_ipc->c.lookers == 0 || !is_member(the_ipc->ready, gid, the_ipc->c.lookers))) {
-        log_notice("refused a client of user %u", (unsigned)uid);
+        log_notice("refused a client connection from unauthorized user ID %u", (unsigned)uid);
         return -EACCES;
     }
     return the_ipc->clients < IPC_CLIENTS_MAX ? 0 : -EAGAIN;
@@ -281,7 +281,7 @@ static bool flush(struct client *cl)
         return true;
     }
     if (n < 0) {
-        log_info("a client did not take its answer (%s) and was dropped", strerror((int)-n));
+        log_info("disconnected a client because sending its response failed: %s", strerror((int)-n));
         drop(cl);
         return false;
     }
@@ -302,8 +302,8 @@ static gboolean on_retry(gpointer data)
 static void queue_answer(struct client *cl, const char *text)
 {
     static const char too_long[] =
-        "{\"rc\": -1, \"error\": {\"code\": \"failed\", \"message\": \"the answer is longer than "
-        "64 MiB\", \"hint\": \"ask for less, for instance with --since or one object's show\"}}";
+        "{\"rc\": -1, \"error\": {\"code\": \"failed\", \"message\": \"the response is larger than 64 MiB\", "
+        "\"hint\": \"request less data, for example with --since, or show a single object\"}}";
     struct qb_ipc_response_header head = {.id = IPC_MORE_ID};
     size_t left = strlen(text);
 
@@ -353,7 +353,7 @@ static int32_t on_message(qb_ipcs_connection_t *c, void *data, size_t size)
     }
     if (size < sizeof *head || head->id != IPC_REQUEST_ID || head->size < (int32_t)sizeof *head ||
         (size_t)head->size > size || cl->flight >= (cl->looks ? 1 : IPC_FLIGHT_MAX)) {
-        log_info("a client sent what is not a request, or too much at once, and was dropped");
+        log_info("disconnected a client that sent an invalid request or too many requests at a time");
         drop(cl); /* a negative answer would only mean "not now" */
         return 0;
     }
@@ -395,7 +395,7 @@ struct ipc *ipc_new(const struct ipc_config *c, struct err *err)
     rc = qb_ipcs_run(ipc->service);
     if (rc < 0) {
         ipc->service = NULL; /* libqb has let it go */
-        (void)err_set(err, RC_FAILED, "cannot serve clients: %s", strerror(-rc));
+        (void)err_set(err, RC_FAILED, "cannot listen for client connections: %s", strerror(-rc));
         ipc_free(ipc);
         return NULL;
     }

@@ -160,7 +160,7 @@ static void add_rest(struct plan *p, node_set drained)
         if (vm->owner != 0 && (drained & NODE_BIT(vm->owner)) != 0 && !has_row(p, vm->name)) {
             const char *why = core_waits_of(waits, vm), *hint = core_remedy_of(waits, vm);
 
-            add_hinted_row(p, vm->name, vm->owner, 0, NULL, why[0] ? why : "it is blocked",
+            add_hinted_row(p, vm->name, vm->owner, 0, NULL, why[0] ? why : "the VM cannot leave the node",
                            hint[0] ? hint : NULL);
         }
     }

@@ -13,10 +13,11 @@
 static const char *how(const struct vm *vm)
 {
     if (vm->claims == 0) {
-        return "it is off: its files are copied";
+        return "the VM is off, so its files are simply copied";
     }
-    return vm->copy->quick ? "it runs while most is copied, and stands still for the rest"
-                           : "it runs on while they are copied, and changes to the new ones at one moment";
+    return vm->copy->quick ? "the VM runs while most of the data is copied, and is paused for the rest"
+                           : "the VM keeps running while its disks are copied, then switches to all new "
+                             "disks at the same time";
 }
 
 /* What an operator has made is left after the move, and for him to remove: how. NULL: it does not stay. */
@@ -30,7 +31,7 @@ static const char *stays(const struct vm *vm, const struct volume *from, const c
         return NULL;
     }
     if (!volume_is_group(from)) {
-        return "at its storage";
+        return "use the tools of its storage system";
     }
     (void)snprintf(out, PATH_SIZE + 16, "lvremove %s", path + sizeof "/dev/" - 1);
     return strncmp(path + strlen(from->path), ours, strlen(ours)) == 0 ? NULL : out;

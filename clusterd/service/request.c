@@ -14,7 +14,8 @@ struct json_object *request_parse(const void *data, size_t len, struct err *err)
     struct json_object *o = NULL;
 
     if (len == 0 || len > IPC_MESSAGE_MAX) {
-        (void)err_set(err, RC_BAD_INPUT, "a request of %zu bytes: 1 to %d are allowed", len, IPC_MESSAGE_MAX);
+        (void)err_set(err, RC_BAD_INPUT, "the request has %zu bytes, but must have 1 to %d", len,
+                      IPC_MESSAGE_MAX);
         return NULL;
     }
     tok = json_tokener_new_ex(DEPTH_MAX);
@@ -25,7 +26,7 @@ struct json_object *request_parse(const void *data, size_t len, struct err *err)
     json_tokener_set_flags(tok, JSON_TOKENER_STRICT | JSON_TOKENER_VALIDATE_UTF8);
     o = json_tokener_parse_ex(tok, data, (int)len);
     if (o == NULL || json_tokener_get_parse_end(tok) != len || !json_object_is_type(o, json_type_object)) {
-        (void)err_set(err, RC_BAD_INPUT, "the request is no JSON object: %s at byte %zu",
+        (void)err_set(err, RC_BAD_INPUT, "the request is not a JSON object: %s at byte %zu",
                       o ? "not an object" : json_tokener_error_desc(json_tokener_get_error(tok)),
                       json_tokener_get_parse_end(tok));
         json_object_put(o);
@@ -38,7 +39,8 @@ struct json_object *request_parse(const void *data, size_t len, struct err *err)
 struct json_object *request_error(int rc, const struct err *err)
 {
     struct json_object *o = json_object_new_object(), *e = json_object_new_object();
-    const char *msg = err != NULL && err->msg[0] != '\0' ? err->msg : "it failed, and nobody said why";
+    const char *msg =
+        err != NULL && err->msg[0] != '\0' ? err->msg : "the request failed for an unknown reason";
 
     put_json(o, "rc", json_object_new_int(rc));
     put_text(e, "code", rc_key(rc));
@@ -112,7 +114,7 @@ struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id,
         struct err e = ERR_INIT;
 
         (void)err_set(&e, rc, "no quorum: %s", view.problem);
-        err_hint(&e, "clusterctl quorum shows the votes");
+        err_hint(&e, "to see the votes: clusterctl quorum");
         json_object_put(adapted);
         return request_error(rc, &e);
     }
@@ -136,18 +138,19 @@ static const struct handler *find_command(struct call *c, struct json_object *re
 
     if (!json_object_object_get_ex(request, "v", &v) || !json_object_is_type(v, json_type_int) ||
         json_object_get_int(v) != IPC_VERSION) {
-        (void)err_set(c->err, RC_USAGE, "the request's version is not %d", IPC_VERSION);
-        err_hint(c->err, "clusterctl and clusterd must be of one release");
+        (void)err_set(c->err, RC_USAGE, "the request does not use protocol version %d", IPC_VERSION);
+        err_hint(c->err,
+                 "install the same release of clusterctl and clusterd, then run: systemctl restart clusterd");
         return NULL;
     }
     if (!json_object_object_get_ex(request, "command", &name) || !arg_is_value(name)) {
-        (void)err_set(c->err, RC_USAGE, "the request names no command");
+        (void)err_set(c->err, RC_USAGE, "the request contains no command");
         return NULL;
     }
     handler = handler_find(json_object_get_string(name));
     c->command = command_find(json_object_get_string(name));
     if (handler == NULL || c->command == NULL) {
-        (void)err_set(c->err, RC_USAGE, "this clusterd knows no command '%.63s'",
+        (void)err_set(c->err, RC_USAGE, "this version of clusterd does not support the command '%.63s'",
                       json_object_get_string(name));
         return NULL;
     }
@@ -168,9 +171,9 @@ static int check_right(struct call *c)
     if (may || !c->ctx->looks) {
         return 0;
     }
-    (void)err_set(c->err, RC_DENIED, "only root may do this, and members of the group '%s' may look",
+    (void)err_set(c->err, RC_DENIED, "only root may do this; members of the group '%s' have read-only access",
                   IPC_LOOKERS);
-    err_hint(c->err, "sudo clusterctl …");
+    err_hint(c->err, "run the command again with sudo");
     return RC_DENIED;
 }
 
@@ -185,7 +188,7 @@ static int send_event(struct call *c, uint64_t request_id)
     len = b.failed ? SIZE_MAX : b.len;
     buf_fini(&b);
     if (len > JOURNAL_PAYLOAD_MAX) {
-        return err_set(c->err, RC_BAD_INPUT, "'%s' is too much for one command: at most %d bytes are allowed",
+        return err_set(c->err, RC_BAD_INPUT, "the '%s' request is too large: the limit is %d bytes",
                        c->command->name, JOURNAL_PAYLOAD_MAX);
     }
     keep_adapted(c->ctx, request_id, c->adapted);
@@ -205,7 +208,7 @@ static int carry_out(struct call *c, struct json_object *request, uint64_t reque
         return c->err->rc;
     }
     if (json_object_object_get_ex(request, "args", &args) && !json_object_is_type(args, json_type_object)) {
-        return err_set(c->err, RC_USAGE, "'args' of '%s' is no object", c->command->name);
+        return err_set(c->err, RC_USAGE, "'args' of '%s' is not a JSON object", c->command->name);
     }
     c->args = args ? json_object_get(args) : json_object_new_object();
     rc = check_right(c);

@@ -46,9 +46,9 @@ bool arg_is_value(struct json_object *o)
 static int check_name(struct call *c, const char *arg, struct json_object *o)
 {
     if (!arg_is_value(o) || !name_valid(json_object_get_string(o))) {
-        (void)bad(c, arg, "is no name");
+        (void)bad(c, arg, "is not a valid name");
         err_hint(c->err,
-                 "a name has 1 to 63 letters, digits, '.', '_', '-' and begins with a letter or digit");
+                 "a name has 1 to 63 letters, digits, '.', '_' or '-', and begins with a letter or digit");
         return RC_USAGE;
     }
     return 0;
@@ -60,7 +60,7 @@ static int check_names(struct call *c, const char *arg, struct json_object *o)
     int rc = 0;
 
     if (n == 0) {
-        return bad(c, arg, "is no list of names");
+        return bad(c, arg, "must be a list of names");
     }
     for (size_t i = 0; i < n && rc == 0; i++) {
         rc = check_name(c, arg, json_object_array_get_idx(o, i));
@@ -73,7 +73,7 @@ static int check_node(struct call *c, const struct command_arg *a, struct json_o
     const char *text;
 
     if (!arg_is_value(o)) {
-        return bad(c, a->key, "is no node's name");
+        return bad(c, a->key, "must be a node name");
     }
     text = json_object_get_string(o);
     if (a->type == ARG_MEMBERS ? arg_member_id(c, text) == 0 : state_node_by_name(c->view.s, text) == NULL) {
@@ -88,7 +88,7 @@ static int check_nodes(struct call *c, const struct command_arg *a, struct json_
     int rc = 0;
 
     if (n == 0 || n > NODES_MAX) {
-        return bad(c, a->key, "is no list of 1 to %d nodes", NODES_MAX);
+        return bad(c, a->key, "must be a list of 1 to %d nodes", NODES_MAX);
     }
     for (size_t i = 0; i < n && rc == 0; i++) {
         rc = check_node(c, a, json_object_array_get_idx(o, i));
@@ -101,7 +101,7 @@ static int check_word(struct call *c, const struct command_arg *a, struct json_o
     if (arg_is_value(o) && command_choice(a, json_object_get_string(o))) {
         return 0;
     }
-    return bad(c, a->key, "is none of %s", a->choices);
+    return bad(c, a->key, "must be one of %s", a->choices);
 }
 
 /* Numbers come as numbers or as digits (an operation's id is a string in JSON). */
@@ -117,7 +117,7 @@ static int check_number(struct call *c, const char *arg, struct json_object *o)
         text = json_object_get_string(o);
     }
     if (*text == '\0' || strlen(text) > 15 || strspn(text, "0123456789") != strlen(text)) {
-        return bad(c, arg, "is no whole number from 0 to 2^53");
+        return bad(c, arg, "must be a whole number from 0 to 2^53");
     }
     return 0;
 }
@@ -127,7 +127,7 @@ static int check_pairs(struct call *c, const char *arg, struct json_object *o)
     int n = json_object_is_type(o, json_type_object) ? json_object_object_length(o) : -1;
 
     if (n < 0 || n > PAIRS_MAX) {
-        return bad(c, arg, "is no object of at most %d pairs", PAIRS_MAX);
+        return bad(c, arg, "must be an object with at most %d key-value pairs", PAIRS_MAX);
     }
     JSON_EACH(o, it)
     {
@@ -135,11 +135,12 @@ static int check_pairs(struct call *c, const char *arg, struct json_object *o)
         struct json_object *value = json_object_iter_peek_value(&it);
 
         if (!name_valid(key) || strlen(key) + sizeof "param." > NAME_SIZE) {
-            return bad(c, arg, "has a key that is none: 1 to 57 letters, digits, '.', '_', '-'");
+            return bad(c, arg, "has an invalid key: a key has 1 to 57 letters, digits, '.', '_' or '-'");
         }
         if (!arg_is_value(value)) {
             return bad(c, arg,
-                       "has a value of '%s' that is no text of at most %d bytes without control characters",
+                       "has an invalid value for '%s': it must be text of at most %d bytes without control "
+                       "characters",
                        key, EVENT_VALUE_MAX);
         }
     }
@@ -149,10 +150,10 @@ static int check_pairs(struct call *c, const char *arg, struct json_object *o)
 static int check_text(struct call *c, const char *arg, struct json_object *o)
 {
     if (!json_object_is_type(o, json_type_string)) {
-        return bad(c, arg, "is no text");
+        return bad(c, arg, "must be a string");
     }
     if (json_object_get_string_len(o) > EVENT_TEXT_MAX) {
-        return err_set(c->err, RC_BAD_INPUT, "the domain XML has %d bytes, at most %d are allowed",
+        return err_set(c->err, RC_BAD_INPUT, "the domain XML has %d bytes, but the limit is %d",
                        json_object_get_string_len(o), EVENT_TEXT_MAX);
     }
     return 0;
@@ -162,7 +163,7 @@ static int check_value(struct call *c, const char *arg, struct json_object *o)
 {
     return arg_is_value(o)
                ? 0
-               : bad(c, arg, "is no text of at most %d bytes without control characters", EVENT_VALUE_MAX);
+               : bad(c, arg, "must be text of at most %d bytes without control characters", EVENT_VALUE_MAX);
 }
 
 static int check_texts(struct call *c, const char *arg, struct json_object *o)
@@ -171,7 +172,7 @@ static int check_texts(struct call *c, const char *arg, struct json_object *o)
     int rc = 0;
 
     if (n == 0 || n > PAIRS_MAX) {
-        return bad(c, arg, "is no list of 1 to %d texts", PAIRS_MAX);
+        return bad(c, arg, "must be a list of 1 to %d strings", PAIRS_MAX);
     }
     for (size_t i = 0; i < n && rc == 0; i++) {
         rc = check_value(c, arg, json_object_array_get_idx(o, i));
@@ -183,7 +184,7 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
 {
     switch (a->type) {
     case ARG_FLAG:
-        return json_object_is_type(o, json_type_boolean) ? 0 : bad(c, a->key, "is neither true nor false");
+        return json_object_is_type(o, json_type_boolean) ? 0 : bad(c, a->key, "must be true or false");
     case ARG_WORD:
         return check_word(c, a, o);
     case ARG_NUMBER:
@@ -221,7 +222,7 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_SETTINGS:
         return check_pairs(c, a->key, o);
     }
-    return bad(c, a->key, "is none");
+    return bad(c, a->key, "has an unknown type");
 }
 
 int request_check(struct call *c)

@@ -25,7 +25,7 @@ static int fill_kinds(struct call *c)
         char word[NAME_SIZE] = "";
 
         if (len >= sizeof word) {
-            return err_set(c->err, RC_USAGE, "'%.*s…' is no kind of event", (int)sizeof word - 1, at);
+            return err_set(c->err, RC_USAGE, "'%.*s…' is not an event kind", (int)sizeof word - 1, at);
         }
         memcpy(word, at, len);
         rc = len > 0 ? event_put(&c->event, "kind", word) : 0;

@@ -34,9 +34,11 @@ static int check_host(struct call *c, const char *uri)
         const struct node *n = state_node(c->view.s, id);
 
         if (n != NULL && strcasecmp(n->name, host) == 0) {
-            (void)err_set(c->err, RC_REFUSED, "'%s' is node '%s' of this cluster", uri, n->name);
+            (void)err_set(c->err, RC_REFUSED, "'%s' is not an external host: it is node '%s' of this cluster",
+                          uri, n->name);
             err_hint(c->err,
-                     "clusterctl vm add --from %s VM takes the VM over; vm migrate --storage moves its disks",
+                     "to add the VM from that node: clusterctl vm add --from %s VM; to move its disks "
+                     "afterwards: clusterctl vm migrate VM --storage VOLUME",
                      n->name);
             return RC_REFUSED;
         }
@@ -75,8 +77,8 @@ int arriving_init(struct arriving *from, struct call *c, struct admission *in)
         return 0;
     }
     if (volume == NULL) {
-        (void)err_set(c->err, RC_USAGE, "the volume is missing to which its disks come");
-        err_hint(c->err, "--storage VOLUME; clusterctl volume list shows them");
+        (void)err_set(c->err, RC_USAGE, "no target volume was given for the VM's disks");
+        err_hint(c->err, "add --storage VOLUME; to list the volumes: clusterctl volume list");
         return RC_USAGE;
     }
     if (state_volume(c->view.s, volume) == NULL) {
@@ -90,7 +92,7 @@ int arriving_init(struct arriving *from, struct call *c, struct admission *in)
     from->arrival.host_cache = in->host_cache;
     if (getrandom(&from->arrival.chance, sizeof from->arrival.chance, 0) !=
         (ssize_t)sizeof from->arrival.chance) {
-        return err_set(c->err, RC_IO, "no random numbers for the names of its disks");
+        return err_set(c->err, RC_IO, "cannot get random numbers to name the VM's disks");
     }
     in->arrival = &from->arrival;
     return check_host(c, uri) != 0 ? c->err->rc : read_networks(from, c);

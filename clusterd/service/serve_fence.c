@@ -31,10 +31,11 @@ static int check_level(struct call *c)
                 strcmp(s->fence[k]->name, c->event.subject) != 0) {
                 (void)err_set(
                     c->err, RC_USAGE,
-                    "fence device '%s' (level %u) reaches node '%s' already: which level has this one?",
-                    s->fence[k]->name, s->fence[k]->level, name);
-                err_hint(c->err, "the same --level: both are needed, say for two power supplies; another "
-                                 "one: either will do, the lower first");
+                    "node '%s' already has fence device '%s' (level %u), so the new device needs --level",
+                    name, s->fence[k]->name, s->fence[k]->level);
+                err_hint(c->err,
+                         "use the same level if both devices must succeed, as with two power supplies; use "
+                         "another level if either is enough (the lower level is tried first)");
                 return RC_USAGE;
             }
         }
@@ -49,14 +50,14 @@ static int c_fence_add(struct call *c, struct json_object **result)
 
     (void)fill_subject(c, result);
     if (strncmp(agent, "fence_", 6) != 0 || !name_valid(agent)) {
-        (void)err_set(c->err, RC_USAGE, "'%.63s' is no fence agent", agent);
-        err_hint(c->err,
-                 "their names begin with fence_, e.g. fence_ipmilan; clusterctl fence agents lists them");
+        (void)err_set(c->err, RC_USAGE, "'%.63s' is not a fence agent", agent);
+        err_hint(c->err, "fence agent names begin with fence_, such as fence_ipmilan; to list them: "
+                         "clusterctl fence agents");
         return RC_USAGE;
     }
     c->event.num = arg_number(c, "level", 1);
     if (c->event.num < 1 || c->event.num > 9) {
-        return err_set(c->err, RC_USAGE, "the level of fence device '%s' is not from 1 to 9",
+        return err_set(c->err, RC_USAGE, "the level of fence device '%s' must be from 1 to 9",
                        c->event.subject);
     }
     if (arg_flag(c, "replace")) {

@@ -78,23 +78,23 @@ static void add_own(struct families *f, bool coordinator)
 {
     struct journal_status *j = calloc(1, sizeof *j);
 
-    family(f, "clusterd_build_info", "gauge", "The version of clusterd that runs on this node; always 1.");
+    family(f, "clusterd_build_info", "gauge", "Version of clusterd on this node, as a label; always 1.");
     sample(f, 1, "version", PACKAGE_VERSION, NULL);
-    gauge(f, "clusterd_quorate", "Whether this node is in the part of the cluster that has the quorum.",
-          f->v->quorate);
+    gauge(f, "clusterd_quorate", "Whether this node has quorum.", f->v->quorate);
     gauge(f, "clusterd_coordinator",
-          "Whether this node decides for the cluster. It alone tells of nodes, VMs and volumes.",
+          "Whether this node is the cluster coordinator. Only the coordinator exports node, VM and volume "
+          "metrics.",
           coordinator);
     if (j != NULL && f->v->journal != NULL) {
         journal_status(f->v->journal, j);
-        gauge(f, "clusterd_votes", "Votes that this node sees.", j->present_votes);
-        gauge(f, "clusterd_votes_expected", "Votes of all members of the cluster.", j->votes);
-        gauge(f, "clusterd_votes_needed", "Votes that a quorum needs.", j->quorum);
-        gauge(f, "clusterd_votes_spare", "Votes that may be lost next without losing the quorum.",
+        gauge(f, "clusterd_votes", "Number of votes present, as seen by this node.", j->present_votes);
+        gauge(f, "clusterd_votes_expected", "Total number of votes of all cluster members.", j->votes);
+        gauge(f, "clusterd_votes_needed", "Number of votes needed for quorum.", j->quorum);
+        gauge(f, "clusterd_votes_spare", "Number of votes that can be lost without losing quorum.",
               j->present_votes > j->quorum ? j->present_votes - j->quorum : 0);
     }
     gauge(f, "clusterd_journal_applied_index",
-          "The last entry of the cluster's journal that this node knows.", f->v->s->index);
+          "Index of the last cluster journal entry that this node has applied.", f->v->s->index);
     free(j);
 }
 
@@ -134,7 +134,7 @@ static void add_counters(struct families *f)
 
     shell_tally(f->v->shell, &t);
     family(f, "clusterd_operations_ended_total", "counter",
-           "Operations that ended while this node was the coordinator.");
+           "Number of operations that finished while this node was the coordinator.");
     for (unsigned k = OP_NONE + 1; k < OP_KINDS; k++) {
         for (unsigned st = OPS_DONE; st <= OPS_CANCELLED; st++) {
             sample(f, t.ended[k][st], "kind", op_row(k)->word, "result", op_state_key((enum op_state)st),
@@ -142,16 +142,15 @@ static void add_counters(struct families *f)
         }
     }
     family(f, "clusterd_node_losses_total", "counter",
-           "Nodes that were lost while this node was the coordinator.");
+           "Number of node losses while this node was the coordinator.");
     sample(f, t.losses, NULL);
     family(f, "clusterd_fences_total", "counter",
-           "Orders to fence devices to switch a node off that ended while this node was the coordinator.");
+           "Number of fencing attempts that finished while this node was the coordinator.");
     sample(f, t.fences[1], "result", "done", NULL);
     sample(f, t.fences[0], "result", "failed", NULL);
     family(f, "clusterd_vm_recovery_duration_seconds", "histogram",
-           "How long VMs were down until the cluster had them running again, while this node was the "
-           "coordinator: "
-           "their node was lost, or they ended by themselves.");
+           "Downtime of VMs that were restarted after a node loss or an unexpected stop, while this node was "
+           "the coordinator.");
     add_times(f, "node", &t.recovered[TALLY_NODE]);
     add_times(f, "vm", &t.recovered[TALLY_VM]);
 }
@@ -227,19 +226,18 @@ static void add_nodes(struct families *f)
                                          "fencing",        "offline",     NULL};
     static const char *const modes[] = {"active", "draining", "drained", NULL};
 
-    each_node_word(
-        f, "clusterd_node_state", "state",
-        "1 for the state that the node has. Lost ones are unclean or fencing: what ran there waits until "
-        "they are off.",
-        states, node_state_key);
+    each_node_word(f, "clusterd_node_state", "state",
+                   "1 for the node's current state, otherwise 0. A lost node is unclean or fencing; its VMs "
+                   "wait until it is confirmed off.",
+                   states, node_state_key);
     each_node_word(f, "clusterd_node_mode", "mode",
-                   "1 for the mode that the node has: only an active one gets VMs.", modes, mode_of);
-    each_node(f, "clusterd_node_memory_bytes", "Memory that VMs may use on the node.", memory);
-    each_node(f, "clusterd_node_memory_used_bytes", "Memory that is spoken for by VMs on the node.",
-              memory_used);
-    each_node(f, "clusterd_node_cpus", "CPUs of the node.", cpus);
-    each_node(f, "clusterd_node_cpus_used", "CPUs of the VMs on the node.", cpus_used);
-    each_node(f, "clusterd_node_vms", "VMs that may exist on the node.", vms_on);
+                   "1 for the node's current mode, otherwise 0. Only an active node accepts VMs.", modes,
+                   mode_of);
+    each_node(f, "clusterd_node_memory_bytes", "Memory available for VMs on the node.", memory);
+    each_node(f, "clusterd_node_memory_used_bytes", "Memory allocated to VMs on the node.", memory_used);
+    each_node(f, "clusterd_node_cpus", "Number of CPUs of the node.", cpus);
+    each_node(f, "clusterd_node_cpus_used", "Number of vCPUs allocated to VMs on the node.", cpus_used);
+    each_node(f, "clusterd_node_vms", "Number of VMs that are or may be active on the node.", vms_on);
 }
 
 /* ---- VMs ---- */
@@ -284,8 +282,8 @@ static void add_vms(struct families *f)
     unsigned vms[STATES] = {0};
 
     family(f, "clusterd_vm_up", "gauge",
-           "Whether a VM runs that is wanted running. Others, and those that somebody has suspended, have no "
-           "sample.");
+           "Whether a VM that should be running is running. Manually suspended VMs and VMs that should be "
+           "off have no sample.");
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
         const char *state = vm_state_key(s, vm);
@@ -297,7 +295,7 @@ static void add_vms(struct families *f)
             sample(f, vm_runs(vm, there), "vm", vm->name, NULL);
         }
     }
-    family(f, "clusterd_vms", "gauge", "VMs in each state.");
+    family(f, "clusterd_vms", "gauge", "Number of VMs in each state.");
     for (unsigned k = 0; k < STATES; k++) {
         sample(f, vms[k], "state", states[k], NULL);
     }
@@ -350,19 +348,19 @@ static uint64_t missing_of(const struct volume *vol, node_set online)
 static void add_volumes(struct families *f)
 {
     each_volume(f, "clusterd_volume_size_bytes", "Size of the volume's file system.", size_of);
-    each_volume(f, "clusterd_volume_free_bytes", "Free bytes of the volume's file system.", free_of);
-    each_volume(f, "clusterd_volume_low_bytes", "With less free than this the volume is nearly full.",
-                low_of);
-    each_volume(f, "clusterd_volume_nodes", "Nodes that have the volume.", nodes_of);
-    each_volume(f, "clusterd_volume_missing_nodes", "Nodes that are online and do not have the volume.",
-                missing_of);
+    each_volume(f, "clusterd_volume_free_bytes", "Free space in the volume's file system.", free_of);
+    each_volume(f, "clusterd_volume_low_bytes",
+                "Free space below which the volume is reported as nearly full.", low_of);
+    each_volume(f, "clusterd_volume_nodes", "Number of online nodes on which the volume is available.",
+                nodes_of);
+    each_volume(f, "clusterd_volume_missing_nodes",
+                "Number of online nodes on which the volume is not available.", missing_of);
 }
 
 static void add_fences(struct families *f)
 {
-    family(
-        f, "clusterd_fence_device_up", "gauge",
-        "Whether the fence device did what it was asked the last time. One that was never tested did not.");
+    family(f, "clusterd_fence_device_up", "gauge",
+           "Whether the fence device is verified and its last action succeeded; 0 if it was never tested.");
     for (unsigned i = 0; i < f->v->s->fences; i++) {
         const struct fence_device *d = f->v->s->fence[i];
 
@@ -378,7 +376,7 @@ static void add_operations(struct families *f)
     for (unsigned i = 0; i < f->v->s->ops; i++) {
         ops[f->v->s->op[i].kind] += f->v->s->op[i].state < OPS_DONE;
     }
-    family(f, "clusterd_operations", "gauge", "Operations under way.");
+    family(f, "clusterd_operations", "gauge", "Number of operations in progress.");
     for (unsigned k = OP_NONE + 1; k < OP_KINDS; k++) {
         sample(f, ops[k], "kind", op_row(k)->word, NULL);
     }
@@ -389,16 +387,16 @@ static void add_cluster(struct families *f)
     AUTO_JSON struct json_object *problems = view_problems(f->v);
     struct spare sp;
 
-    gauge(f, "clusterd_problems", "What clusterctl status lists as problems.",
+    gauge(f, "clusterd_problems", "Number of problems that clusterctl status reports.",
           json_object_array_length(problems));
     gauge(f, "clusterd_high_availability_paused",
-          "Whether high availability is paused: nothing is fenced or started again by itself.",
+          "Whether high availability (automatic fencing and VM restarts) is paused.",
           f->v->s->disarm.index != 0);
     if (view_spare(f->v, &sp)) {
         gauge(f, "clusterd_spare_nodes",
-              "Nodes that may be lost, whichever they are, while all VMs still find a place.", sp.nodes);
+              "Number of nodes that can fail while the others still have capacity for all VMs.", sp.nodes);
     }
-    gauge(f, "clusterd_spare_nodes_wanted", "The option spare_nodes.", f->v->s->opt.spare_nodes);
+    gauge(f, "clusterd_spare_nodes_wanted", "Value of the spare_nodes option.", f->v->s->opt.spare_nodes);
     add_nodes(f);
     add_vms(f);
     add_volumes(f);

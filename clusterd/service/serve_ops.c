@@ -25,8 +25,9 @@ static int q_ops_show(struct call *c, struct json_object **result)
     const struct op *op = state_op(c->view.s, id);
 
     if (op == NULL) {
-        (void)err_set(c->err, RC_NOT_FOUND, "there is no operation %" PRIu64, id);
-        err_hint(c->err, "the last %d ended ones are kept; clusterctl events shows the older ones", OPS_KEPT);
+        (void)err_set(c->err, RC_NOT_FOUND, "operation %" PRIu64 " does not exist", id);
+        err_hint(c->err, "only the last %d finished operations are kept; for older ones: clusterctl events",
+                 OPS_KEPT);
         return RC_NOT_FOUND;
     }
     *result = view_operation(&c->view, op, true);
@@ -67,7 +68,7 @@ static int q_events(struct call *c, struct json_object **result)
     rc = c->ctx->store->history_read(c->ctx->store->ctx, &f, add_row, list);
     if (rc != 0) {
         json_object_put(list);
-        return err_set(c->err, rc, "the audit trail cannot be read on this node");
+        return err_set(c->err, rc, "the event history cannot be read on this node");
     }
     /* One that was removed has left a trail too. */
     if (f.node != NULL && state_node_by_name(c->view.s, f.node) == NULL && f.after_index == 0 &&

@@ -22,7 +22,8 @@ static int c_rule_add(struct call *c, struct json_object **result)
         rc = event_put(&c->event, "vm", text_at(vms, i));
     }
     rc = rc != 0 ? rc : fill_fields(c, &rule_type);
-    return rc == 0 || c->err->rc != 0 ? rc : err_set(c->err, rc, "a rule has at most %d VMs", RULE_VMS_MAX);
+    return rc == 0 || c->err->rc != 0 ? rc
+                                      : err_set(c->err, rc, "a rule can have at most %d VMs", RULE_VMS_MAX);
 }
 
 static int c_rule_remove(struct call *c, struct json_object **result)

@@ -85,7 +85,7 @@ static int q_replica_show(struct call *c, struct json_object **result)
     }
     if (vm->replica == NULL) {
         (void)err_set(c->err, RC_NOT_FOUND, "VM '%s' has no replica", vm->name);
-        err_hint(c->err, "clusterctl replica add %s --to SITE makes one", vm->name);
+        err_hint(c->err, "to create a replica: clusterctl replica add %s --to SITE", vm->name);
         return RC_NOT_FOUND;
     }
     *result = view_replica(&c->view, vm);
@@ -319,7 +319,8 @@ static int c_replica_report(struct call *c, struct json_object **result)
 
     if ((arg_get(c, "state") != NULL) + (arg_get(c, "taken_over") != NULL) + (arg_get(c, "proven") != NULL) !=
         1) {
-        return err_set(c->err, RC_USAGE, "a report has either 'state', 'taken_over' or 'proven'");
+        return err_set(c->err, RC_USAGE,
+                       "a report must have exactly one of 'state', 'taken_over' and 'proven'");
     }
     if (arg_get(c, "proven") != NULL) {
         return fill_number(c, "proven");
@@ -342,7 +343,8 @@ static int c_replica_give(struct call *c, struct json_object **result)
         return refuse_unknown(c, "VM", arg_text(c, "uuid"));
     }
     (void)snprintf(c->event.subject, sizeof c->event.subject, "%s", vm->name);
-    (void)snprintf(c->event.why, sizeof c->event.why, "site '%s' takes it over", arg_text(c, "site"));
+    (void)snprintf(c->event.why, sizeof c->event.why, "the VM is failing over to site '%s'",
+                   arg_text(c, "site"));
     c->event.id = arg_number(c, "wish", 0);
     c->event.flags = arg_flag(c, "memory") ? EVF_SAVE : 0;
     return fill_word(c, "site");

@@ -43,10 +43,11 @@ static int fill_disk(struct call *c, const struct vm *vm, const struct domain *d
         }
     }
     if (rc == 0 && !found) {
-        rc = err_set(c->err, RC_NOT_FOUND, "VM '%s' has no disk '%.63s' on a volume", vm->name, target);
+        rc = err_set(c->err, RC_NOT_FOUND, "VM '%s' has no disk '%.63s' on a cluster volume", vm->name,
+                     target);
         name_disks(vm, d, known, sizeof known);
         if (known[0] != '\0') {
-            err_hint(c->err, "it has %s", known);
+            err_hint(c->err, "the VM's disks are: %s", known);
         }
     }
     return rc;
@@ -67,7 +68,7 @@ static int fill_volume(struct call *c, const char *name)
 static int fill_disks(struct call *c, const struct vm *vm, struct json_object *disks)
 {
     struct domain d;
-    int rc = domain_load(vm->xml, strlen(vm->xml), "its definition", &d, c->err);
+    int rc = domain_load(vm->xml, strlen(vm->xml), "the VM's domain XML", &d, c->err);
 
     if (rc != 0) {
         return rc;
@@ -110,7 +111,7 @@ int fill_storage(struct call *c, const char *name)
         return refuse_unknown(c, "VM", name);
     }
     if (all != NULL && disks != NULL) {
-        return err_set(c->err, RC_USAGE, "all disks go to one volume (storage), or each to its own (disk)");
+        return err_set(c->err, RC_USAGE, "--storage and --disk cannot be used together");
     }
     c->event.to = to != NULL ? to->id : 0;
     (void)snprintf(c->event.subject, sizeof c->event.subject, "%s", name);
@@ -155,10 +156,10 @@ static int c_volume_set(struct call *c, struct json_object **result)
         uint64_t limit;
 
         if (rc == 0 && strcmp(key, "limit") != 0) {
-            rc = err_set(c->err, RC_USAGE, "'%s' is no setting of a volume", key);
-            err_hint(c->err, "the known ones: limit");
+            rc = err_set(c->err, RC_USAGE, "'%s' is not a volume setting", key);
+            err_hint(c->err, "the only volume setting is 'limit'");
         } else if (rc == 0 && !rate_parse(value, &limit)) {
-            rc = err_set(c->err, RC_USAGE, "'%.63s' is no rate for limit", value);
+            rc = err_set(c->err, RC_USAGE, "'%.63s' is not a valid rate for 'limit'", value);
             err_hint(c->err, RATE_HELP);
         } else if (rc == 0) {
             rc = event_putf(&c->event, "limit", "%" PRIu64, limit);

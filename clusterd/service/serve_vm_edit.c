@@ -16,8 +16,8 @@ static void list_changes(const char *was, const char *is, struct change_list *li
     struct domain_changes *all = calloc(1, sizeof *all);
     struct domain a = {.n_disks = 0}, b = {.n_disks = 0};
 
-    if (all != NULL && domain_load(was, strlen(was), "its definition", &a, NULL) == 0 &&
-        domain_load(is, strlen(is), "its definition", &b, NULL) == 0) {
+    if (all != NULL && domain_load(was, strlen(was), "the VM's domain XML", &a, NULL) == 0 &&
+        domain_load(is, strlen(is), "the VM's domain XML", &b, NULL) == 0) {
         domain_compare(&a, &b, all);
         for (unsigned i = 0; i < all->n; i++) {
             change_list_add(list, all->v[i].text, "");
@@ -41,8 +41,7 @@ static int fill_edit(struct call *c, const struct vm *vm, const char *xml, size_
     list_changes(vm->xml, c->event.text, &list);
     rc = event_put(&c->event, "was", was);
     rc = rc != 0 ? rc : event_put(&c->event, "left", list.text);
-    return rc != 0 ? err_set(c->err, rc, "the definition of VM '%s' is too much for one command", vm->name)
-                   : 0;
+    return rc != 0 ? err_set(c->err, rc, "the domain XML of VM '%s' is too large", vm->name) : 0;
 }
 
 static int c_vm_edit(struct call *c, struct json_object **result)
@@ -67,12 +66,14 @@ static int resize(struct call *c, struct domain *d, const char *key, const char 
     uint64_t n;
 
     if (memory && !size_memory(value, &n)) {
-        return err_set(c->err, RC_USAGE, "'%.40s' is no value of memory: write it as 4G, 4096M, or in MiB",
-                       value);
+        return err_set(
+            c->err, RC_USAGE,
+            "'%.40s' is not a valid memory size: use a value such as 4G or 4096M, or a number of MiB", value);
     }
     if (!memory && !size_number(value, SIZE_CPUS_MAX, &n)) {
-        return err_set(c->err, RC_USAGE, "'%.40s' is no value of cpus: it is a whole number from 1 to %d",
-                       value, SIZE_CPUS_MAX);
+        return err_set(c->err, RC_USAGE,
+                       "'%.40s' is not a valid value for cpus: use a whole number from 1 to %d", value,
+                       SIZE_CPUS_MAX);
     }
     return memory ? domain_set_memory(d, n, c->err) : domain_set_cpus(d, (uint32_t)n, c->err);
 }
@@ -84,7 +85,7 @@ static int set_size(struct call *c, const struct vm *vm, struct json_object *set
     const char *xml = vm->next != NULL ? vm->next->xml : vm->xml;
     struct domain d;
     char was[33];
-    int rc = domain_load(xml, strlen(xml), "its definition", &d, c->err);
+    int rc = domain_load(xml, strlen(xml), "the VM's domain XML", &d, c->err);
 
     if (rc != 0) {
         return rc;

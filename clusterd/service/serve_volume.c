@@ -42,8 +42,8 @@ static int fill_secret(struct call *c)
     if (given == NULL || domain_uuid(given, uuid)) {
         return given == NULL ? 0 : event_put(&c->event, "secret", uuid);
     }
-    (void)err_set(c->err, RC_USAGE, "'%.60s' is no UUID of a secret", given);
-    err_hint(c->err, "virsh secret-list shows the secrets of a host's libvirt");
+    (void)err_set(c->err, RC_USAGE, "'%.60s' is not a valid libvirt secret UUID", given);
+    err_hint(c->err, "to list the libvirt secrets of a host: virsh secret-list");
     return RC_USAGE;
 }
 
@@ -76,11 +76,12 @@ static int c_volume_add(struct call *c, struct json_object **result)
 
     (void)fill_subject(c, result);
     if (strcmp(arg_text(c, "type"), "network") != 0 && !path_clean(source)) {
-        (void)err_set(c->err, RC_USAGE,
-                      "the source '%.255s' of volume '%s' is no clean absolute path of at most %d "
-                      "bytes",
-                      source, c->event.subject, PATH_SIZE - 1);
-        err_hint(c->err, "it is the directory where each node sees the shared file system, e.g. /srv/vms");
+        (void)err_set(
+            c->err, RC_USAGE,
+            "the source '%.255s' of volume '%s' must be a normalized absolute path of at most %d bytes",
+            source, c->event.subject, PATH_SIZE - 1);
+        err_hint(c->err, "give the directory where each node mounts the shared file system, such as "
+                         "/srv/vms, without '.', '..' or '//'");
         return RC_USAGE;
     }
     c->event.flags |= arg_flag(c, "force") ? EVF_FORCE : 0;

@@ -7,16 +7,14 @@ static int c_witness_add(struct call *c, struct json_object **result)
 {
     (void)result;
     if ((arg_text(c, "volume") != NULL) == (arg_text(c, "path") != NULL)) {
-        (void)err_set(c->err, RC_USAGE, "a witness is on a volume, or on a device");
+        (void)err_set(c->err, RC_USAGE, "a witness needs either a volume or a device, but not both");
         return RC_USAGE;
     }
     if (shell_has_arbiter(c->ctx->shell)) {
-        (void)err_set(
-            c->err, RC_REFUSED,
-            "corosync has a quorum device already, which decides between two halves: corosync-qnetd");
-        err_hint(c->err,
-                 "a witness knows more. To change over, take the section 'device' out of corosync.conf "
-                 "on every node and restart corosync and clusterd, one node after the other");
+        (void)err_set(c->err, RC_REFUSED,
+                      "corosync already uses a quorum device (corosync-qnetd) as its tie-breaker");
+        err_hint(c->err, "to switch to a witness, remove the 'device' section from corosync.conf on every "
+                         "node; then restart corosync and clusterd, one node at a time");
         return RC_REFUSED;
     }
     if (arg_text(c, "volume") != NULL) {
@@ -52,9 +50,8 @@ static int c_witness_remove(struct call *c, struct json_object **result)
 {
     (void)result;
     if (c->view.s->witness.index != 0 && is_needed(&c->view)) {
-        (void)err_set(c->err, RC_REFUSED,
-                      "the witness's vote is needed now: without it the nodes that are here are no majority");
-        err_hint(c->err, "start the others first: clusterctl quorum shows them");
+        (void)err_set(c->err, RC_REFUSED, "the cluster would lose quorum without the witness's vote");
+        err_hint(c->err, "start the missing nodes first; to list them: clusterctl quorum");
         return RC_REFUSED;
     }
     return 0;

@@ -16,7 +16,7 @@ static void add_arithmetic(struct view *v)
         journal_status(v->journal, j);
         if (j->present_votes < j->quorum && j->votes > 0) { /* else it is not the votes that are missing */
             (void)snprintf(v->problem + len, sizeof v->problem - len,
-                           " (%u of %u votes are here, %u are needed)", j->present_votes, j->votes,
+                           " (%u of %u votes are present, %u are needed)", j->present_votes, j->votes,
                            j->quorum);
         }
     }
@@ -48,27 +48,28 @@ static void put_disarmed(struct json_object *o, const struct disarm *p)
     view_put_time(o, "disarmed_until", paused && p->ms != 0 ? p->since_ms + p->ms : 0);
 }
 
-#define STAYS_DOWN "nothing that is lost starts again"
+#define STAYS_DOWN "failed VMs are not restarted"
 
 /* How many more votes may be lost, and the same as a sentence. */
 static void put_outlook(struct json_object *o, const struct view *v, unsigned present, unsigned needed)
 {
-    const char *paused = v->s->disarm.index != 0 ? "; high availability is paused: " STAYS_DOWN : "";
+    const char *paused = v->s->disarm.index != 0 ? "; high availability is paused, so " STAYS_DOWN : "";
     unsigned spare = v->quorate && present > needed ? present - needed : 0;
     char text[160];
 
     if (!v->quorate && present < needed) {
-        (void)snprintf(text, sizeof text, STAYS_DOWN " before %u more vote%s here", needed - present,
+        (void)snprintf(text, sizeof text, STAYS_DOWN " until %u more vote%s present", needed - present,
                        needed - present == 1 ? " is" : "s are");
     } else if (!v->quorate) {
-        (void)snprintf(text, sizeof text, STAYS_DOWN " before there is a quorum");
+        (void)snprintf(text, sizeof text, STAYS_DOWN " until quorum is restored");
     } else if (spare < 2) {
         (void)snprintf(text, sizeof text, "%s%s",
-                       spare == 0 ? "the loss of one more vote ends the quorum"
-                                  : "one more vote may be lost, not two",
+                       spare == 0 ? "the cluster loses quorum if one more vote is lost"
+                                  : "the cluster can lose one more vote and keep quorum",
                        paused);
     } else {
-        (void)snprintf(text, sizeof text, "%u more votes may be lost, not %u%s", spare, spare + 1, paused);
+        (void)snprintf(text, sizeof text, "the cluster can lose %u more votes and keep quorum%s", spare,
+                       paused);
     }
     view_put_int(o, "can_lose", spare);
     view_put_text(o, "outlook", text);

@@ -111,14 +111,14 @@ struct json_object *view_guess(const struct state *s, node_set drained)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if ((drained & NODE_BIT(id)) != 0 && s->node[id].pace.line_kib_s == 0) {
             const struct node *other = state_measured(s, id);
-            char text[TEXT_SIZE], as[NAME_SIZE + 20] = "for a line of 1 Gbit/s";
+            char text[TEXT_SIZE], as[NAME_SIZE + 32] = "a 1 Gbit/s network link";
 
             if (other->id != id) {
-                (void)snprintf(as, sizeof as, "from node '%s'", other->name);
+                (void)snprintf(as, sizeof as, "the speed measured on node '%s'", other->name);
             }
             (void)snprintf(text, sizeof text,
-                           "nothing was measured on node '%s' yet: as %s, and guests that use all of their "
-                           "memory",
+                           "no migration has been measured on node '%s' yet; the estimate assumes %s, and "
+                           "VMs that use all of their memory",
                            s->node[id].name, as);
             return json_object_new_string(text);
         }
@@ -201,10 +201,10 @@ static struct json_object *remedies(const struct view *v, const struct op *op, s
 /* Its disks have moved, and this has not: a template that other VMs read, too. */
 static void name_rest(const struct vm *vm, const struct volume *vol, char out[TEXT_SIZE])
 {
-    (void)snprintf(out, TEXT_SIZE, "not all of it could be moved");
+    (void)snprintf(out, TEXT_SIZE, "some of the VM's files could not be moved");
     for (unsigned i = 0; vol != NULL && i < vm->disks; i++) {
         if (path_is_below(vm->disk[i], vol->path)) {
-            (void)snprintf(out, TEXT_SIZE, "'%s' did not move with the rest: other VMs may use it as well",
+            (void)snprintf(out, TEXT_SIZE, "'%s' was not moved, because other VMs may also use it",
                            vm->disk[i]);
             return;
         }
@@ -226,7 +226,8 @@ static void stays_why(const struct state *s, const struct vm *vm, const struct o
             return;
         }
     }
-    (void)snprintf(out, TEXT_SIZE, "%s", vm->error[0] != '\0' ? vm->error : "it could not be moved");
+    (void)snprintf(out, TEXT_SIZE, "%s",
+                   vm->error[0] != '\0' ? vm->error : "the VM's disks could not be moved");
 }
 
 /* The VMs that the drain of a volume leaves where they are, and why. */
