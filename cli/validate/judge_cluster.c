@@ -6,21 +6,21 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/units.h"
 #include "output/output.h"
 
 /* A crash of one of two costs the other its majority. */
 static void judge_size(struct findings *f, int64_t votes, const char *of)
 {
     if (votes == 2) {
-        findings_add(
-            f, WARNING, NULL, "size",
-            "add a witness: clusterctl quorum witness add VOLUME; or a third host, which may be small "
-            "and drained",
-            "two %s: when one crashes, the other has no majority, and ends its VMs as well", of);
+        findings_add(f, WARNING, NULL, "size",
+                     "add a witness (clusterctl quorum witness add VOLUME), or add a third host, which can "
+                     "be small and stay drained",
+                     "only two %s: if one fails, the other loses quorum and stops its VMs too", of);
     } else if (votes > 2) {
         findings_add(f, PASSED, NULL, "size", NULL,
-                     "%" PRId64 " %s: %" PRId64 " of them may fail at the same time", votes, of,
-                     (votes - 1) / 2);
+                     "%" PRId64 " %s: %" PRId64 " can fail at the same time without loss of quorum", votes,
+                     of, (votes - 1) / 2);
     }
 }
 
@@ -30,14 +30,15 @@ static void judge_quorum(struct findings *f, struct json_object *cluster)
             needed = out_int(cluster, "quorum");
 
     if (!out_bool(cluster, "quorate")) {
-        findings_add(f, FAILED, NULL, "quorum", "start the missing nodes: clusterctl quorum names them",
-                     "there is none: %s", judge_text(cluster, "problem"));
+        findings_add(f, FAILED, NULL, "quorum", "start the missing nodes; to list them: clusterctl quorum",
+                     "no quorum: %s", judge_text(cluster, "problem"));
     } else if (votes < all) {
-        findings_add(f, WARNING, NULL, "quorum", "bring the missing nodes back: clusterctl quorum names them",
-                     "%" PRId64 " of %" PRId64 " votes are here, %" PRId64 " are needed", votes, all, needed);
+        findings_add(
+            f, WARNING, NULL, "quorum", "bring the missing nodes back; to list them: clusterctl quorum",
+            "%" PRId64 " of %" PRId64 " votes are present, %" PRId64 " are needed", votes, all, needed);
     } else {
         findings_add(f, PASSED, NULL, "quorum", NULL,
-                     "all %" PRId64 " votes are here, %" PRId64 " are needed", all, needed);
+                     "all %" PRId64 " votes are present, %" PRId64 " are needed", all, needed);
     }
 }
 
@@ -49,12 +50,13 @@ static void judge_nodes(struct findings *f, struct json_object *nodes)
                    *mode = judge_text(n, "mode");
         char hint[160];
 
-        (void)snprintf(hint, sizeof hint, "clusterctl explain node %s says why", name);
+        (void)snprintf(hint, sizeof hint, "to see why: clusterctl explain node %s", name);
         if (strcmp(state, "online") != 0) {
-            findings_add(f, FAILED, name, "node", hint, "it is %s", state);
+            findings_add(f, FAILED, name, "node", hint, "the node is not online (state: %s)", state);
         } else if (strcmp(mode, "active") != 0) {
-            (void)snprintf(hint, sizeof hint, "when the work there is done: clusterctl node resume %s", name);
-            findings_add(f, WARNING, name, "node", hint, "it is %s, and takes no VMs", mode);
+            (void)snprintf(hint, sizeof hint, "when maintenance is finished: clusterctl node resume %s",
+                           name);
+            findings_add(f, WARNING, name, "node", hint, "the node is %s and accepts no VMs", mode);
         } else {
             findings_add(f, PASSED, name, "node", NULL, "online");
         }
@@ -69,23 +71,23 @@ static void judge_fence(struct findings *f, struct json_object *fence)
     const char *name = judge_text(fence, "name"), *state = judge_text(test, "state");
     char hint[160];
 
-    (void)snprintf(hint, sizeof hint, "mend it, then: clusterctl fence test %s", name);
+    (void)snprintf(hint, sizeof hint, "fix the device, then: clusterctl fence test %s", name);
     if (strcmp(state, "done") == 0 && out_length(out_get(fence, "unverified")) > 0) {
         (void)snprintf(hint, sizeof hint, "when the node is up: clusterctl fence test %s", name);
         findings_add(f, FAILED, NULL, "fence device", hint,
-                     "'%s' answers, but is not used for fencing %s: it has not reported ON while the node "
+                     "'%s' responds, but is not used for fencing %s: it has not reported ON while the node "
                      "was up (N5)",
                      name, out_join(out_get(fence, "unverified")));
     } else if (strcmp(state, "done") == 0) {
-        findings_add(f, PASSED, NULL, "fence device", NULL, "'%s' answers for %s", name,
+        findings_add(f, PASSED, NULL, "fence device", NULL, "'%s' reports the status of %s", name,
                      out_join(out_get(fence, "nodes")));
     } else if (test == NULL) {
-        findings_add(f, WARNING, NULL, "fence device", hint, "'%s' could not be asked: %s", name,
+        findings_add(f, WARNING, NULL, "fence device", hint, "'%s' could not be tested: %s", name,
                      judge_text(fence, "untested"));
     } else {
-        findings_add(f, FAILED, NULL, "fence device", hint, "'%s' does not answer for %s: %s", name,
+        findings_add(f, FAILED, NULL, "fence device", hint, "'%s' cannot report the status of %s: %s", name,
                      out_join(out_get(fence, "nodes")),
-                     out_is_null(test, "error") ? "it takes more than a minute" : judge_text(test, "error"));
+                     out_is_null(test, "error") ? "no response within 1 min" : judge_text(test, "error"));
     }
 }
 
@@ -104,17 +106,15 @@ static void judge_fencing(struct findings *f, struct json_object *fences, struct
             reached |= out_has(out_get(json_object_array_get_idx(fences, k), "nodes"), name);
         }
         if (!reached && takeover > 0) {
-            findings_add(
-                f, PASSED, name, "fencing", NULL,
-                "no fence device reaches it; when it is lost, its own watchdog has reset it after %.1f s",
-                (double)takeover / 1000);
+            findings_add(f, PASSED, name, "fencing", NULL,
+                         "the node has no fence device; if it is lost, its watchdog resets it within %s",
+                         duration_text(takeover).text);
         } else if (!reached) {
-            findings_add(
-                f, FAILED, name, "fencing",
-                "add its device: clusterctl fence add; or set `watchdog` in its clusterd.conf, where it has "
-                "one",
-                "no fence device reaches it: when it is lost, its VMs stay down until somebody "
-                "confirms that it is off");
+            findings_add(f, FAILED, name, "fencing",
+                         "add a fence device (clusterctl fence add NAME --agent AGENT --nodes NODE), or set "
+                         "'watchdog' in clusterd.conf if the host has a watchdog",
+                         "the node has no fence device: if it is lost, its VMs stay down until an operator "
+                         "confirms that it is powered off");
         }
     }
 }
@@ -131,15 +131,26 @@ static bool names(struct json_object *list, const char *name)
     return false;
 }
 
+static bool is_of_quorum_or_fencing(struct json_object *problem)
+{
+    const char *code = judge_text(problem, "code"), *text = judge_text(problem, "text");
+
+    if (out_is_null(problem, "code")) { /* an older clusterd */
+        return strncmp(text, "no quorum", strlen("no quorum")) == 0 ||
+               strncmp(text, "no fence device", strlen("no fence device")) == 0;
+    }
+    return strcmp(code, "no-quorum") == 0 || strcmp(code, "no-cluster") == 0 ||
+           strcmp(code, "no-fence-device") == 0;
+}
+
 /* Nodes, fence devices, VMs and the quorum have tests of their own, volumes a topic. */
 static bool is_judged(struct json_object *status, struct json_object *fences, struct json_object *problem)
 {
-    const char *about = judge_text(problem, "about"), *text = judge_text(problem, "text");
+    const char *about = judge_text(problem, "about");
 
     return names(out_get(status, "nodes"), about) || names(out_get(status, "vms"), about) ||
            names(out_get(status, "volumes"), about) || names(fences, about) ||
-           strncmp(text, "no quorum", strlen("no quorum")) == 0 ||
-           strncmp(text, "no fence device", strlen("no fence device")) == 0;
+           is_of_quorum_or_fencing(problem);
 }
 
 static void judge_problems(struct findings *f, struct json_object *status, struct json_object *fences)
@@ -163,10 +174,12 @@ static void judge_membership(const struct inspection *in, struct findings *f)
         struct json_object *corosync = out_get(judge_facts(&in->host[i], "membership"), "corosync");
 
         if (corosync != NULL && !out_bool(corosync, "free")) {
-            findings_add(f, WARNING, in->host[i].host, "membership",
-                         "start clusterd here (systemctl start clusterd), or validate it on one of its nodes",
-                         "it is configured as a node of cluster '%s', of which nothing is known here",
-                         judge_text(corosync, "cluster"));
+            findings_add(
+                f, WARNING, in->host[i].host, "membership",
+                "start clusterd on this host (systemctl start clusterd), or run on a node of that cluster: "
+                "clusterctl validate",
+                "the host is configured as a node of cluster '%s', whose status is not available here",
+                judge_text(corosync, "cluster"));
         }
     }
 }

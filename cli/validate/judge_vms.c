@@ -9,6 +9,15 @@
 
 #define NAMES_MAX 6 /* VMs that are named; the others are counted */
 
+/* A node or a volume may have the same name as a VM. */
+static bool is_of_vm(struct json_object *problem)
+{
+    if (out_is_null(problem, "code")) { /* an older clusterd */
+        return strncmp(judge_text(problem, "text"), "VM ", 3) == 0;
+    }
+    return strncmp(judge_text(problem, "code"), "vm-", 3) == 0;
+}
+
 /* What clusterd says of a VM: it cannot run as it is wanted, or on some nodes only, or needs a restart. */
 static unsigned judge_problems(struct findings *f, struct json_object *problems, const char *vm)
 {
@@ -17,7 +26,7 @@ static unsigned judge_problems(struct findings *f, struct json_object *problems,
     for (size_t i = 0; i < out_length(problems); i++) {
         struct json_object *p = json_object_array_get_idx(problems, i);
 
-        if (strcmp(judge_text(p, "about"), vm) == 0 && strncmp(judge_text(p, "text"), "VM ", 3) == 0) {
+        if (strcmp(judge_text(p, "about"), vm) == 0 && is_of_vm(p)) {
             findings_add(f, WARNING, NULL, "VM", out_is_null(p, "hint") ? NULL : judge_text(p, "hint"), "%s",
                          judge_text(p, "text"));
             found++;
@@ -37,7 +46,7 @@ static unsigned judge_plan(struct findings *f, struct json_object *plan, const c
 
         if (strcmp(judge_text(row, "vm"), vm) == 0 && out_bool(row, "refused")) {
             findings_add(f, WARNING, NULL, "VM", out_is_null(row, "hint") ? hint : judge_text(row, "hint"),
-                         "VM '%s' could not leave %s: %s", vm, owner, judge_text(row, "why"));
+                         "VM '%s' would block a drain of node '%s': %s", vm, owner, judge_text(row, "why"));
             return 1;
         }
     }
@@ -83,8 +92,8 @@ static bool hosts_differ(const struct inspection *in)
 static void judge_models(const struct inspection *in, struct findings *f)
 {
     static const char remedy[] =
-        "clusterctl vm edit: <cpu mode='custom'><model>…</model></cpu> with the newest "
-        "common model (see Processors)";
+        "edit the VM (clusterctl vm edit VM) and set <cpu mode='custom'><model>…</model></cpu> to the newest "
+        "CPU model that all hosts support";
     char hosts[256], names[400] = "";
     unsigned n = 0;
     size_t len = 0;
@@ -100,16 +109,15 @@ static void judge_models(const struct inspection *in, struct findings *f)
             }
         } else if (lacking(in, model, hosts)[0] != '\0') {
             findings_add(f, WARNING, NULL, "processor", remedy,
-                         "VM '%s' has the model %s, which there is not on %s: it cannot run there", vm, model,
-                         hosts);
+                         "VM '%s' uses CPU model %s and cannot run on %s, where that model is not supported",
+                         vm, model, hosts);
         }
     }
     if (n > 0 && hosts_differ(in)) {
-        findings_add(
-            f, WARNING, NULL, "processor", remedy,
-            "%u VMs take the processor of their host, and the hosts' differ, so some moves will not be "
-            "live: %s%s",
-            n, names, n > NAMES_MAX ? "…" : "");
+        findings_add(f, WARNING, NULL, "processor", remedy,
+                     "%u VMs use their host's CPU model, but the hosts have different CPUs, so live "
+                     "migration is not always possible: %s%s",
+                     n, names, n > NAMES_MAX ? "…" : "");
     }
 }
 
@@ -132,6 +140,6 @@ void judge_vms(const struct inspection *in, struct findings *f)
         judge_models(in, f);
     }
     if (bad < n) {
-        findings_add(f, PASSED, NULL, "VMs", NULL, "%zu of %zu could run on another node", n - bad, n);
+        findings_add(f, PASSED, NULL, "VMs", NULL, "%zu of %zu VMs can run on another node", n - bad, n);
     }
 }

@@ -51,7 +51,8 @@ libcore_a_SOURCES = \
 	clusterd/core/fence/disk_fence.c clusterd/core/fence/disk_fence.h \
 	clusterd/core/event.c clusterd/core/event.h \
 	clusterd/core/exclusive.h \
-	clusterd/core/explain.c \
+	clusterd/core/explain.c clusterd/core/explain.h \
+	clusterd/core/explain_node.c clusterd/core/explain_vm.c \
 	clusterd/core/pending_definition.c \
 	clusterd/core/fence/fence.c clusterd/core/fence/fence.h \
 	clusterd/core/fence/verify.c clusterd/core/fence/verify.h \

@@ -6,10 +6,12 @@ libservice_a_SOURCES = \
 	clusterd/service/ipc.c clusterd/service/ipc.h \
 	clusterd/service/keep_times.c \
 	clusterd/service/plan.c clusterd/service/plan.h clusterd/service/plan_storage.c \
+	clusterd/service/problem.h \
 	clusterd/service/request.c clusterd/service/request.h clusterd/service/request_check.c \
 	clusterd/service/serve_alert.c \
 	clusterd/service/serve_arrival.c \
 	clusterd/service/serve_cluster.c \
+	clusterd/service/serve_explain.c \
 	clusterd/service/serve_fence.c \
 	clusterd/service/serve_metrics.c \
 	clusterd/service/serve_network.c \

@@ -58,15 +58,15 @@ uint32_t arg_member_id(const struct call *c, const char *text)
 
 int refuse_unknown_node(struct call *c, const char *name)
 {
-    (void)err_set(c->err, RC_NOT_FOUND, "there is no node '%.63s'", name);
-    err_hint(c->err, "clusterctl node list shows them");
+    (void)err_set(c->err, RC_NOT_FOUND, "node '%.63s' does not exist", name);
+    err_hint(c->err, "to list the nodes: clusterctl node list");
     return RC_NOT_FOUND;
 }
 
 int refuse_unknown(struct call *c, const char *what, const char *name)
 {
-    (void)err_set(c->err, RC_NOT_FOUND, "there is no %s '%s'", what, name);
-    err_hint(c->err, "clusterctl %s list shows them", strcmp(what, "VM") == 0 ? "vm" : what);
+    (void)err_set(c->err, RC_NOT_FOUND, "%s '%s' does not exist", what, name);
+    err_hint(c->err, "to see the existing names: clusterctl %s list", strcmp(what, "VM") == 0 ? "vm" : what);
     return RC_NOT_FOUND;
 }
 
@@ -76,38 +76,6 @@ struct json_object *answer_wrap(const char *key, struct json_object *value)
 
     put_json(o, key, value);
     return o;
-}
-
-/* Who asks why a VM is down must not take what was so before for what is so. */
-static void say_no_quorum(const struct view *v, struct buf *b)
-{
-    struct buf all = BUF_INIT;
-    char text[600], names[400];
-
-    (void)snprintf(text, sizeof text, "no quorum: what follows may be old, for only %s answers\n",
-                   view_who_answers(v, names));
-    buf_raw(&all, text, strlen(text));
-    buf_raw(&all, b->data, b->len);
-    all.failed = all.failed || b->failed;
-    buf_fini(b);
-    *b = all;
-}
-
-int answer_explained(struct call *c, const char *key, const char *name, int rc, struct buf *b,
-                     struct json_object **result)
-{
-    if (rc == 0 && !c->view.quorate) {
-        say_no_quorum(&c->view, b);
-    }
-    if (rc == 0 && b->failed) {
-        rc = err_set(c->err, RC_NO_MEMORY, "out of memory");
-    }
-    if (rc == 0) {
-        *result = answer_wrap(key, json_object_new_string(name));
-        put_json(*result, "text", json_object_new_string_len((const char *)b->data, (int)b->len));
-    }
-    buf_fini(b);
-    return rc;
 }
 
 int fill_word(struct call *c, const char *arg)
@@ -138,7 +106,8 @@ int fill_pairs(struct call *c, const char *arg, const char *prefix)
 
         (void)snprintf(full, sizeof full, "%s%s", prefix, key);
         if (event_put(&c->event, full, json_object_get_string(value)) != 0) {
-            return err_set(c->err, RC_BAD_INPUT, "'%s' is too much for one command", key);
+            return err_set(c->err, RC_BAD_INPUT, "parameter '%s' exceeds the size limit of a single command",
+                           key);
         }
     }
     return 0;

@@ -35,7 +35,8 @@ struct handler {
 /* Of each serve_*.c; each list ends with a NULL name. */
 extern const struct handler cluster_handlers[], node_handlers[], vm_handlers[], volume_handlers[],
     fence_handlers[], rule_handlers[], ops_handlers[], plan_handlers[], vm_edit_handlers[],
-    storage_handlers[], metrics_handlers[], alert_handlers[], witness_handlers[], site_handlers[];
+    storage_handlers[], metrics_handlers[], alert_handlers[], witness_handlers[], site_handlers[],
+    explain_handlers[];
 extern const struct handler *const handlers[]; /* all these lists (handlers.c); ends with NULL */
 /* NULL when there is none. */
 const struct handler *handler_find(const char *name);
@@ -97,9 +98,6 @@ int keep_times_of_cluster(struct call *c);
 
 /* {"key": value} */
 struct json_object *answer_wrap(const char *key, struct json_object *value);
-/* What core_explain_…() wrote into b (freed here), or its error. */
-int answer_explained(struct call *c, const char *key, const char *name, int rc, struct buf *b,
-                     struct json_object **result);
 /* Says that there is none of this name. Returns RC_NOT_FOUND. */
 int refuse_unknown(struct call *c, const char *what, const char *name);
 int refuse_unknown_node(struct call *c, const char *name);

@@ -21,18 +21,6 @@ static int q_node_show(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int q_explain_node(struct call *c, struct json_object **result)
-{
-    const char *name = arg_text(c, "node");
-    struct buf b = BUF_INIT;
-    int rc = core_explain_node(c->view.s, &c->view.world, name, &b);
-
-    if (rc == 0) {
-        view_say_awaited(&c->view, NODE_BIT(arg_node(c, "node")->id), &b);
-    }
-    return answer_explained(c, "node", name, rc, &b, result);
-}
-
 static int c_node_set(struct call *c, struct json_object **result)
 {
     (void)result;
@@ -86,8 +74,8 @@ static int check_addresses(struct call *c)
     const char *addresses = arg_text(c, "address"), *wrong = nodelist_refuses(addresses, "");
 
     if (wrong != NULL) {
-        (void)err_set(c->err, RC_BAD_INPUT, "corosync cannot use '%s': %s", addresses, wrong);
-        err_hint(c->err, "one IP address for each link, separated by commas");
+        (void)err_set(c->err, RC_BAD_INPUT, "corosync cannot use the address '%s': %s", addresses, wrong);
+        err_hint(c->err, "give one IP address for each corosync link, separated by commas");
         return RC_BAD_INPUT;
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -95,8 +83,8 @@ static int check_addresses(struct call *c)
 
         wrong = n != NULL && id != c->event.node ? nodelist_refuses(addresses, n->address) : NULL;
         if (wrong != NULL) {
-            (void)err_set(c->err, RC_BAD_INPUT, "corosync cannot use '%s': %s", addresses, wrong);
-            err_hint(c->err, "node '%s' has '%s'", n->name, n->address);
+            (void)err_set(c->err, RC_BAD_INPUT, "corosync cannot use the address '%s': %s", addresses, wrong);
+            err_hint(c->err, "for comparison, node '%s' uses '%s'", n->name, n->address);
             return RC_BAD_INPUT;
         }
     }
@@ -113,14 +101,15 @@ static int check_daemons(struct call *c)
             (c->view.world.ring & ~c->view.world.members & NODE_BIT(id)) != 0) {
             (void)err_set(
                 c->err, RC_REFUSED,
-                "corosync of node %u, which was removed, still runs: it could not be told of the new one",
+                "corosync is still running on removed node %u, which cannot be updated with the new node",
                 id);
-            err_hint(c->err, "stop it there: systemctl disable --now corosync");
+            err_hint(c->err, "run on that host: systemctl disable --now corosync");
             return RC_REFUSED;
         }
         if (n == NULL && (c->view.world.members & NODE_BIT(id)) != 0) {
-            (void)err_set(c->err, RC_REFUSED, "node %u of the first corosync.conf has not come yet", id);
-            err_hint(c->err, "first start it, or take it out: clusterctl node remove %u", id);
+            (void)err_set(c->err, RC_REFUSED,
+                          "node %u is listed in the initial corosync.conf but has never joined", id);
+            err_hint(c->err, "start that node first, or remove it: clusterctl node remove %u", id);
             return RC_REFUSED;
         }
         if (n == NULL || n->state != NODE_ONLINE) {
@@ -128,13 +117,17 @@ static int check_daemons(struct call *c)
         }
         if ((c->view.world.unstored & NODE_BIT(id)) != 0) {
             (void)err_set(c->err, RC_REFUSED,
-                          "node '%s' cannot write its journal, nor what its corosync is to know", n->name);
-            err_hint(c->err, "make room on its disk, or mend it: see the log of clusterd there");
+                          "node '%s' cannot write its journal or update its corosync.conf", n->name);
+            err_hint(c->err, "free space on that host's disk, or repair the disk; for details, run there: "
+                             "journalctl -u clusterd");
             return RC_REFUSED;
         }
         if ((c->view.world.present & NODE_BIT(id)) == 0) {
-            (void)err_set(c->err, RC_BUSY, "node '%s' is away, and may be back in a moment", n->name);
-            err_hint(c->err, "try again when it is back, or given up: clusterctl node show %s", n->name);
+            (void)err_set(c->err, RC_BUSY, "node '%s' is unreachable, but may rejoin shortly", n->name);
+            err_hint(c->err,
+                     "try again when the node has rejoined or has been declared lost; to check: clusterctl "
+                     "node show %s",
+                     n->name);
             return RC_BUSY;
         }
     }
@@ -148,7 +141,7 @@ static int c_node_add(struct call *c, struct json_object **result)
     (void)fill_subject(c, result);
     c->event.node = id_to_add(c);
     if (c->event.node < 1 || c->event.node > NODES_MAX) {
-        return err_set(c->err, RC_USAGE, "a node's id is 1 to %d", NODES_MAX);
+        return err_set(c->err, RC_USAGE, "the node ID must be from 1 to %d", NODES_MAX);
     }
     rc = check_addresses(c);
     rc = rc != 0 ? rc : check_daemons(c);
@@ -192,7 +185,10 @@ static int q_node_libvirt(struct call *c, struct json_object **result)
     if (here) {
         (void)snprintf(uri, sizeof uri, "%s", ctx->hypervisor);
     } else if (!put_name(template, n->name, uri)) {
-        return err_set(c->err, RC_FAILED, "migration_uri of clusterd.conf does not fit: '%s'", template);
+        return err_set(c->err, RC_FAILED,
+                       "migration_uri in clusterd.conf must contain %%s for the node name, and must not be "
+                       "too long: '%s'",
+                       template);
     }
     *result = answer_wrap("uri", json_object_new_string(uri));
     put_text(*result, "agent", ctx->vm_agent);
@@ -216,7 +212,6 @@ const struct handler node_handlers[] = {
     {"node libvirt", EV_NONE, q_node_libvirt},
     {"node list", EV_NONE, q_node_list},
     {"node show", EV_NONE, q_node_show},
-    {"explain node", EV_NONE, q_explain_node},
     {"node drain", EV_CMD_NODE_DRAIN, c_node},
     {"node resume", EV_CMD_NODE_RESUME, c_node},
     {"node set", EV_CMD_NODE_SET, c_node_set},

@@ -63,53 +63,6 @@ static int q_vm_images(struct call *c, struct json_object **result)
     return rc;
 }
 
-/* "It is off since 14:02 because …" */
-static void say_end(const struct view *v, const struct vm *vm, struct buf *b)
-{
-    char when[32], text[TEXT_SIZE + 256];
-
-    if (view_local_time(vm->end.time_ms, when)) {
-        const struct node *n = state_node(v->s, vm->end.node);
-
-        (void)snprintf(text, sizeof text, "%s %s because %s (%s%s%s)\n",
-                       vm->claims == 0 ? "off since" : "it had ended at", when, vm->end.text,
-                       n != NULL ? "node '" : "its node was removed", n != NULL ? n->name : "",
-                       n != NULL ? "'" : "");
-        buf_raw(b, text, strlen(text));
-    }
-}
-
-static void say_guest(const struct vm *vm, struct buf *b)
-{
-    char when[32], text[128];
-
-    if (vm->guest != GUEST_UNKNOWN && view_local_time(vm->guest_ms, when)) {
-        (void)snprintf(text, sizeof text, "its guest %s since %s\n", guest_key(vm), when);
-        buf_raw(b, text, strlen(text));
-    }
-}
-
-static int q_explain_vm(struct call *c, struct json_object **result)
-{
-    const char *name = arg_text(c, "vm");
-    const struct vm *vm = state_vm(c->view.s, name);
-    struct buf b = BUF_INIT;
-    int rc;
-
-    if (vm != NULL) {
-        say_end(&c->view, vm, &b);
-    }
-    rc = core_explain_vm(c->view.s, &c->view.world, name, &b);
-    if (vm != NULL) {
-        say_guest(vm, &b);
-        view_say_awaited(&c->view, vm_claim_set(vm), &b);
-    }
-    if (rc == RC_NOT_FOUND) {
-        (void)refuse_unknown(c, "VM", name);
-    }
-    return answer_explained(c, "vm", name, rc, &b, result);
-}
-
 _Static_assert(ADMIT_XML_MAX <= EVENT_TEXT_MAX && ADMIT_PATH_SIZE <= PATH_SIZE &&
                    ADMIT_DISKS_MAX <= DISKS_MAX && ADMIT_NETWORKS_MAX <= NETWORKS_MAX,
                "what is admitted fits into the state");
@@ -133,7 +86,7 @@ static int fill_domain(struct call *c, const struct domain_vm *d)
     if (rc == 0 && arg_flag(c, "start")) {
         rc = event_put(e, "start", "1");
     }
-    return rc != 0 ? err_set(c->err, rc, "the domain XML of VM '%s' is too much for one command", d->name)
+    return rc != 0 ? err_set(c->err, rc, "the domain XML of VM '%s' is too large", d->name)
                    : fill_pairs(c, "set", "");
 }
 
@@ -169,8 +122,8 @@ static int check_disk(const struct state *s, const char *name, const char *path,
                    (vm->next != NULL && disks_have(vm->next->disk, vm->next->disks, path));
 
         if (strcmp(vm->name, name) != 0 && has) {
-            (void)err_set(err, RC_REFUSED, "disk '%s' is a disk of VM '%s' already", path, vm->name);
-            err_hint(err, "two VMs must not write to one image: give it a copy of its own");
+            (void)err_set(err, RC_REFUSED, "disk '%s' already belongs to VM '%s'", path, vm->name);
+            err_hint(err, "two VMs must not write to the same disk image; give this VM its own copy");
             return RC_REFUSED;
         }
     }
@@ -227,11 +180,11 @@ static void check_edited(struct call *c, const struct domain_vm *d, const struct
     struct domain old;
 
     if (d->name[0] != '\0' && strcmp(d->name, of->name) != 0) {
-        (void)errs_keep(c->all,
-                        err_set(errs_next(c->all), RC_REFUSED,
-                                "VM '%s' keeps its name, and its definition says '%s'", of->name, d->name));
+        (void)errs_keep(c->all, err_set(errs_next(c->all), RC_REFUSED,
+                                        "VM '%s' cannot be renamed, but the new domain XML has the name '%s'",
+                                        of->name, d->name));
     }
-    if (domain_load(of->xml, strlen(of->xml), "its definition", &old, NULL) == 0) {
+    if (domain_load(of->xml, strlen(of->xml), "the VM's domain XML", &old, NULL) == 0) {
         (void)domain_check_devices(&old, &was);
         domain_fini(&old);
     }
@@ -312,7 +265,7 @@ static int fill_install(struct call *c, const struct domain_vm *d, struct admiss
     in.name = d->name;
     rc = admit(c, first, &in, NULL, xml, len);
     if (rc == 0 && strcmp(first->uuid, d->uuid) != 0) {
-        rc = err_set(c->err, RC_BAD_INPUT, "the file's documents have not the same <uuid>");
+        rc = err_set(c->err, RC_BAD_INPUT, "the two XML documents in the file have different <uuid> values");
     }
     rc = rc != 0 ? rc : fill_domain(c, first);
     rc = rc != 0 ? rc : fill_later(&c->event, d);
@@ -377,10 +330,11 @@ static int check_spare(struct call *c)
         core_spare(s, &c->view.world, vm, c->event.to, &after) != 0 || after.nodes >= wanted) {
         return 0;
     }
-    (void)err_set(c->err, RC_REFUSED,
-                  "VM '%s' would take room that is kept for the loss of %u node%s (spare_nodes)", vm->name,
-                  wanted, wanted == 1 ? "" : "s");
-    err_hint(c->err, "clusterctl vm start --use-spare %s starts it all the same; or make room first",
+    (void)err_set(
+        c->err, RC_REFUSED,
+        "VM '%s' would use failover capacity that is reserved for the loss of %u node%s (spare_nodes)",
+        vm->name, wanted, wanted == 1 ? "" : "s");
+    err_hint(c->err, "free some capacity first, or start the VM anyway: clusterctl vm start --use-spare %s",
              vm->name);
     return RC_REFUSED;
 }
@@ -413,7 +367,8 @@ static int c_vm_leave(struct call *c, struct json_object **result)
 
     if (arg_get(c, "to") != NULL || arg_get(c, "storage") != NULL || arg_get(c, "disks") != NULL ||
         arg_get(c, "mode") != NULL) {
-        return err_set(c->err, RC_USAGE, "a VM goes to another host, or to a node or volume of the cluster");
+        return err_set(c->err, RC_USAGE,
+                       "--to-host cannot be used with --to, --storage, --disk, --live or --quick");
     }
     c->event.kind = EV_CMD_VM_LEAVE;
     (void)fill_subject(c, result);
@@ -431,14 +386,14 @@ static int c_vm_migrate(struct call *c, struct json_object **result)
         return c_vm_leave(c, result);
     }
     if (arg_get(c, "networks") != NULL || arg_get(c, "pool") != NULL || arg_flag(c, "check")) {
-        return err_set(c->err, RC_USAGE, "--network and --pool belong to --to-host");
+        return err_set(c->err, RC_USAGE, "--network and --pool can only be used with --to-host");
     }
     if (arg_get(c, "storage") != NULL || arg_get(c, "disks") != NULL) {
         c->event.kind = EV_CMD_VM_STORAGE;
         return fill_storage(c, arg_text(c, "vm"));
     }
     if (arg_flag(c, "keep")) {
-        return err_set(c->err, RC_USAGE, "--keep belongs to --storage and --disk");
+        return err_set(c->err, RC_USAGE, "--keep can only be used with --storage, --disk or --to-host");
     }
     if (arg_number(c, "limit", 0) != 0 &&
         event_putf(&c->event, "limit", "%llu", (unsigned long long)arg_number(c, "limit", 0)) != 0) {
@@ -450,7 +405,7 @@ static int c_vm_migrate(struct call *c, struct json_object **result)
 static int c_vm_stop(struct call *c, struct json_object **result)
 {
     if (arg_flag(c, "force") && arg_flag(c, "save")) {
-        return err_set(c->err, RC_USAGE, "a VM is stopped by force, or saved, not both");
+        return err_set(c->err, RC_USAGE, "--force and --save cannot be used together");
     }
     c->event.flags = (arg_flag(c, "force") ? EVF_FORCE : 0) | (arg_flag(c, "save") ? EVF_SAVE : 0);
     return fill_subject(c, result);
@@ -460,7 +415,6 @@ const struct handler vm_handlers[] = {
     {"vm list", EV_NONE, q_vm_list},
     {"vm show", EV_NONE, q_vm_show},
     {"vm images", EV_NONE, q_vm_images},
-    {"explain vm", EV_NONE, q_explain_vm},
     {"vm add", EV_CMD_VM_ADD, c_vm_add},
     {"vm remove", EV_CMD_VM_REMOVE, fill_subject},
     {"vm start", EV_CMD_VM_START, c_vm_move},

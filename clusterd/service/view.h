@@ -63,8 +63,5 @@ void view_time(int64_t ms, char out[32]);
 bool view_local_time(int64_t ms, char out[32]);
 /* Without a quorum: "node1, node2"; without corosync only the daemon here, "this node". */
 const char *view_who_answers(const struct view *v, char out[400]);
-/* Until when those of these nodes are waited for that have not come since a cold start, and what ends that.
- */
-void view_say_awaited(const struct view *v, node_set nodes, struct buf *b);
 
 #endif

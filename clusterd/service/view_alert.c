@@ -62,10 +62,11 @@ void view_alert_problems(const struct view *v, struct json_object *list)
             continue;
         }
         if (al->missed > 0) {
-            (void)snprintf(missed, sizeof missed, " (%u were given up)", al->missed);
+            (void)snprintf(missed, sizeof missed, " (%u dropped so far)", al->missed);
         }
-        (void)snprintf(hint, sizeof hint, "mend it, then: clusterctl alert test %s", al->name);
-        view_put_problem(list, al->name, hint, "alert '%s' does not get through%s: %s", al->name,
+        (void)snprintf(hint, sizeof hint, "fix the cause, then run: clusterctl alert test %s", al->name);
+        view_put_problem(list, PROBLEM_ALERT_FAILED, al->name, hint,
+                         "alert '%s' cannot deliver its notifications%s: %s", al->name,
                          al->missed > 0 ? missed : "", al->error);
     }
 }

@@ -25,13 +25,14 @@ static void unverified_problem(const struct view *v, const struct fence_device *
     (void)view_names_text(v, nodes, names, sizeof names);
     if (fence_is_message(f->agent)) {
         (void)snprintf(hint, sizeof hint,
-                       "add a device that switches the power (clusterctl fence add --help), then: "
+                       "add a power fence device (clusterctl fence add --help), then remove this device: "
                        "clusterctl fence remove %s",
                        f->name);
     } else if (refuted) {
         (void)snprintf(hint, sizeof hint,
-                       "check its plug or address (clusterctl fence list), then add the device again with "
-                       "--replace: clusterctl fence add --help");
+                       "check the device's plug or address (clusterctl fence list), then correct it: "
+                       "clusterctl fence add %s --replace --agent %s --nodes NODE KEY=VALUE",
+                       f->name, f->agent);
     } else {
         (void)snprintf(hint, sizeof hint, "%sclusterctl fence test %s",
                        (nodes & fence_nodes_up(v->s)) == 0 ? "when the node is up: "
@@ -41,10 +42,11 @@ static void unverified_problem(const struct view *v, const struct fence_device *
     }
     if (fence_is_message(f->agent) ||
         fence_level_unverified(v->s, (uint32_t)__builtin_ctzll(nodes) + 1, f->level) != NULL) {
-        (void)snprintf(unused, sizeof unused, "; level %u is not used for fencing %s", f->level, names);
+        (void)snprintf(unused, sizeof unused, "; fencing level %u is not used for %s", f->level, names);
     }
-    view_put_problem(list, f->name, hint, "%s%s%s%s (N5)", fence_why_unverified(f, refuted, names, why),
-                     unused, failed ? "; last error: " : "", failed ? f->error : "");
+    view_put_problem(list, PROBLEM_FENCE_DEVICE_UNVERIFIED, f->name, hint, "%s%s%s%s (N5)",
+                     fence_why_unverified(f, refuted, names, why), unused, failed ? "; last error: " : "",
+                     failed ? f->error : "");
 }
 
 /* An operator learns it now, and not when a host is lost. */
@@ -58,13 +60,13 @@ void view_fence_problems(const struct view *v, struct json_object *list)
         const struct fence_device *f = v->s->fence[i];
         node_set unverified = fence_unverified(v->s, f);
 
-        (void)snprintf(hint, sizeof hint, "mend it, then: clusterctl fence test %s", f->name);
+        (void)snprintf(hint, sizeof hint, "fix the device, then: clusterctl fence test %s", f->name);
         if (unverified != 0) {
             unverified_problem(v, f, unverified & f->refuted, true, list);
             unverified_problem(v, f, unverified & ~f->refuted, false, list);
         } else if (f->error[0] != '\0') {
-            view_put_problem(list, f->name, hint, "fence device '%s' failed its last test: %s", f->name,
-                             f->error);
+            view_put_problem(list, PROBLEM_FENCE_DEVICE_FAILED, f->name, hint,
+                             "fence device '%s' failed its last test: %s", f->name, f->error);
         } else if (!f->tested && v->s->level >= 2 && v->s->level < FENCE_VERIFY_LEVEL && len < sizeof names) {
             first = first != NULL ? first : f->name;
             len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", f->name);
@@ -72,6 +74,7 @@ void view_fence_problems(const struct view *v, struct json_object *list)
     }
     if (first != NULL) {
         (void)snprintf(hint, sizeof hint, "clusterctl fence test %s", first);
-        view_put_problem(list, first, hint, "never tested, so it may fail when a host is lost: %s", names);
+        view_put_problem(list, PROBLEM_FENCE_DEVICE_UNVERIFIED, first, hint,
+                         "these fence devices were never tested and may fail when a node is lost: %s", names);
     }
 }

@@ -5,6 +5,8 @@
 #ifndef CLUSTERD_SERVICE_VIEW_IMPL_H
 #define CLUSTERD_SERVICE_VIEW_IMPL_H
 
+#include "core/explain.h"
+#include "service/problem.h"
 #include "service/view.h"
 
 #define VM_PROBLEMS_MAX 50 /* then they are counted: the reasons of thousands take long, and say the same */
@@ -29,8 +31,8 @@ node_set volume_missing(const struct state *s, const struct volume *vol);
 /* "node1, node2" of a set. Returns out. */
 const char *view_names_text(const struct view *v, node_set set, char *out, size_t size);
 /* Adds a problem to their list. about: the object's name; hint may be NULL. */
-void view_put_problem(struct json_object *list, const char *about, const char *hint, const char *fmt, ...)
-    __attribute__((format(printf, 4, 5)));
+void view_put_problem(struct json_object *list, enum problem problem, const char *about, const char *hint,
+                      const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 
 /* A disk of the VM lies there. */
 bool view_is_on_volume(const struct state *s, const struct vm *vm, const struct volume *vol);
@@ -46,6 +48,8 @@ struct json_object *view_problems(const struct view *v);
 
 /* view_problem_node.c */
 void view_node_problems(const struct view *v, struct json_object *list);
+/* A blocker for each of these nodes that has not joined since a cold start. */
+void view_explain_awaited(const struct view *v, node_set nodes, const struct explanation *e);
 
 /* view_stall.c: operations without progress, as problems and as their number; and of a cancelled operation,
  * what it still waits for. */
@@ -61,8 +65,9 @@ void view_replica_problems(const struct view *v, struct json_object *list);
 /* view_quorum.c: nodes that do not reach the witness, though it votes: left alone with half of the votes they
  * stop. */
 node_set view_far_from_witness(const struct view *v);
-/* What a witness would change, and how to have one; false: nothing, or there is one. */
-bool view_witness_advice(const struct view *v, char *text, size_t size, char *hint, size_t hint_size);
+/* What a witness would change, and how to have one. Returns the number of voting nodes; 0: it would change
+ * nothing, or there is one. */
+unsigned view_witness_advice(const struct view *v, char *text, size_t size, char *hint, size_t hint_size);
 /* A11: a half of the votes suffices, for corosync-qnetd chooses one. */
 bool view_half_goes_on(const struct view *v);
 /* view_spare.c: whether it can be said how many nodes may be lost; the same as members of the cluster; and

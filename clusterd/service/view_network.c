@@ -68,14 +68,18 @@ void view_network_problems(const struct view *v, struct json_object *list)
 
         choices_text(NETWORK_ROLES, n->roles, text);
         if (down != 0) {
-            view_put_problem(list, n->name, "look at its cable, its switch port and its interface there",
+            view_put_problem(list, PROBLEM_NETWORK_DOWN, n->name,
+                             "check the cable, the switch port and the interface on those nodes: ip link",
                              "network '%s' (%s) is down on %s", n->name, text,
                              view_names_text(v, down, names, sizeof names));
         }
         if (missing != 0 && (n->roles & ROLE_MIGRATION) != 0) {
-            (void)snprintf(hint, sizeof hint,
-                           "give each an address in %s; live migrations go another way till then", n->subnet);
-            view_put_problem(list, n->name, hint, "network '%s' (%s) is missing on %s", n->name, text,
+            (void)snprintf(
+                hint, sizeof hint,
+                "give each of those nodes an address in %s; until then, live migrations use another network",
+                n->subnet);
+            view_put_problem(list, PROBLEM_NETWORK_MISSING, n->name, hint,
+                             "network '%s' (%s) has no IP address on %s", n->name, text,
                              view_names_text(v, missing, names, sizeof names));
         }
     }

@@ -7,15 +7,19 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/units.h"
+#include "core/state_edit.h"
+
 /* The journal's own space is reserved, so a full disk shows here first. */
 static void trail_problem(const struct view *v, struct json_object *list)
 {
     const char *why = v->shell != NULL ? shell_trail_error(v->shell) : NULL;
 
     if (why != NULL) {
-        view_put_problem(list, v->cluster,
-                         "make room on this host's disk, or mend it: see the log of clusterd",
-                         "what happens is not recorded on this node: %s", why);
+        view_put_problem(list, PROBLEM_HISTORY_UNWRITABLE, v->cluster,
+                         "free space in /var/lib/clusterd on this host, or repair its disk; for details: "
+                         "journalctl -u clusterd",
+                         "this node cannot write its event history: %s", why);
     }
 }
 
@@ -29,18 +33,19 @@ static void witness_problem(const struct view *v, struct json_object *list)
         return;
     }
     if (err.rc == 0 && status.slow_ms != 0) {
-        view_put_problem(
-            list, v->cluster, "look at its storage, and at the way to it",
-            "the witness is slow: an answer takes %.1f s, and a node that is left alone waits for "
-            "several before it goes on",
-            (double)status.slow_ms / 1e3);
+        view_put_problem(list, PROBLEM_WITNESS_SLOW, v->cluster,
+                         "check the witness storage and this host's connection to it; for the witness "
+                         "location: clusterctl quorum witness",
+                         "the witness is slow: each request takes %s, which delays failover when a node "
+                         "needs the witness vote",
+                         duration_text(status.slow_ms).text);
     } else if (err.rc != 0) {
-        view_put_problem(
-            list, v->cluster,
-            err.hint[0] != '\0' ? err.hint
-                                : "look at its storage; or put it elsewhere: clusterctl quorum witness "
-                                  "remove, then add",
-            "the witness cannot be used from this node, which has to do without its vote: %s", err.msg);
+        view_put_problem(list, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
+                         err.hint[0] != '\0'
+                             ? err.hint
+                             : "check the witness storage; to move the witness: clusterctl quorum witness "
+                               "remove; then: clusterctl quorum witness add VOLUME",
+                         "this node cannot use the witness and does not get its vote: %s", err.msg);
     }
 }
 
@@ -52,8 +57,9 @@ static void far_problem(const struct view *v, struct json_object *list)
 
     if (far != 0) {
         view_put_problem(
-            list, v->cluster, "clusterctl status says there why",
-            "the witness is not reached from %s, which would have no quorum without the other nodes",
+            list, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
+            "to see the cause, run on each of those nodes: clusterctl status",
+            "the witness is unreachable from %s, which would lose quorum if the other nodes failed",
             view_names_text(v, far, names, sizeof names));
     }
 }
@@ -63,9 +69,9 @@ static void lone_vote_problem(const struct view *v, struct json_object *list)
 {
     char text[200], hint[NAME_SIZE + 64];
 
-    if (v->quorate && v->s->volumes > 0 && view_witness_advice(v, text, sizeof text, hint, sizeof hint) &&
-        strncmp(text, "two ", 4) == 0) {
-        view_put_problem(list, v->cluster, hint, "%s", text);
+    if (v->quorate && v->s->volumes > 0 &&
+        view_witness_advice(v, text, sizeof text, hint, sizeof hint) == 2) {
+        view_put_problem(list, PROBLEM_NO_WITNESS, v->cluster, hint, "%s", text);
     }
 }
 
@@ -76,11 +82,11 @@ static void slow_ring_problem(const struct view *v, struct json_object *list)
 
     if (ms != 0) {
         view_put_problem(
-            list, v->cluster,
-            "set token and token_coefficient in each node's corosync.conf, then: corosync-cfgtool -R",
-            "corosync needs up to %u s to take a dead host out of its ring: until then nothing of it "
-            "starts elsewhere, and a node without quorum ends its VMs later than no_quorum_timeout_ms says",
-            (ms + 999) / 1000);
+            list, PROBLEM_SLOW_FAILURE_DETECTION, v->cluster,
+            "lower token and token_coefficient in corosync.conf on every node, then run: corosync-cfgtool -R",
+            "corosync takes up to %s to detect a failed node; this delays failover, and a node without "
+            "quorum stops its VMs later than no_quorum_timeout_ms specifies",
+            duration_text(ms).text);
     }
 }
 
@@ -90,8 +96,10 @@ static void vms_end_problem(const struct view *v, struct json_object *list)
     const char *what = v->shell != NULL && !v->quorate ? shell_vms_end(v->shell) : NULL;
 
     if (what != NULL) {
-        view_put_problem(list, v->cluster, "mend its way to the other nodes",
-                         "this node has heard no majority for too long: %s", what);
+        view_put_problem(
+            list, PROBLEM_SELF_FENCING, v->cluster,
+            "restore the network connection to the other nodes; to see which are missing: clusterctl quorum",
+            "this node has been without quorum for too long: %s", what);
     }
 }
 
@@ -107,13 +115,12 @@ static void unwatched_problem(const struct view *v, struct json_object *list)
         without |= n != NULL && n->state == NODE_ONLINE && n->armed_ms == 0 ? NODE_BIT(id) : 0;
     }
     if (v->s->opt.no_quorum == NO_QUORUM_RESET && v->s->disarm.index == 0 && without != 0) {
-        view_put_problem(
-            list, v->cluster,
-            "name its watchdog in /etc/clusterd/clusterd.conf; or: clusterctl option set "
-            "no_quorum=stop",
-            "no_quorum is reset, and no watchdog is in use on %s: without quorum its VMs are shut "
-            "down instead",
-            view_names_text(v, without, names, sizeof names));
+        view_put_problem(list, PROBLEM_NO_WATCHDOG, v->cluster,
+                         "set 'watchdog' in /etc/clusterd/clusterd.conf on those nodes, or run: clusterctl "
+                         "option set no_quorum=stop",
+                         "no_quorum=reset needs a watchdog, but none is in use on %s; if quorum is lost, VMs "
+                         "there are shut down instead",
+                         view_names_text(v, without, names, sizeof names));
     }
 }
 
@@ -124,10 +131,10 @@ static void odd_quorum_problem(const struct view *v, struct json_object *list)
 
     if (odd != NULL && v->s->term != 0) {
         view_put_problem(
-            list, v->cluster,
-            "take it out of corosync.conf on every node, then drain, restart corosync and undrain one after "
-            "the other",
-            "corosync's quorum is not the majority of the nodes: %s", odd->msg);
+            list, PROBLEM_UNSAFE_QUORUM_SETTING, v->cluster,
+            "remove that setting from corosync.conf on every node. Then, one node at a time: clusterctl node "
+            "drain NODE; systemctl restart corosync; clusterctl node resume NODE",
+            "corosync is not configured to require a majority of the nodes for quorum: %s", odd->msg);
     }
 }
 
@@ -144,10 +151,10 @@ static void disarmed_problem(const struct view *v, struct json_object *list)
     if (p->ms != 0) {
         (void)view_local_time(p->since_ms + p->ms, until);
     }
-    view_put_problem(
-        list, v->cluster, "clusterctl arm",
-        "high availability is paused by %s since %s%s%s: nothing is fenced or started again by itself",
-        p->by[0] ? p->by : "root", since, until[0] ? ", until " : "", until);
+    view_put_problem(list, PROBLEM_HA_PAUSED, v->cluster, "to resume high availability: clusterctl arm",
+                     "high availability is paused (by %s, since %s%s%s): lost nodes are not fenced and VMs "
+                     "are not restarted automatically",
+                     p->by[0] ? p->by : "root", since, until[0] ? ", until " : "", until);
 }
 
 /* A13: some nodes can do more than the cluster uses, because others cannot yet. */
@@ -170,9 +177,11 @@ static void level_problem(const struct view *v, struct json_object *list)
         old |= n != NULL && n->feature_level < newest ? NODE_BIT(id) : 0;
     }
     if (newest > v->s->level && old != 0) {
-        view_put_problem(list, v->cluster, "install the new version there: the level rises by itself then",
-                         "the cluster uses feature level %u of %u: an older version runs on %s", v->s->level,
-                         newest, view_names_text(v, old, names, sizeof names));
+        view_put_problem(
+            list, PROBLEM_MIXED_VERSIONS, v->cluster,
+            "upgrade clusterd on those nodes; the feature level then rises automatically",
+            "the cluster uses feature level %u instead of %u, because an older clusterd version runs on %s",
+            v->s->level, newest, view_names_text(v, old, names, sizeof names));
     }
 }
 
@@ -198,13 +207,16 @@ static void amiss_problem(const struct view *v, struct waits *waits, const struc
                           struct json_object *list)
 {
     const char *why = core_waits_of(waits, vm);
+    bool leaving = is_leaving(v, vm);
     char hint[160];
 
     if (why[0] != '\0' || vm->error[0] != '\0') {
         (void)snprintf(hint, sizeof hint, "clusterctl explain vm %s", vm->name);
-        view_put_problem(list, vm->name, hint, "VM '%s' is %s%s: %s", vm->name, vm_state_key(v->s, vm),
-                         is_leaving(v, vm) ? ", and cannot leave its node" : "",
-                         why[0] != '\0' ? why : vm->error);
+        view_put_problem(list, leaving ? PROBLEM_VM_BLOCKS_DRAIN : PROBLEM_VM_NOT_RUNNING, vm->name, hint,
+                         "VM '%s' %s (state: %s): %s", vm->name,
+                         leaving ? "cannot leave its node, which is being drained"
+                                 : "should be running but is not",
+                         vm_state_key(v->s, vm), why[0] != '\0' ? why : vm->error);
     }
 }
 
@@ -216,51 +228,72 @@ static bool is_bound(const struct view *v, const struct vm *vm)
     return vm->fixed[0] != '\0' || (vm_is_tied(v->s, vm, &to, NULL) && !view_image_is_deleted(vm));
 }
 
+static void tied_hint(const struct view *v, const struct vm *vm, char hint[TEXT_SIZE])
+{
+    if (vm->disk_only_on != 0) {
+        text_format(
+            hint, TEXT_SIZE,
+            "move the disk back to a cluster volume while the VM runs: virsh blockcopy %s DISK NEW_FILE "
+            "--wait --pivot; or merge a snapshot: virsh blockcommit %s DISK --active --pivot",
+            vm->name, vm->name);
+    } else if (vm_device(v->s, vm) != NULL) {
+        text_format(hint, TEXT_SIZE,
+                    "connect the same storage to every host; to choose the node that has the right disk: "
+                    "clusterctl vm start %s --node NODE",
+                    vm->name);
+    } else {
+        text_format(hint, TEXT_SIZE,
+                    "provide the same resource on every host, or move the file or directory to a cluster "
+                    "volume; to see what each node lacks: clusterctl explain vm %s",
+                    vm->name);
+    }
+}
+
 static void bound_problem(const struct view *v, const struct vm *vm, struct json_object *list)
 {
-    char why[TEXT_SIZE], names[400];
+    const struct node *owner = state_node(v->s, vm->owner);
+    char why[TEXT_SIZE], hint[TEXT_SIZE], names[400];
     node_set to;
 
     if (vm_is_tied(v->s, vm, &to, why)) {
-        view_put_problem(list, vm->name,
-                         vm->disk_only_on != 0 ? "while it runs, bring it back to a volume: virsh blockcopy "
-                                                 "--pivot, or for a snapshot virsh blockcommit --pivot"
-                         : vm_device(v->s, vm) != NULL
-                             ? "connect the same storage to each host; clusterctl vm start VM "
-                               "--node NODE says which disk is meant"
-                             : "give each host the same; a file or a folder can be on a volume instead",
-                         "VM '%s' can run on %s%s: %s", vm->name,
-                         to != 0 ? view_names_text(v, to, names, sizeof names) : "no node",
-                         to != 0 ? " only" : "", why);
+        tied_hint(v, vm, hint);
+        view_put_problem(list, PROBLEM_VM_TIED_TO_HOST, vm->name, hint, "VM '%s' %s%s: %s", vm->name,
+                         to != 0 ? "can run only on " : "cannot run on any node",
+                         view_names_text(v, to, names, sizeof names), why);
     }
     if (vm->fixed[0] != '\0') {
-        view_put_problem(list, vm->name,
-                         "a drain leaves it there; with --blocked shutdown it ends it, to start it elsewhere",
-                         "VM '%s' can neither move live nor be saved: %s", vm->name, vm->fixed);
+        text_format(hint, sizeof hint,
+                    "a drain cannot move this VM; to shut it down and restart it on another node: clusterctl "
+                    "node drain %s --blocked shutdown",
+                    owner != NULL ? owner->name : "NODE");
+        view_put_problem(list, PROBLEM_VM_CANNOT_MIGRATE, vm->name, hint,
+                         "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
     }
 }
 
 static void restart_problem(const struct vm *vm, struct json_object *list)
 {
-    char hint[2 * NAME_SIZE + 80];
+    char hint[TEXT_SIZE];
 
     (void)snprintf(hint, sizeof hint,
-                   "when it suits its users: clusterctl vm stop %s; clusterctl vm start %s", vm->name,
-                   vm->name);
-    view_put_problem(list, vm->name, hint, "VM '%s' needs a restart: %s%s", vm->name, vm->restart,
-                     vm->stuck_live ? "; it does not move live before that" : "");
+                   "when downtime is acceptable: clusterctl vm stop %s; then: clusterctl vm start %s",
+                   vm->name, vm->name);
+    view_put_problem(list, PROBLEM_VM_NEEDS_RESTART, vm->name, hint, "VM '%s' needs a restart: %s%s",
+                     vm->name, vm->restart,
+                     vm->stuck_live ? "; live migration is not possible until then" : "");
 }
 
 static void guest_problem(const struct vm *vm, struct json_object *list)
 {
-    char hint[2 * NAME_SIZE + 100], since[32] = "?";
+    char hint[TEXT_SIZE], since[32] = "?";
 
     (void)view_local_time(vm->guest_ms, since);
-    (void)snprintf(
-        hint, sizeof hint,
-        "look at its console; clusterctl vm reset %s resets it, and vm set %s on_hang=reset each time",
-        vm->name, vm->name);
-    view_put_problem(list, vm->name, hint, "the guest of VM '%s' hangs since %s", vm->name, since);
+    (void)snprintf(hint, sizeof hint,
+                   "check the VM's console; to reset the VM: clusterctl vm reset %s; to reset it "
+                   "automatically in future: clusterctl vm set %s on_hang=reset",
+                   vm->name, vm->name);
+    view_put_problem(list, PROBLEM_GUEST_HUNG, vm->name, hint,
+                     "the guest OS of VM '%s' has not responded since %s", vm->name, since);
 }
 
 static void vm_problems(const struct view *v, struct json_object *list)
@@ -293,9 +326,9 @@ static void vm_problems(const struct view *v, struct json_object *list)
     }
     core_waits_free(waits);
     if (more > 0) {
-        view_put_problem(list, v->cluster,
-                         "clusterctl vm list shows them, clusterctl explain vm NAME says why",
-                         "%u more VMs are not as they should be", more);
+        view_put_problem(list, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
+                         "to list all VMs: clusterctl vm list; for details of one: clusterctl explain vm VM",
+                         "%u more VMs have problems", more);
     }
 }
 
@@ -325,14 +358,17 @@ static void stranger_problems(const struct view *v, struct json_object *list)
             (void)snprintf(name, sizeof name, "node %u", id);
         }
         if (v->journal != NULL && journal_is_foreign(v->journal, id)) {
-            view_put_problem(
-                list, name,
-                "on the node whose cluster is to be given up, with all that was configured there: "
-                "systemctl stop clusterd, move /var/lib/clusterd/clusterd.* away, systemctl start "
-                "clusterd; if the other cluster does not know it: clusterctl node add",
-                "%s belongs to another cluster, and this one does not listen to it", name);
+            view_put_problem(list, PROBLEM_NODE_IN_OTHER_CLUSTER, name,
+                             "to discard one of the two clusters and all its configuration, run on its node: "
+                             "systemctl stop clusterd; move /var/lib/clusterd/clusterd.* to another "
+                             "directory; systemctl start clusterd. If the remaining cluster does not list "
+                             "that node: clusterctl node add NODE --address ADDRESS",
+                             "%s belongs to another cluster, so this cluster ignores it", name);
         } else if (refusal != NULL && (n == NULL || (n->state != NODE_ONLINE && n->state != NODE_JOINING))) {
-            view_put_problem(list, name, refusal->hint, "%s cannot join: %s", name, refusal->msg);
+            view_put_problem(list, PROBLEM_NODE_CANNOT_JOIN, name,
+                             refusal->hint[0] != '\0' ? refusal->hint
+                                                      : "check the log on that host: journalctl -u clusterd",
+                             "%s cannot join the cluster: %s", name, refusal->msg);
         }
     }
 }
@@ -345,26 +381,31 @@ struct json_object *view_problems(const struct view *v)
     if (!v->quorate && v->s->term == 0) { /* it knows of no cluster at all */
         const struct err *odd = v->shell != NULL ? shell_odd_quorum(v->shell) : NULL;
 
-        view_put_problem(list, v->cluster,
-                         odd != NULL ? odd->hint
-                                     : "clusterctl cluster create begins one with the nodes that are here",
-                         "no quorum: %s", v->problem);
+        view_put_problem(
+            list, PROBLEM_NO_CLUSTER, v->cluster,
+            odd != NULL
+                ? odd->hint
+                : "to create a new cluster from the nodes that are present: clusterctl cluster create",
+            "no quorum: %s", v->problem);
     } else if (!v->quorate && v->shell != NULL && shell_is_removed(v->shell)) {
-        view_put_problem(list, v->cluster, "clusterctl cluster join, on one of its nodes, takes it in again",
-                         "%s; what is shown here is as it was then", v->problem);
+        view_put_problem(list, PROBLEM_NODE_REMOVED, v->cluster,
+                         "to add this host again, run on a node of the cluster: clusterctl cluster join HOST",
+                         "%s; this status is from before the removal", v->problem);
     } else if (!v->quorate) {
         view_put_problem(
-            list, v->cluster,
-            v->world.present == 0 ? "look at this host: systemctl status corosync"
-                                  : "clusterctl quorum shows the votes",
-            "no quorum: %s; commands are refused, and what is shown here may be old: only %s answers",
+            list, PROBLEM_NO_QUORUM, v->cluster,
+            v->world.present == 0 ? "check corosync on this host: systemctl status corosync"
+                                  : "to see the votes: clusterctl quorum",
+            "no quorum: %s; changes are refused, and this status may be out of date (reachable nodes: %s)",
             v->problem, view_who_answers(v, names));
     } else if (v->s->startup && v->s->level < 2 && incomplete(v->s)) { /* else: absent_problem() */
-        view_put_problem(list, v->cluster, NULL,
-                         "the cluster has just started: absent nodes get time to come");
+        view_put_problem(list, PROBLEM_CLUSTER_STARTING, v->cluster,
+                         "to see which nodes are missing: clusterctl node list",
+                         "the cluster has just started and is waiting for the remaining nodes to join");
     }
     if (v->shell != NULL && shell_alarm(v->shell)[0] != '\0') {
-        view_put_problem(list, v->cluster, "restart clusterd on the node that is wrong", "%s",
+        view_put_problem(list, PROBLEM_STATE_MISMATCH, v->cluster,
+                         "on the node whose state differs, run: systemctl restart clusterd", "%s",
                          shell_alarm(v->shell));
     }
     trail_problem(v, list);

@@ -38,12 +38,13 @@ static void deleted_problem(const struct vm *vm, struct json_object *list)
     struct image_entry entry;
 
     if (vm->claims == 0 && find_deleted(vm, &entry)) {
-        (void)snprintf(
-            hint, sizeof hint,
-            "put the file back; or restore a backup: clusterctl vm remove %s; clusterctl vm restore DIR",
-            vm->name);
-        view_put_problem(list, vm->name, hint, "VM '%s' cannot start: image '%s' of disk %s was deleted",
-                         vm->name, entry.path, entry.target);
+        (void)snprintf(hint, sizeof hint,
+                       "put the file back, or replace the VM with a backup: clusterctl vm remove %s; then: "
+                       "clusterctl vm restore DIR",
+                       vm->name);
+        view_put_problem(list, PROBLEM_VM_IMAGE_DELETED, vm->name, hint,
+                         "VM '%s' cannot start: image '%s' of disk %s was deleted", vm->name, entry.path,
+                         entry.target);
     }
 }
 
@@ -58,13 +59,12 @@ static void last_copy_problem(const struct view *v, const struct vm *vm, struct 
     }
     volume = vm_volume(v->s, lost.path);
     (void)snprintf(hint, sizeof hint,
-                   "%s; then give the VM a new file there while it runs: virsh blockcopy %s %s "
-                   "%s/%s-%s.rescued --wait --pivot; "
-                   "or discard its data with clusterctl vm stop --force %s",
+                   "%s; then copy the disk to a new file while the VM runs: virsh blockcopy %s %s "
+                   "%s/%s-%s.rescued --wait --pivot; or, to discard the data: clusterctl vm stop --force %s",
                    backup, vm->name, lost.target, volume != NULL ? volume->path : "/var/tmp", vm->name,
                    lost.target, vm->name);
-    view_put_problem(list, vm->name, hint, "VM '%s' loses disk %s when it stops: %s", vm->name, lost.target,
-                     why);
+    view_put_problem(list, PROBLEM_VM_HOLDS_LAST_COPY, vm->name, hint,
+                     "VM '%s' will lose disk %s when it stops: %s", vm->name, lost.target, why);
 }
 
 static const struct vm *user_of(const struct state *s, const char *path)
@@ -88,19 +88,20 @@ static void overlay_problem(const struct view *v, const struct vm *vm, struct js
         const struct vm *clone = entry.kind == IMAGE_OVERLAY ? user_of(v->s, entry.path) : NULL;
 
         if (clone != NULL && clone != vm) {
-            (void)snprintf(hint, sizeof hint, "create that disk again, or: clusterctl vm remove %s",
-                           clone->name);
-            view_put_problem(list, clone->name, hint,
+            (void)snprintf(hint, sizeof hint,
+                           "create that disk again, or remove the VM: clusterctl vm remove %s", clone->name);
+            view_put_problem(list, PROBLEM_OVERLAY_CORRUPT, clone->name, hint,
                              "disk '%s' of VM '%s' is probably corrupt: VM '%s' writes to its backing file",
                              entry.path, clone->name, vm->name);
             return;
         }
         if (entry.kind == IMAGE_OVERLAY && clone == NULL) {
-            (void)snprintf(hint, sizeof hint, "it blocks nothing; if you do not need its data: rm '%s'",
-                           entry.path);
-            view_put_problem(list, vm->name, hint,
-                             "overlay '%s' is left over: VM '%s' writes to its backing file (disk %s)",
-                             entry.path, vm->name, entry.target);
+            (void)snprintf(hint, sizeof hint,
+                           "the overlay blocks nothing; if you do not need its data: rm '%s'", entry.path);
+            view_put_problem(
+                list, PROBLEM_OVERLAY_LEFT_OVER, vm->name, hint,
+                "overlay '%s' is no longer valid, because VM '%s' writes to its backing file (disk %s)",
+                entry.path, vm->name, entry.target);
             return;
         }
     }
@@ -120,11 +121,11 @@ void view_image_problems(const struct view *v, struct json_object *list)
 
         if (view_start_is_refused(vm)) {
             (void)snprintf(hint, sizeof hint,
-                           "put the newest image back, or name it with clusterctl vm edit %s; to start from "
-                           "this one: clusterctl --yes vm start %s",
+                           "put the newest image back, or point the VM to it: clusterctl vm edit %s; to "
+                           "start from the current image anyway: clusterctl --yes vm start %s",
                            vm->name, vm->name);
-            view_put_problem(list, vm->name, hint, "VM '%s' is not started automatically: %s", vm->name,
-                             vm->images.refusal);
+            view_put_problem(list, PROBLEM_VM_IMAGE_OUTDATED, vm->name, hint,
+                             "VM '%s' is not started automatically: %s", vm->name, vm->images.refusal);
         } else if (json_object_array_length(list) < most) {
             overlay_problem(v, vm, list);
         }

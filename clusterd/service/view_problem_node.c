@@ -1,4 +1,5 @@
 /* view_problem_node.c - what is wrong with nodes. */
+#include "common/units.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "service/view_impl.h"
@@ -18,7 +19,7 @@ static bool has_fence_device(const struct state *s, uint32_t node)
 
 static const char *who_waits(unsigned n, char out[32])
 {
-    (void)snprintf(out, 32, n == 1 ? "%u VM waits" : "%u VMs wait", n);
+    (void)snprintf(out, 32, n == 1 ? "%u VM is waiting" : "%u VMs are waiting", n);
     return out;
 }
 
@@ -28,74 +29,92 @@ static void unclean_problem(const struct view *v, const struct node *n, struct j
     bool fencing = strcmp(node_state_key(v->s, n), "fencing") == 0;
     bool failed = n->fence_tries > 0 && n->error[0] != '\0'; /* an agent may take as long as its device */
     unsigned waiting = view_vms_on(v->s, n->id);
-    char wait[TEXT_SIZE + 96], hint[200], vms[32];
+    char wait[TEXT_SIZE + 128], hint[200], vms[32];
 
-    (void)snprintf(hint, sizeof hint, "when its power is off for certain: clusterctl node confirm-down %s",
-                   n->name);
+    (void)snprintf(hint, sizeof hint,
+                   "if you are sure that the host is powered off: clusterctl node confirm-down %s", n->name);
     if (fencing && failed) {
-        (void)snprintf(wait, sizeof wait, "it is being fenced (try %u): %s", n->fence_tries + 1, n->error);
+        (void)snprintf(wait, sizeof wait, "fencing is in progress (attempt %u); last error: %s",
+                       n->fence_tries + 1, n->error);
     } else if (fencing) {
-        (void)snprintf(wait, sizeof wait, "it is being fenced (try 1)");
+        (void)snprintf(wait, sizeof wait, "fencing is in progress (attempt 1)");
+        (void)snprintf(hint, sizeof hint,
+                       "wait for the result; to follow it: clusterctl events --follow --node %s", n->name);
     } else if (!fence_is_possible(v->s, n->id) && n->armed_ms != 0) {
-        (void)snprintf(wait, sizeof wait, "its own watchdog resets it within %.1f s of its loss",
-                       core_takeover_ms(v->s, n) / 1e3);
+        (void)snprintf(wait, sizeof wait, "its watchdog resets it within %s of the loss",
+                       duration_text(core_takeover_ms(v->s, n)).text);
     } else if (!has_fence_device(v->s, n->id)) {
-        (void)snprintf(wait, sizeof wait, "no fence device reaches it, so it waits for an operator");
-    } else if (!fence_is_possible(v->s, n->id)) {
-        (void)snprintf(wait, sizeof wait, "no verified fence device reaches it, so it waits for an operator");
-    } else if (node_is_cut_off(v->s, n->id)) {
-        (void)snprintf(wait, sizeof wait, "%.300s, so only what has all its files there starts elsewhere%s",
-                       n->error, n->ended ? "" : " once the node has had time to end it");
-    } else if (v->s->disarm.index != 0 && !n->fence_wanted) {
         (void)snprintf(wait, sizeof wait,
-                       "high availability is paused, so it is not fenced before it is armed");
+                       "it has no fence device, so an operator must confirm that it is powered off");
+    } else if (!fence_is_possible(v->s, n->id)) {
+        (void)snprintf(wait, sizeof wait,
+                       "it has no verified fence device, so an operator must confirm that it is powered off");
+    } else if (node_is_cut_off(v->s, n->id)) {
+        (void)snprintf(wait, sizeof wait,
+                       "%.300s; only VMs stored entirely on the fenced disks restart on other nodes%s",
+                       n->error, n->ended ? "" : ", after the lost node has had time to stop them");
+    } else if (v->s->disarm.index != 0 && !n->fence_wanted) {
+        (void)snprintf(wait, sizeof wait, "it is not fenced while high availability is paused");
     } else if (n->patience == PATIENCE_RUNS) {
         (void)snprintf(wait, sizeof wait,
-                       "half of the nodes or more were lost at once, so the network may have failed; it gets "
-                       "%u s to come back before it is fenced",
-                       v->s->opt.outage_grace_ms / 1000);
+                       "at least half of the nodes were lost together, which suggests a network failure; "
+                       "fencing is delayed by %s",
+                       duration_text(v->s->opt.outage_grace_ms).text);
     } else if (n->error[0] != '\0') {
-        (void)snprintf(wait, sizeof wait, "fencing failed %u time%s: %s; it is tried again", n->fence_tries,
+        (void)snprintf(wait, sizeof wait, "fencing failed %u time%s and will be retried: %s", n->fence_tries,
                        n->fence_tries == 1 ? "" : "s", n->error);
     } else {
-        (void)snprintf(wait, sizeof wait, "it waits to be fenced");
+        (void)snprintf(wait, sizeof wait, "fencing has not started yet");
     }
-    view_put_problem(
-        list, n->name, fencing && !failed ? NULL : hint, "node '%s' is lost%s: %s; %s for that", n->name,
-        (v->world.beating & NODE_BIT(n->id)) != 0 ? " (cut off, and alive: it writes to the witness)" : "",
-        wait, who_waits(waiting, vms));
+    view_put_problem(list, PROBLEM_NODE_LOST, n->name, hint, "node '%s' is lost%s: %s; %s", n->name,
+                     (v->world.beating & NODE_BIT(n->id)) != 0
+                         ? " (unreachable, but still running: it writes to the witness)"
+                         : "",
+                     wait, who_waits(waiting, vms));
 }
 
 /* Beside whatever else there is to say of it. */
 static void unsteady_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
-    char hint[200];
+    char hint[300];
 
-    (void)snprintf(hint, sizeof hint, "find out why, then: clusterctl node resume %s", n->name);
-    view_put_problem(list, n->name, hint,
-                     "node '%s' was lost again and again: for %u min after its last loss it gets no VMs that "
-                     "other nodes can take",
-                     n->name, v->s->opt.unsteady_window_ms / 60000);
+    (void)snprintf(
+        hint, sizeof hint,
+        "find and fix the cause (clusterctl events --node %s), then run: clusterctl node resume %s", n->name,
+        n->name);
+    view_put_problem(list, PROBLEM_NODE_UNSTABLE, n->name, hint,
+                     "node '%s' was lost repeatedly; for %s after the last loss, it gets only VMs that no "
+                     "other node can run",
+                     n->name, duration_text(v->s->opt.unsteady_window_ms).text);
 }
 
 /* It is there and cannot do its part. */
 static void ailing_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     node_set bit = NODE_BIT(n->id);
-    const char *hint =
-        (v->world.stopped & bit) != 0
-            ? "start it there: systemctl start clusterd. Until then a VM that ends there stays down"
-        : (v->world.observing & bit) != 0 ? "look at its log, mend it, then there: systemctl restart clusterd"
-        : (v->world.unstored & bit) != 0
-            ? "on that host, free space in /var/lib/clusterd or repair its disk; journalctl -u clusterd "
-              "shows "
-              "the error. Its VMs cannot be migrated until then. Do not reboot other nodes meanwhile: on a "
-              "read-only file system corosync exits when the membership changes"
-        : (v->world.blind & bit) != 0 ? "look there: systemctl status libvirtd"
-                                      : "look at its log, and at its libvirtd";
+    enum problem problem = PROBLEM_NODE_UNRESPONSIVE;
+    const char *hint = "check the logs on that host: journalctl -u clusterd -u libvirtd";
 
-    view_put_problem(list, n->name, hint, "node '%s' gets no VMs, and what runs there is left alone: %s",
-                     n->name, core_ailment(&v->world, n->id));
+    if ((v->world.stopped & bit) != 0) {
+        problem = PROBLEM_DAEMON_STOPPED;
+        hint =
+            "run on that host: systemctl start clusterd; until then, VMs that stop there are not restarted";
+    } else if ((v->world.observing & bit) != 0) {
+        problem = PROBLEM_DAEMON_OBSERVING;
+        hint = "on that host, find and fix the cause (journalctl -u clusterd), then run: systemctl restart "
+               "clusterd";
+    } else if ((v->world.unstored & bit) != 0) {
+        problem = PROBLEM_JOURNAL_UNWRITABLE;
+        hint = "on that host, free space in /var/lib/clusterd or repair its disk (journalctl -u clusterd "
+               "shows the error). Its VMs cannot be migrated until then. Do not reboot other nodes "
+               "meanwhile: on a read-only file system, corosync exits when the membership changes";
+    } else if ((v->world.blind & bit) != 0) {
+        problem = PROBLEM_LIBVIRT_UNRESPONSIVE;
+        hint = "check libvirt on that host: systemctl status libvirtd";
+    }
+    view_put_problem(list, problem, n->name, hint,
+                     "node '%s' gets no new VMs, and its running VMs are left untouched: %s", n->name,
+                     core_ailment(&v->world, n->id));
 }
 
 /* N2: its clusterd was stopped, and its corosync has followed. */
@@ -103,22 +122,24 @@ static void gone_down_problem(const struct view *v, const struct node *n, struct
 {
     int64_t gone = v->shell != NULL ? shell_gone_ms(v->shell, n->id) : 0;
     unsigned vms = view_vms_on(v->s, n->id);
-    char when[32] = "soon", then[96] = "";
+    char when[32] = "soon", then[128] = "";
 
     (void)view_local_time(gone != 0 ? gone + v->s->opt.restart_grace_ms : 0, when);
     if (vms > 0) {
-        (void)snprintf(then, sizeof then, "; %u VM%s elsewhere once the node is confirmed off", vms,
-                       vms == 1 ? " starts" : "s start");
+        (void)snprintf(then, sizeof then, "; %u VM%s on other nodes once the node is confirmed to be off",
+                       vms, vms == 1 ? " restarts" : "s restart");
     }
-    view_put_problem(list, n->name, NULL,
-                     "node '%s' has gone down: unless it returns, it is declared lost %s%s%s", n->name,
+    view_put_problem(list, PROBLEM_NODE_SHUT_DOWN, n->name,
+                     "boot the host; if it is already up, run on it: systemctl start clusterd",
+                     "node '%s' has shut down; unless it rejoins, it will be declared lost %s%s%s", n->name,
                      gone != 0 ? "at " : "", when, then);
 }
 
 /* A16: it is back with the boot in which it was evicted. */
 static void evicted_problem(const struct node *n, struct json_object *list)
 {
-    view_put_problem(list, n->name, "unless it is being fenced, reboot that host: systemctl reboot",
+    view_put_problem(list, PROBLEM_NODE_EVICTED, n->name,
+                     "unless the node is being fenced, run on that host: systemctl reboot",
                      "node '%s' was evicted by a forced quorum: it has no vote and gets no VMs until it has "
                      "rebooted (A16)",
                      n->name);
@@ -134,11 +155,13 @@ static void undrained_problem(const struct view *v, const struct node *n, struct
         left += v->s->vm[i]->owner == n->id || vm_claim(v->s->vm[i], n->id) != NULL;
     }
     if (left > 0) { /* else the last one is starting elsewhere, and then the node is drained */
-        (void)snprintf(hint, sizeof hint,
-                       "clusterctl node drain %s tries again, clusterctl node resume %s gives it up", n->name,
-                       n->name);
-        view_put_problem(list, n->name, hint, "node '%s' could not be emptied: %u VM%s left on it", n->name,
-                         left, left == 1 ? " is" : "s are");
+        (void)snprintf(
+            hint, sizeof hint,
+            "to retry: clusterctl node drain %s; to put the node back in service: clusterctl node resume %s",
+            n->name, n->name);
+        view_put_problem(list, PROBLEM_DRAIN_INCOMPLETE, n->name, hint,
+                         "node '%s' could not be drained: %u VM%s still on it", n->name, left,
+                         left == 1 ? " is" : "s are");
     }
 }
 
@@ -146,14 +169,20 @@ static void undrained_problem(const struct view *v, const struct node *n, struct
 static void barred_problem(const struct node *n, const struct node *by, struct json_object *list)
 {
     bool lost = by->state == NODE_UNCLEAN;
-    char hint[200];
+    char hint[300];
 
-    (void)snprintf(hint, sizeof hint,
-                   "when the power of %s is off for certain: clusterctl node confirm-down %s", by->name,
-                   by->name);
-    view_put_problem(list, n->name, lost ? hint : NULL,
-                     "node '%s' is joining: a fence agent of node '%s'%s may still act against it", n->name,
-                     by->name, lost ? ", which is lost," : "");
+    if (lost) {
+        (void)snprintf(hint, sizeof hint,
+                       "if you are sure that node '%s' is powered off: clusterctl node confirm-down %s",
+                       by->name, by->name);
+    } else {
+        (void)snprintf(hint, sizeof hint,
+                       "wait for the fence agent to finish; to follow it: clusterctl events --follow");
+    }
+    view_put_problem(
+        list, PROBLEM_NODE_JOINING, n->name, hint,
+        "node '%s' cannot finish joining yet, because a fence agent on node '%s'%s may still fence it",
+        n->name, by->name, lost ? ", which is lost," : "");
 }
 
 /* After a cold start it may be booting; who is there knows better. */
@@ -163,13 +192,13 @@ static void awaited(const struct view *v, const struct node *n, char until[64], 
     char when[32];
 
     if (view_local_time(v->s->opened_ms != 0 ? v->s->opened_ms + v->s->opt.startup_grace_ms : 0, when)) {
-        (void)snprintf(until, 64, "until %s", when);
+        (void)snprintf(until, 64, "at %s", when);
     } else {
-        (void)snprintf(until, 64, "%u s", v->s->opt.startup_grace_ms / 1000);
+        (void)snprintf(until, 64, "within %s", duration_text(v->s->opt.startup_grace_ms).text);
     }
     (void)snprintf(hint, 200,
-                   fenced ? "if it is not booting: clusterctl node fence %s"
-                          : "when its power is off for certain: clusterctl node confirm-down %s",
+                   fenced ? "if the host is not booting: clusterctl node fence %s"
+                          : "if you are sure that the host is powered off: clusterctl node confirm-down %s",
                    n->name);
 }
 
@@ -178,12 +207,12 @@ static void absent_problem(const struct view *v, const struct node *n, struct js
     char until[64], hint[200], vms[32];
 
     awaited(v, n, until, hint);
-    view_put_problem(list, n->name, hint,
-                     "node '%s' has not come since the cluster was started: it gets %s for that, and %s",
+    view_put_problem(list, PROBLEM_NODE_AWAITED, n->name, hint,
+                     "node '%s' has not joined since the cluster started and will be declared lost %s; %s",
                      n->name, until, who_waits(view_vms_on(v->s, n->id), vms));
 }
 
-void view_say_awaited(const struct view *v, node_set nodes, struct buf *b)
+void view_explain_awaited(const struct view *v, node_set nodes, const struct explanation *e)
 {
     char until[64], hint[200], text[400];
 
@@ -192,9 +221,10 @@ void view_say_awaited(const struct view *v, node_set nodes, struct buf *b)
 
         if (n != NULL && node_may_come(v->s, n)) {
             awaited(v, n, until, hint);
-            (void)snprintf(text, sizeof text, "%s gets %s to come, and counts as lost then; %s\n", n->name,
-                           until, hint);
-            buf_raw(b, text, strlen(text));
+            (void)snprintf(text, sizeof text,
+                           "node '%s' has not joined since the cluster started and will be declared lost %s",
+                           n->name, until);
+            explain_blocker(e, "", text, hint);
         }
     }
 }
@@ -216,13 +246,12 @@ static void unlisted_problem(const struct view *v, const struct node *n, struct 
         const struct node *added = o->kind == OP_NODE_ADD ? state_node(v->s, o->node) : NULL;
 
         if (added != NULL && o->state < OPS_DONE) {
-            (void)snprintf(
-                hint, sizeof hint,
-                "bring it back, or take it out: clusterctl node remove %s; or call the addition off: "
-                "clusterctl ops cancel %llu",
-                n->name, (unsigned long long)o->id);
-            view_put_problem(list, n->name, hint,
-                             "node '%s' is being added, and waits until '%s' has it in its corosync.conf",
+            (void)snprintf(hint, sizeof hint,
+                           "bring that node back, or remove it: clusterctl node remove %s; to cancel adding "
+                           "the new node: clusterctl ops cancel %llu",
+                           n->name, (unsigned long long)o->id);
+            view_put_problem(list, PROBLEM_NODE_ADD_BLOCKED, n->name, hint,
+                             "node '%s' cannot be added until node '%s' has updated its corosync.conf",
                              added->name, n->name);
         }
     }
@@ -255,9 +284,10 @@ static void disk_problems(const struct view *v, struct json_object *list)
             continue;
         }
         if (node_is_cut_off(v->s, id)) {
-            (void)snprintf(hint, sizeof hint, "clusterctl node drain %s, then reboot that host", n->name);
-            view_put_problem(list, n->name, hint,
-                             "node '%s' was cut off from its disks, and cannot use them before it has booted",
+            (void)snprintf(hint, sizeof hint,
+                           "drain the node (clusterctl node drain %s), then reboot the host", n->name);
+            view_put_problem(list, PROBLEM_NODE_DISKS_FENCED, n->name, hint,
+                             "node '%s' was fenced from its disks and cannot use them until it has rebooted",
                              n->name);
         }
         if (n->armed_ms == 0 && unguarded(v->s, id) != NULL) { /* W2: else its watchdog frees them */
@@ -266,22 +296,33 @@ static void disk_problems(const struct view *v, struct json_object *list)
         }
     }
     if (open != NULL) {
-        view_put_problem(
-            list, open->name,
-            "add one that switches the power, with another --level: clusterctl fence add --help",
-            "fence devices only cut disks off from %s, and volume '%s' is on none of them: its VMs "
-            "stay down when such a node is lost",
-            view_names_text(v, nodes, names, sizeof names), open->name);
+        view_put_problem(list, PROBLEM_NO_POWER_FENCE_DEVICE, open->name,
+                         "add a power fence device at another level: clusterctl fence add NAME --agent AGENT "
+                         "--nodes NODE --level LEVEL",
+                         "the fence devices of %s only block disk access and do not cover volume '%s'; its "
+                         "VMs stay down if such a node is lost",
+                         view_names_text(v, nodes, names, sizeof names), open->name);
     }
 }
 
 /* They are renewed years before their end, so there is time to mend it. */
 static void certificate_problem(const struct node *n, struct json_object *list)
 {
-    view_put_problem(list, n->name,
-                     "mend it, then on that host: systemctl restart clusterd; clusterctl validate tests them",
-                     "the certificates of node '%s' need help, or VMs will not move live to and from it: %s",
+    view_put_problem(list, PROBLEM_BAD_CERTIFICATE, n->name,
+                     "fix the cause, then run on that host: systemctl restart clusterd; to test the "
+                     "certificates: clusterctl validate",
+                     "node '%s' has a certificate problem that can prevent live migration to and from it: %s",
                      n->name, n->certificate);
+}
+
+static void fenced_problem(const struct node *n, struct json_object *list)
+{
+    char hint[200];
+
+    (void)snprintf(hint, sizeof hint,
+                   "find out why the node was lost (clusterctl events --node %s), then power it on", n->name);
+    view_put_problem(list, PROBLEM_NODE_FENCED, n->name, hint, "node '%s' %s%s", n->name,
+                     n->error[0] != '\0' ? "is powered off: " : "was fenced and is powered off", n->error);
 }
 
 void view_node_problems(const struct view *v, struct json_object *list)
@@ -323,39 +364,44 @@ void view_node_problems(const struct view *v, struct json_object *list)
         } else if (core_ailment(&v->world, id) != NULL) {
             ailing_problem(v, n, list);
         } else if (is_awaited_back(v, n)) {
-            view_put_problem(
-                list, n->name, NULL,
-                "node '%s' has not come back with the quorum: it gets %u s for that before it is "
-                "lost, and %s",
-                n->name, v->s->opt.restart_grace_ms / 1000, who_waits(view_vms_on(v->s, id), vms));
+            view_put_problem(list, PROBLEM_NODE_AWAITED, n->name,
+                             "check that the host is up, and on it: systemctl status corosync clusterd",
+                             "quorum is restored, but node '%s' has not rejoined; it will be declared lost "
+                             "after a grace period of %s; %s",
+                             n->name, duration_text(v->s->opt.restart_grace_ms).text,
+                             who_waits(view_vms_on(v->s, id), vms));
         } else if (n->state == NODE_GRACE) {
-            view_put_problem(
-                list, n->name, "look at its clusterd: systemctl status clusterd",
-                "node '%s' has lost its clusterd: its VMs run on, but the node is fenced unless it is back "
-                "within %u s",
-                n->name, v->s->opt.restart_grace_ms / 1000);
+            view_put_problem(list, PROBLEM_DAEMON_LOST, n->name,
+                             "check clusterd on that host: systemctl status clusterd",
+                             "clusterd on node '%s' is not responding; its VMs keep running, but the node "
+                             "will be fenced unless clusterd returns within %s",
+                             n->name, duration_text(v->s->opt.restart_grace_ms).text);
         } else if (n->state == NODE_ONLINE && n->mode == MODE_DRAINING && n->op == 0) {
             undrained_problem(v, n, list);
         } else if (n->state == NODE_OFFLINE && n->fenced) {
-            view_put_problem(
-                list, n->name, "find out why it was lost, then switch it on", "node '%s' %s%s", n->name,
-                n->error[0] != '\0' ? "is switched off: " : "was fenced, and is switched off", n->error);
+            fenced_problem(n, list);
         } else if (n->state == NODE_JOINING) {
-            view_put_problem(list, n->name, NULL, "node '%s' is joining: what it runs is not known yet",
-                             n->name);
+            view_put_problem(
+                list, PROBLEM_NODE_JOINING, n->name,
+                "if this takes more than a minute, check on that host: systemctl status libvirtd",
+                "node '%s' is joining and has not yet reported which VMs it runs", n->name);
         }
     }
     disk_problems(v, list);
     if (full != 0) {
         view_put_problem(
-            list, v->cluster,
-            "move VMs away, or see memory_reserve_mib and vm_overhead_mib: clusterctl option list",
-            "more memory is spoken for than there is on %s: a VM that crashes there may find no room",
+            list, PROBLEM_MEMORY_OVERCOMMITTED, v->cluster,
+            "move VMs to other nodes (clusterctl vm migrate VM), or review memory_reserve_mib and "
+            "vm_overhead_mib: clusterctl option list",
+            "memory is overcommitted on %s: a VM that crashes there may not have enough memory to restart",
             view_names_text(v, full, names, sizeof names));
     }
     if (unfenced != 0) {
-        view_put_problem(list, v->cluster, "clusterctl fence add --help",
-                         "no fence device reaches %s: what is lost there stays down",
+        view_put_problem(list, PROBLEM_NO_FENCE_DEVICE, v->cluster,
+                         "choose a fence agent (clusterctl fence agents), then add a device: clusterctl "
+                         "fence add NAME --agent AGENT --nodes NODE",
+                         "no fence device is configured for %s: if such a node fails, its VMs are not "
+                         "restarted automatically",
                          view_names_text(v, unfenced, names, sizeof names));
     }
 }

@@ -28,9 +28,10 @@ static void low_problem(const struct view *v, const struct volume *vol, struct j
         (void)snprintf(names + len, sizeof names - len, " and %u more", vms - VMS_NAMED);
     }
     if (vms != 0) {
-        view_put_problem(list, vol->name,
-                         "make room there, or enlarge it: VMs that write pause when it is full",
-                         "volume '%s' is nearly full: %s of %s are free; VMs on it: %s", vol->name,
+        view_put_problem(list, PROBLEM_VOLUME_NEARLY_FULL, vol->name,
+                         "VMs pause when the volume is full; free space, enlarge the volume, or move disks "
+                         "off it: clusterctl vm migrate VM --storage VOLUME",
+                         "volume '%s' is nearly full: %s of %s free; VMs on it: %s", vol->name,
                          size_text(vol->free_bytes).text, size_text(vol->size_bytes).text, names);
     }
 }
@@ -39,23 +40,33 @@ static void low_problem(const struct view *v, const struct volume *vol, struct j
 static void exclusive_problem(const struct view *v, const struct volume *vol, struct json_object *list)
 {
     node_set held = vol->held & ~vol->online;
-    char names[400];
+    char names[400], hint[TEXT_SIZE];
 
     if (!volume_is_exclusive(vol) || vol->removing) {
         return;
     }
     if (__builtin_popcountll(vol->online) > 1) {
-        view_put_problem(list, vol->name,
-                         "stop its VMs, unmount it on all of them but one, and check the file system",
-                         "volume '%s' is mounted on more than one node: %s", vol->name,
+        view_put_problem(list, PROBLEM_VOLUME_MOUNTED_TWICE, vol->name,
+                         "stop the volume's VMs (clusterctl vm stop VM), unmount it on all nodes but one, "
+                         "and check the file system",
+                         "exclusive volume '%s' is mounted on more than one node: %s", vol->name,
                          view_names_text(v, vol->online, names, sizeof names));
     } else if (vol->online == 0 && held != 0) {
+        text_format(
+            hint, sizeof hint,
+            vol->error[0]
+                ? "fix that error, or release the volume by fencing the node: clusterctl node fence %s"
+                : "to see what that node is waiting for: clusterctl explain node %s",
+            v->s->node[__builtin_ctzll(held) + 1].name);
         view_put_problem(
-            list, vol->name, vol->error[0] ? "mend that; or clusterctl node fence NODE frees it" : NULL,
-            "volume '%s' is mounted nowhere else while it may be on %s%s%s", vol->name,
-            view_names_text(v, held, names, sizeof names), vol->error[0] ? ": " : "", vol->error);
+            list, PROBLEM_VOLUME_NOT_MOUNTED, vol->name, hint,
+            "exclusive volume '%s' cannot be mounted on another node while it may still be mounted on %s%s%s",
+            vol->name, view_names_text(v, held, names, sizeof names), vol->error[0] ? ": " : "", vol->error);
     } else if (vol->online == 0 && vol->error[0]) {
-        view_put_problem(list, vol->name, NULL, "volume '%s' is mounted nowhere: %s", vol->name, vol->error);
+        text_format(hint, sizeof hint, "fix that error; for details of the volume: clusterctl volume show %s",
+                    vol->name);
+        view_put_problem(list, PROBLEM_VOLUME_NOT_MOUNTED, vol->name, hint,
+                         "exclusive volume '%s' is not mounted on any node: %s", vol->name, vol->error);
     }
 }
 
@@ -75,12 +86,13 @@ static void loss_problems(const struct view *v, const struct volume *vol, struct
         }
         (void)view_local_time(vol->lost_ms[id], since);
         loss_say(v->s, vol, id, what);
-        (void)snprintf(
-            hint, sizeof hint,
-            "restore its connection to the storage; to see what happens next: clusterctl explain node %s",
-            n->name);
-        view_put_problem(list, vol->name, hint, "node '%s' has lost volume '%s' since %s; %s%s%s", n->name,
-                         vol->name, since, what, vol->error[0] ? ". " : "", vol->error);
+        (void)snprintf(hint, sizeof hint,
+                       "restore the node's connection to the storage; to see what happens next: clusterctl "
+                       "explain node %s",
+                       n->name);
+        view_put_problem(list, PROBLEM_VOLUME_LOST, vol->name, hint,
+                         "node '%s' lost access to volume '%s' at %s; %s%s%s", n->name, vol->name, since,
+                         what, vol->error[0] ? ". " : "", vol->error);
     }
 }
 
@@ -97,38 +109,36 @@ static void different_problem(const struct view *v, const struct volume *vol, st
                     "if that cluster no longer uses it: clusterctl volume accept %s; otherwise: clusterctl "
                     "volume remove %s",
                     vol->name, vol->name);
-        view_put_problem(list, vol->name, hint, "volume '%s' is offline: its storage belongs to cluster '%s'",
-                         vol->name, vol->id.owner);
+        view_put_problem(list, PROBLEM_VOLUME_IN_OTHER_CLUSTER, vol->name, hint,
+                         "volume '%s' is offline: its storage belongs to cluster '%s'", vol->name,
+                         vol->id.owner);
     } else if (vol->id.disputed) {
-        text_format(
-            hint, sizeof hint,
-            "mount the same storage on all nodes, or name the node that sees the right one: clusterctl "
-            "volume accept %s --node NODE",
-            vol->name);
-        view_put_problem(list, vol->name, hint,
+        text_format(hint, sizeof hint,
+                    "mount the same storage on all nodes, or choose the node that sees the right storage: "
+                    "clusterctl volume accept %s --node NODE",
+                    vol->name);
+        view_put_problem(list, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
                          "volume '%s' is offline: the nodes see different storage at '%s', and the cluster "
-                         "cannot tell which is current; no VM starts from it",
+                         "cannot determine which is current; no VM starts from it",
                          vol->name, vol->source);
     } else if (volume_verified(vol) != 0) {
-        text_format(
-            hint, sizeof hint,
-            "mount the same storage as on %s (compare /etc/fstab and the array's mappings); the volume "
-            "then comes online automatically",
-            view_names_text(v, volume_verified(vol), others, sizeof others));
-        view_put_problem(list, vol->name, hint,
-                         "volume '%s' is not on %s, which %s different storage at '%s' (a snapshot, an old "
-                         "mirror or an empty mount point); no VM starts or migrates there",
+        text_format(hint, sizeof hint,
+                    "mount the same storage as on %s (compare /etc/fstab and the array's mappings); the "
+                    "volume then comes online automatically",
+                    view_names_text(v, volume_verified(vol), others, sizeof others));
+        view_put_problem(list, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
+                         "volume '%s' is offline on %s, which %s different storage at '%s' (a snapshot, an "
+                         "old mirror or an empty mount point); no VM starts on or migrates to such a node",
                          vol->name, names, verb, vol->source);
     } else {
-        text_format(hint, sizeof hint,
-                    "mount the current storage; if you restored the volume on purpose: clusterctl volume "
-                    "accept %s",
-                    vol->name);
-        view_put_problem(
-            list, vol->name, hint,
-            "volume '%s' is offline: %s %s different storage at '%s' than the cluster last used (a "
-            "snapshot, an old mirror or an empty mount point); no VM starts from it",
-            vol->name, names, verb, vol->source);
+        text_format(
+            hint, sizeof hint,
+            "mount the current storage; if you restored the volume on purpose: clusterctl volume accept %s",
+            vol->name);
+        view_put_problem(list, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
+                         "volume '%s' is offline: %s %s different storage at '%s' than the cluster last used "
+                         "(a snapshot, an old mirror or an empty mount point); no VM starts from it",
+                         vol->name, names, verb, vol->source);
     }
 }
 
@@ -144,19 +154,20 @@ static void identity_problems(const struct view *v, const struct volume *vol, st
         node_set on = vm_claim_set(vm) & vol->id.different & ~vol->lost;
 
         if (on != 0 && view_is_on_volume(v->s, vm, vol)) {
-            view_put_problem(
-                list, vm->name,
-                "fix the mount on that node before you stop or migrate the VM: its latest writes "
-                "may be on either storage",
-                "VM '%s' is running on %s, which sees different storage as volume '%s'", vm->name,
-                view_names_text(v, on, names, sizeof names), vol->name);
+            view_put_problem(list, PROBLEM_VM_ON_WRONG_STORAGE, vm->name,
+                             "fix the mount on that node before you stop or migrate the VM: its latest "
+                             "writes may be on either storage",
+                             "VM '%s' is running on %s, where volume '%s' points to different storage than "
+                             "the cluster expects",
+                             vm->name, view_names_text(v, on, names, sizeof names), vol->name);
         }
     }
     if (vol->id.unknown != 0) {
-        view_put_problem(
-            list, vol->name, "check the connection to the storage; the check is repeated every 5 s",
-            "volume '%s' cannot be verified on %s, so no VM starts or migrates there for now: %s", vol->name,
-            view_names_text(v, vol->id.unknown, names, sizeof names), vol->id.error);
+        view_put_problem(list, PROBLEM_VOLUME_UNVERIFIED, vol->name,
+                         "check the connection to the storage; the check is repeated every 5 s",
+                         "the identity of volume '%s' cannot be verified on %s, so its VMs cannot start or "
+                         "migrate there for now: %s",
+                         vol->name, view_names_text(v, vol->id.unknown, names, sizeof names), vol->id.error);
     }
 }
 
@@ -170,17 +181,20 @@ void view_volume_problems(const struct view *v, struct json_object *list)
         exclusive_problem(v, vol, list);
         loss_problems(v, vol, list);
         if (missing != 0 && !vol->removing) {
-            char names[400];
+            char names[400], hint[TEXT_SIZE];
 
-            view_put_problem(list, vol->name,
-                             "mend that there, and it comes back by itself; if its source is wrong: "
-                             "clusterctl volume remove, then "
-                             "add it again",
-                             "volume '%s' is not on %s%s%s", vol->name,
+            text_format(hint, sizeof hint,
+                        "fix the storage on those nodes; the volume then comes online automatically. If its "
+                        "source is wrong, remove the volume and add it again: clusterctl volume remove %s",
+                        vol->name);
+            view_put_problem(list, PROBLEM_VOLUME_MISSING, vol->name, hint,
+                             "volume '%s' is not available on %s%s%s", vol->name,
                              view_names_text(v, missing, names, sizeof names), vol->error[0] ? ": " : "",
                              vol->error);
         } else if (vol->removing && vol->error[0] != '\0') {
-            view_put_problem(list, vol->name, "it is tried again; clusterctl ops cancel keeps the volume",
+            view_put_problem(list, PROBLEM_VOLUME_REMOVAL_BLOCKED, vol->name,
+                             "the removal is retried automatically; to keep the volume, find the operation "
+                             "(clusterctl ops list) and cancel it: clusterctl ops cancel ID",
                              "volume '%s' cannot be removed yet: %s", vol->name, vol->error);
         }
         if (vol->online != 0 && volume_has_files(vol) &&

@@ -214,11 +214,17 @@ const char *view_names_text(const struct view *v, node_set set, char *out, size_
 
 const char *view_who_answers(const struct view *v, char out[400])
 {
-    return view_names_text(v, v->world.present, out, 400)[0] != '\0' ? out : "this node";
+    return view_names_text(v, v->world.present, out, 400)[0] != '\0' ? out : "only this one";
 }
 
-void view_put_problem(struct json_object *list, const char *about, const char *hint, const char *fmt, ...)
+void view_put_problem(struct json_object *list, enum problem problem, const char *about, const char *hint,
+                      const char *fmt, ...)
 {
+    static const char *const codes[] = {
+#define X(name, code) code,
+        PROBLEMS(X)
+#undef X
+    };
     struct json_object *o = json_object_new_object();
     char text[1024];
     va_list ap;
@@ -226,6 +232,7 @@ void view_put_problem(struct json_object *list, const char *about, const char *h
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
+    view_put_text(o, "code", codes[problem]);
     view_put_text(o, "about", about);
     view_put_text(o, "text", text);
     view_put_text(o, "hint", hint);

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/units.h"
+
 static bool is_witness(const struct journal_peer_status *p)
 {
     return p->member.kind == JOURNAL_WITNESS;
@@ -70,7 +72,8 @@ static struct json_object *witness(const struct view *v, const struct journal_st
         (void)shell_witness(v->shell, &s, &err);
     }
     if (s.slow_ms != 0) {
-        (void)snprintf(slow, sizeof slow, "it is slow: an answer takes %.1f s", (double)s.slow_ms / 1e3);
+        (void)snprintf(slow, sizeof slow, "the witness is slow: each request takes %s",
+                       duration_text(s.slow_ms).text);
     }
     o = json_object_new_object();
     view_put_text(o, "volume", w->volume);
@@ -101,7 +104,7 @@ static unsigned voters_here(const struct view *v, const struct journal_status *j
         at += (size_t)snprintf(out + at, size - at, "%s%s", n++ > 0 ? ", " : "",
                                is_witness(p) ? "the witness"
                                : node        ? node->name
-                                             : "a node that has yet to come");
+                                             : "a node that has never joined");
     }
     return n;
 }
@@ -143,25 +146,25 @@ static void put_next_loss(struct json_object *o, const struct view *v, const str
 
     n = voters_here(v, j, names, sizeof names);
     if (v->quorate && n == 1) {
-        (void)snprintf(text, sizeof text, "all stands on %s: without it the cluster stops", names);
+        (void)snprintf(text, sizeof text, "only %s has a vote: the cluster stops if it fails", names);
     } else if (v->quorate && spare == 0 && view_half_goes_on(v)) {
-        (void)snprintf(
-            text, sizeof text,
-            "any one of %s may be lost: once it is switched off, corosync-qnetd lets the others go on",
-            names);
+        (void)snprintf(text, sizeof text,
+                       "the cluster survives the loss of any one of %s: once that node is powered off, "
+                       "corosync-qnetd gives the others quorum",
+                       names);
     } else if (v->quorate && spare == 0) {
-        (void)snprintf(text, sizeof text, "if any one of %s is lost, the others stop", names);
+        (void)snprintf(text, sizeof text, "the cluster loses quorum if any one of %s is lost", names);
     } else if (v->quorate && spare == 1) {
-        (void)snprintf(text, sizeof text, "any one of %s may be lost, and the others go on", names);
+        (void)snprintf(text, sizeof text, "the cluster survives the loss of any one of %s", names);
     } else if (v->quorate) {
-        (void)snprintf(text, sizeof text, "any %u of %s may be lost, and the others go on", spare, names);
+        (void)snprintf(text, sizeof text, "the cluster survives the loss of any %u of %s", spare, names);
     }
     if (spare > 0 && far != 0) {
         char there[400];
         size_t at = strlen(text);
 
         (void)snprintf(text + at, sizeof text - at,
-                       ", unless only %s would be left: the witness is not reached there",
+                       ", unless that leaves only %s, which cannot reach the witness",
                        view_names_text(v, far, there, sizeof there));
     }
     view_put_text(o, "next_loss", text);
@@ -178,7 +181,7 @@ static const char *some_volume(const struct view *v)
     return NULL;
 }
 
-bool view_witness_advice(const struct view *v, char *text, size_t size, char *hint, size_t hint_size)
+unsigned view_witness_advice(const struct view *v, char *text, size_t size, char *hint, size_t hint_size)
 {
     struct journal_status *j = calloc(1, sizeof *j);
     const char *volume = some_volume(v);
@@ -191,15 +194,15 @@ bool view_witness_advice(const struct view *v, char *text, size_t size, char *hi
     free(j);
     if ((v->shell != NULL && shell_has_arbiter(v->shell)) || v->s->witness.index != 0 ||
         v->s->level < event_level(EV_CMD_WITNESS_ADD) || nodes == 0 || nodes % 2 != 0) {
-        return false;
+        return 0;
     }
-    (void)snprintf(text, size,
-                   nodes == 2 ? "two nodes: a crash of either stops the other; a witness would let it go on"
-                              : "%u nodes: the loss of half of them stops the others; a witness would let "
-                                "them go on",
-                   nodes);
+    (void)snprintf(
+        text, size,
+        nodes == 2 ? "the cluster has two nodes and no witness: if either node fails, the other loses quorum"
+                   : "the cluster has %u nodes and no witness: if half of them fail, the others lose quorum",
+        nodes);
     (void)snprintf(hint, hint_size, "clusterctl quorum witness add %s", volume != NULL ? volume : "VOLUME");
-    return true;
+    return nodes;
 }
 
 struct json_object *view_quorum(const struct view *v)

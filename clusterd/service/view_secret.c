@@ -68,7 +68,7 @@ static bool matches(struct json_object *o, const char *search)
 
 static bool mask_messages(struct json_object *o, const struct buf *list)
 {
-    static const char *const keys[] = {"text", "why", "error", "waits"};
+    static const char *const keys[] = {"text", "why", "error", "waits", "reason"};
     bool changed = false;
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
@@ -79,7 +79,13 @@ static bool mask_messages(struct json_object *o, const struct buf *list)
     return changed;
 }
 
-/* False: the value is to be removed from its list. The agents of VMs get no secrets, and VMs are many. */
+/* The agents of VMs get no secrets, and VMs are many. */
+static bool is_of_vms(struct json_object *o, const char *key)
+{
+    return strcmp(key, "vms") == 0 || (strcmp(key, "blockers") == 0 && member(o, "vm")[0] != '\0');
+}
+
+/* False: the value is to be removed from its list. */
 /* NOLINTNEXTLINE(misc-no-recursion): as deep as our own answers */
 static bool mask_all(struct json_object *value, const struct buf *list, const char *search)
 {
@@ -95,7 +101,7 @@ static bool mask_all(struct json_object *value, const struct buf *list, const ch
     }
     JSON_EACH(value, it)
     {
-        if (strcmp(json_object_iter_peek_name(&it), "vms") != 0) {
+        if (!is_of_vms(value, json_object_iter_peek_name(&it))) {
             (void)mask_all(json_object_iter_peek_value(&it), list, search);
         }
     }

@@ -97,25 +97,25 @@ static void twins_problem(const struct vm *vm, struct json_object *list)
 {
     char hint[4 * NAME_SIZE + 160];
 
-    (void)snprintf(
-        hint, sizeof hint,
-        "keep one of them: clusterctl replica remove --force %s if it is this one; else clusterctl vm stop "
-        "--force %s, then vm remove %s",
-        vm->name, vm->name, vm->name);
-    view_put_problem(list, vm->name, hint, "VM '%s' runs here, and site '%s' has taken it over", vm->name,
+    (void)snprintf(hint, sizeof hint,
+                   "keep only one copy. To keep this one: clusterctl replica remove --force %s; to keep the "
+                   "other: clusterctl vm stop --force %s; then: clusterctl vm remove %s",
+                   vm->name, vm->name, vm->name);
+    view_put_problem(list, PROBLEM_VM_AT_BOTH_SITES, vm->name, hint,
+                     "VM '%s' is running here, but has also failed over to site '%s' (split brain)", vm->name,
                      vm->replica->site);
 }
 
 static void replica_problem(const struct vm *vm, struct json_object *list)
 {
     const struct vm_replica *r = vm->replica;
+    bool unproven = r->health == REPLICA_UNPROVEN;
     char hint[NAME_SIZE + 40];
 
     (void)snprintf(hint, sizeof hint, "clusterctl replica show %s", vm->name);
-    view_put_problem(list, vm->name, hint,
-                     r->health == REPLICA_UNPROVEN
-                         ? "a copy of VM '%s' did not come up at site '%s': %s"
-                         : "the replica of VM '%s' at site '%s' is not up to date: %s",
+    view_put_problem(list, unproven ? PROBLEM_REPLICA_TEST_FAILED : PROBLEM_REPLICA_BEHIND, vm->name, hint,
+                     unproven ? "the test start of the replica of VM '%s' failed at site '%s': %s"
+                              : "the replica of VM '%s' at site '%s' is not up to date: %s",
                      vm->name, r->site, r->text);
 }
 
@@ -125,10 +125,11 @@ static void site_problems(const struct view *v, struct json_object *list)
         const struct site *site = v->s->site[i];
 
         if (site->unproven > 0) {
-            view_put_problem(list, site->name,
-                             "clusterctl replica list names all; replica test starts one by hand",
-                             "%u replica%s of site '%s' did not come up when tried: %s", site->unproven,
-                             site->unproven == 1 ? "" : "s", site->name, site->unproven_text);
+            view_put_problem(
+                list, PROBLEM_REPLICA_TEST_FAILED, site->name,
+                "to list the replicas: clusterctl replica list; to repeat a test: clusterctl replica test VM",
+                "%u replica%s from site '%s' failed the test start: %s", site->unproven,
+                site->unproven == 1 ? "" : "s", site->name, site->unproven_text);
         }
     }
 }
@@ -149,7 +150,8 @@ void view_replica_problems(const struct view *v, struct json_object *list)
             twins_problem(vm, list);
         } else if (vm_goes_to_site(vm) && r->health == REPLICA_FAILED) {
             (void)snprintf(hint, sizeof hint, "clusterctl explain vm %s", vm->name);
-            view_put_problem(list, vm->name, hint, "H1: VM '%s' is on its way to site '%s': %s", vm->name,
+            view_put_problem(list, PROBLEM_SITE_FAILOVER_STUCK, vm->name, hint,
+                             "the failover of VM '%s' to site '%s' has not completed: %s (H1)", vm->name,
                              r->site, r->text);
         } else if (!r->taken_over && !r->paused && r->health >= REPLICA_BEHIND) {
             replica_problem(vm, list);

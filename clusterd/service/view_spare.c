@@ -27,7 +27,7 @@ static void say_without(const struct view *v, const struct spare *sp, char *out,
 
     out[0] = '\0';
     if (sp->without > 0) {
-        (void)snprintf(out, size, "without %s no place would be left for %u VM%s: %s",
+        (void)snprintf(out, size, "losing %s would leave %u VM%s with no node to run on: %s",
                        view_names_text(v, sp->lost, nodes, sizeof nodes), sp->without,
                        sp->without == 1 ? "" : "s", names_of(sp, vms, sizeof vms));
     }
@@ -60,17 +60,15 @@ void view_put_spare(const struct view *v, const struct journal_status *j, struct
     if (known) {
         say_without(v, &sp, without, sizeof without);
         if (sp.nodes == 0) {
-            (void)snprintf(text, sizeof text, "there is none for the loss of a node%s%s",
+            (void)snprintf(text, sizeof text, "not enough to fail over the VMs of a lost node%s%s",
                            without[0] ? ": " : "", without);
         } else if (sp.nodes > borne) {
-            (void)snprintf(
-                text, sizeof text,
-                "the VMs of any %u node%s find a place on the others, but if %u %s lost there is no "
-                "quorum%s%s",
-                sp.nodes, sp.nodes == 1 ? "" : "s", borne + 1, borne == 0 ? "is" : "are",
-                without[0] ? "; " : "", without);
+            (void)snprintf(text, sizeof text,
+                           "enough for the loss of any %u node%s, but losing %u node%s breaks quorum%s%s",
+                           sp.nodes, sp.nodes == 1 ? "" : "s", borne + 1, borne == 0 ? "" : "s",
+                           without[0] ? "; " : "", without);
         } else {
-            (void)snprintf(text, sizeof text, "any %u node%s may be lost, and all VMs still find a place%s%s",
+            (void)snprintf(text, sizeof text, "enough to restart all VMs after the loss of any %u node%s%s%s",
                            sp.nodes, sp.nodes == 1 ? "" : "s", without[0] ? "; " : "", without);
         }
     }
@@ -87,9 +85,9 @@ void view_spare_problem(const struct view *v, struct json_object *list)
         return;
     }
     say_without(v, &sp, without, sizeof without);
-    view_put_problem(
-        list, v->cluster,
-        "bring back a node, or add one; stop VMs, or give those that may stay down the priority none",
-        "there is room for the loss of %u of spare_nodes=%u nodes%s%s", sp.nodes, v->s->opt.spare_nodes,
-        without[0] ? ": " : "", without);
+    view_put_problem(list, PROBLEM_LOW_FAILOVER_CAPACITY, v->cluster,
+                     "bring a node back, add a node, or stop VMs; to exclude a VM from failover: clusterctl "
+                     "vm set VM priority=none",
+                     "failover capacity covers the loss of %u node%s, but spare_nodes is %u%s%s", sp.nodes,
+                     sp.nodes == 1 ? "" : "s", v->s->opt.spare_nodes, without[0] ? ": " : "", without);
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "common/units.h"
 #include "core/cancel.h"
 #include "shell/progress.h"
 
@@ -54,7 +55,7 @@ static void latest_end(const struct state *s, const struct op *op, const struct 
     if (op->job_ms != 0 && view_local_time(op->job_ms + d.ms, at)) {
         (void)snprintf(out, 48, "by %s", at);
     } else {
-        (void)snprintf(out, 48, "within %" PRIu32 " s", (d.ms + 999) / 1000);
+        (void)snprintf(out, 48, "within %s", duration_text(d.ms).text);
     }
 }
 
@@ -63,10 +64,11 @@ static const char *why_awaited(const struct view *v, const struct op *op, const 
 {
     static const char *const why[] = {
         [CANCEL_INTERRUPTS] = NULL,
-        [CANCEL_AWAITS_STEP] = "it cannot be undone halfway",
+        [CANCEL_AWAITS_STEP] = "it cannot be safely stopped halfway",
         [CANCEL_AWAITS_SHUTDOWN] = "the guest was already asked to shut down",
         [CANCEL_AWAITS_MEMORY] = "that node may have the only copy of the VM's memory",
-        [CANCEL_AWAITS_POST_COPY] = "the VM already runs on its target and needs the rest of its memory"};
+        [CANCEL_AWAITS_POST_COPY] =
+            "the VM is already running on the target node and needs the rest of its memory"};
     bool post_copy = j->kind == JOB_MIGRATE && v->shell != NULL &&
                      progress_is_post_copy(shell_progress_live(v->shell, op->id));
 
@@ -98,17 +100,18 @@ void view_put_cancelling(const struct view *v, const struct op *op, struct json_
 
     if (why != NULL) {
         latest_end(v->s, op, j, end);
-        (void)snprintf(text, sizeof text,
-                       "step '%s' on node '%s' is not interrupted, because %s; it ends %s at the latest",
-                       job_row(j->kind)->word, node_of(v->s, j), why, end);
+        (void)snprintf(
+            text, sizeof text,
+            "step '%s' on node '%s' cannot be interrupted, because %s; it will finish or time out %s",
+            job_row(j->kind)->word, node_of(v->s, j), why, end);
     } else if (j != NULL) {
         (void)snprintf(text, sizeof text, "step '%s' on node '%s' is being interrupted%s",
                        job_row(j->kind)->word, node_of(v->s, j),
                        j->kind == JOB_STOP ? "; the guest may still shut down" : "");
     } else if (parts != 0) {
         (void)snprintf(text, sizeof text,
-                       "%u of its parts %s still in progress; clusterctl ops list shows each part", parts,
-                       parts == 1 ? "is" : "are");
+                       "%u of its sub-operations %s still in progress; to list them: clusterctl ops list",
+                       parts, parts == 1 ? "is" : "are");
     } else {
         return;
     }
@@ -198,11 +201,11 @@ static void describe_stall(const struct view *v, const struct op *op, const stru
 
     out[0] = '\0';
     if (j != NULL && job_row(j->kind)->time == TIME_COPY) { /* its deadline is days away */
-        (void)snprintf(out, TEXT_SIZE, ": step '%s' on node '%s' copies nothing", job_row(j->kind)->word,
-                       node_of(v->s, j));
+        (void)snprintf(out, TEXT_SIZE, ": step '%s' on node '%s' is not copying any data",
+                       job_row(j->kind)->word, node_of(v->s, j));
     } else if (j != NULL) {
         latest_end(v->s, op, j, end);
-        (void)snprintf(out, TEXT_SIZE, ": step '%s' on node '%s' has not finished; it ends %s at the latest",
+        (void)snprintf(out, TEXT_SIZE, ": step '%s' on node '%s' has not finished; it will time out %s",
                        job_row(j->kind)->word, node_of(v->s, j), end);
     } else if (vm != NULL) {
         struct waits *waits = core_waits_new(v->s, &v->world);
@@ -226,14 +229,16 @@ static void stall_problem(const struct view *v, const struct op *op, int64_t sin
     if (j != NULL) {
         (void)snprintf(check, sizeof check, "check libvirtd and the storage on node '%s'", node_of(v->s, j));
     } else {
-        (void)snprintf(check, sizeof check, "clusterctl events shows its last steps");
+        (void)snprintf(check, sizeof check, "check its last steps: clusterctl events");
     }
     if (!op->cancel && op->kind != OP_NODE_REMOVE && (j == NULL || why_awaited(v, op, j) == NULL)) {
-        (void)snprintf(cancel, sizeof cancel, "; to cancel it: clusterctl ops cancel %" PRIu64, op->id);
+        (void)snprintf(cancel, sizeof cancel, "; to cancel the operation: clusterctl ops cancel %" PRIu64,
+                       op->id);
     }
     (void)snprintf(hint, sizeof hint, "%s%s", check, cancel);
-    view_put_problem(list, about, hint, "operation %" PRIu64 " (%s '%s') has made no progress since %s%s",
-                     op->id, op_row(op->kind)->word, about, since, detail);
+    view_put_problem(list, PROBLEM_OPERATION_STALLED, about, hint,
+                     "operation %" PRIu64 " (%s '%s') has made no progress since %s%s", op->id,
+                     op_row(op->kind)->word, about, since, detail);
 }
 
 /* Without a quorum no operation continues, which is a problem of its own. */
@@ -250,7 +255,7 @@ void view_stall_problems(const struct view *v, struct json_object *list)
         }
     }
     if (n > STALLS_MAX) {
-        view_put_problem(list, v->cluster, "clusterctl ops list", "%u more operations make no progress",
-                         n - STALLS_MAX);
+        view_put_problem(list, PROBLEM_OPERATION_STALLED, v->cluster, "clusterctl ops list",
+                         "%u more operations are making no progress", n - STALLS_MAX);
     }
 }

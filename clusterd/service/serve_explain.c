@@ -1,0 +1,161 @@
+/* serve_explain.c - `clusterctl explain`: the core's explanation as a document, with the times of day. */
+#include "service/handler.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/explain.h"
+#include "service/view_impl.h"
+
+/* The parts of the answer while it is collected. */
+struct answer {
+    const struct view *v;
+    struct buf text;
+    struct json_object *blockers, *list; /* list: the nodes of a VM, or the VMs of a node */
+};
+
+/* Only the first line: in XML, a text of several lines would not be an attribute. */
+static struct json_object *first_line(const char *text)
+{
+    return text[0] != '\0' ? view_text(text, strcspn(text, "\n")) : NULL;
+}
+
+static void on_blocker(void *ctx, const char *reason, const char *hint)
+{
+    struct answer *a = ctx;
+    struct json_object *o = json_object_new_object();
+
+    view_put(o, "reason", first_line(reason));
+    view_put(o, "hint", first_line(hint));
+    append_json(a->blockers, o);
+}
+
+static void on_verdict(void *ctx, const struct node *n, enum node_verdict verdict,
+                       const struct verdict_reasons *reasons)
+{
+    struct answer *a = ctx;
+    struct json_object *o = json_object_new_object(), *list = json_object_new_array();
+
+    for (unsigned i = 0; i < reasons->n; i++) {
+        append_json(list, view_text(reasons->text[i], strlen(reasons->text[i])));
+    }
+    view_put_text(o, "node", n->name);
+    view_put_text(o, "verdict", node_verdict_key(verdict));
+    view_put(o, "reasons", list);
+    append_json(a->list, o);
+}
+
+static void on_vm(void *ctx, const struct vm *vm, const char *waits)
+{
+    struct answer *a = ctx;
+    struct json_object *o = json_object_new_object();
+
+    view_put_text(o, "vm", vm->name);
+    view_put_text(o, "state", vm_state_key(a->v->s, vm));
+    view_put_text(o, "wanted", vm_wanted_key(vm->wanted));
+    view_put(o, "waits", first_line(waits));
+    append_json(a->list, o);
+}
+
+/* Without quorum, the reader must first learn that the rest may be out of date. */
+static struct explanation answer_begin(struct answer *a, const struct view *v)
+{
+    static const struct explain_listener listener = {on_blocker, on_verdict, on_vm};
+    const struct explanation e = {&a->text, &listener, a};
+    char reason[600], names[400];
+
+    *a = (struct answer){v, BUF_INIT, json_object_new_array(), json_object_new_array()};
+    if (!v->quorate) {
+        (void)snprintf(reason, sizeof reason,
+                       "no quorum: this information may be out of date (reachable nodes: %s)",
+                       view_who_answers(v, names));
+        explain_blocker(&e, "", reason, "to see the votes: clusterctl quorum");
+    }
+    return e;
+}
+
+/* Moves the parts into the document o, which it takes over. */
+static int answer_end(struct call *c, struct answer *a, struct json_object *o, const char *list_key,
+                      struct json_object **result)
+{
+    int rc = 0;
+
+    view_put(o, "blockers", a->blockers);
+    view_put(o, list_key, a->list);
+    if (a->text.failed) {
+        json_object_put(o);
+        rc = err_set(c->err, RC_NO_MEMORY, "out of memory");
+    } else {
+        view_put(o, "text", json_object_new_string_len((const char *)a->text.data, (int)a->text.len));
+        *result = o;
+    }
+    buf_fini(&a->text);
+    return rc;
+}
+
+static void say_end(const struct view *v, const struct vm *vm, const struct explanation *e)
+{
+    const struct node *n = state_node(v->s, vm->end.node);
+    char when[32];
+
+    if (view_local_time(vm->end.time_ms, when)) {
+        explain_line(e, "%s %s because %s (%s%s%s)", vm->claims == 0 ? "off since" : "last stopped at", when,
+                     vm->end.text, n != NULL ? "node '" : "its node was removed", n != NULL ? n->name : "",
+                     n != NULL ? "'" : "");
+    }
+}
+
+static void say_guest(const struct vm *vm, const struct explanation *e)
+{
+    char when[32];
+
+    if (vm->guest != GUEST_UNKNOWN && view_local_time(vm->guest_ms, when)) {
+        explain_line(e, "the guest OS has %s since %s",
+                     vm->guest == GUEST_HANGS ? "not responded" : "been responding", when);
+    }
+}
+
+static int q_explain_vm(struct call *c, struct json_object **result)
+{
+    const struct view *v = &c->view;
+    const struct vm *vm = state_vm(v->s, arg_text(c, "vm"));
+    struct json_object *o;
+    struct explanation e;
+    struct answer a;
+
+    if (vm == NULL) {
+        return refuse_unknown(c, "VM", arg_text(c, "vm"));
+    }
+    e = answer_begin(&a, v);
+    say_end(v, vm, &e);
+    explain_vm(v->s, &v->world, vm, &e);
+    say_guest(vm, &e);
+    view_explain_awaited(v, vm_claim_set(vm), &e);
+    o = json_object_new_object();
+    view_put_text(o, "vm", vm->name);
+    view_put_text(o, "state", vm_state_key(v->s, vm));
+    view_put_text(o, "wanted", vm_wanted_key(vm->wanted));
+    return answer_end(c, &a, o, "nodes", result);
+}
+
+static int q_explain_node(struct call *c, struct json_object **result)
+{
+    const struct view *v = &c->view;
+    const struct node *n = arg_node(c, "node");
+    struct json_object *o = json_object_new_object();
+    struct answer a;
+    const struct explanation e = answer_begin(&a, v);
+
+    explain_node(v->s, &v->world, n, &e);
+    view_explain_awaited(v, NODE_BIT(n->id), &e);
+    view_put_text(o, "node", n->name);
+    view_put_text(o, "state", node_state_key(v->s, n));
+    view_put_text(o, "mode", node_mode_key(n->mode));
+    return answer_end(c, &a, o, "vms", result);
+}
+
+const struct handler explain_handlers[] = {
+    {"explain vm", EV_NONE, q_explain_vm},
+    {"explain node", EV_NONE, q_explain_node},
+    {.name = NULL},
+};
