@@ -15,213 +15,223 @@
  * X(name, type, default, required, unique, short description, long description), as in struct ocf_param and
  * in the order of the agent's meta-data. REPEATED is for a name that the released meta-data lists twice.
  */
-#define VM_AGENT_PARAMS(X, REPEATED)                                                                         \
-    X(config, OCF_STRING, NULL, true, true, "path of the VM's libvirt domain XML",                           \
-      "Path of the domain XML, the same on every node. It needs a name and a uuid; its writable disks "      \
-      "need cache='none' or 'directsync'. The domain is made transient: libvirt stores nothing of it.")      \
-    X(next, OCF_STRING, NULL, false, false, "path of the domain XML that a running VM is to become",         \
-      "Path of the VM's next definition: update makes the running VM like it, as far as that is possible "   \
-      "while it runs.")                                                                                      \
-    X(uuid, OCF_STRING, NULL, false, true, "UUID of the VM",                                                 \
-      "UUID of the VM: lets actions that only need to know which VM is meant (monitor, stop, …) work "     \
-      "without the config.")                                                                                 \
-    X(hypervisor, OCF_STRING, "qemu:///system", false, false, "libvirt URI of this host",                    \
-      "libvirt URI of this host.")                                                                           \
-    X(lock_dir, OCF_STRING, "/run/clusterd/vms", false, false, "folder of the locks",                        \
-      "Folder, local to the host, of the locks that each action on a VM holds while it is at work.")         \
-    X(volume_dir, OCF_STRING, "/var/lib/clusterd/volumes", false, false, "folder of the volumes",            \
-      "Folder in which each shared volume has its own; a VM's own folder lies on the volume of its first "   \
-      "disk. What a VM has elsewhere is its host's.")                                                        \
-    X(cluster_id, OCF_STRING, "", false, false, "UUID of the cluster",                                       \
-      "Selects the nonce files of the volumes.")                                                             \
-    X(nonces, OCF_STRING, "", false, false, "current nonces of the VM's volumes",                            \
-      "VOLUME=NONCE VOLUME=NONCE …: the action does nothing if a volume has a lower nonce on this "        \
-      "host.")                                                                                               \
-    X(launcher, OCF_INTEGER, "0", false, false, "pid of the process that launched the agent",                \
-      "When set, an action that changes a VM does nothing if that process is no more its parent.")           \
-    X(state_file, OCF_STRING, NULL, false, true, "path of the saved memory state",                           \
-      "Path, on shared storage, of the file that save writes and restore reads; FILE.meta beside it says "   \
-      "what it belongs to.")                                                                                 \
-    X(tag, OCF_STRING, NULL, false, false, "tag of the saved state",                                         \
-      "An opaque word stored with a saved state; restore refuses a state with another.")                     \
-    X(last_cycle, OCF_STRING, "", false, false, "folder of the VM's replication",                            \
-      "When set, save waits until all that the VM has written is at the site that it goes to.")              \
-    X(migration_uri, OCF_STRING, "qemu+ssh://%s/system", false, false,                                       \
-      "libvirt URI of a migration's target",                                                                 \
-      "How this host's libvirtd reaches the target's; %s stands for the target's name.")                     \
-    X(node_addresses, OCF_STRING, "", false, false, "IP addresses of another node, with commas",             \
-      "Let migrate_to and reach try TLS to these first, where this host has a certificate of its cluster; "  \
-      "migration_uri, or hypervisor, is the way to a node that has none.")                                   \
-    X(migration_data_uri, OCF_STRING, NULL, false, false, "URI of a migration's data",                       \
-      "Where the memory is sent, such as tcp://%s or tcp://%s.migration.example; %s stands for the "         \
-      "target's name. Unset: what the target's libvirt says.")                                               \
-    X(migration_networks, OCF_STRING, "", false, false, "networks that a migration's data may take",         \
-      "NAME=ADDRESS/MIB NAME=ADDRESS/MIB …, the best first: the target's address in each, and how many "   \
-      "MiB a second may go there (0: any). When one does not carry it the next is tried, and at last the "   \
-      "way by which libvirt is reached. Unused with migration_data_uri.")                                    \
-    X(told, OCF_STRING, "", false, false, "path of a file with what has changed since",                      \
-      "migration_networks once more, whenever what it may send there is another rate: others share the "     \
-      "networks.")                                                                                           \
-    X(migrate_paused, OCF_BOOLEAN, "0", false, false, "leave the VM paused on the target",                   \
-      "The VM arrives paused and is resumed by its own action.")                                             \
-    X(migrate_unsafe, OCF_BOOLEAN, "0", false, false, "trust that the disks are shared",                     \
-      "Set it only where the disks are known to be shared and coherent although libvirt does not "           \
-      "recognise their file system.")                                                                        \
-    X(migrate_auto_converge, OCF_BOOLEAN, "1", false, false,                                                 \
-      "slow the guest when it dirties memory too fast",                                                      \
-      "Throttle the guest's CPUs when a live migration does not converge, as far as that needs.")            \
-    X(migrate_bandwidth, OCF_INTEGER, "0", false, false, "bandwidth limit of a migration, MiB/s",            \
-      "Bandwidth limit of a live migration in MiB/s; 0: libvirt's default.")                                 \
-    X(migrate_max_downtime_ms, OCF_INTEGER, "0", false, false, "longest stop in a migration, ms",            \
-      "The stop that a live migration aims at, in ms; 0: QEMU's default, 300.")                              \
-    X(migrate_method, OCF_STRING, "auto", false, false, "how the memory crosses the line",                   \
-      "auto, single (one stream), parallel (several), compressed or rdma.")                                  \
-    X(migrate_line_kib_s, OCF_INTEGER, "0", false, false, "what the line carries, KiB/s",                    \
-      "As earlier migrations have shown: on a slow line the memory is compressed from the beginning. 0: "    \
-      "not known.")                                                                                          \
-    X(migrate_transport, OCF_STRING, "auto", false, false, "who could read the memory on its way",           \
-      "auto: encrypted where both hosts have a certificate of their cluster; tls: so, or not at all; "       \
-      "plain: never; ssh: all through SSH.")                                                                 \
-    X(migrate_stop_max_ms, OCF_INTEGER, "2000", false, false, "longest stop of a busy VM, ms",               \
-      "How far that stop may be raised when the guest changes its memory as fast as the line carries it.")   \
-    X(migrate_post_copy, OCF_BOOLEAN, "0", false, false, "let a busy VM go on before all of it has moved",   \
-      "The last way for a VM whose live migration does not converge: it goes on at the target, and "         \
-      "fetches the rest from here. When either host fails meanwhile, the VM has crashed.")                   \
-    X(libvirt_run_dir, OCF_STRING, "/run/libvirt/qemu", false, false, "where libvirt keeps what runs",       \
-      "libvirt's folder of running domains: a file that it has written anew there may mean that disks "      \
-      "have moved.")                                                                                         \
-    X(whole, OCF_BOOLEAN, "0", false, false, "the whole definition follows the running VM",                  \
-      "Let disks, stop and save tell of all that was changed in the running VM, such as memory and "         \
-      "network cards, and not only of disks that have moved.")                                               \
-    X(files, OCF_STRING, "", false, false, "checksum of what the VM takes from this host",                   \
-      "As `needs` has said it: a start is refused when it is another one now. Unset: that is not looked "    \
-      "at.")                                                                                                 \
-    X(images, OCF_STRING, "", false, false, "path of the record of the VM's image files",                    \
-      "The files that the VM last ran on, as an earlier action has printed them, and disks of other VMs.")   \
-    X(image_check, OCF_STRING, "", false, false, "how to check the VM's image files",                        \
-      "For start and restore: start, first (ignore overlays that no VM uses) or confirmed (only record "     \
-      "the files). For stop and save: guard (refuse if only the running VM still has an image). For "        \
-      "images: running, stopped, watch or add. Unset: nothing is checked.")                                  \
-    X(images_sealed, OCF_BOOLEAN, "0", false, false, "the record has the final times of the files",          \
-      "The VM has not run since the record was made, so a file with another time was modified.")             \
-    X(paths, OCF_STRING, NULL, false, false, "path of a list of files",                                      \
-      "Path of a file that has one path a line. For mirror, settle and copy: a file of the VM that moves, "  \
-      "and the one that it becomes, in turns; for delete: what is to go.")                                   \
-    X(gone, OCF_BOOLEAN, "0", false, false, "the VM is another host's for good",                             \
-      "Let delete take the VM's own disks, too, as far as `paths` names them: it has copies there.")         \
-    X(limit, OCF_INTEGER, "0", false, false, "bandwidth limit of a copy, bytes/s",                           \
-      "How fast disks are copied, in bytes a second; 0: without a limit.")                                   \
-    X(stall_ms, OCF_INTEGER, "60000", false, false, "how long a copy may get no further, ms",                \
-      "A copy of disks has no deadline: it ends when it has got no further for so long.")                    \
-    X(quick, OCF_BOOLEAN, "0", false, false, "suspend the VM for the rest of the copy",                      \
-      "Mirror a running VM's disks once while it runs; then it stands still until they are whole.")          \
-    X(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of a host outside of the cluster",            \
-      "Where hand_over brings the VM, and which host ask and release are about: qemu+ssh://HOST/system.")    \
-    X(remote_host, OCF_STRING, "", false, false, "UUID of that host",                                        \
-      "As an earlier action has said it: nothing is done when the URI leads to another host by now.")        \
-    X(remote_pool, OCF_STRING, "", false, false, "storage pool, or folder, for its disks there",             \
-      "Where its disks are to lie there; unset: in the pool 'default', or the one with most room.")          \
-    X(networks, OCF_STRING, "", false, false, "networks that take the place of others there",                \
-      "OLD=NEW OLD=NEW …: by the names of networks or bridges; others keep their name.")                     \
-    X(sources, OCF_STRING, "", false, false, "where the volumes come from",                                  \
-      "VOLUME=SOURCE VOLUME=SOURCE …: where the other host may have the same folder.")                       \
-    X(check, OCF_BOOLEAN, "0", false, false, "only look whether it could be done",                           \
-      "Let hand_over only say what speaks against it, and how many bytes it would copy.")                    \
-    X(marks, OCF_BOOLEAN, "0", false, false, "tell which VMs clusterd has started",                          \
-      "Let the inventory tell which VMs bear the mark that clusterd's start gives them.")                    \
-    X(definitions, OCF_BOOLEAN, "0", false, false, "tell which VMs libvirt could start",                     \
-      "Let the inventory tell which VMs that are off libvirt has a definition of, which anybody could "      \
-      "start.")                                                                                              \
-    X(ended, OCF_STRING, "", false, false, "VMs of which the inventory tells how they ended",                \
-      "UUID NAME UUID NAME …: the inventory names those that are gone because their guest has shut "       \
-      "itself down.")                                                                                        \
-    X(guests, OCF_STRING, "", false, false, "VMs whose guest agents are asked", "UUID UUID …")               \
-    X(vms, OCF_STRING, "", false, false, "VMs whose processors are looked at", "UUID UUID …")                \
-    X(again, OCF_BOOLEAN, "0", false, false, "see to a save whose agent was killed",                         \
-      "Only what that has begun is ended, or gets its name.")                                                \
-    X(cpu_model, OCF_STRING, "", false, false, "CPU model that the VM starts with",                          \
-      "One that all hosts have, in the place of the domain's.")                                              \
-    X(detail, OCF_BOOLEAN, "0", false, false, "tell more of each VM",                                        \
-      "Let the inventory tell why each VM has ended that `ended` names, and which paused ones were "         \
-      "suspended by hand.")                                                                                  \
-    X(stay_paused, OCF_BOOLEAN, "0", false, false, "leave a suspended VM suspended",                         \
-      "Let resume only delete the state_file: the VM was suspended by hand before it was moved.")            \
-    X(warm, OCF_BOOLEAN, "0", false, false, "the target reads the memory meanwhile",                         \
-      "Let save write the memory while the guest runs, and restore take what receive has read of it here.")  \
-    X(force, OCF_BOOLEAN, "0", false, false, "stop at once",                                                 \
-      "Stop without asking the guest: as if the power was cut.")                                             \
-    X(grace_ms, OCF_INTEGER, "0", false, false, "time for the guest to shut down, ms",                       \
-      "How long a stop waits for the guest before it ends it by force; 0, or more than fits: as long as "    \
-      "the time-out allows.")                                                                                \
-    X(host_cache, OCF_BOOLEAN, "0", false, false, "accept the host's page cache",                            \
-      "The VM's disks may have a cache mode that writes through the host's page cache, but for 'unsafe'. "   \
-      "Such a VM cannot move live, and after its end on a host that lives on its images have to be synced "  \
-      "there.")                                                                                              \
-    REPEATED(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of a host outside of the cluster",     \
-             "From which host take_over brings the VM.")                                                     \
-    X(off, OCF_BOOLEAN, "0", false, false, "the VM is off", "A VM that is off at that host stays off here.") \
-    X(stays, OCF_BOOLEAN, "0", false, false, "the VM is not brought any more",                               \
-      "take_over only looks where it is: a VM that its host still has stays there.")                         \
-    X(old_disks, OCF_STRING, "", false, false, "files that the VM has left at that host",                    \
-      "One a line: what discard deletes there. None: it only says which host that is.")                      \
-    X(nodes_off, OCF_STRING, "", false, false, "names of nodes that are off",                                \
-      "With blanks. A file server may keep their locks on the VM's block devices for a while: they do not "  \
-      "count.")                                                                                              \
-    X(arrives, OCF_BOOLEAN, "0", false, false, "the VM comes by live migration",                             \
-      "Let lock-disks take the disks although another host has them, too.")                                  \
-    X(domain, OCF_STRING, NULL, false, false, "name or UUID of a domain that libvirt has",                   \
-      "Of which domain dump prints the XML: its name or its UUID.")
+#define VM_AGENT_PARAMS(X, REPEATED)                                                                          \
+    X(config, OCF_STRING, NULL, true, true, "path of the VM's libvirt domain XML",                            \
+      "Path of the domain XML, the same on every node. It must contain a name and a UUID. Writable disks "    \
+      "need cache='none' or 'directsync'. The domain is transient: libvirt does not store its definition.")   \
+    X(next, OCF_STRING, NULL, false, false, "path of the VM's new domain XML",                                \
+      "Path of the VM's new definition. The update action applies as much of it as possible to the running "  \
+      "VM.")                                                                                                  \
+    X(uuid, OCF_STRING, NULL, false, true, "UUID of the VM",                                                  \
+      "UUID of the VM. With it, actions that only need to identify the VM (monitor, stop, …) work without " \
+      "config.")                                                                                              \
+    X(hypervisor, OCF_STRING, "qemu:///system", false, false, "libvirt URI of this host",                     \
+      "libvirt URI of this host.")                                                                            \
+    X(lock_dir, OCF_STRING, "/run/clusterd/vms", false, false, "lock directory",                              \
+      "Local directory for the lock that each action holds on its VM.")                                       \
+    X(volume_dir, OCF_STRING, "/var/lib/clusterd/volumes", false, false, "directory of the volumes",          \
+      "Directory with one subdirectory for each shared volume. A VM's own directory is on the volume of "     \
+      "its first disk. Files outside this directory count as local to the host.")                             \
+    X(cluster_id, OCF_STRING, "", false, false, "UUID of the cluster",                                        \
+      "Selects the nonce files of the volumes.")                                                              \
+    X(nonces, OCF_STRING, "", false, false, "current nonces of the VM's volumes",                             \
+      "VOLUME=NONCE VOLUME=NONCE …: the action does nothing if this host reads a lower nonce from a "       \
+      "volume, which indicates an outdated copy of the storage.")                                             \
+    X(launcher, OCF_INTEGER, "0", false, false, "PID of the process that launched the agent",                 \
+      "If set, an action that changes a VM does nothing once that process is no longer its parent.")          \
+    X(state_file, OCF_STRING, NULL, false, true, "path of the saved state",                                   \
+      "Path of the file on shared storage that save writes and restore reads. FILE.meta in the same "         \
+      "directory identifies the saved state.")                                                                \
+    X(tag, OCF_STRING, NULL, false, false, "tag of the saved state",                                          \
+      "An opaque string that is stored with a saved state. The restore action refuses a saved state with a "  \
+      "different tag.")                                                                                       \
+    X(last_cycle, OCF_STRING, "", false, false, "replication directory of the VM",                            \
+      "If set, save waits until all of the VM's writes have reached the target site.")                        \
+    X(migration_uri, OCF_STRING, "qemu+ssh://%s/system", false, false,                                        \
+      "libvirt URI of the migration target",                                                                  \
+      "URI by which this host's libvirtd connects to the target's libvirtd; %s is replaced by the target's "  \
+      "name.")                                                                                                \
+    X(node_addresses, OCF_STRING, "", false, false, "comma-separated IP addresses of another node",           \
+      "If this host has a cluster certificate, migrate_to and reach first try TLS to these addresses. A "     \
+      "node without a certificate is reached through migration_uri or hypervisor.")                           \
+    X(migration_data_uri, OCF_STRING, NULL, false, false, "URI for the migration data",                       \
+      "Where the memory is sent, such as tcp://%s or tcp://%s.migration.example; %s is replaced by the "      \
+      "target's name. If unset, the target's libvirt chooses.")                                               \
+    X(migration_networks, OCF_STRING, "", false, false, "networks for the migration data",                    \
+      "NAME=ADDRESS/MIB NAME=ADDRESS/MIB …, in order of preference: the target's address in each network, " \
+      "and the bandwidth limit in MiB/s (0: no limit). If a network fails, the next is tried, and finally "   \
+      "the address of the libvirt connection. Ignored if migration_data_uri is set.")                         \
+    X(told, OCF_STRING, "", false, false, "path of a file with updated bandwidth limits",                     \
+      "The file has the format of migration_networks. It is rewritten whenever this migration's share of a "  \
+      "network's bandwidth changes.")                                                                         \
+    X(migrate_paused, OCF_BOOLEAN, "0", false, false, "leave the VM paused on the target",                    \
+      "The VM arrives paused and is resumed by a separate action.")                                           \
+    X(migrate_unsafe, OCF_BOOLEAN, "0", false, false, "assume that the disks are shared",                     \
+      "Set this only if the disks are known to be shared and coherent, but libvirt does not recognize "       \
+      "their file system.")                                                                                   \
+    X(migrate_auto_converge, OCF_BOOLEAN, "1", false, false,                                                  \
+      "throttle a guest that dirties memory too fast",                                                        \
+      "If a live migration does not converge, throttle the guest's CPUs as much as necessary.")               \
+    X(migrate_bandwidth, OCF_INTEGER, "0", false, false, "bandwidth limit of a migration, MiB/s",             \
+      "Bandwidth limit of a live migration in MiB/s; 0: libvirt's default.")                                  \
+    X(migrate_max_downtime_ms, OCF_INTEGER, "0", false, false, "downtime goal of a migration, ms",            \
+      "The downtime that a live migration aims for, in ms; 0: QEMU's default of 300.")                        \
+    X(migrate_method, OCF_STRING, "auto", false, false, "how the memory is transferred",                      \
+      "auto, single (one stream), parallel (several streams), compressed or rdma.")                           \
+    X(migrate_line_kib_s, OCF_INTEGER, "0", false, false, "bandwidth of the network link, KiB/s",             \
+      "Bandwidth measured in earlier migrations; 0: unknown. On a slow link the memory is compressed from "   \
+      "the start.")                                                                                           \
+    X(migrate_transport, OCF_STRING, "auto", false, false, "encryption of the migration data",                \
+      "auto: encrypted if both hosts have a cluster certificate; tls: encrypted, or the migration fails; "    \
+      "plain: never encrypted; ssh: tunnelled through SSH.")                                                  \
+    X(migrate_stop_max_ms, OCF_INTEGER, "2000", false, false, "maximum downtime of a busy VM, ms",            \
+      "Upper limit for the downtime goal, which is raised if the guest dirties memory as fast as it is "      \
+      "transferred.")                                                                                         \
+    X(migrate_post_copy, OCF_BOOLEAN, "0", false, false, "allow post-copy migration",                         \
+      "Last resort if a live migration does not converge: the VM continues on the target and fetches its "    \
+      "remaining memory from the source. If either host fails during that time, the VM crashes.")             \
+    X(libvirt_run_dir, OCF_STRING, "/run/libvirt/qemu", false, false, "libvirt's runtime directory",          \
+      "Directory with libvirt's status files of running domains. A rewritten file may indicate that disks "   \
+      "have moved.")                                                                                          \
+    X(whole, OCF_BOOLEAN, "0", false, false, "report all changes to the running VM",                          \
+      "The disks, stop and save actions report every change to the running VM, such as memory and network "   \
+      "interfaces, not only moved disks.")                                                                    \
+    X(files, OCF_STRING, "", false, false, "checksum of the host files that the VM uses",                     \
+      "The checksum that the needs action printed. A start is refused if the checksum has changed. If "       \
+      "unset, it is not checked.")                                                                            \
+    X(images, OCF_STRING, "", false, false, "path of the record of the VM's image files",                     \
+      "The record lists the files that the VM last ran on, as printed by an earlier action, and the disks "   \
+      "of other VMs.")                                                                                        \
+    X(image_check, OCF_STRING, "", false, false, "how to check the VM's image files",                         \
+      "For start and restore: start, first (ignore overlays that no VM uses) or confirmed (only record "      \
+      "the files). For stop and save: guard (refuse if only the running VM still has an image). For "         \
+      "images: running, stopped, watch or add. Unset: nothing is checked.")                                   \
+    X(images_sealed, OCF_BOOLEAN, "0", false, false, "the record has the files' final modification times",    \
+      "The VM has not run since the record was made, so a file with a different time was modified.")          \
+    X(paths, OCF_STRING, NULL, false, false, "path of a list of files",                                       \
+      "Path of a file with one path on each line. For mirror, settle and copy, source and destination "       \
+      "files alternate. For delete, the lines are the files to delete.")                                      \
+    X(gone, OCF_BOOLEAN, "0", false, false, "the VM has permanently moved to an external host",               \
+      "The delete action may also delete the VM's own disks if paths lists them, because that host has "      \
+      "copies.")                                                                                              \
+    X(limit, OCF_INTEGER, "0", false, false, "bandwidth limit of a copy, bytes/s",                            \
+      "Bandwidth limit for copying disks, in bytes per second; 0: no limit.")                                 \
+    X(stall_ms, OCF_INTEGER, "60000", false, false, "timeout for a copy without progress, ms",                \
+      "A disk copy has no overall timeout. It fails after this long without progress.")                       \
+    X(quick, OCF_BOOLEAN, "0", false, false, "suspend the VM for the rest of the copy",                       \
+      "Copy a running VM's disks once while it runs, then pause the VM until the copies are complete.")       \
+    X(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of an external host",                          \
+      "The host outside the cluster for hand_over, ask and release: qemu+ssh://HOST/system.")                 \
+    X(remote_host, OCF_STRING, "", false, false, "UUID of the external host",                                 \
+      "The UUID that an earlier action printed. Nothing is done if the URI now leads to a different host.")   \
+    X(remote_pool, OCF_STRING, "", false, false, "storage pool or directory on the external host",            \
+      "Where the VM's disks are stored on the external host. If unset: the pool 'default', or the pool "      \
+      "with the most free space.")                                                                            \
+    X(networks, OCF_STRING, "", false, false, "network mapping",                                              \
+      "OLD=NEW OLD=NEW …: maps names of networks or bridges to those on the target. Other names are kept.")   \
+    X(sources, OCF_STRING, "", false, false, "source paths of the volumes",                                   \
+      "VOLUME=SOURCE VOLUME=SOURCE …: paths at which the external host may have the same directories.")       \
+    X(check, OCF_BOOLEAN, "0", false, false, "dry run",                                                       \
+      "The hand_over action only reports what prevents the migration, and how many bytes it would copy.")     \
+    X(marks, OCF_BOOLEAN, "0", false, false, "report which VMs clusterd has started",                         \
+      "The inventory reports which VMs have the mark that clusterd sets when it starts a VM.")                \
+    X(definitions, OCF_BOOLEAN, "0", false, false, "report which VMs libvirt could start",                    \
+      "The inventory reports stopped VMs that have a persistent libvirt definition, and could therefore be "  \
+      "started outside the cluster.")                                                                         \
+    X(ended, OCF_STRING, "", false, false, "VMs whose stop reason the inventory reports",                     \
+      "UUID NAME UUID NAME …: the inventory reports which of these VMs were shut down by their guest.")       \
+    X(guests, OCF_STRING, "", false, false, "VMs whose guest agents are queried", "UUID UUID …")              \
+    X(vms, OCF_STRING, "", false, false, "VMs whose CPU features are checked", "UUID UUID …")                 \
+    X(again, OCF_BOOLEAN, "0", false, false, "recover a save whose agent was killed",                         \
+      "The save action only completes or cleans up the interrupted save. It does not begin a new one.")       \
+    X(cpu_model, OCF_STRING, "", false, false, "CPU model that the VM starts with",                           \
+      "A model that all hosts support. It replaces the model in the domain XML.")                             \
+    X(detail, OCF_BOOLEAN, "0", false, false, "report details of each VM",                                    \
+      "The inventory reports why each VM listed in the parameter ended has stopped, and which paused VMs "    \
+      "were suspended manually.")                                                                             \
+    X(stay_paused, OCF_BOOLEAN, "0", false, false, "leave a suspended VM suspended",                          \
+      "The resume action only deletes the state_file, because the VM was suspended manually before it was "   \
+      "moved.")                                                                                               \
+    X(warm, OCF_BOOLEAN, "0", false, false, "save the memory while the guest runs",                           \
+      "The save action writes the memory while the guest runs. The restore action uses the data that "        \
+      "receive has already read on this host.")                                                               \
+    X(force, OCF_BOOLEAN, "0", false, false, "power off immediately",                                         \
+      "Power the VM off without a guest shutdown.")                                                           \
+    X(grace_ms, OCF_INTEGER, "0", false, false, "time for the guest to shut down, ms",                        \
+      "How long stop waits for the guest to shut down before it powers the VM off. With 0, or a value "       \
+      "beyond the action's timeout, it waits as long as the timeout allows.")                                 \
+    X(host_cache, OCF_BOOLEAN, "0", false, false, "allow the host's page cache",                              \
+      "The VM's disks may use any cache mode except 'unsafe', including those that use the host's page "      \
+      "cache. Such a VM cannot be live-migrated. If it stops while its host keeps running, its images must "  \
+      "be synced on that host.")                                                                              \
+    REPEATED(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of an external host",                   \
+             "The host outside the cluster from which take_over migrates the VM.")                            \
+    X(off, OCF_BOOLEAN, "0", false, false, "the VM is stopped",                                               \
+      "A VM that is stopped on the external host stays stopped after the move.")                              \
+    X(stays, OCF_BOOLEAN, "0", false, false, "do not continue the migration",                                 \
+      "The take_over action only determines where the VM is. A VM that is still on the external host stays "  \
+      "there.")                                                                                               \
+    X(old_disks, OCF_STRING, "", false, false, "files that the VM has left on the external host",             \
+      "The files that discard deletes on the external host, one on each line. If empty, discard only "        \
+      "prints the UUID of that host.")                                                                        \
+    X(nodes_off, OCF_STRING, "", false, false, "names of nodes that are powered off",                         \
+      "Separated by spaces. Locks of these nodes on the VM's block devices are ignored, because a file "      \
+      "server may keep them for a while.")                                                                    \
+    X(arrives, OCF_BOOLEAN, "0", false, false, "the VM arrives by live migration",                            \
+      "The lock-disks action locks the disks even though another host also holds them.")                      \
+    X(domain, OCF_STRING, NULL, false, false, "name or UUID of a libvirt domain",                             \
+      "Name or UUID of the domain whose XML the dump action prints.")
 
 #define VOLUME_AGENT_PARAMS(X)                                                                               \
     X(name, OCF_STRING, NULL, true, true, "name of the volume",                                              \
       "Name of the volume, the same on each node.")                                                          \
-    X(source, OCF_STRING, NULL, true, false, "folder on this host",                                          \
-      "Absolute path of the folder, on storage that all nodes share, that appears at the volume's path.")    \
+    X(source, OCF_STRING, NULL, true, false, "source directory on this host",                                \
+      "Absolute path of a directory on storage that all nodes share. It is mounted at the volume's path.")   \
     X(type, OCF_STRING, "directory", false, true, "directory, device, network or exclusive",                 \
-      "directory: files below the source; device: block devices there, or an LVM group's; network: disks "   \
-      "at a server, such as rbd:vms or nbd:storage. The latter two are looked at and not changed, and the "  \
-      "path is the source. exclusive: a file system on the block device that the source names, mounted by "  \
-      "the agents on one node at a time.")                                                                   \
-    X(secret, OCF_STRING, "", false, false, "UUID of libvirt's secret for the server",                       \
-      "This host's libvirt has to have it; empty: the server asks for none.")                                \
-    X(agents, OCF_STRING, "", false, false, "the OCF agents that mount it",                                  \
-      "Of type exclusive: the agents in the order in which they start, a line each for the name "            \
-      "(ocf:PROVIDER:TYPE) and, below it, for each parameter (KEY=VALUE).")                                  \
+      "directory: files below the source. device: block devices below the source, or those of an LVM "       \
+      "group. network: disks on a server, such as rbd:vms or nbd:storage. Volumes of type device and "       \
+      "network are only checked, not changed, and their path is the source. exclusive: a file system on "    \
+      "the source block device, which the agents mount on one node at a time.")                              \
+    X(secret, OCF_STRING, "", false, false, "UUID of the libvirt secret for the server",                     \
+      "The secret must be defined in this host's libvirt. Empty: the server needs no secret.")               \
+    X(agents, OCF_STRING, "", false, false, "OCF agents that mount the volume",                              \
+      "For type exclusive: the agents in start order. Each has a line with its name (ocf:PROVIDER:TYPE), "   \
+      "followed by one line for each parameter (KEY=VALUE).")                                                \
     X(path, OCF_STRING, NULL, false, true, "path of the volume",                                             \
-      "Where it appears, the same on each node; default /var/lib/clusterd/volumes/NAME.")                    \
+      "Mount point of the volume, the same on each node; default: /var/lib/clusterd/volumes/NAME.")          \
     X(node, OCF_STRING, NULL, false, false, "name of this node",                                             \
       "Name of this node, for its stamp file; default: the host's name.")                                    \
-    X(lock_dir, OCF_STRING, "/run/clusterd/volumes", false, false, "folder of the locks",                    \
-      "Folder, local to the host, of the locks by which actions on one volume take turns.")                  \
-    X(launcher, OCF_INTEGER, "0", false, false, "pid of the process that launched the agent",                \
-      "If that one has ended by the time the agent holds the volume's lock, a volume of type exclusive is "  \
-      "left alone; 0: not checked.")                                                                         \
-    X(known, OCF_BOOLEAN, "0", false, false, "the volume was started before, here or elsewhere",             \
-      "Refuse a source without the folder '.clusterd' that the first start of the volume has made: its "     \
-      "storage is not mounted.")                                                                             \
+    X(lock_dir, OCF_STRING, "/run/clusterd/volumes", false, false, "lock directory",                         \
+      "Local directory for the locks that serialize the actions on each volume.")                            \
+    X(launcher, OCF_INTEGER, "0", false, false, "PID of the process that launched the agent",                \
+      "If that process has exited by the time the agent holds the volume's lock, a volume of type "          \
+      "exclusive is not changed; 0: not checked.")                                                           \
+    X(known, OCF_BOOLEAN, "0", false, false, "the volume was started before, on any node",                   \
+      "Refuse a source that lacks the directory '.clusterd', which the volume's first start creates. "       \
+      "Without it, the storage is not mounted.")                                                             \
     X(cluster_id, OCF_STRING, "", false, false, "UUID of the cluster",                                       \
       "32 hexadecimal digits. Empty: the storage is not verified.")                                          \
     X(cluster, OCF_STRING, "", false, false, "name of the cluster", "Recorded on the volume as its owner.")  \
     X(owner, OCF_STRING, "", false, false, "check, take or release",                                         \
-      "check: start refuses storage that belongs to another cluster; take: it does not; release: stop "      \
-      "removes this cluster as the owner.")                                                                  \
+      "check: start refuses storage that belongs to another cluster; take: start accepts such storage; "     \
+      "release: stop removes this cluster as the owner.")                                                    \
     X(nonce, OCF_STRING, "0", false, false, "the volume's current nonce",                                    \
       "Storage with a lower nonce is a copy: start refuses it, and verify does not write to it.")            \
     X(write_nonce, OCF_STRING, "0", false, false, "the nonce that verify writes", "0: verify only reads.")   \
     X(await_nonce, OCF_STRING, "0", false, false, "the nonce that verify expects",                           \
-      "If it finds a lower one, verify reads again for 3 seconds.")                                          \
+      "If verify reads a lower nonce, it retries for 3 seconds.")                                            \
     X(hold_arrivals, OCF_BOOLEAN, "0", false, false, "refuse incoming live migrations at first",             \
       "After start, no VM on the volume may arrive until the volume's nonce has advanced.")                  \
-    X(node_id, OCF_INTEGER, "0", false, false, "id of this node",                                            \
+    X(node_id, OCF_INTEGER, "0", false, false, "ID of this node",                                            \
       "Selects this node's blocks of the nonce file.")                                                       \
-    X(storage_id, OCF_STRING, "", false, false, "id of the LVM group or Ceph cluster",                       \
-      "As an earlier start has printed it. Storage with another id is refused.")                             \
-    X(proof, OCF_STRING, "proof", false, false, "name of a proof of locks",                                  \
-      "Names the file .clusterd/NAME.lock of the volume on which lock-hold and lock-try meet.")              \
-    X(hold_ms, OCF_INTEGER, "0", false, false, "how long lock-hold holds, ms",                               \
-      "How long lock-hold holds at most; 0: as long as its time-out allows.")                                \
-    X(want, OCF_STRING, "", false, false, "refused or granted: what lock-try waits for, hold_ms at most",    \
-      "What lock-try tries again for until hold_ms are over; empty: it tries once.")
+    X(storage_id, OCF_STRING, "", false, false, "ID of the LVM group or Ceph cluster",                       \
+      "The ID that an earlier start printed. Storage with a different ID is refused.")                       \
+    X(proof, OCF_STRING, "proof", false, false, "name of the lock test",                                     \
+      "The lock-hold and lock-try actions use the file .clusterd/NAME.lock on the volume.")                  \
+    X(hold_ms, OCF_INTEGER, "0", false, false, "how long lock-hold holds the lock, ms",                      \
+      "Maximum time that lock-hold holds the lock; 0: as long as its timeout allows.")                       \
+    X(want, OCF_STRING, "", false, false, "result that lock-try waits for: refused or granted",              \
+      "The lock-try action retries until it gets this result, for at most hold_ms. Empty: it tries once.")
 
 /* X(name): OCF's own meta attributes, passed as CRM_meta_NAME. */
 #define META_PARAMS(X) X(timeout) X(migrate_source) X(migrate_target)

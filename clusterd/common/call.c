@@ -28,16 +28,19 @@ static int unreachable(struct err *err, int error)
 {
     if (error == EACCES || error == EPERM) {
         (void)err_set(err, RC_DENIED, "permission denied by clusterd");
-        err_hint(err, "root may use it: sudo clusterctl …; members of the group '%s' may look", IPC_LOOKERS);
+        err_hint(
+            err,
+            "run the command as root (with sudo); members of the group '%s' may use the read-only commands",
+            IPC_LOOKERS);
         return RC_DENIED;
     }
     if (error == EAGAIN) {
-        (void)err_set(err, RC_UNREACHABLE, "clusterd has too many clients at the moment");
-        err_hint(err, "try again when fewer clusterctl run at once");
+        (void)err_set(err, RC_UNREACHABLE, "clusterd has too many client connections");
+        err_hint(err, "try again when fewer clusterctl processes are running");
         return RC_UNREACHABLE;
     }
     (void)err_set(err, RC_UNREACHABLE, "clusterd cannot be reached on this host: %s", strerror(error));
-    err_hint(err, "is it running? systemctl status clusterd");
+    err_hint(err, "check that clusterd is running: systemctl status clusterd");
     return RC_UNREACHABLE;
 }
 
@@ -118,11 +121,11 @@ static int no_answer(struct client *client, ssize_t n, struct err *err)
 {
     call_rest(client);
     if (n == -ETIMEDOUT || n == -EAGAIN) {
-        (void)err_set(err, RC_TIMED_OUT, "clusterd has not answered within %d s", ANSWER_TIMEOUT_MS / 1000);
-        err_hint(err, "what was asked may still happen: clusterctl ops list");
+        (void)err_set(err, RC_TIMED_OUT, "clusterd did not answer within %d s", ANSWER_TIMEOUT_MS / 1000);
+        err_hint(err, "the request may still be carried out; check with: clusterctl ops list");
     } else {
-        (void)err_set(err, RC_TIMED_OUT, "clusterd has gone away before it answered");
-        err_hint(err, "what was asked may have happened: clusterctl events");
+        (void)err_set(err, RC_TIMED_OUT, "the connection to clusterd was lost before it answered");
+        err_hint(err, "the request may have been carried out; check with: clusterctl events");
     }
     return RC_TIMED_OUT;
 }
@@ -131,8 +134,8 @@ static int not_sent(struct client *client, ssize_t n, struct err *err)
 {
     call_rest(client);
     if (n == -EMSGSIZE) {
-        (void)err_set(err, RC_BAD_INPUT, "the request is longer than this host's sockets take at once");
-        err_hint(err, "sysctl net.core.wmem_max");
+        (void)err_set(err, RC_BAD_INPUT, "the request is larger than this host's socket send buffer");
+        err_hint(err, "raise the limit net.core.wmem_max with sysctl");
         return RC_BAD_INPUT;
     }
     return unreachable(err, (int)-n);
@@ -158,7 +161,7 @@ static int exchange(struct client *client, const char *text, size_t len, struct 
     ssize_t n;
 
     if (sizeof head + len > IPC_MESSAGE_MAX) {
-        return err_set(err, RC_BAD_INPUT, "the request has %zu bytes, at most %d are allowed", len,
+        return err_set(err, RC_BAD_INPUT, "the request is too large: %zu bytes, the limit is %d", len,
                        IPC_MESSAGE_MAX);
     }
     buf_reset(&client->answer);
@@ -195,8 +198,8 @@ static int read_answer(const char *text, size_t len, struct json_object **result
 
     json_tokener_free(tok);
     if (!json_object_is_type(answer, json_type_object) || !json_object_object_get_ex(answer, "rc", &rc)) {
-        (void)err_set(err, RC_FAILED, "clusterd's answer cannot be read");
-        err_hint(err, "clusterctl and clusterd must be of one release");
+        (void)err_set(err, RC_FAILED, "cannot parse the answer from clusterd");
+        err_hint(err, "make sure that clusterctl and the running clusterd are the same version");
     } else if (json_object_get_int(rc) != 0) {
         (void)json_object_object_get_ex(answer, "error", &value);
         code = err_set(err, json_object_get_int(rc), "%s", text_of(value, "message"));

@@ -8,7 +8,8 @@
 #include <stdbool.h>
 
 #define GUEST_ADDRESS_SIZE 256
-#define GUEST_ADDRESS_HELP "write ADDRESS/PREFIX[,gateway=ADDRESS][,dns=ADDRESS…]; none: it keeps its own"
+#define GUEST_ADDRESS_HELP                                                                                   \
+    "use ADDRESS/PREFIX[,gateway=ADDRESS][,dns=ADDRESS…], or 'none' to keep the guest's own address"
 
 enum guest_address_kind { GUEST_ADDRESS, GUEST_GATEWAY, GUEST_DNS };
 

@@ -139,22 +139,22 @@ const char *net_source(const char *text, char out[NET_DISK_SIZE])
     unsigned names;
 
     if (!net_disk_read(text, &d)) {
-        return "it names no server of a protocol that is known here";
+        return "the protocol is unknown, or the server is missing";
     }
     p = find(d.protocol);
     names = count_names(d.name);
     if (text[strlen(text) - 1] == '/' || strstr(text, "//") != NULL ||
         strpbrk(text, " \t\r\n\\\"'<>&,;") != NULL) {
-        return "it has an empty name in it, or a sign that none has";
+        return "it contains an empty name or an invalid character";
     }
     if (names < p->parts) {
-        return "it does not say where the disks are at that server";
+        return "the pool, target or volume name is missing";
     }
     if (names > p->parts + (p->port[0] == '\0')) { /* a pool of Ceph may have namespaces */
-        return "it names a disk, and not where disks are";
+        return "it names a single disk, not the server, pool or target that holds the disks";
     }
     if (net_host_is_local(d.host)) {
-        return "each host has another server of that name";
+        return "a local address refers to a different server on each host";
     }
     if (!net_disk_text(d.protocol, d.host, d.port, d.name, out)) {
         return "it is too long";

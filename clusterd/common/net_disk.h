@@ -13,8 +13,7 @@
 #include <stdbool.h>
 
 #define NET_DISK_SIZE 256 /* with the NUL */
-#define NET_DISK_HELP                                                                                        \
-    "write rbd:POOL, nbd:HOST[:PORT], iscsi:HOST[:PORT]/TARGET or gluster:HOST[:PORT]/VOLUME"
+#define NET_DISK_HELP "use rbd:POOL, nbd:HOST[:PORT], iscsi:HOST[:PORT]/TARGET or gluster:HOST[:PORT]/VOLUME"
 
 struct net_disk {
     char protocol[16];

@@ -35,8 +35,8 @@ static int check_name(const char *line, struct err *e)
         memcpy(provider, line + 4, (size_t)(type - line - 4));
     }
     if (type == NULL || !name_valid(provider) || !name_valid(type + 1)) {
-        (void)err_set(e, RC_USAGE, "'%.100s' is no OCF agent", line);
-        err_hint(e, "write it as ocf:PROVIDER:TYPE, e.g. ocf:heartbeat:Filesystem");
+        (void)err_set(e, RC_USAGE, "'%.100s' is not a valid OCF agent name", line);
+        err_hint(e, "use ocf:PROVIDER:TYPE, for example ocf:heartbeat:Filesystem");
         return RC_USAGE;
     }
     return 0;
@@ -61,19 +61,22 @@ static int check_parameter(const char *line, struct err *e)
     size_t key = strspn(line, KEY_CHARS);
 
     if (key == 0 || line[key] != '=') {
-        (void)err_set(e, RC_USAGE, "'%.100s' is neither an OCF agent nor a parameter of one", line);
-        err_hint(e, "write KEY=VALUE behind the agent that it is for");
+        (void)err_set(e, RC_USAGE, "'%.100s' is neither an OCF agent nor an agent parameter", line);
+        err_hint(e, "put each parameter after its agent, as KEY=VALUE");
         return RC_USAGE;
     }
     if (is_secret(line, key)) {
-        (void)err_set(e, RC_USAGE, "'%.*s' is a secret, and the parameters of a volume are none", (int)key,
+        (void)err_set(e, RC_USAGE,
+                      "parameter '%.*s' holds a secret, but volume parameters are not kept secret", (int)key,
                       line);
-        err_hint(e, "let the agent read it from a file that each host has");
+        err_hint(e, "let the agent read the secret from a file that exists on every host");
         return RC_USAGE;
     }
     if (strncmp(line, "directory=", 10) == 0) {
-        (void)err_set(e, RC_USAGE, "'%.100s': a volume has its own place", line);
-        err_hint(e, "leave it away: clusterctl volume show names the path");
+        (void)err_set(e, RC_USAGE,
+                      "'%.100s' is not allowed, because the cluster chooses the mount point of a volume",
+                      line);
+        err_hint(e, "omit this parameter; to see the mount point afterwards: clusterctl volume show VOLUME");
         return RC_USAGE;
     }
     return 0;
@@ -86,7 +89,7 @@ int ocf_agents_check(const char *text, struct err *e)
     int rc = 0;
 
     if (strlen(text) >= OCF_AGENTS_SIZE) {
-        return err_set(e, RC_USAGE, "the agents and their parameters are longer than %d bytes",
+        return err_set(e, RC_USAGE, "the agents and their parameters exceed the limit of %d bytes",
                        OCF_AGENTS_SIZE - 1);
     }
     while (rc == 0 && ocf_agents_next(&text, line, sizeof line)) {
@@ -96,8 +99,10 @@ int ocf_agents_check(const char *text, struct err *e)
         rc = name || names == 0 ? check_name(line, e) : check_parameter(line, e);
     }
     if (rc == 0 && (names == 0 || names > OCF_AGENTS_MAX)) {
-        (void)err_set(e, RC_USAGE, "%s", names == 0 ? "no OCF agent mounts it" : "more than 8 OCF agents");
-        err_hint(e, "--agent ocf:heartbeat:Filesystem device=/dev/… fstype=xfs");
+        (void)err_set(e, RC_USAGE, "%s",
+                      names == 0 ? "an exclusive volume needs an OCF agent that mounts it"
+                                 : "a volume can have at most 8 OCF agents");
+        err_hint(e, "for example: --agent ocf:heartbeat:Filesystem device=/dev/… fstype=xfs");
         rc = RC_USAGE;
     }
     return rc;

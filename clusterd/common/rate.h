@@ -8,9 +8,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define RATE_MIN  (UINT64_C(64) << 10) /* with less, a copy is taken for one that stands still */
-#define RATE_MAX  (UINT64_C(1) << 50)
-#define RATE_HELP "write 100M or 1.5GiB/s (of 1024), 100MB/s (of 1000), 800Mbit/s; none: no limit"
+#define RATE_MIN (UINT64_C(64) << 10) /* with less, a copy is taken for one that stands still */
+#define RATE_MAX (UINT64_C(1) << 50)
+#define RATE_HELP                                                                                            \
+    "use a rate such as 100M or 1.5GiB/s (binary units), 100MB/s (decimal) or 800Mbit/s, or 'none' for no "  \
+    "limit"
 
 /*
  * "100M", "1.5 GiB/s", "250MB/s", "800Mbit/s"; "0" and "none" are 0, which is no limit. A number without a

@@ -9,7 +9,8 @@
 #include <stdint.h>
 
 #define RATE_HOURS_SIZE 256
-#define RATE_HOURS_HELP "write 10M, or with hours of the day 10M,22:00-06:00=100M; none: no limit"
+#define RATE_HOURS_HELP                                                                                      \
+    "use a rate such as 10M, rates by time of day such as 10M,22:00-06:00=100M, or 'none' for no limit"
 
 /*
  * *rate: the one of all other hours, 0 (any) where the text names none. hours: the others as rate_at() reads
