@@ -2,34 +2,40 @@
 #include "cli.h"
 #include "core/options.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#define INDENT 26 /* of the explanations */
+#define COLUMNS         79
+#define INDENT          26 /* of the explanations */
+#define OVERVIEW_INDENT 15
 
 static const char *const exit_codes[] = {
-    "0 done",
-    "1 the operation failed",
-    "2 usage",
-    "3 no such object",
+    "0 success",
+    "1 operation failed",
+    "2 usage error",
+    "3 not found",
     "4 refused",
     "5 no quorum",
-    "6 clusterd cannot be reached",
+    "6 clusterd unreachable",
     "7 permission denied",
-    "8 timed out, still going on",
+    "8 timed out, the operation continues",
 };
 
+/* All texts come from the tables, so one that does not fit is a bug. tests/cli/man prints them all. */
 static void append(char *out, size_t size, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 static void append(char *out, size_t size, const char *fmt, ...)
 {
     size_t len = strlen(out);
     va_list ap;
+    int n;
 
     va_start(ap, fmt);
-    (void)vsnprintf(out + len, size - len, fmt, ap);
+    n = vsnprintf(out + len, size - len, fmt, ap);
     va_end(ap);
+    assert(n >= 0 && (size_t)n < size - len);
 }
 
 void help_words(const struct command *m, char *out, size_t size)
@@ -45,7 +51,7 @@ void help_words(const struct command *m, char *out, size_t size)
 
 void help_usage(const struct command *m, char *out, size_t size)
 {
-    char words[128];
+    char words[COMMAND_LINE_SIZE];
 
     help_words(m, words, sizeof words);
     out[0] = '\0';
@@ -67,53 +73,60 @@ void help_usage(const struct command *m, char *out, size_t size)
     }
 }
 
-/* Fills lines up to column 80, from `column` on, later lines indented. */
-static void wrap(const char *text, size_t indent, size_t column)
+/* The number of characters in `len` bytes of UTF-8. */
+static size_t width(const char *text, size_t len)
 {
-    while (*text != '\0') {
-        size_t word = strcspn(text, " \n"), shown = 0;
+    size_t shown = 0;
 
-        for (size_t i = 0; i < word; i++) {
-            shown += ((unsigned char)text[i] & 0xc0) != 0x80;
-        }
-        if (column > indent && column + 1 + shown > 79) {
-            printf("\n%*s", (int)indent, "");
+    for (size_t i = 0; i < len; i++) {
+        shown += ((unsigned char)text[i] & 0xc0) != 0x80;
+    }
+    return shown;
+}
+
+/* Prints one paragraph from `column` on, and returns its end. Continued lines end with `mark`. */
+static const char *wrap(const char *text, size_t indent, size_t column, const char *mark)
+{
+    for (bool first = true; *text != '\0' && *text != '\n'; first = false) {
+        size_t word = strcspn(text, " \n"), shown = width(text, word);
+
+        if (!first && column + 1 + shown + strlen(mark) > COLUMNS) {
+            printf("%s\n%*s", mark, (int)indent, "");
             column = indent;
+        } else if (!first) {
+            printf(" ");
+            column++;
         }
-        printf("%s%.*s", column > indent ? " " : "", (int)word, text);
-        column += shown + (column > indent);
-        text += word;
-        if (*text == '\n') {
-            printf("\n%*s", (int)indent, "");
-            column = indent;
-            text++;
-        }
-        text += *text == ' ';
+        printf("%.*s", (int)word, text);
+        column += shown;
+        text += word + (text[word] == ' ');
     }
     printf("\n");
+    return text;
 }
 
-static void entry(const char *what, const char *text)
+static void entry(const char *what, const char *text, size_t indent)
 {
-    int shown = 0;
+    size_t column = 2 + width(what, strlen(what));
 
-    for (const char *p = what; *p != '\0'; p++) {
-        shown += ((unsigned char)*p & 0xc0) != 0x80;
+    printf("  %s", what);
+    if (column + 2 > indent) {
+        printf("\n");
+        column = 0;
     }
-    printf("  %s%*s", what, shown < INDENT - 3 ? INDENT - 2 - shown : 0, "");
-    if (shown >= INDENT - 3) {
-        printf("\n%*s", INDENT, "");
-    }
-    wrap(text, INDENT, INDENT);
+    printf("%*s", (int)(indent - column), "");
+    (void)wrap(text, indent, indent, "");
 }
 
-static void option_entry(const struct command_arg *a)
+static void option_entry(const struct command_arg *a, size_t indent)
 {
-    char what[128];
+    char what[COMMAND_LINE_SIZE] = "";
 
-    (void)snprintf(what, sizeof what, a->value ? "--%s %s" : "--%s", a->option,
-                   a->choices && !a->many ? a->choices : a->value);
-    entry(what, a->help);
+    append(what, sizeof what, "--%s", a->option);
+    if (a->value != NULL) {
+        append(what, sizeof what, " %s", a->choices && !a->many ? a->choices : a->value);
+    }
+    entry(what, a->help, indent);
 }
 
 const struct option_row *help_keys(const struct command *m, unsigned *n)
@@ -139,16 +152,17 @@ void help_key(const struct option_row *row, char *out, size_t size)
     } at_default;
     char text[OPTION_TEXT_SIZE];
 
+    out[0] = '\0';
+    append(out, size, "%s", row->help);
     if (row->list || row->hours) {
-        (void)snprintf(out, size, "%s", row->help);
         return;
     }
     memcpy((char *)&at_default + row->offset, &row->dflt, sizeof row->dflt);
     option_text(row, &at_default, text, sizeof text);
     if (row->choices != NULL) {
-        (void)snprintf(out, size, "%s: %s; default %s", row->help, row->choices, text);
+        append(out, size, " (%s; default: %s)", row->choices, text);
     } else {
-        (void)snprintf(out, size, "%s: %u to %u; default %s", row->help, row->min, row->max, text);
+        append(out, size, " (%u to %u; default: %s)", row->min, row->max, text);
     }
 }
 
@@ -156,7 +170,7 @@ static void print_keys(const struct command *m)
 {
     unsigned n;
     const struct option_row *rows = help_keys(m, &n);
-    char text[256];
+    char text[COMMAND_LINE_SIZE];
 
     if (rows == NULL) {
         return;
@@ -164,11 +178,11 @@ static void print_keys(const struct command *m)
     printf("\nkeys:\n");
     for (unsigned i = 0; i < n; i++) {
         help_key(&rows[i], text, sizeof text);
-        entry(rows[i].key, text);
+        entry(rows[i].key, text, INDENT);
     }
 }
 
-static void print_options(const char *title, const struct command *command)
+static void print_options(const char *title, const struct command *command, size_t indent)
 {
     bool any = false;
 
@@ -177,46 +191,93 @@ static void print_options(const char *title, const struct command *command)
         if (a->option != NULL) {
             printf("%s", any ? "" : title);
             any = true;
-            option_entry(a);
+            option_entry(a, indent);
         }
     }
 }
 
+/* A group with a name takes one entry, with the verbs of its commands. */
+static void overview_entries(const struct command_group *g)
+{
+    char label[COMMAND_LINE_SIZE] = "", text[COMMAND_LINE_SIZE] = "";
+
+    if (g->name == NULL) {
+        for (const struct command *m = g->commands; m->name != NULL; m++) {
+            entry(m->name, m->summary, OVERVIEW_INDENT);
+        }
+        return;
+    }
+    append(label, sizeof label, "%s …", g->name);
+    append(text, sizeof text, "%s:", g->summary);
+    for (const struct command *m = g->commands; m->name != NULL; m++) {
+        append(text, sizeof text, "%s %s", m == g->commands ? "" : ",", find_word_of(g, m));
+    }
+    entry(label, text, OVERVIEW_INDENT);
+}
+
 void help_main(void)
 {
-    printf("usage: clusterctl [OPTION…] COMMAND …\n\n");
+    printf("usage: clusterctl [OPTION…] COMMAND …\n");
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
-        for (const struct command *m = g->commands; m->name != NULL; m++) {
-            entry(m->name, m->summary);
+        if (g->topic != NULL) {
+            printf("\n%s:\n", g->topic);
         }
+        overview_entries(g);
     }
-    print_options("\noptions of all commands:\n", &command_globals);
-    printf("\n`clusterctl COMMAND --help` explains a command.\n");
+    print_options("\nOptions for all commands:\n", &command_globals, OVERVIEW_INDENT);
+    printf("\nList the commands of a group:  clusterctl vm --help\n"
+           "Show the help for a command:   clusterctl vm start --help\n");
+}
+
+static void print_commands(const struct command_group *g)
+{
+    for (const struct command *m = g->commands; m->name != NULL; m++) {
+        entry(m->name, m->summary, INDENT);
+    }
 }
 
 void help_group(const struct command_group *g)
 {
     printf("%s: %s\n\n", g->name, g->summary);
-    for (const struct command *m = g->commands; m->name != NULL; m++) {
-        entry(m->name, m->summary);
+    print_commands(g);
+    printf("\nShow the help for a command: clusterctl %s COMMAND --help\n", g->name);
+}
+
+/* An example is indented, and wrapped so that it can be pasted into a shell. */
+static void print_details(const char *text)
+{
+    while (text != NULL && *text != '\0') {
+        bool example = strncmp(text, "clusterctl ", strlen("clusterctl ")) == 0;
+
+        printf("\n%s", example ? "  " : "");
+        text = example ? wrap(text, 6, 2, " \\") : wrap(text, 0, 0, "");
+        text += strspn(text, "\n");
     }
-    printf("\n`clusterctl %s COMMAND --help` explains a command.\n", g->name);
+}
+
+/* `quorum` is both a command and a group. */
+static void print_subcommands(const struct command *m)
+{
+    for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
+        if (g->name != NULL && strcmp(g->name, m->name) == 0) {
+            printf("\nsubcommands:\n");
+            print_commands(g);
+        }
+    }
 }
 
 void help_command(const struct command *m)
 {
-    char line[512];
+    char line[COMMAND_LINE_SIZE];
 
     help_usage(m, line, sizeof line);
     printf("usage: ");
-    wrap(line, 7 + 4, 7);
+    (void)wrap(line, 7 + 4, 7, "");
     printf("\n%c%s.\n", toupper((unsigned char)m->summary[0]), m->summary + 1);
-    if (m->details != NULL) {
-        printf("\n");
-        wrap(m->details, 0, 0);
-    }
+    print_details(m->details);
+    print_subcommands(m);
     print_keys(m);
-    print_options("\noptions:\n", m);
+    print_options("\noptions:\n", m, INDENT);
     printf("\nexit status:");
     for (size_t i = 0, col = 13; i < sizeof exit_codes / sizeof exit_codes[0]; i++) {
         col += strlen(exit_codes[i]) + 2;

@@ -25,7 +25,7 @@ static const struct command_arg *find_option(const struct command *command, cons
 static int usage(struct cli *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 static int usage(struct cli *c, const char *fmt, ...)
 {
-    char hint[512] = "clusterctl --help", msg[400];
+    char hint[COMMAND_LINE_SIZE + 7] = "clusterctl --help", msg[400];
     va_list ap;
 
     if (c->command != NULL) {
@@ -66,7 +66,7 @@ static int set_global(struct cli *c, struct line *l, const char *name, const cha
         double s = strtod(value, &end);
 
         if (*end != '\0' || end == value || !(s >= 0) || s > 1e6) {
-            return usage(c, "'%s' is no number of seconds for --%s", value, name);
+            return usage(c, "option --%s needs a number of seconds, not '%s'", name, value);
         }
         c->timeout_ms = (long)(s * 1000);
     }
@@ -94,10 +94,10 @@ static int unknown_option(struct cli *c, const char *name)
     n = add_options(&command_globals, known, n);
     near = nearest(name, known, n);
     if (near == NULL) {
-        return usage(c, "there is no option --%s", name);
+        return usage(c, "unknown option --%s", name);
     }
     (void)snprintf(hint, sizeof hint, "did you mean --%s?", near);
-    return cli_refuse(c, RC_USAGE, hint, "there is no option --%s", name);
+    return cli_refuse(c, RC_USAGE, hint, "unknown option --%s", name);
 }
 
 /* The last one counts; those of an option that may be repeated are "a,b,c". */
@@ -150,7 +150,7 @@ static int read_option(struct cli *c, struct line *l, char **word, unsigned n, u
     }
     *used = 1;
     if (o->value == NULL && value != NULL) {
-        return usage(c, "option --%s takes no value", o->option);
+        return usage(c, "option --%s does not take a value", o->option);
     }
     if (o->value != NULL && value == NULL) {
         if (n < 2) {
@@ -162,7 +162,7 @@ static int read_option(struct cli *c, struct line *l, char **word, unsigned n, u
         value = value ? value + 1 : "";
     }
     if (o->choices != NULL && !command_choice(o, value)) {
-        return usage(c, "'%s' is none of %s", value, o->choices);
+        return usage(c, "invalid value '%s' for --%s; valid values: %s", value, o->option, o->choices);
     }
     if (global) {
         return set_global(c, l, o->option, value);
@@ -229,7 +229,7 @@ int line_rest(struct cli *c, struct line *l, unsigned from)
                 l->v[kept++] = value;
             }
         } else if (!only_arguments && l->v[i][0] == '-' && l->v[i][1] != '\0') {
-            rc = usage(c, "there is no option %s", l->v[i]);
+            rc = usage(c, "unknown option %s", l->v[i]);
         } else {
             l->v[kept++] = l->v[i];
         }
@@ -248,28 +248,28 @@ int line_check(struct cli *c)
     unsigned needed = 0;
 
     if (c->json && c->xml) {
-        return usage(c, "--json and --xml exclude each other");
+        return usage(c, "--json and --xml cannot be used together");
     }
     EACH_ARG(c->command, a)
     {
         needed += a->word != NULL && (a->needed & ON_LINE) != 0;
     }
     if (c->args < needed) {
-        char words[128];
+        char words[COMMAND_LINE_SIZE];
 
         help_words(c->command, words, sizeof words);
-        return usage(c, "'%s' needs %s", c->command->name, words);
+        return usage(c, "missing argument: '%s' needs %s", c->command->name, words);
     }
     for (unsigned i = 0; i < c->args; i++) {
         if (command_word(c->command, i) == NULL) {
-            return usage(c, "'%s' has no place for '%s'", c->command->name, c->arg[i]);
+            return usage(c, "unexpected argument '%s' for '%s'", c->arg[i], c->command->name);
         }
     }
     EACH_ARG(c->command, a)
     {
         if (a->option != NULL && (a->needed & ON_LINE) != 0 &&
             c->value[command_arg_index(c->command, a)] == NULL) {
-            return usage(c, "'%s' needs --%s", c->command->name, a->option);
+            return usage(c, "missing option: '%s' needs --%s", c->command->name, a->option);
         }
     }
     return 0;

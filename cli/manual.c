@@ -6,17 +6,23 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Text for troff: dashes and backslashes escaped, no line begins with a dot or quote. */
+/* Text for troff, of any length. An empty line starts a paragraph. */
 static void man_text(const char *text)
 {
     bool start = true;
 
     for (; *text != '\0'; text++) {
-        if (start && (*text == '.' || *text == '\'')) {
+        if (start && *text == '.') {
             printf("\\&");
+        } else if (start && *text == '\n') {
+            printf(".IP");
         }
         if (*text == '-') {
             printf("\\-");
+        } else if (*text == '\'') {
+            printf("\\(aq");
+        } else if (*text == '`') {
+            printf("\\(ga");
         } else if (*text == '\\') {
             printf("\\e");
         } else if (strncmp(text, "…", strlen("…")) == 0) {
@@ -33,22 +39,6 @@ static void man_line(const char *text)
 {
     man_text(text);
     printf("\n");
-}
-
-static void man_details(const char *text)
-{
-    while (text != NULL && *text != '\0') {
-        char line[1024];
-        size_t n = strcspn(text, "\n");
-
-        (void)snprintf(line, sizeof line, "%.*s", (int)n, text);
-        if (n > 0) {
-            man_line(line);
-        } else {
-            printf(".IP\n");
-        }
-        text += n + (text[n] == '\n');
-    }
 }
 
 static void man_option(const struct command_arg *o)
@@ -80,7 +70,7 @@ static void man_keys(const struct command *m)
 {
     unsigned n;
     const struct option_row *rows = help_keys(m, &n);
-    char text[256];
+    char text[COMMAND_LINE_SIZE];
 
     for (unsigned i = 0; rows != NULL && i < n; i++) {
         help_key(&rows[i], text, sizeof text);
@@ -94,16 +84,17 @@ static void man_keys(const struct command *m)
 
 static void man_command(const struct command *m)
 {
-    char usage[512];
+    char usage[COMMAND_LINE_SIZE];
 
     help_usage(m, usage, sizeof usage);
     printf(".TP\n.B ");
     man_line(usage + strlen("clusterctl "));
     printf("%c", toupper((unsigned char)m->summary[0]));
-    man_line(m->summary + 1);
+    man_text(m->summary + 1);
+    printf(".\n");
     if (m->details != NULL) {
         printf(".IP\n");
-        man_details(m->details);
+        man_line(m->details);
     }
     man_keys(m);
     man_options(m);
@@ -111,11 +102,13 @@ static void man_command(const struct command *m)
 
 void manual_print(void)
 {
-    printf(".SS options of all commands\n");
+    printf(".SS Options for all commands\n");
     man_options(&command_globals);
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
-        printf(".SS ");
-        man_line(g->summary);
+        if (g->topic != NULL) {
+            printf(".SS ");
+            man_line(g->topic);
+        }
         for (const struct command *m = g->commands; m->name != NULL; m++) {
             man_command(m);
         }

@@ -37,20 +37,22 @@
 
 #include <stddef.h>
 
-#define COMMAND_ARGS_MAX 20 /* one less, for the last is empty */
+#define COMMAND_ARGS_MAX  20   /* one less, for the last is empty */
+#define COMMAND_LINE_SIZE 1024 /* a usage line, or the help of one KEY=VALUE */
 
 struct command {
     const char *name;    /* "vm start" */
     const char *summary; /* one line */
-    const char *details; /* paragraphs; may be NULL */
+    const char *details; /* paragraphs, or NULL; one that begins with "clusterctl " is an example */
     bool local;          /* clusterctl makes it of other requests; there is none of this name */
     bool look;           /* members of the group IPC_LOOKERS may ask for it, too: it changes nothing */
     struct command_arg arg[COMMAND_ARGS_MAX];
 };
 
 struct command_group {
-    const char *name; /* the first word of its commands; NULL: they have one word */
-    const char *summary;
+    const char *topic;   /* a heading in the help, for this group and those that follow without one */
+    const char *name;    /* the first word of its commands; NULL: they have one word */
+    const char *summary; /* only with a name */
     const struct command *commands; /* ends with a NULL name */
 };
 

@@ -7,216 +7,233 @@
 /* clang-format off */
 
 const struct command command_globals = {.arg = {
-    {.option = "json", .help = "print JSON, for programs"},
-    {.option = "xml", .help = "print XML (status.rng describes it)"},
-    {.option = "no-wait", .help = "do not wait for the end of what was begun"},
+    {.option = "json", .help = "print JSON"},
+    {.option = "xml", .help = "print XML (schema: status.rng)"},
+    {.option = "no-wait", .help = "do not wait for the operation to finish"},
     {.option = "timeout", .value = "S", .type = ARG_NUMBER,
-     .help = "wait at most S seconds, then end with 8; what was begun goes on"},
-    {.option = "yes", .help = "do not ask before something is destroyed"},
-    {.option = "help", .help = "explain the command"},
+     .help = "wait at most S seconds, then exit with status 8; the operation continues"},
+    {.option = "yes", .help = "do not ask for confirmation"},
+    {.option = "help", .help = "show help for the command"},
     {.option = "version", .help = "print the version"},
 }};
 
 static const struct command status[] = {
     {.name = "status", .look = true,
-     .summary = "show the whole cluster: problems first, then nodes, VMs, volumes, operations",
-     .details = "It works on any node and answers alike. On a node without quorum it shows what this node "
-                "last knew, and says so. Of VMs with a problem it names the first 50 and counts the others: "
-                "vm list shows the state of all, and explain vm says why one waits.",
-     .arg = {{.option = "watch", .help = "show it again each second, until Ctrl-C"},
+     .summary = "show the cluster: problems first, then nodes, VMs, volumes and operations",
+     .details = "The output is the same on every node. A node without quorum shows the last state that it "
+                "knew, and marks it as such.\n\n"
+                "Only the first 50 VMs with a problem are listed; the rest are counted. `clusterctl vm list` "
+                "shows all VMs, and `clusterctl explain vm VM` shows why a VM is waiting. "
+                "docs/troubleshooting.md explains each problem.",
+     .arg = {{.option = "watch", .help = "refresh every second until Ctrl-C"},
              {.option = "changes",
-              .help = "with --json: print it once, then what changes, one object a line, until it is ended"}}},
+              .help = "with --json: print the status once, then each change as one JSON object per line, "
+                      "until interrupted"}}},
     {.name = NULL},
 };
 
 static const struct command validate[] = {
     {.name = "validate",
-     .summary = "test whether hosts can be a cluster, or still are a good one",
-     .details = "It looks at each host, at what they reach of each other, and at the cluster that they are, and "
-                "names for each problem what to do. Nothing that runs is disturbed. Without a HOST: all nodes "
-                "of this cluster, or where there is none this host alone. Hosts that are no nodes of this "
-                "cluster are asked over SSH, as root. It ends with 1 when a test has failed, and with 0 when "
-                "there are only warnings.",
+     .summary = "check hosts before setup, or check a running cluster",
+     .details = "Tests each host, the connections between the hosts, and the cluster. Each problem is "
+                "reported with its fix. Running VMs are not affected.\n\n"
+                "Without HOST, all nodes of this cluster are tested, or only this host if it is not in a "
+                "cluster. Hosts outside the cluster are accessed as root over SSH.\n\n"
+                "The exit status is 1 if a test fails. Warnings do not change it. docs/validate.md describes "
+                "the tests.",
      .local = true,
      .arg = {{.word = "[HOST…]", .type = ARG_TEXT, .many = true},
              {.option = "html", .value = "FILE", .type = ARG_PATH,
-              .help = "write a report to read, print and keep, too: one page that needs nothing else"},
+              .help = "also write the report to FILE, as a self-contained HTML page"},
              {.option = "timing",
-              .help = "look only at the times by which a node is lost and its VMs go on, and print all of them with "
-                      "what each has to be more or less than"},
-             {.option = "all", .help = "print what has passed as well, and what was seen"}}},
+              .help = "check only the timeouts for failure detection and failover, and print each with its "
+                      "allowed range"},
+             {.option = "all", .help = "also print the tests that passed, and their findings"}}},
     {.name = NULL},
 };
 
 static const struct command cluster[] = {
     {.name = "cluster setup",
-     .summary = "make hosts a cluster",
-     .details = "This host and each HOST, on which clusterd is installed, become the cluster NAME. They are tested "
-                "first, as by validate. Then each gets corosync's configuration and key, a certificate of the "
-                "cluster's own authority, by which VMs migrate, what AppArmor and a firewall need for it, and its "
-                "services run. The end is a cluster with a quorum, and what comes next.\n\n"
-                "The others are reached as root over SSH, by an agent, a key, or a password that is typed once. "
-                "Afterwards nothing needs SSH between the hosts. Repeated, it goes on where it was interrupted, "
-                "and a cluster from before gets its certificates. A host that belongs to another cluster is never "
-                "touched.",
+     .summary = "configure hosts as a new cluster",
+     .details = "Creates the cluster NAME from this host and each HOST. clusterd must be installed on all of "
+                "them. The hosts are validated first. Each host then gets the corosync configuration and "
+                "key, a migration certificate from the cluster's certificate authority (CA), and AppArmor "
+                "and firewall rules. The command starts the services, waits for quorum and prints the next "
+                "steps.\n\n"
+                "The other hosts are accessed as root over SSH, with an SSH agent, a key, or a password that "
+                "you type once. After setup the cluster does not need SSH.\n\n"
+                "If the command is interrupted, run it again to continue. On an existing cluster it adds "
+                "missing certificates. It never changes a host that belongs to another cluster. See "
+                "docs/install.md.",
      .local = true,
      .arg = {{.word = "NAME", .type = ARG_TEXT, .needed = ON_LINE},
              {.word = "[HOST…]", .type = ARG_TEXT, .many = true},
              {.option = "networks", .value = "ADDRESS/BITS,…", .type = ARG_TEXT,
-              .help = "the networks of corosync's links, the main one first (default: up to two that all hosts have)"},
+              .help = "subnets for the corosync links, primary link first (default: up to two subnets that "
+                      "all hosts share)"},
              {.option = "new-authority",
-              .help = "all hosts of the cluster get certificates by another authority, while VMs run and move"},
-             {.option = "force", .help = "although tests have failed"}}},
+              .help = "replace the cluster's CA and the certificates of all hosts; VMs keep running and can "
+                      "migrate"},
+             {.option = "force", .help = "continue even if validation fails"}}},
     {.name = "cluster join",
      .summary = "add a host to this cluster",
-     .details = "On a node of the cluster: HOST, on which clusterd is installed, is tested, becomes a node (as by "
-                "node add), and is configured like the others, as cluster setup does it. It is reached as root over "
-                "SSH. All nodes must be there. Repeated, it goes on where it was interrupted.",
+     .details = "Run this on a node of the cluster. It validates HOST, adds it as a node and configures it "
+                "like the other nodes. HOST needs clusterd installed and is accessed as root over SSH. All "
+                "existing nodes must be online. If the command is interrupted, run it again to continue.",
      .local = true,
      .arg = {{.word = "HOST", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "address", .value = "ADDRESS", .type = ARG_TEXT,
-              .help = "its IP address for corosync; one for each link, separated by commas (default: that in the "
-                      "networks of the others)"},
-             {.option = "force", .help = "although tests have failed"}}},
+              .help = "the host's IP addresses for corosync, one per link, separated by commas (default: its "
+                      "addresses in the subnets of the other nodes)"},
+             {.option = "force", .help = "continue even if validation fails"}}},
     {.name = "cluster create",
-     .summary = "create the cluster although configured nodes are absent",
-     .details = "When all nodes of corosync's node list are there and none has ever belonged to a cluster, "
-                "an empty one is created by itself. This does so with those that are there; corosync must "
-                "have its quorum. The others have no vote until they come, empty, and have been taken in. "
-                "It is also the way to begin anew where all journals were set aside: what they held does "
-                "not come back by itself then. Asks first."},
+     .summary = "create the cluster even though some configured nodes are offline",
+     .details = "Normally an empty cluster is created automatically, once all nodes in corosync's node list "
+                "are online and none has belonged to a cluster before. This command creates it with only the "
+                "nodes that are online; corosync must have quorum. The other nodes get their votes when they "
+                "join with an empty journal.\n\n"
+                "Also use this command to start over after the journals of all nodes were set aside (see "
+                "clusterd(8)). Their contents are not restored. Asks for confirmation."},
     {.name = NULL},
 };
 
 static const struct command node[] = {
     {.name = "node list", .look = true, .summary = "list the nodes"},
     {.name = "node show", .look = true,
-     .summary = "show one node",
+     .summary = "show details of a node",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
     {.name = "node drain",
-     .summary = "empty nodes for maintenance",
-     .details = "Running VMs leave: live by default, quick (saved, handed over, restored) where their "
-                "priority is at or below the option quick_priority or where live cannot; VMs that are off "
-                "change their owner. The node takes none until it is resumed. A VM that cannot leave stays "
-                "and is named, and the drain ends with 1; asked again, it tries again.",
+     .summary = "move all VMs off nodes, for maintenance",
+     .details = "Running VMs are live-migrated. Quick migration (save and restore) is used if live migration "
+                "is not possible, or if the VM's priority is at or below the cluster option quick_priority. "
+                "Stopped VMs are assigned to another node. The node accepts no VMs until you resume it "
+                "(`clusterctl node resume NODE`).\n\n"
+                "VMs that cannot be moved stay on the node and are listed, and the exit status is 1. Run the "
+                "command again to retry. See docs/maintenance.md.",
      .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true, .key = "node", .needed = ALWAYS},
-             {.option = "live", .help = "all move live"},
-             {.option = "quick", .help = "all move by quick migration"},
+             {.option = "live", .help = "use live migration for all VMs"},
+             {.option = "quick", .help = "use quick migration for all VMs"},
              {.option = "by", .value = "DURATION", .type = ARG_DURATION, .key = "by_ms",
-              .help = "the node is to be empty after this: VMs for which live migration would take too long are saved to "
-                      "go on elsewhere, as few as possible"},
+              .help = "finish within this time, such as 10m; as few VMs as possible use quick migration to "
+                      "meet the deadline"},
              {.option = "blocked", .value = "HOW", .type = ARG_WORD, .choices = "wait|quick|shutdown",
               .key = "blocked",
-              .help = "what becomes of a VM that cannot go its normal way: it stays and is named (wait, the "
-                      "default), goes quick, or is shut down to start elsewhere"},
+              .help = "what to do with a VM that cannot be migrated normally: leave it on the node (wait, "
+                      "the default), use quick migration (quick), or shut it down and start it on another "
+                      "node (shutdown)"},
              {.option = "until-boot",
-              .help = "its host goes down: the node takes VMs again by itself once it has booted, unless it "
-                      "was drained before, and with --blocked shutdown all that has not left in time is "
-                      "shut down"},
-             {.option = "dry-run", .help = "only show what would go where"},
+              .help = "resume the node automatically after its next boot, unless it was already drained; "
+                      "with --blocked shutdown, VMs that have not moved in time are shut down"},
+             {.option = "dry-run", .help = "only show where each VM would go"},
              /* from --live, --quick and --until-boot: */
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
              {.key = "until", .type = ARG_WORD, .choices = "boot"}}},
     {.name = "node resume",
-     .summary = "let drained nodes take VMs again",
+     .summary = "allow drained nodes to run VMs again",
      .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true, .key = "node", .needed = ALWAYS},
-             {.option = "failback", .value = "WHEN", .type = ARG_WORD, .choices = "now|later|no", .key = "failback",
-              .help = "whether the VMs that the drain took away come home, each as it may move: now, later (in the "
+             {.option = "failback", .value = "WHEN", .type = ARG_WORD, .choices = "now|later|no",
+              .key = "failback",
+              .help = "when to move back the VMs that the drain moved away: now, later (during the cluster "
                       "option quiet_hours), or no (the default)"}}},
     {.name = "node set",
-     .summary = "change a setting of a node",
-     .details = "migration=off: no VM moves live from or to it; those that can be saved move that way. migration=auto "
-                "is the default.",
+     .summary = "change a node's settings",
+     .details = "migration=off disables live migration to and from the node. VMs that can be saved use quick "
+                "migration instead. migration=auto is the default.",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
              {.word = "KEY=VALUE…", .type = ARG_PAIRS, .many = true, .key = "set", .needed = ALWAYS}}},
     {.name = "node add",
-     .summary = "make room for one more node",
-     .details = "Every node writes it into its corosync.conf; when all have, it is a member without a vote. "
-                "Then copy that file and the authkey to it, restart corosync there and start clusterd: it "
-                "is brought up to date, and votes. One node is added or removed at a time, and while all "
-                "members are there: one that is away would come back with its old corosync.conf, with which "
-                "no ring lasts. A dead node is removed before another takes its place.\n\n"
-                "A node gets another address by being removed and added again.",
+     .summary = "register a new node that you configure manually",
+     .details = "Every node adds NODE to its corosync.conf, and NODE becomes a member without a vote. Then "
+                "copy corosync.conf and authkey to the new host, restart corosync on it and start clusterd. "
+                "The node gets its vote when it is up to date. `clusterctl cluster join HOST` does all of "
+                "this over SSH.\n\n"
+                "Only one node can be added or removed at a time. All members must be online, because a node "
+                "with an outdated corosync.conf prevents a stable membership. Remove a dead node before you "
+                "add its replacement.\n\n"
+                "To change a node's address, remove the node and add it again.",
      .arg = {{.word = "NODE", .type = ARG_NAME, .key = "node", .needed = ALWAYS},
              {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, .key = "address", .needed = ALWAYS,
-              .help = "its IP address for corosync; one for each link, separated by commas"},
+              .help = "the node's IP addresses for corosync, one per link, separated by commas"},
              {.option = "id", .value = "N", .type = ARG_NUMBER, .key = "id",
-              .help = "its nodeid, 1 to 64; otherwise the lowest that no node had"}}},
+              .help = "corosync nodeid, 1 to 64 (default: the lowest that was never used)"}}},
     {.name = "node remove",
-     .summary = "take a node out of the cluster for good",
-     .details = "Refused while a VM may run on it, and while it is online and not drained, or lost and not "
-                "fenced. Its vote is taken away by one committed change; its journal is set aside, and its "
-                "corosync stops. Every node's corosync.conf forgets it as soon as all members are here: "
-                "that of one that is away still names it, and no ring lasts where some do not know each "
-                "other. Fence devices that reach no other node go with it. Asks first.",
+     .summary = "remove a node from the cluster permanently",
+     .details = "The node must be drained if it is online, or fenced if it is lost. The command is refused "
+                "while a VM may still be running on the node.\n\n"
+                "The node loses its vote, sets its journal aside and stops corosync. Fence devices that "
+                "serve no other node are removed too. The node is deleted from every corosync.conf once all "
+                "members are online, because differing node lists prevent a stable membership. Asks for "
+                "confirmation.",
      .arg = {{.word = "NODE", .type = ARG_ANY_NODE, .key = "node", .needed = ALWAYS}}},
     {.name = "node fence",
-     .summary = "switch a node off through its fence device",
-     .details = "Its VMs crash and start on other nodes once the device has confirmed that the node is off. "
-                "Asks first.",
+     .summary = "power off a node through its fence device",
+     .details = "The node's VMs stop without a shutdown. They restart on other nodes once the fence device "
+                "confirms that the node is off. Asks for confirmation.",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
     {.name = "node confirm-down",
-     .summary = "your own word that a lost node is powered off",
-     .details = "For a node that is unclean and cannot be fenced. Look at the machine first: if it still "
-                "runs, its VMs run twice. It is refused while the node is in the cluster's view or its "
-                "fence device says that it is on. Asks first.",
+     .summary = "confirm manually that a lost node is powered off",
+     .details = "Use this for an unclean node that cannot be fenced. Check the machine first: if it is still "
+                "running, its VMs will run twice and can corrupt their disks. The command is refused while "
+                "the node is in the cluster membership, or while its fence device reports that it is on. "
+                "Asks for confirmation.",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
              {.option = "force", .key = "force",
-              .help = "even if the fence device says that the node is on"}}},
+              .help = "confirm even if the fence device reports that the node is on"}}},
     {.name = NULL},
 };
 
 static const struct command vm[] = {
     {.name = "vm list", .look = true, .summary = "list the VMs"},
     {.name = "vm show", .look = true,
-     .summary = "show one VM, with its settings and why it is where it is",
-     .details = "Its domain XML follows what is changed while it runs: disks that a snapshot or `virsh "
-                "blockcommit --pivot` moves, devices that are attached, media, memory and processors. That "
-                "takes some tenths of a second; a crash before that, or while its node has no quorum, would "
-                "start it as it was.",
+     .summary = "show a VM's details, settings and the reason for its placement",
+     .details = "The stored domain XML tracks changes to the running VM: attached devices, media, memory, "
+                "vCPUs, and disk images changed by a snapshot or `virsh blockcommit --pivot`. A change is "
+                "stored within a second, provided that the node has quorum. If the VM crashes before that, "
+                "it restarts with its previous definition.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "domain", .key = "xml", .secret = true,
-              .help = "print its domain XML instead (with --json and --xml: as well)"}}},
+              .help = "print the domain XML instead (with --json or --xml: in addition)"}}},
     {.name = "vm add",
-     .summary = "make a VM highly available, by its libvirt domain XML or from the libvirt that has it",
-     .details = "`virsh dumpxml --inactive VM` and `virt-install --print-xml` print such a file; '-' reads it "
-                "from standard input. With --from it is a VM that the libvirt of a node has, running or not. "
-                "Its disks must lie on shared volumes, with cache='none' or 'directsync'.\n\n"
-                "A VM that runs goes on, and is taken over as it is. From then on the cluster alone starts it: "
-                "on every host that is up libvirt's own definition of it goes, and with it the autostart. A "
-                "host that is off must not boot with such a definition, since its libvirt would start the VM "
-                "a second time: remove it there first (virsh undefine --keep-nvram --keep-tpm VM).\n\n"
-                "What has only one right answer is changed, and each change is printed: a disk that names no "
-                "cache mode gets 'none', the path of a volume's source becomes the volume's path, a missing "
-                "MAC address is drawn and kept, on_reboot='destroy' becomes 'restart', and what libvirt had "
-                "noted of a running VM goes. Nothing else changes, but for its name and UUID. Of "
-                "virt-install's two documents the first one installs the VM, if its disk is empty and the "
-                "medium is there; then the second one counts.\n\n"
-                "With --from URI (qemu+ssh://HOST/system) VM comes from a libvirt host outside of the cluster, "
-                "with its disks and, if it runs, without an interruption that its clients would notice. That "
-                "host forgets it then. Its old disks there are deleted once it runs here, unless another VM or an "
-                "image there may use them; what stays is named at the end. What fails leaves it where it was.",
+     .summary = "put a VM under cluster control, from a domain XML file or from libvirt",
+     .details = "FILE is a libvirt domain XML, as printed by `virsh dumpxml --inactive VM` or `virt-install "
+                "--print-xml`; '-' reads standard input. With --from NODE, the VM is taken from that node's "
+                "libvirt, running or stopped. Its disks must be on shared volumes and use cache='none' or "
+                "'directsync'.\n\n"
+                "A running VM keeps running. From then on only the cluster starts the VM, so its libvirt "
+                "definition and autostart flag are removed on every online host. An offline host that boots "
+                "with such a definition could start the VM a second time. Remove the definition on that host "
+                "first (`virsh undefine --keep-nvram --keep-tpm VM`).\n\n"
+                "The domain XML is adapted where the cluster requires it, and each change is printed. If "
+                "virt-install printed two documents, the first installs the VM, provided that its disk is "
+                "empty and the installation medium exists. The second is used afterwards. docs/vms.md lists "
+                "the adaptations.\n\n"
+                "With --from URI (qemu+ssh://HOST/system), the VM and its disks are migrated from a libvirt "
+                "host outside the cluster, live if the VM is running. The VM is then undefined on that host. "
+                "Once it runs in the cluster, its old disks are deleted, unless another VM or image on that "
+                "host may use them. Disks that are kept are listed. If the migration fails, the VM stays on "
+                "that host.",
      .arg = {{.word = "FILE|VM", .type = ARG_FILE, .key = "xml", .needed = ALWAYS},
              {.option = "from", .value = "NODE|URI", .type = ARG_NODE,
-              .help = "take VM, a name or UUID, from the libvirt of this node, where it may run, or from that "
-                      "of a host outside of the cluster"},
+              .help = "take VM (a name or UUID) from the libvirt of this node, or of an external host"},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
-              .help = "with --from URI: its disks come to this volume"},
+              .help = "with --from URI: the volume for the VM's disks"},
              {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to",
-              .help = "with --from URI: it comes to this node (default: the best one)"},
+              .help = "with --from URI: the target node (default: chosen by the cluster)"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true, .key = "networks",
-              .help = "with --from URI: which network or bridge here takes the place of one there"},
+              .help = "with --from URI: map the external host's networks or bridges (OLD) to the cluster's "
+                      "(NEW)"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
-              .help = "with --from URI: copy at most so fast: 100M (MiB/s), 1G, 800Mbit/s"},
-             {.option = "keep", .help = "with --from URI: leave its old disks at that host"},
+              .help = "with --from URI: bandwidth limit, such as 100M (MiB/s), 1G or 800Mbit/s"},
+             {.option = "keep", .help = "with --from URI: keep the old disks on the external host"},
              {.option = "name", .value = "NAME", .type = ARG_NAME, .key = "name",
-              .help = "another name than the file's"},
+              .help = "use this name instead of the name in the domain XML"},
              {.option = "priority", .value = "P", .type = ARG_WORD, .choices = "high|medium|low|none",
-              .help = "the order of restarts and moves (medium); none: never restarted by itself"},
+              .help = "priority for restarts and migrations (default: medium); none: never restart the VM "
+                      "automatically"},
              {.option = "host-cache",
-              .help = "keep a cache mode that writes through the host's page cache: the VM never moves live, "
-                      "and a crash of its host takes what the guest has not flushed"},
-             {.option = "start", .key = "start", .help = "start it at once"},
+              .help = "allow cache modes that use the host's page cache; the VM cannot be live-migrated, and "
+                      "a host crash loses writes that the guest has not flushed"},
+             {.option = "start", .key = "start", .help = "start the VM after adding it"},
              {.key = "from_uri", .type = ARG_TEXT}, /* from --from */
              {.key = "saved", .type = ARG_NUMBER}, /* its memory has come along from another site */
              {.key = "images", .type = ARG_TEXT}, /* overlays that the operator has confirmed */
@@ -224,170 +241,190 @@ static const struct command vm[] = {
              /* from --priority and --host-cache: */
              {.key = "set", .type = ARG_SETTINGS}}},
     {.name = "vm remove",
-     .summary = "take a VM that is off out of the cluster",
-     .details = "Its domain XML and settings are forgotten (keep them: clusterctl vm show --domain VM); its "
-                "disks are never touched. Asks first.",
+     .summary = "remove a stopped VM from the cluster",
+     .details = "The VM's domain XML and settings are deleted. Its disks are kept. To keep the domain XML, "
+                "save it first (`clusterctl vm show --domain VM`). Asks for confirmation.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "vm set",
-     .summary = "change settings of a VM, its memory or its processors",
-     .details = "All or none of them are changed; `clusterctl vm show VM` shows their values. memory=4G "
-                "(4096M, or a number of MiB) and cpus=4 change its definition, as vm edit does.",
+     .summary = "change a VM's settings, memory size or number of vCPUs",
+     .details = "If one change is refused, none is applied. `clusterctl vm show VM` shows the current "
+                "values.\n\n"
+                "Besides the keys below, memory=4G (or 4096M, or a number of MiB) and cpus=4 are accepted. "
+                "They change the domain XML, like `clusterctl vm edit`.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.word = "KEY=VALUE…", .type = ARG_SETTINGS, .many = true, .key = "set", .needed = ON_LINE}}},
     {.name = "vm edit",
-     .summary = "change a VM's domain XML, also while it runs",
-     .details = "Opens it in $VISUAL, $EDITOR, or the system's editor. It is checked and adapted as by vm add. "
-                "What libvirt can change in a running VM changes at once: disks, media, network cards, and "
-                "memory and processors up to the VM's maximum. The rest waits until the VM was off; each change "
-                "is printed with when it comes, and vm show has what is left.\n\n"
-                "Another image for a disk that the VM has is asked about first.",
+     .summary = "edit a VM's domain XML, even while the VM is running",
+     .details = "Opens the domain XML in $VISUAL, $EDITOR or the system's default editor. The result is "
+                "checked and adapted as in `clusterctl vm add`.\n\n"
+                "Disks, media and network interfaces change immediately in a running VM, as do memory and "
+                "vCPUs up to the VM's maximum. Other changes are pending until the next cold start. The "
+                "command prints when each change takes effect, and `clusterctl vm show VM` lists the pending "
+                "changes.\n\n"
+                "Asks for confirmation if an existing disk gets a different image.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "file", .value = "FILE", .type = ARG_FILE, .key = "xml", .needed = IN_REQUEST,
-              .help = "take this domain XML instead of opening an editor; '-': standard input"},
+              .help = "read the new domain XML from FILE instead of opening an editor ('-': standard input)"},
              /* hash of the definition that it was made from: another one meanwhile is not lost */
              {.key = "was", .type = ARG_TEXT, .needed = IN_REQUEST}}},
     {.name = "vm console",
-     .summary = "open a VM's serial console, wherever it runs",
-     .details = "Ctrl+] leaves it. Needs virsh (package libvirt-clients) on this host.",
+     .summary = "open a VM's serial console from any node",
+     .details = "Press Ctrl+] to exit. Requires virsh (package libvirt-clients) on this host.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
-             {.option = "force", .help = "take it away from whoever has it open"}}},
+             {.option = "force", .help = "disconnect an existing console session"}}},
     {.name = "vm start",
-     .summary = "start VMs; a saved one goes on from where it was",
-     .details = "Asks first if a disk is not the VM's newest state: its file was replaced or modified while the VM "
-                "was off, or it is the backing file of a newer image or of another VM's disk.",
+     .summary = "start VMs, or resume them from their saved state",
+     .details = "Asks for confirmation if a disk may not hold the VM's latest data. This applies if its file "
+                "was replaced or modified while the VM was stopped. It also applies if the disk is the "
+                "backing file of a newer image or of another VM's disk.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
-             {.option = "all", .help = "all that are off"},
+             {.option = "all", .help = "start all stopped VMs"},
              {.key = "confirm_images", .type = ARG_FLAG}, /* the answer to that question */
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
-              .help = "on this node (default: the best one)"},
+              .help = "start on this node (default: chosen by the cluster)"},
              {.option = "use-spare", .key = "use_spare",
-              .help = "also in the room that is kept for lost nodes (option spare_nodes)"},
+              .help = "allow the use of reserved failover capacity (cluster option spare_nodes)"},
              {.option = "force", .key = "force",
-              .help = "although the site that it is replicated to may have taken it over: by your word it does not "
-                      "run there"}}},
+              .help = "start even though the replica site may have taken over the VM; you confirm that the "
+                      "VM is not running at that site"}}},
     {.name = "vm stop",
-     .summary = "shut VMs down",
-     .details = "The guest is asked to shut down, and switched off when it has not within the setting "
-                "stop_timeout_ms.",
+     .summary = "shut down VMs",
+     .details = "The guest is asked to shut down. If it does not do so within the VM setting "
+                "stop_timeout_ms, the VM is powered off.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
-             {.option = "all", .help = "all that run or are to run; those that are busy once they are not"},
+             {.option = "all",
+              .help = "stop all VMs that are running or should be running; a busy VM is stopped when its "
+                      "operation has finished"},
              {.option = "force", .key = "force",
-              .help = "switch off at once; also discards a saved state, and the last copy of a deleted image. Asks first"},
+              .help = "power off immediately; also discards a saved state, and the data of a deleted image "
+                      "that is still in use; asks for confirmation"},
              {.option = "save", .key = "save",
-              .help = "save the memory to the shared volume; the next start goes on from there"}}},
+              .help = "save the VM's memory to its shared volume; the next start resumes from this saved "
+                      "state"}}},
     {.name = "vm reset",
-     .summary = "press a VM's reset button",
-     .details = "The guest loses what it has not written. Asks first.",
+     .summary = "reset a VM, like pressing its reset button",
+     .details = "Data that the guest has not written to disk is lost. Asks for confirmation.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "vm migrate",
      .summary = "move VMs to another node, or their disks to another volume",
-     .details = "A running VM moves live, without an interruption that its clients would notice; where its "
-                "setting says quick, it is saved, handed over and restored. A VM that is off only changes "
-                "its owner. VMs that a rule keeps together move as one, whichever of them is named.\n\n"
-                "With --storage or --disk the disks move, and the VM stays on its node unless --to names "
-                "another one, to which it moves then. It runs on meanwhile, and all its disks change at one "
-                "moment, for which it stands still for some tenths of a second. The old files are deleted. "
-                "VOLUME may be an LVM group: each disk gets a logical volume there. Devices that the cluster has not made "
-                "itself are left as they are. "
-                "With --quick it stands still for longer: for a VM that writes faster than its new disk. At a site that "
-                "has a replica of the VM, --storage moves the replica.\n\n"
-                "With --to-host a running VM leaves the cluster for a plain libvirt host, with its disks, its "
-                "memory and its definition, and runs on there. Where both see the same files only its memory "
-                "moves. A dry run asks that host what speaks against it.\n\n"
-                "With --to-site a running VM goes to another cluster (see site), and runs on there with its memory. Its "
-                "replica there is brought up to date first, or made. It stands still while its memory crosses the line. "
-                "One that is off stays off.",
+     .details = "A running VM is live-migrated. If it has the setting migration=quick, it is saved and then "
+                "restored on the target node (quick migration). A stopped VM is only assigned to the target "
+                "node. VMs in a 'together' rule always move as a group. See docs/migration.md.\n\n"
+                "--storage and --disk move the disks while the VM keeps running (storage migration). The VM "
+                "then moves to another node only if you add --to. All disks switch over together, with less "
+                "than a second of downtime, and the old files are deleted. Block devices that the cluster "
+                "did not create are left unchanged. If VOLUME is an LVM group, each disk gets a logical "
+                "volume in it. Use --quick for a VM that writes faster than the new storage; the downtime is "
+                "longer. At a replica site, --storage moves the VM's replica. See docs/move-disks.md.\n\n"
+                "--to-host moves a running VM out of the cluster to a standalone libvirt host, with its "
+                "disks, memory and definition. If both hosts share the disk files, only the memory is "
+                "copied. With --dry-run, that host is checked for anything that prevents the migration.\n\n"
+                "--to-site moves a running VM to another cluster without a reboot. Its replica at that site "
+                "is created or updated first. The VM is paused while its memory is transferred. A stopped VM "
+                "stays stopped. See docs/replicas.md.",
      .arg = {{.word = "VM…", .type = ARG_VM, .many = true, .key = "vm", .needed = ALWAYS},
              {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to",
-              .help = "to this node (default: the best one; with --storage or --disk: none)"},
+              .help = "the target node (default: chosen by the cluster; with --storage or --disk: the VM "
+                      "stays on its node)"},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
-              .help = "move all that the VM has on volumes to this one"},
+              .help = "move all of the VM's files on shared volumes to this volume"},
              {.option = "disk", .value = "DISK=VOLUME,…", .type = ARG_PAIRS, .many = true, .key = "disks",
-              .help = "move only these disks: vda=fast"},
+              .help = "move only these disks, such as vda=fast"},
              {.option = "to-host", .value = "URI", .type = ARG_TEXT, .key = "to_host",
-              .help = "out of the cluster, to the libvirt host qemu+ssh://HOST/system"},
+              .help = "move the VM to an external libvirt host: qemu+ssh://HOST/system"},
              {.option = "to-site", .value = "SITE", .type = ARG_SITE,
-              .help = "to another cluster, with its memory"},
+              .help = "move the VM, with its memory, to another cluster"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true, .key = "networks",
-              .help = "with --to-host, --to-site: the network or bridge there that takes the place of one here"},
+              .help = "with --to-host or --to-site: map this cluster's networks or bridges (OLD) to the "
+                      "target's (NEW)"},
              {.option = "pool", .value = "POOL", .type = ARG_TEXT, .key = "pool",
-              .help = "with --to-host: the storage pool, or folder, for its disks there"},
-             {.option = "live", .help = "live or not at all"},
+              .help = "with --to-host: the storage pool or directory for the disks on that host"},
+             {.option = "live", .help = "use only live migration; fail if it is not possible"},
              {.option = "method", .value = "METHOD", .type = ARG_WORD, .key = "method",
               .choices = "auto|single|parallel|compressed|rdma",
-              .help = "how its memory crosses the line (default: as migration_method says)"},
-             {.option = "quick", .help = "save, hand over, restore; of disks: copy the end while it stands still"},
-             {.option = "keep", .key = "keep", .help = "leave the old files of disks that move"},
+              .help = "how the memory is transferred (default: cluster option migration_method)"},
+             {.option = "quick",
+              .help = "use quick migration; for disks: pause the VM for the last part of the copy"},
+             {.option = "keep", .key = "keep", .help = "keep the old files of moved disks"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
-              .help = "copy its memory, or its disks, at most so fast: 100M (MiB/s), 1G, 800Mbit/s"},
+              .help = "bandwidth limit for memory or disks, such as 100M (MiB/s), 1G or 800Mbit/s"},
              {.option = "dry-run",
-              .help = "only show what would go where; of disks also the room, and how long it would take"},
+              .help = "only show the plan; for disks, also the required space and the estimated time"},
              /* from --live and --quick: */
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
              /* how much each volume needs for the disks that go there, so that it is refused in time */
              {.key = "bytes", .type = ARG_PAIRS},
              {.key = "check", .type = ARG_FLAG}}}, /* --dry-run with --to-host */
     {.name = "vm backup",
-     .summary = "write a VM to a folder of this host, while it runs or is off",
-     .details = "On the node where the VM runs; the folder, or what is mounted there, is any that you like. The first "
-                "backup has all that is on its disks, later ones into the same folder what was written since. Each is "
-                "a point to which vm restore can go back: all disks as they were at one moment, the definition, UEFI's "
-                "variables and the TPM. The folder DIR/NAME-UUID has qcow2 images, which any program can read.\n\n"
-                "Others who are at work on the VM are waited for, 10 minutes or --timeout. A backup that is interrupted "
-                "leaves the earlier points as they are, and the next one goes on with it.",
+     .summary = "back up a running or stopped VM to a directory on this host",
+     .details = "Run this on the node where the VM is running. DIR can be on any mounted file system. The "
+                "first backup is full; later backups to the same directory are incremental. Each backup is a "
+                "recovery point for `clusterctl vm restore`. It contains all disks at one point in time, the "
+                "domain XML, the UEFI variables and the TPM state. The disks are stored as standard qcow2 "
+                "images in DIR/NAME-UUID.\n\n"
+                "If the VM is busy, the command waits for up to 10 minutes, or for --timeout. An interrupted "
+                "backup does not affect earlier recovery points, and the next backup continues it. See "
+                "docs/backups.md.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
              {.option = "to", .value = "DIR", .type = ARG_PATH, .needed = ON_LINE,
-              .help = "a folder of this host, which is there already"},
+              .help = "an existing directory on this host"},
              {.option = "keep", .value = "N", .type = ARG_NUMBER,
-              .help = "keep so many points, up to 255 (default: as many as before; 7 in a new folder)"}}},
+              .help = "number of recovery points to keep, up to 255 (default: same as the previous backup, "
+                      "or 7 in a new directory)"}}},
     {.name = "vm restore",
-     .summary = "bring a VM back from a backup",
-     .details = "Its disks come to a volume as new files, and the VM is added to the cluster, off. Nothing that is there "
-                "is overwritten, and a VM that the cluster has does not come back over itself: --name brings the backup "
-                "back beside it, as another VM, whose network cards have no link at first.",
+     .summary = "restore a VM from a backup",
+     .details = "The disks are restored to a volume as new files, and the VM is added to the cluster but not "
+                "started. Existing files and VMs are never overwritten. If the VM still exists, use --name "
+                "to restore the backup as a separate VM. The network interfaces of that VM are initially "
+                "disconnected.",
      .local = true,
      .arg = {{.word = "DIR", .type = ARG_PATH, .needed = ON_LINE},
-             {.option = "name", .value = "NAME", .type = ARG_NAME, .help = "another name than it had"},
+             {.option = "name", .value = "NAME", .type = ARG_NAME, .help = "restore the VM under this name"},
              {.option = "point", .value = "TIME", .type = ARG_TIME,
-              .help = "go back to the last point before that: 2h, '2026-01-31 14:00' (default: the newest)"},
+              .help = "use the last recovery point before TIME, such as 2h (ago) or '2026-01-31 14:00' "
+                      "(default: the latest)"},
              {.option = "volume", .value = "VOLUME", .type = ARG_VOLUME,
-              .help = "for its disks (default: where its first disk was)"},
-             {.option = "list", .help = "only show the points, and their images"}}},
+              .help = "the volume for the disks (default: the original volume of the first disk)"},
+             {.option = "list", .help = "only list the recovery points and their images"}}},
     {.name = "vm reclaim",
-     .summary = "say that a VM does not run at the host to which it was moved",
-     .details = "A VM that was on its way to a host outside of the cluster starts nowhere before that host has "
-                "said that it does not have it. If that host never answers again, this is your own word for it: "
-                "the VM starts here, from its old disks. If it runs there all the same, it runs twice, and what "
-                "it has written there is lost. (vm remove says the opposite: it is that host's.) Asks first.",
+     .summary = "take back a VM whose migration to an external host has an unknown result",
+     .details = "If an external host stops answering during a migration, the cluster does not start the VM "
+                "until that host reports that it does not have it. If the host will never answer, use this "
+                "command to confirm that the VM is not running on it. The VM then starts in the cluster from "
+                "its old disks.\n\n"
+                "If the VM is in fact running on that host, it will run twice, and the data written on that "
+                "host is lost. To leave the VM to that host instead, use `clusterctl vm remove VM`. Asks for "
+                "confirmation.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = NULL},
 };
 
 static const struct command explain[] = {
     {.name = "explain vm", .look = true,
-     .summary = "why a VM is where it is, why it is not elsewhere, what it waits for",
+     .summary = "explain a VM's placement, which nodes can run it, and what it is waiting for",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "explain node", .look = true,
-     .summary = "what a node does, waits for, and holds up",
+     .summary = "explain what a node is doing, what it is waiting for, and what it blocks",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
     {.name = NULL},
 };
 
 static const struct command rule[] = {
-    {.name = "rule list", .look = true, .summary = "list the rules of placement"},
+    {.name = "rule list", .look = true, .summary = "list the placement rules"},
     {.name = "rule add",
-     .summary = "add a rule of placement",
-     .details = "apart: no two of these VMs on one node. together: all of them on one. owners: the nodes "
-                "that may have the VM (--possible), and those that are taken first (--preferred). Apart, "
-                "together and possible owners bind the cluster and operators alike, preferred owners are a "
-                "wish. A VM that runs against a new rule is left where it is; explain vm says so. After a "
-                "crash, or the loss of its host, one that is to be together with others comes back without "
-                "them if it cannot beside them. A rule that contradicts another is refused.",
+     .summary = "add a placement rule",
+     .details = "'apart' keeps the VMs on different nodes (anti-affinity). 'together' keeps them on the same "
+                "node (affinity). 'owners' sets the nodes that may run the VM (--possible) and the nodes "
+                "that are tried first (--preferred).\n\n"
+                "All rules except --preferred are mandatory, for automatic placement and for your commands. "
+                "A rule that conflicts with another rule is refused. A running VM that violates a new rule "
+                "is not moved; `clusterctl explain vm VM` reports the violation. After a VM or host crash, a "
+                "VM in a 'together' rule restarts on another node if it cannot run with its group.",
      .arg = {{.fields = &rule_type}}},
     {.name = "rule remove",
-     .summary = "forget a rule",
+     .summary = "remove a placement rule",
      .arg = {{.word = "RULE", .type = ARG_RULE, .key = "rule", .needed = ALWAYS}}},
     {.name = NULL},
 };
@@ -395,66 +432,71 @@ static const struct command rule[] = {
 static const struct command volume[] = {
     {.name = "volume list", .look = true, .summary = "list the shared volumes"},
     {.name = "volume show", .look = true,
-     .summary = "show one volume: where it is online, what lies on it",
+     .summary = "show a volume, the nodes where it is online, and its contents",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS}}},
     {.name = "volume add",
      .summary = "add a shared volume",
-     .details = "Each node mounts PATH, where it sees the shared file system, at "
-                "/var/lib/clusterd/volumes/NAME, and writes a stamp to it; then whether its image locks "
-                "hold between the nodes is tried out. Those of a FUSE file system, such as GlusterFS, are "
-                "not relied upon: its server can lose them unnoticed. Each node looks about once a minute "
-                "whether the volume still works there, and mounts it anew where it has died. "
-                "Network storage that /etc/fstab has at PATH, and that was not there at the boot, is mounted as "
-                "soon as it comes.\n\n"
-                "With --type device, PATH has block devices that all nodes reach, and VMs use them by their paths there: "
-                "an LVM group (/dev/vg_san), /dev/mapper, /dev/disk/by-id. A VM runs only where its path leads to the "
-                "same disk. What belongs to it beside its disks, such as its saved memory, needs a volume of type "
-                "directory as well.\n\n"
-                "With --type network, PATH says where a server has disks that QEMU opens itself: rbd:POOL, "
-                "nbd:HOST[:PORT], iscsi:HOST[:PORT]/TARGET or gluster:HOST[:PORT]/VOLUME. VMs name them by "
-                "<disk type='network'>. If the server wants a secret, each host's libvirt has to have it; --secret lets "
-                "that be looked at beforehand.\n\n"
-                "With --type exclusive, PATH is a disk that all nodes reach, with a file system that only one may mount "
-                "at a time. OCF agents mount it, started in the order given and stopped in reverse. Its VMs run on that "
-                "node; when it is lost and fenced, or drained, the volume goes to another one with all of them.\n\n"
+     .details = "By default, PATH is a directory on a shared file system. Each node mounts it at "
+                "/var/lib/clusterd/volumes/NAME and writes a stamp file to it. The cluster then tests "
+                "whether image locks work between the nodes. It never relies on the locks of a FUSE file "
+                "system such as GlusterFS, because the server can lose them silently.\n\n"
+                "Each node checks the volume about once a minute and remounts it if it has failed. If "
+                "/etc/fstab lists network storage at PATH that was unreachable at boot, it is mounted as "
+                "soon as it is reachable.\n\n"
+                "With --type device, PATH contains block devices that all nodes can access: an LVM group "
+                "(/dev/vg_san), /dev/mapper or /dev/disk/by-id. VMs refer to the devices by these paths. A "
+                "VM runs only on nodes where its path leads to the same disk. Its other files, such as a "
+                "saved state, need an additional volume of type directory.\n\n"
+                "With --type network, PATH is a storage server that QEMU accesses directly: rbd:POOL, "
+                "nbd:HOST[:PORT], iscsi:HOST[:PORT]/TARGET or gluster:HOST[:PORT]/VOLUME. VMs refer to its "
+                "disks with <disk type='network'>. If the server needs a secret, define it in libvirt on "
+                "every host; with --secret, each node checks that it exists.\n\n"
+                "With --type exclusive, PATH is a shared disk with a file system that only one node may "
+                "mount at a time. OCF agents mount it; they start in the given order and stop in reverse "
+                "order. All VMs on the volume run on that node. When the node is fenced or drained, the "
+                "volume moves to another node with its VMs. For example:\n\n"
                 "clusterctl volume add lun7 --type exclusive --source /dev/mapper/lun7 --agent "
-                "ocf:heartbeat:LVM-activate vgname=v7 vg_access_mode=system_id --agent ocf:heartbeat:Filesystem "
-                "device=/dev/v7/fs fstype=xfs",
+                "ocf:heartbeat:LVM-activate vgname=v7 vg_access_mode=system_id --agent "
+                "ocf:heartbeat:Filesystem device=/dev/v7/fs fstype=xfs\n\n"
+                "See docs/storage.md and docs/ceph.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "volume", .needed = ALWAYS},
              {.fields = &volume_type},
-             {.option = "force", .key = "force", .help = "even if the storage belongs to another cluster"}}},
+             {.option = "force", .key = "force",
+              .help = "add the volume even if its storage belongs to another cluster"}}},
     {.name = "volume accept",
-     .summary = "use the storage of a volume that was restored on purpose",
-     .details = "The nodes continuously verify that they all see the storage that the cluster last used. A snapshot "
-                "or a restored backup of a whole volume is different storage, so no VM starts from it. This command "
-                "makes it the volume. Its VMs then start from the disks as they are there, and everything that "
-                "they wrote after the copy was made is lost. Asks first.",
+     .summary = "accept storage that was deliberately restored from a snapshot or backup",
+     .details = "The nodes continuously verify that they all see the storage that the cluster last used. A "
+                "snapshot or restored backup of a whole volume counts as different storage, so no VM starts "
+                "from it. This command accepts that storage as the volume. Its VMs then start from the "
+                "restored disks, and everything that they wrote after the copy was made is lost. Asks for "
+                "confirmation.",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS},
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
-              .help = "the node that sees the right storage, if the nodes disagree"}}},
+              .help = "the node that sees the correct storage, if the nodes disagree"}}},
     {.name = "volume set",
-     .summary = "change settings of a volume",
-     .details = "limit=100M: disks that move to it are copied at most so fast, each of them; limit=none: as "
-                "the cluster's option storage_limit has it.",
+     .summary = "change a volume's settings",
+     .details = "limit=100M limits the bandwidth of each storage migration to this volume. With limit=none, "
+                "the cluster option storage_limit applies.",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS},
              {.word = "KEY=VALUE…", .type = ARG_PAIRS, .many = true, .key = "set", .needed = ALWAYS}}},
     {.name = "volume drain",
-     .summary = "move all disks away from a volume, VM by VM",
-     .details = "The VMs run on. The options storage_migrations and storage_limit say how many move at once, "
-                "and how fast. The volume takes no new disks meanwhile. What cannot leave is named with the "
-                "reason, and the drain ends with 1; asked again, it tries again. Afterwards the volume can be "
-                "removed.\n\n"
-                "What a running VM's firmware keeps (UEFI variables, a TPM's state) follows its disks only "
-                "when the VM moves live or is off. So such a VM is moved live to another node, if one can take "
-                "it.",
+     .summary = "move the disks of all VMs to another volume",
+     .details = "The VMs keep running. The cluster options storage_migrations and storage_limit set the "
+                "number of simultaneous storage migrations and their bandwidth. The volume accepts no new "
+                "disks during the drain, and can be removed afterwards. Anything that cannot be moved is "
+                "listed with the reason, and the exit status is 1. Run the command again to retry.\n\n"
+                "UEFI variables and TPM state can move only during a live migration or while the VM is "
+                "stopped. A running VM that has them is therefore also live-migrated, if another node can "
+                "run it. See docs/move-disks.md.",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS},
              {.option = "to", .value = "VOLUME", .type = ARG_VOLUME, .key = "to", .needed = ALWAYS,
-              .help = "the volume that the disks move to"},
+              .help = "the target volume"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
-              .help = "copy each VM's disks at most so fast: 100M (MiB/s), 1G, 800Mbit/s"}}},
+              .help = "bandwidth limit for each VM, such as 100M (MiB/s), 1G or 800Mbit/s"}}},
     {.name = "volume remove",
-     .summary = "unmount a volume everywhere and forget it; its files stay",
-     .details = "Refused while a VM has a disk on it: volume drain moves them away. Asks first.",
+     .summary = "unmount a volume on all nodes and remove it; its files are kept",
+     .details = "The command is refused while a VM has a disk on the volume. Move the disks first "
+                "(`clusterctl volume drain VOLUME --to OTHER`). Asks for confirmation.",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS}}},
     {.name = NULL},
 };
@@ -462,314 +504,342 @@ static const struct command volume[] = {
 static const struct command fence[] = {
     {.name = "fence list", .look = true,
      .summary = "list the fence devices",
-     .details = "Only parameter values that are known to be harmless are shown; the others appear as stars. "
-                "`clusterctl config export` has all values.",
+     .details = "Parameter values are masked with asterisks unless they are known not to be secret. "
+                "`clusterctl config export` shows all values.",
      .arg = {{.key = "secrets", .secret = true}}},
     {.name = "fence agents",
-     .summary = "list the kinds of fence devices that this host knows",
-     .details = "fence_ipmilan is for most BMCs (with IPMI: iLO, iDRAC, XCC, …), fence_redfish for those with "
-                "Redfish, fence_apc_snmp for APC's switched outlets, fence_virsh and fence_vmware_rest for "
-                "hosts that are VMs themselves.",
+     .summary = "list the fence agents that are installed on this host",
+     .details = "Use fence_ipmilan for BMCs with IPMI (iLO, iDRAC, XCC and most others), fence_redfish for "
+                "BMCs with Redfish, and fence_apc_snmp for APC switched PDUs. For hosts that are themselves "
+                "VMs, use fence_virsh or fence_vmware_rest.",
      .local = true},
     {.name = "fence describe",
-     .summary = "show what a fence agent has to be told",
+     .summary = "show the parameters of a fence agent",
      .local = true,
      .arg = {{.word = "AGENT", .type = ARG_TEXT, .needed = ON_LINE}}},
     {.name = "fence add",
-     .summary = "add a device that can switch nodes off",
-     .details = "clusterctl fence agents lists the agents, and fence describe AGENT the parameters of one "
-                "(KEY=VALUE), which are checked. Then the device is asked for its nodes' power state, as by "
-                "fence test; with --no-wait, --json or --xml it is not.\n\n"
+     .summary = "add a fence device",
+     .details = "KEY=VALUE sets a parameter of the agent. `clusterctl fence agents` lists the agents, and "
+                "`clusterctl fence describe AGENT` lists an agent's parameters. The command checks the "
+                "parameters and then tests the device, like `clusterctl fence test`. The test is skipped "
+                "with --no-wait, --json or --xml.\n\n"
                 "clusterctl fence add ipmi1 --agent fence_ipmilan --nodes node1 ip=10.0.0.1 username=admin "
                 "lanplus=1 cipher=3 power_wait=0 --from-file password=-\n\n"
-                "For fence_ipmilan power_wait=0 saves two seconds; the agent asks for the power state "
-                "anyway. Without cipher=3 some BMCs take 15 seconds for each answer.\n\n"
-                "A device of several nodes (a PDU, a chassis, a hypervisor) is told which one is meant: "
-                "KEY.NODE=VALUE is KEY for that node alone, as pcmk_host_map says it in Pacemaker.\n\n"
+                "With fence_ipmilan, power_wait=0 makes fencing two seconds faster; the agent still verifies "
+                "the power state. Without cipher=3, some BMCs take 15 seconds for each reply.\n\n"
+                "For a device that serves several nodes (a PDU, chassis or hypervisor), KEY.NODE=VALUE sets "
+                "KEY for one node, like pcmk_host_map in Pacemaker:\n\n"
                 "clusterctl fence add pdu1 --agent fence_apc_snmp --nodes node1,node2 --level 2 ip=10.0.0.9 "
                 "plug.node1=1 plug.node2=2\n\n"
-                "Devices of one level are needed together, as in Pacemaker's topology: a host with two "
-                "power supplies on two PDUs is off when both say so. Give its BMC a level of its own: "
-                "without power it can say nothing.\n\n"
-                "fence_scsi and fence_mpath only take a host's right to write to their devices= away: then VMs "
-                "start elsewhere that have all their files there, after no_quorum_timeout_ms. Each node registers "
-                "its key by itself after it has booted.",
+                "docs/fencing.md explains how to combine devices with --level, and fencing by SCSI "
+                "reservations (fence_scsi, fence_mpath).",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "fence", .needed = ALWAYS},
              {.fields = &fence_type},
              {.option = "from-file", .value = "KEY=FILE", .type = ARG_TEXT, .many = true,
-              .help = "read the value of KEY from FILE (-: standard input), because all users can see a command line"},
+              .help = "read the value of KEY from FILE ('-': standard input); use this for passwords, "
+                      "because all users can see a command line"},
              {.option = "replace", .key = "replace",
-              .help = "in place of the device of that name, in one step"},
-             {.option = "force", .help = "whatever the agent says of its parameters"}}},
+              .help = "replace the existing device with this name in one step"},
+             {.option = "force", .help = "skip the check of the agent's parameters"}}},
     {.name = "fence test",
-     .summary = "ask a fence device for its nodes' power state; switches nothing",
-     .details = "It fails as well when a node that is online is said to be off: then the device would "
-                "switch another one. Of disks it is asked whether they know the nodes' keys. status names the "
-                "devices that failed, or are not verified: a device is used for a node only after it has "
-                "reported ON while that node was up.",
+     .summary = "query a fence device for the power state of its nodes, without fencing",
+     .details = "The test also fails if an online node is reported as off, because the device would then "
+                "fence the wrong machine. For SCSI reservations, it checks that each node's key is "
+                "registered on the disks.\n\n"
+                "A device is used for a node only after it is verified: it must have reported ON while that "
+                "node was online. `clusterctl status` lists the devices that failed or are not verified.",
      .arg = {{.word = "NAME", .type = ARG_FENCE, .key = "fence", .needed = ALWAYS}}},
     {.name = "fence remove",
-     .summary = "forget a fence device",
-     .details = "Asks first.",
+     .summary = "remove a fence device",
+     .details = "Asks for confirmation.",
      .arg = {{.word = "NAME", .type = ARG_FENCE, .key = "fence", .needed = ALWAYS}}},
     {.name = NULL},
 };
 
 static const struct command alert[] = {
     {.name = "alert list", .look = true,
-     .summary = "list the alerts: who is told of what, and whether that gets through",
-     .details = "Only parameter values that are known to be harmless are shown; the others appear as stars. "
-                "`clusterctl config export` has all values.",
+     .summary = "list the alerts, their recipients and their delivery status",
+     .details = "Parameter values are masked with asterisks unless they are known not to be secret. "
+                "`clusterctl config export` shows all values.",
      .arg = {{.key = "secrets", .secret = true}}},
     {.name = "alert add",
-     .summary = "have people told when something happens",
-     .details = "By a mail, or by a program, which every node needs at that path. One node tells each event "
-                "once; where that fails it is tried again, on the other nodes as well, for two hours.\n\n"
+     .summary = "add an alert that reports events by email or through a program",
+     .details = "One node delivers each event once. A failed delivery is retried for two hours, also from "
+                "the other nodes.\n\n"
                 "clusterctl alert add oncall --mail admin@example.org\n\n"
-                "The program gets the event as a JSON object on its standard input, and in its environment; "
-                "KEY=VALUE is added to that. Pacemaker's alert agents work as they are:\n\n"
+                "A program must exist at the same path on every node. It receives the event as a JSON object "
+                "on standard input, and in environment variables. KEY=VALUE adds an environment variable. "
+                "Pacemaker's alert agents work unchanged:\n\n"
                 "clusterctl alert add traps --program /usr/local/sbin/alert_snmp.sh --recipient 10.0.0.5 "
                 "--kind node,fencing,vm trap_community=ops\n\n"
-                "A kind is problem (what somebody should be woken for), node, fencing, vm, volume, quorum, or "
-                "one that clusterctl events prints, such as vm-migrate.",
+                "KIND is problem (events that need an operator's attention), node, fencing, vm, volume or "
+                "quorum. It can also be an event kind from `clusterctl events`, such as vm-migrate. See "
+                "docs/monitoring.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "alert", .needed = ALWAYS},
              {.fields = &alert_type},
              {.option = "from-file", .value = "KEY=FILE", .type = ARG_TEXT, .many = true,
-              .help = "read the value of KEY from FILE (-: standard input), because all users can see a command line"},
+              .help = "read the value of KEY from FILE ('-': standard input); use this for passwords, "
+                      "because all users can see a command line"},
              {.option = "replace", .key = "replace",
-              .help = "in place of the alert of that name; what it has still to tell stays"}}},
+              .help = "replace the existing alert with this name; its undelivered events are kept"}}},
     {.name = "alert test",
-     .summary = "have an alert tell something that means nothing, and say whether it gets through",
+     .summary = "send a test event and report whether it was delivered",
      .arg = {{.word = "NAME", .type = ARG_ALERT, .key = "alert", .needed = ALWAYS}}},
     {.name = "alert remove",
-     .summary = "forget an alert, and what it has not told yet",
+     .summary = "remove an alert and discard its undelivered events",
      .arg = {{.word = "NAME", .type = ARG_ALERT, .key = "alert", .needed = ALWAYS}}},
     {.name = NULL},
 };
 
 static const struct command network[] = {
     {.name = "network list", .look = true,
-     .summary = "list the networks, which nodes have them, and which lack them"},
+     .summary = "list the networks, and which nodes are connected to each"},
     {.name = "network add",
-     .summary = "say what a subnet of the hosts is for",
-     .details = "Each node finds its own address there. Live migrations take the first network for them, by its "
-                "order, that is up on both nodes; several of one order are used side by side. Without any they go "
-                "by corosync's addresses. Of networks with another role the cluster watches the links. Repeated "
-                "for a network that is known, it says all of it anew.",
+     .summary = "assign roles to a subnet of the hosts",
+     .details = "Each node detects its own address in the subnet. A live migration uses the migration "
+                "network with the lowest --order that is up on both nodes. Networks with the same order "
+                "share the migrations. Without a migration network, corosync's addresses are used. For the "
+                "other roles, the cluster only monitors the links.\n\n"
+                "Run the command again for an existing network to replace all of its settings. See "
+                "docs/migration.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "network", .needed = ALWAYS},
              {.fields = &network_type}}},
     {.name = "network remove",
-     .summary = "forget what a subnet is for",
-     .details = "Migrations that are under way there go on.",
+     .summary = "remove a network from the cluster configuration",
+     .details = "Migrations in progress on this network continue.",
      .arg = {{.word = "NAME", .type = ARG_NETWORK, .key = "network", .needed = ALWAYS}}},
     {.name = NULL},
 };
 
 static const struct command site[] = {
     {.name = "site list", .look = true,
-     .summary = "list the other clusters to which VMs are replicated, or which send their replicas here"},
+     .summary = "list the other clusters that send or receive replicas"},
     {.name = "site accept",
-     .summary = "let another cluster send its replicas here",
-     .details = "NAME is what it is called here. It prints, once, a key for that cluster, the command to type "
-                "there, and what opens this one's firewall. The key lets one cluster in, and is worthless after "
-                "that. Repeated for one that is known already, it changes the volume, the share, --prove and --moves.",
+     .summary = "allow another cluster to send replicas to this cluster",
+     .details = "NAME is the local name for the other cluster. The command prints a key, the command to run "
+                "on the other cluster, and the firewall rule that this cluster needs. The key is shown only "
+                "once and admits only one cluster.\n\n"
+                "Run the command again for an existing site to change --volume, --share, --prove and "
+                "--moves. See docs/replicas.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "site", .needed = ALWAYS},
              {.fields = &site_type},
              /* from what this host makes of its own; or from a configuration: */
              {.key = "hash", .type = ARG_TEXT},
              {.key = "peer", .type = ARG_TEXT}}},
     {.name = "site add",
-     .summary = "make another cluster known, to replicate VMs there",
-     .details = "`clusterctl site accept` has printed this command there. A cluster that sends its own replicas "
-                "here is known already, and needs no key once it accepts this one.",
+     .summary = "add another cluster as a replica site",
+     .details = "Run `clusterctl site accept` on the other cluster first; it prints this command with the "
+                "key. No key is needed if that cluster already sends replicas here and has accepted this "
+                "cluster.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "site", .needed = ALWAYS},
              {.fields = &site_type},
-             {.option = "key", .value = "KEY", .type = ARG_TEXT, .help = "what it has printed"},
+             {.option = "key", .value = "KEY", .type = ARG_TEXT,
+              .help = "the key that the other cluster printed"},
              /* from --key: */
              {.key = "peer", .type = ARG_TEXT},
              {.key = "secret", .type = ARG_TEXT}}},
     {.name = "site remove",
-     .summary = "forget another cluster",
-     .details = "It cannot send replicas here any more. Those that are here stay, as files.",
+     .summary = "remove a site",
+     .details = "The site can no longer send replicas to this cluster. The files of its existing replicas "
+                "are kept.",
      .arg = {{.word = "NAME", .type = ARG_SITE, .key = "site", .needed = ALWAYS}}},
     {.name = NULL},
 };
 
 static const struct command replica[] = {
     {.name = "replica list", .look = true,
-     .summary = "list the VMs that are replicated, and how old their replicas are"},
+     .summary = "list the replicated VMs and the age of their replicas"},
     {.name = "replica show", .look = true,
-     .summary = "show one replica: its points in time, what its cycles send and how long they take",
+     .summary = "show a replica's recovery points, and the size and duration of its updates",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "replica add",
      .summary = "replicate a VM to another site",
-     .details = "All of its disks are copied there while it runs, then again and again what has changed on them, "
-                "all at one moment. What the guest writes never waits for it.",
+     .details = "The VM's disks are copied to the site while the VM runs. After that, changed blocks are "
+                "sent at regular intervals, with all disks at the same point in time. Replication is "
+                "asynchronous and does not delay the guest's writes. See docs/replicas.md.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "to", .value = "SITE", .type = ARG_SITE, .key = "site", .needed = ALWAYS,
-              .help = "the site"},
+              .help = "the replica site"},
              {.option = "every", .value = "TIME", .type = ARG_DURATION, .key = "every_ms",
-              .help = "bring it up to date so often: 30s, 5m (default), 15m"},
+              .help = "replication interval, such as 30s or 15m (default: 5m)"},
              {.option = "points", .value = "N", .type = ARG_NUMBER, .key = "points",
-              .help = "keep N recovery points, an hour apart, besides the newest state (default: none)"},
+              .help = "keep N hourly recovery points in addition to the latest state (default: none)"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
-              .help = "send at most so much, such as 10M, or by hours 10M,22:00-06:00=100M (default: any)"},
+              .help = "bandwidth limit, such as 10M, or by time of day: 10M,22:00-06:00=100M (default: no "
+                      "limit)"},
              {.option = "at", .value = "TIME", .type = ARG_TIME,
-              .help = "begin the first copy then: 22:00, '2026-01-31 20:00' (default: now)"},
+              .help = "start the initial copy at TIME, such as 22:00 or '2026-01-31 20:00' (default: now)"},
              {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, .key = "address",
-              .help = "the guest's address at the other site, as with replica set (default: its own)"},
+              .help = "the guest's IP address at the replica site (default: unchanged); see `clusterctl "
+                      "replica set --help`"},
              {.key = "hours", .type = ARG_TEXT},      /* from --limit */
              {.key = "begin_ms", .type = ARG_NUMBER}, /* from --at */
              {.option = "disks", .value = "TARGET,…", .type = ARG_TEXT, .many = true, .key = "disks",
-              .help = "only these, such as vda,vdb (default: all that it writes to)"}}},
+              .help = "replicate only these disks, such as vda,vdb (default: all writable disks)"}}},
     {.name = "replica set",
-     .summary = "change how a VM is replicated",
-     .details = "Its address there is given to it at the failover, by a small disk that cloud-init reads in the guest "
-                "(its source NoCloud). A guest without cloud-init keeps its own.",
+     .summary = "change a VM's replication settings",
+     .details = "At failover, the --address is passed to the guest on a small disk that cloud-init reads "
+                "(data source NoCloud). A guest without cloud-init keeps its address.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "every", .value = "TIME", .type = ARG_DURATION, .key = "every_ms",
-              .help = "bring it up to date so often"},
+              .help = "replication interval, such as 30s or 15m"},
              {.option = "points", .value = "N", .type = ARG_NUMBER, .key = "points",
-              .help = "keep N recovery points, an hour apart"},
+              .help = "keep N hourly recovery points"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
-              .help = "send at most so much, by hours as with replica add; none: any"},
+              .help = "bandwidth limit, such as 10M, or by time of day: 10M,22:00-06:00=100M; none: no "
+                      "limit"},
              {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, .key = "address",
-              .help = "the guest's address at the other site, 10.2.0.15/24,gateway=10.2.0.1,dns=10.2.0.53; none: "
-                      "its own"},
+              .help = "the guest's IP address at the replica site, such as "
+                      "10.2.0.15/24,gateway=10.2.0.1,dns=10.2.0.53; none: keep its address"},
              {.key = "hours", .type = ARG_TEXT}}}, /* from --limit */
     {.name = "replica sync",
-     .summary = "bring a replica up to date at once",
+     .summary = "update a replica now",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "replica pause",
-     .summary = "send nothing of a VM for a while",
-     .details = "What changes meanwhile is remembered, and sent after `replica resume`.",
+     .summary = "pause the replication of a VM",
+     .details = "Changes are still tracked, and are sent after `clusterctl replica resume VM`.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "replica resume",
-     .summary = "go on with a replica that was paused",
+     .summary = "resume the replication of a VM",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "replica failover",
-     .summary = "take a VM of another site over, or all of them",
-     .details = "On a node of the site that has the replica. The VM's own site is asked to hand it over: it shuts the VM "
-                "down, sends what that has written last, and starts it no more. Then it starts here, and nothing is "
-                "lost. Where both sites take replicas of each other it is replicated back at once.\n\n"
-                "Where the other site is silent, the VM goes on as it was at the newest point. What is lost is said "
-                "and asked first, for nobody but you can know that it does not run there any more: make sure that it "
-                "is off, and stays off. When that site comes back, it does not start the VM by itself.\n\n"
-                "Its memory is as there; its networks are those of the same names here, or as --network says. Ctrl-C "
-                "calls it off, and the VM goes on at its own site. Repeated, it goes on where it was interrupted.",
+     .summary = "take over VMs from their primary site",
+     .details = "Run this on a node of the replica site. If the primary site answers, it shuts the VM down "
+                "and sends the last changes. The VM then starts here, and no data is lost.\n\n"
+                "If the primary site does not answer, the command shows the data loss and asks for "
+                "confirmation. The VM then starts from the latest recovery point. Make sure first that the "
+                "VM is off at the primary site and stays off.\n\n"
+                "Ctrl-C cancels the failover, and the VM continues at the primary site. After any other "
+                "interruption, run the command again to continue. See docs/replicas.md.",
      .local = true,
      .arg = {{.word = "VM|--all", .type = ARG_TEXT},
-             {.option = "all", .help = "all of that site, one after the other, the most important first"},
+             {.option = "all",
+              .help = "fail over all VMs of the site, one at a time, highest priority first"},
              {.option = "unplanned",
-              .help = "ask neither its own site nor you: by your word it is off there"},
+              .help = "do not contact the primary site or ask for confirmation; you confirm that the VM is "
+                      "off at that site"},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
-              .help = "the site that it comes from, where two have sent some"},
+              .help = "the primary site, if several sites send replicas here"},
              {.option = "point", .value = "TIME", .type = ARG_TIME,
-              .help = "go back to the last recovery point before that: 2h, '2026-01-31 14:00'; its own site is not "
-                      "asked"},
+              .help = "use the last recovery point before TIME, such as 2h (ago) or '2026-01-31 14:00'; the "
+                      "primary site is not contacted"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true,
-              .help = "which network or bridge here takes the place of one there"},
+              .help = "map the other site's networks or bridges (OLD) to this site's (NEW) (default: same "
+                      "names)"},
              {.option = "live",
-              .help = "a VM that runs comes with its memory, and is not shut down: it stands still for as long as that "
-                      "takes on the line"},
-             {.option = "dry-run", .help = "with --live: only tell whether this host could go on with its memory"},
-             {.option = "no-start", .help = "only add it to this cluster"}}},
+              .help = "move a running VM with its memory instead of shutting it down; the VM is paused "
+                      "during the transfer"},
+             {.option = "dry-run",
+              .help = "with --live: only check whether this host can resume the VM from its memory"},
+             {.option = "no-start", .help = "add the VM to this cluster, but do not start it"}}},
     {.name = "replica failback",
-     .summary = "bring a VM home that another site had taken over, or all of them",
-     .details = "On a node of its own site, once it is replicated back: as by replica failover. What this site had of "
-                "it before makes room; its old disks stay as files, and are named.",
+     .summary = "move VMs back to their original site after a failover",
+     .details = "Run this on a node of the original site, once the VM is being replicated back to it. The "
+                "command works like `clusterctl replica failover`. It replaces this site's old definition of "
+                "the VM. The old disk files are kept, and their paths are printed.",
      .local = true,
      .arg = {{.word = "VM|--all", .type = ARG_VM},
-             {.option = "all", .help = "all that the other site has sent, the most important first"},
+             {.option = "all",
+              .help = "fail back all VMs that the other site replicates here, highest priority first"},
              {.option = "unplanned",
-              .help = "ask neither the other site nor you: by your word it is off there"},
+              .help = "do not contact the other site or ask for confirmation; you confirm that the VM is off "
+                      "at that site"},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
-              .help = "the site that it comes from, where two have sent some"},
+              .help = "the site that has the VM now, if several sites send replicas here"},
              {.option = "point", .value = "TIME", .type = ARG_TIME,
-              .help = "go back to the last recovery point before that; the other site is not asked"},
+              .help = "use the last recovery point before TIME; the other site is not contacted"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true,
-              .help = "which network or bridge here takes the place of one there"},
+              .help = "map the other site's networks or bridges (OLD) to this site's (NEW) (default: same "
+                      "names)"},
              {.option = "live",
-              .help = "a VM that runs comes with its memory, and is not shut down: it stands still for as long as that "
-                      "takes on the line"},
-             {.option = "dry-run", .help = "with --live: only tell whether this host could go on with its memory"},
-             {.option = "no-start", .help = "only add it to this cluster"}}},
+              .help = "move a running VM with its memory instead of shutting it down; the VM is paused "
+                      "during the transfer"},
+             {.option = "dry-run",
+              .help = "with --live: only check whether this host can resume the VM from its memory"},
+             {.option = "no-start", .help = "add the VM to this cluster, but do not start it"}}},
     {.name = "replica test",
-     .summary = "start a copy of a replica, cut off from all networks, to see that it works",
-     .details = "On a node of the site that has the replica, which goes on being received. The copy is the VM "
-                "NAME-test; its network cards have no link, or are in the network that --network names. What it "
-                "writes is thrown away with --end.",
+     .summary = "start an isolated copy of a replica to test it",
+     .details = "Run this on a node of the replica site. Replication continues during the test. The copy is "
+                "a VM named NAME-test. Its network interfaces are disconnected unless you use --network. "
+                "--end deletes the copy and everything that it has written.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
-              .help = "the site that it comes from, where two have sent one of that name"},
+              .help = "the primary site, if several sites replicate a VM with this name"},
              {.option = "point", .value = "TIME", .type = ARG_TIME,
-              .help = "the last recovery point before that (default: the newest)"},
+              .help = "use the last recovery point before TIME (default: the latest)"},
              {.option = "network", .value = "NAME", .type = ARG_TEXT,
-              .help = "a libvirt network that is isolated from all others"},
-             {.option = "end", .help = "stop the copy, and delete it"}}},
+              .help = "connect the copy to this isolated libvirt network"},
+             {.option = "end", .help = "stop and delete the copy"}}},
     {.name = "replica seed",
-     .summary = "spare the line the first copy: take disks that were carried here",
-     .details = "On a node of the site that is to have the replica. The copies may have been made while the VM ran: "
-                "they are compared with its disks, and only what differs is sent. Add the replica and pause it "
-                "first, so that this site knows it; when the copies are in, resume it.",
+     .summary = "load a replica's initial copy from local disk images instead of the network",
+     .details = "First add the replica at the primary site and pause it, so that the replica site knows the "
+                "VM. Then run this command on a node of the replica site, and resume the replica afterwards. "
+                "The images may have been copied while the VM was running. They are compared with the VM's "
+                "disks, and only the differences are sent.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "disk", .value = "DISK=PATH,…", .type = ARG_PAIRS, .many = true, .needed = ON_LINE,
-              .help = "a raw or qcow2 image, or a device, with the contents of that disk, such as vda"},
+              .help = "a raw or qcow2 image, or a block device, with the contents of DISK (such as vda)"},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
-              .help = "the site that it comes from, where two have sent one of that name"}}},
+              .help = "the primary site, if several sites replicate a VM with this name"}}},
     {.name = "replica receive",
-     .summary = "receive a VM again that was taken over here and has gone home",
-     .details = "On a node of the site that had taken it over, once the VM runs at its own site again and was "
-                "removed from this cluster. What it has written here is compared with it, and only what differs is "
-                "sent.",
+     .summary = "resume receiving a replica after the VM has returned to its original site",
+     .details = "Run this on a node of the site that had taken over the VM. The VM must be running at its "
+                "original site again, and must have been removed from this cluster. The disks at both sites "
+                "are compared, and only the differences are sent.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
-              .help = "the site that it comes from, where two have sent one of that name"}}},
+              .help = "the primary site, if several sites replicate a VM with this name"}}},
     {.name = "replica remove",
-     .summary = "end the replication of a VM",
-     .details = "What the other site has of it stays there, until somebody deletes the folder that `replica show` "
-                "names there.",
+     .summary = "stop replicating a VM",
+     .details = "The replica's files are kept at the replica site. To free the space, delete the directory "
+                "that `clusterctl replica show VM` prints at that site.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "force", .key = "force",
-              .help = "although the other site may have taken the VM over: by your word it does not run there"}}},
+              .help = "remove even though the replica site may have taken over the VM; you confirm that the "
+                      "VM is not running at that site"}}},
     {.name = NULL},
 };
 
 static const struct command quorum_group[] = {
     {.name = "quorum force",
-     .summary = "go on without a majority that is gone for good",
-     .details = "On a survivor: the members that are not there are given up, and the voters among the "
-                "others go on as the only voters, in a term far above all that was heard. Each one that is "
-                "given up must be powered off: you confirm it by its name (or all with --yes). A fence "
-                "device that reaches one switches it off as well. What they did last is not known: no VM is "
-                "started before each of them is proven off, or counts as off by your word where no device "
-                "reaches it, and the survivors have said what they run. They must stay off, or lose their "
-                "journals, until they have joined again: together they could be a majority by their own "
-                "word. What they committed and no survivor has is lost; a node that comes back sets its "
-                "journal aside, takes the survivors' state and has no vote until it is up to date. Copy "
-                "/etc/corosync/corosync.conf from a survivor to it before it starts: with an older list of "
-                "nodes, which lacks one of them, it would keep them from forming a ring. One that is there "
-                "with a new journal, after its disk was replaced, has lost its vote: switch it off, give it "
-                "up with the others, and start it again afterwards. It is written into the audit trail.\n\n"
-                "The command first watches the shared volumes for 6 s. It is refused if an absent node shows signs "
-                "of life: its stamp file changes, or a VM image is locked. An evicted node has no vote until it "
-                "has rebooted.",
+     .summary = "force quorum after a majority of the nodes is permanently lost",
+     .details = "Run this on a surviving node. All absent nodes are evicted, and only the surviving voters "
+                "keep their votes. Changes that only the evicted nodes had committed are lost. The command "
+                "is recorded in the audit trail.\n\n"
+                "Power off all absent nodes first. Confirm each node by typing its name, or all of them with "
+                "--yes. The command then watches the shared volumes for 6 s. It is refused if an absent node "
+                "shows signs of life: its stamp file changes, or a VM image is locked.\n\n"
+                "Evicted nodes that have a fence device are also fenced; for the others, your confirmation "
+                "counts. No VM starts until every evicted node is confirmed off and the survivors have "
+                "reported their running VMs.\n\n"
+                "Do not start the evicted nodes where they cannot reach the survivors, unless you have "
+                "deleted their journals. Together they could form a separate quorum (split brain).\n\n"
+                "Before you start an evicted node again, copy /etc/corosync/corosync.conf to it from a "
+                "survivor. An outdated node list can prevent a stable membership. The node sets its journal "
+                "aside and copies the survivors' state. It has no vote until it has rebooted and is up to "
+                "date.\n\n"
+                "A node that is online with an empty journal, for example after a disk replacement, has lost "
+                "its vote. Power it off, evict it with the others, and start it again afterwards. See "
+                "docs/quorum.md.",
      .arg = {{.key = "nodes", .type = ARG_MEMBERS, .needed = IN_REQUEST},
              {.key = "alive", .type = ARG_MEMBERS},
              {.option = "force",
-              .help = "also evict nodes that show signs of life; no VM starts until they are fenced or confirmed down"}}},
+              .help = "also evict nodes that show signs of life; no VM starts until they are fenced or "
+                      "confirmed down"}}},
     {.name = "quorum witness",
-     .summary = "show the disk witness, add it, or remove it",
-     .details = "A witness is a small disk with a vote: a file on a volume (1 GiB at most, sparse), or a LUN that all "
-                "nodes reach by the same path below /dev, all of which it takes. Of two nodes either one goes on with "
-                "it when the other has crashed, and may begin alone after a blackout, since it keeps a copy of the "
-                "journal. While an odd number of nodes votes it has none, and is ready. It must lie outside of the "
-                "nodes: what can be seen to be a disk of one of them is refused.\n\n"
-                "`add` waits until the witness has its vote, or says why it has none. `remove` is refused while that "
-                "vote is needed. One that fails costs its vote and nothing else.",
+     .summary = "show, add or remove the disk witness",
+     .details = "A witness is a small disk that has a vote. It is either a sparse file of at most 1 GiB on a "
+                "volume, or a whole LUN. A LUN must have the same path below /dev on all nodes. The storage "
+                "must be independent of the nodes; a disk that is detected as local to a node is refused.\n\n"
+                "With a witness, either node of a two-node cluster keeps quorum when the other fails. The "
+                "witness stores a copy of the journal, so one node can also start alone after a power "
+                "failure. While the number of voting nodes is odd, the witness is on standby and has no "
+                "vote. If the witness fails, only its vote is lost.\n\n"
+                "'add' waits until the witness has its vote, or reports why it has none. 'remove' is refused "
+                "while the vote is needed for quorum. See docs/quorum.md.",
      .local = true,
      .arg = {{.word = "[add|remove]", .type = ARG_WORD, .choices = "add|remove"},
              {.word = "[VOLUME|DEVICE]", .type = ARG_VOLUME}}},
@@ -778,61 +848,64 @@ static const struct command quorum_group[] = {
 
 static const struct command quorum[] = {
     {.name = "quorum", .look = true,
-     .summary = "show the votes, and what may be lost next"},
+     .summary = "show the votes, and which failures the quorum can survive"},
     {.name = NULL},
 };
 
 static const struct command arm[] = {
     {.name = "disarm",
-     .summary = "pause high availability: nothing is fenced, recovered or started again by itself",
-     .details = "For work on the network, the power or the cluster's own software. What operators ask for "
-                "goes on. It is refused while a node is unclean; given again it only makes the pause last "
-                "longer. A node that is lost meanwhile is fenced when the cluster is armed again, unless it "
-                "has come back or its power was confirmed off. A node that loses the quorum still ends its "
-                "VMs in time (no_quorum_timeout_ms). DURATION is a number with s, m, h or d, at most 30d.",
+     .summary = "pause high availability: no automatic fencing, recovery or restarts",
+     .details = "Use this during work on the network, the power supply or the cluster software. Your own "
+                "commands still work. The command is refused while a node is unclean. Running it again can "
+                "only extend the pause.\n\n"
+                "A node that is lost during the pause is fenced when the pause ends, unless it has rejoined "
+                "or was confirmed off. A node that loses quorum still stops its VMs within "
+                "no_quorum_timeout_ms.",
      .arg = {{.option = "for", .value = "DURATION", .type = ARG_DURATION, .key = "for_ms",
-              .help = "go on by itself after this"}}},
+              .help = "resume automatically after this time: a number with s, m, h or d, at most 30d"}}},
     {.name = "arm",
      .summary = "resume high availability",
-     .details = "What was lost while it was paused is fenced and recovered now."},
+     .details = "Nodes that were lost during the pause are now fenced, and failed VMs are recovered."},
     {.name = NULL},
 };
 
 static const struct command ops[] = {
     {.name = "ops list", .look = true,
-     .summary = "list the operations in flight",
-     .arg = {{.option = "all", .key = "all", .help = "the last ended ones too"}}},
+     .summary = "list the operations in progress",
+     .arg = {{.option = "all", .key = "all", .help = "also list recently finished operations"}}},
     {.name = "ops wait",
-     .summary = "watch operations to their end",
-     .details = "Its exit status is the operation's, as if it had been waited for from its beginning.",
+     .summary = "wait for operations to finish, and show their progress",
+     .details = "The exit status is the one that the original command would have returned.",
      .local = true,
      .arg = {{.word = "ID…|--all", .type = ARG_OP, .many = true},
-             {.option = "all", .help = "all that are in flight"}}},
+             {.option = "all", .help = "wait for all operations in progress"}}},
     {.name = "ops cancel",
-     .summary = "end an operation as soon as that is safe",
-     .details = "A drain stops where it is. A start, shutdown, save, restore, migration or copy is "
-                "interrupted. Where that is not safe, the answer says why, and when the step ends at the "
-                "latest.",
+     .summary = "cancel an operation as soon as it is safe",
+     .details = "A drain stops moving VMs. A start, shutdown, save, restore, migration or copy is "
+                "interrupted. If the current step cannot be interrupted safely, the command prints the "
+                "reason and the step's deadline.",
      .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
     {.name = NULL},
 };
 
 static const struct command events[] = {
     {.name = "events", .look = true,
-     .summary = "show the audit trail: who asked what, what was decided and why, what came of it",
-     .details = "The newest 500 that match, or at least the newest 10 recoveries; all of them with --since. With "
-                "--json one object a line.",
+     .summary = "show the audit trail: commands, decisions, their reasons and results",
+     .details = "Shows the latest 500 matching events, or with --recoveries at least the latest 10 "
+                "recoveries. With --since, all matches are shown. With --json, each event is one JSON object "
+                "per line.",
      .arg = {{.option = "recoveries", .key = "recoveries",
-              .help = "instead, what came of each loss of a node: when it was known to be off, and how its VMs "
-                      "came up again"},
-             {.option = "follow", .help = "and go on with new ones, until Ctrl-C"},
+              .help = "show recoveries instead: when each lost node was confirmed off, and how its VMs were "
+                      "restarted"},
+             {.option = "follow", .help = "keep printing new events until Ctrl-C"},
              {.option = "since", .value = "T", .type = ARG_TIME, .key = "since_ms",
-              .help = "those after T: 10m, 2h, 3d (ago), or 2026-01-31, '2026-01-31 14:00'"},
-             {.option = "vm", .value = "VM", .type = ARG_VM, .key = "vm", .help = "those about this VM"},
+              .help = "only events after T: 10m, 2h or 3d (ago), 2026-01-31, or '2026-01-31 14:00'"},
+             {.option = "vm", .value = "VM", .type = ARG_VM, .key = "vm",
+              .help = "only events about this VM"},
              {.option = "node", .value = "NODE", .type = ARG_ANY_NODE, .key = "node",
-              .help = "those about this node"},
+              .help = "only events about this node"},
              {.option = "search", .value = "TEXT", .type = ARG_TEXT, .key = "search",
-              .help = "those that have TEXT in what they say or in a name, in upper or lower case"},
+              .help = "only events whose text or names contain TEXT (case-insensitive)"},
              {.key = "after_index", .type = ARG_NUMBER},
              {.key = "before_index", .type = ARG_NUMBER},
              {.key = "limit", .type = ARG_NUMBER}}},
@@ -841,104 +914,125 @@ static const struct command events[] = {
 
 static const struct command metrics[] = {
     {.name = "metrics", .look = true,
-     .summary = "show what Prometheus collects of this node, in its text format",
-     .details = "Each node tells of itself, and the coordinator of the nodes, VMs and volumes. Where clusterd does "
-                "not answer, the text says so (clusterd_up 0), and the exit status is 6. clusterd-metrics.timer "
-                "gives it to Prometheus' node exporter.",
+     .summary = "print this node's metrics in the Prometheus text format",
+     .details = "Each node reports its own metrics. The coordinator also reports those of all nodes, VMs and "
+                "volumes. If clusterd does not answer, the output contains clusterd_up 0 and the exit status "
+                "is 6. clusterd-metrics.timer passes the metrics to the Prometheus node exporter. See "
+                "docs/monitoring.md.",
      .arg = {{.option = "output", .value = "FILE", .type = ARG_PATH,
-              .help = "write it there instead, in one piece"}}},
+              .help = "write the metrics to FILE instead, atomically"}}},
     {.name = NULL},
 };
 
 static const struct command option[] = {
     {.name = "option list", .look = true,
-     .summary = "list the options of the cluster, their values and meaning"},
+     .summary = "list the cluster options with their values and descriptions"},
     {.name = "option set",
-     .summary = "change options of the cluster",
-     .details = "All or none of them are changed. What would bring times out of order, as `clusterctl "
-                "validate --timing` has them, is refused, each with what to do.\n\n"
-                "no_quorum=pause keeps the VMs of a node that is cut off in memory until the quorum is back; "
-                "no_quorum=reset needs a watchdog on each node, and names those that have none.",
+     .summary = "change cluster options",
+     .details = "If one change is refused, none is applied. A timeout that conflicts with other timeouts is "
+                "refused, and the error suggests a fix. `clusterctl validate --timing` shows the allowed "
+                "ranges.\n\n"
+                "With no_quorum=pause, a node without quorum keeps its VMs paused in memory until quorum "
+                "returns. no_quorum=reset needs a watchdog on every node; the command lists the nodes that "
+                "have none.",
      .arg = {{.word = "KEY=VALUE…", .type = ARG_OPTIONS, .many = true, .key = "set", .needed = ON_LINE},
-             {.option = "force", .key = "force", .help = "although times come out of order"}}},
+             {.option = "force", .key = "force", .help = "apply the change even if timeouts conflict"}}},
     {.name = NULL},
 };
 
 static const struct command config[] = {
     {.name = "config export",
-     .summary = "print the whole configuration: options, volumes, fence devices, VMs, rules",
-     .details = "Options and settings at their default are left out. It has the passwords of the fence "
-                "devices: keep it with mode 0600 (--output does).",
+     .summary = "print the whole cluster configuration as XML",
+     .details = "The document contains the cluster options, volumes, witness, networks, fence devices, "
+                "alerts, sites, replicas, VMs and placement rules. Each VM has its domain XML, settings and "
+                "desired state. Options and settings with default values are omitted.\n\n"
+                "The document includes the passwords of fence devices and alerts. Store it with mode 0600, "
+                "as --output does.",
      .local = true,
-     .arg = {{.option = "output", .value = "FILE", .type = ARG_PATH, .help = "write it to FILE, mode 0600"}}},
+     .arg = {{.option = "output", .value = "FILE", .type = ARG_PATH,
+              .help = "write to FILE, with mode 0600"}}},
     {.name = "config import",
-     .summary = "make a configuration of what Pacemaker is told",
-     .details = "FILE is what `cibadmin --query` prints, or /var/lib/pacemaker/cib/cib.xml. The document goes to "
-                "standard output, and to standard error what is missing or works differently, with what to do. "
-                "It needs the VMs' domain XMLs, which the resources name by their paths. Nothing is changed, here "
-                "or in Pacemaker.",
+     .summary = "convert a Pacemaker configuration",
+     .details = "FILE is the output of `cibadmin --query`, or /var/lib/pacemaker/cib/cib.xml. The domain XML "
+                "files that its resources refer to must be readable. The converted configuration is printed "
+                "to standard output. Anything that is not converted or behaves differently is listed on "
+                "standard error, with what to do. Neither this cluster nor Pacemaker is changed. See "
+                "docs/from-pacemaker.md.",
      .local = true,
      .arg = {{.word = "pacemaker", .type = ARG_WORD, .choices = "pacemaker", .needed = ALWAYS},
              {.word = "FILE", .type = ARG_FILE, .needed = ALWAYS},
-             {.option = "root", .value = "DIR", .type = ARG_PATH, .help = "read the domain XMLs below DIR"},
-             {.option = "output", .value = "FILE", .type = ARG_PATH, .help = "write it to FILE, mode 0600"}}},
+             {.option = "root", .value = "DIR", .type = ARG_PATH,
+              .help = "read the domain XML files relative to DIR"},
+             {.option = "output", .value = "FILE", .type = ARG_PATH,
+              .help = "write to FILE, with mode 0600"}}},
     {.name = "config check",
-     .summary = "check a configuration without a cluster",
-     .details = "Its schema is configuration.rng; after that, known options, disks on volumes of the "
-                "document, and names used once.",
+     .summary = "check a configuration file; no cluster is needed",
+     .details = "Validates FILE against the schema configuration.rng. It also checks that all options exist, "
+                "all disks are on volumes defined in FILE, and all names are unique. Examples are in "
+                "xml/examples in the source tree.",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS}}},
     {.name = "config diff",
-     .summary = "show what `config apply FILE` would change",
+     .summary = "show what applying a configuration file would change",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS}}},
     {.name = "config apply",
-     .summary = "make the cluster as FILE says",
-     .details = "The difference is made by the individual commands, each in the audit trail. It is not "
-                "atomic: applied again, it goes on where it was interrupted. What FILE does not name is "
-                "removed; that is asked first. A VM whose domain XML differs must be off: it is removed and "
-                "added anew. So export the configuration again after a disk has moved (a snapshot, virsh "
-                "blockcopy): an older FILE names the old image.",
+     .summary = "change the cluster to match a configuration file",
+     .details = "The differences are applied as individual commands, each recorded in the audit trail. This "
+                "is not atomic: after an interruption, run the command again to continue. Objects that are "
+                "not in FILE are removed, after confirmation.\n\n"
+                "A VM whose domain XML differs must be stopped, because it is removed and added again. "
+                "Export the configuration again after a disk image has changed (a snapshot, `virsh "
+                "blockcopy`), because an older FILE refers to the old image.",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS},
-             {.option = "dry-run", .help = "only show the difference"}}},
+             {.option = "dry-run", .help = "only show the differences"}}},
     {.name = NULL},
 };
 
 const struct command_group command_groups[] = {
-    {NULL, "the cluster at a glance", status},
-    {NULL, "tests of hosts", validate},
-    {"cluster", "the first creation", cluster},
-    {"node", "nodes: maintenance, fencing", node},
-    {"vm", "virtual machines", vm},
-    {"explain", "why a thing is as it is", explain},
-    {"rule", "rules of placement", rule},
-    {"volume", "shared volumes", volume},
-    {"fence", "fence devices", fence},
-    {"network", "subnets of the hosts, and what they are for", network},
-    {"alert", "who is told of what happens", alert},
-    {"site", "other clusters, for replicas", site},
-    {"replica", "copies of VMs at another site, minutes behind", replica},
-    {"quorum", "the witness, and the way out of a majority that is gone for good", quorum_group},
-    {NULL, "votes", quorum},
-    {NULL, "high availability", arm},
-    {"ops", "operations in flight", ops},
-    {NULL, "the audit trail", events},
-    {NULL, "monitoring", metrics},
-    {"option", "settings of the whole cluster", option},
-    {"config", "the whole configuration as one XML document", config},
-    {NULL, NULL, NULL},
+    {.topic = "Status and diagnosis", .commands = status},
+    {.name = "explain", .summary = "reasons for the state of a VM or node", .commands = explain},
+    {.commands = events},
+    {.name = "ops", .summary = "operations in progress", .commands = ops},
+    {.commands = validate},
+
+    {.topic = "Virtual machines", .name = "vm", .summary = "virtual machines", .commands = vm},
+    {.name = "rule", .summary = "placement rules", .commands = rule},
+
+    {.topic = "Nodes, fencing and quorum", .name = "node", .summary = "cluster nodes", .commands = node},
+    {.name = "fence", .summary = "fence devices", .commands = fence},
+    /* It must precede the command `quorum`, which would take `force` for an argument. */
+    {.name = "quorum", .summary = "forced quorum and the disk witness", .commands = quorum_group},
+    {.commands = quorum},
+    {.commands = arm},
+
+    {.topic = "Storage and networks", .name = "volume", .summary = "shared volumes", .commands = volume},
+    {.name = "network", .summary = "host subnets and their roles", .commands = network},
+
+    {.topic = "Replication to other sites", .name = "site", .summary = "other clusters", .commands = site},
+    {.name = "replica", .summary = "copies of VMs at another site", .commands = replica},
+
+    {.topic = "Monitoring", .name = "alert", .summary = "event notifications", .commands = alert},
+    {.commands = metrics},
+
+    {.topic = "Setup and configuration", .name = "cluster", .summary = "cluster setup", .commands = cluster},
+    {.name = "option", .summary = "cluster-wide options", .commands = option},
+    {.name = "config", .summary = "the configuration as XML", .commands = config},
+    {.commands = NULL},
 };
 
 const struct command command_requests[] = {
-    {.name = "status news", .look = true, .arg = {{.key = "after", .type = ARG_TEXT}}}, /* service/view_news.c */
+    {.name = "status news", .look = true,
+     .arg = {{.key = "after", .type = ARG_TEXT}}}, /* service/view_news.c */
     {.name = "node host",
      .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST},
              {.key = "action", .type = ARG_WORD, .choices = "inspect|probe", .needed = IN_REQUEST},
              {.key = "request", .type = ARG_FILE, .needed = IN_REQUEST}}}, /* agents/host/host.h */
     {.name = "quorum life"}, /* `life` of agents/host/host.h */
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
-    {.name = "vm images", .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}}}, /* cli/images.h */
+    {.name = "vm images",
+     .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}}}, /* cli/images.h */
     {.name = "node drain plan", .look = true,
      .arg = {{.key = "nodes", .type = ARG_NODES, .needed = IN_REQUEST},
              {.key = "by_ms", .type = ARG_DURATION},
