@@ -60,22 +60,25 @@ static const char *remedy(const struct recovery *v, const struct recovered *last
     case DETECT:
         return v->lost_ms - v->heard_ms >= GIVEN_MS
                    ? NULL
-                   : "a smaller token in corosync.conf, as far as the network bears it: clusterctl validate "
-                     "--timing";
+                   : "lower the token timeout in corosync.conf, if the network is reliable enough; check the "
+                     "limits: clusterctl validate --timing";
     case CONFIRM:
-        return v->error[0] != '\0' ? "mend its fence device, and try it: clusterctl fence test"
+        return v->error[0] != '\0'
+                   ? "repair the node's fence device, then test it: clusterctl fence test NAME"
                : v->how == HOW_OPERATOR
-                   ? "a fence device switches a lost node off by itself: clusterctl fence add"
+                   ? "add a fence device, so that a lost node is powered off automatically: clusterctl fence "
+                     "add NAME --agent AGENT --nodes NODE KEY=VALUE…"
                : v->how == HOW_FENCED && v->confirmed_ms - v->fence_ms > v->fence_ms - v->lost_ms
-                   ? "power_wait=0, where its fence device has that: the agent asks for the power "
-                     "anyway"
+                   ? "set power_wait=0 on the fence device, if its agent supports that; the agent checks the "
+                     "power state anyway"
                    : NULL;
     case TURN:
-        return "more starts at a time on a node: clusterctl option set starts_per_node=N";
+        return "allow more simultaneous VM starts per node: clusterctl option set starts_per_node=N";
     case START:
-        return last->starts > 1 ? "its first start failed" : NULL;
+        return last->starts > 1 ? "find out why the VM's first start failed: clusterctl events --vm VM"
+                                : NULL;
     case GUEST:
-        return "systemd-analyze blame in the guest says what its boot waits for";
+        return "find out what delays the boot: run systemd-analyze blame in the guest";
     case PLACE:
     case PARTS:
         break;

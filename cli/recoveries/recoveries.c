@@ -3,15 +3,65 @@
 #include "common/why.h"
 #include "output/output.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define LATE_MS     900000                 /* a node that was back for longer has started what was its own */
-#define BEGIN_INDEX 10                     /* nodes announce themselves so early in a trail that has all */
-#define HEARD       "; it was last heard " /* clusterd/shell/decider.c */
-#define UNHEARD     "; it had ended when its node was heard again" /* clusterd/core/apply/apply.h */
-#define TOGETHER_MS 5000 /* VMs that are started so soon after each other were down for one reason */
+#define LATE_MS     900000 /* a node that was back for longer has started what was its own */
+#define BEGIN_INDEX 10     /* nodes announce themselves so early in a trail that has all */
+#define TOGETHER_MS 5000   /* VMs that are started so soon after each other were down for one reason */
+
+/* What only the text or the why of a row says. */
+enum phrase {
+    REJECTED,
+    LAST_CONTACT,
+    SAME_BOOT,
+    DEVICES_CONFIRM,
+    FENCE_JOB,
+    FENCE_RESULT,
+    FENCED_NODE,
+    START_OP,
+    START_JOB,
+    NOT_RUNNING,
+    ENDED_UNHEARD,
+    JOB_FAILED,
+    VM_RUNNING,
+    OP_DONE,
+    GUEST_ANSWERS,
+    END_CAUSE,
+    NO_RESTART,
+    PHRASES
+};
+
+#define WORDINGS 2
+
+/* Histories outlive upgrades: add a new wording, and never remove an old one. */
+/* released wording */
+static const char *const phrases[PHRASES][WORDINGS] = {
+    /* clusterd/shell/trail.c */
+    [REJECTED] = {" - rejected: "},
+    [SAME_BOOT] = {" is up again"},
+    [FENCED_NODE] = {" (of node '"},
+    /* clusterd/shell/decider.c */
+    [LAST_CONTACT] = {"; it was last heard "},
+    /* clusterd/core/describe.c */
+    [FENCE_JOB] = {"fence node '"},
+    [FENCE_RESULT] = {"fence '"},
+    [START_OP] = {"start VM '"},
+    [START_JOB] = {"start '", "restore '"},
+    [JOB_FAILED] = {"' failed ("},
+    [VM_RUNNING] = {", VM running"},
+    [OP_DONE] = {" done"},
+    [GUEST_ANSWERS] = {"' answers"},
+    [END_CAUSE] = {"did not request it: ", "did not order it: "},
+    /* clusterd/core/op/confirm.c */
+    [DEVICES_CONFIRM] = {"fence devices"},
+    /* clusterd/core/mobility.c */
+    [NOT_RUNNING] = {"is not running on any node (", "exists nowhere ("},
+    [ENDED_UNHEARD] = {"; it had ended when its node was heard again"},
+    [NO_RESTART] = {"priority=none"},
+};
 
 /* How a VM was last, as far as the rows say it. */
 struct known_vm {
@@ -62,9 +112,58 @@ static void copy(char *out, size_t size, const char *text)
     (void)snprintf(out, size, "%s", text);
 }
 
-static bool begins(const char *text, const char *with)
+/* Where the text has the phrase; NULL: nowhere. *after, if given, is set to what follows it. */
+static const char *find(const char *text, enum phrase phrase, const char **after)
 {
-    return strncmp(text, with, strlen(with)) == 0;
+    for (unsigned i = 0; i < WORDINGS && phrases[phrase][i] != NULL; i++) {
+        const char *at = strstr(text, phrases[phrase][i]);
+
+        if (at != NULL && after != NULL) {
+            *after = at + strlen(phrases[phrase][i]);
+        }
+        if (at != NULL) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+static bool has(const char *text, enum phrase phrase)
+{
+    return find(text, phrase, NULL) != NULL;
+}
+
+static bool begins(const char *text, enum phrase phrase)
+{
+    for (unsigned i = 0; i < WORDINGS && phrases[phrase][i] != NULL; i++) {
+        if (strncmp(text, phrases[phrase][i], strlen(phrases[phrase][i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The length of " (S3)" or " (C5, S6)" if the text begins with that and a clause ends there; else 0. */
+static size_t rules_length(const char *text)
+{
+    const char *at = text;
+
+    while (strncmp(at, at == text ? " (" : ", ", 2) == 0 && isupper((unsigned char)at[2]) &&
+           isdigit((unsigned char)at[3])) {
+        at += 3 + strspn(at + 3, "0123456789");
+    }
+    return at != text && at[0] == ')' && (at[1] == '\0' || at[1] == ';') ? (size_t)(at + 1 - text) : 0;
+}
+
+/* A why without its rule numbers: "text (S3)", or "S3: text" from older versions. */
+static void copy_plain(char *out, size_t size, const char *why)
+{
+    size_t n = 0;
+
+    for (const char *at = why_plain(why); *(at += rules_length(at)) != '\0' && n + 1 < size; at++) {
+        out[n++] = *at;
+    }
+    out[n] = '\0';
 }
 
 /* The n-th name in quotes; empty when there is none. */
@@ -197,7 +296,7 @@ static void lose_starts(struct recoveries *r, struct recovery *v)
             old->state = RECOVERED_FAILED;
             old->closed = true;
             (void)snprintf(old->error, sizeof old->error,
-                           "node '%s' was lost as well while it was started there", v->node);
+                           "node '%s' was also lost while the VM was starting on it", v->node);
         }
         r->vm[i].starts_on[0] = '\0';
         (void)add_part(r, v, r->vm[i].vm, v->node);
@@ -207,14 +306,16 @@ static void lose_starts(struct recoveries *r, struct recovery *v)
 static void node_lost(struct recoveries *r, const struct row *e, const char *why)
 {
     struct recovery *v = loss_of(r, e->node);
-    const char *heard = strstr(why, HEARD);
+    const char *seconds = NULL, *heard = find(why, LAST_CONTACT, &seconds);
+    char text[RECOVERY_TEXT];
 
     if (v == NULL || v->how != HOW_OPEN) { /* else first its clusterd was gone, and now all of it is */
         v = add_recovery(r, e->node, e);
-        v->heard_ms = heard != NULL ? e->ms - (int64_t)(1000 * strtod(heard + strlen(HEARD), NULL)) : 0;
+        v->heard_ms = heard != NULL ? e->ms - (int64_t)(1000 * strtod(seconds, NULL)) : 0;
         lose_starts(r, v);
     }
-    (void)snprintf(v->why, sizeof v->why, "%.*s", (int)(heard != NULL ? heard - why : RECOVERY_TEXT), why);
+    (void)snprintf(text, sizeof text, "%.*s", (int)(heard != NULL ? heard - why : RECOVERY_TEXT), why);
+    copy_plain(v->why, sizeof v->why, text);
 }
 
 /* Nothing of it can run from here on. */
@@ -236,7 +337,7 @@ static void node_up(struct recoveries *r, const struct row *e)
     struct recovery *v = loss_of(r, e->node);
     struct known_node *n = known_node(r, e->node);
 
-    if (strstr(e->text, " is up again") == NULL) { /* else only its clusterd has begun anew */
+    if (!has(e->text, SAME_BOOT)) { /* else only its clusterd has begun anew */
         n->up_ms = e->ms;
     }
     if (v != NULL && v->how == HOW_OPEN) {
@@ -265,10 +366,15 @@ static void fence_begins(struct recoveries *r, const struct row *e)
 
 /* Which loss that fence is about. Rows of older versions name only the device, and who has asked it: of two
  * nodes that this one switches off at a time the first is taken to be first. */
-static struct recovery *fenced(const struct recoveries *r, const char *text, const char *by, const char *from)
+static struct recovery *fenced(const struct recoveries *r, const struct row *e, const char *by,
+                               const char *from)
 {
-    const char *of = strstr(text, " (of node '");
+    const char *of = find(e->text, FENCED_NODE, NULL);
     char node[NAME_SIZE];
+
+    if (e->node[0] != '\0' && strcmp(e->node, from) != 0) { /* in older rows it is the node that has asked */
+        return loss_of(r, e->node);
+    }
 
     if (of != NULL) {
         quoted(of, 0, node);
@@ -291,19 +397,18 @@ static void fence_ends(struct recoveries *r, const struct row *e)
 
     quoted(e->text, 0, by);
     quoted(e->text, 1, from);
-    v = fenced(r, e->text, by, from);
+    v = fenced(r, e, by, from);
     if (v == NULL || v->how != HOW_OPEN || strcmp(v->by, by) != 0) { /* it was for a loss that is over */
         return;
     }
     v->by[0] = '\0';
-    if (strstr(e->text, "' failed (") == NULL) {
+    if (!has(e->text, JOB_FAILED)) {
         node_gone(r, e, v->node, HOW_FENCED);
     } else {
         reason = reason != NULL ? reason + 3 : "no reason given";
-        (void)snprintf(
-            v->error, sizeof v->error, "device '%s' from node '%s': %.*s", by, from,
-            (int)(strstr(reason, " (of node '") != NULL ? strstr(reason, " (of node '") - reason : 200),
-            reason);
+        (void)snprintf(v->error, sizeof v->error, "device '%s' from node '%s': %.*s", by, from,
+                       (int)(has(reason, FENCED_NODE) ? find(reason, FENCED_NODE, NULL) - reason : 200),
+                       reason);
     }
 }
 
@@ -327,7 +432,8 @@ static struct recovery *went_unseen(struct recoveries *r, const struct row *e, c
 {
     struct recovery *v = add_recovery(r, e->node, e);
 
-    copy(v->why, sizeof v->why, "no node saw it go: all were down, or it was back at once");
+    copy(v->why, sizeof v->why,
+         "no other node detected the failure: either all nodes were down, or the node came back immediately");
     v->unseen = true;
     v->how = n->down_ms > n->up_ms ? n->how : HOW_RETURNED;
     v->lost_ms = v->confirmed_ms = n->down_ms > n->up_ms ? n->down_ms : n->up_ms;
@@ -368,12 +474,15 @@ static struct recovery *cause_of(struct recoveries *r, const struct row *e, cons
     if (word != 0 && word > vm->up_ms && e->ms - word < LATE_MS) {
         return went_unseen(r, e, n);
     }
-    if (strstr(e->why, UNHEARD) != NULL) {
+    if (has(e->why, ENDED_UNHEARD)) {
         return ended_together(
-            r, e, "they had ended when the node was heard again: without a quorum it ends its VMs");
+            r, e,
+            "the VMs were no longer running when the node rejoined; a node without quorum stops its VMs");
     }
     return r->gap_ms != 0 && e->ms - r->gap_ms < LATE_MS
-               ? ended_together(r, e, "the audit trail of this node does not have it; another node's may")
+               ? ended_together(
+                     r, e,
+                     "the cause is missing from this node's audit trail; try the command on another node")
                : NULL;
 }
 
@@ -382,7 +491,7 @@ static void start_begins(struct recoveries *r, const struct row *e)
     struct known_vm *vm = known_vm(r, e->vm);
     struct recovered *p = open_part(r, e->vm);
 
-    if (strstr(e->why, "exists nowhere (") == NULL) {
+    if (!has(e->why, NOT_RUNNING)) {
         return;
     }
     if (p == NULL) {
@@ -396,14 +505,14 @@ static void start_begins(struct recoveries *r, const struct row *e)
     p->op = e->op;
     p->state = RECOVERED_STARTING;
     p->decided_ms = p->decided_ms ? p->decided_ms : e->ms;
-    copy(p->place, sizeof p->place, why_plain(e->why));
+    copy_plain(p->place, sizeof p->place, e->why);
     vm->ended_ms = 0;
 }
 
 static void job_begins(struct recoveries *r, const struct row *e)
 {
     struct recovered *p = open_part(r, e->vm);
-    bool launch = begins(e->text, "start '") || begins(e->text, "restore '");
+    bool launch = begins(e->text, START_JOB);
 
     if (launch) {
         copy(known_vm(r, e->vm)->starts_on, NAME_SIZE, e->node);
@@ -417,8 +526,8 @@ static void job_begins(struct recoveries *r, const struct row *e)
     p->decided_ms = p->decided_ms ? p->decided_ms : e->ms;
     p->started_ms = p->started_ms ? p->started_ms : e->ms;
     copy(p->to, NAME_SIZE, e->node);
-    if (strstr(e->why, "exists nowhere (") == NULL) { /* else it is a new try at the same place */
-        copy(p->place, sizeof p->place, why_plain(e->why));
+    if (!has(e->why, NOT_RUNNING)) { /* else it is a new try at the same place */
+        copy_plain(p->place, sizeof p->place, e->why);
     }
 }
 
@@ -430,18 +539,18 @@ static void job_ends(struct recoveries *r, const struct row *e)
 
     reason = reason != NULL ? reason : strstr(e->text, ": ");
     vm->starts_on[0] = '\0';
-    if (strstr(e->text, ", VM running") != NULL) {
+    if (has(e->text, VM_RUNNING)) {
         vm->up_ms = e->ms;
         vm->ended_ms = 0;
     }
     if (p == NULL) {
         return;
     }
-    if (strstr(e->text, ", VM running") != NULL) {
+    if (has(e->text, VM_RUNNING)) {
         copy(p->to, NAME_SIZE, e->node);
         p->up_ms = e->ms;
         p->state = RECOVERED_UP;
-    } else if (strstr(e->text, "' failed (") != NULL) {
+    } else if (has(e->text, JOB_FAILED)) {
         p->state = RECOVERED_FAILED; /* until the next try */
         (void)snprintf(p->error, sizeof p->error, "node '%s': %.300s", e->node,
                        reason != NULL ? reason + strcspn(reason, " ") + 1 : "no reason given");
@@ -453,7 +562,7 @@ static void op_ends(struct recoveries *r, const struct row *e)
 {
     struct recovered *p = open_part(r, e->vm);
 
-    if (p != NULL && p->op == e->op && strstr(e->text, " done") != NULL) {
+    if (p != NULL && p->op == e->op && has(e->text, OP_DONE)) {
         p->up_ms = e->ms;
         p->state = RECOVERED_UP;
     }
@@ -477,7 +586,7 @@ static void guest_answers(struct recoveries *r, const struct row *e)
     const struct known_vm *known = known_vm(r, e->vm);
     struct recovered *p = known->in != NULL ? &known->in->of[known->part] : NULL;
 
-    if (p != NULL && p->state == RECOVERED_UP && p->guest_ms == 0 && strstr(e->text, "' answers") != NULL &&
+    if (p != NULL && p->state == RECOVERED_UP && p->guest_ms == 0 && has(e->text, GUEST_ANSWERS) &&
         e->ms - p->up_ms < LATE_MS) {
         p->guest_ms = e->ms;
     }
@@ -486,11 +595,12 @@ static void guest_answers(struct recoveries *r, const struct row *e)
 static void vm_ended(struct recoveries *r, const struct row *e)
 {
     struct known_vm *vm = known_vm(r, e->vm);
-    const char *cause = strstr(e->text, "did not order it: ");
+    const char *cause = "the VM stopped unexpectedly";
 
     vm->ended_ms = e->ms;
     vm->index = e->index;
-    copy(vm->why, sizeof vm->why, cause != NULL ? strchr(cause, ':') + 2 : "it ended by itself");
+    (void)find(e->text, END_CAUSE, &cause);
+    copy(vm->why, sizeof vm->why, cause);
 }
 
 /* ---- rows ---- */
@@ -498,19 +608,19 @@ static void vm_ended(struct recoveries *r, const struct row *e)
 static void of_node(struct recoveries *r, const struct row *e)
 {
     if (strcmp(e->kind, "node-lost") == 0) {
-        node_lost(r, e, why_plain(e->why));
+        node_lost(r, e, e->why);
     } else if (strcmp(e->kind, "node-fence") == 0) {
-        node_lost(r, e, "an operator ordered to fence it");
+        node_lost(r, e, "an operator requested fencing of the node");
     } else if (strcmp(e->kind, "node-up") == 0) {
         node_up(r, e);
     } else if (strcmp(e->kind, "node-confirmed-down") == 0) {
-        node_gone(r, e, e->node, strstr(e->why, "fence devices") != NULL ? HOW_OFF : HOW_OPERATOR);
+        node_gone(r, e, e->node, has(e->why, DEVICES_CONFIRM) ? HOW_OFF : HOW_OPERATOR);
     }
 }
 
 static void of_vm(struct recoveries *r, const struct row *e)
 {
-    if (strcmp(e->kind, "op-begin") == 0 && begins(e->text, "start VM '")) {
+    if (strcmp(e->kind, "op-begin") == 0 && begins(e->text, START_OP)) {
         start_begins(r, e);
     } else if (strcmp(e->kind, "job") == 0) {
         job_begins(r, e);
@@ -523,9 +633,9 @@ static void of_vm(struct recoveries *r, const struct row *e)
     } else if (strcmp(e->kind, "vm-guest") == 0) {
         guest_answers(r, e);
     } else if (strcmp(e->kind, "vm-stop") == 0) {
-        given_up(r, e, "an operator has stopped it");
+        given_up(r, e, "an operator stopped the VM");
     } else if (strcmp(e->kind, "vm-remove") == 0) {
-        given_up(r, e, "it was taken out of the cluster");
+        given_up(r, e, "the VM was removed from the cluster");
     }
 }
 
@@ -540,16 +650,16 @@ void recoveries_row(struct recoveries *r, struct json_object *event)
                     .index = (uint64_t)out_int(event, "index"),
                     .op = strtoull(text_of(event, "op"), NULL, 10)};
 
-    if (strstr(e.text, " - rejected: ") != NULL) {
+    if (has(e.text, REJECTED)) {
         return; /* it has changed nothing */
     }
     if ((!r->begun && !r->cut && e.index > BEGIN_INDEX) || strcmp(e.kind, "missing") == 0) {
         r->gap_ms = e.ms;
     }
     r->begun = true;
-    if (strcmp(e.kind, "job") == 0 && begins(e.text, "fence node '")) {
+    if (strcmp(e.kind, "job") == 0 && begins(e.text, FENCE_JOB)) {
         fence_begins(r, &e);
-    } else if (strcmp(e.kind, "job-result") == 0 && begins(e.text, "fence '")) {
+    } else if (strcmp(e.kind, "job-result") == 0 && begins(e.text, FENCE_RESULT)) {
         fence_ends(r, &e);
     } else if (e.vm[0] != '\0') {
         of_vm(r, &e);
@@ -574,8 +684,8 @@ void recoveries_waits(struct recoveries *r, const char *vm, const char *owner, c
     }
     if (p != NULL) {
         p->state = p->state == RECOVERED_FAILED ? p->state : RECOVERED_WAITING;
-        p->closed = begins(why, "priority=none"); /* its owner wants it so */
-        copy(p->error, sizeof p->error, why_plain(why));
+        p->closed = begins(why, NO_RESTART); /* its owner wants it so */
+        copy_plain(p->error, sizeof p->error, why);
     }
 }
 

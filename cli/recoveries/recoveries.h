@@ -3,8 +3,8 @@
  * how each of its VMs came up again.
  *
  * A pure reader: rows go in, oldest first and as `events` prints them, recoveries come out. It knows only
- * what the rows say. They are texts for people, and the same since the first release, so old trails can be
- * read.
+ * what the rows say. Where their kind, node, VM and operation do not suffice, it matches phrases of
+ * their texts, in each wording that a release has written.
  */
 #ifndef CLI_RECOVERIES_H
 #define CLI_RECOVERIES_H

@@ -12,9 +12,9 @@
 static const char *how_text(struct json_object *v)
 {
     static const char *const words[][2] = {{"fenced", "fenced"},
-                                           {"off", "known to be off"},
+                                           {"off", "confirmed off by its fence devices"},
                                            {"operator", "confirmed off by an operator"},
-                                           {"returned", "back"}};
+                                           {"returned", "rejoined"}};
 
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (strcmp(out_text(v, "how"), words[i][0]) == 0) {
@@ -40,18 +40,18 @@ static void say_lost(FILE *f, struct json_object *v)
     const char *lost = out_text(v, "lost"), *node = out_text(v, "node");
 
     if (!out_is_null(v, "vm")) {
-        fprintf(f, "%s ended %s on %s", out_text(v, "vm"), out_when(lost), node);
+        fprintf(f, "VM %s stopped unexpectedly at %s on %s", out_text(v, "vm"), out_when(lost), node);
     } else if (strcmp(out_text(v, "how"), "ended") == 0) {
-        fprintf(f, "VMs of %s were down %s", node, out_when(lost));
+        fprintf(f, "VMs of %s were found down at %s", node, out_when(lost));
     } else if (!out_bool(v, "seen")) {
-        fprintf(f, "%s went down unseen, %s at %s", node, how_text(v), out_when(lost));
+        fprintf(f, "%s went down unnoticed, %s at %s", node, how_text(v), out_when(lost));
     } else {
-        fprintf(f, "%s lost %s", node, out_when(lost));
+        fprintf(f, "%s lost at %s", node, out_when(lost));
         if (!out_is_null(v, "heard")) {
-            fprintf(f, ", %s after its last word", out_lasted(out_text(v, "heard"), lost));
+            fprintf(f, " (%s after the last contact)", out_lasted(out_text(v, "heard"), lost));
         }
         if (out_is_null(v, "confirmed")) {
-            fprintf(f, ", and not known to be off yet");
+            fprintf(f, ", not confirmed off yet");
         } else {
             fprintf(f, ", %s after %s", how_text(v), out_lasted(lost, out_text(v, "confirmed")));
         }
@@ -70,26 +70,26 @@ static void say_up(FILE *f, struct json_object *v)
             fprintf(f, " after %s", out_lasted(out_text(v, "lost"), out_text(v, "ended")));
         }
     } else if (!out_is_null(v, "confirmed")) {
-        fprintf(f, ", no VM had to be started");
+        fprintf(f, ", no VMs to restart");
     }
 }
 
 /* What a VM waits for, one after the other, with the times between which it does. */
 static const struct {
     const char *part, *from, *until, *text;
-} parts[] = {{"detect", "heard", "lost", "to see the loss"},
-             {"confirm", "lost", "confirmed", "to know that it was off"},
-             {"place", "confirmed", "decided", "to find a place"},
-             {"turn", "decided", "started", "to wait for its turn"},
-             {"start", "started", "up", "to start"},
-             {"guest", "up", "guest", "until its guest answered"}};
+} parts[] = {{"detect", "heard", "lost", "to detect the failure"},
+             {"confirm", "lost", "confirmed", "to confirm that the node was off"},
+             {"place", "confirmed", "decided", "to select a node"},
+             {"turn", "decided", "started", "in the start queue"},
+             {"start", "started", "up", "to start the VM"},
+             {"guest", "up", "guest", "for the guest to boot"}};
 
 static void say_slowest(FILE *f, struct json_object *slowest)
 {
     for (size_t i = 0; out_int(slowest, "ms") >= SHOWN_MS && i < sizeof parts / sizeof parts[0]; i++) {
         if (strcmp(out_text(slowest, "part"), parts[i].part) == 0) {
-            fprintf(f, "; slowest: %.1f s %s%s%s", (double)out_int(slowest, "ms") / 1000, parts[i].text,
-                    out_is_null(slowest, "vm") ? "" : ", ",
+            fprintf(f, "; slowest step: %.1f s %s%s%s", (double)out_int(slowest, "ms") / 1000, parts[i].text,
+                    out_is_null(slowest, "vm") ? "" : ", VM ",
                     out_is_null(slowest, "vm") ? "" : out_text(slowest, "vm"));
         }
     }
@@ -117,7 +117,7 @@ static void say_parts(FILE *f, struct json_object *vm)
 
         if (ms >= SHOWN_MS) {
             fprintf(f, "%s%.1f s %s%s", before, (double)ms / 1000, parts[i].text,
-                    i == slowest ? " (the slowest)" : "");
+                    i == slowest ? " (slowest step)" : "");
             before = ", ";
         }
     }
@@ -132,7 +132,7 @@ static void say_vm(FILE *f, struct json_object *o, struct json_object *slowest)
         say_parts(f, o);
         if (!out_is_null(slowest, "hint") &&
             (out_is_null(slowest, "vm") || strcmp(out_text(slowest, "vm"), out_text(o, "vm")) == 0)) {
-            fprintf(f, "; to shorten it: %s", out_text(slowest, "hint"));
+            fprintf(f, "; to speed this up: %s", out_text(slowest, "hint"));
         }
     } else {
         fprintf(f, "; %s%s%s", out_text(o, "state"), out_is_null(o, "why") ? "" : ": ",
@@ -183,8 +183,8 @@ static bool any_guest(struct json_object *vms)
 
 static void print_vms(struct json_object *vms)
 {
-    static const char *const titles[] = {"VM",         "STATE",    "ON",       "DECIDED", "BEGUN",
-                                         "STARTED IN", "UP AFTER", "GUEST IN", "WHY"};
+    static const char *const titles[] = {"VM",    "STATE", "NODE",       "PLACEMENT", "QUEUED",
+                                         "START", "TOTAL", "GUEST BOOT", "REASON"};
     bool guests = any_guest(vms); /* their agents have answered */
     struct table *t = table_new(guests ? 9 : 8);
 
@@ -216,7 +216,7 @@ void recoveries_print(struct json_object *document)
     struct json_object *list = out_get(document, "recoveries");
 
     if (out_length(list) == 0) {
-        printf("no node was lost\n");
+        printf("no recoveries found\n");
     }
     for (size_t i = out_length(list); i-- > 0;) {
         struct json_object *v = json_object_array_get_idx(list, i);
@@ -229,10 +229,11 @@ void recoveries_print(struct json_object *document)
         printf("\n");
         printf("  why: %s\n", out_text(v, "why"));
         if (!out_is_null(v, "error")) {
-            printf("  fencing it took %" PRId64 " tries; %s\n", out_int(v, "fences"), out_text(v, "error"));
+            printf("  fencing took %" PRId64 " attempts; last failure: %s\n", out_int(v, "fences"),
+                   out_text(v, "error"));
         }
         if (!out_is_null(out_get(v, "slowest"), "hint")) {
-            printf("  to shorten it: %s\n", out_text(out_get(v, "slowest"), "hint"));
+            printf("  to speed this up: %s\n", out_text(out_get(v, "slowest"), "hint"));
         }
         if (out_length(out_get(v, "vms")) > 0) {
             print_vms(out_get(v, "vms"));
