@@ -66,7 +66,7 @@
     <xsl:choose>
       <xsl:when test="$report/@verdict = 'failed' and $report/@cluster">needs attention</xsl:when>
       <xsl:when test="$report/@verdict = 'failed'">not ready for a cluster</xsl:when>
-      <xsl:when test="$report/@cluster">in good order</xsl:when>
+      <xsl:when test="$report/@cluster">healthy</xsl:when>
       <xsl:otherwise>ready for a cluster</xsl:otherwise>
     </xsl:choose>
     <xsl:if test="$report/@verdict = 'warning'">, with warnings</xsl:if>
@@ -156,7 +156,7 @@
               </xsl:for-each>
               <xsl:if test="$topics/tests/test[not(@host)]">
                 <tr>
-                  <th scope="row">together</th>
+                  <th scope="row">all hosts</th>
                   <xsl:for-each select="$topics">
                     <td><xsl:call-template name="worst"><xsl:with-param name="of" select="tests/test[not(@host)]"/></xsl:call-template></td>
                   </xsl:for-each>

@@ -45,9 +45,10 @@ static void put_alert(struct import *im, struct json_object *a)
     char name[64];
 
     if (out_length(kinds) == 0 || !is_plain_alert(a)) {
-        import_say(im, REMARK_LEFT_OUT, id, "clusterctl alert add NAME --program FILE",
-                   out_length(kinds) == 0 ? "it only tells of nodes' attributes, which clusterd does not have"
-                                          : "its program or recipient is no right one");
+        import_say(im, REMARK_LEFT_OUT, id, "add an alert manually: clusterctl alert add NAME --program FILE",
+                   out_length(kinds) == 0
+                       ? "the alert selects only node attribute events, which clusterd does not have"
+                       : "the alert's program path, recipient or parameters are not valid");
         json_object_put(kinds);
         return;
     }

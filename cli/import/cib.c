@@ -90,8 +90,8 @@ static char *unpack(char *packed, size_t *len, struct err *err)
     free(packed);
     if (rc != BZ_OK) {
         (void)err_set(err, RC_BAD_INPUT,
-                      rc == BZ_OUTBUFF_FULL ? "it is too long once it is unpacked"
-                                            : "its bzip2 data is damaged");
+                      rc == BZ_OUTBUFF_FULL ? "the file is too large when decompressed"
+                                            : "the file's bzip2 data is corrupt");
         free(text);
         return NULL;
     }
@@ -159,14 +159,16 @@ static int renew(xmlNode **cib, struct err *err)
         return RC_OK;
     }
     if (access(SCHEMAS "/upgrade-1.3.xsl", R_OK) != 0 && getenv("PCMK_schema_directory") == NULL) {
-        (void)err_set(err, RC_FAILED, "it has the old form '%s', and this host has nothing that renews it",
+        (void)err_set(err, RC_FAILED,
+                      "the CIB uses the old schema '%s', and the files needed to upgrade it are not "
+                      "installed on this host",
                       was);
-        err_hint(err, "install the package pacemaker-common, or do it on a host that has Pacemaker");
+        err_hint(err, "install the package pacemaker-common, or run the import on a host that has Pacemaker");
         return err->rc;
     }
     if (!cli_config_update(cib, NULL, FALSE)) {
-        (void)err_set(err, RC_BAD_INPUT, "it is not right by its own schema, '%s'", was);
-        err_hint(err, "`crm_verify --verbose --xml-file FILE` of Pacemaker names the faults");
+        (void)err_set(err, RC_BAD_INPUT, "the CIB does not validate against its schema, '%s'", was);
+        err_hint(err, "list the errors with Pacemaker: crm_verify --verbose --xml-file FILE");
     }
     return err->rc;
 }
@@ -225,9 +227,10 @@ static struct json_object *read_text(char *text, size_t len, struct err *err)
     cib = doc != NULL ? find_cib(doc) : NULL;
     if (cib == NULL) {
         if (doc != NULL) {
-            (void)err_set(err, RC_BAD_INPUT,
-                          "it is no configuration of Pacemaker: there is no <cib> with a <configuration>");
-            err_hint(err, "`cibadmin --query` prints one, and /var/lib/pacemaker/cib/cib.xml is one");
+            (void)err_set(
+                err, RC_BAD_INPUT,
+                "the file is not a Pacemaker configuration: it has no <cib> element with a <configuration>");
+            err_hint(err, "use the output of 'cibadmin --query', or the file /var/lib/pacemaker/cib/cib.xml");
             xmlFreeDoc(doc);
         }
         return NULL;
@@ -238,7 +241,7 @@ static struct json_object *read_text(char *text, size_t len, struct err *err)
     }
     facts = read_cib(cib);
     if (facts == NULL) {
-        (void)err_set(err, RC_FAILED, "Pacemaker's library does not read it");
+        (void)err_set(err, RC_FAILED, "Pacemaker's library cannot parse the CIB");
     }
     return facts;
 }
@@ -253,7 +256,7 @@ int main(void)
     (void)alarm(DEADLINE_S);
     text = read_input(&len);
     if (text == NULL) {
-        (void)err_set(&err, RC_BAD_INPUT, "it cannot be read, or is too long");
+        (void)err_set(&err, RC_BAD_INPUT, "the file is unreadable or too large");
     } else if (len > 3 && memcmp(text, "BZh", 3) == 0) {
         text = unpack(text, &len, &err);
     }

@@ -22,7 +22,8 @@ static const char *add_node(struct import *im, const char *id, struct json_objec
     const char *node = len > 0 ? import_node(im, name, len) : NULL;
 
     if (node == NULL && len > 0) {
-        import_say(im, REMARK_DIFFERS, id, NULL, "it is also for '%.*s', which is no node", (int)len, name);
+        import_say(im, REMARK_DIFFERS, id, NULL,
+                   "the device's target '%.*s' is ignored, because it is not a cluster node", (int)len, name);
     } else if (node != NULL && !out_has(nodes, node)) {
         append_text(nodes, node);
     }
@@ -190,14 +191,14 @@ static struct json_object *pairs_for(struct json_object *pairs, struct json_obje
 static bool is_plain(const char *agent, struct json_object *pairs, struct err *err)
 {
     if (!name_valid(agent) || strlen(agent) < 7) {
-        (void)err_set(err, RC_BAD_INPUT, "'%s' is no fence agent", agent);
+        (void)err_set(err, RC_BAD_INPUT, "'%s' is not a valid fence agent name", agent);
     }
     JSON_EACH(pairs, it)
     {
         const char *key = json_object_iter_peek_name(&it);
 
         if (!name_valid(key) || !import_plain(json_object_get_string(json_object_iter_peek_value(&it)))) {
-            (void)err_set(err, RC_BAD_INPUT, "its parameter '%s' is too long, or has control characters",
+            (void)err_set(err, RC_BAD_INPUT, "parameter '%s' is too long or contains invalid characters",
                           key);
         }
     }
@@ -267,7 +268,8 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
             }
         }
         if (out_length(own) > 0 && level == 0) {
-            import_say(im, REMARK_DIFFERS, id, NULL, "it is not for %s, whose fencing levels do not have it",
+            import_say(im, REMARK_DIFFERS, id, NULL,
+                       "the device is not used for %s, because it is in none of their fencing levels",
                        out_join(own));
         } else if (out_length(own) > 0) {
             put_device(im, id, agent, level, own, pairs);
@@ -279,16 +281,16 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
 static const char *why_not(const char *agent)
 {
     if (strstr(agent, "fence_scsi") != NULL || strstr(agent, "fence_mpath") != NULL) {
-        return "it cuts a host off its storage, and does not switch it off";
+        return "the agent only blocks a host's storage access and does not power the host off";
     }
     if (strstr(agent, "sbd") != NULL) {
-        return "clusterd has no fencing by watchdog or by a disk (SBD)";
+        return "clusterd does not support SBD fencing";
     }
     if (strcmp(agent, "fence_watchdog") == 0 || strcmp(agent, "fence_kdump") == 0 ||
         strcmp(agent, "fence_heuristics_ping") == 0 || strcmp(agent, "meatware") == 0) {
-        return "it does not switch a host off";
+        return "the agent does not power a host off";
     }
-    return strncmp(agent, "fence_", 6) != 0 ? "clusterd knows the agents named fence_… alone" : NULL;
+    return strncmp(agent, "fence_", 6) != 0 ? "clusterd supports only fence agents named fence_…" : NULL;
 }
 
 /* cluster-glue's agent for IPMI, which SUSE's documents have, is the same as fence_ipmilan by other words. */
@@ -334,19 +336,27 @@ static void import_fence(struct import *im, struct json_object *r)
         read_levels(im, id, nodes);
     }
     if (import_is(out_get(r, "meta"), "target-role", "Stopped")) {
-        import_say(im, REMARK_LEFT_OUT, id, "clusterctl fence add, if it works",
-                   "it is switched off (target-role)");
+        import_say(im, REMARK_LEFT_OUT, id,
+                   "if the device works, add it manually: clusterctl fence add NAME --agent AGENT --nodes "
+                   "NODE KEY=VALUE…",
+                   "the device is disabled in Pacemaker (target-role is Stopped)");
     } else if (why != NULL) {
-        import_say(im, REMARK_LEFT_OUT, id, "add a device that cuts the power: clusterctl fence add", "%s",
-                   why);
+        import_say(
+            im, REMARK_LEFT_OUT, id,
+            "add a power fence device: clusterctl fence add NAME --agent AGENT --nodes NODE KEY=VALUE…", "%s",
+            why);
     } else if (out_length(nodes) == 0) {
-        import_say(im, REMARK_LEFT_OUT, id, "clusterctl fence add NAME --agent AGENT --nodes NODE KEY=VALUE…",
-                   "it does not say for which nodes it is: Pacemaker asks the device");
+        import_say(
+            im, REMARK_LEFT_OUT, id,
+            "add the device manually: clusterctl fence add NAME --agent AGENT --nodes NODE KEY=VALUE…",
+            "the device has no host list (Pacemaker queries the device for it), but clusterd needs one");
     } else if (is_baseboard(agent) && out_length(nodes) > 1 && map == NULL &&
                !import_true(from, "port_as_ip", false)) {
-        import_say(im, REMARK_LEFT_OUT, id, "add a device for each host, with the address of its own BMC",
-                   "S1: it is for %s, and a BMC switches off the one host that it is built into",
-                   out_join(nodes));
+        import_say(
+            im, REMARK_LEFT_OUT, id,
+            "add one fence device per host, each with the address of that host's BMC",
+            "the device is configured for several nodes (%s), but a BMC can power off only its own host (S1)",
+            out_join(nodes));
     } else {
         name_targets(agent, key, nodes, pairs);
         put_levels(im, id, agent, nodes, pairs);

@@ -70,12 +70,12 @@ static struct json_object *read_facts(const char *text, size_t len, struct err *
         err_hint(err, "%s", out_text(error, "hint"));
     } else if (access(CLUSTERD_CIB_PROGRAM, X_OK) != 0) {
         (void)err_set(err, RC_FAILED, "cannot run '%s': %s", CLUSTERD_CIB_PROGRAM, strerror(errno));
-        err_hint(err, "is clusterd's package installed whole?");
+        err_hint(err, "check that the clusterd package is completely installed");
     } else if (facts == NULL) {
         read_last_line(words, why, sizeof why);
-        (void)err_set(err, RC_FAILED, "Pacemaker's library gave up on it%s%s", why[0] != '\0' ? ": " : "",
-                      why);
-        err_hint(err, "`crm_verify --verbose --xml-file FILE` of Pacemaker names what is wrong with it");
+        (void)err_set(err, RC_FAILED, "Pacemaker's library failed to process the CIB%s%s",
+                      why[0] != '\0' ? ": " : "", why);
+        err_hint(err, "list the errors with Pacemaker: crm_verify --verbose --xml-file FILE");
     }
     free(said);
     json_object_put(answer);
@@ -90,8 +90,8 @@ static struct json_object *read_facts(const char *text, size_t len, struct err *
     (void)text;
     (void)len;
     (void)err_set(err, RC_FAILED,
-                  "this clusterctl was built without Pacemaker's library, which reads such files");
-    err_hint(err, "Pacemaker 2.1 has it (libpe_status); run the command where clusterd was built with it");
+                  "this clusterctl was built without the Pacemaker library that reads CIB files");
+    err_hint(err, "run the import with a clusterctl that was built with libpe_status from Pacemaker 2.1");
     return NULL;
 }
 #endif
@@ -143,9 +143,9 @@ static void drop_odd(struct import *im)
         const char *name = get_text(json_object_array_get_idx(nodes, i), "name");
 
         if (name == NULL || !name_valid(name)) {
-            import_say(im, REMARK_TO_DO, name != NULL ? name : "a node",
-                       "hostnamectl set-hostname gives it one",
-                       "a name has letters, digits, '.', '_' and '-'");
+            import_say(im, REMARK_TO_DO, name != NULL ? name : "unnamed node",
+                       "rename the host: hostnamectl set-hostname NAME",
+                       "not a valid node name: only letters, digits, '.', '_' and '-' are allowed");
             (void)json_object_array_del_idx(nodes, i, 1);
         }
     }
@@ -191,7 +191,7 @@ int import_pacemaker(struct cli *c, const char *path, const char *root, struct j
 {
     struct err err = ERR_INIT;
     size_t len;
-    char *text = read_file(c, path, CONFIG_FILE_MAX, "a configuration of Pacemaker", &len);
+    char *text = read_file(c, path, CONFIG_FILE_MAX, "a Pacemaker configuration", &len);
     struct json_object *facts = text != NULL ? read_facts(text, len, &err) : NULL;
 
     free(text);

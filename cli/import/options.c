@@ -21,29 +21,31 @@ static void say_nodes(struct import *im)
         const char *name = out_text(n, "name");
 
         if (get_text(n, "guest") != NULL) {
-            import_say(im, REMARK_LEFT_OUT, name, "let systemd in the guest start them",
-                       "Pacemaker runs resources in this guest (remote-node)");
+            import_say(
+                im, REMARK_LEFT_OUT, name, "start those services with systemd inside the guest",
+                "Pacemaker runs resources inside this guest (remote-node), which clusterd does not support");
             continue;
         }
         if (out_bool(n, "remote")) {
             import_say(im, REMARK_DIFFERS, name,
-                       "make it a node, if VMs are to run there: clusterctl cluster join HOST",
-                       "it is a remote node, and clusterd has none");
+                       "to run VMs on this host, make it a full node: clusterctl cluster join HOST",
+                       "this is a Pacemaker remote node, and clusterd has no remote nodes");
             continue;
         }
         if (out_bool(n, "standby")) {
-            import_say(im, REMARK_DIFFERS, name, "clusterctl node drain NODE keeps VMs from it",
-                       "it is in standby now, and will take VMs");
+            import_say(im, REMARK_DIFFERS, name, "to keep VMs off the node: clusterctl node drain NODE",
+                       "the node is in standby in Pacemaker, but will accept VMs in clusterd");
         }
         append_text(members, name);
     }
     (void)snprintf(hosts, sizeof hosts, "%s", out_join(members));
-    import_say(im, REMARK_TO_DO, "nodes", "docs/from-pacemaker.md has the steps",
-               "%s have to be nodes of the cluster, by these names", hosts);
+    import_say(im, REMARK_TO_DO, "nodes", "follow the steps in docs/from-pacemaker.md",
+               "%s must be nodes of the new cluster, with exactly these names", hosts);
     if (out_length(members) == 2) {
         import_say(im, REMARK_TO_DO, "nodes",
-                   "once the volumes are there: clusterctl quorum witness add VOLUME (docs/quorum.md)",
-                   "THERE ARE TWO: when one crashes, the other has no quorum, and ends its VMs");
+                   "after the volumes are added, add a witness (see docs/quorum.md): clusterctl quorum "
+                   "witness add VOLUME",
+                   "ONLY TWO NODES: if one node crashes, the other loses quorum and stops its VMs");
     }
     json_object_put(members);
 }
@@ -102,26 +104,27 @@ static void say_properties(struct import *im)
                *watchdog = get_text(p, watchdog_key);
 
     if (!import_true(p, enabled_key, true)) {
-        import_say(
-            im, REMARK_TO_DO, enabled_key, "add a fence device for each host: docs/install.md, Fencing",
-            "FENCING IS SWITCHED OFF in this cluster: clusterd starts no VM of a lost host elsewhere before "
-            "the host is known to be off");
+        import_say(im, REMARK_TO_DO, enabled_key, "add a fence device for each host; see docs/fencing.md",
+                   "FENCING IS DISABLED in Pacemaker: clusterd never restarts a lost host's VMs elsewhere "
+                   "until that host is known to be off");
     } else if (json_object_object_length(out_get(im->model, "fences")) == 0) {
-        import_say(im, REMARK_TO_DO, "fencing", "add a fence device for each host: docs/install.md, Fencing",
-                   "the document has no fence device: no VM of a lost host is started elsewhere by itself");
+        import_say(
+            im, REMARK_TO_DO, "fencing", "add a fence device for each host; see docs/fencing.md",
+            "no fence device was imported, so the VMs of a lost host will not be restarted automatically");
     }
     if (policy != NULL && strcmp(policy, "stop") != 0) {
         import_say(im, REMARK_DIFFERS, "no-quorum-policy", NULL,
-                   "a node without quorum ends its VMs; in Pacemaker it was told to '%s'", policy);
+                   "a node without quorum stops its VMs; the policy in Pacemaker was '%s'", policy);
     }
     if (watchdog != NULL && strtol(watchdog, NULL, 10) != 0) {
-        import_say(im, REMARK_LEFT_OUT, watchdog_key, "add a fence device that cuts the power",
-                   "clusterd has no fencing by watchdog");
+        import_say(im, REMARK_LEFT_OUT, watchdog_key,
+                   "add a power fence device, or configure a watchdog in clusterd.conf; see docs/fencing.md",
+                   "watchdog fencing with SBD is not imported");
     }
     if (import_true(p, "stop-all-resources", false)) {
         import_say(im, REMARK_TO_DO, "stop-all-resources",
-                   "set wanted=\"stopped\" for those that are to stay off",
-                   "Pacemaker keeps all VMs off now, and the document wants them running");
+                   "in the imported configuration, set wanted=\"stopped\" on each VM that should stay off",
+                   "Pacemaker currently keeps all VMs stopped, but the imported configuration starts them");
     }
     if (limit != NULL && strtol(limit, NULL, 10) > 0) {
         raise_option(im, "migrations_per_node", strtol(limit, NULL, 10));
@@ -134,11 +137,11 @@ static void say_ambiguous_levels(struct import *im)
     struct json_object *nodes = out_get(im->facts, "ambiguous_levels");
 
     if (out_length(nodes) > 0) {
-        import_say(
-            im, REMARK_TO_DO, "fencing-topology", "check the fence devices of these nodes in the document",
-            "several patterns or attributes match %s. Pacemaker uses the levels of any one of them; the "
-            "document has those of the first",
-            out_join(nodes));
+        import_say(im, REMARK_TO_DO, "fencing-topology",
+                   "check the fence devices of these nodes in the imported configuration",
+                   "several patterns or attributes match %s. Pacemaker uses the levels of any one of them; "
+                   "the import used the first",
+                   out_join(nodes));
     }
 }
 
@@ -156,21 +159,22 @@ static void say_resource(struct import *im, struct json_object *r)
     }
     if (strcmp(class, "bundle") == 0) {
         import_say(im, REMARK_LEFT_OUT, id, "run its containers in a VM",
-                   "it is a bundle, and clusterd runs VMs alone");
+                   "the resource is a container bundle, and clusterd runs only VMs");
         return;
     }
     if (strcmp(class, "ocf") == 0) {
         (void)snprintf(remedy, sizeof remedy, "%s",
                        get_text(r, "clone") != NULL
-                           ? "where VMs need it, let systemd start it on each host"
-                           : "run it in a VM, or leave it to Pacemaker on other hosts");
+                           ? "if VMs depend on it, start it with systemd on each host"
+                           : "run it in a VM, or keep it in a Pacemaker cluster on other hosts");
     } else if (get_text(r, "clone") != NULL) {
-        (void)snprintf(remedy, sizeof remedy, "on each host: systemctl enable --now %.60s", type);
+        (void)snprintf(remedy, sizeof remedy, "run on each host: systemctl enable --now %.60s", type);
     } else {
-        (void)snprintf(remedy, sizeof remedy, "run it in a VM, or on one host: systemctl enable --now %.60s",
-                       type);
+        (void)snprintf(remedy, sizeof remedy,
+                       "run it in a VM, or enable it on one host: systemctl enable --now %.60s", type);
     }
-    import_say(im, REMARK_LEFT_OUT, id, remedy, "it is no VM but %s:%s", class, type);
+    import_say(im, REMARK_LEFT_OUT, id, remedy,
+               "the resource is not a VM (%s:%s), and clusterd runs only VMs", class, type);
 }
 
 static void say_others(struct import *im)
@@ -184,10 +188,12 @@ static void say_others(struct import *im)
         struct json_object *t = json_object_array_get_idx(tickets, i);
 
         import_say(im, REMARK_LEFT_OUT, out_text(t, "id"), NULL,
-                   "clusterd has no tickets ('%s'), nor other sites", out_text(t, "ticket"));
+                   "the constraint depends on ticket '%s', and clusterd does not support tickets",
+                   out_text(t, "ticket"));
     }
     if (out_bool(im->facts, "acls")) {
-        import_say(im, REMARK_LEFT_OUT, "acls", NULL, "who may do what is not taken over: root may do all");
+        import_say(im, REMARK_LEFT_OUT, "acls", NULL,
+                   "access control lists are not imported; root has full access");
     }
 }
 

@@ -53,7 +53,7 @@ static enum word judge(struct json_object *answer, struct json_object *origin)
 static int find_hosts(struct cli *c, struct json_object *origin, struct json_object **hosts)
 {
     struct json_object *answer, *nodes, *names = out_get(origin, "nodes");
-    int rc = query_get(c, "node list", NULL, &answer, "see whether Pacemaker has let go of the VMs");
+    int rc = query_get(c, "node list", NULL, &answer, "check whether Pacemaker has released the VMs");
 
     *hosts = json_object_new_object();
     for (size_t i = 0; i < out_length(names); i++) {
@@ -123,9 +123,9 @@ static int check_uuids(struct cli *c, struct json_object *vms)
         if (!has) {
             return cli_refuse(
                 c, RC_REFUSED,
-                "write <uuid> into its domain: `virsh domuuid VM` prints it on the host where it runs; "
-                "if it runs nowhere, uuidgen makes one",
-                "VM '%s' has no UUID, and one that runs already would be started a second time", name);
+                "add <uuid> to its domain XML: run 'virsh domuuid VM' on the host where the VM runs, or use "
+                "uuidgen if it is not running",
+                "VM '%s' has no UUID; if it is already running, it would be started a second time", name);
         }
     }
     return 0;
@@ -143,16 +143,16 @@ int import_check_released(struct cli *c, struct json_object *model)
         rc = check_uuids(c, out_get(model, "vms"));
     }
     if (rc == 0 && out_length(managed) > 0) {
-        rc = cli_refuse(
-            c, RC_REFUSED,
-            "crm_attribute --name maintenance-mode --update true; then on each host: systemctl disable "
-            "--now pacemaker; then apply it again. The VMs run on meanwhile",
-            "Pacemaker still manages these VMs on %s: they could run twice", out_join(managed));
+        rc =
+            cli_refuse(c, RC_REFUSED,
+                       "run: crm_attribute --name maintenance-mode --update true; then on each host: "
+                       "systemctl disable --now pacemaker; then apply the file again. The VMs keep running",
+                       "Pacemaker still manages these VMs on %s, so they could run twice", out_join(managed));
     } else if (rc == 0 && out_length(unknown) > 0) {
         rc = cli_confirm(
             c,
-            "Nobody can say whether Pacemaker, or one of these VMs, still runs on %s. If so, VMs will "
-            "run twice. It is stopped and disabled there, and no VM runs there?",
+            "Cannot check whether Pacemaker or any of these VMs still runs on %s. If so, VMs will run twice. "
+            "Confirm that Pacemaker is stopped and disabled there, and that no VM runs there.",
             out_join(unknown));
     }
     return rc;

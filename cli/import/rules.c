@@ -102,9 +102,11 @@ static void add_locations(struct import *im, struct places *p)
             add_location(p, text_at(vms, k), l);
         }
         if (out_length(vms) > 0 && strncmp(out_text(l, "id"), "cli-", 4) == 0) {
-            import_say(im, REMARK_DIFFERS, out_text(l, "id"),
-                       "clusterctl rule remove RULE, if it is not to stay",
-                       "it is left of a move by hand, and has become a rule for %s", out_join(vms));
+            import_say(
+                im, REMARK_DIFFERS, out_text(l, "id"),
+                "if the rule is not needed, remove it: clusterctl rule remove RULE",
+                "the constraint was left by a manual move, and was imported as a permanent rule for %s",
+                out_join(vms));
         }
         json_object_put(vms);
     }
@@ -167,7 +169,8 @@ static void put_owners(struct import *im, const char *vm, struct json_object *sc
     }
     if (likes && has_ranks(possible, scores, best)) {
         import_say(im, REMARK_DIFFERS, vm, NULL,
-                   "only the nodes with its highest score are preferred; the others are alike");
+                   "only the nodes with the VM's highest score become preferred nodes; all other nodes rank "
+                   "equally");
     }
     json_object_put(preferred);
 }
@@ -197,8 +200,9 @@ static void put_all_owners(struct import *im)
         } else if (members > 0) {
             put_text(json_object_iter_peek_value(&it), "wanted", "stopped");
             import_say(im, REMARK_DIFFERS, vm,
-                       "clusterctl rule add owners VM --possible NODE,… and vm start VM",
-                       "its constraints leave it no node, so it is off, and stays so");
+                       "allow it on some nodes (clusterctl rule add owners VM --possible NODE,…), then start "
+                       "it: clusterctl vm start VM",
+                       "the VM's constraints allow no node, so it is imported as stopped");
         }
     }
     json_object_put(p.scores);
@@ -268,8 +272,9 @@ static void put_apart(struct import *im, const char *id, struct json_object *set
         }
     }
     if (pairs == RULES_MAX) {
-        import_say(im, REMARK_LEFT_OUT, id, "clusterctl rule add apart VM VM…",
-                   "it would be more than %u rules", RULES_MAX);
+        import_say(im, REMARK_LEFT_OUT, id,
+                   "add the rules that you need manually: clusterctl rule add apart VM VM…",
+                   "the constraint would need more than %u rules", RULES_MAX);
     }
 }
 
@@ -318,7 +323,7 @@ static void say_other(struct import *im, const char *id, struct json_object *set
 
             if (!json_object_object_get_ex(im->vm_of, other, NULL)) {
                 import_say(im, REMARK_LEFT_OUT, id, NULL,
-                           "it ties %s to '%s', which is no VM, and which clusterd does not run",
+                           "the constraint ties %s to '%s', which is not a VM and is not managed by clusterd",
                            out_join(vms), other);
                 return;
             }
@@ -337,22 +342,28 @@ static void put_colocation(struct import *im, struct json_object *o)
     } else if (out_length(vms) == 1) {
         say_other(im, id, sets, vms);
     } else if (get_text(o, "attribute") != NULL && !import_is(o, "attribute", "#uname")) {
-        import_say(im, REMARK_LEFT_OUT, id, "clusterctl rule add owners VM --possible NODE,…",
-                   "it is about nodes with the same '%s', and rules are about single nodes",
+        import_say(im, REMARK_LEFT_OUT, id,
+                   "restrict the VMs to those nodes: clusterctl rule add owners VM --possible NODE,…",
+                   "the constraint groups nodes by the attribute '%s', but clusterd rules apply only to "
+                   "individual nodes",
                    out_text(o, "attribute"));
     } else if (out_length(vms) > RULE_VMS_MAX) {
-        import_say(im, REMARK_LEFT_OUT, id, "clusterctl rule add, with fewer VMs",
-                   "it has %zu VMs, and a rule at most %u", out_length(vms), RULE_VMS_MAX);
+        import_say(im, REMARK_LEFT_OUT, id,
+                   "add rules with fewer VMs manually: clusterctl rule add together VM VM…, or clusterctl "
+                   "rule add apart VM VM…",
+                   "the constraint has %zu VMs, but a rule can have at most %u", out_length(vms),
+                   RULE_VMS_MAX);
     } else if (score >= INFINITE) {
         put_together(im, sets);
     } else if (score <= -INFINITE) {
         put_apart(im, id, sets);
     } else {
         import_say(im, REMARK_LEFT_OUT, id,
-                   score < 0 ? "clusterctl rule add apart VM VM… binds them"
-                             : "clusterctl rule add together VM VM… binds them",
-                   "it only wishes that %s are on %s (score %d), and rules between VMs bind", out_join(vms),
-                   score < 0 ? "different nodes" : "one node", score);
+                   score < 0 ? "to make it mandatory: clusterctl rule add apart VM VM…"
+                             : "to make it mandatory: clusterctl rule add together VM VM…",
+                   "the constraint only prefers %s to be on %s (score %d), but clusterd rules between VMs "
+                   "are always mandatory",
+                   out_join(vms), score < 0 ? "different nodes" : "the same node", score);
     }
     json_object_put(vms);
 }
@@ -381,8 +392,8 @@ static void put_groups(struct import *im)
         if (out_length(vms) > 1 && out_length(vms) <= RULE_VMS_MAX) {
             put_rule(im, "together", json_object_get(vms), NULL, NULL);
             import_say(im, REMARK_DIFFERS, json_object_iter_peek_name(&it),
-                       "a higher priority starts a VM earlier",
-                       "its VMs stay on one node, and do not wait for each other at a start");
+                       "to start one VM after another: clusterctl vm set VM start_after=OTHER",
+                       "the group's VMs stay on the same node, but their start order is not imported");
         }
     }
     json_object_put(groups);
@@ -397,8 +408,8 @@ static void say_orders(struct import *im)
 
         if (out_length(vms) > 1) {
             import_say(im, REMARK_LEFT_OUT, out_text(o, "id"),
-                       "a higher priority starts a VM earlier: clusterctl vm set VM priority=high",
-                       "%s do not wait for each other at a start", out_join(vms));
+                       "to start one VM after another: clusterctl vm set VM start_after=OTHER",
+                       "the start order of %s is not imported", out_join(vms));
         }
         json_object_put(vms);
     }

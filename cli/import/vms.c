@@ -45,8 +45,8 @@ static void refuse_other(struct import *im, struct json_object *r)
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         if (import_is(r, "class", "ocf") && import_is(r, "type", others[i])) {
             import_say(im, REMARK_LEFT_OUT, get_text(r, "id"),
-                       "make it a VM of libvirt and QEMU, or run it inside of one",
-                       "it is a guest of %s, and clusterd runs those of libvirt and QEMU alone", others[i]);
+                       "convert it to a libvirt/QEMU VM, or run it inside one",
+                       "the resource is a %s guest, and clusterd runs only libvirt/QEMU VMs", others[i]);
             put_json(im->vm_of, get_text(r, "id"), NULL); /* it is told */
         }
     }
@@ -85,22 +85,22 @@ static void load(struct import *im, struct guest *g)
     char path[PATH_MAX], remedy[PATH_MAX + 100];
 
     if (is_foreign(hypervisor)) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "make it a VM of libvirt and QEMU",
-                   "its hypervisor is '%s', and clusterd runs VMs of QEMU alone", hypervisor);
+        import_say(im, REMARK_LEFT_OUT, g->id, "convert it to a libvirt/QEMU VM",
+                   "the VM's hypervisor is '%s', and clusterd runs only QEMU VMs", hypervisor);
     } else if (get_text(g->resource, "clone") != NULL) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "add a VM for each instance: clusterctl vm add FILE",
-                   "it is cloned, and a VM of clusterd runs once");
+        import_say(im, REMARK_LEFT_OUT, g->id, "add a separate VM for each instance: clusterctl vm add FILE",
+                   "the resource is a clone, and clusterd runs only one instance of each VM");
     } else if (config == NULL) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "add it with its domain XML: clusterctl vm add FILE",
-                   "it has no parameter 'config'");
+        import_say(im, REMARK_LEFT_OUT, g->id, "add the VM from its domain XML: clusterctl vm add FILE",
+                   "the resource has no 'config' parameter, so its domain XML is unknown");
     } else {
         (void)snprintf(path, sizeof path, "%s%s%s", im->root, config[0] == '/' ? "" : "/", config);
         g->xml = read_domain(path, &g->len);
         if (g->xml == NULL) {
-            (void)snprintf(remedy, sizeof remedy,
-                           "copy that file here from a host that has it, or name the folder that has such "
-                           "copies by --root");
-            import_say(im, REMARK_LEFT_OUT, g->id, remedy, "its domain XML '%s' cannot be read: %s", path,
+            (void)snprintf(
+                remedy, sizeof remedy,
+                "copy that file to this host, or pass the directory that holds such copies with --root DIR");
+            import_say(im, REMARK_LEFT_OUT, g->id, remedy, "cannot read the VM's domain XML '%s': %s", path,
                        strerror(errno));
         }
     }
@@ -179,15 +179,16 @@ static void put_migration(struct import *im, const char *vm, struct json_object 
                           struct json_object *settings)
 {
     if (get_text(meta, "allow-migrate") == NULL) {
-        import_say(im, REMARK_DIFFERS, vm, "to have it as before: clusterctl vm set VM migration=none",
-                   "it moves live; in Pacemaker it was shut down and started anew, for nobody had set "
-                   "allow-migrate");
+        import_say(im, REMARK_DIFFERS, vm, "to prevent migration: clusterctl vm set VM migration=none",
+                   "the VM will live migrate; Pacemaker stopped and restarted it instead, because "
+                   "allow-migrate was not set");
     } else if (!import_true(meta, "allow-migrate", false)) {
         put_text(settings, "migration", "none");
-        import_say(im, REMARK_DIFFERS, vm,
-                   "clusterctl vm set VM migration=auto, or drain with --blocked shutdown",
-                   "it does not move while it runs (allow-migrate is false), so it stays when its node is "
-                   "drained");
+        import_say(
+            im, REMARK_DIFFERS, vm,
+            "allow migration (clusterctl vm set VM migration=auto), or drain nodes with --blocked shutdown",
+            "the VM cannot migrate while running (allow-migrate is false), so it stays on a node that is "
+            "drained");
     }
 }
 
@@ -198,8 +199,9 @@ static const char *wanted(struct import *im, const char *vm, struct json_object 
     if (!import_true(out_get(im->facts, "properties"), "maintenance-mode", false) &&
         !out_bool(resource, "managed")) {
         import_say(im, REMARK_DIFFERS, vm,
-                   "clusterctl vm set VM priority=none: it is never restarted by itself",
-                   "Pacemaker leaves it alone (is-managed is false), and clusterd keeps it as it is wanted");
+                   "to prevent automatic restarts: clusterctl vm set VM priority=none",
+                   "the VM is unmanaged in Pacemaker (is-managed is false), but clusterd will keep it in its "
+                   "desired state");
     }
     return import_is(meta, "target-role", "Stopped") ? "stopped" : "running";
 }
@@ -210,19 +212,20 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
     static const struct {
         const char *key, *text, *remedy;
     } known[] = {
-        {"migration_transport", "migrations go over TLS, by the hosts' certificates", NULL},
-        {"migration_network_suffix", "migrations use the network by which the hosts reach each other",
-         "migration_uri in /etc/clusterd/clusterd.conf names another one"},
-        {"migration_speed", "the speed of its migrations is not limited", NULL},
-        {"migration_downtime", "libvirt's default bounds its stop in a migration", NULL},
-        {"migrate_options", "its own options of migrations are not used", NULL},
-        {"snapshot", "it is shut down where Pacemaker saved its memory",
-         "clusterctl vm stop --save VM saves it"},
-        {"monitor_scripts", "nothing looks into the guest",
-         "let the guest's own systemd restart its services"},
-        {"shutdown_mode", "the guest is asked to shut down by ACPI and the agent in it", NULL},
-        {"copyindirs", "nothing is copied into its disk before a start", NULL},
-        {"backingfile", "its disk is not made anew at a start", "use a snapshot: virsh snapshot-create"},
+        {"migration_transport", "migrations use TLS with the hosts' certificates", NULL},
+        {"migration_network_suffix", "migrations use the cluster network",
+         "to use another network, set migration_uri in /etc/clusterd/clusterd.conf"},
+        {"migration_speed", "the VM's migration bandwidth limit is not imported", NULL},
+        {"migration_downtime", "the VM's migration downtime limit is not imported", NULL},
+        {"migrate_options", "the VM's custom migration options are not imported", NULL},
+        {"snapshot", "a stop shuts the VM down, whereas Pacemaker saved its memory",
+         "to save the VM instead: clusterctl vm stop --save VM"},
+        {"monitor_scripts", "clusterd does not run monitor scripts for the guest",
+         "let systemd inside the guest restart its services"},
+        {"shutdown_mode", "the guest is shut down through ACPI and its guest agent", NULL},
+        {"copyindirs", "no files are copied into the VM's disk before a start", NULL},
+        {"backingfile", "the VM's disk is not recreated at each start",
+         "use a snapshot instead: virsh snapshot-create"},
     };
 
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
@@ -233,8 +236,8 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
         }
     }
     if (import_true(parameters, "force_stop", false)) {
-        import_say(im, REMARK_DIFFERS, vm, "clusterctl vm stop --force VM switches it off at once",
-                   "its guest is asked to shut down first (force_stop)");
+        import_say(im, REMARK_DIFFERS, vm, "to power the VM off immediately: clusterctl vm stop --force VM",
+                   "a stop first asks the guest to shut down, instead of powering it off (force_stop)");
     }
 }
 
@@ -288,8 +291,9 @@ static void take(struct import *im, const struct guest *g, const struct domain_v
     put_text(o, "xml", g->xml);
     if (d->host_cache) {
         put_text(settings, "host_cache", "accept");
-        import_say(im, REMARK_DIFFERS, d->name, "give its disks cache='none', and the VM host_cache=refuse",
-                   "its disks write through their host's page cache, so it never moves live");
+        import_say(im, REMARK_DIFFERS, d->name,
+                   "set cache='none' on its disks, then run: clusterctl vm set VM host_cache=refuse",
+                   "the VM's disks use the host's page cache, so it cannot live migrate");
     }
     put_timeouts(g->resource, settings);
     put_restarts(im, meta, settings);
@@ -298,10 +302,11 @@ static void take(struct import *im, const struct guest *g, const struct domain_v
     }
     say_parameters(im, d->name, out_get(g->resource, "parameters"));
     if (d->uuid[0] == '\0') {
-        import_say(
-            im, REMARK_TO_DO, d->name,
-            "write the one that it runs with into the document: virsh domuuid VM prints it on its host",
-            "its XML has no <uuid>, and by that the cluster knows a VM that runs already");
+        import_say(im, REMARK_TO_DO, d->name,
+                   "add the running VM's UUID to the imported configuration; to print it, run on its host: "
+                   "virsh domuuid VM",
+                   "the domain XML has no <uuid>, which the cluster needs to recognize a VM that is already "
+                   "running");
     }
     put_json(out_get(im->model, "vms"), d->name, o);
     put_text(im->vm_of, g->id, d->name);
@@ -327,11 +332,11 @@ static void add(struct import *im, const struct guest *g, struct json_object *uu
     }
     other = get_text(uuids, d->uuid);
     if (out_get(out_get(im->model, "vms"), d->name) != NULL) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "give the VMs names of their own",
-                   "another resource has a VM of its name, '%s'", d->name);
+        import_say(im, REMARK_LEFT_OUT, g->id, "give each VM a unique name",
+                   "another resource already defines a VM named '%s'", d->name);
     } else if (d->uuid[0] != '\0' && other != NULL) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "give one of them another <uuid>",
-                   "it has the UUID of VM '%s'", other);
+        import_say(im, REMARK_LEFT_OUT, g->id, "give one of the two VMs a different <uuid>",
+                   "the VM has the same UUID as VM '%s'", other);
     } else {
         take(im, g, d);
         put_text(uuids, d->uuid, d->name);
@@ -390,7 +395,8 @@ static void put_priorities(struct import *im, const struct guest *all, unsigned 
         }
         if (word == NULL && steps > 3) {
             import_say(im, REMARK_DIFFERS, vm, NULL,
-                       "there are three priorities, so all between the highest and the lowest are medium");
+                       "priorities are mapped to high, medium and low, so all values between the highest and "
+                       "the lowest become medium");
         }
     }
     free(rank);

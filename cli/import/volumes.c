@@ -123,15 +123,15 @@ static void say_mount(struct import *im, struct json_object *r)
     type = type != NULL && type[0] != '\0' ? type : "auto";
     (void)snprintf(
         remedy, sizeof remedy,
-        "on each host, in /etc/fstab: %s %s %s %s%s_netdev,x-systemd.before=clusterd-drain.service 0 0%s",
+        "add this line to /etc/fstab on each host: %s %s %s "
+        "%s%s_netdev,x-systemd.before=clusterd-drain.service 0 0%s",
         out_text(p, "device"), out_text(p, "directory"), type, options != NULL ? options : "",
         options != NULL && options[0] != '\0' ? "," : "",
         strcasecmp(type, "gfs2") == 0 || strcasecmp(type, "ocfs2") == 0
-            ? "; its lock manager has to start at boot, too, and VMs have to be off while corosync is "
-              "restarted"
+            ? "; its lock manager must also start at boot, and VMs must be stopped while corosync restarts"
             : "");
     import_say(im, REMARK_TO_DO, get_text(r, "id"), remedy,
-               "Pacemaker has mounted '%s', where VMs have their disks, and will not any more",
+               "'%s' holds VM disks and is mounted by Pacemaker, so each host must now mount it itself",
                out_text(p, "directory"));
 }
 
@@ -144,8 +144,11 @@ static void place(struct import *im, struct json_object *mounts, const char *pat
     if (is_below(path, VOLUME_DIR)) {
         (void)snprintf(folder, sizeof folder, "%s", path + strlen(VOLUME_DIR) + 1);
         folder[strcspn(folder, "/")] = '\0';
-        import_say(im, REMARK_LEFT_OUT, id, "name the folder that the volume comes from",
-                   "its disk lies on the volume '%s' of clusterd, which the file does not describe", folder);
+        import_say(
+            im, REMARK_LEFT_OUT, id,
+            "add the volume, with its source directory, to the imported configuration",
+            "the VM's disk is on clusterd volume '%s', which the Pacemaker configuration does not describe",
+            folder);
         return;
     }
     if (mount != NULL) {
@@ -153,8 +156,8 @@ static void place(struct import *im, struct json_object *mounts, const char *pat
     }
     if (mount != NULL && is_exclusive(p)) {
         import_say(im, REMARK_LEFT_OUT, id,
-                   "move its disk to a storage that all hosts can mount: NFS, GFS2, OCFS2",
-                   "its disk lies on '%s', which is %s: only one host may mount that",
+                   "move the disk to storage that all hosts can mount, such as NFS, GFS2 or OCFS2",
+                   "the VM's disk is on '%s' (%s), which only one host can mount at a time",
                    out_text(p, "directory"), out_text(p, "fstype"));
         return;
     }
@@ -198,8 +201,8 @@ void import_volumes(struct import *im, struct json_object *disks)
         const char *folder = json_object_iter_peek_name(&it);
 
         if (!has_upper(folders, folder)) {
-            import_say(im, REMARK_TO_DO, folder, "mount it on all of them, as docs/install.md has it",
-                       "it has to be the same shared storage on each host: VMs have their disks there");
+            import_say(im, REMARK_TO_DO, folder, "mount it on all hosts; see docs/storage.md",
+                       "this directory holds VM disks, so it must be the same shared storage on every host");
             put_volume(im, folder);
         }
     }

@@ -53,14 +53,15 @@ static void take_names(const struct inspection *in, struct setup_plan *plan, str
         (void)snprintf(plan->node[i].name, sizeof plan->node[i].name, "%s", name);
         if (!judge_is_node_name(name)) {
             refuse(all, RC_BAD_INPUT,
-                   "a name has letters, digits, '.', '_' and '-': hostnamectl set-hostname",
-                   "%s calls itself '%s', which no node can be called", in->host[i].host, name);
+                   "set a host name of letters, digits, '.', '_' and '-': hostnamectl set-hostname NAME",
+                   "%s has the host name '%s', which is not a valid node name", in->host[i].host, name);
         }
         for (unsigned k = 0; k < i; k++) {
             if (strcmp(plan->node[k].name, name) == 0) {
                 refuse(all, RC_BAD_INPUT,
-                       "name each host once; a clone gets a name of its own by hostnamectl set-hostname",
-                       "%s and %s both call themselves '%s'", in->host[k].host, in->host[i].host, name);
+                       "list each host only once; give a cloned host its own name: hostnamectl set-hostname "
+                       "NAME",
+                       "%s and %s have the same host name, '%s'", in->host[k].host, in->host[i].host, name);
             }
         }
     }
@@ -87,9 +88,10 @@ static void check_nodes(const struct inspection *in, unsigned i, struct setup_pl
         const char *name = out_text(json_object_array_get_idx(nodes, k), "name");
 
         if (find(plan, name) == NULL) {
-            refuse(all, RC_REFUSED, "name all hosts of the cluster, or choose another name for a new one",
-                   "cluster '%s' exists on %s, and has node '%s' as well", plan->cluster, in->host[i].host,
-                   name);
+            refuse(all, RC_REFUSED,
+                   "list all hosts of the existing cluster, or choose a different name for a new cluster",
+                   "cluster '%s' already exists on %s and also includes node '%s', which you did not list",
+                   plan->cluster, in->host[i].host, name);
         }
     }
 }
@@ -101,17 +103,16 @@ static const char *way_out(struct json_object *membership, bool here)
 
     if (out_is_null(membership, "journal")) {
         /* it may be another cluster manager's, and run */
-        return "leave it out here; only if it is a setup that never ended: repeat that, or give it up by "
-               "removing "
-               "/etc/corosync/corosync.conf there";
+        return "omit that host. If its configuration is left from an unfinished setup, repeat that setup, or "
+               "remove /etc/corosync/corosync.conf on that host";
     }
     if (here) {
-        return "clusterctl cluster join HOST adds a host to it";
+        return "to add a host to the existing cluster: clusterctl cluster join HOST";
     }
     return out_length(nodes) > 1
-               ? "take it out there first (clusterctl node remove), or leave it out here"
-               : "to give that cluster up: systemctl disable --now clusterd corosync, and move "
-                 "/etc/corosync/corosync.conf and /var/lib/clusterd/clusterd.* away";
+               ? "omit that host, or first remove it from its current cluster: clusterctl node remove NODE"
+               : "to discard that cluster, run on that host: systemctl disable --now clusterd corosync; then "
+                 "move /etc/corosync/corosync.conf and /var/lib/clusterd/clusterd.* elsewhere";
 }
 
 /* Whether the host is free, or one of this very cluster; else all causes are in `all`. */
@@ -122,21 +123,23 @@ static void check_host(const struct inspection *in, unsigned i, unsigned here, s
     struct json_object *own = membership(in, i), *mine = membership(in, here), *conf = conf_of(in, i);
 
     if (conf != NULL && strcmp(out_text(conf, "cluster"), plan->cluster) != 0) {
-        refuse(all, RC_REFUSED, way_out(own, i == here), "%s belongs to cluster '%s'", host,
+        refuse(all, RC_REFUSED, way_out(own, i == here), "%s already belongs to cluster '%s'", host,
                out_text(conf, "cluster"));
     } else if (conf != NULL && i != here && conf_of(in, here) == NULL) {
-        refuse(all, RC_REFUSED, "repeat this command there: it goes on where it was interrupted",
-               "cluster '%s' was begun on %s, which has its key", plan->cluster, host);
+        refuse(
+            all, RC_REFUSED, "repeat this command on that host; the setup continues where it was interrupted",
+            "the setup of cluster '%s' was started on %s, which holds the cluster key", plan->cluster, host);
     } else if (conf != NULL && i != here && !out_is_null(own, "key") && !is_same(own, mine, "key")) {
-        refuse(all, RC_REFUSED, "take it out there first (clusterctl node remove), or leave it out here",
-               "%s belongs to another cluster that is called '%s', too: its key differs", host,
+        refuse(all, RC_REFUSED,
+               "omit that host, or first remove it from its current cluster: clusterctl node remove NODE",
+               "%s belongs to a different cluster that is also named '%s' (its corosync key differs)", host,
                plan->cluster);
     } else if (!out_is_null(own, "journal") && !(i == here && conf != NULL) &&
                !is_same(own, mine, "journal")) {
-        refuse(
-            all, RC_REFUSED,
-            "if nothing of it is needed: systemctl stop clusterd, and move /var/lib/clusterd/clusterd.* away",
-            "%s has the journal of another cluster", host);
+        refuse(all, RC_REFUSED,
+               "if that cluster's data is no longer needed, stop clusterd on that host (systemctl stop "
+               "clusterd) and move /var/lib/clusterd/clusterd.* elsewhere",
+               "%s still holds the journal of another cluster", host);
     } else if (conf != NULL && i == here) { /* the others of this cluster have the same */
         check_nodes(in, i, plan, all);
     }
@@ -172,8 +175,9 @@ static void take_existing(const struct inspection *in, unsigned here, struct set
     }
     for (unsigned i = 0; i < plan->nodes; i++) {
         if (plan->node[i].id == 0) {
-            refuse(all, RC_REFUSED, "leave it out here, then add it: clusterctl cluster join HOST",
-                   "cluster '%s' exists, and %s is none of its nodes", plan->cluster, in->host[i].host);
+            refuse(all, RC_REFUSED, "omit that host, then add it afterwards: clusterctl cluster join HOST",
+                   "cluster '%s' already exists, and %s is not one of its nodes", plan->cluster,
+                   in->host[i].host);
         }
     }
 }
@@ -204,8 +208,10 @@ static void check_answer(const struct inspection *in, unsigned i, struct errs *a
     if (why->rc != 0 && !(belongs && is_called)) {
         refuse(all, why->rc, why->hint, "%s", why->msg);
     } else if (!belongs || !is_called) {
-        refuse(all, RC_FAILED, "is the host busy, or does its disk hang? repeat the command",
-               "%s has not said in time what it %s", in->host[i].host, belongs ? "is called" : "belongs to");
+        refuse(all, RC_FAILED,
+               "check whether the host is overloaded or its disk hangs, then repeat the command",
+               "timed out waiting for %s to report its %s", in->host[i].host,
+               belongs ? "host name" : "cluster membership");
     }
 }
 
@@ -215,11 +221,11 @@ int setup_decide(const char *cluster, const char *networks, const struct inspect
     *plan = (struct setup_plan){.nodes = in->hosts <= SETUP_NODES ? in->hosts : 0};
     (void)snprintf(plan->cluster, sizeof plan->cluster, "%s", cluster);
     if (!name_valid(cluster)) {
-        refuse(all, RC_BAD_INPUT, "it has letters, digits, '.', '_' and '-'",
-               "a cluster cannot be called '%s'", cluster);
+        refuse(all, RC_BAD_INPUT, "use only letters, digits, '.', '_' and '-'",
+               "'%s' is not a valid cluster name", cluster);
     }
     if (plan->nodes == 0) {
-        refuse(all, RC_BAD_INPUT, "", "a cluster has 1 to %d hosts", SETUP_NODES);
+        refuse(all, RC_BAD_INPUT, "", "a cluster must have 1 to %d hosts", SETUP_NODES);
         return all->v[0].rc;
     }
     for (unsigned i = 0; i < in->hosts; i++) {
@@ -290,7 +296,7 @@ static void take_new(const struct inspection *in, struct setup_plan *plan, const
         *known = plan->node[--plan->nodes];
     }
     if (plan->nodes == SETUP_NODES) {
-        refuse(all, RC_REFUSED, "", "a cluster has at most %d nodes", SETUP_NODES);
+        refuse(all, RC_REFUSED, "", "the cluster already has the maximum of %d nodes", SETUP_NODES);
         return;
     }
     last = &plan->node[plan->nodes++];
@@ -300,8 +306,8 @@ static void take_new(const struct inspection *in, struct setup_plan *plan, const
     last->certified = !plan->has_ca; /* nobody in this cluster has one */
     here = find(plan, out_text(judge_facts(&in->host[0], "system"), "name"));
     if (!judge_is_node_name(name) || here == NULL || here == last) {
-        refuse(all, RC_BAD_INPUT, "a host gets a name of its own by hostnamectl set-hostname",
-               "%s calls itself '%s'", in->host[1].host, name);
+        refuse(all, RC_BAD_INPUT, "give the host a valid, unique name: hostnamectl set-hostname NAME",
+               "the host name of %s, '%s', is not valid or is already in use", in->host[1].host, name);
     } else if (known == NULL) {
         (void)errs_keep(all, setup_links_join(plan, address, in, here, errs_next(all)));
     }
@@ -315,8 +321,8 @@ int setup_decide_join(const char *address, const struct inspection *in, struct s
         check_answer(in, i, all);
     }
     if (all->n == 0 && conf_of(in, 0) == NULL) {
-        refuse(all, RC_REFUSED, "first make one: clusterctl cluster setup NAME HOST…",
-               "this host belongs to no cluster");
+        refuse(all, RC_REFUSED, "create a cluster first: clusterctl cluster setup NAME HOST…",
+               "this host does not belong to a cluster");
     }
     if (all->n > 0) {
         return all->v[0].rc;

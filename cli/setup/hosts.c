@@ -19,21 +19,27 @@
 
 /*
  * What a cluster lacks keeps nobody from joining it: fence devices, or the nodes that a setup which was
- * interrupted has not come to. And what these commands do themselves, as the remedy says, is done in a
+ * interrupted has not come to. And the warnings that these commands fix themselves are gone in a
  * moment.
  */
 static bool is_done_here(struct json_object *topic, struct json_object *test)
 {
     static const char *const later[] = {"cluster", "vms", "certificates"};
-    const char *name = out_text(topic, "topic");
+    static const char *const fixed[][2] = {
+        {"libvirt", "AppArmor"}, {"libvirt", "hook"}, {"libvirt", "libvirt-guests"}, {"network", "ports"}};
+    const char *name = out_text(topic, "topic"), *id = out_text(test, "test");
 
     for (size_t i = 0; i < sizeof later / sizeof *later; i++) {
         if (strcmp(name, later[i]) == 0) {
             return true;
         }
     }
-    return (strcmp(name, "network") == 0 && strcmp(out_text(test, "test"), "corosync") == 0) ||
-           strstr(out_text(test, "remedy"), "cluster setup") != NULL;
+    for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++) {
+        if (strcmp(name, fixed[i][0]) == 0 && strcmp(id, fixed[i][1]) == 0) {
+            return strcmp(out_text(test, "result"), "warning") == 0;
+        }
+    }
+    return strcmp(name, "network") == 0 && strcmp(id, "corosync") == 0;
 }
 
 int setup_judge(struct cli *c, struct validation *v)
@@ -54,12 +60,14 @@ int setup_judge(struct cli *c, struct validation *v)
         return 0;
     }
     if (cli_flag(c, "force")) {
-        cli_note(c, "%u tests have failed; --force goes on all the same", v->findings.count[FAILED]);
+        cli_note(c, "warning: %u validation tests failed; continuing because of --force",
+                 v->findings.count[FAILED]);
         return 0;
     }
-    return cli_refuse(c, RC_REFUSED,
-                      "mend what is named, then repeat the command; --force goes on all the same",
-                      "%u tests have failed, and nothing was changed", v->findings.count[FAILED]);
+    return cli_refuse(
+        c, RC_REFUSED,
+        "fix the problems in the validation report and repeat the command, or add --force to continue anyway",
+        "%u validation tests failed; nothing was changed", v->findings.count[FAILED]);
 }
 
 /* What one host has done, for people at once, and for programs at the end. */
@@ -74,7 +82,7 @@ static int take_answer(struct cli *c, const struct setup_node *n, struct asked *
         cli_note(c, "%s: %s", n->name, out_clean(text_at(done, i)));
     }
     for (size_t i = 0; i < out_length(notes); i++) {
-        cli_note(c, "%s: left to you: %s", n->name, out_clean(text_at(notes, i)));
+        cli_note(c, "%s: manual step required: %s", n->name, out_clean(text_at(notes, i)));
     }
     o = json_object_new_object();
     put_text(o, "host", n->name);
@@ -195,17 +203,17 @@ int setup_wait(struct cli *c, const struct setup_plan *plan, struct json_object 
         client_pause(c, POLL_MS);
     } while (client_now_ms() < until);
     if (*quorum == NULL) {
-        return cli_fail(c, &err, "the hosts are configured, but clusterd does not answer here");
+        return cli_fail(c, &err, "the hosts are configured, but clusterd is not responding on this host");
     }
     if (names[0] != '\0') {
-        return cli_refuse(
-            c, RC_TIMED_OUT,
-            "see there: journalctl -b -u corosync -u clusterd; is UDP 5405 open between all hosts?",
-            "the hosts are configured, but %s %s not come yet", names,
-            strchr(names, ',') != NULL ? "have" : "has");
+        return cli_refuse(c, RC_TIMED_OUT,
+                          "check that UDP port 5405 is open between all hosts, and read the logs on the "
+                          "missing hosts: journalctl -b -u corosync -u clusterd",
+                          "timed out: the hosts are configured, but %s %s not joined the cluster yet", names,
+                          strchr(names, ',') != NULL ? "have" : "has");
     }
-    return cli_refuse(c, RC_TIMED_OUT, "clusterctl quorum shows the votes", "there is no quorum yet: %s",
-                      out_text(*quorum, "problem"));
+    return cli_refuse(c, RC_TIMED_OUT, "show the votes: clusterctl quorum",
+                      "timed out waiting for quorum: %s", out_text(*quorum, "problem"));
 }
 
 void setup_end(struct cli *c, const struct setup_plan *plan, const struct inspection *in,
@@ -221,7 +229,7 @@ void setup_end(struct cli *c, const struct setup_plan *plan, const struct inspec
     put_json(document, "nodes", names);
     put_json(document, "hosts", json_object_get(report));
     if (!output_document(c, document, "setup")) {
-        printf("cluster '%s' runs on %s: %" PRId64 " of %" PRId64 " votes are present\n", plan->cluster,
+        printf("cluster '%s' is running on %s: %" PRId64 " of %" PRId64 " votes present\n", plan->cluster,
                out_join(names), out_int(quorum, "votes"), out_int(quorum, "expected_votes"));
         (void)client_call(c, "status", NULL, &status, NULL);
         (void)client_call(c, "fence list", NULL, &fences, NULL);

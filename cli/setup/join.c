@@ -17,7 +17,7 @@ static int decide(struct cli *c, struct validation *v, struct setup_plan *plan)
     struct errs all = {.n = 0};
     int rc = setup_decide_join(cli_value(c, "address"), &v->in, plan, &all);
 
-    return rc != 0 ? cli_fail_errs(c, &all, "cannot add %.100s", c->arg[0]) : setup_judge(c, v);
+    return rc != 0 ? cli_fail_errs(c, &all, "cannot add host '%.100s'", c->arg[0]) : setup_judge(c, v);
 }
 
 static bool is_member(struct cli *c, const char *name)
@@ -58,8 +58,9 @@ static int add(struct cli *c, const struct setup_plan *plan)
     }
     while (!is_member(c, new->name)) {
         if (client_now_ms() >= until) {
-            return cli_refuse(c, RC_TIMED_OUT, "see clusterctl status; then repeat the command",
-                              "not all nodes have '%s' in their corosync.conf yet", new->name);
+            return cli_refuse(
+                c, RC_TIMED_OUT, "check for problems (clusterctl status), then repeat the command",
+                "timed out waiting for all nodes to add '%s' to their corosync.conf", new->name);
         }
         client_pause(c, POLL_MS);
     }
@@ -79,7 +80,9 @@ static int configure(struct cli *c, const struct setup_plan *plan, const struct 
     }
     rc = rc != 0 ? rc : setup_hosts(c, plan, &secrets, last, last + 1, report);
     if (rc == 0 && !plan->has_ca) {
-        cli_note(c, "the cluster has no certificates yet, so VMs move over SSH: clusterctl cluster setup %s",
+        cli_note(c,
+                 "the cluster has no certificates yet, so migrations use SSH; to create certificates: "
+                 "clusterctl cluster setup %s",
                  plan->cluster);
     }
     rc = rc != 0 ? rc : setup_wait(c, plan, &quorum);
@@ -98,12 +101,13 @@ int setup_join(struct cli *c)
     int rc;
 
     if (geteuid() != 0) {
-        return cli_refuse(c, RC_DENIED, NULL, "only root can add a host");
+        return cli_refuse(c, RC_DENIED, NULL, "you must be root to add a host to the cluster");
     }
     (void)gethostname(here, sizeof here - 1);
     if (ask_is_here(host[1])) {
-        return cli_refuse(c, RC_BAD_INPUT, "type it on a node of the cluster, and name the new host",
-                          "%s is this host", host[1]);
+        return cli_refuse(c, RC_BAD_INPUT,
+                          "run the command on an existing cluster node, and specify the new host",
+                          "cannot add %s: it is the host on which you are running this command", host[1]);
     }
     validate_inspect(c, &v, host, 2);
     rc = decide(c, &v, &plan);

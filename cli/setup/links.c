@@ -154,8 +154,9 @@ static int read_networks(const char *text, const struct inspection *in, struct n
         if (*n == SETUP_LINKS || slash == NULL || !read_address(one, &out[*n]) ||
             (out[*n].prefix = (unsigned)strtoul(slash, &end, 10)) > (out[*n].family == AF_INET ? 32 : 128) ||
             end == slash || *end != '\0') {
-            return err_set(err, RC_BAD_INPUT, "'%.*s' is no network, such as 10.0.0.0/24%s", (int)len, text,
-                           *n == SETUP_LINKS ? ", or one more than corosync takes" : "");
+            return err_set(err, RC_BAD_INPUT, "'%.*s' is not a valid network (for example 10.0.0.0/24)%s",
+                           (int)len, text,
+                           *n == SETUP_LINKS ? ", or there are more networks than corosync supports" : "");
         }
         for (unsigned i = 0; i < in->hosts; i++) {
             if (address_in(&in->host[i], &out[*n]) == NULL) {
@@ -210,8 +211,9 @@ int setup_links(struct setup_plan *plan, const char *networks, const struct insp
         }
     }
     if (rc == 0 && plan->links == 0 && !take_reached(plan, in, here)) {
-        rc = err_set(err, RC_NOT_FOUND, "there is no network in which all hosts have an address");
-        err_hint(err, "see `ip address` on each of them; --networks 10.0.0.0/24 names the cluster's own");
+        rc = err_set(err, RC_NOT_FOUND, "the hosts have no network in common");
+        err_hint(err, "check the addresses on each host (ip address), then specify the cluster network, for "
+                      "example --networks 10.0.0.0/24");
     }
     return rc;
 }
@@ -242,13 +244,14 @@ static int take_named(struct setup_plan *plan, const char *address, struct setup
 
         (void)snprintf(new->address[links], sizeof new->address[links], "%.*s", (int)len, address);
         if (!read_address(new->address[links], &n)) {
-            return err_set(err, RC_BAD_INPUT, "'%.*s' is no IP address", (int)len, address);
+            return err_set(err, RC_BAD_INPUT, "'%.*s' is not a valid IP address", (int)len, address);
         }
         address += len + (address[len] == ',');
     }
     return links == plan->links && *address == '\0'
                ? 0
-               : err_set(err, RC_BAD_INPUT, "the cluster's nodes have %u addresses each, one for each link",
+               : err_set(err, RC_BAD_INPUT,
+                         "--address must list one address for each corosync link, and this cluster has %u",
                          plan->links);
 }
 
@@ -266,9 +269,10 @@ int setup_links_join(struct setup_plan *plan, const char *address, const struct 
             network_of(&in->host[0], here->address[k], &n) ? address_in(&in->host[1], &n) : NULL;
 
         if (own == NULL) {
-            (void)err_set(err, RC_NOT_FOUND, "%s has no address in the network of %s, which '%s' has",
+            (void)err_set(err, RC_NOT_FOUND, "%s has no address in the same network as %s (node '%s')",
                           new->host, here->address[k], here->name);
-            err_hint(err, "name it: --address ADDRESS, one for each link, separated by commas");
+            err_hint(err, "specify the host's addresses with --address ADDRESS, one for each link, separated "
+                          "by commas");
             return RC_NOT_FOUND;
         }
         (void)snprintf(new->address[k], sizeof new->address[k], "%s", own);

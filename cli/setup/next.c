@@ -41,9 +41,9 @@ static void print_fences(const struct setup_plan *plan, const struct inspection 
             continue;
         }
         if (said++ == 0) {
-            printf("\n%u. A fence device for each host: without it nothing of a lost host ever starts "
-                   "elsewhere by "
-                   "itself.\n   With a BMC (IPMI), what is in capitals is yours to fill in:\n\n",
+            printf("\n%u. Add a fence device for each host. Without one, the VMs of a failed host are not "
+                   "restarted automatically.\n   For a BMC (IPMI), run these commands and replace the words "
+                   "in capitals:\n\n",
                    ++*step);
         }
         printf("   clusterctl fence add ipmi-%s --agent fence_ipmilan --nodes %s lanplus=1 cipher=3 "
@@ -51,7 +51,7 @@ static void print_fences(const struct setup_plan *plan, const struct inspection 
                n->name, n->name, out_is_null(own, "bmc") ? "ADDRESS" : out_text(own, "bmc"));
     }
     if (said > 0) {
-        printf("\n   Other devices: clusterctl fence add --help\n");
+        printf("\n   For other devices, see: clusterctl fence add --help\n");
     }
 }
 
@@ -78,8 +78,8 @@ static void print_volume(const struct setup_plan *plan, const struct inspection 
 {
     const char *folder = find_folder(plan, in);
 
-    printf("\n%u. A volume for the disks of VMs: a folder that all hosts have mounted at the same path%s:\n\n"
-           "   clusterctl volume add vol1 --source %s\n",
+    printf("\n%u. Add a volume for VM disks: a directory that is mounted at the same path on all "
+           "hosts%s:\n\n   clusterctl volume add vol1 --source %s\n",
            step, folder != NULL ? "" : ", such as an NFS share",
            folder != NULL ? out_clean(folder) : "/mnt/vol1");
 }
@@ -94,18 +94,17 @@ static void print_vm(const struct setup_plan *plan, const struct inspection *in,
             const char *name = text_at(vms, k);
 
             if (name_valid(name)) {
-                printf("\n%u. The first VM. libvirt on %s has '%s'; once its disks lie on a volume:\n\n"
-                       "   clusterctl vm add %s --from %s\n",
+                printf("\n%u. Add the first VM. libvirt on %s already has VM '%s'. Once its disks are on a "
+                       "volume, run:\n\n   clusterctl vm add %s --from %s\n",
                        step, plan->node[i].name, name, name, plan->node[i].name);
                 return;
             }
         }
     }
-    printf("\n%u. The first VM, from a disk image that you put on the volume, by virt-install (package "
-           "virtinst):\n\n"
-           "   virt-install --name web1 --memory 2048 --import --osinfo detect=on,require=off \\\n"
-           "       --disk /var/lib/clusterd/volumes/vol1/web1.qcow2 --print-xml >web1.xml\n"
-           "   clusterctl vm add web1.xml --start\n",
+    printf("\n%u. Add the first VM. Copy a disk image to the volume, then define the VM with virt-install "
+           "(package virtinst):\n\n   virt-install --name web1 --memory 2048 --import --osinfo "
+           "detect=on,require=off \\\n       --disk /var/lib/clusterd/volumes/vol1/web1.qcow2 --print-xml "
+           ">web1.xml\n   clusterctl vm add web1.xml --start\n",
            step);
 }
 
@@ -113,15 +112,13 @@ static void print_vm(const struct setup_plan *plan, const struct inspection *in,
 static void print_size(const struct setup_plan *plan)
 {
     if (plan->nodes == 1) {
-        printf("\nONE HOST starts its VMs again when they crash, but has nowhere to move them. One more:\n\n"
-               "   clusterctl cluster join HOST\n");
+        printf("\nONE HOST: crashed VMs are restarted, but there is no other host to fail over to. To add a "
+               "host:\n\n   clusterctl cluster join HOST\n");
     } else if (plan->nodes == 2) {
-        printf("\nTWO HOSTS: VMs move between them, and either can be rebooted in order. But when one "
-               "crashes, the\n"
-               "other has no majority: it ends its VMs after 30 s, and they stay off until both hosts are "
-               "back.\n"
-               "With a witness, a small file on the volume that has the third vote, the other goes on:\n\n"
-               "   clusterctl quorum witness add VOLUME\n");
+        printf("\nTWO HOSTS: VMs can migrate, and either host can be rebooted cleanly. But if one host "
+               "crashes, the\nother loses quorum: it stops its VMs within 30 s, and they stay off until both "
+               "hosts are back.\nTo keep the surviving host running, add a witness (a small file on a volume "
+               "that holds a third vote):\n\n   clusterctl quorum witness add VOLUME\n");
     }
 }
 
@@ -130,7 +127,7 @@ void next_print(const struct setup_plan *plan, const struct inspection *in, stru
 {
     unsigned step = 0;
 
-    printf("\nWhat comes next, typed on any of the hosts:\n");
+    printf("\nNext steps (run them on any host):\n");
     print_fences(plan, in, fences, &step);
     if (out_length(out_get(status, "volumes")) == 0) {
         print_volume(plan, in, ++step);
@@ -139,5 +136,5 @@ void next_print(const struct setup_plan *plan, const struct inspection *in, stru
         print_vm(plan, in, ++step);
     }
     print_size(plan);
-    printf("\n%sclusterctl status, which shows the cluster, problems first.\n", step > 0 ? "Then: " : "");
+    printf("\nTo check the cluster and see any problems: clusterctl status\n");
 }

@@ -36,7 +36,7 @@ static int take_conf(struct secrets *s, const struct setup_plan *plan, struct er
     buf_u8(&b, '\0');
     if (b.failed) {
         buf_fini(&b);
-        return err_set(err, RC_NO_MEMORY, "there is no memory left");
+        return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     s->conf = (char *)b.data; /* taken over */
     return 0;

@@ -69,7 +69,7 @@ static int take_hosts(struct cli *c, struct setup *s)
     if (fine && s->hosts == 1) {
         fine = add_nodes(s, c->arg[0]);
     }
-    return fine ? 0 : cli_refuse(c, RC_NO_MEMORY, NULL, "there is no memory left");
+    return fine ? 0 : cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
 }
 
 static int decide(struct cli *c, struct setup *s)
@@ -78,7 +78,8 @@ static int decide(struct cli *c, struct setup *s)
     int rc = setup_decide(c->arg[0], cli_value(c, "networks"), &s->v.in, 0, &s->plan, &all);
 
     if (rc == 0 && cli_flag(c, "new-authority") && !setup_renew(&s->plan)) {
-        cli_note(c, "not all hosts have a certificate by the same authority: they get that first");
+        cli_note(c, "the CA is not replaced yet: first, all hosts get a certificate from the same CA. Repeat "
+                    "the command afterwards");
     }
     return rc != 0 ? cli_fail_errs(c, &all, "cannot set up cluster '%.64s'", c->arg[0])
                    : setup_judge(c, &s->v);
@@ -109,10 +110,10 @@ static int configure(struct cli *c, struct setup *s)
 
     rc = rc != 0 ? cli_fail(c, &err, "cannot set up cluster '%s'", s->plan.cluster) : give(c, s);
     if (rc != 0) {
-        cli_note(c, "repeated, the same command goes on from here");
+        cli_note(c, "repeat the same command to continue the setup from this point");
         return rc;
     }
-    cli_note(c, "waiting for the quorum");
+    cli_note(c, "waiting for quorum");
     rc = setup_wait(c, &s->plan, &quorum);
     if (rc == 0) {
         setup_end(c, &s->plan, &s->v.in, s->report, quorum);
@@ -125,7 +126,7 @@ int setup_cluster(struct cli *c)
 {
     struct setup s = {.report = json_object_new_array()};
     int rc = geteuid() == 0 ? take_hosts(c, &s)
-                            : cli_refuse(c, RC_DENIED, NULL, "only root can make hosts a cluster");
+                            : cli_refuse(c, RC_DENIED, NULL, "you must be root to set up a cluster");
 
     if (rc == 0) {
         validate_inspect(c, &s.v, s.host, s.hosts);

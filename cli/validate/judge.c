@@ -8,19 +8,13 @@ static const struct {
     const char *topic, *title;
     void (*judge)(const struct inspection *in, struct findings *f);
 } topics[] = {
-    {"cluster", "Cluster", judge_cluster},
-    {"system", "System and versions", judge_system},
-    {"processors", "Processors", judge_processors},
-    {"memory", "Memory and limits", judge_memory},
-    {"names", "Names", judge_names},
-    {"clocks", "Clocks", judge_clocks},
-    {"network", "Network", judge_network},
-    {"libvirt", "libvirt and QEMU", judge_libvirt},
-    {"watchdog", "Watchdog", judge_watchdog},
-    {"certificates", "Certificates", judge_certificates},
-    {"volumes", "Storage", judge_volumes},
-    {"vms", "VMs", judge_vms},
-    {"timing", "Times", judge_timing},
+    {"cluster", "Cluster", judge_cluster},    {"system", "System and versions", judge_system},
+    {"processors", "CPUs", judge_processors}, {"memory", "Memory and limits", judge_memory},
+    {"names", "Host names", judge_names},     {"clocks", "Clocks", judge_clocks},
+    {"network", "Network", judge_network},    {"libvirt", "libvirt and QEMU", judge_libvirt},
+    {"watchdog", "Watchdog", judge_watchdog}, {"certificates", "Certificates", judge_certificates},
+    {"volumes", "Storage", judge_volumes},    {"vms", "VMs", judge_vms},
+    {"timing", "Timing", judge_timing},
 };
 
 struct json_object *judge_facts(const struct inspected *host, const char *topic)
@@ -44,9 +38,10 @@ static void judge_row(const struct inspection *in, struct findings *f, size_t i)
         struct json_object *facts = out_get(in->host[k].facts, topics[i].topic);
 
         if (facts != NULL && out_get(facts, "error") != NULL) {
-            findings_add(f, FAILED, in->host[k].host, topics[i].topic,
-                         "find out what hangs there: the kernel's log (dmesg), libvirtd, a mount", "%s",
-                         out_text(facts, "error"));
+            findings_add(
+                f, FAILED, in->host[k].host, topics[i].topic,
+                "check that host for a hung libvirtd or a hung mount, and read its kernel log (dmesg)", "%s",
+                out_text(facts, "error"));
         }
     }
     topics[i].judge(in, f);

@@ -8,14 +8,16 @@
 #include "output/output.h"
 
 #define SOON_DAYS 30
-#define GIVE      "repeat clusterctl cluster setup, with the cluster's name and hosts: each gets a certificate"
+#define GIVE                                                                                                 \
+    "issue certificates to all hosts by repeating the setup with this cluster's name: clusterctl cluster "   \
+    "setup NAME"
 
 static const char *renewal(struct json_object *certificate)
 {
     return out_bool(certificate, "ours")
-               ? "systemctl restart clusterd makes a new one; VMs run on"
-               : "clusterd has not made it: renew it where it comes from, or move it away and repeat "
-                 "clusterctl cluster setup";
+               ? "restart clusterd to renew the certificate (VMs keep running): systemctl restart clusterd"
+               : "clusterd did not issue this certificate: renew it with its own CA, or remove the file and "
+                 "run: clusterctl cluster setup NAME";
 }
 
 static struct json_object *certificates_of(const struct inspected *host)
@@ -50,13 +52,14 @@ static bool judge_one(const struct inspected *host, struct json_object *c, struc
     }
     /* only a server is looked up by its name */
     if (strstr(use, "server") != NULL && address != NULL) {
-        findings_add(f, FAILED, host->host, use, renewal(c),
-                     "%s does not name %s, by which the other hosts reach this one", judge_text(c, "file"),
-                     address);
+        findings_add(
+            f, FAILED, host->host, use, renewal(c),
+            "certificate %s does not include the address %s, which the other hosts use to reach this host",
+            judge_text(c, "file"), address);
         return false;
     }
     if (out_int(c, "days") < SOON_DAYS) {
-        findings_add(f, WARNING, host->host, use, renewal(c), "%s expires in %lld days",
+        findings_add(f, WARNING, host->host, use, renewal(c), "certificate %s expires in %lld days",
                      judge_text(c, "file"), (long long)out_int(c, "days"));
         return false;
     }
@@ -86,7 +89,9 @@ static bool judge_authorities(const struct inspection *in, struct findings *f)
     for (size_t i = 0; i < sizeof uses / sizeof *uses; i++) {
         if (compare_hosts(in, authority, uses[i], all, sizeof all) > 1) {
             findings_add(f, FAILED, NULL, "authority", GIVE,
-                         "%s: the hosts trust different ones, so they refuse each other: %s", uses[i], all);
+                         "%s: the hosts trust different certificate authorities (CAs), so they reject each "
+                         "other's connections: %s",
+                         uses[i], all);
             return false;
         }
     }
@@ -131,15 +136,16 @@ void judge_certificates(const struct inspection *in, struct findings *f)
         /* one that is no member yet gets its certificate when it joins */
         if (all != NULL && out_length(all) == 0 &&
             !out_is_null(judge_facts(&in->host[i], "membership"), "journal")) {
-            findings_add(f, WARNING, in->host[i].host, "certificates", GIVE, "it has none: %s",
-                         needed ? "no VM moves live to or from it, for migration_transport is tls"
-                                : "VMs move to and from it over SSH, with root's keys");
+            findings_add(f, WARNING, in->host[i].host, "certificates", GIVE,
+                         "the host has no certificates: %s",
+                         needed ? "no VM can live migrate to or from it, because migration_transport is tls"
+                                : "migrations to and from it use SSH with root's keys");
             fine = false;
         }
     }
     if (known > 0 && with == 0 && !needed) {
         findings_add(f, PASSED, NULL, "certificates", NULL,
-                     "there are none yet: cluster setup makes them; until then VMs move over SSH");
+                     "no certificates yet; migrations use SSH until the cluster setup creates them");
     } else if (with > 0 && fine) {
         findings_add(f, PASSED, NULL, "certificates", NULL, "valid for %lld days", (long long)days);
     }

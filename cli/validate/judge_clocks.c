@@ -8,14 +8,14 @@
 
 #include "common/json.h"
 #include "output/output.h"
+#include "common/units.h"
 
-#define SECOND_US  1000000
-#define WARN_US    SECOND_US        /* the events of several hosts are in a wrong order */
-#define FAIL_US    (60 * SECOND_US) /* certificates are not valid yet, or no more */
-#define COARSE_US  (60 * SECOND_US) /* hosts are asked at the same time, but may log in slowly */
-#define HOSTS_MAX  64
-#define NO_OFFSET  INT64_MAX
-#define TEXT_BYTES 48
+#define SECOND_US 1000000
+#define WARN_US   SECOND_US        /* the events of several hosts are in a wrong order */
+#define FAIL_US   (60 * SECOND_US) /* certificates are not valid yet, or no more */
+#define COARSE_US (60 * SECOND_US) /* hosts are asked at the same time, but may log in slowly */
+#define HOSTS_MAX 64
+#define NO_OFFSET INT64_MAX
 
 /* What the one has measured of the other's clock; NO_OFFSET: nothing. */
 static int64_t measured(const struct inspected *by, const struct inspected *of)
@@ -55,25 +55,10 @@ static int by_size(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-static const char *lasting(int64_t us, char out[TEXT_BYTES])
-{
-    int64_t s = us / SECOND_US;
-
-    if (s < 10) {
-        (void)snprintf(out, TEXT_BYTES, "%.1f s", (double)us / SECOND_US);
-    } else if (s < 600) {
-        (void)snprintf(out, TEXT_BYTES, "%" PRId64 " s", s);
-    } else {
-        (void)snprintf(out, TEXT_BYTES, "%" PRId64 " h %" PRId64 " min", s / 3600, s / 60 % 60);
-    }
-    return out;
-}
-
 /* Each host against the middle one: of three, the one that is wrong is named, not the other two. */
 static void judge_offsets(const struct inspected *const *host, unsigned n, struct findings *f)
 {
     int64_t us[HOSTS_MAX], sorted[HOSTS_MAX], worst = 0;
-    char text[TEXT_BYTES];
 
     for (unsigned i = 0; i < n; i++) {
         sorted[i] = us[i] = i == 0 ? 0 : ahead(host[0], host[i]);
@@ -84,14 +69,16 @@ static void judge_offsets(const struct inspected *const *host, unsigned n, struc
 
         worst = size > worst ? size : worst;
         if (size >= WARN_US) {
-            findings_add(f, size >= FAIL_US ? FAILED : WARNING, host[i]->host, "time",
-                         "chronyc makestep sets it at once; see whether its time server is the others'",
-                         "its clock is %s %s %s%s", lasting(size, text), off > 0 ? "ahead of" : "behind",
-                         n == 2 ? host[i == 0]->host : "the others'", n == 2 ? "'s" : "");
+            findings_add(
+                f, size >= FAIL_US ? FAILED : WARNING, host[i]->host, "time",
+                "set the clock now (chronyc makestep), and check that all hosts use the same time server",
+                "the clock is %s %s %s%s", duration_text(size / 1000).text, off > 0 ? "ahead of" : "behind",
+                n == 2 ? host[i == 0]->host : "the other hosts' clocks", n == 2 ? "'s clock" : "");
         }
     }
     if (worst < WARN_US && n > 1) {
-        findings_add(f, PASSED, NULL, "time", NULL, "all clocks agree, to %" PRId64 " ms", worst / 1000 + 1);
+        findings_add(f, PASSED, NULL, "time", NULL, "all clocks agree to within %" PRId64 " ms",
+                     worst / 1000 + 1);
     }
 }
 
@@ -117,15 +104,15 @@ static void judge_service(const struct inspected *host, struct findings *f)
     const char *unit = service(facts);
 
     if (out_bool(facts, "synchronized")) {
-        findings_add(f, PASSED, host->host, "time service", NULL, "%s keeps its clock right",
-                     unit != NULL ? unit : "something");
+        findings_add(f, PASSED, host->host, "time service", NULL, "the clock is synchronized by %s",
+                     unit != NULL ? unit : "an unknown service");
     } else if (unit != NULL) {
         findings_add(f, WARNING, host->host, "time service",
-                     "see which servers answer: chronyc sources, or timedatectl timesync-status",
-                     "%s runs, but has not set the clock yet", unit);
+                     "check which time servers respond: chronyc sources, or timedatectl timesync-status",
+                     "%s is running, but has not synchronized the clock yet", unit);
     } else {
-        findings_add(f, WARNING, host->host, "time service", "apt install chrony",
-                     "nothing keeps its clock right");
+        findings_add(f, WARNING, host->host, "time service", "install a time service: apt install chrony",
+                     "no time synchronization service is running");
     }
 }
 

@@ -21,7 +21,8 @@ static bool refuses(struct json_object *facts, char *seen, size_t size)
 
 static bool guests_handled(struct json_object *facts, char *seen, size_t size)
 {
-    (void)snprintf(seen, size, "it is on: at a shutdown it ends VMs that are to move");
+    (void)snprintf(seen, size,
+                   "the service is enabled: at host shutdown it stops VMs that the cluster should migrate");
     return is(out_get(out_get(facts, "units"), "libvirt-guests.service"), "enabled", "enabled");
 }
 
@@ -29,7 +30,8 @@ static bool autostart(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *names = out_get(facts, "autostart");
 
-    (void)snprintf(seen, size, "libvirt starts these at a boot, even if the cluster runs them elsewhere: %s",
+    (void)snprintf(seen, size,
+                   "libvirt starts these VMs at boot, even if the cluster runs them on another node: %s",
                    out_join(names));
     return out_length(names) > 0;
 }
@@ -42,7 +44,9 @@ static bool auto_shutdown(struct json_object *facts, char *seen, size_t size)
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         if (!out_is_null(qemu, keys[i]) && !is(qemu, keys[i], "none")) {
-            (void)snprintf(seen, size, "qemu.conf has %s = \"%s\": libvirt ends VMs that are to move",
+            (void)snprintf(seen, size,
+                           "qemu.conf sets %s = \"%s\": at host shutdown libvirt stops VMs that the cluster "
+                           "should migrate",
                            keys[i], judge_text(qemu, keys[i]));
             return true;
         }
@@ -54,8 +58,10 @@ static bool keepalive(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *qemu = out_get(facts, "qemu");
 
-    (void)snprintf(seen, size, "qemu.conf has keepalive_interval = %s: a move to a host that dies never ends",
-                   judge_text(qemu, "keepalive_interval"));
+    (void)snprintf(
+        seen, size,
+        "qemu.conf sets keepalive_interval = %s: a migration hangs forever if the target host fails",
+        judge_text(qemu, "keepalive_interval"));
     return !out_is_null(qemu, "keepalive_interval") &&
            strtol(judge_text(qemu, "keepalive_interval"), NULL, 10) <= 0;
 }
@@ -68,7 +74,8 @@ static bool migration_ports(struct json_object *facts, char *seen, size_t size)
                *to =
                    out_is_null(qemu, "migration_port_max") ? "49215" : judge_text(qemu, "migration_port_max");
 
-    (void)snprintf(seen, size, "qemu.conf has VMs arrive at the TCP ports %s to %s", from, to);
+    (void)snprintf(seen, size, "qemu.conf sets non-default TCP ports for incoming migrations: %s to %s", from,
+                   to);
     return strcmp(from, "49152") != 0 || strcmp(to, "49215") != 0;
 }
 
@@ -76,7 +83,9 @@ static bool is_open(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *units = out_get(facts, "units");
 
-    (void)snprintf(seen, size, "whoever reaches its TCP port 16509 is root on this host");
+    (void)snprintf(seen, size,
+                   "libvirt accepts unauthenticated connections on TCP port 16509, which gives anyone root "
+                   "access to this host");
     return is(out_get(facts, "daemon"), "auth_tcp", "none") &&
            (is(out_get(units, "libvirtd-tcp.socket"), "active", "active") ||
             is(out_get(units, "virtproxyd-tcp.socket"), "active", "active"));
@@ -86,18 +95,18 @@ static bool rules_missing(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *lacks = out_get(facts, "rules_missing");
 
-    (void)snprintf(seen, size,
-                   "it keeps VMs from images with snapshots, or from their TPM; missing lines: %s",
-                   out_join(lacks));
+    (void)snprintf(
+        seen, size,
+        "AppArmor blocks VMs from accessing images with snapshots, or their TPM; missing rules: %s",
+        out_join(lacks));
     return out_length(lacks) > 0;
 }
 
 static bool hook_unread(struct json_object *facts, char *seen, size_t size)
 {
-    (void)snprintf(
-        seen, size,
-        "libvirt does not know clusterd's hook yet: VMs with a TPM cannot arrive live, and a VM that "
-        "somebody starts by hand may write to a block device that another host uses");
+    (void)snprintf(seen, size,
+                   "libvirt has not loaded clusterd's hook yet. VMs with a TPM cannot live migrate to this "
+                   "host, and a manually started VM could write to a block device that another host uses");
     return out_bool(facts, "hook_unread");
 }
 
@@ -109,34 +118,39 @@ static const struct {
     const char *remedy, *well; /* well: what is said once if no host is wrong */
 } tests[] = {
     {"libvirt", FAILED, refuses,
-     "systemctl enable libvirtd; systemctl restart libvirtd, and its VMs run on; why: journalctl -b -u "
-     "libvirtd",
-     "it answers"},
+     "enable and restart libvirt (VMs keep running): systemctl enable libvirtd; systemctl restart libvirtd. "
+     "To see the cause: journalctl -b -u libvirtd",
+     "libvirt responds"},
     {"AppArmor", WARNING, rules_missing,
-     "add each line to its file, then: systemctl reload apparmor; cluster setup does so",
-     "it lets VMs reach what is theirs"},
+     "add each missing rule to its file, then run: systemctl reload apparmor (the cluster setup also does "
+     "this)",
+     "AppArmor allows VMs to access their files"},
     {"hook", WARNING, hook_unread,
-     "systemctl restart libvirtd (or virtqemud); its VMs run on; cluster setup does so",
-     "VMs with a TPM may arrive live, and block devices that another host uses are refused"},
+     "restart libvirtd or virtqemud; VMs keep running: systemctl restart libvirtd (the cluster setup also "
+     "does this)",
+     "the libvirt hook is loaded: VMs with a TPM can live migrate, and block devices in use on another host "
+     "are refused"},
     {"libvirt-guests", WARNING, guests_handled,
-     "systemctl disable libvirt-guests, without --now, which would end its VMs; cluster setup does so",
-     "it is off"},
+     "disable the service, but without --now, which would stop the VMs: systemctl disable libvirt-guests "
+     "(the cluster setup also does this)",
+     "the service is disabled"},
     {"autostart", WARNING, autostart,
-     "virsh autostart --disable NAME, for each VM that the cluster is to have",
-     "libvirt starts no VM by itself"},
+     "disable autostart for each VM that the cluster manages: virsh autostart --disable NAME",
+     "libvirt starts no VM automatically"},
     {"VMs at a shutdown", WARNING, auto_shutdown,
-     "take the auto_shutdown settings out of /etc/libvirt/qemu.conf, and restart libvirt",
-     "libvirt leaves them to the cluster"},
-    {"keepalive", WARNING, keepalive, "take it out of /etc/libvirt/qemu.conf, and restart libvirt",
-     "a move to a host that dies ends"},
+     "remove the auto_shutdown settings from /etc/libvirt/qemu.conf, then restart libvirt",
+     "libvirt does not stop VMs at host shutdown, so the cluster can migrate them"},
+    {"keepalive", WARNING, keepalive,
+     "remove keepalive_interval from /etc/libvirt/qemu.conf, then restart libvirt",
+     "a migration is aborted if the target host fails"},
     {"ports of moves", WARNING, migration_ports,
-     "open these in the firewalls yourself, or take migration_port_min and _max out of "
+     "open these ports in the firewalls manually, or remove migration_port_min and migration_port_max from "
      "/etc/libvirt/qemu.conf",
-     "VMs arrive at the TCP ports 49152 to 49215"},
+     "incoming migrations use the default TCP ports 49152 to 49215"},
     {"access", FAILED, is_open,
-     "systemctl disable --now libvirtd-tcp.socket; or let it ask for a password: auth_tcp = \"sasl\" in "
-     "/etc/libvirt/libvirtd.conf",
-     "nobody gets in without proof"},
+     "close the port (systemctl disable --now libvirtd-tcp.socket), or require authentication: set auth_tcp "
+     "= \"sasl\" in /etc/libvirt/libvirtd.conf",
+     "libvirt accepts no unauthenticated TCP connections"},
 };
 
 /* What has to be the same on all hosts, since VMs that move expect it. */
@@ -147,19 +161,22 @@ static const struct {
     const char *well; /* before the value that all have */
 } same[] = {
     {"security", "security", FAILED,
-     "let AppArmor (or SELinux) run on all hosts, or on none: a VM that it confines starts nowhere else",
-     "VMs are confined by: "},
+     "enable AppArmor (or SELinux) on all hosts or on none: a confined VM cannot start on a host without it",
+     "security driver for VMs: "},
     {"uid", "QEMU's user", WARNING,
-     "give QEMU's user one number on all hosts: on shared storage images belong to a number",
-     "it has the number "},
+     "give the QEMU user the same UID on all hosts, because shared storage records file ownership by UID",
+     "UID "},
     {"networks", "libvirt's networks", WARNING,
-     "virsh net-define, net-start and net-autostart on the others: VMs on such a network start only where it "
-     "is",
-     "active: "},
-    {"uefi", "UEFI", WARNING, "apt install ovmf, on the others: VMs with UEFI start only where it is",
-     "firmware for VMs: "},
+     "create the missing networks on each host (virsh net-define, net-start, net-autostart): a VM can start "
+     "only on hosts that have its network",
+     "active networks: "},
+    {"uefi", "UEFI", WARNING,
+     "install the firmware on all hosts (apt install ovmf): UEFI VMs can start only on hosts that have it",
+     "UEFI firmware for VMs: "},
     {"tpm", "TPM", WARNING,
-     "apt install swtpm swtpm-tools, on the others: VMs with a TPM start only where it is", "swtpm: "},
+     "install swtpm on all hosts (apt install swtpm swtpm-tools): VMs with a TPM can start only on hosts "
+     "that have it",
+     "swtpm: "},
 };
 
 static const char *value(const struct inspected *host, const void *key)
@@ -183,7 +200,8 @@ static void judge_same(const struct inspection *in, struct findings *f)
 
         if (n > 0) {
             findings_add(f, n > 1 ? same[i].differs : PASSED, NULL, same[i].test,
-                         n > 1 ? same[i].remedy : NULL, "%s%s", n > 1 ? "it differs: " : same[i].well, all);
+                         n > 1 ? same[i].remedy : NULL, "%s%s",
+                         n > 1 ? "differs between the hosts: " : same[i].well, all);
         }
     }
 }

@@ -21,9 +21,10 @@ static bool judge_swap(const char *host, struct json_object *facts, struct findi
     if (used <= SWAPPED_MOST) {
         return true;
     }
-    findings_add(f, WARNING, host, "swap",
-                 "find out what uses the memory; swapoff -a gives a host back whose memory suffices again",
-                 "%s are swapped out, and VMs wait for them", out_bytes(used));
+    findings_add(
+        f, WARNING, host, "swap",
+        "find out which processes use the memory; once enough is free, empty the swap space: swapoff -a",
+        "%s of memory is swapped out, which slows down VMs", out_bytes(used));
     return false;
 }
 
@@ -32,11 +33,10 @@ static bool judge_overcommit(const char *host, struct json_object *facts, struct
     if (out_int(facts, "overcommit") != 2) {
         return true;
     }
-    findings_add(
-        f, WARNING, host, "overcommit",
-        "sysctl vm.overcommit_memory=0, also in /etc/sysctl.d/: the cluster counts the memory of VMs "
-        "itself",
-        "vm.overcommit_memory is 2: the kernel may refuse a VM's start while memory is free");
+    findings_add(f, WARNING, host, "overcommit",
+                 "run sysctl vm.overcommit_memory=0 and make it permanent in /etc/sysctl.d/; the cluster "
+                 "does its own memory accounting",
+                 "vm.overcommit_memory is 2: the kernel may refuse to start a VM even though memory is free");
     return false;
 }
 
@@ -47,8 +47,10 @@ static bool judge_aio(const char *host, struct json_object *facts, struct findin
     if (most <= 0 || most - used >= (int64_t)AIO_FEW_TIMES * AIO_OF_GUEST) {
         return true;
     }
-    findings_add(f, WARNING, host, "disk requests", "sysctl fs.aio-max-nr=1048576, also in /etc/sysctl.d/",
-                 "%lld of fs.aio-max-nr=%lld are taken: further VMs with io='native' do not start",
+    findings_add(f, WARNING, host, "disk requests",
+                 "run sysctl fs.aio-max-nr=1048576 and make it permanent in /etc/sysctl.d/",
+                 "%lld of fs.aio-max-nr=%lld asynchronous I/O slots are in use: more VMs with io='native' "
+                 "may fail to start",
                  (long long)used, (long long)most);
     return false;
 }
@@ -60,8 +62,9 @@ static bool judge_space(const char *host, struct json_object *facts, struct find
     if (out_is_null(facts, "state_free") || space >= STATE_LEAST) {
         return true;
     }
-    findings_add(f, FAILED, host, "space", "make room on the disk that has /var/lib/clusterd",
-                 "%s are free for the cluster's journal: once it is full, this host decides nothing",
+    findings_add(f, FAILED, host, "space", "free up space on the file system that holds /var/lib/clusterd",
+                 "only %s is free for the cluster journal; if the disk fills up, this host cannot take part "
+                 "in cluster decisions",
                  out_bytes(space));
     return false;
 }
@@ -74,8 +77,8 @@ static bool judge_sync(const char *host, struct json_object *facts, struct findi
         return true;
     }
     findings_add(f, WARNING, host, "journal's disk",
-                 "keep /var/lib/clusterd on a faster disk, or away from what keeps this one busy",
-                 "a write takes %lld ms until it is safe, and each decision of the cluster waits for one",
+                 "move /var/lib/clusterd to a faster disk, or reduce the other load on this disk",
+                 "a synchronous write takes %lld ms, which delays every cluster decision",
                  (long long)us / 1000);
     return false;
 }
@@ -88,8 +91,9 @@ static bool judge_errors(const char *host, struct json_object *facts, struct fin
         return true;
     }
     findings_add(f, lost > 0 ? FAILED : WARNING, host, "memory errors",
-                 "replace the module that the kernel's log names (dmesg), or the management controller's",
-                 "%lld were corrected since the boot, %lld were not", (long long)corrected, (long long)lost);
+                 "replace the memory module named in the kernel log (dmesg) or in the BMC's log",
+                 "%lld corrected and %lld uncorrected memory errors since boot", (long long)corrected,
+                 (long long)lost);
     return false;
 }
 
@@ -102,9 +106,9 @@ static bool judge_slice(const char *host, struct json_object *facts, struct find
         return true;
     }
     findings_add(f, WARNING, host, "limit",
-                 "systemctl revert machine.slice; if VMs are to leave memory free, set memory_mib in "
-                 "/etc/clusterd/clusterd.conf",
-                 "systemd ends VMs that use more than %s together (MemoryMax of machine.slice)",
+                 "remove the limit (systemctl revert machine.slice); to reserve memory for the host, set "
+                 "memory_mib in /etc/clusterd/clusterd.conf instead",
+                 "VMs are killed if together they use more than %s (MemoryMax of machine.slice)",
                  out_bytes(strtoll(most, NULL, 10)));
     return false;
 }
@@ -116,8 +120,9 @@ static bool judge_share(const char *host, struct json_object *facts, struct find
     if (share <= out_int(facts, "total")) {
         return true;
     }
-    findings_add(f, FAILED, host, "memory_mib", "lower it, or take it out; then: systemctl restart clusterd",
-                 "/etc/clusterd/clusterd.conf gives VMs %s, but the host has %s", out_bytes(share),
+    findings_add(f, FAILED, host, "memory_mib",
+                 "lower or remove memory_mib in that file, then run: systemctl restart clusterd",
+                 "/etc/clusterd/clusterd.conf assigns %s to VMs, but the host has only %s", out_bytes(share),
                  out_bytes(out_int(facts, "total")));
     return false;
 }
@@ -137,8 +142,9 @@ static void judge_hugepages(const struct inspection *in, struct findings *f)
     }
     if (with > 0 && with < known) {
         findings_add(f, WARNING, without, "huge pages",
-                     "set the same number apart on all hosts: VMs that use them start nowhere else",
-                     "there are none, but others have some");
+                     "reserve the same number of huge pages on all hosts: VMs that use them cannot start on "
+                     "a host without them",
+                     "no huge pages are reserved on this host, unlike on other hosts");
     }
 }
 
@@ -161,7 +167,7 @@ void judge_memory(const struct inspection *in, struct findings *f)
         fine = judge_slice(host, facts, f) && fine;
         fine = judge_share(host, facts, f) && fine;
         if (fine) {
-            findings_add(f, PASSED, host, "memory", NULL, "%s, of which %s are available",
+            findings_add(f, PASSED, host, "memory", NULL, "%s total, %s available",
                          out_bytes(out_int(facts, "total")), out_bytes(out_int(facts, "available")));
         }
     }

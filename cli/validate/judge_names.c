@@ -26,21 +26,23 @@ static void judge_own(const struct inspection *in, const struct inspected *host,
 
     if (!judge_is_node_name(name)) {
         findings_add(f, FAILED, host->host, "name",
-                     "hostnamectl set-hostname NAME: letters, digits, '.', '-' and '_', at most 63",
-                     "it is called '%s', and a node cannot be", name);
+                     "set a host name of at most 63 letters, digits, '.', '-' and '_' that does not begin "
+                     "with 'localhost': hostnamectl set-hostname NAME",
+                     "host name '%s' is not a valid node name", name);
         return;
     }
     for (const struct inspected *other = in->host; other < host; other++) {
         if (judge_facts(other, "names") != NULL && strcmp(name_of(other), name) == 0) {
-            findings_add(f, FAILED, host->host, "name", "hostnamectl set-hostname NAME, with another name",
-                         "%s is called '%s', too", other->host, name);
+            findings_add(f, FAILED, host->host, "name",
+                         "give this host a unique name: hostnamectl set-hostname NAME",
+                         "%s has the same host name, '%s'", other->host, name);
             return;
         }
     }
     if (!out_is_null(facts, "unknown")) {
         (void)snprintf(remedy, sizeof remedy, "echo '127.0.1.1 %s' >>/etc/hosts", name);
         findings_add(f, WARNING, host->host, "name", remedy,
-                     "it does not know its own name '%s' (%s): libvirt and sudo wait for an answer", name,
+                     "the host cannot resolve its own name '%s' (%s), which delays libvirt and sudo", name,
                      judge_text(facts, "unknown"));
     }
 }
@@ -107,25 +109,27 @@ static void judge_known(const struct inspection *in, const struct inspected *hos
                 continue;
             }
             if (other != NULL) {
-                listing_add(&wrong, "%s has '%s' at %s", in->host[i].host, judge_text(n, "name"), other);
+                listing_add(&wrong, "%s resolves '%s' to %s", in->host[i].host, judge_text(n, "name"), other);
             } else if (!out_is_null(n, "error")) {
                 listing_add(&unknown, "%s", in->host[i].host);
             }
         }
     }
-    (void)snprintf(remedy, sizeof remedy, "in /etc/hosts there, or in DNS: %s %s", address_of(host),
-                   name_of(host));
+    (void)snprintf(remedy, sizeof remedy, "add this entry to DNS, or to /etc/hosts on those hosts: %s %s",
+                   address_of(host), name_of(host));
     if (wrong.n > 0) {
         findings_add(f, by_name ? FAILED : WARNING, host->host, "known", remedy,
-                     "its name leads elsewhere: %s", listing_text(&wrong));
+                     "the host name resolves to a wrong address: %s", listing_text(&wrong));
     }
     if (unknown.n > 0 && by_name) {
         findings_add(f, FAILED, host->host, "known", remedy,
-                     "%s: its name is unknown there, and VMs move to it by its name", listing_text(&unknown));
-    } else if (unknown.n > 0) {
-        findings_add(f, PASSED, host->host, "known", NULL,
-                     "%s: its name is unknown there; the hosts of a cluster use addresses",
+                     "%s cannot resolve this host's name, which migrations to this host need",
                      listing_text(&unknown));
+    } else if (unknown.n > 0) {
+        findings_add(
+            f, PASSED, host->host, "known", NULL,
+            "%s cannot resolve this host's name; this is harmless, because the cluster uses IP addresses",
+            listing_text(&unknown));
     }
 }
 

@@ -57,28 +57,30 @@ static void tell(struct seen *s, const char *network, unsigned hosts, bool other
 
     if (s->unreached.n > 0) {
         findings_add(f, other ? WARNING : FAILED, NULL, network,
-                     "look for a cable, a VLAN, a wrong address or mask, or a firewall between them",
-                     "no packet arrives from %s", listing_text(&s->unreached));
+                     "check the cables, VLANs, addresses, netmasks and firewalls between these hosts",
+                     "no packets get through from %s", listing_text(&s->unreached));
     }
     if (s->cut.n > 0) {
         findings_add(f, FAILED, NULL, network,
-                     "give all hosts and switches of this network the same MTU: ip link set DEVICE mtu 1500",
-                     "packets of full size (%" PRId64 " bytes) are lost between %s", s->mtu,
+                     "set the same MTU on all hosts and switches of this network, for example: ip link set "
+                     "DEVICE mtu 1500",
+                     "full-size packets (%" PRId64 " bytes) are lost between %s", s->mtu,
                      listing_text(&s->cut));
     }
     if (s->lossy.n > 0) {
         findings_add(f, lost_much ? FAILED : WARNING, NULL, network,
-                     "look for a bad cable or port (ip -s link), or a network that is overloaded",
-                     "packets are lost: %s", listing_text(&s->lossy));
+                     "check for a faulty cable or port (ip -s link), or an overloaded network",
+                     "packet loss: %s", listing_text(&s->lossy));
     }
     if (s->slow.n > 0) {
-        findings_add(f, WARNING, NULL, network, "a cluster's hosts need a network of their own, side by side",
-                     "answers take long: %s", listing_text(&s->slow));
+        findings_add(f, WARNING, NULL, network,
+                     "connect the cluster's hosts to a dedicated low-latency local network",
+                     "high latency: %s", listing_text(&s->slow));
     }
     if (s->unreached.n + s->cut.n + s->lossy.n + s->slow.n == 0) {
         findings_add(f, PASSED, NULL, network, NULL,
-                     "%u hosts reach each other within %.1f ms (at worst %.1f ms), also with packets of "
-                     "%" PRId64 " bytes",
+                     "%u hosts reach each other with a latency of %.1f ms (at worst %.1f ms), also with "
+                     "packets of %" PRId64 " bytes",
                      hosts, (double)s->median_us / 1000, (double)s->worst_us / 1000, s->mtu);
     }
 }
@@ -164,10 +166,11 @@ static void judge_links(const struct inspected *host, struct findings *f)
     }
     if (down.n > 0) {
         findings_add(f, FAILED, host->host, "corosync",
-                     "is that host up, with corosync running, and UDP 5405 open? corosync-cfgtool -s",
-                     "%s: down", listing_text(&down));
+                     "check that the other host is up, that corosync runs on it and that UDP port 5405 is "
+                     "open; link status: corosync-cfgtool -s",
+                     "corosync links are down: %s", listing_text(&down));
     } else if (up > 0) {
-        findings_add(f, PASSED, host->host, "corosync", NULL, "%u links are up; they take %.1f ms", up,
+        findings_add(f, PASSED, host->host, "corosync", NULL, "%u links are up, latency %.1f ms", up,
                      (double)worst / 1000);
     }
 }
@@ -198,8 +201,9 @@ static void judge_bridges(const struct inspection *in, struct findings *f)
         }
         if (missing.n > 0) {
             findings_add(f, WARNING, in->host[i].host, "bridges",
-                         "make it there, too, in /etc/network/interfaces or by nmcli",
-                         "it has no bridge %s, as others have: VMs that use it cannot run there",
+                         "create the bridge on this host too, in /etc/network/interfaces or with nmcli",
+                         "bridge %s exists on other hosts but not on this one, so VMs that use it cannot run "
+                         "on this host",
                          listing_text(&missing));
             alike = false;
         }
@@ -207,7 +211,7 @@ static void judge_bridges(const struct inspection *in, struct findings *f)
     if (alike) {
         findings_add(f, PASSED, NULL, "bridges", NULL, "%s",
                      all.n > 0 ? listing_text(&all)
-                               : "there is none: VMs have the host's own network only by NAT or macvtap");
+                               : "no bridges; VMs can reach the host's network only through NAT or macvtap");
     }
 }
 
@@ -228,18 +232,18 @@ static void judge_host(const struct inspection *in, const struct inspected *host
         addresses += !out_bool(a, "inner");
         if (speed > 0 && speed < SLOW_MBIT) {
             findings_add(f, WARNING, host->host, judge_text(a, "interface"),
-                         "look for a bad cable, or a port that is set to this speed (ethtool)",
-                         "it runs at %" PRId64 " Mbit/s: live migrations take long", speed);
+                         "check for a faulty cable, or a port that is fixed to this speed (ethtool)",
+                         "the link runs at only %" PRId64 " Mbit/s, so live migrations will be slow", speed);
         }
     }
     if (addresses == 0) {
-        findings_add(f, FAILED, host->host, "addresses", "give it an address that stays the same",
-                     "it has no address that others could reach");
+        findings_add(f, FAILED, host->host, "addresses", "configure a static IP address on this host",
+                     "the host has no IP address that other hosts can reach");
     }
     if (others > 0 && host->probed == NULL) {
         findings_add(f, FAILED, host->host, "reach", host->err.hint[0] != '\0' ? host->err.hint : NULL,
-                     "it has not tried the others: %s",
-                     host->err.msg[0] != '\0' ? host->err.msg : "nobody has asked it to");
+                     "the host did not test its connections to the other hosts: %s",
+                     host->err.msg[0] != '\0' ? host->err.msg : "the test was not requested");
     }
 }
 

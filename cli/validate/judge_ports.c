@@ -19,7 +19,7 @@ static const struct firewall {
     bool by_setup;
 } firewalls[] = {
     {"ufw",
-     "for each of the others: ufw allow proto udp from ADDRESS to any port 5405:5412; ufw allow proto tcp "
+     "for each other host, run: ufw allow proto udp from ADDRESS to any port 5405:5412; ufw allow proto tcp "
      "from ADDRESS to any port 16514,49152:49215",
      true},
     {"firewalld",
@@ -27,14 +27,15 @@ static const struct firewall {
      "firewall-cmd --reload",
      true},
     {"nftables",
-     "in the input chain of /etc/nftables.conf, before what drops: udp dport 5405-5412 accept; tcp dport { "
-     "16514, 49152-49215 } accept",
+     "add to the input chain in /etc/nftables.conf, before any drop rule: udp dport 5405-5412 accept; tcp "
+     "dport { 16514, 49152-49215 } accept",
      false},
     {"iptables",
-     "iptables -I INPUT -p udp --dport 5405:5412 -j ACCEPT; iptables -I INPUT -p tcp -m multiport --dports "
-     "16514,49152:49215 -j ACCEPT; and keep them for the next start",
+     "run these commands, then save the rules so that they survive a reboot: iptables -I INPUT -p udp "
+     "--dport 5405:5412 -j ACCEPT; iptables -I INPUT -p tcp -m multiport --dports 16514,49152:49215 -j "
+     "ACCEPT",
      false},
-    {NULL, "find what refuses it: a firewall between the hosts, or another program on these ports", false},
+    {NULL, "check for a firewall between the hosts, or another program that uses these ports", false},
 };
 
 static const struct firewall *firewall_of(const struct inspected *host)
@@ -67,9 +68,12 @@ static bool judge_host(const struct inspection *in, const struct ways *w, const 
     }
     if (ports.n > 0) {
         findings_add(f, later ? WARNING : FAILED, host->host, "ports",
-                     later ? "clusterctl cluster setup and cluster join open them" : wall->remedy,
-                     "closed for %s: %s%s%s", listing_text(&hosts), listing_text(&ports),
-                     wall->name != NULL ? "; its firewall is " : "", wall->name != NULL ? wall->name : "");
+                     later ? "no action is needed: these ports are opened automatically when the host is set "
+                             "up or joins a cluster"
+                           : wall->remedy,
+                     "%s cannot connect to these ports: %s%s%s", listing_text(&hosts), listing_text(&ports),
+                     wall->name != NULL ? "; the host's firewall is " : "",
+                     wall->name != NULL ? wall->name : "");
     }
     return ports.n > 0;
 }
@@ -83,6 +87,6 @@ void judge_ports(const struct inspection *in, const struct ways *w, struct findi
     }
     if (closed == 0 && w->n > 0) {
         findings_add(f, PASSED, NULL, "ports", NULL,
-                     "corosync, libvirt and live migrations get through everywhere");
+                     "the ports for corosync, libvirt and live migration are open between all hosts");
     }
 }

@@ -17,13 +17,13 @@ static struct json_object *guests_of(const struct inspected *host)
 static const char *kvm_remedy(struct json_object *facts)
 {
     if (strcmp(judge_text(facts, "kvm"), "hangs") == 0) {
-        return "restart the host, and look into the kernel's log (dmesg); in a VM, nested virtualization may "
-               "not work";
+        return "reboot the host and check the kernel log (dmesg); if the host is itself a VM, nested "
+               "virtualization may not work";
     }
-    return out_bool(facts, "virtualization")
-               ? "load the kernel's module: modprobe kvm_intel, or kvm_amd; dmesg says why it refuses"
-               : "switch on virtualization (VT-x, SVM) in the host's firmware; if it is a VM itself, in its "
-                 "definition";
+    return out_bool(facts, "virtualization") ? "load the kernel module (modprobe kvm_intel or modprobe "
+                                               "kvm_amd); if that fails, dmesg shows why"
+                                             : "enable virtualization (VT-x, SVM) in the host's firmware, or "
+                                               "nested virtualization if the host is itself a VM";
 }
 
 static void judge_kvm(const struct inspection *in, struct findings *f)
@@ -41,16 +41,14 @@ static void judge_kvm(const struct inspection *in, struct findings *f)
             works++;
         } else {
             findings_add(f, FAILED, in->host[i].host, "KVM", kvm_remedy(facts), "%s%s",
-                         strcmp(judge_text(facts, "kvm"), "absent") == 0 ? "there is no /dev/kvm"
-                         : strcmp(judge_text(facts, "kvm"), "hangs") == 0
-                             ? "a guest that should stop at once hangs"
-                             : judge_text(facts, "kvm"),
-                         "; VMs of the type kvm cannot run");
+                         strcmp(judge_text(facts, "kvm"), "absent") == 0  ? "/dev/kvm does not exist"
+                         : strcmp(judge_text(facts, "kvm"), "hangs") == 0 ? "a minimal test guest hangs"
+                                                                          : judge_text(facts, "kvm"),
+                         "; KVM guests cannot run");
         }
     }
     if (works > 0 && works == known) {
-        findings_add(f, PASSED, NULL, "KVM", NULL, "it runs guests on %s",
-                     works > 1 ? "all hosts" : "the host");
+        findings_add(f, PASSED, NULL, "KVM", NULL, "KVM works on %s", works > 1 ? "all hosts" : "the host");
     }
 }
 
@@ -141,15 +139,15 @@ static void judge_flags(const struct inspection *in, const char *model, struct f
     char names[600], remedy[300];
 
     (void)snprintf(remedy, sizeof remedy,
-                   "give VMs that are to move live a model that all have, not host-model or "
-                   "host-passthrough: <cpu mode='custom'><model>%s</model></cpu>",
+                   "for VMs that must live migrate, use a CPU model that all hosts support instead of "
+                   "host-model or host-passthrough: <cpu mode='custom'><model>%s</model></cpu>",
                    model);
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *flags = out_get(guests_of(&in->host[i]), "features");
 
         if (flags != NULL && missing(all, flags, names, sizeof names) > 0) {
-            findings_add(f, WARNING, in->host[i].host, "flags", remedy, "it lacks what others have: %s",
-                         names);
+            findings_add(f, WARNING, in->host[i].host, "flags", remedy,
+                         "the CPU lacks flags that other hosts have: %s", names);
         }
     }
 }
@@ -163,7 +161,8 @@ void judge_processors(const struct inspection *in, struct findings *f)
     judge_kvm(in, f);
     if (n > 1) {
         findings_add(f, FAILED, NULL, "vendor",
-                     "make a cluster of each kind: no VM can move live between them", "%s", vendors);
+                     "use a separate cluster for each CPU vendor: VMs cannot live migrate between vendors",
+                     "%s", vendors);
     } else if (n == 1) {
         (void)compare_member(in, "processors", "model", models, sizeof models);
         findings_add(f, PASSED, NULL, "vendor", NULL, "%s", models);
@@ -172,7 +171,8 @@ void judge_processors(const struct inspection *in, struct findings *f)
         findings_add(f, PASSED, NULL, "newest common model", NULL, "%s", model);
         judge_flags(in, model, f);
     } else if (known > 0) {
-        findings_add(f, FAILED, NULL, "newest common model", "make a cluster of each kind",
-                     "there is no model that all hosts can run, so no VM can move live between them");
+        findings_add(f, FAILED, NULL, "newest common model",
+                     "group hosts with compatible CPUs into separate clusters",
+                     "no CPU model is supported by all hosts, so VMs cannot live migrate between them");
     }
 }

@@ -15,15 +15,16 @@ static const struct version {
     enum verdict differs;
     const char *remedy;
 } versions[] = {
-    {"architecture", NULL, FAILED, "VMs cannot move between them: make a cluster of each kind"},
-    {"distribution", NULL, WARNING, "bring all hosts to the newest release, one after the other"},
+    {"architecture", NULL, FAILED,
+     "use a separate cluster for each architecture: VMs cannot migrate between architectures"},
+    {"distribution", NULL, WARNING, "upgrade all hosts to the same release, one at a time"},
     {"kernel", "5.3", WARNING,
      "install the same updates on all hosts, and reboot those that run an older kernel"},
     {"corosync", "3.1", WARNING, "install the same updates on all hosts, and restart corosync"},
     {"libvirt", "7.0", WARNING,
-     "install the same updates on all hosts: a VM moves to a newer libvirt, not always back"},
+     "install the same updates on all hosts: a VM can migrate to a newer libvirt, but not always back"},
     {"qemu", "5.2", WARNING,
-     "install the same updates on all hosts: a VM moves to a newer QEMU, not always back"},
+     "install the same updates on all hosts: a VM can migrate to a newer QEMU, but not always back"},
 };
 
 static bool is_older(const char *version, const char *least)
@@ -50,16 +51,17 @@ static void judge_version(const struct inspection *in, const struct version *v, 
         }
         if (out_is_null(facts, v->key)) {
             findings_add(f, FAILED, in->host[i].host, v->key,
-                         "install it: the package clusterd brings all that it needs", "it is not there");
+                         "install it; the clusterd package pulls in all required packages", "not installed");
             fit = false;
         } else if (judge_text(facts, v->key)[0] == '\0') {
             findings_add(f, WARNING, in->host[i].host, v->key,
-                         "is the host busy, or does its disk hang? validate it again",
-                         "it has not said its version in time");
+                         "check whether the host is overloaded or its disk hangs, then repeat the validation",
+                         "timed out reading the version");
             fit = false;
         } else if (v->least != NULL && is_older(judge_text(facts, v->key), v->least)) {
             findings_add(f, FAILED, in->host[i].host, v->key, "install a newer release of the distribution",
-                         "%s is too old: %s is needed", judge_text(facts, v->key), v->least);
+                         "version %s is too old: %s or later is required", judge_text(facts, v->key),
+                         v->least);
             fit = false;
         }
     }
@@ -77,12 +79,13 @@ static void judge_state(const struct inspected *h, struct json_object *facts, st
 
     if (!out_bool(facts, "root")) {
         findings_add(f, FAILED, h->host, "rights", "run clusterctl as root",
-                     "it was asked without being root, so much is not known");
+                     "the tests did not run as root, so many results are missing");
     }
     if (out_bool(facts, "reboot_due")) {
-        findings_add(f, WARNING, h->host, "reboot",
-                     "reboot it; in a cluster its VMs move away first, by themselves",
-                     "an update waits for a reboot");
+        findings_add(
+            f, WARNING, h->host, "reboot",
+            "reboot the host; if it is a cluster node, its VMs are migrated away automatically first",
+            "an installed update requires a reboot");
     }
     if (managers == NULL) {
         return;
@@ -91,9 +94,9 @@ static void judge_state(const struct inspected *h, struct json_object *facts, st
     {
         if (strcmp(judge_text(json_object_iter_peek_value(&it), "active"), "active") == 0) {
             findings_add(f, WARNING, h->host, "other managers",
-                         "let only one program manage the VMs of a host: move what the other one has, then "
-                         "switch it off",
-                         "%s runs", json_object_iter_peek_name(&it));
+                         "only one program may manage a host's VMs: move the VMs out of the other manager, "
+                         "then disable it",
+                         "%s is running", json_object_iter_peek_name(&it));
         }
     }
 }
@@ -109,15 +112,16 @@ static void judge_corosync(const struct inspected *h, struct findings *f)
     }
     if (!out_is_null(conf, "ignored")) {
         findings_add(f, WARNING, h->host, "corosync.conf",
-                     "put them into totem { interface { linknumber: 0 … } }, on all hosts; then: "
-                     "corosync-cfgtool -R",
-                     "corosync passes over what stands in totem itself: %s", out_text(conf, "ignored"));
+                     "on all hosts, move these settings into totem { interface { linknumber: 0 … } }, then "
+                     "run: corosync-cfgtool -R",
+                     "corosync ignores these settings, because they are directly in the totem section: %s",
+                     out_text(conf, "ignored"));
     }
     if (token_ms > TOKEN_MOST_MS) { /* the token is lost, then the others agree on that: 1.2 times as long */
-        findings_add(
-            f, WARNING, h->host, "token",
-            "token: 1000 and token_coefficient: 0 in totem { }, on all hosts; then: corosync-cfgtool -R",
-            "a dead host is noticed only after %.0f s", (double)token_ms * 2.2 / 1000);
+        findings_add(f, WARNING, h->host, "token",
+                     "on all hosts, set token: 1000 and token_coefficient: 0 in the totem section of "
+                     "corosync.conf, then run: corosync-cfgtool -R",
+                     "corosync needs %.0f s to detect a failed host", (double)token_ms * 2.2 / 1000);
     }
 }
 
@@ -154,21 +158,22 @@ static void judge_identities(const struct inspection *in, struct findings *f)
     unsigned known = 0;
     bool found = judge_clones(
         in, (const char *const[]){"system", "machine_id"}, "machine-id", WARNING,
-        "/etc/machine-id: one is a copy of the other, and DHCP may give both one address",
-        "on the copy: rm /etc/machine-id /var/lib/dbus/machine-id; systemd-machine-id-setup; then reboot it",
+        "/etc/machine-id: one host is a clone of the other, and DHCP may give both the same address",
+        "on the clone, run these commands and reboot: rm /etc/machine-id /var/lib/dbus/machine-id; "
+        "systemd-machine-id-setup",
         f);
 
-    found |= judge_clones(
-        in, (const char *const[]){"libvirt", "uuid"}, "host UUID", FAILED,
-        "UUID for libvirt, which moves no VM between them",
-        "on one of them: set host_uuid in /etc/libvirt/libvirtd.conf to what uuidgen prints, then: "
-        "systemctl restart libvirtd",
-        f);
+    found |= judge_clones(in, (const char *const[]){"libvirt", "uuid"}, "host UUID", FAILED,
+                          "libvirt host UUID, so libvirt refuses to migrate VMs between them",
+                          "on one of the hosts, set host_uuid in /etc/libvirt/libvirtd.conf to a new UUID "
+                          "(uuidgen), then run: systemctl restart libvirtd",
+                          f);
     for (unsigned i = 0; i < in->hosts; i++) {
         known += judge_facts(&in->host[i], "system") != NULL;
     }
     if (!found && known > 1) {
-        findings_add(f, PASSED, NULL, "identity", NULL, "no host is a copy of another one");
+        findings_add(f, PASSED, NULL, "identity", NULL,
+                     "no two hosts share a machine ID or a libvirt host UUID");
     }
 }
 

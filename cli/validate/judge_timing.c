@@ -10,6 +10,6 @@ void judge_timing(const struct inspection *in, struct findings *f)
         const struct time_row *r = &t.row[i];
 
         findings_add(f, r->verdict, NULL, r->name, r->verdict == PASSED ? NULL : r->remedy, "%s (%s)%s%s: %s",
-                     r->value, r->set, r->bound[0] != '\0' ? "; it has to be " : "", r->bound, r->why);
+                     r->value, r->set, r->bound[0] != '\0' ? "; must be " : "", r->bound, r->why);
     }
 }

@@ -7,6 +7,7 @@
 
 #include "common/json.h"
 #include "output/output.h"
+#include "cli.h"
 
 #define FOLDER "/var/lib/clusterd/volumes/"
 #define STAMP_OLD_S                                                                                          \
@@ -57,20 +58,21 @@ static bool judge_options(const char *host, const char *name, struct json_object
     bool fine = true;
 
     if (has_option(options, "soft") || has_option(options, "softerr")) {
-        findings_add(f, FAILED, host, name, "mount it without soft and softerr, also in /etc/fstab",
-                     "it is mounted with 'soft': when the server is slow, writes of VMs are lost");
+        findings_add(f, FAILED, host, name,
+                     "remount it without the options soft and softerr, and remove them from /etc/fstab",
+                     "mounted with 'soft': VM writes can be lost when the server is slow");
         fine = false;
     }
     for (size_t i = 0; i < sizeof local / sizeof *local; i++) {
         if (has_option(options, local[i])) {
-            findings_add(f, FAILED, host, name, "mount it without that option, also in /etc/fstab",
-                         "it is mounted with '%s': other hosts do not see the image locks of this one",
-                         local[i]);
+            findings_add(f, FAILED, host, name,
+                         "remount it without that option, and remove the option from /etc/fstab",
+                         "mounted with '%s': other hosts cannot see this host's image locks", local[i]);
             fine = false;
         }
     }
     if (has_option(options, "ro")) {
-        findings_add(f, FAILED, host, name, "mount it so that it can be written to", "it is read-only");
+        findings_add(f, FAILED, host, name, "remount it read-write", "mounted read-only");
         fine = false;
     }
     return fine;
@@ -81,14 +83,15 @@ static bool judge_writes(const char *host, const char *name, struct json_object 
     int64_t us = out_int(m, "write_us"), worst = out_int(m, "write_worst_us");
 
     if (!out_is_null(m, "write_error")) {
-        findings_add(f, FAILED, host, name,
-                     "let root write there: an NFS export needs no_root_squash; a full volume needs room",
-                     "root cannot write there: %s", judge_text(m, "write_error"));
+        findings_add(
+            f, FAILED, host, name,
+            "allow root to write to it (an NFS export needs no_root_squash), or free up space if it is full",
+            "root cannot write to this storage: %s", judge_text(m, "write_error"));
         return false;
     }
     if (us > WRITE_SLOW_US || worst > WRITE_HANG_US) {
-        findings_add(f, WARNING, host, name, "look for what slows the storage or its network down",
-                     "a durable write takes %.0f ms, up to %.0f ms: VMs that write much will be slow",
+        findings_add(f, WARNING, host, name, "check the load on the storage and on its network",
+                     "a synchronous write takes %.0f ms (at worst %.0f ms), so write-heavy VMs will be slow",
                      (double)us / 1000, (double)worst / 1000);
         return false;
     }
@@ -103,8 +106,9 @@ static bool judge_room(const char *host, const char *name, struct json_object *m
     if (size == 0 || free >= size / 20 || free >= 10 * GIB) {
         return true;
     }
-    findings_add(f, WARNING, host, name, "make room: VMs pause at the first write that finds none",
-                 "it is nearly full: %s of %s are free", out_bytes(free), out_bytes(size));
+    findings_add(f, WARNING, host, name,
+                 "free up space: a VM is paused when its write fails on a full volume",
+                 "nearly full: %s of %s free", out_bytes(free), out_bytes(size));
     return false;
 }
 
@@ -115,12 +119,12 @@ static bool judge_lease(const char *host, const char *name, struct json_object *
     if (lease <= LEASE_LONG_S) {
         return true;
     }
-    findings_add(f, WARNING, host, name,
-                 "on the NFS server, in /etc/nfs.conf: [nfsd] lease-time=10, grace-time=10; then restart it "
-                 "(VMs wait meanwhile)",
-                 "its server keeps the locks of a host that has crashed for %lld s, and its VMs start "
-                 "elsewhere only then",
-                 (long long)lease);
+    findings_add(
+        f, WARNING, host, name,
+        "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of /etc/nfs.conf, then "
+        "restart the NFS service (VM I/O stalls during the restart)",
+        "the NFS server keeps a crashed host's locks for %lld s, which delays the restart of that host's VMs",
+        (long long)lease);
     return false;
 }
 
@@ -130,8 +134,8 @@ static bool judge_mount(const char *host, const char *name, struct json_object *
     bool fine;
 
     if (!out_is_null(m, "error")) {
-        findings_add(f, FAILED, host, name, "see to the storage and the network to it, then mount it anew",
-                     "%s", judge_text(m, "error"));
+        findings_add(f, FAILED, host, name, "check the storage and its network, then remount it", "%s",
+                     judge_text(m, "error"));
         return false;
     }
     fine = judge_options(host, name, m, f);
@@ -169,11 +173,10 @@ static bool judge_same(const struct inspection *in, const char *path, struct fin
             first = &in->host[i];
             known = stamps;
         } else if (stamps != NULL && (!same_stamps(known, stamps) || !same_stamps(stamps, known))) {
-            findings_add(
-                f, FAILED, in->host[i].host, name_of(path),
-                "mount the same storage on each host, and see that the hosts' files there are the same",
-                "this is other storage than on %s: what one writes there the other does not read",
-                first->host);
+            findings_add(f, FAILED, in->host[i].host, name_of(path),
+                         "mount the same storage on every host, and check that all hosts see the same files",
+                         "this is not the same storage as on %s: the hosts do not see each other's writes",
+                         first->host);
             fine = false;
         }
     }
@@ -189,9 +192,12 @@ static bool judge_everywhere(const struct inspection *in, const char *path, stru
 
         if (judge_facts(host, "volumes") != NULL && mount_at(host, path) == NULL) {
             findings_add(f, volume ? FAILED : WARNING, host->host, name_of(path),
-                         volume ? "see why it cannot be used there: clusterctl volume show"
-                                : "mount it there as on the other hosts, if VMs are to lie on it",
-                         "it is not mounted, but it is on other hosts");
+                         volume
+                             ? cli_format("see why the host cannot use the volume: clusterctl volume show %s",
+                                          name_of(path))
+                                   .text
+                             : "if VMs will be stored on it, mount it on this host as on the others",
+                         "mounted on other hosts, but not on this host");
             fine = false;
         }
     }
@@ -221,12 +227,11 @@ static bool judge_locks(const struct inspection *in, const char *path, struct fi
         out_bool(volume, "locks_proven")) {
         return true;
     }
-    findings_add(
-        f, WARNING, NULL, name_of(path),
-        "NFS 4.1 or later has locks that hold; GlusterFS and other FUSE file systems are never relied "
-        "upon",
-        "image locks are not proven to hold between its nodes: live migrations stop a VM a little "
-        "longer, and fencing alone protects its disks");
+    findings_add(f, WARNING, NULL, name_of(path),
+                 "use NFS 4.1 or later, whose locks work between nodes; clusterd never relies on locks on "
+                 "GlusterFS or other FUSE file systems",
+                 "image locks between the nodes are not verified: only fencing protects the disks, and live "
+                 "migration downtime is slightly longer");
     return false;
 }
 
@@ -249,8 +254,8 @@ static void judge_path(const struct inspection *in, const char *path, struct fin
     }
     if (fine) {
         findings_add(f, PASSED, NULL, name_of(path), NULL,
-                     "on all hosts; %s of %s are free; a durable write takes %.1f ms", out_bytes(free),
-                     out_bytes(size), (double)slowest / 1000);
+                     "mounted on all hosts; %s of %s free; a synchronous write takes %.1f ms",
+                     out_bytes(free), out_bytes(size), (double)slowest / 1000);
     }
 }
 
@@ -298,15 +303,14 @@ static void judge_bare(struct json_object *v, struct findings *f)
                      "no directory volume has verified locks between all nodes, so a VM that is started with "
                      "virsh may open a disk that is in use on another node (C7)");
     } else if (online && served) {
-        findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL,
-                     "the server of its disks answers all hosts");
+        findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL, "all hosts can reach the storage server");
     } else if (online) {
-        findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL, "block devices of %s, on all hosts",
-                     out_bytes(out_int(v, "size_bytes")));
+        findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL,
+                     "%s of block devices, visible on all hosts", out_bytes(out_int(v, "size_bytes")));
     } else {
         findings_add(f, FAILED, NULL, judge_text(v, "name"),
-                     "connect its storage to all hosts; they take it by themselves then",
-                     "not all hosts reach its %s%s%s", served ? "server" : "block devices",
+                     "connect the storage to all hosts; the nodes then bring the volume online automatically",
+                     "some hosts cannot reach the volume's %s%s%s", served ? "server" : "block devices",
                      out_is_null(v, "error") ? "" : ": ",
                      out_is_null(v, "error") ? "" : judge_text(v, "error"));
     }
@@ -325,10 +329,11 @@ static unsigned judge_missing(const struct inspection *in, struct findings *f)
             judge_bare(v, f);
             n++;
         } else if (is_first(in, in->hosts, judge_text(v, "path"))) {
-            findings_add(f, FAILED, NULL, judge_text(v, "name"),
-                         "mount its storage on the hosts; they take it by themselves then",
-                         "no host has it%s%s", out_is_null(v, "error") ? "" : ": ",
-                         out_is_null(v, "error") ? "" : judge_text(v, "error"));
+            findings_add(
+                f, FAILED, NULL, judge_text(v, "name"),
+                "mount the storage on the hosts; the nodes then bring the volume online automatically",
+                "the volume is not mounted on any host%s%s", out_is_null(v, "error") ? "" : ": ",
+                out_is_null(v, "error") ? "" : judge_text(v, "error"));
             n++;
         }
     }
@@ -352,9 +357,10 @@ static void judge_fstab(const struct inspected *host, struct findings *f)
         /* clusterd mounts by itself what had no server at the boot. */
         if ((has_option(options, "bg") || has_option(options, "nofail")) &&
             strstr(options, "x-systemd.before=clusterd-drain.service") == NULL) {
-            findings_add(f, WARNING, host->host, path,
-                         "in /etc/fstab, beside bg: x-systemd.before=clusterd-drain.service",
-                         "at a shutdown it may be unmounted before the VMs have left this host");
+            findings_add(
+                f, WARNING, host->host, path,
+                "add this mount option to the entry in /etc/fstab: x-systemd.before=clusterd-drain.service",
+                "at host shutdown, this file system may be unmounted before the VMs have been migrated away");
         }
     }
 }
@@ -371,7 +377,8 @@ void judge_volumes(const struct inspection *in, struct findings *f)
     if (n == 0 && known > 1) {
         findings_add(
             f, WARNING, NULL, "shared storage",
-            "mount the same storage on all hosts (NFS 4.2, for instance), then: clusterctl volume add",
-            "there is none: VMs that are to move or to survive a crash need it");
+            "mount the same storage (for example NFS 4.2) on all hosts, then run: clusterctl volume add NAME "
+            "--source DIRECTORY",
+            "no shared storage was found; VMs need it to migrate and to be recovered after a host failure");
     }
 }

@@ -41,6 +41,7 @@ void judge_watchdog(const struct inspection *in, struct findings *f)
 
     if (compare_hosts(in, device, NULL, all, sizeof all) > 0) {
         findings_add(f, PASSED, NULL, "watchdog", NULL,
-                     "%s; clusterd uses one only where its clusterd.conf names it", all);
+                     "%s; clusterd uses a watchdog only on hosts where it is configured in clusterd.conf",
+                     all);
     }
 }

@@ -76,8 +76,8 @@ int report_write(struct cli *c, struct json_object *document, const char *path)
     bool good;
 
     if (text == NULL) {
-        return cli_refuse(c, RC_FAILED, "is clusterd's package installed whole?",
-                          "cannot write '%s': '%s' makes no page", path, CLUSTERD_PAGE_PROGRAM);
+        return cli_refuse(c, RC_FAILED, "check that the clusterd package is completely installed",
+                          "cannot write '%s': the report generator '%s' failed", path, CLUSTERD_PAGE_PROGRAM);
     }
     f = fopen(path, "we");
     good = f != NULL && fwrite(text, 1, size, f) == size && fflush(f) == 0;

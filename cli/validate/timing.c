@@ -108,11 +108,14 @@ static int64_t look_at_ring(const struct inspection *in, struct times *t)
     if (token == 0 || consensus == 0) {
         return 0;
     }
-    must(add(t, token, COROSYNC, "token"), 6 * token <= 5 * consensus, "leave consensus out of corosync.conf",
-         "all have to agree on a ring before the next one is tried", "at most 5/6 of consensus (%s)",
-         timing_span(consensus).text);
-    must(add(t, token + consensus, "follows from these", "a dead host is out of the ring"), true, NULL,
-         "before that nobody decides anything", "%s", "");
+    must(add(t, token, COROSYNC, "token"), 6 * token <= 5 * consensus,
+         "remove the consensus setting from corosync.conf",
+         "the nodes must agree on a membership before corosync tries to form the next one",
+         "at most 5/6 of consensus (%s)", timing_span(consensus).text);
+    must(add(t, token + consensus, "token + consensus", "a dead host is out of the ring"), true, NULL,
+         "corosync needs this long to remove a failed host from the membership; the cluster makes no "
+         "decisions until then",
+         "%s", "");
     return token + consensus;
 }
 
@@ -127,8 +130,8 @@ static void look_at_links(const struct inspection *in, struct times *t)
     }
     (void)snprintf(
         remedy, sizeof remedy,
-        "on every node, in each section 'interface' of corosync.conf, set knet_ping_timeout: %" PRId64
-        " and knet_ping_interval: %" PRId64 "; then: corosync-cfgtool -R",
+        "on every node, in each 'interface' section of corosync.conf, set knet_ping_timeout: %" PRId64
+        " and knet_ping_interval: %" PRId64 "; then run: corosync-cfgtool -R",
         token * 2 / 5, token / 5);
     must(add(t, timeout, COROSYNC, "knet_ping_timeout"), 2 * timeout <= token, remedy,
          "otherwise a healthy node can be fenced when one network fails, although another network works",
@@ -142,8 +145,9 @@ static void look_at_journal(const struct inspection *in, struct times *t)
 
     if (election > 0) {
         must(add(t, election, CLUSTERD, "election_ms"), election < commit,
-             "leave election_ms and commit_ms out of clusterd.conf",
-             "a coordinator with a slow disk gives up later than a silent one is replaced",
+             "remove election_ms and commit_ms from clusterd.conf",
+             "an unresponsive coordinator must be replaced sooner than a coordinator with a slow disk steps "
+             "down",
              "less than commit_ms (%s)", timing_span(commit).text);
     }
 }
@@ -157,7 +161,7 @@ static void look_at_quorum(const struct inspection *in, struct times *t, int64_t
 
     if (all != 0 && ring != 0) {
         timing_quorum(&o, all, ring);
-        put(t, "clusterctl option", &o);
+        put(t, "cluster option", &o);
     }
 }
 
@@ -176,9 +180,9 @@ static void look_at_stops(const struct inspection *in, struct times *t)
         if (room != 0 && ms > dflt.stop_timeout_ms) {
             (void)snprintf(remedy, sizeof remedy, "clusterctl option set no_quorum_timeout_ms=%" PRId64,
                            ms * 100 / share);
-            must(add(t, ms, "clusterctl vm set", "stop_timeout_ms of %.60s", json_object_iter_peek_name(&it)),
+            must(add(t, ms, "VM setting", "stop_timeout_ms of %.60s", json_object_iter_peek_name(&it)),
                  ms <= room, remedy,
-                 "it was given more time than others, and is killed when its node loses the quorum for long",
+                 "otherwise the VM is killed before its shutdown timeout expires when its node loses quorum",
                  "at most %s, %" PRId64 " %% of no_quorum_timeout_ms", timing_span(room).text, share);
         }
     }
@@ -190,7 +194,7 @@ static void look_at_grace(const struct inspection *in, struct times *t)
 
     if (out_length(in->options) > 0) {
         timing_grace(&o, option(in, "restart_grace_ms"));
-        put(t, "clusterctl option", &o);
+        put(t, "cluster option", &o);
     }
 }
 
@@ -236,10 +240,11 @@ static void look_at_watchdogs(const struct inspection *in, struct times *t)
                 least = option(in, "no_quorum_timeout_ms") + dog;
 
         if (takeover > 0) {
-            must(add(t, takeover, "computed", "takeover from %s without a fence", name), takeover > least,
-                 "restart clusterd there: its watchdog has another time than it has told",
-                 "its VMs have ended by then, or its watchdog has reset it",
-                 "more than %s, no_quorum_timeout_ms and its watchdog", timing_span(least).text);
+            must(
+                add(t, takeover, "computed", "takeover from %s without a fence", name), takeover > least,
+                "restart clusterd on that node: its watchdog timeout differs from the value that it reported",
+                "by then the node must have stopped its VMs, or its watchdog must have reset it",
+                "more than %s (no_quorum_timeout_ms plus the watchdog timeout)", timing_span(least).text);
         }
     }
 }
@@ -269,9 +274,11 @@ static void look_at_fences(const struct inspection *in, struct times *t)
         if (look > 0 && all != 0) {
             (void)snprintf(remedy, sizeof remedy, "clusterctl option set fence_timeout_ms=%" PRId64,
                            2 * needs);
+            /* released wording: the name is the test's id */
             must(add(t, needs, "measured", "'%.60s' switches off", judge_text(fence, "name")),
                  2 * needs <= all, remedy,
-                 "an agent that takes longer is ended, and the VMs of a lost node wait",
+                 "a fence agent that exceeds fence_timeout_ms is killed, which delays the recovery of a lost "
+                 "node's VMs",
                  "at most half of fence_timeout_ms (%s)", timing_span(all).text);
         }
     }
@@ -299,9 +306,11 @@ static void look_at_leases(struct json_object *mounts, struct times *t)
         (void)snprintf(name, sizeof name, "lease of %s", judge_text(m, "path"));
         if (lease > 0 && is_new(t, name)) {
             must(add(t, lease, "the NFS server", "%s", name), lease < LOCKS_MS,
-                 "on the NFS server, in /etc/nfs.conf: [nfsd] lease-time=10, grace-time=10; then restart it",
-                 "a VM whose disks a dead host has locked is tried again for so long", "less than %s",
-                 timing_span(LOCKS_MS).text);
+                 "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of "
+                 "/etc/nfs.conf, then restart the NFS service",
+                 "clusterd retries a VM start for only this long while a failed host still holds the disk "
+                 "locks",
+                 "less than %s", timing_span(LOCKS_MS).text);
         }
     }
 }
@@ -326,7 +335,7 @@ void timing_look(const struct inspection *in, struct times *t)
 
 void timing_print(const struct times *t)
 {
-    static const char *const titles[] = {"TIME", "VALUE", "SET IN", "MUST BE", "WHY"};
+    static const char *const titles[] = {"SETTING", "VALUE", "SET IN", "MUST BE", "REASON"};
     struct table *table = table_new(5);
 
     for (size_t i = 0; i < 5; i++) {

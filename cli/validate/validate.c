@@ -150,7 +150,7 @@ void validate_inspect(struct cli *c, struct validation *v, char *const *host, un
     for (unsigned i = 0; i < n; i++) {
         asked[i].request = request;
     }
-    say(c, "looking at each host…");
+    say(c, "inspecting the hosts…");
     ask_hosts("inspect", asked, n, INSPECT_MS);
     for (unsigned i = 0; i < n; i++) {
         v->in.host[i].facts = without_nulls(asked[i].result);
@@ -176,7 +176,7 @@ static void probe(struct cli *c, struct inspection *in)
         }
     }
     if (n > 1) {
-        say(c, "trying what they reach of each other…");
+        say(c, "testing the connections between the hosts…");
         ask_hosts("probe", asked, n, PROBE_MS);
     }
     next = 0;
@@ -201,7 +201,7 @@ void validate_probe(struct cli *c, struct validation *v)
 void validate_cluster(struct cli *c, struct validation *v)
 {
     if (v->in.status != NULL) {
-        say(c, "asking the fence devices, and where each VM could go…");
+        say(c, "testing the fence devices and checking where each VM can run…");
         cluster_look(c, &v->in);
     }
 }
