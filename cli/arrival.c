@@ -14,17 +14,17 @@
 static int refuse_unknown(struct cli *c, const char *name)
 {
     struct json_object *vm = arrival_show(c, name), *sent = out_get(vm, "replica");
-    char hint[400] = "clusterctl replica list shows them; ask a node that has their volume";
+    char hint[400] =
+        "list the replicas on a node that has the replica volume mounted: clusterctl replica list";
 
     if (strcmp(out_text(sent, "state"), "taken-over") == 0) { /* it is to come home */
-        (void)snprintf(
-            hint, sizeof hint,
-            "site '%s' has taken it over, and has to replicate it back first: clusterctl replica add "
-            "%s --to SITE there",
-            out_text(sent, "site"), name);
+        (void)snprintf(hint, sizeof hint,
+                       "site '%s' has taken over the VM and must replicate it back first; at that site, run: "
+                       "clusterctl replica add %s --to SITE",
+                       out_text(sent, "site"), name);
     }
     json_object_put(vm);
-    return cli_refuse(c, RC_NOT_FOUND, hint, "there is no replica of a VM '%s' here", name);
+    return cli_refuse(c, RC_NOT_FOUND, hint, "this site has no replica of VM '%s'", name);
 }
 
 /* The only one of that name: 0 and *found (borrowed), or the code of the printed error. */
@@ -41,7 +41,8 @@ static int choose(struct cli *c, const char *name, struct json_object *received,
             continue;
         }
         if (*found != NULL) {
-            return cli_refuse(c, RC_USAGE, "--from SITE says which", "'%s' and '%s' have both sent a VM '%s'",
+            return cli_refuse(c, RC_USAGE, "choose the site with --from SITE",
+                              "sites '%s' and '%s' both replicate a VM named '%s' to this site",
                               out_text(*found, "site"), out_text(o, "site"), name);
         }
         *found = o;
@@ -57,7 +58,7 @@ int arrival_point(struct cli *c, struct json_object *of, const char *kind, const
     int64_t ms = INT64_MAX;
 
     if (when != NULL && !query_time(when, &ms)) {
-        return cli_refuse(c, RC_USAGE, QUERY_TIME_HELP, "'%s' is no time", when);
+        return cli_refuse(c, RC_USAGE, QUERY_TIME_HELP, "'%s' is not a valid time", when);
     }
     for (size_t i = out_length(points); i-- > 0;) {
         *point = json_object_array_get_idx(points, i);
@@ -66,14 +67,14 @@ int arrival_point(struct cli *c, struct json_object *of, const char *kind, const
         }
     }
     *point = NULL;
-    return cli_refuse(c, RC_NOT_FOUND, hint, "the %s of VM '%s' has no whole point%s%s", kind,
+    return cli_refuse(c, RC_NOT_FOUND, hint, "the %s of VM '%s' has no complete recovery point%s%s", kind,
                       out_text(of, "vm"), when != NULL ? " before " : " yet", when != NULL ? when : "");
 }
 
 int arrival_find(struct cli *c, const char *name, struct json_object **replica, struct json_object **point)
 {
     AUTO_JSON struct json_object *sites = NULL, *received = NULL;
-    int rc = query_get(c, "site list", NULL, &sites, "look at the sites");
+    int rc = query_get(c, "site list", NULL, &sites, "list the sites");
 
     *replica = *point = NULL;
     if (rc == 0) {
@@ -81,7 +82,7 @@ int arrival_find(struct cli *c, const char *name, struct json_object **replica, 
         rc = choose(c, name, received, replica);
     }
     if (rc == 0) {
-        rc = arrival_point(c, *replica, "replica", "clusterctl --json replica list has all of its points",
+        rc = arrival_point(c, *replica, "replica", "list the recovery points: clusterctl --json replica list",
                            point);
     }
     *replica = rc == 0 ? json_object_get(*replica) : NULL;

@@ -98,16 +98,18 @@ static void fail(struct run *r, int status)
 
     read_last_line(r->err, why, sizeof why);
     if (r->asked->way == ASK_SSH && WIFEXITED(status) && WEXITSTATUS(status) == SSH_FAILED) {
-        (void)err_set(e, RC_UNREACHABLE, "%s cannot be reached by ssh: %s", r->asked->host, why);
+        (void)err_set(e, RC_UNREACHABLE, "cannot connect to %s over SSH: %s", r->asked->host, why);
     } else if (WIFEXITED(status) && WEXITSTATUS(status) == NO_COMMAND) {
-        (void)err_set(e, RC_NOT_FOUND, "%s has no clusterd: install its package there", r->asked->host);
+        (void)err_set(e, RC_NOT_FOUND,
+                      "clusterd is not installed on %s: install the clusterd package on that host",
+                      r->asked->host);
     } else if (r->asked->way == ASK_SSH && WIFEXITED(status) &&
                WEXITSTATUS(status) == rc_exit_status(RC_USAGE)) {
-        (void)err_set(e, RC_FAILED, "%s has an older clusterd, which says nothing of its host",
+        (void)err_set(e, RC_FAILED, "the clusterd version on %s is too old to report host information",
                       r->asked->host);
-        err_hint(e, "install the version there that this host has");
+        err_hint(e, "upgrade clusterd on that host to the version that this host runs");
     } else {
-        (void)err_set(e, RC_FAILED, "%s gave no answer: %s", r->asked->host, why);
+        (void)err_set(e, RC_FAILED, "no response from %s: %s", r->asked->host, why);
     }
 }
 
@@ -150,7 +152,8 @@ static void end(struct run *r)
     if (r->pid > 0 && r->asked->result == NULL && r->asked->err.rc == 0) {
         (void)kill(r->pid, SIGKILL);
         (void)waitpid(r->pid, NULL, WNOHANG); /* one that hangs on its disk is left to init */
-        (void)err_set(&r->asked->err, RC_TIMED_OUT, "%s did not answer in time", r->asked->host);
+        (void)err_set(&r->asked->err, RC_TIMED_OUT, "timed out waiting for a response from %s",
+                      r->asked->host);
     }
     if (r->out >= 0) {
         (void)close(r->out);
@@ -196,7 +199,7 @@ void ask_hosts(const char *action, struct asked *asked, unsigned n, long timeout
     until = client_now_ms() + timeout_ms;
     for (unsigned i = 0; i < n; i++) {
         if (run == NULL || p == NULL) {
-            (void)err_set(&asked[i].err, RC_NO_MEMORY, "there is no memory left");
+            (void)err_set(&asked[i].err, RC_NO_MEMORY, "out of memory");
             continue;
         }
         run[i] = (struct run){.asked = &asked[i], .out = -1, .err = -1, .got = BUF_INIT};
@@ -280,7 +283,7 @@ int ask_node(struct cli *c, const char *action, const char *node)
     if (rc == 0) {
         put_json(answer, "result", result);
     } else {
-        err_wrap(&err, "%s gave no answer", node);
+        err_wrap(&err, "no response from %s", node);
         error =
             client_args("code", rc_key(rc), "message", err.msg, "hint", err.hint[0] ? err.hint : NULL, NULL);
         put_json(answer, "error", error);

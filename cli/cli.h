@@ -68,6 +68,11 @@ void cli_reason(char *msg, size_t size, const char *reason);
 /* The same for an error made here. */
 int cli_refuse(struct cli *c, int rc, const char *hint, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
+/* A hint that names an object. Returned by value, so that `cli_format(…).text` can be an argument. */
+struct cli_text {
+    char text[512];
+};
+struct cli_text cli_format(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* A remark for people: standard error, not with --json or --xml. */
 void cli_note(const struct cli *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Asks before something is destroyed. 0, or RC_REFUSED with the error printed. */

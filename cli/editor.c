@@ -40,7 +40,7 @@ int draft_init(struct draft *d, struct cli *c, const char *name, const char *tex
         fd = mkstemps(d->path, (int)strlen(".xml")); /* 0600: it may have passwords in it */
     }
     if (fd < 0 || !write_all(fd, text) || close(fd) != 0) {
-        return cli_refuse(c, RC_IO, "TMPDIR names another folder for it", "cannot write '%s': %s", d->path,
+        return cli_refuse(c, RC_IO, "set TMPDIR to a writable directory", "cannot write '%s': %s", d->path,
                           strerror(errno));
     }
     return 0;
@@ -68,8 +68,9 @@ int draft_edit(const struct draft *d, struct cli *c)
         status = rc == 0 ? wait_for(pid) : -1;
 
     if (rc != 0 || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-        return cli_refuse(c, RC_FAILED, "set EDITOR to an editor that works, or use --file",
-                          "the editor has failed, so nothing was changed; the text is kept in '%s'", d->path);
+        return cli_refuse(c, RC_FAILED, "set EDITOR to a working editor, or pass the XML with --file",
+                          "the editor failed, so the VM was not changed; your draft is saved in '%s'",
+                          d->path);
     }
     return 0;
 }

@@ -133,7 +133,7 @@ struct json_object *fence_agent_ask(const char *agent, struct err *err)
     if (answer != NULL) {
         read = fence_agent_read(out_text(answer, "metadata"));
         if (read == NULL) {
-            (void)err_set(err, RC_FAILED, "agent '%.63s' describes itself in no known form", agent);
+            (void)err_set(err, RC_FAILED, "agent '%.63s' returned invalid metadata", agent);
         } else { /* an agent of several names says only one of them */
             put_text(read, "agent", agent);
         }
@@ -155,7 +155,7 @@ struct json_object *fence_agents_ask(struct err *err)
     return ask_all("fence-agents", err);
 }
 
-void fence_agent_suggest(const char *agent, struct err *err)
+bool fence_agent_suggest(const char *agent, struct err *err)
 {
     struct err none = ERR_INIT;
     AUTO_JSON struct json_object *agents =
@@ -171,9 +171,10 @@ void fence_agent_suggest(const char *agent, struct err *err)
     if (near != NULL) {
         err_hint(err, "did you mean '%s'?", near);
     } else if (err->rc == RC_NOT_FOUND) {
-        err_hint(err, is_ocf(agent) ? "ls /usr/lib/ocf/resource.d/* lists those of this host"
-                                    : "clusterctl fence agents lists those of this host");
+        err_hint(err, is_ocf(agent) ? "list the OCF agents on this host: ls /usr/lib/ocf/resource.d/*"
+                                    : "list the fence agents on this host: clusterctl fence agents");
     }
+    return near != NULL;
 }
 
 /* ---- checking ---- */
@@ -207,13 +208,14 @@ static void check_name(struct json_object *agent, const char *name, struct errs 
     }
     near = nearest(name, known, n);
     err = errs_next(near != NULL ? wrong : odd);
-    (void)err_set(err, RC_USAGE, "%s has no parameter '%s'", out_text(agent, "agent"), name);
+    (void)err_set(err, RC_USAGE, "agent %s has no parameter '%s'", out_text(agent, "agent"), name);
     if (near != NULL) {
         err_hint(err, "did you mean '%s'?", near);
     } else {
         err_hint(err,
-                 is_ocf(out_text(agent, "agent")) ? "crm_resource --show-metadata %s lists them"
-                                                  : "clusterctl fence describe %s lists them",
+                 is_ocf(out_text(agent, "agent"))
+                     ? "list the agent's parameters: crm_resource --show-metadata %s"
+                     : "list the agent's parameters: clusterctl fence describe %s",
                  out_text(agent, "agent"));
     }
     (void)errs_keep(near != NULL ? wrong : odd, RC_USAGE);
@@ -243,13 +245,13 @@ static int check_value(struct json_object *parameter, const char *key, const cha
     const char *type = out_text(parameter, "type");
 
     if (out_length(choices) > 0 && !out_has(choices, value)) {
-        return err_set(err, RC_USAGE, "%s is none of: %s", key, out_join(choices));
+        return err_set(err, RC_USAGE, "parameter %s must be one of: %s", key, out_join(choices));
     }
     if (strcmp(type, "boolean") == 0 && !is_truth(value)) {
-        return err_set(err, RC_USAGE, "%s is neither 1 nor 0", key);
+        return err_set(err, RC_USAGE, "parameter %s must be 1 or 0", key);
     }
     if ((strcmp(type, "integer") == 0 || strcmp(type, "second") == 0) && !is_whole(value)) {
-        return err_set(err, RC_USAGE, "%s is no whole number%s", key,
+        return err_set(err, RC_USAGE, "parameter %s must be a whole number%s", key,
                        strcmp(type, "second") == 0 ? " of seconds" : "");
     }
     return RC_OK;
@@ -299,8 +301,8 @@ void fence_agent_check(struct json_object *agent, struct json_object *pairs, str
         if (out_bool(p, "required") && !out_bool(p, "deprecated") && out_is_null(p, "default") &&
             strcmp(out_text(p, "name"), "action") != 0 && !is_given(pairs, p)) {
             (void)errs_keep(odd,
-                            err_set(errs_next(odd), RC_USAGE, "%s needs %s: %s", out_text(agent, "agent"),
-                                    out_text(p, "name"), out_text(p, "summary")));
+                            err_set(errs_next(odd), RC_USAGE, "agent %s requires the parameter %s: %s",
+                                    out_text(agent, "agent"), out_text(p, "name"), out_text(p, "summary")));
         }
     }
 }

@@ -17,8 +17,9 @@ struct json_object *fence_agent_read(const char *metadata);
 struct json_object *fence_agent_ask(const char *agent, struct err *err);
 /* The names of this host's agents; NULL: err says why. */
 struct json_object *fence_agents_ask(struct err *err);
-/* To the error that this host has no such agent: the one that may be meant, or how to find it. */
-void fence_agent_suggest(const char *agent, struct err *err);
+/* To the error that this host has no such agent: the one that may be meant, or how to find it.
+ * True: there is one of a similar name. */
+bool fence_agent_suggest(const char *agent, struct err *err);
 /* wrong: parameters (KEY or KEY.NODE) that are a slip of the pen, or whose value the agent would not take.
  * odd: others that it does not know, and would not heed, and those that it needs and are missing. */
 void fence_agent_check(struct json_object *agent, struct json_object *pairs, struct errs *wrong,

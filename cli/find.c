@@ -17,11 +17,11 @@ static int unknown(struct cli *c, const char *group, const char *word, const cha
     if (near != NULL) {
         (void)snprintf(hint, sizeof hint, "did you mean '%s'?", near);
     } else {
-        (void)snprintf(hint, sizeof hint, "clusterctl %s%s--help lists the commands", group ? group : "",
+        (void)snprintf(hint, sizeof hint, "list the commands: clusterctl %s%s--help", group ? group : "",
                        group ? " " : "");
     }
-    return cli_refuse(c, RC_USAGE, hint, "'%s' is no command%s%s", word, group ? " of " : "",
-                      group ? group : "");
+    return cli_refuse(c, RC_USAGE, hint, "unknown command '%s%s%s'", group ? group : "", group ? " " : "",
+                      word);
 }
 
 static int unknown_word(struct cli *c, const struct command_group *group, const char *word)
@@ -73,8 +73,8 @@ unsigned find_command(struct cli *c, char **word, unsigned n, bool help, int *rc
         if (n < words) {
             char hint[96];
 
-            (void)snprintf(hint, sizeof hint, "clusterctl %s --help lists them", g->name);
-            *rc = cli_refuse(c, RC_USAGE, hint, "'%s' needs one of its commands", g->name);
+            (void)snprintf(hint, sizeof hint, "list the subcommands: clusterctl %s --help", g->name);
+            *rc = cli_refuse(c, RC_USAGE, hint, "'%s' requires a subcommand", g->name);
             return 0;
         }
         for (const struct command *m = g->commands; m->name != NULL; m++) {

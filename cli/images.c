@@ -79,8 +79,9 @@ static void compare_disk(const struct domain_disk *is, const struct domain_disk 
     if (both && S_ISREG(a.st_mode) && S_ISREG(b.st_mode) && a.st_mtime != b.st_mtime) {
         age = a.st_mtime < b.st_mtime ? "is older than" : "was modified later, but may have older data than";
     }
-    (void)snprintf(text, sizeof text, "'%.500s' of disk %.32s %s '%.500s', which the VM last ran on",
-                   is->source, is->target, age, was->source);
+    (void)snprintf(text, sizeof text,
+                   "image '%.500s' of disk %.32s %s '%.500s', the image that the VM last used", is->source,
+                   is->target, age, was->source);
     add_reason(reasons, text);
 }
 

@@ -68,7 +68,7 @@ static bool is_at_hand(const char *path, char *why, size_t size)
     }
     (void)snprintf(
         why, size,
-        "'%s', by which it would be installed, is not here (virt-install removes what it makes itself)",
+        "the installation file '%s' was not found on this host (virt-install deletes its temporary files)",
         path);
     return false;
 }
@@ -109,7 +109,8 @@ static bool is_due(const struct domain *first, char *why, size_t size)
         return true;
     }
     (void)snprintf(why, size,
-                   access(disk, F_OK) == 0 ? "its disk '%s' is not empty" : "its disk '%s' is not here",
+                   access(disk, F_OK) == 0 ? "the VM's disk '%s' is not empty"
+                                           : "the VM's disk '%s' was not found on this host",
                    disk);
     return false;
 }

@@ -13,6 +13,7 @@
 #include "output/output.h"
 #include "query.h"
 #include "read_file.h"
+#include "common/units.h"
 
 #define DEADLINE_MS "15000" /* ssh to a host that is slow takes some seconds */
 #define REACH_MS    "30000" /* … and before it comes TLS */
@@ -33,7 +34,7 @@ static void read_reason(int fd, char out[TEXT_MAX])
     ssize_t n = pread(fd, text, sizeof text - 1, 0);
     char *at, *next = text;
 
-    (void)snprintf(out, TEXT_MAX, "it gave no reason");
+    (void)snprintf(out, TEXT_MAX, "the agent reported no reason");
     text[n > 0 ? n : 0] = '\0';
     while ((at = strstr(next, REASON)) != NULL) {
         next = at + strlen(REASON);
@@ -68,16 +69,15 @@ static int fail(struct cli *c, int status, const char *node, const char *vm, con
 {
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 
-    return cli_refuse(
-        c,
-        code == NO_SUCH_VM ? RC_NOT_FOUND
-        : code == NOT_SO   ? RC_REFUSED
-                           : RC_UNREACHABLE,
-        code == NO_SUCH_VM || code == NOT_SO
-            ? NULL
-            : "this host reaches another one's libvirt as live migrations do: see migration_uri in "
-              "clusterd(8); or give this command on that node itself",
-        "cannot read VM '%s' from node '%s': %s", vm, node, why);
+    return cli_refuse(c,
+                      code == NO_SUCH_VM ? RC_NOT_FOUND
+                      : code == NOT_SO   ? RC_REFUSED
+                                         : RC_UNREACHABLE,
+                      code == NO_SUCH_VM || code == NOT_SO
+                          ? NULL
+                          : "run the command on that node, or check migration_uri in clusterd(8), which is "
+                            "also used to reach libvirt on other nodes",
+                      "cannot read VM '%s' from node '%s': %s", vm, node, why);
 }
 
 /* What has come of the agent: 0, or the error is printed. */
@@ -87,7 +87,8 @@ static int judge(struct cli *c, int status, const char *xml, size_t len, const c
     char why[TEXT_MAX];
 
     if (xml != NULL && len > max) {
-        return cli_refuse(c, RC_BAD_INPUT, NULL, "the XML of VM '%s' has over %zu bytes", vm, max);
+        return cli_refuse(c, RC_BAD_INPUT, NULL, "the domain XML of VM '%s' is larger than the limit of %s",
+                          vm, size_text(max).text);
     }
     if (xml == NULL || status != 0) {
         read_reason(err, why);
@@ -136,7 +137,7 @@ bool libvirt_is_uri(const char *from)
 static int choose_uri(struct cli *c, struct json_object *how, const char *node)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;
-    char *uri = NULL, why[TEXT_MAX] = "the agent cannot be run";
+    char *uri = NULL, why[TEXT_MAX] = "cannot run the VM agent";
     pid_t pid = 0;
     size_t len = 0;
 
@@ -160,13 +161,14 @@ static int choose_uri(struct cli *c, struct json_object *how, const char *node)
         (void)close(err);
     }
     return status == 0 ? 0
-                       : cli_refuse(c, RC_UNREACHABLE, "or give this command on that node itself",
-                                    "node '%s': %s", node, out_clean(why));
+                       : cli_refuse(c, RC_UNREACHABLE, "run the command on that node instead",
+                                    "cannot connect to libvirt on node '%s': %s", node, out_clean(why));
 }
 
 int libvirt_find(struct cli *c, const char *node, struct json_object **how)
 {
-    int rc = query_get(c, "node libvirt", client_args("node", node, NULL), how, "find the node's libvirt");
+    int rc =
+        query_get(c, "node libvirt", client_args("node", node, NULL), how, "look up the node's libvirt URI");
 
     if (rc == 0 && json_object_object_get(*how, "addresses") != NULL) {
         rc = choose_uri(c, *how, node);
@@ -216,7 +218,7 @@ bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const cha
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;
     AUTO_JSON struct json_object *how = NULL;
     struct err e = ERR_INIT;
-    char why[TEXT_MAX] = "the agent cannot be run", *text = NULL;
+    char why[TEXT_MAX] = "cannot run the VM agent", *text = NULL;
     pid_t pid = 0;
     size_t len = 0;
 

@@ -6,6 +6,7 @@
 
 #include "output/output.h"
 #include "progress.h"
+#include "common/units.h"
 
 static void head(struct table *t, const char *const *titles)
 {
@@ -28,8 +29,8 @@ void list_nodes(struct json_object *document)
         table_cell(t, "%s", out_text(o, "state"));
         table_cell(t, "%s", out_text(o, "mode"));
         table_cell(t, "%" PRId64, out_int(o, "vms"));
-        table_cell(t, "%" PRId64 " of %" PRId64 " MiB", out_int(o, "memory_used_mib"),
-                   out_int(o, "memory_mib"));
+        table_cell(t, "%s of %s", mib_text((uint64_t)out_int(o, "memory_used_mib")).text,
+                   mib_text((uint64_t)out_int(o, "memory_mib")).text);
         table_cell(t, "%" PRId64, out_int(o, "cpus"));
     }
     table_print(t, 0);
@@ -46,7 +47,7 @@ static const char *vm_state(struct json_object *vm)
 
 void list_vms(struct json_object *document)
 {
-    static const char *const titles[] = {"VM",       "STATE",     "NODE", "OWNER", "WANTED",
+    static const char *const titles[] = {"VM",       "STATE",     "NODE", "OWNER", "DESIRED",
                                          "PRIORITY", "OPERATION", "",     NULL};
     struct json_object *list = out_get(document, "vms");
     struct table *t = table_new(8);
@@ -63,9 +64,9 @@ void list_vms(struct json_object *document)
         table_cell(t, "%s", out_text(o, "priority"));
         table_cell(t, "%s", out_is_null(o, "operation") ? "" : out_text(o, "operation"));
         table_cell(t, "%s",
-                   strcmp(out_text(o, "guest"), "hangs") == 0 ? "guest hangs"
+                   strcmp(out_text(o, "guest"), "hangs") == 0 ? "guest not responding"
                    : !out_is_null(o, "restart_needed")        ? "restart needed"
-                   : !out_is_null(o, "restart_gives")         ? "restart: other CPU"
+                   : !out_is_null(o, "restart_gives")         ? "CPU model changes at restart"
                                                               : "");
     }
     table_print(t, 0);
@@ -108,8 +109,8 @@ static const char *subject(struct json_object *op)
 
 void list_operations(struct json_object *document)
 {
-    static const char *const titles[] = {"OPERATION", "KIND",     "OF",    "FROM", "TO",
-                                         "STATE",     "PROGRESS", "SINCE", "",     NULL};
+    static const char *const titles[] = {"OPERATION", "KIND",     "OBJECT",  "FROM", "TO",
+                                         "STATE",     "PROGRESS", "STARTED", "",     NULL};
     struct json_object *list = out_get(document, "operations");
     struct table *t = table_new(9);
     char copied[128];

@@ -76,10 +76,13 @@ bool order_is_wrong(struct json_object *vms, char *why, size_t size)
 
         while (why[0] == '\0' && list_next(&at, first)) {
             if (out_get(vms, first) == NULL) {
-                (void)snprintf(why, size, "VM '%s' is to start after '%s', which is no VM here", name, first);
+                (void)snprintf(
+                    why, size,
+                    "VM '%s' is set to start after VM '%s', which is not defined in the configuration", name,
+                    first);
             } else if (strcmp(first, name) == 0 || leads_to(vms, first, name, been)) {
-                (void)snprintf(why, size, "VM '%s' is to start after '%s', and that one after it", name,
-                               first);
+                (void)snprintf(why, size, "circular dependency: VM '%s' starts after VM '%s', and vice versa",
+                               name, first);
             }
         }
     }

@@ -59,8 +59,8 @@ void outcome_judge(struct batch *b)
         } else if (!out_is_null(op, "node")) {
             err_hint(&err, "clusterctl explain node %s", out_text(op, "node"));
         } else if (strcmp(out_text(op, "kind"), "volume-drain") == 0) {
-            err_hint(&err,
-                     "clusterctl vm migrate VM --storage VOLUME says what lets a VM leave; then drain again");
+            err_hint(&err, "see why a VM is blocked (clusterctl vm migrate VM --storage VOLUME), fix the "
+                           "cause, then repeat the drain");
         }
         outcome_error(b, name ? json_object_get_string(name) : NULL, &err);
     }
@@ -92,7 +92,7 @@ void outcome_begun(struct batch *b)
         char what[256];
 
         progress_describe(json_object_array_get_idx(b->ops, i), what, sizeof what);
-        printf("%s: begun (operation %s)\n", what, out_text(json_object_array_get_idx(b->ops, i), "id"));
+        printf("%s: started (operation %s)\n", what, out_text(json_object_array_get_idx(b->ops, i), "id"));
     }
 }
 

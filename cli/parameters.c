@@ -34,7 +34,7 @@ static int read_value(struct cli *c, const char *key, const char *path, struct j
     size_t len = 0, skip, line;
     char *text = strcmp(path, "-") == 0 && isatty(STDIN_FILENO)
                      ? ask(c, key, &len)
-                     : read_file(c, path, EVENT_VALUE_MAX, "a parameter", &len);
+                     : read_file(c, path, EVENT_VALUE_MAX, "a parameter value", &len);
     int rc = 0;
 
     if (text == NULL) {
@@ -62,7 +62,7 @@ static int read_values(struct cli *c, struct json_object *files, struct json_obj
         const char *key = json_object_iter_peek_name(&it);
 
         if (out_get(pairs, key) != NULL) {
-            return cli_refuse(c, RC_USAGE, "remove one of the two",
+            return cli_refuse(c, RC_USAGE, "specify the parameter only once",
                               "parameter '%s' is given both as KEY=VALUE and by --from-file", key);
         }
         from_input += strcmp(out_text(files, key), "-") == 0;

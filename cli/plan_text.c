@@ -43,19 +43,19 @@ static void print_moves(struct json_object *plan)
     table_cell(t, "VM");
     table_cell(t, "FROM");
     table_cell(t, "TO");
-    table_cell(t, "HOW");
+    table_cell(t, "METHOD");
     if (timed) {
-        table_cell(t, "AWAY AFTER");
-        table_cell(t, "STANDS STILL");
+        table_cell(t, "DONE AFTER");
+        table_cell(t, "DOWNTIME");
     }
-    table_cell(t, "WHY");
+    table_cell(t, "REASON");
     for (size_t i = 0; i < out_length(plan); i++) {
         struct json_object *o = json_object_array_get_idx(plan, i);
 
         table_cell(t, "%s", out_text(o, "vm"));
         table_cell(t, "%s", out_text(o, "from"));
         table_cell(t, "%s", out_text(o, "to"));
-        table_cell(t, "%s", out_bool(o, "refused") ? "cannot" : out_text(o, "how"));
+        table_cell(t, "%s", out_bool(o, "refused") ? "blocked" : out_text(o, "how"));
         if (timed) {
             table_cell(t, "%s%s", seconds(o, "ends_ms", text), out_bool(o, "late") ? ", late" : "");
             table_cell(t, "%s", seconds(o, "still_ms", text));
@@ -78,11 +78,11 @@ static void print_sum(struct json_object *result)
         still_ms += out_int(o, "still_ms");
     }
     if (is_timed(plan)) {
-        printf("those that leave are away after %.1f s, and stand still for %.1f s together\n",
-               (double)ends_ms / 1e3, (double)still_ms / 1e3);
+        printf("estimated duration %.1f s; total VM downtime %.1f s\n", (double)ends_ms / 1e3,
+               (double)still_ms / 1e3);
     }
     if (is_timed(plan) && !out_is_null(result, "guess")) {
-        printf("guessed: %s\n", out_text(result, "guess"));
+        printf("rough estimate: %s\n", out_text(result, "guess"));
     }
 }
 
@@ -101,11 +101,11 @@ void plan_announce(struct cli *c, struct json_object *args)
         const char *how = out_text(o, "how"), *vm = out_text(o, "vm");
 
         if (out_bool(o, "refused")) {
-            printf("%s: cannot leave: %s\n", vm, out_text(o, "why"));
+            printf("%s: cannot be migrated: %s\n", vm, out_text(o, "why"));
         } else if (out_bool(o, "late")) {
-            printf("%s: cannot be away in time: %s takes %s\n", vm, how, seconds(o, "ends_ms", away));
+            printf("%s: will miss the deadline: %s takes %s\n", vm, how, seconds(o, "ends_ms", away));
         } else if (strcmp(how, "quick-migrate") == 0 || strcmp(how, "stop") == 0) {
-            printf("%s: will stand still for %s (%s)\n", vm, seconds(o, "still_ms", still), how);
+            printf("%s: expected downtime %s (%s)\n", vm, seconds(o, "still_ms", still), how);
         }
     }
     print_sum(result);
@@ -141,7 +141,7 @@ int plan_print(struct cli *c, const char *command, struct json_object *args, con
     }
     if (!output_document(c, result, NULL)) {
         if (out_length(plan) == 0) {
-            printf("nothing would move\n");
+            printf("no VMs would be migrated\n");
         } else {
             print_moves(plan);
             print_sum(result);

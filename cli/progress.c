@@ -28,11 +28,11 @@ const char *progress_copied(struct json_object *op, char out[128])
     n = (size_t)snprintf(out, 128, "%s of %s", out_bytes(out_int(op, "done_bytes")),
                          out_bytes(out_int(op, "total_bytes")));
     if (!out_is_null(op, "expected_end")) {
-        n += (size_t)snprintf(out + n, 128 - n, ", %s/s, done about %s",
-                              out_bytes(out_int(op, "bytes_per_s")), out_when(out_text(op, "expected_end")));
+        n += (size_t)snprintf(out + n, 128 - n, ", %s/s, ETA %s", out_bytes(out_int(op, "bytes_per_s")),
+                              out_when(out_text(op, "expected_end")));
     }
     if (n < 128 && !out_is_null(op, "pass") && out_int(op, "pass") > 1) {
-        (void)snprintf(out + n, 128 - n, "; pass %lld, %s/s change", (long long)out_int(op, "pass"),
+        (void)snprintf(out + n, 128 - n, "; pass %lld, dirty rate %s/s", (long long)out_int(op, "pass"),
                        out_bytes(out_int(op, "dirty_bytes_per_s")));
     }
     return out;
@@ -179,12 +179,12 @@ static void say_once(struct progress *p, const char *indent, const char *who, co
 
 static void say_waits(struct progress *p, const char *indent, const char *who, const char *why)
 {
-    say_once(p, indent, who, "waits", why, WAITS_MS);
+    say_once(p, indent, who, "waiting", why, WAITS_MS);
 }
 
 void progress_say_busy(struct progress *p, const char *vm)
 {
-    say_waits(p, "", vm, "it is busy with another operation");
+    say_waits(p, "", vm, "another operation on this VM is in progress");
 }
 
 /* What was done that a live migration ends. */
@@ -205,7 +205,7 @@ static void say_blocked(struct progress *p, struct json_object *op)
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
-        say_once(p, "  ", out_text(o, "vm"), stay ? "stays" : "waits", out_text(o, "why"),
+        say_once(p, "  ", out_text(o, "vm"), stay ? "skipped" : "waiting", out_text(o, "why"),
                  stay ? 0 : WAITS_MS);
     }
     if (!out_is_null(op, "waits")) {

@@ -75,7 +75,8 @@ struct json_object *query_pairs(struct cli *c, unsigned from)
 
         if (value == NULL || value == c->arg[i] || (size_t)(value - c->arg[i]) >= sizeof key) {
             json_object_put(pairs);
-            (void)cli_refuse(c, RC_USAGE, "write it as KEY=VALUE", "'%.100s' is no KEY=VALUE", c->arg[i]);
+            (void)cli_refuse(c, RC_USAGE, "use the form KEY=VALUE", "'%.100s' is not a KEY=VALUE pair",
+                             c->arg[i]);
             return NULL;
         }
         (void)snprintf(key, sizeof key, "%.*s", (int)(value - c->arg[i]), c->arg[i]);
@@ -102,12 +103,12 @@ int query_option_pairs(struct cli *c, const char *option, const char *key, const
         char name[128];
 
         if (value == NULL || value == pair || value[1] == '\0' || (size_t)(value - pair) >= sizeof name) {
-            rc = cli_refuse(c, RC_USAGE, form, "'%.100s' is no value for --%s", pair, option);
+            rc = cli_refuse(c, RC_USAGE, form, "'%.100s' is not a valid value for --%s", pair, option);
             break;
         }
         (void)snprintf(name, sizeof name, "%.*s", (int)(value - pair), pair);
         if (out_get(pairs, name) != NULL) {
-            rc = cli_refuse(c, RC_USAGE, NULL, "--%s names '%.64s' twice", option, name);
+            rc = cli_refuse(c, RC_USAGE, NULL, "--%s lists '%.64s' more than once", option, name);
         }
         put_text(pairs, name, value + 1);
     }
@@ -125,7 +126,7 @@ int query_rate(struct cli *c, const char *option, const char *key, struct json_o
         return 0;
     }
     if (!rate_parse(text, &rate)) {
-        return cli_refuse(c, RC_USAGE, RATE_HELP, "'%.64s' is no rate for --%s", text, option);
+        return cli_refuse(c, RC_USAGE, RATE_HELP, "'%.64s' is not a valid rate for --%s", text, option);
     }
     put_int(args, key, (int64_t)rate);
     return 0;
@@ -165,7 +166,8 @@ int query_duration(struct cli *c, const char *option, const char *key, struct js
     int64_t ms = text != NULL ? duration_ms(text) : 0;
 
     if (text != NULL && ms == 0) {
-        return cli_refuse(c, RC_USAGE, "90s, 30m, 1h30m, 2d, …", "'%.64s' is no duration", text);
+        return cli_refuse(c, RC_USAGE, "use a duration such as 90s, 30m, 1h30m or 2d",
+                          "'%.64s' is not a valid duration", text);
     }
     if (ms != 0) {
         put_int(args, key, ms);

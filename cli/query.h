@@ -36,7 +36,8 @@ int query_fields(struct cli *c, const struct object_type *type, struct json_obje
 /* "10m", "2h", "3d", "90s": so long ago; "2026-01-31", "2026-01-31 14:00", "…T14:00:00Z": that time (local
  * without Z), in milliseconds since 1970. False: it is none. */
 bool query_time(const char *text, int64_t *ms);
-#define QUERY_TIME_HELP "10m, 2h, 3d (ago), or 2026-01-31, '2026-01-31 14:00', 2026-01-31T14:00:00Z"
+#define QUERY_TIME_HELP                                                                                      \
+    "use an age (10m, 2h, 3d) or a date (2026-01-31, '2026-01-31 14:00', 2026-01-31T14:00:00Z)"
 /* "a,b,c" as an array. */
 struct json_object *query_split(const char *text);
 

@@ -8,13 +8,15 @@
 #include <unistd.h>
 
 #include "domain/xml_read.h"
+#include "common/units.h"
 
 #define FIRST_BYTES 65536
 
 static int too_big(struct cli *c, const char *path, size_t max, const char *what, long long size)
 {
-    return cli_refuse(c, RC_BAD_INPUT, NULL, "'%s' has %s%lld bytes: %s has at most %zu", path,
-                      size < 0 ? "over " : "", size < 0 ? (long long)max : size, what, max);
+    return cli_refuse(c, RC_BAD_INPUT, NULL, "'%s' is too large (%s%s): the limit for %s is %s", path,
+                      size < 0 ? "over " : "", size_text(size < 0 ? max : (uint64_t)size).text, what,
+                      size_text(max).text);
 }
 
 char *read_all(int fd, size_t max, size_t *len)

@@ -80,7 +80,7 @@ static int read_answer(int fd, int status, struct json_object **result, struct e
         (void)err_set(err, rc_from_key(out_text(error, "code")), "%s", out_text(error, "message"));
         err_hint(err, "%s", out_is_null(error, "hint") ? "" : out_text(error, "hint"));
     } else if (*result == NULL) {
-        (void)err_set(err, RC_FAILED, "it was interrupted%s",
+        (void)err_set(err, RC_FAILED, "the operation was interrupted%s",
                       WIFSIGNALED(status) && WTERMSIG(status) != SIGINT ? " by a signal" : "");
     }
     json_object_put(answer);
@@ -103,7 +103,7 @@ int shown_run(struct cli *c, const char *action, struct json_object *request, bo
     if (rc != 0) {
         rc = err_set(err, RC_FAILED, "cannot run '%s': %s", program_of(action), strerror(rc));
     } else if (wait_for(c, pid, goes_on, &status)) {
-        rc = err_set(err, RC_BUSY, "it was ended");
+        rc = err_set(err, RC_BUSY, "the operation was aborted");
     } else {
         rc = read_answer(out, status, result, err);
     }

@@ -66,22 +66,22 @@ int replica_storage_move(struct cli *c)
 
     rc = rc != 0
              ? rc
-             : query_get(c, "volume show", client_args("volume", volume, NULL), &found, "look at the volume");
+             : query_get(c, "volume show", client_args("volume", volume, NULL), &found, "look up the volume");
     if (rc == 0 && cli_flag(c, "dry-run")) {
-        cli_note(c, "%s: is a replica of site '%s', and would go to volume '%s'", name,
+        cli_note(c, "%s: the replica from site '%s' would be moved to volume '%s'", name,
                  out_text(replica, "site"), volume);
     } else if (rc == 0) {
         name_home(c, replica, home, sizeof home);
         args = client_args("folder", out_text(replica, "folder"), "volume", out_text(found, "path"), "home",
                            home, NULL);
-        cli_note(c, "%s: the replica of site '%s' goes to volume '%s'", name, out_text(replica, "site"),
+        cli_note(c, "%s: moving the replica from site '%s' to volume '%s'", name, out_text(replica, "site"),
                  volume);
         rc = replicas_call("move", args, MOVE_MS, &answer, &err) == 0
                  ? 0
                  : cli_fail(c, &err, "cannot move the replica");
     }
     if (rc == 0 && !cli_flag(c, "dry-run")) {
-        cli_note(c, "%s: is there, and goes on being received", name);
+        cli_note(c, "%s: replica moved; replication continues", name);
     }
     return rc;
 }

@@ -49,7 +49,7 @@ static bool make_folder(struct err *err)
 {
     if (path[0] == '\0') {
         if (mkdtemp(folder) == NULL) {
-            (void)err_set(err, RC_IO, "cannot make a folder in /tmp: %s", strerror(errno));
+            (void)err_set(err, RC_IO, "cannot create a directory in /tmp: %s", strerror(errno));
             return false;
         }
         (void)snprintf(path, sizeof path, "-oControlPath=%s/%%C", folder);
@@ -113,7 +113,7 @@ static void finish(struct login *l, const char *host, int64_t until, struct err 
     if (ended == 0) {
         (void)kill(l->pid, SIGKILL);
         (void)waitpid(l->pid, NULL, 0);
-        (void)err_set(err, RC_TIMED_OUT, "%s does not let us in in time", host);
+        (void)err_set(err, RC_TIMED_OUT, "the SSH login to %s timed out", host);
     } else if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
         *err = (struct err)ERR_INIT;
         open_to[opened] = strdup(host);
@@ -124,8 +124,9 @@ static void finish(struct login *l, const char *host, int64_t until, struct err 
                       strstr(why, "Permission denied") != NULL || strstr(why, "verification failed") != NULL
                           ? RC_DENIED
                           : RC_UNREACHABLE,
-                      "%s cannot be reached by ssh: %s", host, why[0] != '\0' ? why : "see above");
-        err_hint(err, "try it: ssh root@%s", host);
+                      "cannot connect to %s over SSH: %s", host,
+                      why[0] != '\0' ? why : "see the ssh output above");
+        err_hint(err, "test the login: ssh root@%s", host);
     }
     if (l->said >= 0) {
         (void)close(l->said);
@@ -150,7 +151,7 @@ void ssh_login(const char *const *host, unsigned n, struct err *err)
 
     for (unsigned i = 0; i < n; i++) {
         if (l == NULL || opened + n > HOSTS_MAX) {
-            (void)err_set(&err[i], RC_NO_MEMORY, "there is no memory left");
+            (void)err_set(&err[i], RC_NO_MEMORY, "out of memory");
         } else if (!is_open(host[i]) && make_folder(&err[i]) && (rc = begin(&l[i], host[i], false)) != 0) {
             (void)err_set(&err[i], RC_FAILED, "cannot run 'ssh': %s", strerror(rc));
         }

@@ -11,6 +11,7 @@
 #include "plan_text.h"
 #include "query.h"
 #include "wait.h"
+#include "common/units.h"
 
 #define FILES_MAX 128 /* of one VM; the cluster moves fewer */
 
@@ -109,18 +110,6 @@ static bool is_short(struct json_object *volume)
 
 /* ---- for people ---- */
 
-static const char *time_text(int64_t s, char out[40])
-{
-    if (s < 60) {
-        (void)snprintf(out, 40, "%" PRId64 " s", s);
-    } else if (s < 3600) {
-        (void)snprintf(out, 40, "%" PRId64 " min %" PRId64 " s", s / 60, s % 60);
-    } else {
-        (void)snprintf(out, 40, "%" PRId64 " h %" PRId64 " min", s / 3600, s / 60 % 60);
-    }
-    return out;
-}
-
 static void print_files(struct json_object *plan)
 {
     struct table *t = table_new(5);
@@ -150,19 +139,20 @@ static void print_files(struct json_object *plan)
 static void print_room(struct json_object *v)
 {
     const char *name = out_text(v, "volume"), *left = out_bytes(out_int(v, "free_bytes"));
-    char time[40];
 
     if (out_is_null(v, "needed_bytes")) {
-        printf("%s: %s are free; how much is to come is not known, for this host cannot read the files\n",
+        printf("volume %s: %s free; the required space is unknown, because this host cannot read the VM's "
+               "files\n",
                name, left);
         return;
     }
-    printf("%s: %s are to come, %s%s are free%s\n", name, out_bytes(out_int(v, "needed_bytes")),
-           is_short(v) ? "and only " : "", left, is_short(v) ? ": too little room" : "");
+    printf("volume %s: %s required, %s%s free%s\n", name, out_bytes(out_int(v, "needed_bytes")),
+           is_short(v) ? "but only " : "", left, is_short(v) ? ": not enough space" : "");
     if (out_is_null(v, "expected_s")) {
-        printf("%s: how long it takes is not known before a copy has shown how fast it is\n", name);
+        printf("volume %s: no time estimate, because the copy speed has not been measured yet\n", name);
     } else {
-        printf("%s: it takes about %s\n", name, time_text(out_int(v, "expected_s"), time));
+        printf("volume %s: estimated copy time %s\n", name,
+               duration_text(out_int(v, "expected_s") * 1000).text);
     }
 }
 
@@ -178,9 +168,10 @@ static void print_plan(struct json_object *plan, struct json_object *room)
         struct json_object *row = json_object_array_get_idx(plan, i);
         const char *vm = out_text(row, "vm");
 
-        printf("%s: %s%s\n", vm, out_bool(row, "refused") ? "cannot move: " : "", out_text(row, "why"));
+        printf("%s: %s%s\n", vm, out_bool(row, "refused") ? "cannot be migrated: " : "",
+               out_text(row, "why"));
         if (!out_is_null(row, "to")) {
-            printf("%s: then it moves to %s\n", vm, out_text(row, "to"));
+            printf("%s: the VM then migrates to node %s\n", vm, out_text(row, "to"));
         }
     }
 }
@@ -191,7 +182,7 @@ int storage_plan(struct cli *c, struct json_object *options)
     int rc;
 
     put_json(options, "vms", plan_names(c));
-    rc = query_get(c, "vm migrate plan", options, &result, "plan the move of the disks");
+    rc = query_get(c, "vm migrate plan", options, &result, "plan the storage migration");
     if (rc != 0) {
         return rc;
     }
@@ -243,8 +234,8 @@ static void print_notes(const struct cli *c, struct json_object *notes)
     for (size_t i = 0; i < out_length(notes) && !c->json && !c->xml && !c->no_wait; i++) {
         struct json_object *o = json_object_array_get_idx(notes, i);
 
-        printf("%s: '%s' stays as it is; once nobody needs it, remove it: %s\n", out_text(o, "vm"),
-               out_text(o, "path"), out_text(o, "stays"));
+        printf("%s: the old disk '%s' was not deleted; remove it when it is no longer needed: %s\n",
+               out_text(o, "vm"), out_text(o, "path"), out_text(o, "stays"));
     }
 }
 
@@ -277,7 +268,7 @@ static void print_left(struct cli *c)
         struct err err = ERR_INIT;
 
         if (client_call(c, "vm show", client_args("vm", c->arg[i], NULL), &vm, &err) == 0) {
-            storage_print_left(vm, "could not be deleted yet; it is tried again");
+            storage_print_left(vm, "could not be deleted yet; clusterd will retry");
         }
     }
 }

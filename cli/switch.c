@@ -7,6 +7,7 @@
 #include "output/output.h"
 #include "query.h"
 #include "received.h"
+#include "common/units.h"
 
 #define CALL_MS   1800000 /* what has come and is not in the images yet is brought there first */
 #define BUSY_MS   120000  /* changes that are being received are waited for */
@@ -41,8 +42,8 @@ struct asking {
 static int refuse_late(struct asking *a, const char *why)
 {
     return cli_refuse(a->c, RC_TIMED_OUT,
-                      "it goes on there as soon as that site hears that this was called off; if that site is "
-                      "lost, and the VM is off there: --unplanned",
+                      "the VM continues at that site once the cancellation reaches it; if that site is down "
+                      "and the VM is off there, repeat the command with --unplanned",
                       "%s: site '%s' %s", a->name, a->site, why);
 }
 
@@ -57,8 +58,8 @@ static int judge(struct asking *a, struct json_object *answer, struct switched *
         a->last = now;
     }
     if (strcmp(state, "called-off") == 0) {
-        return cli_refuse(a->c, RC_REFUSED, NULL, "%s: site '%s' does not hand it over: %s", a->name, a->site,
-                          said[0] != '\0' ? said : "it was called off");
+        return cli_refuse(a->c, RC_REFUSED, NULL, "%s: site '%s' did not hand over the VM: %s", a->name,
+                          a->site, said[0] != '\0' ? said : "the failover was cancelled");
     }
     if (said[0] != '\0' && strcmp(said, a->said) != 0) {
         (void)snprintf(a->said, sizeof a->said, "%s", said);
@@ -73,9 +74,9 @@ static int judge(struct asking *a, struct json_object *answer, struct switched *
         return now - a->begun < HEAR_MS ? 1 : 0;
     }
     if (a->c->timeout_ms >= 0 && now - a->begun > a->c->timeout_ms) {
-        return refuse_late(a, "has not handed it over in that time");
+        return refuse_late(a, "did not hand over the VM before the timeout");
     }
-    return now - a->last < SILENT_MS ? 1 : refuse_late(a, "has become silent");
+    return now - a->last < SILENT_MS ? 1 : refuse_late(a, "stopped responding");
 }
 
 static int await(struct asking *a, struct switched *out)
@@ -88,7 +89,7 @@ static int await(struct asking *a, struct switched *out)
 
         client_pause(a->c, BEAT_MS);
         if (replicas_call("await", a->request, CALL_MS, &answer, &err) != 0) {
-            return cli_fail(a->c, &err, "cannot wait for VM '%s'", a->name);
+            return cli_fail(a->c, &err, "failed while waiting for the handover of VM '%s'", a->name);
         }
         rc = judge(a, answer, out);
         json_object_put(answer);
@@ -101,7 +102,7 @@ static int check_room(struct cli *c, const char *name, int64_t needs_mib)
 {
     struct json_object *result = NULL, *nodes;
     int64_t most = 0;
-    int rc = query_get(c, "node list", NULL, &result, "look for a place");
+    int rc = query_get(c, "node list", NULL, &result, "check the free memory of the nodes");
 
     nodes = out_get(result, "nodes");
     for (size_t i = 0; i < out_length(nodes); i++) {
@@ -115,9 +116,10 @@ static int check_room(struct cli *c, const char *name, int64_t needs_mib)
     json_object_put(result);
     return rc != 0 || most >= needs_mib
                ? rc
-               : cli_refuse(c, RC_REFUSED, "make room here first: clusterctl node list",
-                            "VM '%s' needs %lld MiB of memory, and no node here has more than %lld free",
-                            name, (long long)needs_mib, (long long)most);
+               : cli_refuse(c, RC_REFUSED,
+                            "free memory on a node first; show the memory usage: clusterctl node list",
+                            "VM '%s' needs %s of memory, but no node at this site has more than %s free",
+                            name, mib_text((uint64_t)needs_mib).text, mib_text((uint64_t)most).text);
 }
 
 int switch_check(struct cli *c, struct json_object *replica)
@@ -125,10 +127,11 @@ int switch_check(struct cli *c, struct json_object *replica)
     AUTO_JSON struct json_object *args = client_args("folder", out_text(replica, "folder"), NULL),
                                  *answer = NULL;
     struct err err = ERR_INIT;
-    int rc = query_option_pairs(c, "network", "networks", "write OLD=NEW: --network br0=lan", args);
+    int rc = query_option_pairs(c, "network", "networks",
+                                "use the form OLD=NEW, for example --network br0=lan", args);
 
     if (rc == 0 && switch_call(c, "fits", args, &answer, &err) != 0) {
-        rc = cli_fail(c, &err, "VM '%s' stays at site '%s'", out_text(replica, "vm"),
+        rc = cli_fail(c, &err, "cannot fail over VM '%s' from site '%s'", out_text(replica, "vm"),
                       out_text(replica, "site"));
     }
     return rc != 0 ? rc : check_room(c, out_text(replica, "vm"), out_int(answer, "memory_mib"));
@@ -147,10 +150,10 @@ int switch_ask(struct cli *c, struct json_object *replica, struct switched *out)
     a.begun = client_now_ms();
     rc = switch_call(c, "wish", a.request, &answer, &err);
     if (rc != 0) {
-        rc = cli_fail(c, &err, "cannot ask for VM '%s'", a.name);
+        rc = cli_fail(c, &err, "cannot request the handover of VM '%s'", a.name);
     } else {
         put_json(a.request, "wish", json_object_get(out_get(answer, "wish")));
-        cli_note(c, "%s: asking site '%s' for it", a.name, a.site);
+        cli_note(c, "%s: requesting the handover from site '%s'", a.name, a.site);
         rc = await(&a, out);
         if (out->wish == 0) {
             switch_end(c, replica, false);
@@ -168,8 +171,8 @@ void switch_end(struct cli *c, struct json_object *replica, bool taken)
 
     put_bool(args, "taken", taken);
     if (switch_call(c, "unwish", args, &answer, &err) != 0) {
-        cli_note(c, "%s: site '%s' cannot be told that this was called off: %s", out_text(replica, "vm"),
-                 out_text(replica, "site"), err.msg);
+        cli_note(c, "%s: cannot notify site '%s' that the failover was cancelled: %s",
+                 out_text(replica, "vm"), out_text(replica, "site"), err.msg);
     }
 }
 
@@ -202,8 +205,9 @@ void switch_reverse(struct cli *c, struct json_object *replica)
 
     if (!is_open(c, site)) {
         cli_note(c,
-                 "%s: is not replicated back to site '%s', which takes no replicas of this one: clusterctl "
-                 "site accept there, site add here, then replica add %s --to %s",
+                 "%s: not replicated back, because site '%s' does not accept replicas from this site. At "
+                 "that site, run: clusterctl site accept NAME --volume VOLUME. Here, run the command that it "
+                 "prints, then: clusterctl replica add %s --to %s",
                  name, site, name, site);
         return;
     }
@@ -214,9 +218,9 @@ void switch_reverse(struct cli *c, struct json_object *replica)
         }
     }
     if (client_call(c, "replica add", args, &result, &err) == 0) {
-        cli_note(c, "%s: is replicated back to site '%s'", name, site);
+        cli_note(c, "%s: reverse replication to site '%s' started", name, site);
     } else {
-        cli_note(c, "%s: is not replicated back to site '%s': %s", name, site, err.msg);
+        cli_note(c, "%s: cannot start reverse replication to site '%s': %s", name, site, err.msg);
     }
     json_object_put(result);
 }

@@ -23,7 +23,7 @@ static struct json_object *show(const struct leaver *l)
 {
     struct json_object *vm = NULL;
 
-    return query_get(l->c, "vm show", client_args("vm", l->name, NULL), &vm, "look at the VM") == 0 ? vm
+    return query_get(l->c, "vm show", client_args("vm", l->name, NULL), &vm, "look up the VM") == 0 ? vm
                                                                                                     : NULL;
 }
 
@@ -40,8 +40,8 @@ static int add_replica(const struct leaver *l)
     json_object_put(result);
     if (rc == 0) {
         cli_note(l->c,
-                 "%s: has no replica at site '%s' yet: its disks are copied first; if it does not go then, "
-                 "clusterctl replica remove %s ends that",
+                 "%s: no replica at site '%s' yet, so the disks are copied first; if the migration fails, "
+                 "stop the replication with: clusterctl replica remove %s",
                  l->name, l->site, l->name);
     }
     return rc;
@@ -70,7 +70,7 @@ static void tell(struct leaver *l, struct json_object *replica)
     }
     if (all > 0 && strcmp(text, l->said) != 0) {
         memcpy(l->said, text, sizeof text);
-        cli_note(l->c, "%s: %s of its disks are copied", l->name, text);
+        cli_note(l->c, "%s: %s of disk data copied", l->name, text);
     }
 }
 
@@ -81,14 +81,15 @@ static void tell_time(const struct leaver *l, struct json_object *vm)
     int64_t rate = out_int(figures_of(out_get(vm, "replica")), "line_rate");
 
     if (rate > 0) {
-        cli_note(l->c,
-                 "%s: would stand still for %.0f s at most, by its %s of memory and what the line bore last",
-                 l->name, (double)memory / (double)rate + 2, out_bytes(memory));
-    } else {
         cli_note(
             l->c,
-            "%s: would stand still while up to %s of memory cross the line, whose speed is not known yet",
-            l->name, out_bytes(memory));
+            "%s: estimated downtime at most %.0f s, based on %s of memory and the last measured bandwidth",
+            l->name, (double)memory / (double)rate + 2, out_bytes(memory));
+    } else {
+        cli_note(l->c,
+                 "%s: the VM would be paused while up to %s of memory is transferred; the bandwidth has not "
+                 "been measured yet",
+                 l->name, out_bytes(memory));
     }
 }
 
@@ -101,8 +102,8 @@ static int judge(struct leaver *l, struct json_object *vm)
     (void)snprintf(l->uuid, sizeof l->uuid, "%s", out_text(vm, "uuid"));
     if (replica == NULL && cli_flag(l->c, "dry-run")) {
         cli_note(l->c,
-                 "%s: has no replica at site '%s' yet: its disks would be copied first, while it runs; only "
-                 "then can that site say what speaks against it",
+                 "%s: no replica at site '%s' yet; the disks would be copied first while the VM runs. That "
+                 "site can check the migration only after the copy",
                  l->name, l->site);
         return NOTHING_TO_ASK;
     }
@@ -112,12 +113,14 @@ static int judge(struct leaver *l, struct json_object *vm)
     if (strcmp(out_text(replica, "site"), l->site) != 0) {
         char hint[300];
 
-        (void)snprintf(hint, sizeof hint, "end that first: clusterctl replica remove %s", l->name);
-        return cli_refuse(l->c, RC_REFUSED, hint, "VM '%s' is replicated to site '%s'", l->name,
-                          out_text(replica, "site"));
+        (void)snprintf(hint, sizeof hint, "stop that replication first: clusterctl replica remove %s",
+                       l->name);
+        return cli_refuse(l->c, RC_REFUSED, hint, "VM '%s' is already replicated to a different site, '%s'",
+                          l->name, out_text(replica, "site"));
     }
     if (strcmp(state, "failed") == 0 || strcmp(state, "paused") == 0 || strcmp(state, "taken-over") == 0) {
-        return cli_refuse(l->c, RC_REFUSED, "clusterctl replica show says more",
+        return cli_refuse(l->c, RC_REFUSED,
+                          cli_format("for details: clusterctl replica show %s", l->name).text,
                           "the replica of VM '%s' at site '%s' is %s%s%s", l->name, l->site, state,
                           out_is_null(replica, "text") ? "" : ": ",
                           out_is_null(replica, "text") ? "" : out_text(replica, "text"));
@@ -153,13 +156,13 @@ static int go(struct leaver *l, struct json_object *moved)
                                               cli_value(l->c, "network"), NULL),
                        *work = NULL, *result = NULL;
     struct err err = ERR_INIT;
-    int rc = query_get(l->c, "replica work", NULL, &work, "look at the sites");
+    int rc = query_get(l->c, "replica work", NULL, &work, "list the sites");
 
     put_json(request, "work", work);
     put_bool(request, "dry", cli_flag(l->c, "dry-run"));
     put_bool(request, "quiet", l->c->json || l->c->xml);
     if (rc == 0 && shown_run(l->c, "go", request, NULL, &result, &err) != 0) {
-        rc = cli_fail(l->c, &err, "VM '%s' has not gone to site '%s'", l->name, l->site);
+        rc = cli_fail(l->c, &err, "cannot migrate VM '%s' to site '%s'", l->name, l->site);
     }
     if (rc == 0) {
         put_text(result, "vm", l->name);
@@ -192,10 +195,11 @@ static int check_options(struct cli *c)
             (void)snprintf(named + used, sizeof named - used, "%s--%s", used > 0 ? ", " : "", others[i]);
         }
     }
-    return named[0] == '\0'
-               ? 0
-               : cli_refuse(c, RC_USAGE, "the VM goes there live, as it is; that site has chosen the volume",
-                            "--to-site goes without %s", named);
+    return named[0] == '\0' ? 0
+                            : cli_refuse(c, RC_USAGE,
+                                         "remove these options: the VM always migrates with its memory, to "
+                                         "the volume that the target site has configured",
+                                         "--to-site cannot be combined with %s", named);
 }
 
 int to_site_move(struct cli *c)

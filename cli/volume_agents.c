@@ -15,12 +15,11 @@ static void check_agent(struct cli *c, const char *name, struct json_object *pai
     struct json_object *agent = fence_agent_ask(name, &err);
 
     if (agent == NULL) {
-        fence_agent_suggest(name, &err);
-        if (strncmp(err.hint, "did you mean", 12) == 0) {
+        if (fence_agent_suggest(name, &err)) {
             *errs_next(wrong) = err;
             (void)errs_keep(wrong, RC_USAGE);
         } else if (err.rc == RC_NOT_FOUND) { /* the nodes may have it */
-            cli_note(c, "%s, so its parameters are not checked (%s)", err.msg, err.hint);
+            cli_note(c, "%s, so the agent's parameters were not checked (%s)", err.msg, err.hint);
         }
         return;
     }

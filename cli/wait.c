@@ -125,7 +125,7 @@ static int judge_forgotten(struct watch *w, struct json_object *op, struct err *
         return 0; /* the next look asks again */
     }
     done = vm != NULL ? is_outcome(op, vm) : strcmp(out_text(op, "kind"), "hand-over") == 0;
-    (void)snprintf(why, sizeof why, "clusterd does not know any more how it ended%s%s",
+    (void)snprintf(why, sizeof why, "the result of the operation is no longer on record%s%s",
                    vm ? "; the VM is " : "", vm ? out_text(vm, "state") : "");
     (void)strftime(now, sizeof now, "%Y-%m-%dT%H:%M:%S.000Z", gmtime_r(&t, &tm));
     put_text(op, "state", done ? "done" : "failed");
@@ -147,6 +147,10 @@ static int refresh(struct watch *w, size_t i, struct err *err)
     rc = ask(w, "ops show", client_args("op", out_text(op, "id"), NULL), &result, err);
     if (rc == RC_NOT_FOUND) {
         return judge_forgotten(w, op, err);
+    }
+    if (result != NULL && strcmp(out_text(op, "kind"), "node-remove") == 0) {
+        /* Once the node is removed, the daemon knows only its number. */
+        put_json(result, "node", json_object_get(out_get(op, "node")));
     }
     if (result != NULL) {
         (void)json_object_array_put_idx(w->b->ops, i, result);
@@ -321,11 +325,13 @@ static int detached(struct watch *w, const char *why)
     struct err err = ERR_INIT;
 
     for (size_t i = 0; i < out_length(b->later); i++) {
-        (void)err_set(&err, RC_TIMED_OUT, "%s, and it is busy with another operation", why);
+        (void)err_set(&err, RC_TIMED_OUT,
+                      "%s; the request was not sent, because another operation on the VM is in progress",
+                      why);
         outcome_error(b, out_text(json_object_array_get_idx(b->later, i), "name"), &err);
     }
     outcome_running(b, ids, sizeof ids);
-    (void)err_set(&err, RC_TIMED_OUT, "%s%s", why, ids[0] ? "; what was begun goes on" : "");
+    (void)err_set(&err, RC_TIMED_OUT, "%s%s", why, ids[0] ? "; the operation continues" : "");
     if (ids[0] != '\0') {
         err_hint(&err, "clusterctl ops wait %s", ids);
     }
@@ -367,7 +373,7 @@ static int watch(struct watch *w)
         }
         if (interrupted || (w->deadline_ms >= 0 && client_now_ms() >= w->deadline_ms)) {
             progress_wipe(&w->progress);
-            return detached(w, interrupted ? "interrupted" : "the time is over");
+            return detached(w, interrupted ? "interrupted" : "timed out waiting");
         }
         client_pause(w->b->c, pause_ms(w));
     }

@@ -29,8 +29,9 @@ static struct json_object *facts(const struct asked *a)
 static int refuse(struct cli *c, const struct place *p, const char *node, const char *why)
 {
     return cli_refuse(
-        c, RC_REFUSED, "take a volume or a small LUN from storage that is no node of this cluster",
-        "A12: a witness lies outside of the nodes, and '%s' does not: on %s %s", p->where, node, why);
+        c, RC_REFUSED, "use a volume or a small LUN on storage that is not hosted by a cluster node",
+        "the witness must be stored outside the cluster nodes, but '%s' is not: on node %s, %s (A12)",
+        p->where, node, why);
 }
 
 /* ---- a device ---- */
@@ -59,18 +60,19 @@ static int judge_device(struct cli *c, const struct place *p)
             continue;
         }
         if (!out_is_null(f, "missing")) {
-            return cli_refuse(
-                c, RC_REFUSED, "all nodes reach a witness by the same path, e.g. /dev/disk/by-id/…",
-                "node '%s' has no disk '%s': %s", p->asked[i].host, p->where, out_text(f, "missing"));
+            return cli_refuse(c, RC_REFUSED,
+                              "use a path that is the same on all nodes, such as /dev/disk/by-id/…",
+                              "disk '%s' was not found on node '%s': %s", p->asked[i].host, p->where,
+                              out_text(f, "missing"));
         }
         if (is_of_host(out_text(f, "kernel_name"))) {
-            (void)snprintf(why, sizeof why, "it is %s", out_text(f, "kernel_name"));
+            (void)snprintf(why, sizeof why, "it is the host-local device %s", out_text(f, "kernel_name"));
             return refuse(c, p, p->asked[i].host, why);
         }
         if (first != NULL && (out_int(f, "size") != out_int(facts(first), "size") ||
                               strcmp(out_text(f, "id"), out_text(facts(first), "id")) != 0)) {
-            (void)snprintf(why, sizeof why, "it is another disk (%s) than on %s (%s)", out_text(f, "id"),
-                           first->host, out_text(facts(first), "id"));
+            (void)snprintf(why, sizeof why, "it is a different disk (%s) than on node %s (%s)",
+                           out_text(f, "id"), first->host, out_text(facts(first), "id"));
             return refuse(c, p, p->asked[i].host, why);
         }
         first = first != NULL ? first : &p->asked[i];
@@ -94,16 +96,17 @@ static int judge_volume(struct cli *c, const struct place *p)
             continue;
         }
         if (out_bool(f, "own")) {
-            return refuse(c, p, p->asked[i].host, "it is what that node serves itself");
+            return refuse(c, p, p->asked[i].host, "it is a share that the node itself exports");
         }
         if (network && !out_bool(f, "network")) {
             return refuse(c, p, p->asked[i].host,
-                          "it is a disk of its own, which the others reach over the network");
+                          "it is a local disk that the other nodes access over the network");
         }
         if (i == 0 && strcmp(out_text(f, "type"), "fuse.glusterfs") == 0) {
-            cli_note(
-                c, "volume '%s' is on GlusterFS: a witness there is of use only if its bricks are on no node",
-                p->where);
+            cli_note(c,
+                     "warning: volume '%s' is on GlusterFS; the witness helps only if no brick of the volume "
+                     "is on a cluster node",
+                     p->where);
         }
     }
     return 0;

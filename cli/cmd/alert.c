@@ -18,7 +18,7 @@ static void print_list(struct json_object *document)
     struct table *t = table_new(4);
 
     table_cell(t, "ALERT");
-    table_cell(t, "TELLS");
+    table_cell(t, "TARGET");
     table_cell(t, "KINDS");
     table_cell(t, "STATE");
     for (size_t i = 0; i < out_length(list); i++) {
@@ -50,7 +50,7 @@ static int run_add(struct cli *c)
     }
     put_json(args, "set", STEAL(pairs));
     put_bool(args, "replace", cli_flag(c, "replace"));
-    (void)snprintf(text, sizeof text, "added; try it: clusterctl alert test %.64s", c->arg[0]);
+    (void)snprintf(text, sizeof text, "added; to test it: clusterctl alert test %.64s", c->arg[0]);
     return query_change(c, "alert add", STEAL(args), "alert", NULL, text);
 }
 
@@ -64,7 +64,7 @@ static struct json_object *look(struct cli *c)
 {
     struct json_object *document, *list, *found = NULL;
 
-    if (query_get(c, "alert list", NULL, &document, "look at the alerts") != 0) {
+    if (query_get(c, "alert list", NULL, &document, "list the alerts") != 0) {
         return NULL;
     }
     list = out_get(document, "alerts");
@@ -96,16 +96,17 @@ static int run_test(struct cli *c)
             break;
         }
         if (!out_is_null(o, "error") || client_now_ms() > until) {
-            (void)snprintf(what, sizeof what, "alert '%.64s' does not get through", c->arg[0]);
-            rc = cli_refuse(c, RC_FAILED, "it is tried again by itself", "%s: %s", what,
-                            out_is_null(o, "error") ? "it has not ended yet" : out_text(o, "error"));
+            (void)snprintf(what, sizeof what, "alert '%.64s' could not be delivered", c->arg[0]);
+            rc = cli_refuse(c, RC_FAILED, "clusterd retries the delivery automatically", "%s: %s", what,
+                            out_is_null(o, "error") ? "timed out waiting for the delivery"
+                                                    : out_text(o, "error"));
         }
         (void)nanosleep(&pause, NULL);
     }
     if (rc == 0) {
         document = client_args("tested", c->arg[0], NULL);
         if (!output_document(c, document, NULL)) {
-            printf("%s: %s\n", c->arg[0], c->no_wait ? "is being told" : "was told");
+            printf("%s: %s\n", c->arg[0], c->no_wait ? "test alert queued" : "test alert delivered");
         }
     }
     return rc;

@@ -21,10 +21,12 @@ static int run_disarm(struct cli *c)
     }
     rc = query_get(c, "disarm", args, &result, "pause high availability");
     if (rc == 0 && !output_document(c, result, NULL)) {
-        printf("high availability is paused%s%s: nothing is fenced or started again by itself\n",
-               span ? " for " : "", span ? span : "");
+        printf(
+            "high availability is paused%s%s: nodes are not fenced and VMs are not restarted automatically\n",
+            span ? " for " : "", span ? span : "");
         printf("%s\n",
-               span ? "it goes on by itself then, or at once with clusterctl arm" : "clusterctl arm goes on");
+               span ? "high availability then resumes automatically; to resume it earlier: clusterctl arm"
+                    : "to resume high availability: clusterctl arm");
     }
     json_object_put(result);
     return rc;
@@ -36,7 +38,8 @@ static int run_arm(struct cli *c)
     int rc = query_get(c, "arm", NULL, &result, "resume high availability");
 
     if (rc == 0 && !output_document(c, result, NULL)) {
-        printf("the cluster is armed: what was lost meanwhile is fenced and recovered now\n");
+        printf("high availability is active: any node that was lost during the pause is now fenced, and its "
+               "VMs are recovered\n");
     }
     return rc;
 }

@@ -30,11 +30,10 @@ static int find_folder(struct cli *c, const char *dir, char out[PATH_MAX])
     struct stat st;
 
     if (realpath(dir, out) == NULL || stat(out, &st) < 0 || !S_ISDIR(st.st_mode)) {
-        return cli_refuse(
-            c, RC_NOT_FOUND,
-            "mount what it is on, on the node where you give the command; clusterd does not make "
-            "that folder",
-            "there is no folder '%s' on this host", dir);
+        return cli_refuse(c, RC_NOT_FOUND,
+                          "create or mount the directory on the node where you run this command; clusterctl "
+                          "does not create it",
+                          "directory '%s' does not exist on this host", dir);
     }
     return 0;
 }
@@ -70,7 +69,7 @@ static int get_vm(struct cli *c, struct json_object **vm)
     struct json_object *args = client_args("vm", c->arg[0], NULL);
 
     put_bool(args, "xml", true);
-    return query_get(c, "vm show", args, vm, "look at the VM");
+    return query_get(c, "vm show", args, vm, "look up the VM");
 }
 
 /* Nothing is at work on it, and nobody wants it to run. */
@@ -98,8 +97,11 @@ static int wait_settled(struct cli *c, struct json_object **vm)
 
     while (rc == 0 && out_is_null(*vm, "node") && !is_off(*vm)) {
         if (client_now_ms() > until) {
-            return cli_refuse(c, RC_BUSY, "clusterctl explain vm says what it waits for",
-                              "VM '%s' neither runs nor is it off", c->arg[0]);
+            return cli_refuse(
+                c, RC_BUSY,
+                cli_format("see what the VM is waiting for: clusterctl explain vm %s", c->arg[0]).text,
+                "cannot back up VM '%s': timed out waiting for the VM to be either running or stopped",
+                c->arg[0]);
         }
         client_pause(c, POLL_MS);
         json_object_put(*vm);
@@ -107,9 +109,11 @@ static int wait_settled(struct cli *c, struct json_object **vm)
         rc = get_vm(c, vm);
     }
     if (rc == 0 && !out_is_null(*vm, "saved_state")) {
-        return cli_refuse(c, RC_REFUSED, "start it: a VM that runs can be backed up",
-                          "the memory of VM '%s' is saved, and its disks are worth little without it",
-                          c->arg[0]);
+        return cli_refuse(
+            c, RC_REFUSED,
+            cli_format("start the VM, then repeat the backup: clusterctl vm start %s", c->arg[0]).text,
+            "cannot back up VM '%s': the VM has a saved state, and its disks alone are not consistent",
+            c->arg[0]);
     }
     return rc;
 }
@@ -135,9 +139,12 @@ static void warn_of_place(struct cli *c, const char *dir, const char *volume)
     struct stat at, other;
 
     if (stat(dir, &at) == 0 && stat("/", &other) == 0 && at.st_dev == other.st_dev) {
-        cli_note(c, "'%s' is on the system disk of this host, and is lost with it", dir);
+        cli_note(c, "warning: '%s' is on this host's system disk; if that disk fails, the backup is lost",
+                 dir);
     } else if (stat(volume, &other) == 0 && at.st_dev == other.st_dev) {
-        cli_note(c, "'%s' is on the VM's own volume, and is lost with it", dir);
+        cli_note(
+            c, "warning: '%s' is on the same volume as the VM; if that volume fails, the backup is lost too",
+            dir);
     }
 }
 
@@ -149,10 +156,10 @@ static int refuse(struct cli *c, struct json_object *vm, const char *dir, const 
         return cli_fail(c, err, "cannot back up VM '%s'", c->arg[0]);
     }
     (void)snprintf(hint, sizeof hint,
-                   "mount the folder on %s as well, and there: clusterctl vm backup %s --to '%s'",
+                   "mount the backup directory on %s and run there: clusterctl vm backup %s --to '%s'",
                    out_text(vm, "node"), c->arg[0], dir);
-    return cli_refuse(c, RC_REFUSED, hint, "VM '%s' runs on node '%s', and is read there", c->arg[0],
-                      out_text(vm, "node"));
+    return cli_refuse(c, RC_REFUSED, hint, "cannot back up VM '%s' from this node: the VM runs on node '%s'",
+                      c->arg[0], out_text(vm, "node"));
 }
 
 static void print_backup(struct cli *c, struct json_object *result)
@@ -160,8 +167,8 @@ static void print_backup(struct cli *c, struct json_object *result)
     char when[64];
 
     tell_time(out_int(result, "time_ms"), when);
-    printf("%s: as it was at %s%s; '%s' on this host has %lld point%s\n", c->arg[0], when,
-           out_bool(result, "quiesced") ? ", with its file systems at rest" : "", out_text(result, "folder"),
+    printf("%s: backup as of %s complete%s; '%s' on this host holds %lld recovery point%s\n", c->arg[0], when,
+           out_bool(result, "quiesced") ? " (file systems quiesced)" : "", out_text(result, "folder"),
            (long long)out_int(result, "points"), out_int(result, "points") == 1 ? "" : "s");
 }
 
@@ -177,7 +184,8 @@ static int back_up(struct cli *c, struct json_object *volumes, const char *dir, 
                  ? volume_of(volumes, text_at(out_get(vm, "disks"), 0))
                  : NULL;
     if (rc == 0 && volume == NULL) {
-        rc = cli_refuse(c, RC_REFUSED, NULL, "VM '%s' has no disk on a volume", c->arg[0]);
+        rc = cli_refuse(c, RC_REFUSED, NULL,
+                        "cannot back up VM '%s': its first disk is not on a cluster volume", c->arg[0]);
     }
     if (rc == 0) {
         if (!*again) {
@@ -206,7 +214,8 @@ static int check_keep(struct cli *c)
 
     return n >= 1 && n <= KEEP_MAX && (end == NULL || *end == '\0')
                ? 0
-               : cli_refuse(c, RC_USAGE, NULL, "--keep takes a number of points, 1 to %d", KEEP_MAX);
+               : cli_refuse(c, RC_USAGE, NULL, "--keep must be a number of recovery points from 1 to %d",
+                            KEEP_MAX);
 }
 
 static int run_backup(struct cli *c)
@@ -217,12 +226,12 @@ static int run_backup(struct cli *c)
     int rc = check_keep(c);
 
     rc = rc != 0 ? rc : find_folder(c, cli_value(c, "to"), dir);
-    rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "look at the volumes");
+    rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "list the volumes");
     if (rc == 0) {
         do {
             rc = back_up(c, out_get(volumes, "volumes"), dir, &again);
             if (again) {
-                cli_note(c, "%s is started: its backup goes on once it runs", c->arg[0]);
+                cli_note(c, "%s: the VM is starting; the backup continues once it is running", c->arg[0]);
             }
         } while (again);
     }
@@ -238,13 +247,16 @@ static int choose(struct cli *c, struct json_object *backups, const char *dir, s
 
     if (out_length(backups) == 0) {
         return cli_refuse(c, RC_NOT_FOUND,
-                          "it is the folder that vm backup was given with --to, or one in it",
-                          "there is no backup in '%s'", dir);
+                          "specify the backup directory (the value of --to when the backup was made), or one "
+                          "of its subdirectories",
+                          "no backup found in '%s'", dir);
     }
     *found = json_object_array_get_idx(backups, 0);
     if (out_length(backups) > 1) {
-        (void)snprintf(hint, sizeof hint, "name one: clusterctl vm restore '%s'", out_text(*found, "folder"));
-        return cli_refuse(c, RC_USAGE, hint, "'%s' has backups of %zu VMs", dir, out_length(backups));
+        (void)snprintf(hint, sizeof hint,
+                       "specify the subdirectory of one VM, for example: clusterctl vm restore '%s'",
+                       out_text(*found, "folder"));
+        return cli_refuse(c, RC_USAGE, hint, "'%s' contains backups of %zu VMs", dir, out_length(backups));
     }
     return 0;
 }
@@ -255,8 +267,8 @@ static void print_list(struct json_object *backups)
     char when[64];
 
     table_cell(t, "VM");
-    table_cell(t, "POINT");
-    table_cell(t, "AT REST");
+    table_cell(t, "RECOVERY POINT");
+    table_cell(t, "QUIESCED");
     table_cell(t, "IMAGES");
     for (size_t i = 0; i < out_length(backups); i++) {
         struct json_object *o = json_object_array_get_idx(backups, i), *points = out_get(o, "points");
@@ -300,14 +312,18 @@ static int find_volume(struct cli *c, struct json_object *volumes, struct json_o
         return 0;
     }
     if (*volume != NULL) {
-        return cli_refuse(c, RC_REFUSED, "--volume NAME of one with files: clusterctl volume list",
-                          "volume '%s' has no files, and the disks come back as files",
+        return cli_refuse(c, RC_REFUSED,
+                          "choose a volume of type directory with --volume VOLUME; list the volumes: "
+                          "clusterctl volume list",
+                          "cannot restore to volume '%s': disks are restored as files, which needs a volume "
+                          "of type directory",
                           out_text(*volume, "name"));
     }
-    return name != NULL ? cli_refuse(c, RC_NOT_FOUND, "clusterctl volume list shows them",
-                                     "there is no volume '%s'", name)
-                        : cli_refuse(c, RC_USAGE, "--volume NAME says where the disks are to come",
-                                     "this cluster does not have the volume that the VM was on");
+    return name != NULL
+               ? cli_refuse(c, RC_NOT_FOUND, "list the volumes: clusterctl volume list",
+                            "volume '%s' does not exist", name)
+               : cli_refuse(c, RC_USAGE, "choose a volume for the restored disks with --volume VOLUME",
+                            "the VM's original volume does not exist in this cluster");
 }
 
 /* The files of a VM that the cluster does not take are nobody's. */
@@ -344,11 +360,11 @@ static void print_restore(const char *name, struct json_object *point, bool copy
         printf("%s: %s\n", name, text_at(said, i));
     }
     if (copy) {
-        printf("%s: it is another VM than the one that is here: its network cards have new addresses, and no "
-               "link before you say so with clusterctl vm edit\n",
-               name);
+        printf("%s: restored as a copy of an existing VM, with new MAC addresses and disconnected network "
+               "interfaces; to connect them: clusterctl vm edit %s\n",
+               name, name);
     }
-    printf("%s: is back as it was at %s, and off: clusterctl vm start %s\n", name, when, name);
+    printf("%s: restored as of %s, not started; to start the VM: clusterctl vm start %s\n", name, when, name);
 }
 
 static int restore(struct cli *c, struct json_object *backup, struct json_object *point,
@@ -363,8 +379,8 @@ static int restore(struct cli *c, struct json_object *backup, struct json_object
 
     if (has_vm(c, name)) {
         return cli_refuse(c, RC_REFUSED,
-                          "--name NEW brings the backup back beside it; or remove that one first",
-                          "this cluster has a VM '%s'", name);
+                          "restore under another name with --name NAME, or remove the existing VM first",
+                          "VM '%s' already exists in this cluster", name);
     }
     request = client_args("folder", out_text(backup, "folder"), "name", name, "volume",
                           out_text(volume, "path"), NULL);
@@ -401,7 +417,7 @@ static int run_restore(struct cli *c)
     }
     request = client_args("dir", dir, NULL);
     rc = replicas_call("backups", request, LOOK_MS, &found, &err);
-    rc = rc != 0 ? cli_fail(c, &err, "cannot look for backups") : 0;
+    rc = rc != 0 ? cli_fail(c, &err, "cannot search for backups") : 0;
     if (rc == 0 && cli_flag(c, "list")) {
         if (!output_document(c, found, NULL)) {
             print_list(out_get(found, "backups"));
@@ -410,9 +426,10 @@ static int run_restore(struct cli *c)
     }
     rc = rc != 0 ? rc : choose(c, out_get(found, "backups"), dir, &backup);
     if (rc == 0) {
-        rc = arrival_point(c, backup, "backup", "clusterctl vm restore --list shows all of them", &point);
+        rc = arrival_point(c, backup, "backup", "list the recovery points: clusterctl vm restore DIR --list",
+                           &point);
     }
-    rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "look at the volumes");
+    rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "list the volumes");
     rc = rc != 0 ? rc : find_volume(c, out_get(volumes, "volumes"), backup, &volume);
     return rc != 0 ? rc : restore(c, backup, point, volume);
 }

@@ -38,10 +38,10 @@ static int run_create(struct cli *c)
     n = absent(out_get(q, "members"), names, sizeof names);
     if (strcmp(out_text(q, "role"), "empty") == 0) {
         rc = n > 0 ? cli_confirm(c,
-                                 "An empty cluster is created without %s, which must not hold a cluster that "
-                                 "you want to keep.",
+                                 "This creates an empty cluster without the absent nodes (%s). Make sure "
+                                 "that they hold no cluster configuration that you want to keep.",
                                  names)
-                   : cli_confirm(c, "An empty cluster is created.");
+                   : cli_confirm(c, "This creates an empty cluster.");
     }
     json_object_put(q);
     if (rc == 0) {
@@ -51,7 +51,8 @@ static int run_create(struct cli *c)
         return rc;
     }
     if (!output_document(c, q, NULL)) {
-        printf("created, empty, on %" PRId64 " of %zu nodes; the others are taken in when they come\n",
+        printf("created an empty cluster on %" PRId64
+               " of %zu nodes; the other nodes join when they come online\n",
                out_int(q, "votes"), out_length(out_get(q, "members")));
     }
     json_object_put(q);

@@ -58,12 +58,15 @@ static int write_file(struct cli *c, const char *path, const char *text)
 static int check_state(struct cli *c, struct json_object *quorum)
 {
     if (out_int(quorum, "index") == 0) {
-        return cli_refuse(c, RC_REFUSED, "run it on a node that has it",
-                          "this node does not have the cluster's state");
+        return cli_refuse(
+            c, RC_REFUSED, "run the command on a node that has joined the cluster",
+            "cannot export the configuration: this node has not received the cluster state yet");
     }
     if (!out_bool(quorum, "quorate")) {
-        cli_note(c, "no quorum: this is what this node knew at %s, and may be out of date",
-                 out_when(out_text(quorum, "time")));
+        cli_note(
+            c,
+            "warning: this node has no quorum; the exported configuration is from %s and may be out of date",
+            out_when(out_text(quorum, "time")));
     }
     return 0;
 }
@@ -74,9 +77,8 @@ static void advise_mode(const struct cli *c)
     struct stat st;
 
     if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & 077) != 0) {
-        cli_note(c, "hint: it has the passwords of the fence devices, and others may read that file: chmod "
-                    "600 it, or use "
-                    "--output");
+        cli_note(c, "hint: the output contains fence device passwords and other users can read the file; run "
+                    "chmod 600 on it, or use --output");
     }
 }
 
@@ -135,9 +137,10 @@ static void print_remark(struct json_object *remark)
 /* What they mean stands above them; standard output has the document. */
 static void print_remarks(struct json_object *remarks)
 {
-    static const char *const heads[][2] = {{"to do", "to do before it is applied:"},
-                                           {"left out", "not in the document:"},
-                                           {"differs", "in the document, but different from now on:"}};
+    static const char *const heads[][2] = {
+        {"to do", "to do before you apply the configuration:"},
+        {"left out", "not imported:"},
+        {"differs", "imported, but behaves differently than in Pacemaker:"}};
 
     for (size_t kind = 0; kind < sizeof heads / sizeof *heads; kind++) {
         bool begun = false;
@@ -185,7 +188,7 @@ static int run_check(struct cli *c)
     }
     document = client_args("valid", c->arg[0], NULL);
     if (!output_document(c, document, NULL)) {
-        printf("%s: a right configuration: %d volumes, %d fence devices, %d VMs, %d rules\n", c->arg[0],
+        printf("%s: valid configuration: %d volumes, %d fence devices, %d VMs, %d rules\n", c->arg[0],
                json_object_object_length(out_get(model, "volumes")),
                json_object_object_length(out_get(model, "fences")),
                json_object_object_length(out_get(model, "vms")),
@@ -240,7 +243,7 @@ static void print_change(const struct change *x)
         printf("    warning: %s\n", text_at(x->stale, i));
     }
     if (x->refusal[0] != '\0') {
-        printf("    cannot be done: %s\n", x->refusal);
+        printf("    cannot be applied: %s\n", x->refusal);
     }
 }
 
@@ -274,7 +277,7 @@ static void print_diff(const struct cli *c, const struct changes *d)
             print_change(&d->v[i]);
         }
         if (d->n == 0) {
-            printf("no difference\n");
+            printf("no differences\n");
         }
     }
 }
@@ -316,7 +319,7 @@ static void add_removals(struct json_object *list, const struct changes *d, cons
         char what[300];
 
         if (x->sign == '-' && x->anew == anew && (object == NULL || strcmp(x->object, object) == 0)) {
-            (void)snprintf(what, sizeof what, "%s %s%s", x->object, name, anew ? " (and adds it anew)" : "");
+            (void)snprintf(what, sizeof what, "%s %s%s", x->object, name, anew ? " (and adds it again)" : "");
             append_text(list, what);
         }
     }
@@ -368,7 +371,8 @@ static int apply(struct cli *c, struct changes *d)
         }
     }
     if (rc != 0) {
-        cli_note(c, "%u of %u changes were made; apply it again to go on", done - 1, d->n);
+        cli_note(c, "%u of %u changes were applied; fix the error and apply the file again to continue",
+                 done - 1, d->n);
     }
     rc = batch_finish(&b, true, changes_document(d));
     batch_fini(&b);

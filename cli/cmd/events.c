@@ -69,7 +69,7 @@ static struct json_object *collect(struct cli *c, struct json_object *args, bool
         json_object_put(page);
     } while (*rc == 0 && more > 1 && n < (all ? EVENTS_MAX : PAGE));
     if (more > 1) {
-        cli_note(c, "older events are left out%s", all ? "" : ": --since T shows more");
+        cli_note(c, "older events are not shown%s", all ? "" : "; use --since TIME to see more");
     }
     while (n-- > 0) {
         append_json(list, json_object_get(json_object_array_get_idx(newest_first, n)));
@@ -137,8 +137,8 @@ static int run_recoveries(struct cli *c, int64_t since)
     int rc;
 
     if (cli_flag(c, "follow") || cli_flag(c, "search")) {
-        return cli_refuse(c, RC_USAGE, "--since, --node and --vm choose among them",
-                          "--recoveries excludes --follow and --search");
+        return cli_refuse(c, RC_USAGE, "filter recoveries with --since, --node or --vm",
+                          "--recoveries cannot be combined with --follow or --search");
     }
     document = recoveries_ask(c, since, cli_value(c, "node"), cli_value(c, "vm"), &rc);
     if (document != NULL && !output_document(c, document, NULL)) {
@@ -158,11 +158,11 @@ static int run_events(struct cli *c)
     int rc = 0;
 
     if (since != NULL && !query_time(since, &ms)) {
-        return cli_refuse(c, RC_USAGE, QUERY_TIME_HELP, "'%s' is no time", since);
+        return cli_refuse(c, RC_USAGE, QUERY_TIME_HELP, "'%s' is not a valid time", since);
     }
     if (c->xml && cli_flag(c, "follow")) {
-        return cli_refuse(c, RC_USAGE, "--json prints one object a line",
-                          "--xml and --follow exclude each other");
+        return cli_refuse(c, RC_USAGE, "use --json, which prints one object per line",
+                          "--xml cannot be combined with --follow");
     }
     put_int(args, "since_ms", ms);
     if (cli_flag(c, "recoveries")) {

@@ -11,6 +11,7 @@
 #include "received.h"
 #include "switch.h"
 #include "wait.h"
+#include "common/units.h"
 
 #define ALIVE_MS 600000 /* a site that has sent something since may be alive */
 
@@ -66,11 +67,11 @@ static void say_lost(struct json_object *replica, int64_t point_ms, int64_t newe
         return;
     }
     if (since == point_ms) {
-        (void)snprintf(out, size, " (%s when it was last heard, %lld s ago)", out_bytes(pending),
-                       (long long)(now_ms() - heard) / 1000);
+        (void)snprintf(out, size, " (%s at the last contact, %s ago)", out_bytes(pending),
+                       duration_text(now_ms() - heard).text);
     } else if (since > 0 && heard > since) { /* that has come since; it will have gone on so */
         (void)snprintf(
-            out, size, " (about %s, if it has gone on as before)",
+            out, size, " (about %s at the previous write rate)",
             out_bytes((int64_t)((double)pending / (double)(heard - since) * (double)(now_ms() - point_ms))));
     }
 }
@@ -81,26 +82,25 @@ static int confirm(struct failover *f, struct json_object *replica, struct json_
     struct json_object *points = out_get(replica, "points");
     int64_t newest = out_int(json_object_array_get_idx(points, out_length(points) - 1), "time_ms");
     int64_t lost = now_ms() - out_int(point, "time_ms");
-    char when[64], bytes[100], alive[80] = "", text[640];
+    char when[64], bytes[100], alive[100] = "", text[640];
     int rc;
 
     if (now_ms() - newest < ALIVE_MS) {
-        (void)snprintf(alive, sizeof alive, "; that site was still there %lld s ago, so look there",
-                       (long long)(now_ms() - newest) / 1000);
+        (void)snprintf(alive, sizeof alive, " That site was still sending data %s ago and may be up.",
+                       duration_text(now_ms() - newest).text);
     }
     moment(out_int(point, "time_ms"), when, sizeof when);
     say_lost(replica, out_int(point, "time_ms"), newest, bytes, sizeof bytes);
     (void)snprintf(
         text, sizeof text,
-        "VM '%s' goes on here as it was at %s: what it has written in the %lld min %lld s since is lost%s. "
-        "It must be off at site '%s', and stay so%s.",
-        out_text(replica, "vm"), when, (long long)(lost / 60000), (long long)(lost / 1000 % 60), bytes,
-        out_text(replica, "site"), alive);
+        "VM '%s' will be recovered at this site as of %s. Data written in the %s since then is lost%s. "
+        "The VM must be off at site '%s' and stay off.%s",
+        out_text(replica, "vm"), when, duration_text(lost).text, bytes, out_text(replica, "site"), alive);
     if (f->vouched || cli_flag(f->c, "unplanned")) {
         cli_note(f->c, "%s", text);
         return 0;
     }
-    rc = cli_confirm(f->c, "%s%s", text, f->all ? " So do all the others." : "");
+    rc = cli_confirm(f->c, "%s%s", text, f->all ? " The same applies to all remaining VMs." : "");
     f->vouched = rc == 0;
     return rc;
 }
@@ -127,7 +127,7 @@ static int agree(struct failover *f, struct json_object *replica, struct json_ob
         if (rc != 0 || got->wish != 0) {
             return rc;
         }
-        cli_note(f->c, "%s: site '%s' does not answer", out_text(replica, "vm"), out_text(replica, "site"));
+        cli_note(f->c, "%s: site '%s' is not responding", out_text(replica, "vm"), out_text(replica, "site"));
     }
     return confirm(f, replica, point);
 }
@@ -141,10 +141,11 @@ static int make_room(struct cli *c, const char *name, struct json_object *old)
     if (old == NULL) {
         return 0;
     }
-    rc = query_get(c, "vm remove", client_args("vm", name, NULL), &result, "make room for the VM");
+    rc = query_get(c, "vm remove", client_args("vm", name, NULL), &result,
+                   "remove the VM's old definition from this cluster");
     json_object_put(result);
     if (rc == 0) {
-        cli_note(c, "%s: its disks of before stay here, delete them when it is well: %s", name,
+        cli_note(c, "%s: the VM's old disks were kept; delete them after you have checked the VM: %s", name,
                  out_join(out_get(old, "disks")));
     }
     return rc;
@@ -180,13 +181,14 @@ static int take_over(struct cli *c, struct json_object *replica, struct json_obj
                                  *answer = NULL, *settings = NULL;
     const char *name = out_text(replica, "vm");
     struct err err = ERR_INIT;
-    int rc = query_option_pairs(c, "network", "networks", "write OLD=NEW: --network br0=lan", args);
+    int rc = query_option_pairs(c, "network", "networks",
+                                "use the form OLD=NEW, for example --network br0=lan", args);
     bool taken;
 
     hold_on(true);
     put_int(args, "wish", got->wish);
     if (rc == 0 && switch_call(c, "take-over", args, &answer, &err) != 0) {
-        rc = cli_fail(c, &err, "cannot take VM '%s' over", name);
+        rc = cli_fail(c, &err, "cannot take over VM '%s'", name);
     }
     taken = rc == 0;
     if (got->wish != 0) {
@@ -209,8 +211,12 @@ static int check_old(struct cli *c, const char *name, struct json_object *old)
     if (old == NULL || is_away(old)) {
         return 0;
     }
-    return cli_refuse(c, RC_REFUSED, "remove that one first, or give it another name there",
-                      "this cluster has a VM '%s' of its own", name);
+    return cli_refuse(
+        c, RC_REFUSED,
+        cli_format("remove the local VM first (clusterctl vm remove %s), or rename the VM at the other site",
+                   name)
+            .text,
+        "this cluster already has a different VM named '%s'", name);
 }
 
 /* The VM becomes this cluster's. *start: it is to run. */
@@ -224,15 +230,16 @@ static int bring(struct failover *f, const char *name, bool *start)
     hold_on(false);
     old = rc == 0 ? arrival_show(c, name) : NULL;
     if (rc == 0 && is_from(old, out_text(replica, "folder")) && is_away(old)) {
-        rc = cli_refuse(c, RC_REFUSED, "clusterctl replica list says `receiving` once it is",
-                        "site '%s' has VM '%s', and does not send it here again yet",
+        rc = cli_refuse(c, RC_REFUSED,
+                        "wait until the replica's state is 'receiving': clusterctl replica list",
+                        "site '%s' has taken over VM '%s' and is not replicating it back to this site yet",
                         out_text(replica, "site"), name);
     }
     if (rc == 0 && !is_from(old, out_text(replica, "folder"))) {
         rc = check_old(c, name, old);
         rc = rc != 0 ? rc : agree(f, replica, point, &got);
         if (rc == 0 && cli_flag(c, "dry-run")) {
-            cli_note(c, "%s: nothing here speaks against it", name);
+            cli_note(c, "%s: dry run passed; the VM can move to this site", name);
         } else {
             rc = rc != 0 ? rc : take_over(c, replica, point, &got, old);
         }
@@ -242,7 +249,8 @@ static int bring(struct failover *f, const char *name, bool *start)
     *start = rc == 0 && !cli_flag(c, "no-start") && !cli_flag(c, "dry-run") &&
              (got.ran || (!f->all && !cli_flag(c, "live")));
     if (rc == 0 && !got.ran && cli_flag(c, "live")) {
-        cli_note(c, "%s: was off, and stays so: clusterctl vm start %s", name, name);
+        cli_note(c, "%s: the VM was stopped and stays stopped; to start it: clusterctl vm start %s", name,
+                 name);
     }
     json_object_put(old);
     json_object_put(replica);
@@ -303,7 +311,7 @@ static int list_all(struct cli *c, struct json_object **list)
 {
     struct json_object *sites = NULL, *received;
     const char *from = cli_value(c, "from"), *site = NULL;
-    int rc = query_get(c, "site list", NULL, &sites, "look at the sites");
+    int rc = query_get(c, "site list", NULL, &sites, "list the sites");
 
     *list = json_object_new_array();
     received = rc == 0 ? replicas_look(NULL, out_get(sites, "sites")) : NULL;
@@ -315,8 +323,8 @@ static int list_all(struct cli *c, struct json_object **list)
             continue;
         }
         if (site != NULL && strcmp(site, out_text(o, "site")) != 0) {
-            rc = cli_refuse(c, RC_USAGE, "--from SITE says which", "'%s' and '%s' both have VMs here", site,
-                            out_text(o, "site"));
+            rc = cli_refuse(c, RC_USAGE, "choose the site with --from SITE",
+                            "sites '%s' and '%s' both replicate VMs to this site", site, out_text(o, "site"));
         }
         site = out_text(o, "site");
         append_json(*list, json_object_get(o));
@@ -344,7 +352,7 @@ static int bring_all(struct failover *f)
         f->rc = f->rc != 0 ? f->rc : one;
     }
     if (rc == 0 && out_length(list) == 0) {
-        cli_note(f->c, "there is no replica that could be started here");
+        cli_note(f->c, "this site has no replicas to fail over");
     }
     if (rc != 0) {
         return rc;
@@ -376,11 +384,14 @@ static int start(struct failover *f, const char *name)
         return rc;
     }
     if (rc == 0) {
-        cli_note(c, "%s: goes on here with its memory; it stood still for %.1f s", name,
+        cli_note(c, "%s: resumed at this site with its memory; downtime %.1f s", name,
                  (double)(now_ms() - f->still_ms) / 1e3);
     } else if (is_unfit(c, name)) {
-        cli_note(c, "%s: its memory cannot be restored here: it boots, as after a power failure", name);
-        rc = arrival_run(c, "vm stop", "discard the memory of VM", name, true);
+        cli_note(
+            c,
+            "%s: the saved state cannot be restored at this site, so the VM boots as after a power failure",
+            name);
+        rc = arrival_run(c, "vm stop", "discard the saved state of VM", name, true);
         rc = rc != 0 ? rc : arrival_run(c, "vm start", "start VM", name, false);
     }
     return rc;
@@ -393,11 +404,14 @@ static int run_failover(struct cli *c)
     int rc;
 
     if (cli_flag(c, "dry-run") && !cli_flag(c, "live")) {
-        return cli_refuse(c, RC_USAGE, NULL, "--dry-run goes with --live: it tells whether the memory fits");
+        return cli_refuse(
+            c, RC_USAGE, NULL,
+            "--dry-run requires --live: it checks whether this site can restore the VM's memory");
     }
     if (f.all == (c->args > 0)) {
         return cli_refuse(c, RC_USAGE, NULL,
-                          f.all ? "'%s' takes a VM or --all, not both" : "'%s' needs a VM, or --all",
+                          f.all ? "'%s' takes a VM name or --all, not both"
+                                : "'%s' requires a VM name or --all",
                           c->command->name);
     }
     if (!f.all) {

@@ -79,8 +79,8 @@ static int check(struct cli *c, struct json_object *pairs)
             cli_note(c, "%s%s%s%s", e->msg, e->hint[0] ? " (" : "", e->hint, e->hint[0] ? ")" : "");
         }
     } else if (err.rc == RC_NOT_FOUND) { /* the nodes may have it */
-        fence_agent_suggest(name, &err);
-        cli_note(c, "%s, so its parameters are not checked (%s)", err.msg, err.hint);
+        (void)fence_agent_suggest(name, &err);
+        cli_note(c, "%s, so the agent's parameters were not checked (%s)", err.msg, err.hint);
     }
     if (wrong.n > 0) {
         rc = cli_fail_errs(c, &wrong, "cannot add fence device '%.64s'", c->arg[0]);
@@ -96,26 +96,24 @@ static void tell_reach(struct cli *c, struct json_object *pairs)
     size_t name_len;
 
     if (kind == FENCE_KEYS) {
-        cli_note(
-            c,
-            "%s takes a lost node's right to write to these disks away, and leaves its power on: only VMs "
-            "with "
-            "all their files there start elsewhere, after no_quorum_timeout_ms. For all others add a device "
-            "that switches the power, with another --level",
-            c->arg[0]);
+        cli_note(c,
+                 "%s only revokes a lost node's write access to these disks; it does not power the node off. "
+                 "Only VMs stored entirely on these disks are restarted elsewhere, after "
+                 "no_quorum_timeout_ms. For all other VMs, add a power fence device with a different --level",
+                 c->arg[0]);
     } else if (kind == FENCE_FABRIC) {
         cli_note(c,
-                 "%s leaves a lost node's power on, and which disks it cuts off is not known: no VM starts "
-                 "elsewhere "
-                 "by that alone. Add a device that switches the power, with another --level",
+                 "%s does not power a lost node off, and clusterd cannot verify which disks it blocks. This "
+                 "device alone never allows a VM to restart elsewhere. Add a power fence device with a "
+                 "different --level",
                  c->arg[0]);
     }
     for (size_t len; kind == FENCE_KEYS && *devices != '\0'; devices += len + (devices[len] == ',')) {
         len = strcspn(devices, ",");
         if (fence_disk_name(devices, len, &name_len) == NULL) {
             cli_note(c,
-                     "'%.*s' may be another disk on each host, so no VM is freed by it: name it "
-                     "/dev/disk/by-id/wwn-0x… (ls -l /dev/disk/by-id)",
+                     "'%.*s' may refer to a different disk on each host, so fencing it does not allow any VM "
+                     "to restart. Use its /dev/disk/by-id/wwn-0x… path instead (ls -l /dev/disk/by-id)",
                      (int)len, devices);
         }
     }
@@ -131,14 +129,16 @@ static void try_out(struct cli *c)
     (void)batch_send(&b, "fence test", c->arg[0], client_args("fence", c->arg[0], NULL));
     if (batch_finish(&b, false, NULL) != 0) {
         cli_note(c,
-                 "%s cannot fence anything yet; add it again with --replace, or mend the device and try: "
-                 "clusterctl fence test %s",
+                 "%s was added but cannot fence yet. Correct its parameters (repeat the command with "
+                 "--replace) or repair the device, then run: clusterctl fence test %s",
                  c->arg[0], c->arg[0]);
     } else if ((took_ms = client_now_ms() - begin_ms) > SLOW_MS) {
-        cli_note(c, "%s took %" PRId64 " s to answer, and the VMs of a lost node wait for several answers%s",
+        cli_note(c,
+                 "%s took %" PRId64
+                 " s to respond; fencing needs several requests, so a slow device delays failover%s",
                  c->arg[0], took_ms / 1000,
                  strcmp(cli_value(c, "agent"), "fence_ipmilan") == 0
-                     ? "; with cipher=3 many BMCs are faster (--replace)"
+                     ? ". Many BMCs respond faster with cipher=3 (repeat the command with --replace)"
                      : "");
     }
     batch_fini(&b);
@@ -177,7 +177,7 @@ static int run_add(struct cli *c)
         AUTO_JSON struct json_object *document = client_args("fence", c->arg[0], NULL);
 
         if (!output_document(c, document, NULL) && c->no_wait) {
-            printf("%s: added; try it: clusterctl fence test %s\n", c->arg[0], c->arg[0]);
+            printf("%s: added; to test it: clusterctl fence test %s\n", c->arg[0], c->arg[0]);
         } else if (!c->json && !c->xml) {
             printf("%s: added\n", c->arg[0]);
             try_out(c);
@@ -201,7 +201,8 @@ static int run_test(struct cli *c)
 static int run_remove(struct cli *c)
 {
     int rc = cli_confirm(
-        c, "Fence device '%s' and its parameters are forgotten; a node without one cannot be fenced.",
+        c,
+        "This removes fence device '%s' and its parameters. A node without a fence device cannot be fenced.",
         c->arg[0]);
     char what[128];
 

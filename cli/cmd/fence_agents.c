@@ -22,7 +22,7 @@ static int run_agents(struct cli *c)
             printf("%s\n", out_clean(text_at(agents, i)));
         }
         if (out_length(agents) == 0) {
-            cli_note(c, "this host has no fence agents: install the package fence-agents");
+            cli_note(c, "no fence agents are installed on this host: install the package fence-agents");
         }
     }
     json_object_put(document);
@@ -49,9 +49,9 @@ static const char *values(struct json_object *parameter)
 
     return out_length(out_get(parameter, "choices")) > 0 ? out_join(out_get(parameter, "choices"))
            : strcmp(type, "boolean") == 0                ? "1 or 0"
-           : strcmp(type, "integer") == 0                ? "a number"
+           : strcmp(type, "integer") == 0                ? "number"
            : strcmp(type, "second") == 0                 ? "seconds"
-                                                         : "a text";
+                                                         : "text";
 }
 
 static void print_agent(struct json_object *agent)
@@ -61,21 +61,21 @@ static void print_agent(struct json_object *agent)
 
     printf("%s: %s\n\n", out_text(agent, "agent"), out_clean(out_text(agent, "summary")));
     table_cell(t, "PARAMETER");
-    table_cell(t, "VALUE");
+    table_cell(t, "TYPE");
     table_cell(t, "DEFAULT");
-    table_cell(t, "MEANING");
+    table_cell(t, "DESCRIPTION");
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *p = json_object_array_get_idx(list, i);
 
         if (!is_noise(p)) {
             table_cell(t, "%s", out_clean(out_text(p, "name")));
             table_cell(t, "%s", out_clean(values(p)));
-            table_cell(t, "%s", out_bool(p, "required") ? "(needed)" : out_clean(out_text(p, "default")));
+            table_cell(t, "%s", out_bool(p, "required") ? "(required)" : out_clean(out_text(p, "default")));
             table_cell(t, "%s", out_clean(out_text(p, "summary")));
         }
     }
     table_print(t, 0);
-    printf("\nadd a device: clusterctl fence add NAME --agent %s --nodes NODE PARAMETER=VALUE…\n",
+    printf("\nto add a device: clusterctl fence add NAME --agent %s --nodes NODE PARAMETER=VALUE…\n",
            out_text(agent, "agent"));
 }
 
@@ -85,8 +85,8 @@ static int run_describe(struct cli *c)
     struct json_object *agent = fence_agent_ask(c->arg[0], &err);
 
     if (agent == NULL) {
-        fence_agent_suggest(c->arg[0], &err);
-        return cli_fail(c, &err, "cannot describe it");
+        (void)fence_agent_suggest(c->arg[0], &err);
+        return cli_fail(c, &err, "cannot describe fence agent '%.64s'", c->arg[0]);
     }
     if (!output_document(c, agent, "agent")) {
         print_agent(agent);

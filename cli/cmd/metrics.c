@@ -16,7 +16,7 @@ static struct json_object *up_family(bool up)
 {
     struct json_object *f =
         client_args("name", "clusterd_up", "type", "gauge", "help",
-                    "Whether clusterd answers on this node. If not, this is all that the node tells.", NULL);
+                    "Whether clusterd responds on this node. If 0, the node reports no other metrics.", NULL);
     struct json_object *sample = json_object_new_object(), *samples = json_object_new_array();
 
     put_json(sample, "labels", json_object_new_object());

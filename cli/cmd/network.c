@@ -21,7 +21,7 @@ static const char *names(struct json_object *nodes, bool there, char *out, size_
         if (has == there) {
             len += (size_t)snprintf(out + len, size - len, "%s%s%s", len > 0 ? ", " : "", out_text(o, "name"),
                                     strcmp(state, "down") == 0      ? " (down)"
-                                    : strcmp(state, "unknown") == 0 ? " (not known yet)"
+                                    : strcmp(state, "unknown") == 0 ? " (not reported yet)"
                                                                     : "");
         }
     }
@@ -71,7 +71,7 @@ static int run_add(struct cli *c)
 
     return rc != 0 ? rc
                    : query_change(c, "network add", STEAL(args), "network", NULL,
-                                  "is known; which nodes have it: clusterctl network list");
+                                  "added; to see which nodes have this network: clusterctl network list");
 }
 
 static int run_remove(struct cli *c)

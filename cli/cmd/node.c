@@ -6,6 +6,7 @@
 #include "plan_text.h"
 #include "query.h"
 #include "wait.h"
+#include "common/units.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,11 +22,11 @@ static void print_node(struct json_object *n)
     printf("node %s (id %" PRId64 ")\n", out_text(n, "name"), out_int(n, "id"));
     printf("  state        %s%s%s, %s\n", colour(state_colour(out_text(n, "state"))), out_text(n, "state"),
            colour(COLOUR_NONE), out_text(n, "mode"));
-    printf("  memory       %" PRId64 " of %" PRId64 " MiB used by VMs\n", out_int(n, "memory_used_mib"),
-           out_int(n, "memory_mib"));
-    printf("  cpus         %" PRId64 "\n", out_int(n, "cpus"));
+    printf("  memory       %s of %s used by VMs\n", mib_text((uint64_t)out_int(n, "memory_used_mib")).text,
+           mib_text((uint64_t)out_int(n, "memory_mib")).text);
+    printf("  CPUs         %" PRId64 "\n", out_int(n, "cpus"));
     printf("  VMs          %s\n", out_join(out_get(n, "vm_names")));
-    printf("  fenced by    %s\n", out_join(out_get(n, "fences")));
+    printf("  fencing      %s\n", out_join(out_get(n, "fences")));
     if (!out_is_null(n, "operation")) {
         printf("  operation    %s\n", out_text(n, "operation"));
     }
@@ -48,7 +49,7 @@ static int run_show(struct cli *c)
 static int exclusive(struct cli *c, const char *a, const char *b)
 {
     if (cli_flag(c, a) && cli_flag(c, b)) {
-        return cli_refuse(c, RC_USAGE, NULL, "--%s and --%s exclude each other", a, b);
+        return cli_refuse(c, RC_USAGE, NULL, "--%s cannot be combined with --%s", a, b);
     }
     return 0;
 }
@@ -116,7 +117,7 @@ static int run_resume(struct cli *c)
         rc = batch_send(&b, "node resume", c->arg[i],
                         client_args("node", c->arg[i], "failback", cli_value(c, "failback"), NULL));
         if (rc == 0 && !c->json && !c->xml) {
-            printf("%s: active, takes VMs again\n", c->arg[i]);
+            printf("%s: active, accepts VMs again\n", c->arg[i]);
         }
     }
     rc = batch_finish(&b, c->args > 1, NULL);
@@ -171,8 +172,8 @@ static int run_add(struct cli *c)
     batch_fini(&b);
     if (rc == 0) {
         cli_note(c,
-                 "%s: copy /etc/corosync/corosync.conf and /etc/corosync/authkey from here to it, then "
-                 "restart corosync there, and start clusterd",
+                 "%s: next, copy /etc/corosync/corosync.conf and /etc/corosync/authkey from this node to the "
+                 "new node, then restart corosync and start clusterd on the new node",
                  c->arg[0]);
     }
     return rc;
@@ -180,15 +181,16 @@ static int run_add(struct cli *c)
 
 static int run_remove(struct cli *c)
 {
-    int rc = cli_confirm(c, "Node '%s' leaves the cluster for good.", c->arg[0]);
+    int rc = cli_confirm(c, "This permanently removes node '%s' from the cluster.", c->arg[0]);
 
     return rc != 0 ? rc : one(c, "node remove", "remove node", client_args("node", c->arg[0], NULL));
 }
 
 static int run_fence(struct cli *c)
 {
-    int rc = cli_confirm(c, "Node '%s' is switched off at once; its VMs crash, and start on other nodes.",
-                         c->arg[0]);
+    int rc = cli_confirm(
+        c, "This powers off node '%s' immediately. Its VMs crash and are restarted on other nodes.",
+        c->arg[0]);
 
     return rc != 0 ? rc : one(c, "node fence", "fence node", client_args("node", c->arg[0], NULL));
 }
@@ -196,18 +198,18 @@ static int run_fence(struct cli *c)
 static int run_confirm(struct cli *c)
 {
     struct json_object *args = client_args("node", c->arg[0], NULL);
-    int rc = cli_confirm(
-        c,
-        "You confirm that node '%s' is powered off: its VMs start on other nodes. If it still runs, they "
-        "run twice and their disks are destroyed.",
-        c->arg[0]);
+    int rc =
+        cli_confirm(c,
+                    "You confirm that node '%s' is powered off, and its VMs are restarted on other nodes. If "
+                    "the node is still running, the VMs run twice and their disks are corrupted.",
+                    c->arg[0]);
 
     put_bool(args, "force", cli_flag(c, "force"));
     if (rc != 0) {
         json_object_put(args);
         return rc;
     }
-    return one(c, "node confirm-down", "confirm the loss of node", args);
+    return one(c, "node confirm-down", "confirm the power-off of node", args);
 }
 
 const struct cli_handler cmd_node[] = {

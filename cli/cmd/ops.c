@@ -53,7 +53,7 @@ static int run_wait(struct cli *c)
     int rc;
 
     if (all == (c->args > 0)) {
-        return cli_refuse(c, RC_USAGE, NULL, "'%s' takes operations, or --all", c->command->name);
+        return cli_refuse(c, RC_USAGE, NULL, "'%s' requires either operation IDs or --all", c->command->name);
     }
     batch_init(&b, c, "wait for operation");
     rc = all ? add_all(c, &b) : 0;
@@ -84,8 +84,9 @@ static int run_cancel(struct cli *c)
     (void)snprintf(what, sizeof what, "cancel operation '%.32s'", c->arg[0]);
     rc = query_get(c, "ops cancel", client_args("op", c->arg[0], NULL), &result, what);
     if (rc == 0 && !output_document(c, result, NULL)) {
-        printf("operation %s: it ends as soon as that is safe (clusterctl ops wait %s)\n", c->arg[0],
-               c->arg[0]);
+        printf("operation %s: cancellation requested; it stops as soon as that is safe (clusterctl ops wait "
+               "%s)\n",
+               c->arg[0], c->arg[0]);
         if (!out_is_null(out_get(result, "operation"), "cancelling")) {
             printf("operation %s: %s\n", c->arg[0], out_text(out_get(result, "operation"), "cancelling"));
         }

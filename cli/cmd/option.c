@@ -15,14 +15,15 @@ static void print_list(struct json_object *document)
     table_cell(t, "OPTION");
     table_cell(t, "VALUE");
     table_cell(t, "DEFAULT");
-    table_cell(t, "MEANING");
+    table_cell(t, "DESCRIPTION");
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
+        const char *key = out_text(o, "key");
         bool same = strcmp(out_text(o, "value"), out_text(o, "default")) == 0;
 
-        table_cell(t, "%s", out_text(o, "key"));
-        table_cell(t, "%s", out_text(o, "value"));
-        table_cell(t, "%s", same ? "" : out_text(o, "default"));
+        table_cell(t, "%s", key);
+        table_cell(t, "%s", out_setting(key, out_text(o, "value")));
+        table_cell(t, "%s", same ? "" : out_setting(key, out_text(o, "default")));
         if (out_is_null(o, "choices")) {
             table_cell(t, "%s", out_text(o, "help"));
         } else {

@@ -28,7 +28,7 @@ static void print_members(struct json_object *list)
         table_cell(t, "%s", out_bool(o, "present") ? "yes" : "no");
         table_cell(t, "%s",
                    out_bool(o, "catching_up") ? "catching up"
-                   : out_bool(o, "cut_off")   ? "cut off, and alive: it writes to the witness"
+                   : out_bool(o, "cut_off")   ? "partitioned but alive (still writes to the witness)"
                                               : "");
     }
     table_print(t, 0);
@@ -37,12 +37,12 @@ static void print_members(struct json_object *list)
 static void print_quorum(struct json_object *q)
 {
     if (out_bool(q, "quorate")) {
-        printf("%squorate%s: %" PRId64 " of %" PRId64 " votes are present, %" PRId64 " are needed\n",
+        printf("%squorate%s: %" PRId64 " of %" PRId64 " votes present, %" PRId64 " needed\n",
                colour(COLOUR_GREEN), colour(COLOUR_NONE), out_int(q, "votes"), out_int(q, "expected_votes"),
                out_int(q, "quorum"));
     } else {
         printf("%sNO QUORUM%s: %s\n", colour(COLOUR_RED), colour(COLOUR_NONE), out_text(q, "problem"));
-        printf("%" PRId64 " of %" PRId64 " votes are present, %" PRId64 " are needed\n", out_int(q, "votes"),
+        printf("%" PRId64 " of %" PRId64 " votes present, %" PRId64 " needed\n", out_int(q, "votes"),
                out_int(q, "expected_votes"), out_int(q, "quorum"));
     }
     if (!out_is_null(q, "next_loss") && out_bool(q, "armed")) {
@@ -86,21 +86,24 @@ static int confirm_down(struct cli *c, const char *name, bool alive)
     }
     if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
         return alive
-                   ? cli_refuse(c, RC_REFUSED, "clusterctl --yes quorum force --force",
-                                "evicting node '%s' needs a confirmation, and there is no terminal to ask on",
-                                name)
-                   : cli_refuse(c, RC_REFUSED, "--yes confirms that all of them are powered off",
-                                "'%s' is given up: this needs your word that it is powered off, and there "
-                                "is no terminal to ask on",
+                   ? cli_refuse(
+                         c, RC_REFUSED, "to confirm without a prompt: clusterctl --yes quorum force --force",
+                         "evicting node '%s' requires confirmation, but there is no terminal to prompt on",
+                         name)
+                   : cli_refuse(c, RC_REFUSED,
+                                "if all absent nodes are powered off, confirm without a prompt: clusterctl "
+                                "--yes quorum force",
+                                "evicting node '%s' requires confirmation that it is powered off, but there "
+                                "is no terminal to prompt on",
                                 name);
     }
     (void)fprintf(stderr,
-                  alive ? "Node '%s' may be alive. To evict it, type its name: "
-                        : "Node '%s' is given up. If it is powered off, type its name: ",
+                  alive ? "Node '%s' may still be running. To evict it anyway, type its name: "
+                        : "Node '%s' will be evicted. To confirm that it is powered off, type its name: ",
                   name);
     if (fgets(answer, sizeof answer, stdin) == NULL || strcspn(answer, "\n") != strlen(name) ||
         strncmp(answer, name, strlen(name)) != 0) {
-        return cli_refuse(c, RC_REFUSED, NULL, "not confirmed, nothing was done");
+        return cli_refuse(c, RC_REFUSED, NULL, "not confirmed; nothing was changed");
     }
     return 0;
 }
@@ -125,12 +128,13 @@ static int find_absent(struct cli *c, struct json_object *q, struct json_object 
             append_text(names, out_text(m, "name"));
         }
     }
-    return voter
-               ? 0
-               : cli_refuse(c, RC_REFUSED,
-                            "where a node has lost its vote: switch it off, force the quorum without it, and "
-                            "start it again",
-                            "no voter is away that could be given up: %s", out_text(q, "problem"));
+    return voter ? 0
+                 : cli_refuse(
+                       c, RC_REFUSED,
+                       "if a node is present but has lost its vote, power it off, force the quorum without "
+                       "it, then start it again",
+                       "cannot force the quorum: no voting node is absent, so there is no node to evict: %s",
+                       out_text(q, "problem"));
 }
 
 /* ---- signs of life ---- */
@@ -172,7 +176,7 @@ static void add_volume_signs(struct life *l, struct json_object *signs, bool nam
         if (named && !out_is_null(s, "node")) {
             (void)snprintf(words, sizeof words,
                            strcmp(out_text(s, "kind"), "stamp") == 0
-                               ? "the stamp of %s on volume '%s' advances"
+                               ? "%s is still updating its stamp file on volume '%s'"
                                : "%s holds a disk lock on volume '%s'",
                            out_text(s, "node"), out_text(s, "volume"));
             add_sign(l, out_text(s, "node"), words);
@@ -194,12 +198,12 @@ static void find_life(struct cli *c, struct json_object *q, struct life *l)
         struct json_object *m = json_object_array_get_idx(members, i);
 
         if (out_bool(m, "cut_off")) {
-            (void)snprintf(words, sizeof words, "%s writes to the witness", out_text(m, "name"));
+            (void)snprintf(words, sizeof words, "%s is still writing to the witness", out_text(m, "name"));
             add_sign(l, out_text(m, "name"), words);
         }
     }
     if (isatty(STDERR_FILENO)) { /* it takes some seconds */
-        cli_note(c, "checking the shared volumes for signs of life of %s", out_join(l->absent));
+        cli_note(c, "checking the shared volumes for activity from %s", out_join(l->absent));
     }
     if (client_call(c, "quorum life", NULL, &found, &err) != 0) {
         cli_note(c, "warning: cannot check the volumes: %s", err.msg);
@@ -222,14 +226,13 @@ static int check_life(struct cli *c, const struct life *l)
             c, RC_REFUSED,
             "repair the network, or power these nodes off and repeat the command; to evict them "
             "anyway: clusterctl quorum force --force",
-            "cannot force the quorum: %s may be alive: %s (A16)", out_join(l->alive), l->said);
+            "cannot force the quorum: %s may still be running: %s (A16)", out_join(l->alive), l->said);
     }
-    cli_note(c, "warning: %s may be alive: %s", out_join(l->alive), l->said);
-    cli_note(
-        c,
-        "no VM starts until each of them is fenced, has rebooted and rejoined, or is confirmed to be off: "
-        "clusterctl node confirm-down %s",
-        text_at(l->alive, 0));
+    cli_note(c, "warning: %s may still be running: %s", out_join(l->alive), l->said);
+    cli_note(c,
+             "no VM starts until each of these nodes is fenced, has rebooted and rejoined, or is confirmed "
+             "to be off: clusterctl node confirm-down %s",
+             text_at(l->alive, 0));
     return 0;
 }
 
@@ -248,23 +251,23 @@ static int wait_quorate(struct cli *c, struct json_object **q)
         *q = NULL;
         rc = query_get(c, "quorum", NULL, q, "force the quorum");
     }
-    return rc != 0 ? rc
-                   : cli_refuse(c, RC_TIMED_OUT, "see `clusterctl quorum`; try again",
-                                "the survivors have no quorum yet: %s", out_text(*q, "problem"));
+    return rc != 0
+               ? rc
+               : cli_refuse(c, RC_TIMED_OUT, "check the votes (clusterctl quorum), then repeat the command",
+                            "timed out: the surviving nodes have no quorum yet: %s", out_text(*q, "problem"));
 }
 
 /* What is lost, and what must not come back, said before it is done. */
 static void say_what(struct cli *c, struct json_object *q, struct json_object *names)
 {
     cli_note(c,
-             "this node knows the journal up to entry %" PRId64 " of term %" PRId64
-             " (%s); what the others committed after that is lost",
+             "this node has the journal up to entry %" PRId64 " of term %" PRId64
+             " (%s); any later changes that the evicted nodes committed are lost",
              out_int(q, "index"), out_int(q, "term"), out_when(out_text(q, "time")));
-    cli_note(
-        c,
-        "given up: %s. They must stay powered off, or lose their journals, until they have joined again: "
-        "together they could be a majority by their own word",
-        out_join(names));
+    cli_note(c,
+             "evicting %s. Keep these nodes powered off, or remove their journals, until they can rejoin "
+             "this cluster. Otherwise they could form a separate quorum (split brain)",
+             out_join(names));
 }
 
 /* Fills in whom the operator evicts, or prints why nobody is. */
@@ -303,7 +306,8 @@ static int run_force(struct cli *c)
     }
     if (out_bool(q, "quorate")) {
         json_object_put(q);
-        return cli_refuse(c, RC_REFUSED, NULL, "the cluster is quorate: nothing has to be forced");
+        return cli_refuse(c, RC_REFUSED, NULL,
+                          "the cluster already has quorum, so there is nothing to force");
     }
     args = json_object_new_object();
     rc = prepare_force(c, q, args);

@@ -11,35 +11,19 @@
 #include "output/output.h"
 #include "query.h"
 #include "received.h"
+#include "common/units.h"
 
 /* ---- list and show ---- */
 
-/* "42 s", "5 min 3 s". */
-static const char *lasts(int64_t ms)
-{
-    static char text[4][32];
-    static unsigned next;
-    char *out = text[next++ % 4];
-
-    if (ms < 120000) {
-        (void)snprintf(out, sizeof text[0], ms < 10000 ? "%.1f s" : "%.0f s", (double)ms / 1e3);
-    } else if (ms < 7200000) {
-        (void)snprintf(out, sizeof text[0], "%lld min", (long long)(ms / 60000));
-    } else {
-        (void)snprintf(out, sizeof text[0], "%lld h", (long long)(ms / 3600000));
-    }
-    return out;
-}
-
 /* Since a moment in milliseconds since 1970; 0: there was none. */
-static const char *age(int64_t moment_ms)
+static struct unit_text age(int64_t moment_ms)
 {
     struct timespec now;
     int64_t ms;
 
     (void)clock_gettime(CLOCK_REALTIME, &now);
     ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 - moment_ms;
-    return moment_ms > 0 ? lasts(ms > 0 ? ms : 0) : "-";
+    return moment_ms > 0 ? duration_text(ms > 0 ? ms : 0) : (struct unit_text){"-"};
 }
 
 /* Its first copy is to begin later. */
@@ -56,10 +40,10 @@ static void print_sent(struct json_object *list)
     table_cell(t, "TO SITE");
     table_cell(t, "STATE");
     table_cell(t, "AGE");
-    table_cell(t, "PROVEN");
-    table_cell(t, "EVERY");
-    table_cell(t, "TO SEND");
-    table_cell(t, "WHY");
+    table_cell(t, "LAST VERIFIED");
+    table_cell(t, "INTERVAL");
+    table_cell(t, "PENDING");
+    table_cell(t, "DETAILS");
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i), *figures = out_get(o, "figures");
         const char *state = out_text(o, "state"); /* a new one has all to send, and has not looked yet */
@@ -68,12 +52,12 @@ static void print_sent(struct json_object *list)
         table_cell(t, "%s", out_text(o, "vm"));
         table_cell(t, "%s", out_text(o, "site"));
         table_cell(t, "%s", state);
-        table_cell(t, "%s", age(out_int(figures, "point_ms")));
-        table_cell(t, "%s", age(out_time_ms(out_text(o, "proven"))));
-        table_cell(t, "%s", lasts(out_int(o, "every_ms")));
+        table_cell(t, "%s", age(out_int(figures, "point_ms")).text);
+        table_cell(t, "%s", age(out_time_ms(out_text(o, "proven"))).text);
+        table_cell(t, "%s", duration_text(out_int(o, "every_ms")).text);
         table_cell(t, "%s", sends ? out_bytes(out_int(figures, "pending_bytes")) : "-");
         if (is_planned(o)) {
-            table_cell(t, "it begins at %s", out_when(out_text(o, "begins")));
+            table_cell(t, "initial copy starts at %s", out_when(out_text(o, "begins")));
         } else {
             table_cell(t, "%s", out_text(o, "text"));
         }
@@ -105,17 +89,17 @@ static void print_received(struct json_object *list)
     table_cell(t, "FROM SITE");
     table_cell(t, "STATE");
     table_cell(t, "AGE");
-    table_cell(t, "PROVEN");
+    table_cell(t, "LAST VERIFIED");
     table_cell(t, "POINTS");
-    table_cell(t, "WHY");
+    table_cell(t, "DETAILS");
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
         table_cell(t, "%s", out_text(o, "vm"));
         table_cell(t, "%s", out_text(o, "site"));
         table_cell(t, "%s", out_text(o, "state"));
-        table_cell(t, "%s", age(newest_ms(out_get(o, "points"))));
-        table_cell(t, "%s", age(out_int(out_get(o, "proof"), "proven_ms")));
+        table_cell(t, "%s", age(newest_ms(out_get(o, "points"))).text);
+        table_cell(t, "%s", age(out_int(out_get(o, "proof"), "proven_ms")).text);
         table_cell(t, "%zu", out_length(out_get(o, "points")));
         table_cell(t, "%s", unproven(o)[0] != '\0' ? unproven(o) : "-");
     }
@@ -153,15 +137,17 @@ static int run_list(struct cli *c)
 static void print_figures(struct json_object *f)
 {
     if (f == NULL) {
-        printf("  figures      none yet, or its volume does not answer\n");
+        printf("  statistics   none yet, or the VM's volume is not responding\n");
         return;
     }
-    printf("  newest point %s old\n", age(out_int(f, "point_ms")));
+    printf("  newest point %s old\n", age(out_int(f, "point_ms")).text);
     printf("  cycles       %lld done, %lld missed\n", (long long)out_int(f, "cycles_done"),
            (long long)out_int(f, "cycles_missed"));
-    printf("  last cycle   %s in %s\n", out_bytes(out_int(f, "last_bytes")), lasts(out_int(f, "last_ms")));
-    printf("  on average   %s in %s\n", out_bytes(out_int(f, "mean_bytes")), lasts(out_int(f, "mean_ms")));
-    printf("  to send      %s\n", out_bytes(out_int(f, "pending_bytes")));
+    printf("  last cycle   %s in %s\n", out_bytes(out_int(f, "last_bytes")),
+           duration_text(out_int(f, "last_ms")).text);
+    printf("  avg cycle    %s in %s\n", out_bytes(out_int(f, "mean_bytes")),
+           duration_text(out_int(f, "mean_ms")).text);
+    printf("  pending      %s\n", out_bytes(out_int(f, "pending_bytes")));
 }
 
 static void print_show(struct json_object *o)
@@ -175,16 +161,17 @@ static void print_show(struct json_object *o)
            out_text(o, "state"), out_is_null(o, "text") ? "" : ": ",
            out_is_null(o, "text") ? "" : out_text(o, "text"));
     printf("  since        %s\n", out_when(out_text(o, "since")));
-    printf("  every        %s, with %lld recovery points, at most %s\n", lasts(out_int(o, "every_ms")),
-           (long long)out_int(o, "points"), limited ? rate : "what the line bears");
-    printf("  disks        %s\n", out_is_null(o, "disks") ? "all that it writes to" : out_text(o, "disks"));
+    printf("  interval     %s, %lld recovery points, bandwidth limit %s\n",
+           duration_text(out_int(o, "every_ms")).text, (long long)out_int(o, "points"),
+           limited ? rate : "none");
+    printf("  disks        %s\n", out_is_null(o, "disks") ? "all writable disks" : out_text(o, "disks"));
     if (is_planned(o)) {
-        printf("  begins       %s\n", out_when(out_text(o, "begins")));
+        printf("  starts at    %s\n", out_when(out_text(o, "begins")));
     }
     if (!out_is_null(o, "address")) {
-        printf("  address      %s, at that site\n", out_text(o, "address"));
+        printf("  guest IP     %s at the replica site\n", out_text(o, "address"));
     }
-    printf("  last proven  %s\n", out_is_null(o, "proven") ? "never" : out_when(out_text(o, "proven")));
+    printf("  verified     %s\n", out_is_null(o, "proven") ? "never" : out_when(out_text(o, "proven")));
     print_figures(out_get(o, "figures"));
 }
 
@@ -194,20 +181,22 @@ static void print_show_received(struct json_object *o)
     struct json_object *proof = out_get(o, "proof"), *points = out_get(o, "points");
     const char *address = out_text(out_get(o, "last_word"), "address");
 
-    printf("VM '%s' of site '%s' has a replica here: %s\n", out_text(o, "vm"), out_text(o, "site"),
+    printf("VM '%s' is replicated from site '%s': %s\n", out_text(o, "vm"), out_text(o, "site"),
            out_text(o, "state"));
-    printf("  newest point %s old, of %zu\n", age(newest_ms(points)), out_length(points));
+    printf("  newest point %s old (recovery points: %zu)\n", age(newest_ms(points)).text, out_length(points));
     if (out_int(proof, "proven_ms") > 0) {
-        printf("  last proven  %s ago: up after %s, by the word of %s\n", age(out_int(proof, "proven_ms")),
-               lasts(out_int(proof, "took_ms")), out_text(proof, "by"));
+        printf("  verified     %s ago: the test copy booted in %s, detected by %s\n",
+               age(out_int(proof, "proven_ms")).text, duration_text(out_int(proof, "took_ms")).text,
+               out_text(proof, "by"));
     } else {
-        printf("  last proven  never\n");
+        printf("  verified     never\n");
     }
     if (unproven(o)[0] != '\0') {
-        printf("  last try     %s ago: %s\n", age(out_int(proof, "tried_ms")), unproven(o));
+        printf("  last attempt %s ago: %s\n", age(out_int(proof, "tried_ms")).text, unproven(o));
     }
-    printf("  address here %s\n", address[0] != '\0' && address[0] != '-' ? address : "its own");
-    printf("  folder       %s\n", out_text(o, "folder"));
+    printf("  guest IP     %s\n",
+           address[0] != '\0' && address[0] != '-' ? address : "unchanged after a failover");
+    printf("  directory    %s\n", out_text(o, "folder"));
 }
 
 /* 0 where there is one; RC_NOT_FOUND: nothing was printed. */
@@ -273,7 +262,7 @@ static int fill_limit(struct cli *c, struct json_object *args)
         return 0;
     }
     if (!rate_hours_parse(text, &rate, hours)) {
-        return cli_refuse(c, RC_USAGE, RATE_HOURS_HELP, "'%.200s' is no rate for --limit", text);
+        return cli_refuse(c, RC_USAGE, RATE_HOURS_HELP, "'%.200s' is not a valid rate for --limit", text);
     }
     put_int(args, "limit", (int64_t)rate);
     put_text(args, "hours", hours);
@@ -288,7 +277,7 @@ static int fill_address(struct cli *c, struct json_object *args)
         return 0;
     }
     if (strcmp(text, "none") != 0 && !guest_address_valid(text)) {
-        return cli_refuse(c, RC_USAGE, GUEST_ADDRESS_HELP, "'%.200s' is no address of a guest", text);
+        return cli_refuse(c, RC_USAGE, GUEST_ADDRESS_HELP, "'%.200s' is not a valid guest address", text);
     }
     put_text(args, "address", strcmp(text, "none") != 0 ? text : "");
     return 0;
@@ -335,8 +324,8 @@ static int fill_begin(struct cli *c, struct json_object *args)
         return 0;
     }
     if (!read_moment(text, &ms) || ms <= (int64_t)time(NULL) * 1000) {
-        return cli_refuse(c, RC_USAGE, "write 22:00, or '2026-01-31 20:00'", "'%.64s' is no time to come",
-                          text);
+        return cli_refuse(c, RC_USAGE, "use a time such as 22:00 or '2026-01-31 20:00'",
+                          "'%.64s' is not a valid time in the future", text);
     }
     put_int(args, "begin_ms", ms);
     return 0;
@@ -352,10 +341,12 @@ static int run_add(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    return change(c, "replica add", STEAL(args), "replicate the VM",
-                  cli_value(c, "at") != NULL
-                      ? "its first copy begins then; clusterctl replica sync begins it at once"
-                      : "its first copy begins; clusterctl replica list shows how it gets on");
+    return change(
+        c, "replica add", STEAL(args), "replicate the VM",
+        cli_value(c, "at") != NULL
+            ? cli_format("initial copy scheduled; to start it now: clusterctl replica sync %s", c->arg[0])
+                  .text
+            : "initial copy started; to see its progress: clusterctl replica list");
 }
 
 static int run_set(struct cli *c)
@@ -364,7 +355,8 @@ static int run_set(struct cli *c)
     int rc = fill_how(c, args);
 
     if (rc == 0 && json_object_object_length(args) == 1) {
-        rc = cli_refuse(c, RC_USAGE, "--every, --points, --limit or --address", "nothing is to change");
+        rc = cli_refuse(c, RC_USAGE, "specify --every, --points, --limit or --address",
+                        "no setting to change was given");
     }
     if (rc != 0) {
         return rc;
@@ -382,20 +374,26 @@ static bool is_paused(struct cli *c)
 
 static int run_sync(struct cli *c)
 {
-    return change(c, "replica sync", client_args("vm", c->arg[0], NULL), "bring the replica up to date",
-                  is_paused(c) ? "it is paused: its next cycle begins with clusterctl replica resume"
-                               : "its next cycle begins now");
+    return change(
+        c, "replica sync", client_args("vm", c->arg[0], NULL), "synchronize the replica",
+        is_paused(c)
+            ? cli_format("replication is paused; to start the next cycle: clusterctl replica resume %s",
+                         c->arg[0])
+                  .text
+            : "next replication cycle started");
 }
 
 static int run_pause(struct cli *c)
 {
-    return change(c, "replica pause", client_args("vm", c->arg[0], NULL), "pause the replica",
-                  "nothing is sent before clusterctl replica resume");
+    return change(
+        c, "replica pause", client_args("vm", c->arg[0], NULL), "pause the replica",
+        cli_format("replication paused; to resume it: clusterctl replica resume %s", c->arg[0]).text);
 }
 
 static int run_resume(struct cli *c)
 {
-    return change(c, "replica resume", client_args("vm", c->arg[0], NULL), "resume the replica", "goes on");
+    return change(c, "replica resume", client_args("vm", c->arg[0], NULL), "resume the replica",
+                  "replication resumed");
 }
 
 static int run_remove(struct cli *c)
@@ -405,8 +403,8 @@ static int run_remove(struct cli *c)
     if (cli_flag(c, "force")) {
         put_bool(args, "force", true);
     }
-    return change(c, "replica remove", args, "end the replication",
-                  "is replicated no more; what the other site has of it stays there");
+    return change(c, "replica remove", args, "stop the replication",
+                  "replication stopped; the replica's files remain at the other site");
 }
 
 const struct cli_handler cmd_replica[] = {

@@ -15,8 +15,8 @@ static void print_list(struct json_object *document)
     table_cell(t, "RULE");
     table_cell(t, "KIND");
     table_cell(t, "VMS");
-    table_cell(t, "POSSIBLE ON");
-    table_cell(t, "PREFERABLY ON");
+    table_cell(t, "POSSIBLE NODES");
+    table_cell(t, "PREFERRED NODES");
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
         struct json_object *possible = out_get(o, "possible"), *preferred = out_get(o, "preferred");

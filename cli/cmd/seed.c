@@ -16,7 +16,7 @@ static int find_folder(struct cli *c, struct json_object **folder)
 {
     struct json_object *sites = NULL, *received, *found = NULL;
     const char *from = cli_value(c, "from");
-    int rc = query_get(c, "site list", NULL, &sites, "look at the sites");
+    int rc = query_get(c, "site list", NULL, &sites, "list the sites");
     unsigned n = 0;
 
     if (rc != 0) {
@@ -36,13 +36,17 @@ static int find_folder(struct cli *c, struct json_object **folder)
     json_object_put(received);
     json_object_put(sites);
     if (n == 0) {
-        return cli_refuse(c, RC_NOT_FOUND,
-                          "type clusterctl replica add at its own site first, and wait a minute",
-                          "nothing of a VM '%s' has come here", c->arg[0]);
+        return cli_refuse(
+            c, RC_NOT_FOUND,
+            cli_format("add the replica at the primary site first, then wait a minute: clusterctl replica "
+                       "add %s --to SITE",
+                       c->arg[0])
+                .text,
+            "this site has no replica of VM '%s' yet", c->arg[0]);
     }
     return n == 1 ? 0
-                  : cli_refuse(c, RC_USAGE, "--from SITE says which", "%u sites have sent a VM '%s'", n,
-                               c->arg[0]);
+                  : cli_refuse(c, RC_USAGE, "choose the site with --from SITE",
+                               "%u sites replicate a VM named '%s' to this site", n, c->arg[0]);
 }
 
 static int seed_disk(struct cli *c, struct json_object *folder, const char *disk, const char *file)
@@ -53,9 +57,9 @@ static int seed_disk(struct cli *c, struct json_object *folder, const char *disk
     struct err err = ERR_INIT;
     int rc = 0;
 
-    cli_note(c, "%s: copying disk %s from '%s'; that takes a while", c->arg[0], disk, file);
+    cli_note(c, "%s: copying disk %s from '%s'; this can take a long time", c->arg[0], disk, file);
     if (replicas_call("seed", args, SEED_MS, &result, &err) != 0) {
-        rc = cli_fail(c, &err, "cannot begin the replica of VM '%s' with that disk", c->arg[0]);
+        rc = cli_fail(c, &err, "cannot seed the replica of VM '%s' from that disk image", c->arg[0]);
     }
     return rc;
 }
@@ -63,7 +67,8 @@ static int seed_disk(struct cli *c, struct json_object *folder, const char *disk
 static int run_seed(struct cli *c)
 {
     AUTO_JSON struct json_object *folder = NULL, *args = json_object_new_object();
-    int rc = query_option_pairs(c, "disk", "disks", "write DISK=PATH: --disk vda=/mnt/web1.img", args);
+    int rc = query_option_pairs(c, "disk", "disks",
+                                "use the form DISK=PATH, for example --disk vda=/mnt/web1.img", args);
 
     rc = rc == 0 ? find_folder(c, &folder) : rc;
     JSON_EACH(out_get(args, "disks"), it)
@@ -83,10 +88,16 @@ static int check_gone(struct cli *c)
     int rc = client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, &err);
 
     if (rc == 0) {
-        return cli_refuse(c, RC_REFUSED, "when it runs at its own site again: clusterctl vm remove VM",
-                          "this cluster still has the VM '%s'", c->arg[0]);
+        return cli_refuse(
+            c, RC_REFUSED,
+            cli_format("once the VM runs at its primary site again, remove it from this cluster: "
+                       "clusterctl vm remove %s",
+                       c->arg[0])
+                .text,
+            "VM '%s' still exists in this cluster, so its replica cannot be received", c->arg[0]);
     }
-    return err.rc == RC_NOT_FOUND ? 0 : cli_fail(c, &err, "cannot see whether this cluster has the VM");
+    return err.rc == RC_NOT_FOUND ? 0
+                                  : cli_fail(c, &err, "cannot check whether the VM exists in this cluster");
 }
 
 static int run_receive(struct cli *c)
@@ -101,9 +112,9 @@ static int run_receive(struct cli *c)
     }
     args = client_args("folder", json_object_get_string(folder), NULL);
     if (replicas_call("receive", args, SEED_MS, &result, &err) != 0) {
-        rc = cli_fail(c, &err, "cannot receive the VM '%s' again", c->arg[0]);
+        rc = cli_fail(c, &err, "cannot resume receiving the replica of VM '%s'", c->arg[0]);
     } else {
-        cli_note(c, "%s: is received again; what differs is sent with the next cycle", c->arg[0]);
+        cli_note(c, "%s: receiving the replica again; the next cycle sends only the differences", c->arg[0]);
     }
     json_object_put(args);
     json_object_put(result);

@@ -20,15 +20,15 @@ static void print_list(struct json_object *document)
 
     table_cell(t, "SITE");
     table_cell(t, "STATE");
-    table_cell(t, "REPLICAS GO TO");
-    table_cell(t, "ITS REPLICAS COME TO");
-    table_cell(t, "SHARE");
-    table_cell(t, "PROVEN DAILY");
+    table_cell(t, "SEND TO");
+    table_cell(t, "RECEIVE ON VOLUME");
+    table_cell(t, "QUOTA");
+    table_cell(t, "VERIFY DAILY");
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
         table_cell(t, "%s", out_text(o, "name"));
-        table_cell(t, "%s", out_bool(o, "paired") ? "known" : "not connected yet");
+        table_cell(t, "%s", out_bool(o, "paired") ? "paired" : "not connected yet");
         table_cell(t, "%s", out_text(o, "addresses"));
         table_cell(t, "%s", out_text(o, "volume"));
         table_cell(t, "%s", out_int(o, "share") > 0 ? out_bytes(out_int(o, "share")) : "-");
@@ -52,12 +52,16 @@ static void print_firewall(struct json_object *firewalls, int port)
     } else if (out_has(firewalls, "ufw")) {
         printf("  ufw allow %d/tcp comment replicas\n", port);
     } else if (out_has(firewalls, "nftables")) {
-        printf("  in the input chain of /etc/nftables.conf, before what drops: tcp dport %d accept\n", port);
-    } else if (out_has(firewalls, "iptables")) {
-        printf("  iptables -I INPUT -p tcp --dport %d -j ACCEPT, and keep it for the next start\n", port);
-    } else {
-        printf("  nothing here keeps packets out; a firewall on the way has to let TCP port %d through\n",
+        printf("  add to the input chain in /etc/nftables.conf, before any drop rule: tcp dport %d accept\n",
                port);
+    } else if (out_has(firewalls, "iptables")) {
+        printf("  iptables -I INPUT -p tcp --dport %d -j ACCEPT   # then save the rule so that it survives a "
+               "reboot\n",
+               port);
+    } else {
+        printf(
+            "  no firewall was found on this host; any firewall between the sites must allow TCP port %d\n",
+            port);
     }
 }
 
@@ -93,11 +97,12 @@ static void print_accepted(struct cli *c, struct json_object *here, struct json_
     }
     document = client_args("accepted", c->arg[0], "key", secret ? text : NULL, "addresses", addresses, NULL);
     if (!output_document(c, document, NULL)) {
-        printf("site '%s' may send its replicas here. On one of its nodes:\n\n", c->arg[0]);
+        printf("site '%s' may now send replicas to this cluster. Run this on one of its nodes:\n\n",
+               c->arg[0]);
         printf("  clusterctl site add %s --address %s%s%s\n\n", out_text(here, "name"), addresses,
                secret ? " --key " : "", text);
-        printf("%sOn each node of this cluster, to let it through:\n\n",
-               secret ? "The key is shown only now, and lets one cluster in.\n\n" : "");
+        printf("%sOpen the replication port on each node of this cluster:\n\n",
+               secret ? "The key is shown only once, and only one cluster can use it.\n\n" : "");
         print_firewall(out_get(key, "firewalls"), (int)out_int(here, "port"));
     }
 }
@@ -123,10 +128,10 @@ static int run_accept(struct cli *c)
     bool known = false;
     int rc = query_fields(c, &site_type, args);
 
-    rc = rc != 0 ? rc : query_get(c, "site list", NULL, &list, "look at the sites");
+    rc = rc != 0 ? rc : query_get(c, "site list", NULL, &list, "list the sites");
     if (rc == 0) {
         ask_hosts("site-key", &key, 1, KEY_MS);
-        rc = key.result != NULL ? 0 : cli_fail(c, &key.err, "cannot make a key");
+        rc = key.result != NULL ? 0 : cli_fail(c, &key.err, "cannot generate a site key");
         known = is_known(out_get(list, "sites"), c->arg[0]);
     }
     if (rc == 0 && !known) {
@@ -154,21 +159,25 @@ static int run_add(struct cli *c)
         return rc;
     }
     if (key != NULL && (strlen(key) <= FINGERPRINT + 1 || key[FINGERPRINT] != '-')) {
-        return cli_refuse(c, RC_USAGE, "there: clusterctl site accept NAME --volume VOLUME prints one",
-                          "this is not a whole key");
+        return cli_refuse(c, RC_USAGE,
+                          "copy the whole key that this command prints at the other site: clusterctl site "
+                          "accept NAME --volume VOLUME",
+                          "the value of --key is incomplete or malformed");
     }
     if (key != NULL) {
         put_json(args, "peer", json_object_new_string_len(key, FINGERPRINT));
         put_text(args, "secret", key + FINGERPRINT + 1);
     }
-    return query_change(c, "site add", STEAL(args), "site", "add the site",
-                        "is known; replicate a VM there: clusterctl replica add VM --to SITE");
+    return query_change(
+        c, "site add", STEAL(args), "site", "add the site",
+        cli_format("added; to replicate a VM to that site: clusterctl replica add VM --to %s", c->arg[0])
+            .text);
 }
 
 static int run_remove(struct cli *c)
 {
     return query_change(c, "site remove", client_args("site", c->arg[0], NULL), "removed", "remove the site",
-                        "forgotten; replicas of its VMs that are here stay on their volume");
+                        "removed; replicas received from that site remain on their volume");
 }
 
 const struct cli_handler cmd_site[] = {

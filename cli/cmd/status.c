@@ -23,13 +23,11 @@ static void print_cluster(struct json_object *cluster)
 {
     bool quorate = out_bool(cluster, "quorate");
 
-    printf("%scluster %s%s: %s%s%s, %" PRId64 " of %" PRId64 " votes (%" PRId64
-           " needed), coordinator %s, term %" PRId64 ", index %" PRId64 "\n",
+    printf("%scluster %s%s: %s%s%s, %" PRId64 " of %" PRId64 " votes (%" PRId64 " needed), coordinator %s\n",
            colour(COLOUR_BOLD), out_text(cluster, "name"), colour(COLOUR_NONE),
            colour(quorate ? COLOUR_GREEN : COLOUR_RED), quorate ? "quorate" : "NO QUORUM",
            colour(COLOUR_NONE), out_int(cluster, "votes"), out_int(cluster, "expected_votes"),
-           out_int(cluster, "quorum"), out_text(cluster, "coordinator"), out_int(cluster, "term"),
-           out_int(cluster, "index"));
+           out_int(cluster, "quorum"), out_text(cluster, "coordinator"));
 }
 
 static void print_problems(struct json_object *problems)
@@ -53,10 +51,10 @@ static void print_sites(struct json_object *sites)
     struct table *t = table_new(5);
 
     table_cell(t, "SITE");
-    table_cell(t, "REPLICAS THERE");
-    table_cell(t, "ALL PROVEN SINCE");
-    table_cell(t, "REPLICAS HERE");
-    table_cell(t, "ALL PROVEN SINCE");
+    table_cell(t, "OUTGOING REPLICAS");
+    table_cell(t, "ALL VERIFIED SINCE");
+    table_cell(t, "INCOMING REPLICAS");
+    table_cell(t, "ALL VERIFIED SINCE");
     for (size_t i = 0; i < out_length(sites); i++) {
         struct json_object *o = json_object_array_get_idx(sites, i);
         bool sent = !out_is_null(o, "sent_proven"), received = !out_is_null(o, "received_proven");
@@ -82,7 +80,7 @@ static void print_status(struct json_object *status)
     printf("\n");
     list_nodes(status);
     if (!out_is_null(out_get(status, "cluster"), "room")) {
-        printf("room: %s\n", out_text(out_get(status, "cluster"), "room"));
+        printf("failover capacity: %s\n", out_text(out_get(status, "cluster"), "room"));
     }
     if (out_length(out_get(status, "vms")) > 0) {
         printf("\n");
@@ -229,8 +227,8 @@ static int print_changes(struct cli *c)
 static int run_status(struct cli *c)
 {
     if (cli_flag(c, "changes") && (!c->json || c->xml || cli_flag(c, "watch"))) {
-        return cli_refuse(c, RC_USAGE, "for people: clusterctl status --watch",
-                          "--changes is for programs: clusterctl --json status --changes");
+        return cli_refuse(c, RC_USAGE, "for a live text view: clusterctl status --watch",
+                          "--changes requires --json and cannot be combined with --xml or --watch");
     }
     if (cli_flag(c, "changes")) {
         return print_changes(c);

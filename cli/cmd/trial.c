@@ -30,18 +30,19 @@ static int end_test(struct cli *c, const char *name, struct json_object *args)
         rc = strcmp(out_text(there, "state"), "stopped") == 0
                  ? 0
                  : arrival_run(c, "vm stop", "stop VM", name, true);
-        rc = rc != 0 ? rc
-                     : query_get(c, "vm remove", client_args("vm", name, NULL), &result, "remove the copy");
+        rc = rc != 0
+                 ? rc
+                 : query_get(c, "vm remove", client_args("vm", name, NULL), &result, "remove the test VM");
     }
     put_json(args, "disks", json_object_get(out_get(there, "disks")));
     json_object_put(there);
     json_object_put(result);
     result = NULL;
     if (rc == 0 && replicas_call("test-end", args, COPY_MS, &result, &err) != 0) {
-        rc = cli_fail(c, &err, "cannot delete the copy");
+        rc = cli_fail(c, &err, "cannot delete the disks of the test VM");
     }
     if (rc == 0) {
-        cli_note(c, was ? "%s: what it has written is deleted" : "%s: there is none", name);
+        cli_note(c, was ? "%s: the test VM and its data were deleted" : "%s: no such test VM exists", name);
     }
     json_object_put(result);
     return rc;
@@ -57,12 +58,14 @@ static int begin_test(struct cli *c, const char *name, struct json_object *args)
         put_text(args, "network", cli_value(c, "network"));
     }
     if (replicas_call("test", args, COPY_MS, &answer, &err) != 0) {
-        rc = cli_fail(c, &err, "cannot make a copy of VM '%s'", c->arg[0]);
+        rc = cli_fail(c, &err, "cannot create a test copy of VM '%s'", c->arg[0]);
     }
     rc = rc != 0 ? rc : arrival_add(c, name, answer, settings);
     rc = rc != 0 ? rc : arrival_run(c, "vm start", "start VM", name, false);
     if (rc == 0) {
-        cli_note(c, "%s: look at it with clusterctl vm console %s; then: clusterctl replica test --end %s",
+        cli_note(c,
+                 "%s: test VM started; open its console (clusterctl vm console %s), and delete it when you "
+                 "are done: clusterctl replica test --end %s",
                  name, name, c->arg[0]);
     }
     return rc;

@@ -11,6 +11,7 @@
 #include "storage.h"
 #include "to_site.h"
 #include "wait.h"
+#include "common/units.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,8 +28,9 @@ static void print_pairs(const char *title, struct json_object *pairs)
     printf("  %s\n", title);
     JSON_EACH(pairs, it)
     {
-        printf("    %-22s %s\n", json_object_iter_peek_name(&it),
-               out_text(pairs, json_object_iter_peek_name(&it)));
+        const char *key = json_object_iter_peek_name(&it);
+
+        printf("    %-22s %s\n", key, out_setting(key, out_text(pairs, key)));
     }
 }
 
@@ -50,7 +52,7 @@ static void print_end(struct json_object *vm)
     struct json_object *end = out_get(vm, "ended");
 
     if (end != NULL) {
-        printf("  %s %s, on node %s, because %s\n", is_down(vm) ? "off since   " : "last end    ",
+        printf("  %s %s, on node %s, because %s\n", is_down(vm) ? "off since   " : "last stop   ",
                out_when(out_text(end, "time")), out_text(end, "node"), out_text(end, "text"));
     }
 }
@@ -65,9 +67,10 @@ static void print_moving(struct json_object *files)
         if (strcmp(state, "copying") == 0) {
             printf("  moving       %s to %s\n", from, to);
         } else if (strcmp(state, "copied") == 0) {
-            printf("  to delete    %s, which is %s now\n", from, to);
+            printf("  to delete    %s (already moved to %s)\n", from, to);
         } else {
-            printf("  still there  %s: it goes to %s when the VM moves live, or is off\n", from, to);
+            printf("  not moved    %s: moves to %s at the next live migration, or when the VM is off\n", from,
+                   to);
         }
     }
 }
@@ -75,18 +78,22 @@ static void print_moving(struct json_object *files)
 static void print_vm(struct json_object *vm)
 {
     printf("VM %s\n", out_text(vm, "name"));
-    printf("  state        %s%s%s%s, wanted %s\n", colour(state_colour(out_text(vm, "state"))),
-           out_text(vm, "state"), colour(COLOUR_NONE), is_suspended(vm) ? " (suspended by hand)" : "",
+    printf("  state        %s%s%s%s, should be %s\n", colour(state_colour(out_text(vm, "state"))),
+           out_text(vm, "state"), colour(COLOUR_NONE), is_suspended(vm) ? " (suspended manually)" : "",
            out_text(vm, "wanted"));
     print_end(vm);
     if (!out_is_null(vm, "guest")) {
-        printf("  guest        %s since %s\n", out_text(vm, "guest"), out_when(out_text(vm, "guest_since")));
+        printf("  guest        %s since %s\n",
+               strcmp(out_text(vm, "guest"), "hangs") == 0 ? "not responding" : "responding",
+               out_when(out_text(vm, "guest_since")));
     }
     printf("  node         %s (owner %s%s%s)\n", out_text(vm, "node"), out_text(vm, "owner"),
-           out_is_null(vm, "home") ? "" : ", home ", out_is_null(vm, "home") ? "" : out_text(vm, "home"));
+           out_is_null(vm, "home") ? "" : ", drained from ",
+           out_is_null(vm, "home") ? "" : out_text(vm, "home"));
     printf("  uuid         %s\n", out_text(vm, "uuid"));
-    printf("  size         %" PRId64 " MiB, %" PRId64 " cpus\n", out_int(vm, "memory_mib"),
-           out_int(vm, "cpus"));
+    printf("  size         %s memory, %" PRId64 " vCPU%s\n",
+           mib_text((uint64_t)out_int(vm, "memory_mib")).text, out_int(vm, "cpus"),
+           out_int(vm, "cpus") == 1 ? "" : "s");
     printf("  disks        %s\n", out_join(out_get(vm, "disks")));
     print_moving(out_get(vm, "moving_files"));
     printf("  networks     %s\n", out_join(out_get(vm, "networks")));
@@ -157,8 +164,9 @@ static int run_remove(struct cli *c)
     struct json_object *vm = NULL; /* what the cluster knows of it until then */
     struct err err = ERR_INIT;
     char folder[FIRMWARE_PATH_SIZE];
-    int rc = cli_confirm(c, "VM '%s' leaves the cluster, with its domain XML and settings; its disks stay.",
-                         c->arg[0]);
+    int rc = cli_confirm(
+        c, "This removes VM '%s', its domain XML and its settings from the cluster. Its disks are kept.",
+        c->arg[0]);
 
     if (rc == 0) {
         (void)client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, &err);
@@ -169,13 +177,13 @@ static int run_remove(struct cli *c)
         AUTO_JSON struct json_object *document = client_args("removed", c->arg[0], NULL);
 
         if (!output_document(c, document, NULL)) {
-            printf("%s: removed from the cluster; its disks are where they were, with their snapshots\n",
-                   c->arg[0]);
+            printf("%s: removed from the cluster; its disks and their snapshots were kept\n", c->arg[0]);
             if (folder[0] != '\0') {
-                printf("%s: what its firmware has kept (UEFI variables, TPM) is still in '%s'\n", c->arg[0],
+                printf("%s: its firmware state (UEFI variables, TPM) was kept in '%s'\n", c->arg[0],
                        out_clean(folder));
             }
-            storage_print_left(vm, "is an old file of it that could not be deleted, and stays");
+            storage_print_left(
+                vm, "is left over from a storage migration and could not be deleted; delete it manually");
         }
     }
     json_object_put(vm);
@@ -217,7 +225,8 @@ static int check_all(struct cli *c)
         return 0;
     }
     return cli_refuse(c, RC_USAGE, NULL,
-                      c->args > 0 ? "'%s' takes VMs or --all, not both" : "'%s' needs a VM, or --all",
+                      c->args > 0 ? "'%s' takes VM names or --all, not both"
+                                  : "'%s' requires a VM name or --all",
                       c->command->name);
 }
 
@@ -251,7 +260,7 @@ static void send_each(struct batch *b, const char *command, struct json_object *
         (void)batch_send(b, command, name, args);
     }
     if (b->cut) {
-        cli_note(b->c, "%zu of %zu VMs were asked", sent ? sent - 1 : 0, n);
+        cli_note(b->c, "interrupted: the request was sent for only %zu of %zu VMs", sent ? sent - 1 : 0, n);
     }
 }
 
@@ -266,7 +275,7 @@ static int for_each(struct cli *c, const char *command, const char *verb, struct
     batch_init(&b, c, verb);
     send_each(&b, command, names, options);
     if (n == 0) {
-        cli_note(c, "there is no VM to do that with");
+        cli_note(c, "no VMs match; nothing to do");
     }
     rc = batch_finish(&b, cli_flag(c, "all") || n != 1, NULL);
     batch_fini(&b);
@@ -304,10 +313,9 @@ static int run_start(struct cli *c)
 
 static int confirm_force(struct cli *c, struct json_object *names)
 {
-    return cli_confirm(c,
-                       "%s %s switched off at once, like a machine whose cord is pulled; a saved state is "
-                       "discarded.",
-                       out_join(names), out_length(names) == 1 ? "is" : "are");
+    return cli_confirm(
+        c, "%s will be powered off immediately, without a guest shutdown. Any saved state is discarded.",
+        out_join(names));
 }
 
 static struct json_object *stop_options(bool force, bool save)
@@ -333,7 +341,7 @@ static int stop_all(struct cli *c, bool force, bool save)
     add_names(then, out_get(list, "vms"), to_stop_then);
     add_names(all, out_get(list, "vms"), to_stop);
     if (rc == 0 && out_length(all) == 0) {
-        cli_note(c, "there is no VM to do that with");
+        cli_note(c, "no VMs match; nothing to do");
     }
     if (rc == 0 && force && out_length(all) > 0) {
         rc = confirm_force(c, all);
@@ -356,7 +364,7 @@ static int run_stop(struct cli *c)
     int rc;
 
     if (force && save) {
-        return cli_refuse(c, RC_USAGE, NULL, "--force and --save exclude each other");
+        return cli_refuse(c, RC_USAGE, NULL, "--force cannot be combined with --save");
     }
     rc = check_all(c);
     if (rc != 0 || cli_flag(c, "all")) {
@@ -373,7 +381,10 @@ static int run_stop(struct cli *c)
 
 static int run_reset(struct cli *c)
 {
-    int rc = cli_confirm(c, "VM '%s' is reset, like a machine whose reset button is pressed.", c->arg[0]);
+    int rc = cli_confirm(
+        c,
+        "This resets VM '%s' immediately, like pressing its reset button. Unsaved data in the guest is lost.",
+        c->arg[0]);
 
     return rc != 0 ? rc : for_each(c, "vm reset", "reset VM", plan_names(c), json_object_new_object());
 }
@@ -381,25 +392,26 @@ static int run_reset(struct cli *c)
 /* What the options say of how, where and how fast, as members of the request. */
 static int migrate_options(struct cli *c, struct json_object *options)
 {
-    static const char form[] = "write DISK=VOLUME: --disk vda=fast,vdb=slow";
+    static const char form[] = "use the form DISK=VOLUME, for example --disk vda=fast,vdb=slow";
     bool disks = cli_flag(c, "disk");
     int rc;
 
     if (cli_flag(c, "live") && cli_flag(c, "quick")) {
-        return cli_refuse(c, RC_USAGE, NULL, "--live and --quick exclude each other");
+        return cli_refuse(c, RC_USAGE, NULL, "--live cannot be combined with --quick");
     }
     if (disks && cli_flag(c, "storage")) {
-        return cli_refuse(c, RC_USAGE, "--storage moves all disks, --disk single ones",
-                          "--storage and --disk exclude each other");
+        return cli_refuse(c, RC_USAGE, "use --storage to move all disks, or --disk to move selected disks",
+                          "--storage cannot be combined with --disk");
     }
     for (unsigned i = 0; disks && i < c->args; i++) {
         if (strchr(c->arg[i], '=') != NULL) { /* no VM is called so */
-            return cli_refuse(c, RC_USAGE, form, "'%.64s' is no VM", c->arg[i]);
+            return cli_refuse(c, RC_USAGE, form, "'%.64s' is not a valid VM name", c->arg[i]);
         }
     }
     rc = query_option_pairs(c, "disk", "disks", form, options);
     rc = rc != 0 ? rc
-                 : query_option_pairs(c, "network", "networks", "write OLD=NEW: --network br0=lan", options);
+                 : query_option_pairs(c, "network", "networks",
+                                      "use the form OLD=NEW, for example --network br0=lan", options);
     if (cli_flag(c, "keep")) {
         put_bool(options, "keep", true);
     }
@@ -424,7 +436,7 @@ static int move_vms(struct cli *c)
     }
     if (cli_flag(c, "dry-run") && cli_flag(c, "to-host")) { /* only a node can ask that host */
         put_bool(options, "check", true);
-        return for_each(c, "vm migrate", "look whether it can go there: VM", plan_names(c), options);
+        return for_each(c, "vm migrate", "verify the migration of VM", plan_names(c), options);
     }
     if (cli_flag(c, "dry-run")) {
         put_json(options, "vms", plan_names(c));
@@ -442,11 +454,10 @@ static int run_migrate(struct cli *c)
 
 static int run_reclaim(struct cli *c)
 {
-    int rc = cli_confirm(
-        c,
-        "VM '%s' may run at the host to which it was moved. If it does, it runs twice, and what it "
-        "has written there is lost.",
-        c->arg[0]);
+    int rc = cli_confirm(c,
+                         "VM '%s' may be running on the external host that it was migrated to. If so, the VM "
+                         "will run twice, and the data written on that host is lost.",
+                         c->arg[0]);
 
     return rc != 0 ? rc : plain(c, "vm reclaim", client_args("vm", c->arg[0], NULL), "reclaim");
 }

@@ -95,7 +95,7 @@ static int refuse_add(struct cli *c, const struct addition *a, const struct err 
     if (seen->n == 0) {
         (void)snprintf(what, sizeof what, "cannot add VM '%s'", a->name);
     } else {
-        (void)snprintf(what, sizeof what, "cannot add the VM of '%.400s'", c->arg[0]);
+        (void)snprintf(what, sizeof what, "cannot add the VM from '%.400s'", c->arg[0]);
     }
     causes = seen->n == 0 || judged ? json_object_get(causes) : json_errors(seen);
     rc = cli_fail_all(c, seen->n == 0 || judged ? err : &seen->v[0], causes, what);
@@ -125,16 +125,16 @@ static int add_arrival(struct cli *c, struct json_object *args)
 
     for (size_t i = 0; i < sizeof only / sizeof *only && !arrives(c); i++) {
         if (cli_flag(c, only[i])) {
-            return cli_refuse(c, RC_USAGE, "--from qemu+ssh://HOST/system names that host's libvirt",
-                              "--%s is for a VM that comes from a host outside of the cluster", only[i]);
+            return cli_refuse(c, RC_USAGE, "specify the external host with --from qemu+ssh://HOST/system",
+                              "--%s applies only to a VM that is imported from an external host", only[i]);
         }
     }
     if (!arrives(c)) {
         return 0;
     }
     if (!cli_flag(c, "storage")) {
-        return cli_refuse(c, RC_USAGE, "clusterctl volume list shows them",
-                          "--storage VOLUME is missing: to where are its disks to come?");
+        return cli_refuse(c, RC_USAGE, "list the volumes: clusterctl volume list",
+                          "--storage VOLUME is required: it selects the volume for the imported VM's disks");
     }
     (void)json_object_object_del(args, "start");
     put_text(args, "from_uri", cli_value(c, "from"));
@@ -142,7 +142,8 @@ static int add_arrival(struct cli *c, struct json_object *args)
     if (cli_flag(c, "to")) {
         put_text(args, "to", cli_value(c, "to"));
     }
-    rc = query_option_pairs(c, "network", "networks", "write OLD=NEW: --network br0=lan", args);
+    rc = query_option_pairs(c, "network", "networks", "use the form OLD=NEW, for example --network br0=lan",
+                            args);
     return rc != 0 ? rc : query_rate(c, "limit", "limit", args);
 }
 
@@ -172,7 +173,7 @@ static void say_added(struct cli *c, const struct addition *a, struct json_objec
                       struct json_object *vm)
 {
     if (arrives(c)) {
-        printf("%s: it comes from '%s'\n", a->name, cli_value(c, "from"));
+        printf("%s: importing from '%s'\n", a->name, cli_value(c, "from"));
     } else {
         printf("%s: added\n", a->name);
     }
@@ -180,18 +181,18 @@ static void say_added(struct cli *c, const struct addition *a, struct json_objec
         printf("%s: %s\n", a->name, out_clean(text_at(adapted, i)));
     }
     if (a->install) {
-        printf("%s: its first start installs it, by the first of the file's documents; once its guest "
-               "reboots or "
-               "shuts down, it starts by the second one\n",
+        printf("%s: the first start runs the installer (first XML document in the file); after the guest "
+               "reboots or shuts down, the second document is used\n",
                a->name);
     } else if (a->why_not[0] != '\0') {
-        printf("%s: it is not installed: %s\n", a->name, a->why_not);
+        printf("%s: the installation step is skipped: %s\n", a->name, a->why_not);
     }
     if (a->runs && !arrives(c) && !out_is_null(vm, "node")) {
-        printf("%s: it runs on node '%s', and is taken over as it is\n", a->name, out_text(vm, "node"));
+        printf("%s: already running on node '%s'; the cluster takes it over without a restart\n", a->name,
+               out_text(vm, "node"));
     }
     if (!out_is_null(vm, "restart_needed")) {
-        printf("%s: restart needed: %s; it does not move live before that\n", a->name,
+        printf("%s: restart needed: %s; live migration is not possible until then\n", a->name,
                out_text(vm, "restart_needed"));
     }
 }
@@ -203,10 +204,10 @@ static void say_stays(struct cli *c, const struct addition *a, const char *disks
 
         n = strcspn(disks, "\n");
         (void)snprintf(line, sizeof line, "%.*s", (int)n, disks);
-        cli_note(c, "%s: its old disk stays at '%s': %s", a->name, cli_value(c, "from"), out_clean(line));
+        cli_note(c, "%s: an old disk was kept on '%s': %s", a->name, cli_value(c, "from"), out_clean(line));
     }
-    cli_note(c, "%s: %s; to delete it there: virsh -c %s vol-delete PATH, or rm", a->name, out_clean(why),
-             cli_value(c, "from"));
+    cli_note(c, "%s: %s; to delete a disk on that host, use rm or: virsh -c %s vol-delete PATH", a->name,
+             out_clean(why), cli_value(c, "from"));
 }
 
 /* D3: that host's copies go only once the daemon has said, from what is committed, that the VM is the
@@ -223,16 +224,18 @@ static void end_old_disks(struct cli *c, const struct addition *a)
         return;
     }
     if (cli_flag(c, "keep") || c->no_wait) {
-        say_stays(c, a, disks, cli_flag(c, "keep") ? "--keep leaves it" : "nobody waits for the VM to come");
+        say_stays(c, a, disks,
+                  cli_flag(c, "keep") ? "old disks are kept because of --keep"
+                                      : "old disks are kept because of --no-wait");
     } else if (client_call(c, "vm show", client_args("vm", a->name, NULL), &vm, &err) != 0 ||
                strcmp(out_text(vm, "state"), "running") != 0 || !out_is_null(vm, "abroad")) {
-        say_stays(c, a, disks, "it is deleted only when the VM runs here");
+        say_stays(c, a, disks, "old disks are kept because the VM is not running in this cluster yet");
     } else if (!libvirt_discard(c, cli_value(c, "from"), a->uuid, disks, host, &kept)) {
         say_stays(c, a, disks, kept != NULL ? kept : "out of memory");
     } else if (kept != NULL && kept[0] != '\0') {
-        say_stays(c, a, kept, "the others are deleted");
+        say_stays(c, a, kept, "the other old disks were deleted");
     } else {
-        cli_note(c, "%s: its old disks at '%s' are deleted", a->name, cli_value(c, "from"));
+        cli_note(c, "%s: the old disks on '%s' were deleted", a->name, cli_value(c, "from"));
     }
     free(kept);
     json_object_put(vm);

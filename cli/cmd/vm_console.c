@@ -58,20 +58,20 @@ static int check(struct cli *c, struct json_object *vm)
     char hint[256];
 
     if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO)) {
-        return cli_refuse(c, RC_REFUSED, "over SSH, `ssh -t` gives it one",
-                          "the console of VM '%s' needs a terminal, and this is none", c->arg[0]);
+        return cli_refuse(c, RC_REFUSED, "over SSH, allocate a terminal with ssh -t",
+                          "cannot open the console of VM '%s': standard input or output is not a terminal",
+                          c->arg[0]);
     }
     if (out_is_null(vm, "node")) {
-        (void)snprintf(hint, sizeof hint, "clusterctl vm start %s starts it", c->arg[0]);
-        return cli_refuse(c, RC_REFUSED, hint, "VM '%s' is %s: it has a console while it runs", c->arg[0],
+        (void)snprintf(hint, sizeof hint, "start the VM first: clusterctl vm start %s", c->arg[0]);
+        return cli_refuse(c, RC_REFUSED, hint, "cannot open the console of VM '%s': the VM is %s", c->arg[0],
                           out_text(vm, "state"));
     }
     if (!has_console(out_text(vm, "xml"))) {
-        (void)snprintf(
-            hint, sizeof hint,
-            "add <serial type='pty'/> to its <devices> with clusterctl vm edit %s, and stop and start "
-            "it; its guest has to use ttyS0",
-            c->arg[0]);
+        (void)snprintf(hint, sizeof hint,
+                       "add <serial type='pty'/> to <devices> (clusterctl vm edit %s), then stop and start "
+                       "the VM; the guest must use ttyS0",
+                       c->arg[0]);
         return cli_refuse(c, RC_REFUSED, hint, "VM '%s' has no serial console", c->arg[0]);
     }
     return 0;
@@ -114,9 +114,9 @@ static void say_where(struct cli *c, const char *node)
         client_pause(c, moves ? LOOK_MS : 0);
     }
     if (out_is_null(vm, "node")) {
-        cli_note(c, "%s is %s now", c->arg[0], out_text(vm, "state"));
+        cli_note(c, "VM %s is now %s", c->arg[0], out_text(vm, "state"));
     } else if (strcmp(out_text(vm, "node"), node) != 0) {
-        cli_note(c, "%s runs on %s now: `clusterctl vm console %s` opens its console there", c->arg[0],
+        cli_note(c, "VM %s now runs on %s; to reconnect: clusterctl vm console %s", c->arg[0],
                  out_text(vm, "node"), c->arg[0]);
     }
     json_object_put(vm);
@@ -132,7 +132,8 @@ static int run_console(struct cli *c)
         rc = libvirt_find(c, out_text(vm, "node"), &libvirt);
     }
     if (rc == 0) {
-        cli_note(c, "the console of %s on %s; Ctrl+] leaves it", c->arg[0], out_text(vm, "node"));
+        cli_note(c, "opening the console of VM %s on %s; press Ctrl+] to exit", c->arg[0],
+                 out_text(vm, "node"));
         rc = run_virsh(c, out_text(libvirt, "uri"), out_text(vm, "uuid"));
         (void)fprintf(stderr, "\n");
         say_where(c, out_text(vm, "node"));

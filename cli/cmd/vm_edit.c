@@ -86,13 +86,13 @@ static void print_changes(const char *name, struct json_object *was, struct json
         bool waits = change_is_listed(next, all->v[i].text, why);
 
         printf("%s: %s%s", name, out_clean(all->v[i].text),
-               waits  ? ": at the next start"
-               : runs ? ": now"
+               waits  ? ": pending until the next cold start"
+               : runs ? ": applied now"
                       : "");
         printf(*why ? " (%s)\n" : "%s\n", out_clean(why));
     }
     if (all->n == 0) {
-        printf("%s: it stays as it is\n", name);
+        printf("%s: no changes\n", name);
     }
     domain_fini(&a);
     domain_fini(&b);
@@ -195,7 +195,9 @@ static int confirm_images(struct cli *c, const char *was, const char *is)
 
         if (v->part == CHANGE_DISK && v->was != NULL && v->is != NULL &&
             !domain_has_device(&a, v->is, true)) {
-            rc = cli_confirm(c, "VM '%s': %s: it gets another image, and begins with what that one has.",
+            rc = cli_confirm(c,
+                             "VM '%s': %s. This replaces the disk's image, so the guest sees only the data "
+                             "in the new image.",
                              c->arg[0], v->text);
         }
     }
@@ -271,7 +273,7 @@ static bool again(struct cli *c, struct json_object *vm)
     same = get_vm(c, &now) == 0 && strcmp(newest(now), newest(vm)) == 0;
     json_object_put(now);
     if (same) {
-        (void)fprintf(stderr, "Edit it again? [Y/n] ");
+        (void)fprintf(stderr, "Edit the XML again? [Y/n] ");
     }
     return same && fgets(answer, sizeof answer, stdin) != NULL && answer[0] != 'n' && answer[0] != 'N';
 }
@@ -295,7 +297,7 @@ static int edit_text(struct cli *c, struct json_object *vm)
     if (taken) {
         draft_remove(&d);
     } else {
-        cli_note(c, "your text is kept in '%s'; `clusterctl vm edit %s --file %s` takes it as it is", d.path,
+        cli_note(c, "your draft is saved in '%s'; to apply it: clusterctl vm edit %s --file %s", d.path,
                  c->arg[0], d.path);
     }
     return rc;

@@ -27,14 +27,15 @@ static void print_copies(struct json_object *v)
 
     if (out_int(v, "limit") != 0) {
         rate_text((uint64_t)out_int(v, "limit"), text, sizeof text);
-        printf("  limit        %s for disks that move there\n", text);
+        printf("  limit        %s for storage migrations to this volume\n", text);
     }
     if (out_int(v, "copy_rate") != 0) {
         rate_text((uint64_t)out_int(v, "copy_rate"), text, sizeof text);
         printf("  last copy    %s\n", text);
     }
     if (!out_is_null(v, "drains_to")) {
-        printf("  drained      its disks move to %s, and it takes no new ones\n", out_text(v, "drains_to"));
+        printf("  draining     disks are moving to %s; no new disks are accepted\n",
+               out_text(v, "drains_to"));
     }
 }
 
@@ -62,7 +63,7 @@ static void print_volume(struct json_object *v)
     }
     printf("  online on    %s\n", out_join(out_get(v, "nodes")));
     if (out_length(out_get(v, "agents")) > 0) {
-        printf("  may be on    %s\n", out_join(out_get(v, "may_be_mounted_on")));
+        printf("  claimed by   %s\n", out_join(out_get(v, "may_be_mounted_on")));
         printf("  mounted by   %s\n", out_join(out_get(v, "agents")));
         print_copies(v);
         print_last(v);
@@ -70,18 +71,18 @@ static void print_volume(struct json_object *v)
     }
     printf("  missing on   %s\n", out_join(out_get(v, "missing_on")));
     if (out_length(out_get(v, "different_on")) > 0) {
-        printf("  different    storage on %s\n", out_join(out_get(v, "different_on")));
+        printf("  mismatch     different storage on %s\n", out_join(out_get(v, "different_on")));
     }
     printf("  image locks  %s\n",
-           out_length(out_get(v, "nodes")) < 2 ? "not tried: it is on fewer than two nodes"
+           out_length(out_get(v, "nodes")) < 2 ? "not tested: the volume is online on fewer than two nodes"
            : out_bool(v, "locks_proven")
-               ? "proven to hold between its nodes"
-               : "not proven: live migration arrives paused, and fencing alone protects");
+               ? "verified between the nodes"
+               : "not verified: only fencing protects the disks, and a live migration arrives paused");
     if (!out_is_null(v, "disk_locks_proven") && out_length(out_get(v, "nodes")) >= 2) {
         printf("  disk locks   %s\n",
                out_bool(v, "disk_locks_proven")
-                   ? "verified: a second start on another node is refused"
-                   : "not verified on any directory volume: a second start with virsh may not be refused");
+                   ? "verified: starting a VM a second time on another node is refused"
+                   : "not verified on any directory volume: virsh might be able to start a VM a second time");
     }
     print_copies(v);
     print_last(v);
@@ -157,16 +158,19 @@ static int wait_online(struct cli *c, const char *name, struct json_object **vol
         if (!out_is_null(*volume, "error") && (tried || waited >= max)) {
             return cli_refuse(
                 c, RC_FAILED,
-                "they go on trying, and clusterctl volume show says on which nodes it is; if the "
-                "source is wrong: clusterctl volume remove, then add it again",
-                "volume '%s' was added, but is %s%s: %s", name, missing > 0 ? "not on " : "mounted nowhere",
+                cli_format("the nodes keep retrying (clusterctl volume show %s); if the source is wrong, "
+                           "remove the volume and add it again: clusterctl volume remove %s",
+                           name, name)
+                    .text,
+                "volume '%s' was added, but is %s%s: %s", name,
+                missing > 0 ? "not online on " : "not mounted on any node",
                 missing > 0 ? out_join(out_get(*volume, "missing_on")) : "", out_text(*volume, "error"));
         }
         if (waited >= max) {
-            return cli_refuse(c, RC_TIMED_OUT, "clusterctl volume show says when it is",
-                              "volume '%s' was added, and is not yet %s%s", name,
-                              missing > 0 ? "on " : "mounted",
-                              missing > 0 ? out_join(out_get(*volume, "missing_on")) : "");
+            return cli_refuse(
+                c, RC_TIMED_OUT, cli_format("check the volume's state: clusterctl volume show %s", name).text,
+                "volume '%s' was added, but is not yet %s%s", name, missing > 0 ? "online on " : "mounted",
+                missing > 0 ? out_join(out_get(*volume, "missing_on")) : "");
         }
         json_object_put(*volume);
         client_pause(c, ONLINE_POLL_MS);
@@ -177,16 +181,16 @@ static int wait_online(struct cli *c, const char *name, struct json_object **vol
 static void say_cost(const char *path)
 {
     if (strncmp(path, "gluster:", 8) == 0) {
-        printf("note: VMs there stand still for ten seconds when they move live, and have to be stopped and "
-               "started once the server was away; mounted (--type directory) GlusterFS has neither\n");
+        printf("note: VMs on this volume pause for 10 s in each live migration, and must be stopped and "
+               "started after a server outage. Mounted GlusterFS (--type directory) has neither problem\n");
     }
 }
 
 static void say_missing(struct json_object *volume)
 {
     if (out_length(out_get(volume, "missing_on")) > 0 && !out_is_null(volume, "error")) {
-        printf("note: it is not on %s yet, which is drained: %s\n", out_join(out_get(volume, "missing_on")),
-               out_text(volume, "error"));
+        printf("note: the volume is not online yet on %s (drained): %s\n",
+               out_join(out_get(volume, "missing_on")), out_text(volume, "error"));
     }
 }
 
@@ -237,7 +241,7 @@ static int wait_accepted(struct cli *c, const char *name, struct json_object **v
         if (waited >= max || (out_length(out_get(*volume, "nodes")) > 0 && waited >= ACCEPT_OTHERS_MS)) {
             return out_length(out_get(*volume, "nodes")) > 0
                        ? RC_OK
-                       : cli_refuse(c, RC_TIMED_OUT, "clusterctl status shows the cause",
+                       : cli_refuse(c, RC_TIMED_OUT, "see the cause: clusterctl status",
                                     "volume '%s' is not online yet: %s", name, out_text(*volume, "error"));
         }
         json_object_put(*volume);
@@ -267,7 +271,7 @@ static int run_accept(struct cli *c)
     } else if (rc == 0) {
         printf("%s: accepted, online on %s\n", name, out_join(out_get(volume, "nodes")));
         if (out_length(out_get(volume, "missing_on")) > 0) {
-            printf("note: it is not online on %s; clusterctl status shows why\n",
+            printf("note: the volume is not online on %s; to see why: clusterctl status\n",
                    out_join(out_get(volume, "missing_on")));
         }
     }
@@ -319,8 +323,9 @@ static int run_drain(struct cli *c)
 
 static int run_remove(struct cli *c)
 {
-    int rc = cli_confirm(c, "Volume '%s' is unmounted on all nodes and leaves the cluster; its files stay.",
-                         c->arg[0]);
+    int rc = cli_confirm(
+        c, "This unmounts volume '%s' on all nodes and removes it from the cluster. Its files are kept.",
+        c->arg[0]);
     struct batch b;
 
     if (rc != 0) {

@@ -28,19 +28,20 @@ static bool is_in(struct json_object *w, const char *state)
 
 void witness_print(struct json_object *w)
 {
-    const char *says = is_in(w, "votes")      ? "it votes"
-                       : is_in(w, "idle")     ? "ready; it votes while an even number of nodes does"
-                       : is_in(w, "joining")  ? "it has no vote yet"
-                       : is_in(w, "removing") ? "it goes once the nodes that are here can do without its vote"
-                       : out_is_null(w, "problem") ? "this node does not reach it"
-                                                   : "this node has to do without it";
+    const char *says = is_in(w, "votes")  ? "voting"
+                       : is_in(w, "idle") ? "standby; it votes only when the number of voting nodes is even"
+                       : is_in(w, "joining") ? "joining, no vote yet"
+                       : is_in(w, "removing")
+                           ? "being removed, once the nodes that are present have quorum without its vote"
+                       : out_is_null(w, "problem") ? "not reachable from this node"
+                                                   : "not usable by this node";
     enum colour c = is_in(w, "votes") || is_in(w, "idle") ? COLOUR_GREEN : COLOUR_YELLOW;
 
     printf("witness on %s since %s: %s%s%s%s%s\n", place(w), out_when(out_text(w, "since")), colour(c), says,
            colour(COLOUR_NONE), out_is_null(w, "problem") ? "" : "; ",
            out_is_null(w, "problem") ? "" : out_text(w, "problem"));
     if (out_length(out_get(w, "heartbeats")) > 0) {
-        printf("heartbeats there: %s\n", out_join(out_get(w, "heartbeats")));
+        printf("heartbeats on the witness: %s\n", out_join(out_get(w, "heartbeats")));
     }
 }
 
@@ -70,11 +71,12 @@ static int show(struct cli *c)
 static int no_vote(struct cli *c, struct json_object *w, int rc)
 {
     return cli_refuse(c, rc,
-                      "clusterctl quorum shows it; to take another place: clusterctl quorum witness remove",
-                      "the witness on %s was added, and has no vote yet: %s", place(w),
+                      "check its state (clusterctl quorum); to use another location, remove the witness "
+                      "first: clusterctl quorum witness remove",
+                      "the witness on %s was added, but has no vote yet: %s", place(w),
                       !out_is_null(w, "problem") ? out_text(w, "problem")
-                      : is_in(w, "missing")      ? "this node does not reach it"
-                                                 : "the nodes have not taken it in");
+                      : is_in(w, "missing")      ? "not reachable from this node"
+                                                 : "the nodes have not accepted it as a member yet");
 }
 
 static int wait_for_vote(struct cli *c)
@@ -88,7 +90,7 @@ static int wait_for_vote(struct cli *c)
 
         w = out_get(q, "witness");
         if (rc == 0 && w == NULL) {
-            rc = cli_refuse(c, RC_FAILED, NULL, "the witness was removed meanwhile");
+            rc = cli_refuse(c, RC_FAILED, NULL, "the witness was removed before it got its vote");
         }
         if (rc != 0 || c->no_wait || is_in(w, "votes") || is_in(w, "idle")) {
             if (rc == 0 && !output_document(c, q, NULL)) {
@@ -129,11 +131,12 @@ static int wait_until_gone(struct cli *c)
         bool over = rc != 0 || c->no_wait || out_is_null(q, "witness");
 
         if (!over && waited >= max) {
-            rc = cli_refuse(c, RC_TIMED_OUT, "clusterctl quorum shows who is away",
-                            "the witness keeps its vote until the nodes that are here can do without it");
+            rc = cli_refuse(c, RC_TIMED_OUT, "see which nodes are absent: clusterctl quorum",
+                            "timed out: the witness keeps its vote until the nodes that are present have "
+                            "quorum without it");
             over = true;
         } else if (over && rc == 0 && !output_document(c, q, NULL)) {
-            printf("the witness is removed\n");
+            printf("witness removed\n");
         }
         if (over) {
             return rc;
@@ -156,13 +159,16 @@ static int run_witness(struct cli *c)
     bool removes = c->args > 0 && strcmp(c->arg[0], "remove") == 0;
 
     if (c->args > 0 && !adds && !removes) {
-        return cli_refuse(c, RC_USAGE, "clusterctl quorum witness add VOLUME|DEVICE, or remove",
-                          "'%s' is nothing to do with a witness", c->arg[0]);
+        return cli_refuse(c, RC_USAGE, "use 'add' or 'remove'; for details: clusterctl quorum witness --help",
+                          "unknown witness action '%s'", c->arg[0]);
     }
     if (adds != (c->args == 2)) {
         return cli_refuse(
-            c, RC_USAGE, "clusterctl quorum witness add VOLUME|DEVICE; clusterctl quorum witness remove",
-            adds ? "where is it to be?" : "a cluster has one witness at most: no place is named here");
+            c, RC_USAGE,
+            "to add a witness: clusterctl quorum witness add VOLUME; to remove it: clusterctl quorum witness "
+            "remove",
+            adds ? "specify a volume or a device path for the witness"
+                 : "'remove' takes no volume or device, because a cluster has at most one witness");
     }
     return adds ? add(c, c->arg[1]) : removes ? remove_it(c) : show(c);
 }

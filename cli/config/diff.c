@@ -213,14 +213,16 @@ static void diff_volumes(struct changes *d, struct json_object *now, struct json
             struct change *c = diff_change(d, '~', "volume", name, NULL, NULL);
 
             say(c, "source %s -> %s", out_text(n, "source"), out_text(w, "source"));
-            (void)snprintf(c->refusal, sizeof c->refusal,
-                           "the source of a volume cannot be changed: add another volume and move the disks");
+            (void)snprintf(
+                c->refusal, sizeof c->refusal,
+                "the source of a volume cannot be changed; add a new volume and migrate the disks to it");
         } else if (json_object_equal(out_get(n, "agents"), out_get(w, "agents")) == 0) {
             struct change *c = diff_change(d, '~', "volume", name, NULL, NULL);
 
-            say(c, "its agents differ");
-            (void)snprintf(c->refusal, sizeof c->refusal,
-                           "what mounts a volume cannot be changed: remove it, and add it anew");
+            say(c, "the mount agents differ");
+            (void)snprintf(
+                c->refusal, sizeof c->refusal,
+                "the mount agents of a volume cannot be changed; remove the volume and add it again");
         }
         diff_limit(d, name, n, w);
     }
@@ -289,7 +291,7 @@ static void vm_remove(struct changes *d, const char *name, struct json_object *s
 
     if (!is_off(states, name)) {
         (void)snprintf(c->refusal, sizeof c->refusal,
-                       "it is %s, and can be %s only when it is off: clusterctl vm stop %s",
+                       "the VM is %s, and can be %s only when it is stopped: clusterctl vm stop %s",
                        out_text(states, name), what, name);
     }
 }
@@ -309,7 +311,7 @@ static void vm_add(struct changes *d, const char *name, struct json_object *vm)
     put_json(args, "set", set);
     c = diff_change(d, '+', "VM", name, "vm add", args);
     c->adapted = json_object_get(out_get(vm, "adapted"));
-    say(c, "wanted %s", out_text(vm, "wanted"));
+    say(c, "should be %s", out_text(vm, "wanted"));
     if (out_get(vm, "unfit") != NULL) {
         (void)snprintf(c->refusal, sizeof c->refusal, "%s", out_text(vm, "unfit"));
     }
@@ -334,7 +336,8 @@ static void diff_wanted(struct changes *d, const char *name, const char *now, co
 
         say(c, "%s -> %s", now, wanted);
         (void)snprintf(c->refusal, sizeof c->refusal,
-                       "it has a saved state: start it, or discard that with clusterctl vm stop --force %s",
+                       "the VM has a saved state; start the VM, or discard the saved state: clusterctl vm "
+                       "stop --force %s",
                        name);
     }
 }
@@ -361,8 +364,8 @@ static void diff_vms_removed(struct changes *d, struct json_object *now, struct 
         if (w == NULL) {
             vm_remove(d, name, states, "removed");
         } else if (!same_domain(n, w)) {
-            vm_remove(d, name, states, "given another domain XML");
-            say(&d->v[d->n - 1], "its domain XML differs: it is removed and added anew");
+            vm_remove(d, name, states, "redefined");
+            say(&d->v[d->n - 1], "the domain XML differs, so the VM is removed and added again");
             d->v[d->n - 1].anew = true;
         }
     }

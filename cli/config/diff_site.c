@@ -6,6 +6,7 @@
 
 #include "client.h"
 #include "output/output.h"
+#include "common/units.h"
 
 static const char *value(struct json_object *o, const char *key, const char *otherwise)
 {
@@ -34,13 +35,14 @@ static void diff_way(struct changes *d, const char *name, struct json_object *no
     (void)snprintf(c->text, sizeof c->text, "%s %s -> %s", member, value(now, member, "none"),
                    value(wanted, member, "none"));
     if (out_is_null(wanted, member)) {
-        (void)snprintf(
-            c->refusal, sizeof c->refusal,
-            "that cannot be taken back by itself: clusterctl site remove %s, then apply this again", name);
+        (void)snprintf(c->refusal, sizeof c->refusal,
+                       "one direction of replication cannot be removed alone; remove the site (clusterctl "
+                       "site remove %s), then apply the file again",
+                       name);
     } else if (out_is_null(wanted, "authority")) {
-        (void)snprintf(
-            c->refusal, sizeof c->refusal,
-            "the document has no authority of it: make it known by a key (clusterctl site accept)");
+        (void)snprintf(c->refusal, sizeof c->refusal,
+                       "the file has no CA fingerprint ('authority') for this site; pair the sites with a "
+                       "key first: clusterctl site accept NAME --volume VOLUME");
     }
 }
 
@@ -124,8 +126,8 @@ void diff_replicas(struct changes *d, struct json_object *now, struct json_objec
             }
             c = diff_change(d, n == NULL ? '+' : '~', "replica", name,
                             n == NULL ? "replica add" : "replica set", args);
-            (void)snprintf(c->text, sizeof c->text, "to %s every %lld s", out_text(w, "site"),
-                           (long long)out_int(w, "every_ms") / 1000);
+            (void)snprintf(c->text, sizeof c->text, "to %s every %s", out_text(w, "site"),
+                           duration_text(out_int(w, "every_ms")).text);
         }
         diff_paused(d, name, n, w);
     }

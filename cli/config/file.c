@@ -71,7 +71,7 @@ static struct json_object *new_object(struct loader *l, const xmlNode *n, const 
     AUTO_ATTRIBUTE char *name = attribute(n, "name");
 
     if (out_get(objects, name) != NULL) {
-        fail_at(l, n, "there are two of the name '%s' in <%s>", name, part);
+        fail_at(l, n, "duplicate name '%s' in <%s>", name, part);
     } else {
         o = json_object_new_object();
         put_json(objects, name, o);
@@ -105,7 +105,7 @@ static void load_option(struct loader *l, const xmlNode *n, struct json_object *
         fail_at(l, n, "%s", err.msg);
         err_hint(&l->err, "%s", err.hint);
     } else if (out_get(pairs, key) != NULL) {
-        fail_at(l, n, "'%s' is given twice", key);
+        fail_at(l, n, "'%s' is set more than once", key);
     } else {
         option_text(&row[i], base, text, sizeof text);
         if (strcmp(text, dflt) != 0) {
@@ -250,8 +250,9 @@ static int check_disks(struct loader *l, const struct domain_vm *d, struct err *
         const char *path = d->disk[i].path;
 
         if (d->disk[i].writable && rc == 0 && out_get(l->disks, path) != NULL) {
-            rc = err_set(err, RC_BAD_INPUT, "disk '%s' is one of VM '%s'", path, out_text(l->disks, path));
-            err_hint(err, "two VMs must not write to one image: give it a copy of its own");
+            rc = err_set(err, RC_BAD_INPUT, "disk '%s' is already used by VM '%s'", path,
+                         out_text(l->disks, path));
+            err_hint(err, "two VMs must not write to the same image; give each VM its own copy");
         } else if (d->disk[i].writable) {
             put_text(l->disks, path, d->name);
         }
@@ -265,10 +266,11 @@ static void check_place(struct loader *l, const struct admission *in, const stru
 {
     (void)domain_check_volumes(d, in, all);
     if (d->name[0] != '\0' && strcmp(d->name, name) != 0) {
-        (void)errs_keep(all, err_set(errs_next(all), RC_BAD_INPUT, "the domain's own name is '%s'", d->name));
+        (void)errs_keep(all, err_set(errs_next(all), RC_BAD_INPUT,
+                                     "the name in its domain XML is different: '%s'", d->name));
     }
     if (d->uuid[0] != '\0' && out_get(l->uuids, d->uuid) != NULL) {
-        (void)errs_keep(all, err_set(errs_next(all), RC_BAD_INPUT, "its UUID is that of VM '%s'",
+        (void)errs_keep(all, err_set(errs_next(all), RC_BAD_INPUT, "VM '%s' has the same UUID",
                                      out_text(l->uuids, d->uuid)));
     }
     put_text(l->uuids, d->uuid, name);
@@ -377,11 +379,11 @@ static void load_rule(struct loader *l, xmlNode *rule)
         AUTO_ATTRIBUTE char *name = attribute(n, "name");
 
         if (is_element(n, "vm") && out_get(out_get(l->model, "vms"), name) == NULL && l->err.rc == 0) {
-            fail_at(l, n, "there is no VM '%s' in <vms>, which stands before <rules>", name);
+            fail_at(l, n, "VM '%s' is not defined in <vms>, which must come before <rules>", name);
         }
     }
     if (!config_put_rule(out_get(l->model, "rules"), o) && l->err.rc == 0) {
-        fail_at(l, rule, "that rule is there twice");
+        fail_at(l, rule, "duplicate rule");
     }
 }
 
@@ -402,7 +404,7 @@ static void finish_alert(struct loader *l, xmlNode *alert, struct json_object *o
         uint32_t class = 0;
 
         if (is_element(n, "kind") && alert_kind(name, &class) == 0 && class == 0) {
-            fail_at(l, n, "'%s' is no kind of event", name);
+            fail_at(l, n, "'%s' is not a valid event kind", name);
             err_hint(&l->err, "%s", ALERT_KINDS_HINT);
         }
     }
@@ -414,7 +416,8 @@ static void finish_alert(struct loader *l, xmlNode *alert, struct json_object *o
 static void finish_site(struct loader *l, xmlNode *n, struct json_object *o)
 {
     if (!out_is_null(o, "volume") && out_get(out_get(l->model, "volumes"), out_text(o, "volume")) == NULL) {
-        fail_at(l, n, "there is no volume '%s' for replicas", out_text(o, "volume"));
+        fail_at(l, n, "volume '%s', which is to receive replicas, is not defined in this file",
+                out_text(o, "volume"));
     }
 }
 
@@ -423,9 +426,9 @@ static void finish_replica(struct loader *l, xmlNode *n, struct json_object *o)
     AUTO_ATTRIBUTE char *name = attribute(n, "name");
 
     if (out_get(out_get(l->model, "vms"), name) == NULL) {
-        fail_at(l, n, "there is no VM '%s' to replicate", name);
+        fail_at(l, n, "VM '%s', which is to be replicated, is not defined in this file", name);
     } else if (out_get(out_get(l->model, "sites"), out_text(o, "site")) == NULL) {
-        fail_at(l, n, "there is no site '%s'", out_text(o, "site"));
+        fail_at(l, n, "site '%s' is not defined in this file", out_text(o, "site"));
     }
 }
 
@@ -467,7 +470,7 @@ static void load_witness(struct loader *l, xmlNode *witness)
     AUTO_ATTRIBUTE char *volume = attribute(witness, "volume"), *device = attribute(witness, "device");
 
     if (volume != NULL && out_get(out_get(l->model, "volumes"), volume) == NULL) {
-        fail_at(l, witness, "the witness is on volume '%s', which the document lacks", volume);
+        fail_at(l, witness, "the witness is on volume '%s', which is not defined in this file", volume);
     }
     put_text(l->model, "witness", volume != NULL ? volume : device);
 }
@@ -513,7 +516,7 @@ static void first_error(void *ctx, const xmlError *e)
     (void)snprintf(msg, sizeof msg, "%s", e->message);
     msg[strcspn(msg, "\n")] = '\0';
     (void)err_set(err, RC_BAD_INPUT, "line %ld: %s", e->node ? xmlGetLineNo(e->node) : (long)e->line, msg);
-    err_hint(err, "configuration.rng describes the document; `clusterctl config export` prints a right one");
+    err_hint(err, "the schema is configuration.rng; to see a valid example: clusterctl config export");
 }
 
 static void on_error(void *ctx, xmlErrorPtr e)
@@ -542,12 +545,12 @@ static void check_schema(xmlDoc *doc, struct err *err)
     int rc;
 
     if (valid == NULL) {
-        (void)err_set(err, RC_FAILED, "the schema cannot be loaded");
+        (void)err_set(err, RC_FAILED, "cannot load the configuration schema");
     } else {
         xmlRelaxNGSetValidStructuredErrors(valid, on_error, err);
         rc = xmlRelaxNGValidateDoc(valid, doc);
         if (rc != 0 && err->rc == 0) {
-            (void)err_set(err, RC_BAD_INPUT, "it does not match configuration.rng");
+            (void)err_set(err, RC_BAD_INPUT, "the file does not match the schema configuration.rng");
         }
     }
     xmlRelaxNGFreeValidCtxt(valid);
@@ -557,7 +560,7 @@ struct json_object *config_from_file(struct cli *c, const char *path)
 {
     struct loader l = {.c = c, .path = path};
     size_t len;
-    char *text = read_xml(c, path, CONFIG_FILE_MAX, "a configuration", &len);
+    char *text = read_xml(c, path, CONFIG_FILE_MAX, "a configuration file", &len);
     char what[512];
     xmlDoc *doc;
 
@@ -579,7 +582,7 @@ struct json_object *config_from_file(struct cli *c, const char *path)
     json_object_put(l.uuids);
     json_object_put(l.disks);
     if (l.err.rc != 0) {
-        (void)snprintf(what, sizeof what, "'%.400s' is no configuration", path);
+        (void)snprintf(what, sizeof what, "'%.400s' is not a valid configuration", path);
         (void)cli_fail_all(c, &l.err, l.causes, what);
         json_object_put(l.causes);
         json_object_put(l.model);

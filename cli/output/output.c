@@ -143,6 +143,17 @@ int cli_refuse(struct cli *c, int rc, const char *hint, const char *fmt, ...)
     return fail(c, &err, err.msg);
 }
 
+struct cli_text cli_format(const char *fmt, ...)
+{
+    struct cli_text t;
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(t.text, sizeof t.text, fmt, ap);
+    va_end(ap);
+    return t;
+}
+
 void cli_note(const struct cli *c, const char *fmt, ...)
 {
     va_list ap;
@@ -175,7 +186,7 @@ static int unasked(struct cli *c, const struct err *err, const char *msg, const 
 /* The question has any length: who confirms has to see all that it names. */
 int cli_confirm(struct cli *c, const char *fmt, ...)
 {
-    struct err err = {.rc = RC_REFUSED, .hint = "--yes does it without asking"};
+    struct err err = {.rc = RC_REFUSED, .hint = "add --yes to confirm without a prompt"};
     char *question = NULL, *msg = NULL, answer[16] = "";
     va_list ap;
     int rc = 0;
@@ -185,16 +196,16 @@ int cli_confirm(struct cli *c, const char *fmt, ...)
     }
     va_start(ap, fmt);
     if (vasprintf(&question, fmt, ap) < 0 ||
-        asprintf(&msg, "%s This needs a confirmation, and there is no terminal to ask on", question) < 0) {
+        asprintf(&msg, "%s Confirmation is required, but there is no terminal to prompt on", question) < 0) {
         abort();
     }
     va_end(ap);
     if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
         rc = unasked(c, &err, msg, question);
     } else {
-        (void)fprintf(stderr, "%s Go on? [y/N] ", out_clean(question));
+        (void)fprintf(stderr, "%s Continue? [y/N] ", out_clean(question));
         if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
-            rc = cli_refuse(c, RC_REFUSED, NULL, "not confirmed, nothing was done");
+            rc = cli_refuse(c, RC_REFUSED, NULL, "not confirmed; nothing was changed");
         }
     }
     free(question);

@@ -1,6 +1,9 @@
 /* text.c - members of documents, as texts for people. */
 #include "output/output.h"
 
+#include "common/rate.h"
+#include "common/units.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -123,16 +126,37 @@ const char *out_join(struct json_object *list)
 
 const char *out_bytes(int64_t bytes)
 {
-    static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB"};
-    double v = (double)bytes;
-    unsigned u = 0;
-    char *out = ring(32);
+    char *out = ring(sizeof(struct unit_text));
 
-    while (v >= 1024 && u < 5) {
-        v /= 1024;
-        u++;
+    (void)snprintf(out, sizeof(struct unit_text), "%s", bytes < 0 ? "-" : size_text((uint64_t)bytes).text);
+    return out;
+}
+
+static bool ends_with(const char *text, const char *end)
+{
+    return strlen(text) >= strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
+}
+
+const char *out_setting(const char *key, const char *value)
+{
+    char *end, *out;
+    long long n = strtoll(value, &end, 10);
+    struct unit_text t;
+
+    if (*end != '\0' || n <= 0 || n > UINT32_MAX) {
+        return value;
     }
-    (void)snprintf(out, 32, u ? "%.1f %s" : "%.0f %s", v, units[u]);
+    if (ends_with(key, "_ms") && n >= 1000) {
+        t = duration_text(n);
+    } else if (ends_with(key, "_mib") && n >= 1024) {
+        t = mib_text((uint64_t)n);
+    } else if (strcmp(key, "storage_limit") == 0) {
+        rate_text((uint64_t)n, t.text, sizeof t.text);
+    } else {
+        return value;
+    }
+    out = ring(64);
+    (void)snprintf(out, 64, "%s (%lld)", t.text, n);
     return out;
 }
 
@@ -177,10 +201,8 @@ const char *out_lasted(const char *from, const char *to)
     }
     if (ms < 60000) {
         (void)snprintf(out, 40, "%.1f s", (double)ms / 1000);
-    } else if (ms < 3600000) {
-        (void)snprintf(out, 40, "%" PRId64 " min %" PRId64 " s", ms / 60000, ms / 1000 % 60);
     } else {
-        (void)snprintf(out, 40, "%" PRId64 " h %" PRId64 " min", ms / 3600000, ms / 60000 % 60);
+        (void)snprintf(out, 40, "%s", duration_text(ms).text);
     }
     return out;
 }
