@@ -25,3 +25,4 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/snapshots.c agents/vm/snapshots.h \
 	agents/vm/update.c \
 	agents/vm/vm.c agents/vm/vm.h
+EXTRA_DIST += agents/vm/README.md

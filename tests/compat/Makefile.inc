@@ -8,4 +8,4 @@ noinst_PROGRAMS += tests/compat/replay
 tests_compat_replay_SOURCES = tests/compat/replay.c
 tests_compat_replay_LDADD = libcore.a libcommon.a
 TESTS += tests/compat/digests
-EXTRA_DIST += tests/compat/digests tests/compat/digests.tar.xz tests/compat/record.c
+EXTRA_DIST += tests/compat/README.md tests/compat/digests tests/compat/digests.tar.xz tests/compat/record.c

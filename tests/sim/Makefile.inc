@@ -58,4 +58,4 @@ tests_sim_sim_SOURCES = \
 tests_sim_sim_LDFLAGS = -Wl,--wrap=node_become,--wrap=op_become
 tests_sim_sim_LDADD = libshell.a libjournal.a libcore.a libcommon.a
 TESTS += tests/sim/check
-EXTRA_DIST += tests/sim/check tests/sim/soak tests/sim/RECORD
+EXTRA_DIST += tests/sim/README.md tests/sim/check tests/sim/soak tests/sim/RECORD
