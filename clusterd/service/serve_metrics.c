@@ -1,6 +1,6 @@
 /*
  * serve_metrics.c - what monitoring asks for: families of samples, which clusterctl prints as Prometheus
- * reads them (docs/metrics.md).
+ * reads them (docs/monitoring.md).
  *
  * Each node tells of itself, and only the coordinator of the rest: a dead node tells nothing, and 64 nodes
  * that tell the same of 8,000 VMs would drown whoever stores it. Counters are of what a node did while it was
