@@ -186,10 +186,11 @@ static int run_processors(struct action *a)
 
     (void)a;
     (void)fwrite(b.data, 1, b.len, stdout);
-    return rc == OCF_SUCCESS
-               ? OCF_SUCCESS
-               : ocf_fail(OCF_ERR_GENERIC, "cannot list the CPU features: libvirtd is not responding at '%s'",
-                          ocf_get("hypervisor"));
+    if (rc >= 0) {
+        return rc; /* a child that failed has printed its own reason */
+    }
+    return ocf_fail(OCF_ERR_GENERIC, "cannot list the CPU features: libvirtd is not responding at '%s'",
+                    ocf_get("hypervisor"));
 }
 
 const struct action_row action_processors = {

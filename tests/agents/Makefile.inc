@@ -100,8 +100,8 @@ tests_agents_test_guest_agent_SOURCES = tests/agents/test_guest_agent.c
 tests_agents_test_guest_agent_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(VIRT_CFLAGS)
 tests_agents_test_guest_agent_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(VIRT_LIBS)
 
-TESTS += tests/agents/drbd
-EXTRA_DIST += tests/agents/drbd
+TESTS += tests/agents/drbd tests/agents/processors
+EXTRA_DIST += tests/agents/drbd tests/agents/processors
 
 check_PROGRAMS += tests/agents/test_served
 tests_agents_test_served_SOURCES = tests/agents/test_served.c tests/agents/shell.h
