@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -12,11 +13,14 @@
 
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "common/units.h"
 
-#define SAID_MAX 4096
-#define NO_SUCH  127 /* as a shell says it */
-#define FIRST_FD 3
-#define ASK_MS   500
+#define SAID_MAX  4096
+#define NO_SUCH   127 /* as a shell says it */
+#define TIMED_OUT 124 /* the exit status of timeout(1) */
+#define ARGS_MAX  24
+#define FIRST_FD  3
+#define ASK_MS    500
 
 static int held = -1;
 
@@ -152,6 +156,42 @@ int program_status(const char *const *args, char *const *env, struct err *e)
 int program_run(const char *const *args, struct err *e)
 {
     return run(args, -1, NULL, e);
+}
+
+static void first_words(const char *const *args, char *out, size_t size)
+{
+    size_t len = 0;
+
+    out[0] = '\0';
+    for (unsigned i = 0; i < 3 && args[i] != NULL && len < size; i++) {
+        len += (size_t)snprintf(out + len, size - len, "%s%s", i > 0 ? " " : "", args[i]);
+    }
+}
+
+int program_run_within(const char *const *args, int seconds, struct err *e)
+{
+    char limit[16], command[256], said[SAID_MAX];
+    const char *bounded[ARGS_MAX + 1] = {"timeout", limit};
+    int status = 0, rc, code;
+
+    (void)snprintf(limit, sizeof limit, "%d", seconds);
+    for (unsigned i = 0; i + 2 < ARGS_MAX && args[i] != NULL; i++) {
+        bounded[i + 2] = args[i];
+    }
+    rc = run_to_end(bounded, environ, -1, NULL, said, &status, e);
+    code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    if (rc != RC_OK || code == 0) {
+        return rc;
+    }
+    if (code == NO_SUCH) {
+        return err_set(e, RC_NOT_FOUND, "program '%s' is not installed on this host", args[0]);
+    }
+    first_words(args, command, sizeof command);
+    if (code == TIMED_OUT) {
+        return err_set(e, RC_FAILED, "'%s' timed out after %s%s%s", command,
+                       duration_text(seconds * 1000LL).text, *said ? ": " : "", *said ? last_line(said) : "");
+    }
+    return err_set(e, RC_FAILED, "'%s' failed: %s", command, last_line(said));
 }
 
 int program_show(const char *const *args, struct err *e)

@@ -22,6 +22,9 @@ int program_run(const char *const *args, struct err *e);
  */
 int program_status(const char *const *args, char *const *env, struct err *e);
 
+/* The same as program_run(), but the program is terminated after `seconds`. e names its first three words. */
+int program_run_within(const char *const *args, int seconds, struct err *e);
+
 /* The same as program_run(); out (initialised) gets what it has printed. */
 int program_read(const char *const *args, struct buf *out, struct err *e);
 

@@ -18,7 +18,7 @@
 #include "common/rc.h"
 #include "host/corosync_conf.h"
 
-#define ARGS_MAX 24
+#define RUN_S 120
 
 static void __attribute__((format(printf, 3, 0)))
 add_message(struct json_object *result, const char *list, const char *fmt, va_list ap)
@@ -49,22 +49,7 @@ void configure_note(struct json_object *result, const char *fmt, ...)
 
 int configure_run(const char *const *args, struct err *err)
 {
-    const char *bounded[ARGS_MAX + 1] = {"timeout", "120"}, *reason;
-    struct err why = ERR_INIT;
-    int rc;
-
-    for (unsigned i = 0; i + 2 < ARGS_MAX && args[i] != NULL; i++) {
-        bounded[i + 2] = args[i];
-    }
-    rc = program_run(bounded, &why);
-    if (rc == RC_NOT_FOUND) {
-        return err_set(err, rc, "program '%s' is not installed on this host", args[0]);
-    }
-    reason = strstr(why.msg, ": ");
-    return rc == RC_OK ? rc
-                       : err_set(err, rc, "'%s %s %s' failed%s", args[0], args[1] != NULL ? args[1] : "",
-                                 args[1] != NULL && args[2] != NULL ? args[2] : "",
-                                 reason != NULL && reason[2] != '\0' ? reason : " or timed out");
+    return program_run_within(args, RUN_S, err);
 }
 
 bool configure_is(const char *program, const char *verb, const char *what)

@@ -76,7 +76,23 @@ static void a_program_says_why_it_has_failed(void **unused)
     assert_int_equal(
         program_run((const char *const[]){"sh", "-c", "echo one >&2; echo two >&2; exit 3", NULL}, &e),
         RC_FAILED);
-    assert_string_equal(e.msg, "'sh' has failed: two");
+    assert_string_equal(e.msg, "'sh' failed: two");
+}
+
+static void a_program_that_takes_too_long_has_timed_out(void **unused)
+{
+    struct err e = ERR_INIT;
+
+    (void)unused;
+    assert_int_equal(program_run_within((const char *const[]){"sleep", "60", NULL}, 1, &e), RC_FAILED);
+    assert_string_equal(e.msg, "'sleep 60' timed out after 1 s");
+    assert_int_equal(program_run_within((const char *const[]){"false", "a", "b", "c", NULL}, 60, &e),
+                     RC_FAILED);
+    assert_string_equal(e.msg, "'false a b' failed: no error message");
+    assert_int_equal(program_run_within((const char *const[]){"no-such-program", NULL}, 60, &e),
+                     RC_NOT_FOUND);
+    assert_string_equal(e.msg, "program 'no-such-program' is not installed on this host");
+    assert_int_equal(program_run_within((const char *const[]){"true", NULL}, 60, NULL), RC_OK);
 }
 
 static int set_up(void **unused)
@@ -99,6 +115,7 @@ int main(void)
         cmocka_unit_test(a_copy_keeps_the_options),
         cmocka_unit_test(what_is_no_qcow2_is_refused),
         cmocka_unit_test(a_program_says_why_it_has_failed),
+        cmocka_unit_test(a_program_that_takes_too_long_has_timed_out),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);
