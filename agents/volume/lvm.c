@@ -217,8 +217,9 @@ static int check_room(const char *group, uint64_t bytes, struct err *e)
     int rc = lvm_group_read(group, &g, e);
 
     if (rc == RC_OK && g.free_bytes < bytes) {
-        rc = err_set(e, RC_REFUSED, "LVM volume group '%s' has only %s free, but %s are needed", group,
-                     size_text(g.free_bytes).text, size_text(bytes).text);
+        rc = err_set(e, RC_REFUSED, "LVM volume group '%s' has only %s free, but %s are needed (%s short)",
+                     group, size_text(g.free_bytes).text, size_text(bytes).text,
+                     size_text(bytes - g.free_bytes).text);
         err_hint(e, "free some space in the group (lvremove, vgextend), or choose another volume");
     }
     return rc;

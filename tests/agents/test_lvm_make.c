@@ -83,7 +83,7 @@ static void a_full_group_is_refused_with_the_figures(void **unused)
     (void)unused;
     there_is("");
     assert_int_equal(lvm_volume_make(PATH, UUID, (4ull << 30) + 1, &e), RC_REFUSED);
-    assert_non_null(strstr(e.msg, "has 4096 MiB free, and 4097 MiB are needed"));
+    assert_non_null(strstr(e.msg, "has only 4 GiB free, but 4 GiB are needed (1 B short)"));
     assert_said("");
 }
 
