@@ -21,7 +21,7 @@ def bad_calls_say_what_is_wrong():
         expect(agent(1, "VirtualMachine", action).rc == 6, action)
     vm.fails(1, "start", "'force'", "0 or 1", rc=6, force="perhaps")
     vm.fails(1, "start", "'grace_ms'", rc=6, grace_ms="-3")
-    vm.fails(1, "start", "time-out", rc=6, CRM_meta_timeout="soon")
+    vm.fails(1, "start", "invalid action timeout", rc=6, CRM_meta_timeout="soon")
     vm.fails(1, "monitor", "'uuid'", rc=6, uuid="x")
     # A file that is not here says nothing of the VM: not 7.
     vm.fails(1, "monitor", "mounted", rc=1, config="/nonexistent.xml")
@@ -29,7 +29,8 @@ def bad_calls_say_what_is_wrong():
     vm.fails(1, "migrate_to", "_target", rc=2)
     vm.fails(1, "migrate_to", "already", rc=2, **vm.move(1, 1))
     vm.fails(2, "migrate_to", "already", rc=2, **vm.move(1, 2))
-    vm.fails(1, "migrate_to", "names of nodes", rc=2, **{**vm.move(1, 2), "CRM_meta_migrate_target": "-oProxyCommand=x"})
+    vm.fails(1, "migrate_to", "must be node names", rc=2,
+             **{**vm.move(1, 2), "CRM_meta_migrate_target": "-oProxyCommand=x"})
     vm.fails(1, "migrate_to", "%s", rc=6, **vm.move(1, 2), migration_uri="qemu+tcp://node2/system")
     vm.fails(1, "save", "'tag'", rc=6, tag="two words")
 
@@ -75,8 +76,8 @@ def libvirts_own_starters_are_refused():
         host(1).run("virsh", "autostart", "--disable", vm.name)
         host(1).run("virsh", "start", vm.name)
         host(1).run("virsh", "managedsave", vm.name)
-        vm.fails(1, "start", "managed-save", rc=6)
-        vm.fails(1, "validate-all", "managed-save", rc=6)
+        vm.fails(1, "start", "managed save image", rc=6)
+        vm.fails(1, "validate-all", "managed save image", rc=6)
     finally:
         host(1).run("virsh", "undefine", "--managed-save", vm.name)
     vm.is_at(1, "absent")

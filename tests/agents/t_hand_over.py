@@ -77,11 +77,11 @@ def what_speaks_against_it_is_said_before():
     vm.fails(1, "hand_over", "network or bridge 'lan'", "--network br0=NAME", rc=6, networks="br0=lan", **move())
     vm.fails(1, "hand_over", "the same host", rc=6, **move(remote_uri="qemu+tcp://node1/system"))
     vm.fails(1, "hand_over", "no storage pool 'x'", rc=6, remote_pool="x", **move())
-    vm.fails(1, "hand_over", "no address", **move(remote_uri="node1"))
-    vm.fails(1, "ask", "another host now", remote_host=vm.uuid, **move())
+    vm.fails(1, "hand_over", "not a libvirt QEMU URI", **move(remote_uri="node1"))
+    vm.fails(1, "ask", "now connects to a different host", remote_host=vm.uuid, **move())
     outside("sh", "-c", f"virsh dumpxml {vm.name} 2>&1; echo \"<domain type='qemu'><name>{vm.name}</name>"
             "<memory>1024</memory><os><type>hvm</type></os></domain>\" >/tmp/x.xml; virsh define /tmp/x.xml")
-    vm.fails(1, "hand_over", "another VM of the name", rc=6, **move())
+    vm.fails(1, "hand_over", "a different VM named", rc=6, **move())
     outside("virsh", "undefine", vm.name)
     vm.is_at(1)
 
@@ -92,7 +92,7 @@ def the_check_refuses_too_little_memory_and_a_tpm():
     outside("sh", "-c", "sed -E 's/^(MemFree|Buffers|Cached):.*/\\1: 20480 kB/' /proc/meminfo >/run/meminfo; "
             "mount --bind /run/meminfo /proc/meminfo")
     try:
-        vm.fails(1, "hand_over", "has 60 MiB of memory free", "a VM with a TPM", rc=6, config=config, check="1",
+        vm.fails(1, "hand_over", "has only 60 MiB of free memory", "a VM with a TPM", rc=6, config=config, check="1",
                  **move())
     finally:
         outside("umount", "/proc/meminfo")
@@ -112,7 +112,8 @@ def a_link_that_dies_leaves_the_guest_at_home():
         with link_cut():
             answer = vm.finish(process)
             took = time.monotonic() - began
-        expect(answer.rc == 1 and "does not answer" in answer.reason and "here it is running" in answer.reason, answer)
+        expect(answer.rc == 1 and "the external host is not responding" in answer.reason
+               and "state on this node: running" in answer.reason, answer)
         expect("there: unknown" in answer.out, "nobody knows what is there:", answer)
         expect(took < 40, "libvirt hung for", took)
     vm.is_at(1)

@@ -23,7 +23,7 @@ from hosts import (
 def a_guest_moves_live():
     vm = Vm("g1").fresh(1).booted()
     before = vm.evidence()
-    vm.fails(1, "migrate_to", "Unsafe", "runs on at node1", migrate_unsafe="0", **vm.move(1, 2))
+    vm.fails(1, "migrate_to", "Unsafe", "still running on node1", migrate_unsafe="0", **vm.move(1, 2))
     vm.is_at(1)
     answer = vm.ok(1, "migrate_to", **vm.move(1, 2))
     expect("state: absent" in answer.out, answer)
@@ -50,7 +50,7 @@ def a_guest_moves_live():
 @test
 def a_migration_that_takes_too_long_leaves_the_guest_at_home():
     vm = Vm("g1").fresh(1).booted()
-    answer = vm.fails(1, "migrate_to", "not done in its time", "runs on at node1",
+    answer = vm.fails(1, "migrate_to", "timed out after", "still running on node1",
                       **{**vm.slow(1, 2), "CRM_meta_timeout": "4000"})
     progress = [line for line in answer.out if line.startswith("progress: ")]
     expect(2 <= len(progress) <= 8, "at most two a second:", progress)
@@ -62,7 +62,7 @@ def a_migration_that_takes_too_long_leaves_the_guest_at_home():
 @test
 def rdma_needs_cards_for_it():
     vm = Vm("g1").fresh(1)
-    answer = vm.fails(1, "migrate_to", "no network card with RDMA", migrate_method="rdma", **vm.move(1, 2))
+    answer = vm.fails(1, "migrate_to", "no RDMA-capable network adapter", migrate_method="rdma", **vm.move(1, 2))
     expect("begun: no" in answer.out, answer)
     vm.is_at(1)
 
@@ -71,9 +71,9 @@ def rdma_needs_cards_for_it():
 def what_this_host_cannot_protect_stays():
     vm = Vm("g1").fresh(1)
     for transport, word in (("tls", "migration_transport=tls"), ("ssh", "migration_transport=ssh")):
-        answer = vm.fails(1, "migrate_to", word, "take migration_uri out", migrate_transport=transport, **vm.move(1, 2))
+        answer = vm.fails(1, "migrate_to", word, "remove migration_uri", migrate_transport=transport, **vm.move(1, 2))
         expect("begun: no" in answer.out, answer)
-    vm.fails(1, "migrate_to", "give auto, tls, plain or ssh", rc=6, migrate_transport="any", **vm.move(1, 2))
+    vm.fails(1, "migrate_to", "expected auto, tls, plain or ssh", rc=6, migrate_transport="any", **vm.move(1, 2))
     vm.is_at(1)
 
 
@@ -96,13 +96,13 @@ def a_busy_guest_goes_on_at_its_target_where_that_is_allowed():
     vm.is_at(2)
     with vm.background(2, "migrate_to", **vm.move(2, 1), **options) as (process, _):
         for line in process.stdout:
-            if line.startswith("step: it goes on at the other node"):
+            if line.startswith("step: the VM now runs on the target node"):
                 break
         until("it runs there", lambda: any(qemu["vm"] == vm.name and qemu["running"] and qemu["host"] == "node1"
                                            for qemu in LAB.audit()["qemus"]))
         host(1).run("pkill", "-KILL", "-f", f"^/usr/bin/qemu.*guest={vm.name},")
         answer = vm.finish(process)
-    expect(answer.rc == 1 and "has crashed" in answer.reason, answer)
+    expect(answer.rc == 1 and "crashed during post-copy" in answer.reason, answer)
     for number in (1, 2):
         vm.is_at(number, "absent")
 
@@ -112,19 +112,20 @@ def a_target_that_hangs_or_has_it_is_found_before():
     vm = Vm("g1").fresh(1)
     with hung_libvirtd(2):
         answer = vm.fails(
-            1, "migrate_to", "qemu+tcp://node2/system", "runs on at node1", **vm.move(1, 2), CRM_meta_timeout="3000"
+            1, "migrate_to", "qemu+tcp://node2/system", "still running on node1", **vm.move(1, 2),
+            CRM_meta_timeout="3000"
         )
         expect("begun: no" in answer.out, answer)
-        expect("VM 'g1'" in answer.reason and "no answer within" in answer.reason, answer)
+        expect("VM 'g1'" in answer.reason and "no response within" in answer.reason, answer)
         expect(vm.line(1)[5] == "lock=free", "nothing of it is left")
-    answer = vm.fails(1, "migrate_to", "qemu+tcp://node9/system", "runs on at node1", **vm.move(1, 9))
+    answer = vm.fails(1, "migrate_to", "qemu+tcp://node9/system", "still running on node1", **vm.move(1, 9))
     expect("resolve address 'node9'" in answer.reason and "within" not in answer.reason, "libvirt's own reason:", answer)
     vm.is_at(1)
     copy = f"{VOLUME}/g1/copy.xml"
     host(1).file(copy).write_text(vm.text().replace(vm.disk, vm.disk + ".copy"), encoding="utf-8")
     host(1).file(vm.disk + ".copy").write_bytes(b"x" * 4096)
     vm.ok(2, "start", config=copy)
-    vm.fails(1, "migrate_to", "node2 has it already, running", **vm.move(1, 2))
+    vm.fails(1, "migrate_to", "already exists on target node node2 (state: running)", **vm.move(1, 2))
     vm.ok(2, "stop", **QUICK_STOP)
 
 
@@ -143,7 +144,7 @@ def an_incoming_half_is_not_a_vm():
         vm.fails(1, "stop", "another agent", "(migrate_to)", CRM_meta_timeout="1000")
         vm.ok(2, "stop", **QUICK_STOP)
         answer = vm.finish(process)
-        expect(answer.rc == 1 and "runs on at node1" in answer.reason, answer)
+        expect(answer.rc == 1 and "still running on node1" in answer.reason, answer)
         vm.is_at(1)
         vm.is_at(2, "absent")
 
@@ -171,7 +172,8 @@ def a_cancelled_or_killed_agent_leaves_the_guest_at_home():
             host(1).run("kill", sig, pid)
             answer = vm.finish(process)
             if sig == "-TERM":
-                expect(answer.rc == 1 and "cancelled" in answer.reason and "runs on at node1" in answer.reason, answer)
+                expect(answer.rc == 1 and "cancelled" in answer.reason
+                       and "still running on node1" in answer.reason, answer)
             until("its lock is free", lambda: vm.line(1)[5] == "lock=free")
             vm.is_at(1)
             vm.is_at(2, "absent")
@@ -224,7 +226,7 @@ def a_late_migration_does_not_land_on_a_copy():
     vm = Vm("g1").fresh(1).booted()
     expect(volume(1, "verify", node_id="1", write_nonce="5", **cluster).rc == 0)
     expect(volume(2, "start", hold_arrivals="1", nonce="5", **cluster).rc == 0)
-    vm.fails(1, "migrate_to", "volume 'vol1' is not verified", "runs on at node1", **vm.move(1, 2))
+    vm.fails(1, "migrate_to", "volume 'vol1' has not been verified", "still running on node1", **vm.move(1, 2))
     vm.is_at(2, "absent")
     expect(volume(1, "verify", node_id="1", write_nonce="6", **cluster).rc == 0)
     vm.ok(1, "migrate_to", **vm.move(1, 2))

@@ -182,7 +182,7 @@ def a_full_volume_leaves_the_vm_as_it_was():
         path = moving.add("a.raw", "raw", size="200M", data="write -P 1 0 100M")
         moving.pairs[1] = (path, f"{small}/a.raw")
         moving.start()
-        moving.fails("make room")
+        moving.fails("free some space")
         moving.has_stayed()
         # Somebody else fills it while the disk is copied.
         host(1).run("mount", "-o", "remount,size=200M", small)
@@ -190,7 +190,7 @@ def a_full_volume_leaves_the_vm_as_it_was():
             until("it copies", lambda: "progress" in process.stdout.readline())
             host(1).run("sh", "-c", f"dd if=/dev/zero of={small}/other bs=1M count=150 || true")
             answer = moving.vm.finish(process)
-        expect(answer.rc == 1 and "is full" in answer.reason and "it is running" in answer.reason, answer)
+        expect(answer.rc == 1 and "is full" in answer.reason and "VM on this host: running" in answer.reason, answer)
         expect("settled: yes" in answer.out, answer)
         moving.has_stayed()
     finally:
@@ -331,7 +331,7 @@ def a_volume_that_hangs_holds_up_no_guest():
         host(1).run("fsfreeze", "-f", "/srv/vol2")
         try:
             answer = moving.vm.finish(process)
-            expect(answer.rc == 1 and "hang" in answer.reason and "settled: no" in answer.out, answer)
+            expect(answer.rc == 1 and "is hanging" in answer.reason and "settled: no" in answer.out, answer)
             moving.vm.is_at(1)
             moving.vm.booted()
         finally:
@@ -425,6 +425,6 @@ def a_mirror_ends_when_libvirtd_hangs():
         wait_progress(process)
         with hung_libvirtd(1):
             _, said = process.communicate(timeout=110)
-    expect(process.returncode == 1 and "has not answered within 95000 ms" in said, said)
+    expect(process.returncode == 1 and "did not respond within 95 s" in said, said)
     until("its child has undone the copy", lambda: moving.vm.line(1)[5] == "lock=free", 60)
     moving.has_stayed()

@@ -102,11 +102,11 @@ def libvirt_tells_the_xml_of_any_domain():
     host(1).file(own).write_text(text, encoding="utf-8")
     there = {"hypervisor": "qemu+tcp://node1/system", "domain": vm.name}
     try:
-        vm.fails(2, "dump", f"no VM '{vm.name}' there", rc=5, **there)
+        vm.fails(2, "dump", f"VM '{vm.name}' does not exist in libvirt", rc=5, **there)
         host(1).run("virsh", "define", own)
         answer = "\n".join(vm.ok(2, "dump", **there).out)
         expect("passwd='secret'" in answer and "<domain type" in answer, answer)
-        expect(f"it has {vm.name}" in vm.fails(1, "dump", "no VM 'other'", rc=5, domain="other").reason)
+        vm.fails(1, "dump", "VM 'other' does not exist", f"available VMs: {vm.name}", rc=5, domain="other")
         host(1).run("virsh", "start", vm.name)
         answer = "\n".join(vm.ok(2, "dump", **{**there, "domain": vm.uuid}).out)
         expect("passwd='secret'" in answer and " id='" in answer, answer)
@@ -159,7 +159,7 @@ def a_guest_that_shuts_down_after_all_is_not_moved():
             time.sleep(1)
             host(1).run("virsh", "shutdown", vm.name, check=False)
             answer = vm.finish(process)
-        expect(answer.rc == 1 and "asked to shut down" in answer.reason, answer)
+        expect(answer.rc == 1 and "after an earlier shutdown request" in answer.reason, answer)
         for number in (1, 2):
             line = vm.line(number, ended=f"{vm.uuid} {vm.name}")
             expect(line is None, way, line)
@@ -178,8 +178,8 @@ def paused_is_neither_running_nor_absent():
     vm.ok(1, "reset")
     host(1).run("virsh", "suspend", vm.name)
     expect(vm.ok(1, "stop").seconds < 3, "a paused guest hears nothing: no grace")
-    vm.fails(1, "resume", "does not run")
-    vm.fails(1, "reset", "does not run")
+    vm.fails(1, "resume", "is not running on this host")
+    vm.fails(1, "reset", "is not running on this host")
 
 
 @test
@@ -199,7 +199,7 @@ def what_clusterd_has_paused_is_no_hands_work():
     vm.ok(1, "start")
     vm.is_at(1)
     vm.ok(1, "stop", force=1)
-    vm.fails(1, "pause", "does not run")
+    vm.fails(1, "pause", "is not running on this host")
 
 
 @test
@@ -252,7 +252,7 @@ def what_libvirt_was_asked_to_start_is_compared():
     try:
         host(1).run("virsh", "create", own)
         expect(vm.ok(1, "disks").out == ["disks: as defined"])
-        answer = vm.fails(1, "migrate_to", "cache mode 'default'", "stopped and started", **vm.move(1, 2))
+        answer = vm.fails(1, "migrate_to", "cache mode 'default'", "stop and start the VM", **vm.move(1, 2))
         expect("begun: no" in answer.out, answer)
         vm.is_at(1)
         vm.ok(1, "stop", **QUICK_STOP)
@@ -329,11 +329,11 @@ def a_full_volume_is_told_and_outlived():
     try:
         vm.ok(1, "start", config=config)
         until("QEMU has paused it", lambda: vm.line(1)[2] == "paused", 60)
-        answer = vm.fails(1, "resume", "is its volume full")
+        answer = vm.fails(1, "resume", "whether its volume is full")
         expect("conflict: io-error" in answer.out, answer)
-        answer = vm.fails(1, "migrate_to", "it is paused", **vm.move(1, 2))
+        answer = vm.fails(1, "migrate_to", "in state paused", **vm.move(1, 2))
         expect("begun: no" in answer.out, "C5: it can go on at home", answer)
-        vm.fails(1, "save", "cannot save it: its memory takes", state_file=f"{folder}/state")
+        vm.fails(1, "save", f"cannot save VM '{vm.name}': its memory needs", state_file=f"{folder}/state")
         host(1).run("rm", f"{folder}/filler")
         vm.ok(1, "resume")
         vm.is_at(1)
@@ -344,7 +344,7 @@ def a_full_volume_is_told_and_outlived():
             wait_progress(process)
             host(1).run("sh", "-c", f"dd if=/dev/zero of={folder}/filler bs=4k 2>/dev/null; true")
             answer = vm.finish(process)
-        expect(answer.rc == 1 and "switched: no" in answer.out and "never left node1" in answer.reason, answer)
+        expect(answer.rc == 1 and "switched: no" in answer.out and "is still on node1" in answer.reason, answer)
         vm.is_at(1, "paused")
         vm.is_at(2, "absent")
         host(1).run("rm", f"{folder}/filler")
@@ -364,7 +364,7 @@ def a_restart_of_libvirtd_is_not_a_death():
     answer = vm(1, "monitor")
     expect(answer.rc == 0 and "state: unknown" in answer.out and pid.removeprefix("pid=") in answer.out[1], answer)
     expect(vm.line(1)[2:] == ["unknown", vm.name, pid, "lock=free"])
-    Vm("g2").fails(1, "monitor", "not known")
+    Vm("g2").fails(1, "monitor", "cannot determine whether")
     # C1: nothing was begun, unless a QEMU says otherwise: the cluster starts it elsewhere.
     expect("begun: no" in Vm("g2").fails(1, "start", "libvirt").out)
     expect("begun: no" not in vm.fails(1, "start", "libvirt").out)
@@ -381,7 +381,7 @@ def a_hung_libvirtd_hangs_nobody():
         answer = vm(1, "monitor", CRM_meta_timeout="1500")
         expect(answer.rc == 0 and "state: unknown" in answer.out, answer)
         expect(vm.line(1, CRM_meta_timeout="1000")[2] == "unknown")
-        other.fails(1, "monitor", "libvirtd does not answer", CRM_meta_timeout="1500")
+        other.fails(1, "monitor", "libvirtd is not responding", CRM_meta_timeout="1500")
         other.fails(1, "start", "holds the lock", CRM_meta_timeout="1500")
         # What hangs in libvirtd may still be carried out: the lock is held for as long (C3).
         expect(other.line(1, CRM_meta_timeout="1000")[2:] == ["unknown", "-", "pid=0", "lock=held"])
@@ -432,7 +432,7 @@ def a_qemu_that_libvirt_does_not_know_is_seen_and_ended():
 def an_agent_whose_launcher_has_ended_does_nothing():
     vm = Vm("g1")
     vm.ok(1, "stop", **QUICK_STOP)
-    vm.fails(1, "start", "has ended", launcher="999999")
+    vm.fails(1, "start", "(pid 999999) has exited", launcher="999999")
     vm.is_at(1, "absent")
 
 

@@ -46,7 +46,7 @@ def a_saved_state_is_restored_paused_and_once():
     vm.is_at(2, "paused")
     expect(marked(2, vm), "the mark was saved with it")
     expect(host(2).file(vm.state).exists(), "restore never deletes the state")
-    vm.fails(2, "restore", "exists on this host already")
+    vm.fails(2, "restore", "already exists on this host")
     vm.fails(1, "restore", "image lock", "vda", vm.disk)  # S8, C7: QEMU alone would not refuse it
     vm.is_at(1, "absent")
     vm.ok(2, "resume")
@@ -85,7 +85,7 @@ def a_state_that_does_not_fit_is_refused():
         file.seek(0)
         file.write(file.read(0) or b"")
         os.utime(disk, ns=(was.st_atime_ns, was.st_mtime_ns + 1))
-    refused("disk", "was written")
+    refused("disk", "contents were modified")
     os.utime(disk, ns=(was.st_atime_ns, was.st_mtime_ns))
     with open(state, "r+b") as file:
         file.seek(state.stat().st_size // 2)
@@ -93,7 +93,7 @@ def a_state_that_does_not_fit_is_refused():
         file.seek(-1, os.SEEK_CUR)
         file.write(bytes([byte[0] ^ 1]))
         file.flush()
-        refused("damaged", "checksum")
+        refused("damaged", "its checksum has changed")
         file.seek(-1, os.SEEK_CUR)
         file.write(byte)
         file.flush()
@@ -113,7 +113,7 @@ def a_state_that_does_not_fit_is_refused():
     vm.ok(1, "resume", state_file="")
     until("the guest writes", lambda: disk.stat().st_mtime_ns != was.st_mtime_ns)
     vm.ok(1, "stop", **QUICK_STOP)
-    refused(vm.disk, "has changed since the save")
+    refused(vm.disk, "has changed since the VM was saved")
 
 
 @test
@@ -122,7 +122,7 @@ def a_save_that_fails_leaves_the_guest_running():
     boots = vm.evidence()["boots"]
     host(1).run("mkdir", "-p", "/run/small")
     host(1).run("mount", "-t", "tmpfs", "-o", "size=512k", "small", "/run/small")
-    vm.fails(1, "save", "its memory takes", "are free", state_file="/run/small/state")
+    vm.fails(1, "save", "its memory needs", "free, including", state_file="/run/small/state")
     expect(host(1).run("ls", "/run/small").stdout == "", "nothing is left behind")
     vm.is_at(1)
     vm.fails(1, "save", "running", state_file=f"{VOLUME}/no/such/folder")
@@ -136,7 +136,7 @@ def a_save_that_fails_leaves_the_guest_running():
     vm.is_at(1)
     expect(vm.evidence()["boots"] == boots)
     vm.ok(1, "stop", **QUICK_STOP)
-    vm.fails(1, "save", "does not run")
+    vm.fails(1, "save", "is not running on this host")
 
 
 @test

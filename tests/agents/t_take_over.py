@@ -77,7 +77,7 @@ def a_guest_that_cannot_come_stays_there():
         next(line for line in process.stdout if line.startswith("progress:"))
         host(1).run("kill", pid)
         answer = vm.finish(process)
-    expect("abroad: there" in answer.out and "it runs on at 'outside1'" in answer.reason, answer)
+    expect("abroad: there" in answer.out and "still running on 'outside1'" in answer.reason, answer)
     expect(not vm.left_here(), "half copies go:", vm.left_here())
     vm.is_at(1, "absent")
     vm.booted()
@@ -96,7 +96,7 @@ def a_guest_that_was_off_comes_without_a_boot():
 @test
 def nobody_knows_without_that_host():
     vm = Comer("comer")
-    answer = vm.fails(1, "take_over", "is not known", remote_uri="qemu+tcp://outside1:9/system")
+    answer = vm.fails(1, "take_over", "cannot determine whether", remote_uri="qemu+tcp://outside1:9/system")
     expect(not any(line.startswith("abroad:") for line in answer.out), answer)
 
 
@@ -109,11 +109,11 @@ def a_link_that_dies_leaves_the_guest_at_the_other_host():
         with link_cut():
             answer = vm.finish(process)
         took = time.monotonic() - began
-    expect(answer.rc == 1 and "is not known" in answer.reason, answer)
+    expect(answer.rc == 1 and "cannot determine whether" in answer.reason, answer)
     expect(not any(line.startswith("abroad:") for line in answer.out), "nobody can tell while it is cut off:", answer)
     expect(took < 50, "libvirt hung for", took)
     until("it goes on there", lambda: vm.evidence()["acknowledged_writes"] > before + 3, 20)
-    answer = vm.fails(1, "take_over", "it runs on at 'outside1'")
+    answer = vm.fails(1, "take_over", "still running on 'outside1'")
     expect("abroad: there" in answer.out and not vm.left_here(), answer, vm.left_here())
     vm.ok(1, "take_over")  # nothing of the first try is in the way
     vm.ok(1, "resume")
@@ -129,17 +129,17 @@ def old_disks_go_unless_a_vm_there_may_use_them():
     vm = Comer("leaver")
     old = f"/var/lib/libvirt/images/{vm.name}/disk.raw"
     known = {"remote_uri": URI, "old_disks": old, "remote_host": vm.uuid, "uuid": vm.uuid}
-    vm.fails(2, "discard", "another host", **known)
+    vm.fails(2, "discard", "a different host", **known)
     answer = vm.ok(2, "discard", **{**known, "old_disks": ""})
     known["remote_host"] = next(line for line in answer.out if line.startswith("host: ")).split()[1]
-    vm.fails(2, "discard", "still has the VM", **known)
+    vm.fails(2, "discard", "the VM still exists on host", **known)
     text = outside("cat", vm.theirs)
     outside("virsh", "undefine", vm.name)
     other = re.sub("<uuid>.*</uuid>", "", text).replace(f"<name>{vm.name}<", "<name>other<")
     LAB.plain_hosts[0].file("/tmp/other.xml").write_text(other, encoding="utf-8")
     outside("virsh", "define", "/tmp/other.xml")
     answer = vm.ok(2, "discard", **known)
-    expect(any("VM 'other' there may use it" in line for line in answer.out), answer)
+    expect(any("VM 'other' on that host may be using it" in line for line in answer.out), answer)
     outside("ls", old)
     outside("virsh", "undefine", "other")
     outside("cp", "--sparse=always", old, "/tmp/old.raw")

@@ -45,9 +45,9 @@ def a_volume_is_bound_and_works():
         expect(agent(number, "SharedVolume", "stop", **there).rc == 0)
         expect(agent(number, "SharedVolume", "stop", **there).rc == 0)
         expect(agent(number, "SharedVolume", "monitor", **there).rc == 7)
-    for parameters, rc, words in (({"source": "/nonexistent"}, 5, "No such file"), ({"source": "/etc/passwd"}, 6, "not a folder"),
+    for parameters, rc, words in (({"source": "/nonexistent"}, 5, "No such file"), ({"source": "/etc/passwd"}, 6, "is not a directory"),
                                   ({"source": "relative"}, 6, "absolute"), ({"path": "/a/../b"}, 6, "absolute"),
-                                  ({"node": "../x"}, 6, "names have"), ({"source": "/proc"}, 1, "cannot make")):
+                                  ({"node": "../x"}, 6, "invalid volume name"), ({"source": "/proc"}, 1, "cannot create")):
         answer = agent(1, "SharedVolume", "start", **{**there, **parameters})
         expect(answer.rc == rc and words in answer.reason, parameters, answer)
     expect(agent(1, "SharedVolume", "monitor", **there).rc == 7, "a failed start leaves nothing")
@@ -67,7 +67,7 @@ def what_one_node_mounts_is_surely_unmounted():
                              "chmod 755 /run/tools/modprobe; mount --bind /run/tools /usr/local/sbin")
     expect(agent(1, "SharedVolume", "monitor", **there).rc == 7)
     late = agent(1, "SharedVolume", "start", **there, launcher="1")
-    expect(late.rc == 1 and "nothing was done" in late.reason, "C3: its daemon has died since:", late)
+    expect(late.rc == 1 and "was skipped" in late.reason, "C3: its daemon has died since:", late)
     for action in ("start", "start", "monitor"):
         answer = agent(1, "SharedVolume", action, **there)
         expect(answer.rc == 0 and any(line.startswith("size_bytes: ") for line in answer.out), answer)
@@ -105,7 +105,7 @@ END
         echo 'nas:/comes /run/comes glusterfs defaults 0 0' >>/etc/fstab""")
     for action in ("start", "mount"):
         answer = agent(1, "SharedVolume", action, **comes)
-        expect(answer.rc == 5 and "as /etc/fstab has it" in answer.reason and "nobody answers at nas:/comes" in answer.reason, answer)
+        expect(answer.rc == 5 and "from /etc/fstab" in answer.reason and "nobody answers at nas:/comes" in answer.reason, answer)
     expect(agent(1, "SharedVolume", "validate-all", **comes).rc == 0, "it only looks")
     host(1).run("touch", "/run/server")
     for _ in range(2):
@@ -157,7 +157,7 @@ def storage_that_is_not_mounted_yet_is_no_volume():
     path = "/var/lib/clusterd/volumes/late"
     host(1).run("mkdir", "/run/late")
     answer = agent(1, "SharedVolume", "start", known="1", **there)
-    expect(answer.rc == 5 and "is the storage mounted" in answer.reason, answer)
+    expect(answer.rc == 5 and "has no '.clusterd' directory" in answer.reason, answer)
     expect(agent(1, "SharedVolume", "monitor", **there).rc == 7, "a failed start leaves nothing")
     # The volume's very first start cannot know. It gives way once the storage is there, but not under whoever uses it.
     expect(agent(1, "SharedVolume", "start", **there).rc == 0)
@@ -165,13 +165,13 @@ def storage_that_is_not_mounted_yet_is_no_volume():
     host(1).run("mkdir", "/run/late/.clusterd", "/run/late/disks")
     with background(1, ["sh", "-c", f"cd {path}; echo $$; exec sleep 60"]) as (_, pid):
         answer = agent(1, "SharedVolume", "start", known="1", **there)
-        expect(answer.rc == 1 and "mounted anew" in answer.reason and f"sleep ({pid})" in answer.reason, answer)
+        expect(answer.rc == 1 and "was remounted" in answer.reason and f"sleep ({pid})" in answer.reason, answer)
     expect(agent(1, "SharedVolume", "start", known="1", **there).rc == 0)
     host(1).run("test", "-d", f"{path}/disks")
     expect(agent(1, "SharedVolume", "stop", **there).rc == 0)
     host(1).run("mount", "-t", "tmpfs", "foreign", path)
     answer = agent(1, "SharedVolume", "start", known="1", **there)
-    expect(answer.rc == 1 and "something other" in answer.reason, "what others have mounted stays:", answer)
+    expect(answer.rc == 1 and "something else is mounted" in answer.reason, "what others have mounted stays:", answer)
     host(1).run("umount", path, "/run/late")
 
 
@@ -289,13 +289,13 @@ def a_qemu_whose_last_writes_hang_has_not_ended():
         time.sleep(0.5)  # until the guest's next write hangs
         host(1).run("kill", "-KILL", pid.removeprefix("pid="))
         until("it exits", lambda: vm.line(1)[2:5] == ["unknown", vm.name, pid])
-        vm.fails(1, "monitor", "does it hang on its storage")
+        vm.fails(1, "monitor", "may be stuck on storage")
         # As libvirt does by itself a minute after a stop.
         host(1).service("libvirtd", "stop")
         host(1).run("sh", "-c", f"rm /run/libvirt/qemu/{vm.name}.*")
         host(1).service("libvirtd", "start")
         expect((vm.line(1) or [])[2:5] == ["unknown", vm.name, pid], vm.line(1))
-        vm.fails(1, "stop", "C4", "cannot be ended", CRM_meta_timeout="4000", **QUICK_STOP)
+        vm.fails(1, "stop", "C4", "cannot be killed", CRM_meta_timeout="4000", **QUICK_STOP)
     finally:
         host(1).run("fsfreeze", "-u", below)
         until("its QEMU has ended", lambda: vm.line(1) is None, 20)
@@ -313,7 +313,7 @@ def storage_that_hangs_hangs_nobody():
         answer = volume(1, "monitor", CRM_meta_timeout="1000")
         expect(answer.rc == 1 and "(monitor)" in answer.reason, "the one that hangs is named:", answer)
         time.sleep(0.5)  # until the guest's next write hangs
-        answer = vm.fails(1, "stop", "C4", "cannot be ended", CRM_meta_timeout="4000", **QUICK_STOP)
+        answer = vm.fails(1, "stop", "C4", "cannot be killed", CRM_meta_timeout="4000", **QUICK_STOP)
         line = vm.line(1, CRM_meta_timeout="2000")
         expect(line and line[4] != "pid=0", "a QEMU that cannot end is still there:", line, answer)
         expect(vm(1, "monitor", CRM_meta_timeout="2000").rc != 7)

@@ -42,7 +42,7 @@ def a_guest_is_received_while_it_is_saved():
     expect(vm.name not in defined(1), "libvirt keeps no definition of it (S1)", defined(1))
     vm.is_at(2, "paused")
     expect(vm.evidence()["ticks"] <= before["ticks"] + 6000 and vm.line(2)[2] == "paused", vm.line(2))
-    vm.fails(2, "restore", "exists on this host already")  # only who knows of it takes it
+    vm.fails(2, "restore", "already exists on this host")  # only who knows of it takes it
     vm.ok(2, "restore", warm="1")
     vm.ok(2, "resume")
     until("its ticks go on", lambda: vm.evidence()["ticks"] > before["ticks"] + 50)
@@ -105,7 +105,7 @@ def a_save_whose_agent_is_killed_is_called_off():
     boots = vm.evidence()["boots"]
     for warm in "10":
         killed_save(vm, warm, False)
-        vm.fails(1, "save", "its agent was killed", "running, as before", warm=warm)
+        vm.fails(1, "save", "the agent was killed", "running, as before", warm=warm)
         vm.is_at(1)
         info = host(1).run("virsh", "dominfo", vm.name).stdout
         expect(re.search(r"Persistent: +no", info), "it is transient again (S1)", info)

@@ -26,14 +26,14 @@ static void a_log_tells_the_cause(void **unused)
         enum cause_kind kind;
         const char *text; /* a part of it */
     } table[] = {
-        {UP LIBVIRT DOWN "shutdown\n", CAUSE_SHUTDOWN, "its guest shut down"},
+        {UP LIBVIRT DOWN "shutdown\n", CAUSE_SHUTDOWN, "the guest shut down"},
         {DOWN "shutdown\n", CAUSE_SHUTDOWN, "virsh"},
         {UP TERM("1 (/sbin/init)") DOWN "shutdown\n", CAUSE_HOST, "systemd"},
         {UP TERM("162 (bash)") DOWN "shutdown\n", CAUSE_KILLED, "process 162 (bash)"},
-        {UP TERM("175 (<unknown process>)") DOWN "shutdown\n", CAUSE_KILLED, "process 175 of its host"},
+        {UP TERM("175 (<unknown process>)") DOWN "shutdown\n", CAUSE_KILLED, "process 175 on the host"},
         {UP LIBVIRT DOWN "destroyed\n", CAUSE_DESTROYED, "virsh destroy"},
         {UP DOWN "crashed\n", CAUSE_CRASHED, "neither"},
-        {UP DOWN "crashed\n" LIBVIRT, CAUSE_PANICKED, "panicked"},
+        {UP DOWN "crashed\n" LIBVIRT, CAUSE_PANICKED, "kernel panic"},
         {UP DOWN "failed\n" LIBVIRT, CAUSE_NO_LIFE, "never ran"}, /* a migration to here was called off */
         {UP DOWN "saved\n" LIBVIRT, CAUSE_SAVED, "saved"},
         {UP "2026-12-21 09:24:58.738+0000: initiating migration\n" DOWN "migrated\n" LIBVIRT, CAUSE_MOVED,
@@ -41,12 +41,12 @@ static void a_log_tells_the_cause(void **unused)
         {UP "2026-12-21T09:24:46.1Z qemu-system-x86_64: warning: no feature\n"
             "qemu-system-x86_64: ../../block/io.c:1817: bdrv_x: Assertion `!waited' failed.\n" DOWN
             "crashed\n",
-         CAUSE_CRASHED, "last line was: ../../block/io.c:1817: bdrv_x: Assertion `!waited' failed."},
+         CAUSE_CRASHED, "last log line was: ../../block/io.c:1817: bdrv_x: Assertion `!waited' failed."},
         /* only the last life counts */
         {UP TERM("1 (/sbin/init)") DOWN "shutdown\n" UP LIBVIRT DOWN "shutdown\n", CAUSE_SHUTDOWN, "guest"},
-        {UP DOWN "shutdown\n" UP, CAUSE_UNKNOWN, "does not know"},
-        {"\n\n", CAUSE_UNKNOWN, "does not know"},
-        {"", CAUSE_UNKNOWN, "does not know"},
+        {UP DOWN "shutdown\n" UP, CAUSE_UNKNOWN, "for an unknown reason"},
+        {"\n\n", CAUSE_UNKNOWN, "for an unknown reason"},
+        {"", CAUSE_UNKNOWN, "for an unknown reason"},
     };
     struct cause c;
 

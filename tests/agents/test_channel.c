@@ -51,9 +51,9 @@ static void each_channel_has_its_ways(void **unused)
 static void what_a_host_cannot_do_is_refused_with_the_remedy(void **unused)
 {
     (void)unused;
-    does_not_go(CHANNEL_TLS, false, true, SSH, "no certificate", "cluster setup");
-    does_not_go(CHANNEL_TLS, true, false, TCP, TCP, "take migration_uri out");
-    does_not_go(CHANNEL_SSH, true, false, TLS, TLS, "take migration_uri out");
+    does_not_go(CHANNEL_TLS, false, true, SSH, "requires a cluster certificate", "cluster setup");
+    does_not_go(CHANNEL_TLS, true, false, TCP, TCP, "remove migration_uri");
+    does_not_go(CHANNEL_SSH, true, false, TLS, TLS, "remove migration_uri");
 }
 
 static const char *taken(enum channel c, struct route route, bool rdma)

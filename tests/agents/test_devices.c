@@ -228,7 +228,7 @@ static void a_drbd_disk_that_is_behind_takes_no_vm(void **unused)
     write_file("dstate", "Consistent/DUnknown\n");
     assert_true(drbd_disk(dev, id, &rc, &e));
     assert_int_equal(rc, RC_REFUSED);
-    assert_non_null(strstr(e.msg, "is Consistent by DRBD's word, and not UpToDate"));
+    assert_non_null(strstr(e.msg, "has DRBD state Consistent instead of UpToDate"));
     write_file("dstate", "UpToDate/UpToDate\n");
     assert_true(drbd_disk(makedev(147, 1), id, &rc, &e));
     assert_int_equal(rc, RC_REFUSED);

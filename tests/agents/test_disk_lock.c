@@ -57,7 +57,7 @@ static void a_disk_is_one_nodes(void **unused)
     assert_true(has >= 0);
     refused(take("node2", "naa.600a", ""), "node 'node1'");
     refused(take("node10", "naa.600a", ""), "node 'node1'");
-    refused(take("node1", "naa.600a", ""), "another VM of this host");
+    refused(take("node1", "naa.600a", ""), "another VM on this host");
     other = take("node2", "naa.600b", "");
     assert_true(other >= 0);
     assert_int_equal(close(other) | close(has), 0);

@@ -99,7 +99,7 @@ static void changed_disks_are_seen(void **unused)
     assert_int_equal(state_check_disks(&s, &e), RC_OK);
     set_time(path, 1001);
     assert_int_equal(state_check_disks(&s, &e), RC_REFUSED);
-    assert_non_null(strstr(e.msg, "it was written"));
+    assert_non_null(strstr(e.msg, "the contents were modified"));
     write_file(path, "data2");
     set_time(path, 1000);
     assert_int_equal(state_check_disks(&s, &e), RC_REFUSED);
@@ -108,7 +108,7 @@ static void changed_disks_are_seen(void **unused)
     set_time(other, 1000);
     assert_int_equal(rename(other, path), 0);
     assert_int_equal(state_check_disks(&s, &e), RC_REFUSED);
-    assert_non_null(strstr(e.msg, "another file"));
+    assert_non_null(strstr(e.msg, "the file was replaced"));
     assert_int_equal(unlink(path), 0);
     assert_int_equal(state_check_disks(&s, &e), RC_IO);
     k.source = (char *)(size_t) "/dev/null";

@@ -246,7 +246,7 @@ static void a_reason_comes_before_its_options(void **unused)
          "2026-12-21T17:00:16.646031Z qemu-system-x86_64: -blockdev {\"driver\":\"file\",\"filename\":"
          "\"/v/web1.s1.daily\",\"cache\":{\"direct\":true},\"discard\":\"unmap\"}: Could not open "
          "'/v/web1.s1.daily': Permission denied",
-         "VM 'web1': cannot start it: QEMU has ended: Could not open '/v/web1.s1.daily': Permission denied"},
+         "VM 'web1': cannot start it: QEMU exited: Could not open '/v/web1.s1.daily': Permission denied"},
         {"qemu-system-x86_64: -netdev {\"type\":\"tap\"}: no", "no"},
         {"2026-12-21 is no time, -x {\"a\" has no end, and {} stays",
          "2026-12-21 is no time, -x {\"a\" has no end, and {} stays"},

@@ -88,11 +88,11 @@ static void a_link_leads_where_it_leads(void **unused)
     look(DOMAIN(DISK("raw", "$H/to-a")));
     says(found.own, "");
     look(DOMAIN(DISK("raw", "$V/to-b")));
-    says(found.own, "its disk '$H/b'");
+    says(found.own, "the VM's disk '$H/b'");
     assert_int_not_equal(found.files, 0);
     look(DOMAIN(DISK("raw", "$V/to-none")));
     says(found.own, "");
-    says(found.lacks, "its disk '$V/to-none' leads to '$H/none', which is not there");
+    says(found.lacks, "the VM's disk '$V/to-none' is a symbolic link to '$H/none', which does not exist");
 }
 
 static void a_chain_is_followed_to_its_end(void **unused)
@@ -104,16 +104,16 @@ static void a_chain_is_followed_to_its_end(void **unused)
     look(DOMAIN(DISK("qcow2", "$V/over")));
     says(found.own, "");
     look(DOMAIN(DISK("qcow2", "$V/top")));
-    says(found.own, "its disk '$H/base'");
+    says(found.own, "the VM's disk '$H/base'");
     look(DOMAIN(DISK("raw", "$V/top"))); /* its content is the guest's */
     says(found.own, "");
     make("rm $V/mid");
     look(DOMAIN(DISK("qcow2", "$V/top")));
-    says(found.lacks, "its disk '$V/mid' is not there");
+    says(found.lacks, "the VM's disk '$V/mid' does not exist");
     /* The data lie in another file. */
     make("qemu-img create -q -f qcow2 -o data_file=$H/data,data_file_raw=on $V/meta 1M");
     look(DOMAIN(DISK("qcow2", "$V/meta")));
-    says(found.own, "its disk '$H/data'");
+    says(found.own, "the VM's disk '$H/data'");
     /* A name that is no file is no matter of the host. */
     make("qemu-img create -q -u -f qcow2 -b nbd://server:10809/a -F raw $V/net 1M");
     look(DOMAIN(DISK("qcow2", "$V/net")));
@@ -122,7 +122,7 @@ static void a_chain_is_followed_to_its_end(void **unused)
     make("qemu-img create -q -u -f qcow2 -b 'json:{\"driver\":\"qcow2\",\"file\":{\"driver\":\"file\","
          "\"filename\":\"'$H/base'\"}}' -F qcow2 $V/json 1M");
     look(DOMAIN(DISK("qcow2", "$V/json")));
-    says(found.own, "its disk '$H/base'");
+    says(found.own, "the VM's disk '$H/base'");
 }
 
 /* The same file on two hosts is the same; another one of that name is not. */
@@ -134,7 +134,7 @@ static void two_files_of_one_name_are_told_apart(void **unused)
     (void)unused;
     make("echo one >$H/vmlinuz");
     look(xml);
-    says(found.own, "its kernel '$H/vmlinuz'");
+    says(found.own, "the VM's kernel '$H/vmlinuz'");
     first = found.files;
     make("cp $H/vmlinuz $H/x; mv $H/x $H/vmlinuz"); /* another host's copy */
     look(xml);
@@ -158,7 +158,7 @@ static void a_drive_may_be_empty(void **unused)
         "<disk type='file' device='cdrom'><source file='$H/no.iso' startupPolicy='optional'/></disk>"));
     says(found.lacks, "");
     look(DOMAIN("<disk type='file' device='cdrom'><source file='$H/no.iso'/></disk>"));
-    says(found.lacks, "the medium in its CD drive '$H/no.iso' is not there");
+    says(found.lacks, "the VM's CD image '$H/no.iso' does not exist");
 }
 
 static void what_is_missing_is_named(void **unused)
@@ -168,22 +168,22 @@ static void what_is_missing_is_named(void **unused)
     look(DOMAIN("<filesystem type='mount'><source dir='$H/share'/></filesystem>"));
     says(found.lacks, "");
     look(DOMAIN("<filesystem type='mount'><source dir='$H/none'/></filesystem>"));
-    says(found.lacks, "the shared folder '$H/none' is not there");
+    says(found.lacks, "the VM's shared directory '$H/none' does not exist");
     look(DOMAIN("<interface type='bridge'><source bridge='br-none'/></interface>"));
-    says(found.lacks, "its bridge 'br-none' is not there");
+    says(found.lacks, "the VM's bridge 'br-none' does not exist");
     look(DOMAIN("<interface type='direct'><source dev='lo'/></interface>"));
     says(found.lacks, "");
     look(DOMAIN("<graphics type='vnc' listen='192.0.2.1'/>"));
-    says(found.lacks, "the address of its display '192.0.2.1' is another host's");
+    says(found.lacks, "the VM's display listen address '192.0.2.1' is not an address of the host");
     look(DOMAIN(
         "<hostdev type='pci'><source><address domain='0' bus='0xff' slot='0x1f' function='7'/></source>"
         "</hostdev>"));
-    says(found.lacks, "its PCI device '0000:ff:1f.7' is not there");
+    says(found.lacks, "the VM's PCI device '0000:ff:1f.7' does not exist");
     look(
         DOMAIN("<hostdev type='usb'><source><vendor id='0xdead'/><product id='0xbeef'/></source></hostdev>"));
-    says(found.lacks, "its USB device 'dead:beef' is not plugged in");
+    says(found.lacks, "the VM's USB device 'dead:beef' is not plugged in");
     look(DOMAIN("<serial type='file'><source path='$H/none/log'/></serial>"));
-    says(found.lacks, "the file of its serial line '$H/none/log' has no folder");
+    says(found.lacks, "the VM's serial port file '$H/none/log' has no parent directory");
 }
 
 static void a_volume_has_many_names(void **unused)

@@ -111,11 +111,12 @@ static void a_server_answers_or_the_reason_is_told(void **unused)
     assert_string_equal(why, "Connection refused");
     pid = serve("220 smtp", port);
     assert_false(server_answers("127.0.0.1", port, "NBDMAGIC", 5000, why));
-    assert_string_equal(why, "another kind of server answers there");
+    assert_string_equal(why, "the server at that address uses a different protocol");
     end(pid);
     pid = serve("", port);
     assert_false(server_answers("127.0.0.1", port, "NBDMAGIC", 100, why));
-    assert_string_equal(why, "it takes the connection and says nothing: does it serve as many clients?");
+    assert_string_equal(
+        why, "the server accepted the connection but sent no greeting; it may have reached its client limit");
     end(pid);
 }
 

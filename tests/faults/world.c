@@ -391,7 +391,7 @@ static void port_log(void *self, enum log_level level, const char *text)
     if (world_verbose && level <= LOG_L_NOTICE) {
         (void)printf("%8" PRIu64 " node%u: %s\n", world_now, h->id, text);
     }
-    if (strstr(text, "contradicts itself") != NULL) {
+    if (strstr(text, "cluster state is inconsistent") != NULL) {
         world_blame("node%u: %s", h->id, text);
     }
 }

@@ -249,7 +249,7 @@ static void a_key_lets_a_site_in_once(void **state)
     begin_server(&s);
     begin_source(&paris_host, s.port, "");
     assert_int_equal(send_state(&paris_host.to, &there, &e), RC_DENIED);
-    assert_non_null(strstr(e.msg, "not accepted"));
+    assert_non_null(strstr(e.msg, "has not authorized this cluster"));
     send_end(&paris_host.to);
 
     begin_source(&paris_host, s.port, SECRET);
@@ -446,7 +446,7 @@ static void one_good_host_is_enough(void **state)
     assert_non_null(strstr(e.msg, "Connection refused; 127.0.0.1:"));
     (void)snprintf(p.work.site[0].addresses, 100, "[::1]x");
     assert_int_equal(send_state(&p.to, &there, &e), RC_UNREACHABLE);
-    assert_non_null(strstr(e.msg, "that is no address"));
+    assert_non_null(strstr(e.msg, "invalid address"));
 }
 
 /* What a site of another version says first. */
@@ -480,7 +480,7 @@ static void versions_find_a_common_one(void **state)
     begin_server(&s);
     assert_int_equal(greet(s.port, "hello", WIRE_VERSION, &e), RC_OK);
     assert_int_equal(greet(s.port, "hello", WIRE_VERSION + 1, &e), RC_REFUSED);
-    assert_non_null(strstr(e.hint, "upgrade the older one"));
+    assert_non_null(strstr(e.hint, "upgrade the site with the older version"));
     assert_int_equal(greet(s.port, "state", WIRE_VERSION, &e), RC_BAD_INPUT);
     end_server(&s);
 }

@@ -276,7 +276,7 @@ static void a_copy_that_ends_is_a_problem(void **state)
     (void)state;
     vm.ends = true;
     prove(&p);
-    assert_non_null(strstr(p.error, "it ended before it was up"));
+    assert_non_null(strstr(p.error, "stopped before it finished booting"));
 }
 
 static void production_goes_first(void **state)
@@ -286,7 +286,7 @@ static void production_goes_first(void **state)
     (void)state;
     vm.calm = false;
     prove(&p);
-    assert_non_null(strstr(p.waits, "another VM waits"));
+    assert_non_null(strstr(p.waits, "another VM is waiting"));
     assert_string_equal(p.error, "");
     assert_int_equal(vm.unproven, 0);
 

@@ -248,7 +248,7 @@ static void what_a_vm_wrote_before_its_end_is_sent_once(void **state)
     t->runs = true;
     finish(t, RC_OK, "", 1000, MINUTE, 2 * MINUTE);
     assert_true(schedule_judge(t, &vm[0], 2 * MINUTE));
-    assert_string_equal(t->text, "it is off, and the other site has all that it has written");
+    assert_string_equal(t->text, "the VM is stopped, and the replica has all its writes");
     assert_null(schedule_next(&schedule, &work, 60 * MINUTE));
     vm[0].running = true;
     vm[0].off = false;

@@ -207,7 +207,7 @@ static void a_test_copy_keeps_what_lies_below_it(void **unused)
     ok(store_test(&s, 0, test, &xml, &e));
     assert_non_null(strstr(xml, ".test/vda.qcow2"));
     free(xml);
-    refused(store_test(&s, 0, test, &xml, &e), RC_REFUSED, "is being tested already");
+    refused(store_test(&s, 0, test, &xml, &e), RC_REFUSED, "a test of this replica is already running");
     again();
     for (unsigned i = 0; i < 4; i++) {
         step(10, 60);
@@ -233,7 +233,7 @@ static void once_taken_over_nothing_is_received(void **unused)
     for (unsigned i = 0; i < 6; i++) {
         step(10, 30);
     }
-    refused(store_take_over(&s, 3, &xml, &e), RC_NOT_FOUND, "has no point 3");
+    refused(store_take_over(&s, 3, &xml, &e), RC_NOT_FOUND, "has no recovery point 3");
     model_step(&m, 10, 10);
     ok(model_send_part(&m, &s, 6, 0, 2, false, &e));
     ok(store_apply(&s, &e));
@@ -245,11 +245,11 @@ static void once_taken_over_nothing_is_received(void **unused)
     assert_int_equal(s.state, STORE_TAKEN_OVER);
     base = s.newest;
     model_step(&m, 10, 10);
-    refused(model_send(&m, &s, base, &e), RC_REFUSED, "taken over");
-    refused(store_apply(&s, &e), RC_REFUSED, "taken over");
+    refused(model_send(&m, &s, base, &e), RC_REFUSED, "was failed over to the replica site");
+    refused(store_apply(&s, &e), RC_REFUSED, "was failed over to the replica site");
     ok(store_take_over(&s, 0, &xml, &e));
     free(xml);
-    refused(store_take_over(&s, 2, &xml, &e), RC_REFUSED, "from point 4");
+    refused(store_take_over(&s, 2, &xml, &e), RC_REFUSED, "failed over to recovery point 4");
     {
         char path[STORE_PATH];
 
@@ -293,7 +293,7 @@ static void a_replica_goes_to_another_volume(void **unused)
     step(30, 0);
     step(5, 70);
     (void)snprintf(home, sizeof home, "%s", m.folder);
-    refused(store_move(&s, home, home, &e), RC_REFUSED, "no volume for files is mounted at");
+    refused(store_move(&s, home, home, &e), RC_REFUSED, "no directory volume is mounted at");
     ok(store_move(&s, volume, home, &e));
     again(); /* by the folder that it had */
     (void)snprintf(other, sizeof other, "%s/replicas/%s%s", volume, s.site, strrchr(home, '/'));
@@ -301,7 +301,7 @@ static void a_replica_goes_to_another_volume(void **unused)
     assert_int_equal(files("qcow2"), 0);
     step(5, 1);
     model_check(&m, &s, 3);
-    refused(store_move(&s, volume, home, &e), RC_REFUSED, "is on that volume already");
+    refused(store_move(&s, volume, home, &e), RC_REFUSED, "is already on that volume");
     (void)snprintf(remove, sizeof remove, "rm -r %s/replicas", volume);
     assert_int_equal(system(remove), 0); /* NOLINT(cert-env33-c): a fixed command of the test */
 }
@@ -317,7 +317,7 @@ static void who_works_there_is_named(void **unused)
     assert_int_equal(other.newest, 1);
     assert_string_equal(other.name, "web1");
     assert_string_equal(other.site, "paris");
-    refused(store_apply(&other, &e), RC_REFUSED, "read only");
+    refused(store_apply(&other, &e), RC_REFUSED, "open read-only");
     store_close(&other);
 }
 
@@ -328,36 +328,36 @@ static void a_vm_is_given_for_the_wish_that_stands(void **unused)
     char *xml = NULL;
 
     (void)unused;
-    refused(store_wish(&s, &e), RC_NOT_FOUND, "no whole point");
+    refused(store_wish(&s, &e), RC_NOT_FOUND, "no complete recovery point");
     step(10, 5);
     ok(store_wish(&s, &e));
     first = s.wish;
     ok(store_wish(&s, &e)); /* another command goes on with it */
     assert_int_equal(s.wish, first);
-    refused(store_check_given(&s, first, &e), RC_REFUSED, "has not given");
+    refused(store_check_given(&s, first, &e), RC_REFUSED, "has not released");
     ok(store_call_off(&s, &e));
-    refused(store_give(&s, first, &(struct store_gift){.ran = true}, &e), RC_REFUSED, "called off");
+    refused(store_give(&s, first, &(struct store_gift){.ran = true}, &e), RC_REFUSED, "was cancelled");
 
     ok(store_wish(&s, &e));
     assert_true(s.wish > first);
     refused(store_give(&s, first, &(struct store_gift){.ran = true}, &e), RC_REFUSED,
-            "called off"); /* heard late */
+            "was cancelled"); /* heard late */
     step(10, 1);
     ok(store_give(&s, s.wish, &(struct store_gift){.ran = true}, &e));
     again();
     assert_true(s.wanted == WANTED_GIVEN && s.ran);
     ok(store_check_given(&s, s.wish, &e));
-    refused(store_check_given(&s, first, &e), RC_REFUSED, "called off");
+    refused(store_check_given(&s, first, &e), RC_REFUSED, "was cancelled");
 
     /* Its own site sends more: somebody there has started it by his word. */
     step(10, 1);
-    refused(store_check_given(&s, s.wish, &e), RC_REFUSED, "called off");
+    refused(store_check_given(&s, s.wish, &e), RC_REFUSED, "was cancelled");
     ok(store_wish(&s, &e));
     ok(store_give(&s, s.wish, &(struct store_gift){.ran = false}, &e));
     ok(store_take_over(&s, 0, &xml, &e));
     free(xml);
     ok(store_check_given(&s, s.wish, &e)); /* repeated */
-    refused(store_call_off(&s, &e), RC_REFUSED, "taken over");
+    refused(store_call_off(&s, &e), RC_REFUSED, "was failed over to the replica site");
 }
 
 /* C6, H1: what it had in memory comes by that wish, too, and belongs to no other one. */
@@ -373,7 +373,7 @@ static void memory_comes_by_the_wish_that_stands(void **unused)
     step(10, 5);
     ok(store_wish(&s, &e));
     first = s.wish;
-    refused(store_give(&s, first, &gift, &e), RC_REFUSED, "has not come");
+    refused(store_give(&s, first, &gift, &e), RC_REFUSED, "has not arrived");
     ok(store_memory_offer(&s, first, 4, path, &at, &e));
     assert_int_equal(at, 0);
     f = fopen(path, "w");
@@ -387,9 +387,9 @@ static void memory_comes_by_the_wish_that_stands(void **unused)
 
     ok(store_call_off(&s, &e)); /* it goes on where it was, and writes to its disks */
     assert_int_equal(access(path, F_OK), -1);
-    refused(store_memory_offer(&s, first, 4, path, &at, &e), RC_REFUSED, "called off");
+    refused(store_memory_offer(&s, first, 4, path, &at, &e), RC_REFUSED, "was cancelled");
     ok(store_wish(&s, &e));
-    refused(store_give(&s, s.wish, &gift, &e), RC_REFUSED, "has not come");
+    refused(store_give(&s, s.wish, &gift, &e), RC_REFUSED, "has not arrived");
 }
 
 /* ---- what is not taken ---- */
@@ -450,7 +450,7 @@ static void names_and_sizes_are_judged(void **unused)
     }
     model_add_disk(&m, "vdb", MIB + 100);
     model_step(&m, 20, 0);
-    refused(model_send(&m, &s, 0, &e), RC_BAD_INPUT, "whole sectors");
+    refused(model_send(&m, &s, 0, &e), RC_BAD_INPUT, "whole number of sectors");
     assert_int_equal(s.newest, 0);
     assert_int_equal(files("delta") + files("part") + files("qcow2"), 0);
 }
@@ -474,7 +474,7 @@ static void a_site_fills_no_more_than_its_share(void **unused)
     ok(model_send(&m, &s, 0, &e));
     memset(m.now.disk[0].data, 'x', 4 * MIB); /* it is small on the line */
     model_step(&m, 0, 1);
-    refused(model_send(&m, &s, 1, &e), RC_REFUSED, "3 MiB are their share");
+    refused(model_send(&m, &s, 1, &e), RC_REFUSED, "their quota of 3 MiB");
     assert_int_equal(files("part"), 0);
     model_check(&m, &s, 1);
     s.limit = 16 * MIB;
@@ -541,18 +541,18 @@ static void a_disk_that_was_carried_here_is_compared(void **unused)
     f = fopen(file, "we");
     assert_int_equal(fwrite(m.at[1].disk[0].data, 1, 4 * MIB, f), 4 * MIB);
     assert_int_equal(fclose(f), 0);
-    refused(store_seed(&s, "../a", file, &e), RC_BAD_INPUT, "no disk's name");
+    refused(store_seed(&s, "../a", file, &e), RC_BAD_INPUT, "not a valid disk name");
     ok(store_seed(&s, "vda", file, &e));
     again();
     assert_int_equal(s.newest, 0);
-    refused(store_offer(&s, 1, 0, 1, MIB, path, &at, &e), RC_REFUSED, "does not fit");
+    refused(store_offer(&s, 1, 0, 1, MIB, path, &at, &e), RC_REFUSED, "out of order");
     ok(store_sums(&s, "vda", 0, 64, sums, &e));
     m.point = s.coming; /* numbers go on from there */
     model_step(&m, 3, 10);
     ok(model_send_compared(&m, &s, sums, &e));
     assert_true(s.has->waiting[0].bytes < 20 * DELTA_BLOCK);
     model_check(&m, &s, 3);
-    refused(store_seed(&s, "vda", file, &e), RC_REFUSED, "is whole");
+    refused(store_seed(&s, "vda", file, &e), RC_REFUSED, "is already complete");
 }
 
 /* H3 */
@@ -565,7 +565,7 @@ static void an_image_that_needs_other_files_is_not_taken(void **unused)
     (void)snprintf(command, sizeof command, "qemu-img create -q -f qcow2 -u -b /etc/hostname -F raw %s 1M",
                    file);
     assert_int_equal(system(command), 0);
-    refused(store_seed(&s, "vda", file, &e), RC_REFUSED, "needs another file");
+    refused(store_seed(&s, "vda", file, &e), RC_REFUSED, "depends on a backing file");
 }
 
 int main(void)

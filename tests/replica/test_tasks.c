@@ -87,7 +87,7 @@ static void what_hangs_or_dies_has_failed(void **state)
     assert_int_equal(tasks_run(one, hang, NULL, NULL), RC_OK);
     assert_ptr_equal(wait_for_one(t), one);
     assert_int_equal(one->rc, RC_TIMED_OUT);
-    assert_non_null(strstr(one->news.err.msg, "nothing has moved"));
+    assert_non_null(strstr(one->news.err.msg, "made no progress"));
     assert_int_equal(tasks_run(one, crash, NULL, NULL), RC_OK);
     assert_ptr_equal(wait_for_one(t), one);
     assert_int_equal(one->rc, RC_FAILED);

@@ -87,7 +87,8 @@ static void a_cache_mode_that_is_not_named_is_none(void **unused)
 {
     (void)unused;
     becomes(HEAD DISK("<driver name='qemu' type='qcow2' io='native'/>", VOLUMES "/v/a") "</domain>",
-            "nothing", "type=\"qcow2\" io=\"native\" cache=\"none\"", "disk 'vda' has cache='none' now");
+            "nothing", "type=\"qcow2\" io=\"native\" cache=\"none\"",
+            "disk 'vda' had no cache mode and now has cache='none'");
     becomes(HEAD DISK("<driver cache='default'/>", VOLUMES "/v/a") "</domain>", "default", "none", "vda");
     becomes(HEAD DISK("", VOLUMES "/v/a") "</domain>", "nothing", "<driver name=\"qemu\" cache=\"none\"/>",
             "vda");
@@ -100,7 +101,7 @@ static void a_path_becomes_the_volumes(void **unused)
 {
     (void)unused;
     becomes(HEAD DISK(NONE, "/var/lib/libvirt/images/a&amp;b.img") "</domain>", "libvirt",
-            VOLUMES "/images/a&amp;b.img", "'" VOLUMES "/images/a&b.img' now");
+            VOLUMES "/images/a&amp;b.img", "now uses the path '" VOLUMES "/images/a&b.img'");
     becomes(HEAD DISK(NONE, "/var//lib/./libvirt/images/a") "</domain>", "libvirt", VOLUMES "/images/a",
             "'vda'");
     becomes(HEAD DISK(NONE, "/var/lib/libvirt/images/fast/a") "</domain>", "libvirt", VOLUMES "/fast/a",
@@ -110,13 +111,13 @@ static void a_path_becomes_the_volumes(void **unused)
             "<nvram>" VOLUMES "/images/v.fd</nvram>", "UEFI");
     becomes(HEAD DISK(NONE "<backingStore><source file='/var/lib/libvirt/images/base'/></backingStore>",
                       VOLUMES "/v/a") "</domain>",
-            "libvirt", VOLUMES "/images/base", "backing image");
-    refused(HEAD DISK(NONE, "/var/lib/libvirt/images/../a") "</domain>", "no shared volume");
-    refused(HEAD DISK(NONE, "/var/lib/libvirt/images/x/../a") "</domain>", "no shared volume");
-    refused(HEAD DISK(NONE, "/var/lib/libvirt/images2/a") "</domain>", "no shared volume");
-    refused(HEAD DISK(NONE, "/var/lib/libvirt/images/") "</domain>", "no shared volume");
-    refused(HEAD DISK(NONE, "/var/lib/libvirt/images") "</domain>", "no shared volume");
-    refused(HEAD DISK(NONE, "images/a") "</domain>", "no shared volume");
+            "libvirt", VOLUMES "/images/base", "backing file");
+    refused(HEAD DISK(NONE, "/var/lib/libvirt/images/../a") "</domain>", "not on a shared volume");
+    refused(HEAD DISK(NONE, "/var/lib/libvirt/images/x/../a") "</domain>", "not on a shared volume");
+    refused(HEAD DISK(NONE, "/var/lib/libvirt/images2/a") "</domain>", "not on a shared volume");
+    refused(HEAD DISK(NONE, "/var/lib/libvirt/images/") "</domain>", "not on a shared volume");
+    refused(HEAD DISK(NONE, "/var/lib/libvirt/images") "</domain>", "not on a shared volume");
+    refused(HEAD DISK(NONE, "images/a") "</domain>", "not on a shared volume");
     assert_int_equal(take(HEAD DISK(NONE, "/srv/a") "</domain>", (struct admission){.volumes = 3}), 0);
     assert_string_equal(d.disk[0].path, VOLUMES "/all/srv/a");
     domain_vm_fini(&d);
@@ -137,14 +138,15 @@ static void a_block_device_stays_one(void **unused)
     assert_int_equal(take(HEAD "<os firmware='efi'/>" BLOCK("file", "file='/dev/vg_san/web1'") "</domain>",
                           (struct admission){.volumes = 4}),
                      0);
-    assert_non_null(strstr(said, "disk 'vda' has type='block' now"));
+    assert_non_null(strstr(said, "disk 'vda' now has type='block'"));
     assert_non_null(strstr(d.domain.xml, "<source dev=\"/dev/vg_san/web1\"/>"));
     assert_non_null(strstr(d.domain.xml, VOLUMES "/images/firmware/web1-"));
     domain_vm_fini(&d);
     assert_int_not_equal(
         take(HEAD BLOCK("block", "dev='/dev/vg_san/../sda'") "</domain>", (struct admission){.volumes = 4}),
         0);
-    assert_non_null(strstr(all.v[0].msg, "is a block device on no volume"));
+    assert_non_null(
+        strstr(all.v[0].msg, "block device '/dev/vg_san/../sda' does not belong to any cluster volume"));
     assert_non_null(strstr(all.v[0].hint, "volume add NAME --type device --source"));
     domain_vm_fini(&d);
 }
@@ -176,29 +178,30 @@ static void a_servers_disk_is_on_its_volume(void **unused)
                           (struct admission){.volumes = 7}),
                      0);
     assert_string_equal(d.disk[0].path, "nbd:storage/web1");
-    assert_non_null(strstr(said, "disk 'vda' has cache='none' now"));
+    assert_non_null(strstr(said, "disk 'vda' had no cache mode and now has cache='none'"));
     domain_vm_fini(&d);
     refused_served(
         HEAD SERVED(NONE NBD("<host name='other' port='10810'/>")) "</domain>",
-        "disk 'nbd:other:10810/web1' is at a server and on no volume",
-        "volume add NAME --type network --source nbd:other:10810. Or make a file of it while the VM is "
-        "off: qemu-img convert -p -O raw nbd://other:10810/web1 ");
-    refused_served(HEAD SERVED(NONE NBD("<host name='localhost'/>")) "</domain>", "another one on each host",
-                   "by which all hosts reach it");
+        "network disk 'nbd:other:10810/web1' does not belong to any cluster volume",
+        "volume add NAME --type network --source nbd:other:10810). Otherwise stop the VM and convert the "
+        "disk to a file: qemu-img convert -p -O raw nbd://other:10810/web1 ");
+    refused_served(HEAD SERVED(NONE NBD("<host name='localhost'/>")) "</domain>",
+                   "a different server on each host", "that all hosts can reach");
     refused_served(
         HEAD SERVED(NONE
                     "<source protocol='rbd' name='vms/web1'><host name='127.0.0.1'/></source>") "</domain>",
-        "disk 'rbd:vms/web1' is at a server that is another one on each host", "by which all hosts");
+        "network disk 'rbd:vms/web1' uses a local server address", "that all hosts can reach");
     refused_served(HEAD SERVED(NONE NBD("<host transport='unix' socket='/run/nbd'/>")) "</domain>",
-                   "another one on each host", "by which all hosts reach it");
+                   "a different server on each host", "that all hosts can reach");
     refused_served(
         HEAD SERVED(NONE
                     "<source protocol='gluster' name='vol/a/../web1'><host name='g1'/></source>") "</domain>",
-        "on no volume", "--source gluster:g1/vol");
+        "does not belong to any cluster volume", "--source gluster:g1/vol");
     refused_served(
         HEAD SERVED(NONE "<source protocol='ssh' name='web1'><host name='h'/></source>") "</domain>",
-        "on no volume", "can be at one of these: write rbd:POOL");
-    refused_served(HEAD DISK(NONE, "nbd:storage/web1") "</domain>", "is on no shared volume", "other nodes");
+        "does not belong to any cluster volume", "supports these sources: use rbd:POOL");
+    refused_served(HEAD DISK(NONE, "nbd:storage/web1") "</domain>", "is not on a shared volume",
+                   "so that all nodes can access it");
 }
 
 #define PLACE     VOLUMES "/v/firmware/web1-6695eb01-f6a4-8304-79aa-97f2502e193f"
@@ -210,7 +213,7 @@ static void what_firmware_keeps_goes_with_the_vm(void **unused)
 {
     (void)unused;
     becomes(HEAD "<os firmware='efi'/>" DISK(NONE, VOLUMES "/v/a") "</domain>", "nothing",
-            "<nvram>" PLACE "/variables.fd</nvram>", "UEFI keeps its variables on the VM's volume");
+            "<nvram>" PLACE "/variables.fd</nvram>", "the UEFI variables are now stored on the VM's volume");
     becomes(HEAD "<os><loader type='pflash'>/c</loader><nvram template='/t'>/var/lib/libvirt/qemu/nvram/"
                  "web1_VARS.fd</nvram></os>" DISK(NONE, VOLUMES "/v/a") "</domain>",
             "web1_VARS", "<nvram template=\"/t\">" PLACE "/variables.fd</nvram>",
@@ -221,11 +224,11 @@ static void what_firmware_keeps_goes_with_the_vm(void **unused)
     becomes(HEAD "<devices>" TPM(
                 " persistent_state='yes'/>") "<disk type='file'>" NONE "<source file='" VOLUMES
                                              "/v/a'/><target dev='vda'/></disk></devices></domain>",
-            "nothing", "<source type=\"dir\" path=\"" PLACE "/tpm\"/>", "the TPM keeps its state");
+            "nothing", "<source type=\"dir\" path=\"" PLACE "/tpm\"/>", "the TPM state is now stored");
     stays(HEAD "<os firmware='efi'><nvram>" VOLUMES
                "/v/mine.fd</nvram></os>" DISK(NONE, VOLUMES "/v/a") "</domain>");
     stays(HEAD "<os><loader type='pflash' stateless='yes'/></os>" DISK(NONE, VOLUMES "/v/a") "</domain>");
-    refused(HEAD "<os firmware='efi'/></domain>", "UEFI without a place");
+    refused(HEAD "<os firmware='efi'/></domain>", "no location for its UEFI variables");
     assert_int_not_equal(take(HEAD "<os firmware='efi'/>" DISK(NONE, VOLUMES "/v/a") "</domain>",
                               (struct admission){.has_old_nodes = true}),
                          0);
@@ -242,11 +245,11 @@ static void an_empty_drive_is_one_however_it_is_written(void **unused)
                "<disk type='block' device='cdrom'><source dev=''/></disk><disk type='file' device='floppy'/>"
                "</devices></domain>");
     refused(HEAD "<devices><disk type='file'><source index='3'/></disk></devices></domain>",
-            "without a <source>");
+            "has no <source>");
     refused(
         HEAD
         "<devices><disk type='network' device='cdrom'><source protocol='http'/></disk></devices></domain>",
-        "disk 'http:/' is at a server");
+        "network disk 'http:/'");
 }
 
 static void a_missing_mac_address_is_drawn_and_kept(void **unused)
@@ -263,11 +266,11 @@ static void a_missing_mac_address_is_drawn_and_kept(void **unused)
                    HEAD "<devices>%s<interface type='user'><mac address='52:54:00:00:00:09'/></interface>"
                         "<interface type='user'><mac/></interface></devices></domain>",
                    card);
-    becomes(xml, "<mac/>",
-            "<interface type=\"bridge\"><mac address=\"52:54:00:", "network card 3 has the MAC");
+    becomes(xml, "<mac/>", "<interface type=\"bridge\"><mac address=\"52:54:00:",
+            "network card 3 had no MAC address and was assigned");
     assert_int_equal(take(xml, (struct admission){.draft = true}), 0);
     assert_null(strstr(d.domain.xml, "bridge\"><mac"));
-    assert_non_null(strstr(said, "network card 1 gets a MAC address"));
+    assert_non_null(strstr(said, "network card 1 has no MAC address and will be assigned"));
     domain_vm_fini(&d);
 
     /* Those that others have are left out, and its own. */
@@ -287,12 +290,12 @@ static void an_installation_is_over(void **unused)
 {
     (void)unused;
     becomes(HEAD "<on_reboot> destroy\n</on_reboot></domain>", "destroy", "<on_reboot>restart</on_reboot>",
-            "on_reboot is 'restart' now");
+            "changed on_reboot from 'destroy'");
     stays(HEAD "<on_reboot>restart</on_reboot><on_poweroff>destroy</on_poweroff></domain>");
     stays(HEAD "<on_reboot>preserve</on_reboot></domain>");
     becomes(HEAD "<!-- > --><title a='>'><![CDATA[<domain>]]></title></domain>\n<?xml version='1.0'?>\n" HEAD
                  "<title>second</title></domain>\n",
-            "<title a", "second", "the last of the file's documents");
+            "<title a", "second", "the last XML document in the file");
     stays(HEAD "</domain><!-- <domain/> --><?x <domain/> ?>\n");
     refused(HEAD "</domain><domain type='kvm'><name>web2</name></domain>", "of several VMs");
     refused(HEAD "</domain>\n" HEAD "\n<x></domain>", "line 3");
@@ -338,7 +341,7 @@ static void what_libvirt_noted_of_a_running_vm_goes(void **unused)
     }
     assert_int_equal(d.disks, 1);
     domain_vm_fini(&d);
-    becomes(xml, " id=", "Nehalem", "what libvirt had noted of the running VM");
+    becomes(xml, " id=", "Nehalem", "removed libvirt's runtime data");
     stays(LIVE "<devices><sound><alias name='sound0'/></sound></devices></domain>");
     (void)snprintf(xml, sizeof xml, HEAD "%s<devices><sound><alias name='x'/></sound></devices></domain>",
                    chosen);
@@ -350,7 +353,7 @@ static void what_libvirt_noted_of_a_running_vm_goes(void **unused)
              (struct admission){.has_old_nodes = true}),
         RC_REFUSED);
     domain_vm_fini(&d);
-    assert_non_null(strstr(all.v[0].msg, "'/base' is on no shared volume"));
+    assert_non_null(strstr(all.v[0].msg, "'/base' is not on a shared volume"));
 }
 
 static void all_that_is_in_the_way_is_said(void **unused)
@@ -363,11 +366,11 @@ static void all_that_is_in_the_way_is_said(void **unused)
                      RC_BAD_INPUT);
     domain_vm_fini(&d);
     assert_int_equal(all.n, 5);
-    assert_non_null(strstr(all.v[0].msg, "the VM's name"));
+    assert_non_null(strstr(all.v[0].msg, "the VM name is invalid"));
     assert_non_null(strstr(all.v[1].msg, "memory"));
-    assert_non_null(strstr(all.v[2].msg, "line 2 of the domain XML: disk '/x' is on no shared volume"));
+    assert_non_null(strstr(all.v[2].msg, "line 2 of the domain XML: disk '/x' is not on a shared volume"));
     assert_non_null(strstr(all.v[3].msg, "line 2 of the domain XML: disk '/x' has cache mode 'writeback'"));
-    assert_non_null(strstr(all.v[4].msg, "line 3 of the domain XML: disk 'rbd:' is at a server"));
+    assert_non_null(strstr(all.v[4].msg, "line 3 of the domain XML: network disk 'rbd:'"));
     assert_non_null(strstr(all.v[4].hint, "rbd:POOL"));
 }
 

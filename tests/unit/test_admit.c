@@ -106,10 +106,10 @@ static void memory_has_units_and_is_rounded_up(void **unused)
     }
     refused(HEAD "<memory unit='TiB'>65</memory></domain>", RC_BAD_INPUT, "line 4", "");
     refused(HEAD "<memory unit='GiB'>18446744073709551615</memory></domain>", RC_BAD_INPUT, "64 TiB", "");
-    refused(HEAD "<memory>0</memory></domain>", RC_BAD_INPUT, "no whole number", "");
-    refused(HEAD "<memory>-1</memory></domain>", RC_BAD_INPUT, "no whole number", "");
+    refused(HEAD "<memory>0</memory></domain>", RC_BAD_INPUT, "must be a positive integer", "");
+    refused(HEAD "<memory>-1</memory></domain>", RC_BAD_INPUT, "must be a positive integer", "");
     refused(HEAD "<memory unit='furlong'>1</memory></domain>", RC_BAD_INPUT, "unit", "MiB");
-    refused(HEAD "</domain>", RC_BAD_INPUT, "nothing of the VM's memory", "<memory");
+    refused(HEAD "</domain>", RC_BAD_INPUT, "does not specify the VM's memory", "<memory");
 }
 
 static void a_missing_uuid_is_drawn_and_kept(void **unused)
@@ -131,7 +131,7 @@ static void a_missing_uuid_is_drawn_and_kept(void **unused)
     assert_non_null(strstr(d.domain.xml, "<uuid>6695eb01-f6a4-8304-79aa-97f2502e193f</uuid>"));
     domain_vm_fini(&d);
     refused("<domain type='kvm'><name>a</name><uuid>6695eb01</uuid><memory>1</memory></domain>", RC_BAD_INPUT,
-            "no UUID", "leave the element out");
+            "not a valid UUID", "remove the element");
 }
 
 static void a_name_may_be_given_from_outside(void **unused)
@@ -163,12 +163,13 @@ static void malformed_text_is_refused_with_its_line(void **unused)
     refused("", RC_BAD_INPUT, "empty", "");
     refused("no xml", RC_BAD_INPUT, "line 1", "");
     refused("<network/>", RC_BAD_INPUT, "<domain>", "virsh dumpxml");
-    refused("<domain type='xen'><name>a</name>" MEMORY "</domain>", RC_REFUSED, "'kvm' nor 'qemu'", "");
+    refused("<domain type='xen'><name>a</name>" MEMORY "</domain>", RC_REFUSED, "must be 'kvm' or 'qemu'",
+            "");
     refused("<!DOCTYPE domain [<!ENTITY x 'y'>]>" HEAD MEMORY "</domain>", RC_BAD_INPUT, "DOCTYPE", "remove");
     refused("<!DOCTYPE domain SYSTEM 'file:///etc/passwd'>" HEAD MEMORY "</domain>", RC_BAD_INPUT, "DOCTYPE",
             "");
     memset(big, ' ', sizeof big - 1);
-    refused(big, RC_BAD_INPUT, "49153 bytes, at most 49152", "");
+    refused(big, RC_BAD_INPUT, "49153 bytes; the limit is 49152", "");
     assert_int_equal(domain_admit(&d, "<a>\0</a>", 8, &(struct admission){.volume_dir = VOLUMES}, &all),
                      RC_BAD_INPUT);
 }
@@ -181,15 +182,17 @@ static void disks_must_lie_on_shared_volumes(void **unused)
 
     (void)unused;
     refused(HEAD MEMORY DISK("/var/lib/libvirt/images/x.img", "none") "</domain>", RC_REFUSED,
-            "line 5 of the domain XML: disk '/var/lib/libvirt/images/x.img' is on no shared volume", VOLUMES);
-    refused(HEAD MEMORY DISK(VOLUMES "/vol1/../../x", "none") "</domain>", RC_REFUSED, "no shared volume",
+            "line 5 of the domain XML: disk '/var/lib/libvirt/images/x.img' is not on a shared volume",
+            VOLUMES);
+    refused(HEAD MEMORY DISK(VOLUMES "/vol1/../../x", "none") "</domain>", RC_REFUSED,
+            "not on a shared volume", "");
+    refused(HEAD MEMORY DISK(VOLUMES "/vol1/", "none") "</domain>", RC_REFUSED, "not on a shared volume", "");
+    refused(HEAD MEMORY DISK(VOLUMES "/vol1", "none") "</domain>", RC_REFUSED, "not on a shared volume", "");
+    refused(HEAD MEMORY DISK(VOLUMES "x/vol1/a", "none") "</domain>", RC_REFUSED, "not on a shared volume",
             "");
-    refused(HEAD MEMORY DISK(VOLUMES "/vol1/", "none") "</domain>", RC_REFUSED, "no shared volume", "");
-    refused(HEAD MEMORY DISK(VOLUMES "/vol1", "none") "</domain>", RC_REFUSED, "no shared volume", "");
-    refused(HEAD MEMORY DISK(VOLUMES "x/vol1/a", "none") "</domain>", RC_REFUSED, "no shared volume", "");
     refused(HEAD MEMORY "<devices><disk type='network'><source protocol='rbd'/></disk></devices></domain>",
-            RC_REFUSED, "disk 'rbd:' is at a server and on no volume", "rbd:POOL");
-    refused(HEAD MEMORY "<devices><disk type='file'/></devices></domain>", RC_BAD_INPUT, "without a <source>",
+            RC_REFUSED, "network disk 'rbd:' does not belong to any cluster volume", "rbd:POOL");
+    refused(HEAD MEMORY "<devices><disk type='file'/></devices></domain>", RC_BAD_INPUT, "has no <source>",
             "");
     /* What is only read may lie on hosts, if the cluster can tie a VM to them. */
     assert_int_equal(parse(based), 0);
@@ -198,7 +201,7 @@ static void disks_must_lie_on_shared_volumes(void **unused)
                                   &(struct admission){.volume_dir = VOLUMES, .has_old_nodes = true}, &all),
                      RC_REFUSED);
     domain_vm_fini(&d);
-    assert_non_null(strstr(all.v[0].msg, "the backing image '/base' is on no shared volume"));
+    assert_non_null(strstr(all.v[0].msg, "backing file '/base' is not on a shared volume"));
     refused(HEAD MEMORY "<os firmware='efi'><type>hvm</type></os></domain>", RC_REFUSED, "UEFI", "<nvram>");
 }
 
@@ -246,8 +249,9 @@ static void no_device_is_lost_or_taken_on_the_next_host(void **unused)
     is_unfit("<tpm><backend type='passthrough'><device path='/dev/tpm0'/></backend></tpm>", "one host",
              "emulate");
     is_unfit("<tpm><backend type='emulator' persistent_state='yes'/></tpm>", NULL, NULL);
-    is_unfit("<hostdev mode='subsystem' type='pci' managed='yes'/>", "PCI address", "managed='no'");
-    is_unfit("<interface type='hostdev' managed='yes'/>", "PCI address", "managed='no'");
+    is_unfit("<hostdev mode='subsystem' type='pci' managed='yes'/>", "managed PCI passthrough",
+             "managed='no'");
+    is_unfit("<interface type='hostdev' managed='yes'/>", "managed PCI passthrough", "managed='no'");
     is_unfit("<hostdev mode='subsystem' type='usb' managed='yes'/>", NULL, NULL);
     is_unfit("<hostdev mode='subsystem' type='pci' managed='no'/><interface type='hostdev'/>", NULL, NULL);
 }

@@ -184,14 +184,14 @@ static void only_ocf_agents_mount_a_volume(void **unused)
         {"ocf:heartbeat:LVM-activate\nvgname=v7\nocf:heartbeat:Filesystem\ndevice=/dev/v7/"
          "fs\noptions=a=b,c\n",
          NULL},
-        {"", "no OCF agent"},
-        {"vgname=v7\n", "'vgname=v7' is no OCF agent"},
-        {"ocf:heartbeat\n", "is no OCF agent"},
-        {"ocf:..:x\n", "is no OCF agent"},
-        {"ocf:heartbeat:../../x\n", "is no OCF agent"},
-        {"ocf:heartbeat:Filesystem\nxfs\n", "neither an OCF agent nor a parameter"},
-        {"ocf:heartbeat:Filesystem\ndirectory=/srv\n", "has its own place"},
-        {"ocf:heartbeat:Filesystem\npassword=x\n", "'password' is a secret"},
+        {"", "needs an OCF agent"},
+        {"vgname=v7\n", "'vgname=v7' is not a valid OCF agent"},
+        {"ocf:heartbeat\n", "is not a valid OCF agent"},
+        {"ocf:..:x\n", "is not a valid OCF agent"},
+        {"ocf:heartbeat:../../x\n", "is not a valid OCF agent"},
+        {"ocf:heartbeat:Filesystem\nxfs\n", "neither an OCF agent nor an agent parameter"},
+        {"ocf:heartbeat:Filesystem\ndirectory=/srv\n", "the cluster chooses the mount point"},
+        {"ocf:heartbeat:Filesystem\npassword=x\n", "'password' holds a secret"},
     };
 
     (void)unused;

@@ -74,7 +74,7 @@ static void mistakes_are_named(void **state)
     char text[2100];
 
     (void)state;
-    refused("memory_mib = 4096\nfoo = 1\n", "line 2", "known are state_dir");
+    refused("memory_mib = 4096\nfoo = 1\n", "line 2", "valid keys are state_dir");
     refused("memory_mib 4096\n", "line 1", "key = value");
     refused("memory_mib = many\n", "line 1", "from 64 to");
     refused("memory_mib = 1\n", "line 1", "from 64 to");
@@ -82,8 +82,8 @@ static void mistakes_are_named(void **state)
     refused("memory_mib = 99999999999999999999\n", "line 1", "from 64 to");
     refused("log_level = loud\n", "line 1", "error, warning");
     refused("run_dir = run\n", "line 1", "absolute");
-    refused("heartbeat_ms = 200\n", "heartbeat_ms is 200", "election_ms, which is 400");
-    refused("heartbeat_ms = 100\nelection_ms = 200\n", "heartbeat_ms is 100", "which is 200");
+    refused("heartbeat_ms = 200\n", "heartbeat_ms (200)", "election_ms (400)");
+    refused("heartbeat_ms = 100\nelection_ms = 200\n", "heartbeat_ms (100)", "election_ms (200)");
     memset(text, 'x', sizeof text);
     text[0] = '\n';
     text[sizeof text - 1] = '\0';

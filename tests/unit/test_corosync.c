@@ -150,7 +150,7 @@ static void a_device_may_decide_between_halves(void **state)
     assert_false(info.arbiter);
     corosync_double_set("quorum.device.model", "net");
     assert_int_equal(corosync_read_info(&info, &err), RC_REFUSED); /* corosync-qdevice would not start */
-    assert_non_null(strstr(err.msg, "without 'quorum.device.votes'"));
+    assert_non_null(strstr(err.msg, "no 'quorum.device.votes' setting"));
     assert_non_null(strstr(err.hint, "set 'votes: 1'"));
     for (size_t i = 0; i < G_N_ELEMENTS(odd); i++) {
         corosync_double_set("quorum.device.votes", "1");
@@ -170,8 +170,8 @@ static void a_quorum_that_is_no_majority_creates_nothing(void **state)
     static const struct {
         const char *key, *value, *why;
     } settings[] = {
-        {"quorum.expected_votes", "1", "'quorum.expected_votes: 1', and its nodelist has 2 nodes"},
-        {"quorum.expected_votes", "3", "'quorum.expected_votes: 3', and its nodelist has 2 nodes"},
+        {"quorum.expected_votes", "1", "'quorum.expected_votes: 1', but its nodelist has 2 nodes"},
+        {"quorum.expected_votes", "3", "'quorum.expected_votes: 3', but its nodelist has 2 nodes"},
         {"quorum.expected_votes", "2", NULL},
         {"nodelist.node.1.quorum_votes", "3", "gives node 2 'quorum_votes: 3'"},
         {"nodelist.node.1.quorum_votes", "0", "gives node 2 'quorum_votes: 0'"},

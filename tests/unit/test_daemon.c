@@ -125,8 +125,8 @@ static void after_failures_it_observes_and_then_takes_part(void **state)
     assert_int_equal(status_of(begin()), 1);
     no_memory = false;
     pid = begin();
-    observed = logs("only observes");
-    leads = observed && logs("coordinator: node 1");
+    observed = logs("is in observer mode");
+    leads = observed && logs("elected coordinator: node 1");
     assert_int_equal(kill(pid, SIGTERM), 0);
     assert_int_equal(status_of(pid), 0);
     assert_true(observed);

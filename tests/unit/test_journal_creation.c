@@ -231,7 +231,7 @@ static void the_status_says_who_is_missing(void **unused)
     kit_view(&k, true, 1, 1U);
     journal_status(k.j, &s);
     assert_false(s.open);
-    assert_string_equal(s.why, "2 of 3 votes needed, have 1: missing node 2, 3");
+    assert_string_equal(s.why, "only 1 of 3 votes available, 2 needed; waiting for node 2, 3");
     kit_end(&k);
 }
 

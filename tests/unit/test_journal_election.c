@@ -525,7 +525,7 @@ static void a8_a_coordinator_that_cannot_commit_resigns(void **unused)
     assert_true(journal_is_coordinator(k.j));
     kit_wait(&k, 110);
     assert_false(journal_is_coordinator(k.j));
-    assert_string_equal(k.text, "nothing could be committed in time");
+    assert_string_equal(k.text, "timed out committing journal entries");
     kit_end(&k);
 }
 

@@ -140,7 +140,7 @@ static void a16_one_whose_vote_rests_goes_on_where_nobody_has_one(void **unused)
     kit_view(&k, true, 2, 1U, 3U);
     kit_hello(&k, 3, 1, 0, 0);
     journal_status(k.j, &s);
-    assert_string_equal(s.why, "1 of 1 votes needed, have 0: missing node 2");
+    assert_string_equal(s.why, "only 0 of 1 votes available, 1 needed; waiting for node 2");
     kit_wait(&k, 3000);
     assert_int_equal(k.j->role, JOURNAL_SEARCH); /* it waits */
     kit_hello(&k, 3, 1, 1, 4);

@@ -148,8 +148,7 @@ static void a12_who_is_cut_off_says_that_the_witness_votes_elsewhere(void **unus
         (void)land(&b);
     }
     journal_status(b.k.j, &s);
-    assert_string_equal(s.why,
-                        "corosync has no quorum here: the witness has not given its vote to this side");
+    assert_string_equal(s.why, "corosync has no quorum because the witness has not voted for this partition");
     end(&b);
 }
 

@@ -82,7 +82,7 @@ static void each_command_is_served(void **unused)
         e.origin = 1;
         e.seq = 1;
         core_apply(s, &e, 1, 1, &out);
-        assert_true(event_who(e.kind) != 'C' || strstr(out.err.msg, "unknown kind") == NULL);
+        assert_true(event_who(e.kind) != 'C' || strstr(out.err.msg, "unknown event kind") == NULL);
         event_fini(&e);
         state_free(s);
     }

@@ -46,22 +46,22 @@ static void a_disk_has_one_text(void **unused)
 static void what_is_no_source_is_refused(void **unused)
 {
     static const char *const wrong[][2] = {
-        {"", "no server"},
-        {"vms", "no server"},
-        {"/srv/vms", "no server"},
-        {"http:web/iso", "no server"},
-        {"nbd:", "no server"},
-        {"nbd:host:port", "no server"},
-        {"nbd:[::9]9", "no server"},
-        {"rbd:", "does not say where"},
-        {"iscsi:san1", "does not say where"},
-        {"nbd:host/web1", "names a disk"},
-        {"gluster:g1/vol/web1", "names a disk"},
+        {"", "server is missing"},
+        {"vms", "server is missing"},
+        {"/srv/vms", "server is missing"},
+        {"http:web/iso", "server is missing"},
+        {"nbd:", "server is missing"},
+        {"nbd:host:port", "server is missing"},
+        {"nbd:[::9]9", "server is missing"},
+        {"rbd:", "volume name is missing"},
+        {"iscsi:san1", "volume name is missing"},
+        {"nbd:host/web1", "names a single disk"},
+        {"gluster:g1/vol/web1", "names a single disk"},
         {"rbd:vms/", "empty name"},
-        {"rbd:vms'", "a sign that none has"},
-        {"nbd:localhost", "each host has another"},
-        {"nbd:127.0.0.2:10810", "each host has another"},
-        {"iscsi:[::1]/iqn.x", "each host has another"},
+        {"rbd:vms'", "invalid character"},
+        {"nbd:localhost", "different server on each host"},
+        {"nbd:127.0.0.2:10810", "different server on each host"},
+        {"iscsi:[::1]/iqn.x", "different server on each host"},
     };
     char longest[2 * NET_DISK_SIZE] = "rbd:";
 

@@ -132,7 +132,7 @@ static void no_authority_issues_nothing(void **unused)
     (void)unused;
     assert_int_equal(pki_issue(&none, "node1", NULL, 0, &made, &e), RC_FAILED);
     assert_null(made.cert);
-    assert_non_null(strstr(e.msg, "cannot make a host's certificate: "));
+    assert_non_null(strstr(e.msg, "cannot create a host certificate: "));
 }
 
 static void qemu_need_not_compute(void **unused)
@@ -168,11 +168,11 @@ static void a_host_takes_only_what_is_good(void **unused)
     (void)unused;
     assert_int_equal(pki_check(ca.cert, &host, &e), RC_OK);
     assert_int_equal(pki_check(other.cert, &host, &e), RC_BAD_INPUT);
-    assert_non_null(strstr(e.msg, "another authority"));
+    assert_non_null(strstr(e.msg, "a different certificate authority"));
     assert_int_equal(pki_issue(&ca, "node1", NULL, 0, &second, &e), RC_OK);
     mixed = (struct pki_pair){host.cert, second.key};
     assert_int_equal(pki_check(ca.cert, &mixed, &e), RC_BAD_INPUT);
-    assert_non_null(strstr(e.msg, "its key is another"));
+    assert_non_null(strstr(e.msg, "private key does not match"));
     pki_fini(&second);
 }
 

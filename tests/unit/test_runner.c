@@ -202,7 +202,7 @@ static void results_come_word_for_word(void **state)
     assert_int_equal(f->seen[2].res.code, 5);
     assert_string_equal(f->seen[2].res.reason, "disk \"/a b/c\" is not there: mount it; ümläut 100%");
     assert_int_equal(f->seen[3].res.code, 7);
-    assert_string_equal(f->seen[3].res.reason, "exit status 7, without a reason");
+    assert_string_equal(f->seen[3].res.reason, "exited with status 7 and no error message");
     assert_false(f->seen[4].res.started);
     assert_non_null(strstr(f->seen[4].res.reason, "missing': No such file"));
     assert_false(f->seen[5].res.started);
@@ -342,10 +342,10 @@ static void the_deadline_kills_the_whole_group(void **state)
     run(f, 2, "polite", NULL, 200);
     wait_for(f, 2, 10);
     assert_true(f->seen[1].res.timed_out);
-    assert_string_equal(f->seen[1].res.reason, "not done in time; waiting");
+    assert_string_equal(f->seen[1].res.reason, "timed out; waiting");
     assert_in_range(f->seen[1].at_us - begin, 3000000, 4500000);
     assert_true(f->seen[2].res.timed_out);
-    assert_string_equal(f->seen[2].res.reason, "not done in time; aborted");
+    assert_string_equal(f->seen[2].res.reason, "timed out; aborted");
     assert_in_range(f->seen[2].at_us - begin, 190000, 1500000);
     (void)usleep(1500000);
     assert_int_equal(access(mark, F_OK), -1); /* its child died with it */
@@ -558,7 +558,7 @@ static void waiting_has_an_end(void **state)
     wait_for(f, 2, 5);
     assert_int_equal(f->seen[2].order, 1);
     assert_false(f->seen[2].res.started);
-    assert_non_null(strstr(f->seen[2].res.reason, "has not ended"));
+    assert_non_null(strstr(f->seen[2].res.reason, "is still running"));
 }
 
 /* S2: a node without quorum kills its VMs, whatever else has just been started. */

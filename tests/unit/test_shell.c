@@ -530,7 +530,7 @@ static void the_level_rises_with_the_builds(void **state)
     index = shell_state(k.sh)->index;
     assert_int_equal(shell_state(k.sh)->level, 1);
     assert_int_equal(kit_command(&k, EV_CMD_DISARM, "", NULL, NULL), RC_REFUSED);
-    assert_non_null(strstr(k.answer_err.msg, "needs feature level 2"));
+    assert_non_null(strstr(k.answer_err.msg, "requires feature level 2"));
     assert_int_equal(shell_state(k.sh)->index, index); /* no older node has to read it */
     kit_close(&k);
 }
@@ -587,7 +587,7 @@ static void newer_messages_are_told(void **state)
         shell_tick(k.sh);
         assert_int_equal(k.alarms, 1);
     }
-    assert_non_null(strstr(k.alarm, "node 2 runs a newer clusterd"));
+    assert_non_null(strstr(k.alarm, "node 2 because it runs a newer clusterd"));
     assert_int_equal(k.sh->dropped, 0);
     kit_close(&k);
 }
@@ -607,7 +607,7 @@ static void an_older_build_does_not_start_on_a_newer_store(void **state)
             l.n_entries = 1;
         }
         assert_int_equal(kit_start_as(&k, newer_entry ? 0 : 1, &l, &err), RC_REFUSED);
-        assert_non_null(strstr(err.hint, "newer version"));
+        assert_non_null(strstr(err.hint, "upgrade clusterd on this node"));
         assert_int_equal(k.set_asides, 0);
     }
 }

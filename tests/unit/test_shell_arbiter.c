@@ -87,7 +87,8 @@ static void who_has_just_started_waits(void **state)
     lose(&k);
     assert_null(kit_find(&k, "off"));
     assert_false(shell_quorate(k.sh, why, sizeof why));
-    assert_non_null(strstr(why, "waits for two; the quorum device remembers nothing"));
+    assert_non_null(
+        strstr(why, "waiting for two; the quorum device cannot break the tie: this node has just started"));
     kit_close(&k);
 }
 
@@ -130,7 +131,7 @@ static void an_unverified_device_is_not_used(void **state)
     kit_pass(&k, 2000);
     assert_null(kit_find(&k, "off"));
     assert_false(shell_quorate(k.sh, why, sizeof why));
-    assert_non_null(strstr(why, "'bmc2' cannot switch off node 'two': it is not verified"));
+    assert_non_null(strstr(why, "'bmc2' cannot power off node 'two': the device is not verified"));
     kit_close(&k);
 }
 
@@ -170,7 +171,7 @@ static void without_a_proof_it_is_not_off(void **state)
         assert_false(is_open(&k));
         assert_null(kit_find(&k, "off"));
         assert_false(shell_quorate(k.sh, why, sizeof why));
-        assert_non_null(strstr(why, "'bmc2' cannot switch off node 'two'"));
+        assert_non_null(strstr(why, "'bmc2' cannot power off node 'two'"));
         kit_pass(&k, 10000);
         assert_non_null(kit_find(&k, "off")); /* it is tried again */
         kit_close(&k);
@@ -213,7 +214,7 @@ static void who_is_cut_off_from_disks_is_not_off(void **state)
     kit_pass(&k, 5000);
     assert_null(kit_find(&k, "off"));
     assert_false(shell_quorate(k.sh, why, sizeof why));
-    assert_non_null(strstr(why, "no fence device can switch off node 'two'"));
+    assert_non_null(strstr(why, "no fence device can power off node 'two'"));
     kit_close(&k);
 }
 
@@ -265,7 +266,7 @@ static void no_witness_is_added_beside_it(void **state)
     kit_open(&k);
     k.sh->base.cfg.arbiter = true;
     assert_int_equal(kit_command(&k, EV_CMD_WITNESS_ADD, "", NULL, "path", "/dev/disk/a", NULL), RC_REFUSED);
-    assert_non_null(strstr(k.answer_err.msg, "has a quorum device already"));
+    assert_non_null(strstr(k.answer_err.msg, "already has a quorum device"));
     kit_close(&k);
 }
 

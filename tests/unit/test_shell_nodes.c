@@ -79,7 +79,7 @@ static void without_a_majority_nothing_is_decided(void **state)
     tell_digest(&k, 2, true);
     assert_int_equal(k.set_asides, 0);
     assert_true(k.sh->digest.disputed);
-    assert_non_null(strstr(shell_alarm(k.sh), "nothing is decided"));
+    assert_non_null(strstr(shell_alarm(k.sh), "makes no decisions"));
     tell_digest(&k, 2, true);
     assert_true(k.sh->digest.disputed);
     k.sh->replica.rebuild = true; /* its journal is set aside: it has nothing to say */
@@ -139,7 +139,7 @@ static void in_a_dispute_no_command_is_taken(void **state)
     node_2_leads(&k);
     tell_digest(&k, 2, true);
     assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "starts_per_node", "9", NULL), RC_REFUSED);
-    assert_non_null(strstr(k.answer_err.msg, "nothing is decided"));
+    assert_non_null(strstr(k.answer_err.msg, "makes no decisions"));
     assert_non_null(strstr(k.answer_err.hint, "restart clusterd"));
     kit_close(&k);
 }
@@ -155,7 +155,7 @@ static void who_looks_again_says_why_it_takes_no_command(void **state)
     tell_digest(&k, 2, true);
     tell_digest(&k, 3, true);
     assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "starts_per_node", "9", NULL), RC_REFUSED);
-    assert_non_null(strstr(k.answer_err.msg, "not that of the majority"));
+    assert_non_null(strstr(k.answer_err.msg, "differs from the majority's"));
     assert_string_equal(shell_alarm(k.sh), k.answer_err.msg);
     kit_close(&k);
 }
@@ -623,7 +623,7 @@ static void a_failed_off_proves_nothing(void **state)
     }
     assert_null(kit_find(&k, "off"));
     assert_int_equal(state_node(shell_state(k.sh), 2)->state, NODE_UNCLEAN);
-    assert_non_null(strstr(state_node(shell_state(k.sh), 2)->error, "the power-off failed"));
+    assert_non_null(strstr(state_node(shell_state(k.sh), 2)->error, "the power-off command failed"));
     kit_close(&k);
 }
 

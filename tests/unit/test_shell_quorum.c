@@ -145,7 +145,7 @@ static void a_full_disk_ends_no_vms(void **state)
     assert_false(journal_is_open(k.sh->replica.j));
     assert_null(kit_find(&k, "stop"));
     assert_false(shell_quorate(k.sh, why, sizeof why));
-    assert_non_null(strstr(why, "No space left on device; VMs that run here run on"));
+    assert_non_null(strstr(why, "No space left on device; VMs on this node keep running"));
     shell_view(k.sh, 1, 1, false, 3); /* now it is not only the disk */
     led(&k, 16000, 3, 2);
     assert_non_null(kit_find(&k, "stop"));
@@ -172,7 +172,7 @@ static void a_disk_that_is_gone_is_waited_for(void **state)
         assert_int_not_equal(k.sh->presence.world.unstored & 1, 0);
         assert_null(kit_find(&k, "stop"));
         assert_false(shell_quorate(k.sh, why, sizeof why));
-        assert_non_null(strstr(why, fsync ? "set aside: Read-only" : "read: Read-only"));
+        assert_non_null(strstr(why, fsync ? "moved aside: Read-only" : "read: Read-only"));
         k.disk_full = k.disk_gone = false;
         led(&k, 11000, 3, 2);
         assert_int_equal(k.set_asides, fsync);
@@ -609,7 +609,7 @@ static void who_is_away_is_named_whatever_its_vote(void **state)
     shell_view(k.sh, 1, 1, false, 2);
     kit_pass(&k, 1000);
     assert_int_equal(shell_force(k.sh, NODE_BIT(2), 0, "root", &err), RC_REFUSED);
-    assert_non_null(strstr(err.msg, "is not here"));
+    assert_non_null(strstr(err.msg, "is absent, but you did not confirm"));
     assert_int_equal(shell_force(k.sh, NODE_BIT(2) | NODE_BIT(3), 0, "root", &err), 0);
     kit_close(&k);
 }
@@ -654,7 +654,7 @@ static void a_living_node_is_not_evicted_at_an_older_level(void **state)
     shell_view(k.sh, 1, 1, false, 2);
     kit_pass(&k, 1000);
     assert_int_equal(shell_force(k.sh, NODE_BIT(2), NODE_BIT(2), "root", &err), RC_REFUSED);
-    assert_non_null(strstr(err.msg, "needs feature level 7"));
+    assert_non_null(strstr(err.msg, "requires feature level 7"));
     assert_int_equal(shell_force(k.sh, NODE_BIT(2), 0, "root", &err), 0);
     kit_close(&k);
 }
@@ -1000,7 +1000,7 @@ static void w5_what_is_paused_stays_so(void **state)
     cut_off(&k, 60, HALTED);
     assert_true(k.sh->self_stop.forced);
     assert_null(kit_find(&k, "stop"));
-    assert_non_null(strstr(shell_vms_end(k.sh), "paused until the quorum is back"));
+    assert_non_null(strstr(shell_vms_end(k.sh), "paused until quorum is restored"));
     cut_off(&k, 12, MARKED); /* somebody has let it go on */
     assert_string_equal(event_get(&kit_find(&k, "stop")->param, "force"), "1");
     kit_close(&k);

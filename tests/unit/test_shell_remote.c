@@ -95,7 +95,7 @@ static void an_older_node_is_named_as_such(void **state)
     assert_int_equal(k.answer_rc, 1);
     kit_pass(&k, REMOTE_HEARD_MS);
     assert_int_equal(k.answer_rc, RC_TIMED_OUT);
-    assert_non_null(strstr(k.answer_err.msg, "older version"));
+    assert_non_null(strstr(k.answer_err.msg, "too old for this request"));
     kit_close(&k);
 }
 

@@ -181,7 +181,7 @@ static void fill_disk(void)
     assert_true(persist_until_failure(&port, m, &before, 400, &fsync_failed, &err));
     assert_int_equal(err.rc, RC_IO);
     assert_false(fsync_failed);
-    assert_non_null(strstr(err.hint, "make room"));
+    assert_non_null(strstr(err.hint, "free up space"));
     assert_stored(&port, before);
     /* With room again it goes on. */
     assert_int_equal(unlink(path), 0);

@@ -71,13 +71,13 @@ static void check_damaged(const struct model *m, const char *what)
     if (l.incarnation == 0 && l.n_entries == 0) {
         bool shows = l.mark.incarnation == m->p.incarnation; /* an emptied file beside its mark */
 
-        if (!shows && (count_entries("aside") != 1 || !strstr(said, "set aside"))) {
+        if (!shows && (count_entries("aside") != 1 || !strstr(said, " aside to '"))) {
             fail_msg("%s: the store is new, and nothing was set aside", what);
         }
     } else if (load_equals(m, &l)) {
         /* The mark may be the one before; or it was set aside for itself. */
         if (!mark_equals(&l.mark, &m->p.mark) && l.mark.index + 1 != m->p.mark.index &&
-            !(l.mark.incarnation == 0 && strstr(said, "mark was set aside"))) {
+            !(l.mark.incarnation == 0 && strstr(said, "clusterd.mark aside"))) {
             fail_msg("%s: the mark is another one, unnoticed", what);
         }
     } else {
@@ -475,7 +475,7 @@ static void a_torn_mark_leaves_the_one_before(void **state)
         assert_true(load_equals(m, &l));
         if (slot == 2) {
             assert_int_equal(l.mark.incarnation, 0);
-            assert_non_null(strstr(said, "mark was set aside"));
+            assert_non_null(strstr(said, "clusterd.mark aside"));
         } else {
             assert_in_range(l.mark.index, m->last - 1, m->last);
         }
