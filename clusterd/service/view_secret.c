@@ -5,6 +5,8 @@
 
 #include "common/secret.h"
 
+#define MESSAGE_SIZE 1024
+
 static void collect(const struct state *s, struct buf *list)
 {
     for (unsigned i = 0; i < s->fences; i++) {
@@ -35,19 +37,52 @@ static const char *member(struct json_object *o, const char *key)
 }
 
 /* An agent's output is an error, or follows the first colon of another message. The rest is clusterd's own
- * wording, in which a mask would give a secret away. True: the member has changed. */
+ * wording, in which a mask would give a secret away. */
+static void mask_message(struct json_object *o, const char *key, const struct buf *list,
+                         char text[MESSAGE_SIZE])
+{
+    char *output;
+
+    secret_mask_command(text, MESSAGE_SIZE);
+    output = strcmp(key, "error") == 0 ? text : strstr(text, ": ");
+    if (output != NULL && member(o, "vm")[0] == '\0') {
+        secret_scrub(list, output, MESSAGE_SIZE - (size_t)(output - text));
+    }
+}
+
+/* The text of `explain` can have any length, with one message in each line. */
+static void mask_explanation(struct json_object *o, const struct buf *list)
+{
+    struct buf masked = BUF_INIT;
+
+    for (const char *line = member(o, "text"); *line != '\0';) {
+        size_t len = strcspn(line, "\n"), newline = line[len] == '\n';
+        char text[MESSAGE_SIZE];
+
+        (void)snprintf(text, sizeof text, "%.*s", (int)len, line);
+        mask_message(o, "text", list, text);
+        buf_raw(&masked, text, strlen(text));
+        buf_raw(&masked, "\n", newline);
+        line += len + newline;
+    }
+    buf_u8(&masked, 0);
+    put_text(o, "text", masked.failed ? SECRET_MASK : (const char *)masked.data);
+    buf_fini(&masked);
+}
+
+/* True: the member has changed. */
 static bool mask_member(struct json_object *o, const char *key, const struct buf *list)
 {
-    char text[1024], *output;
+    char text[MESSAGE_SIZE];
 
+    if (strcmp(key, "text") == 0 && json_object_object_get(o, "blockers") != NULL) {
+        mask_explanation(o, list);
+        return true;
+    }
     if ((size_t)snprintf(text, sizeof text, "%s", member(o, key)) >= sizeof text) {
         return false; /* a document: no recorded message is this long */
     }
-    secret_mask_command(text, sizeof text);
-    output = strcmp(key, "error") == 0 ? text : strstr(text, ": ");
-    if (output != NULL && member(o, "vm")[0] == '\0') {
-        secret_scrub(list, output, sizeof text - (size_t)(output - text));
-    }
+    mask_message(o, key, list, text);
     if (strcmp(text, member(o, key)) == 0) {
         return false;
     }

@@ -140,6 +140,27 @@ static void rows_of_older_versions_are_masked_when_read(void **state)
     json_object_put(events);
 }
 
+static void a_long_explanation_is_masked(void **state)
+{
+    static char key[] = "password", value[] = "abc123";
+    static struct state s;
+    struct kv param = {key, value};
+    struct fence_device device = {.param = &param, .params = 1}, *devices[] = {&device};
+    struct view v = {.s = &s};
+    struct json_object *answer = json_tokener_parse("{'blockers': []}");
+    char text[2048];
+
+    (void)state;
+    s.fence = devices;
+    s.fences = 1;
+    (void)snprintf(text, sizeof text, "%800s\n%800s\nlast error: ipmitool -P abc123\n", "a", "b");
+    json_object_object_add(answer, "text", json_object_new_string(text));
+    view_mask_secrets(&v, answer, NULL);
+    (void)snprintf(text, sizeof text, "%800s\n%800s\nlast error: ipmitool -P ********\n", "a", "b");
+    assert_string_equal(json_object_get_string(json_object_object_get(answer, "text")), text);
+    json_object_put(answer);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -147,6 +168,7 @@ int main(void)
         cmocka_unit_test(commands_keep_all_but_their_secrets),
         cmocka_unit_test(output_is_scrubbed),
         cmocka_unit_test(rows_of_older_versions_are_masked_when_read),
+        cmocka_unit_test(a_long_explanation_is_masked),
     };
 
     return cmocka_run_group_tests_name("secret", tests, NULL, NULL);
