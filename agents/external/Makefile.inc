@@ -7,3 +7,4 @@ agents_VirtualMachine_SOURCES += \
 	agents/external/hand_over.c agents/external/hand_over.h \
 	agents/external/take_over.c \
 	agents/external/target_host.c
+EXTRA_DIST += agents/external/README.md

@@ -52,4 +52,4 @@ pkglibexec_PROGRAMS += agents/replica/replica
 agents_replica_replica_SOURCES = agents/replica/replica.c
 agents_replica_replica_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(GNUTLS_CFLAGS) $(VIRT_CFLAGS) $(QB_CFLAGS) -pthread
 agents_replica_replica_LDADD = libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs) $(QB_LIBS)
-EXTRA_DIST += agents/replica/README.md
+EXTRA_DIST += agents/replica/README.md agents/replica/file-formats.md
