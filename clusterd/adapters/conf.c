@@ -35,7 +35,7 @@ static const struct conf_row {
     WORD(state_dir, CONF_PATH, CLUSTERD_STATE_DIR,
          "directory for the journal and the mount points of shared volumes"),
     WORD(run_dir, CONF_PATH, CLUSTERD_RUN_DIR, "directory for locks and runtime files"),
-    WORD(log_level, CONF_LEVEL, "info", "error, warning, notice, info or debug"),
+    WORD(log_level, CONF_LEVEL, "info", "minimum severity to log: error, warning, notice, info or debug"),
     WORD(log_file, CONF_TEXT, "", "log to this file instead of the system log"),
     WORD(hypervisor, CONF_TEXT, "qemu:///system", "libvirt URI of this host"),
     WORD(migration_uri, CONF_TEXT, "",
@@ -47,28 +47,31 @@ static const struct conf_row {
     WORD(agent_dir, CONF_PATH, CLUSTERD_AGENT_DIR, "directory of clusterd's OCF agents"),
     WORD(fence_dir, CONF_PATH, "/usr/sbin", "directory of the fence agents"),
     NUMBER(memory_mib, 64, UINT32_MAX,
-           "memory available to VMs (default: host memory minus a reserve of one eighth, at least 2 GiB and "
-           "at most half)"),
+           "memory available to VMs, in MiB (default: host memory minus a reserve; the reserve is one "
+           "eighth, but at least 2 GiB and at most half)"),
     NUMBER(election_ms, 100, 60000,
-           "elect a new coordinator after this long without a heartbeat (default: 400)"),
+           "milliseconds without a heartbeat from the coordinator before the nodes elect a new one (default: "
+           "400)"),
     NUMBER(heartbeat_ms, 10, 10000,
-           "interval between the coordinator's heartbeats (default: 100, or a quarter of election_ms if that "
-           "is less)"),
+           "milliseconds between the coordinator's heartbeats (default: 100, or a quarter of election_ms if "
+           "that is less)"),
     NUMBER(commit_ms, 500, 600000,
-           "the coordinator resigns if it cannot commit to the journal for this long (default: 5 times "
+           "milliseconds after which a coordinator that cannot commit changes resigns (default: 5 times "
            "election_ms, at least 2000)"),
     WORD(watchdog, CONF_DEVICE, "",
          "hardware watchdog for self-fencing, such as /dev/watchdog; lets the other nodes recover this "
          "host's VMs without a fence device"),
     NUMBER(watchdog_timeout_ms, 2000, 600000,
-           "time from the last watchdog keepalive until the host is reset (default: 10000)"),
+           "milliseconds from the last watchdog keepalive until the host is reset (default: 10000)"),
     NUMBER(watchdog_trusted, 1, 1,
            "1: other nodes rely on this watchdog even if it is a software or virtual one (for tests only)"),
     NUMBER(replica_port, 1, 65535,
-           "TCP port on which replicas from accepted sites are received (default: 5414)"),
+           "TCP port on which this node receives VM replicas from other sites (default: 5414)"),
     NUMBER(crash_limit, 1, 1000,
-           "number of crashes within crash_window_ms after which clusterd enters observer mode (default: 5)"),
-    NUMBER(crash_window_ms, 1000, 86400000, "time window for crash_limit (default: 300000)"),
+           "number of crashes within crash_window_ms after which clusterd stops managing VMs (observer mode; "
+           "default: 5)"),
+    NUMBER(crash_window_ms, 1000, 86400000,
+           "time window in which crashes count toward crash_limit, in milliseconds (default: 300000)"),
 #undef WORD
 #undef NUMBER
 };

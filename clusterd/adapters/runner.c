@@ -389,9 +389,10 @@ static gboolean on_turn(gpointer ctx)
     if (!run) {
         consider(r);
     } else if (run->refused || run->cancelled) {
-        drop(run, run->cancelled ? "cancelled before it was started" : run->refused);
+        drop(run, run->cancelled ? "the action was cancelled before its agent was started" : run->refused);
     } else if (waited_too_long(run)) {
-        drop(run, "not started because an earlier agent for the same object is still running");
+        drop(run, "the action timed out before it could start because an earlier action on the same VM, "
+                  "volume or fence device is still running");
     } else {
         launch(run);
         consider(r);

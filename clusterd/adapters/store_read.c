@@ -102,7 +102,7 @@ static int check_records(struct store *st, int found, struct err *err)
     }
     return n == found ? 0
                       : err_set(err, RC_CORRUPT,
-                                "'%s' is corrupt: it has %d records, but only %d can be found by name",
+                                "'%s' is corrupt: it has %d records, but only %d of them can be read",
                                 st->rows.db.path, n, found);
 }
 

@@ -372,8 +372,8 @@ struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot,
     }
     if (held && w->clock.now_ms(w->clock.ctx) >= old.until_ms) {
         (void)err_set(err, RC_REFUSED,
-                      "the watchdog '%s' will reset this host: the previous clusterd left it armed, and its "
-                      "lease has expired (W1)",
+                      "the watchdog '%s' will reset this host: the previous clusterd process left it armed, "
+                      "and the deadline for feeding it has passed (W1)",
                       w->path);
     } else if (begin(w, conf, err) == 0) {
         return w;

@@ -23,8 +23,8 @@
       "Path of the VM's new definition. The update action applies as much of it as possible to the running "  \
       "VM.")                                                                                                  \
     X(uuid, OCF_STRING, NULL, false, true, "UUID of the VM",                                                  \
-      "UUID of the VM. With it, actions that only need to identify the VM (monitor, stop, …) work without " \
-      "config.")                                                                                              \
+      "UUID of the VM. If it is set, actions that only need to identify the VM (monitor, stop, …) do not "  \
+      "need the config parameter.")                                                                           \
     X(hypervisor, OCF_STRING, "qemu:///system", false, false, "libvirt URI of this host",                     \
       "libvirt URI of this host.")                                                                            \
     X(lock_dir, OCF_STRING, "/run/clusterd/vms", false, false, "lock directory",                              \
@@ -33,27 +33,30 @@
       "Directory with one subdirectory for each shared volume. A VM's own directory is on the volume of "     \
       "its first disk. Files outside this directory count as local to the host.")                             \
     X(cluster_id, OCF_STRING, "", false, false, "UUID of the cluster",                                        \
-      "Selects the nonce files of the volumes.")                                                              \
-    X(nonces, OCF_STRING, "", false, false, "current nonces of the VM's volumes",                             \
-      "VOLUME=NONCE VOLUME=NONCE …: the action does nothing if this host reads a lower nonce from a "       \
-      "volume, which indicates an outdated copy of the storage.")                                             \
+      "The cluster's UUID is part of the name of the file in which each volume stores its verification "      \
+      "value (nonce).")                                                                                       \
+    X(nonces, OCF_STRING, "", false, false, "expected verification values (nonces) of the VM's volumes",      \
+      "VOLUME=NONCE VOLUME=NONCE …: the values that the cluster last wrote to the volumes. If this host "   \
+      "reads a lower value, its storage is an outdated copy, and the action does nothing.")                   \
     X(launcher, OCF_INTEGER, "0", false, false, "PID of the process that launched the agent",                 \
-      "If set, an action that changes a VM does nothing once that process is no longer its parent.")          \
+      "If set, the agent refuses to change a VM after this process has exited.")                              \
     X(state_file, OCF_STRING, NULL, false, true, "path of the saved state",                                   \
       "Path of the file on shared storage that save writes and restore reads. FILE.meta in the same "         \
       "directory identifies the saved state.")                                                                \
-    X(tag, OCF_STRING, NULL, false, false, "tag of the saved state",                                          \
-      "An opaque string that is stored with a saved state. The restore action refuses a saved state with a "  \
-      "different tag.")                                                                                       \
+    X(tag, OCF_STRING, NULL, false, false, "identifier of the saved state",                                   \
+      "An arbitrary string that the save action stores with the saved state. The restore action refuses a "   \
+      "saved state with a different identifier.")                                                             \
     X(last_cycle, OCF_STRING, "", false, false, "replication directory of the VM",                            \
-      "If set, save waits until all of the VM's writes have reached the target site.")                        \
+      "If set, the save action waits until all of the VM's disk writes have been replicated to the replica "  \
+      "site.")                                                                                                \
     X(migration_uri, OCF_STRING, "qemu+ssh://%s/system", false, false,                                        \
       "libvirt URI of the migration target",                                                                  \
       "URI by which this host's libvirtd connects to the target's libvirtd; %s is replaced by the target's "  \
       "name.")                                                                                                \
     X(node_addresses, OCF_STRING, "", false, false, "comma-separated IP addresses of another node",           \
-      "If this host has a cluster certificate, migrate_to and reach first try TLS to these addresses. A "     \
-      "node without a certificate is reached through migration_uri or hypervisor.")                           \
+      "If this host has a cluster certificate, the migrate_to and reach actions first try TLS to these "      \
+      "addresses. A node without a certificate is contacted through the URI in migration_uri or "             \
+      "hypervisor.")                                                                                          \
     X(migration_data_uri, OCF_STRING, NULL, false, false, "URI for the migration data",                       \
       "Where the memory is sent, such as tcp://%s or tcp://%s.migration.example; %s is replaced by the "      \
       "target's name. If unset, the target's libvirt chooses.")                                               \
@@ -74,7 +77,8 @@
       "If a live migration does not converge, throttle the guest's CPUs as much as necessary.")               \
     X(migrate_bandwidth, OCF_INTEGER, "0", false, false, "bandwidth limit of a migration, MiB/s",             \
       "Bandwidth limit of a live migration in MiB/s; 0: libvirt's default.")                                  \
-    X(migrate_max_downtime_ms, OCF_INTEGER, "0", false, false, "downtime goal of a migration, ms",            \
+    X(migrate_max_downtime_ms, OCF_INTEGER, "0", false, false,                                                \
+      "downtime that a live migration aims for, in ms",                                                       \
       "The downtime that a live migration aims for, in ms; 0: QEMU's default of 300.")                        \
     X(migrate_method, OCF_STRING, "auto", false, false, "how the memory is transferred",                      \
       "auto, single (one stream), parallel (several streams), compressed or rdma.")                           \
@@ -84,77 +88,85 @@
     X(migrate_transport, OCF_STRING, "auto", false, false, "encryption of the migration data",                \
       "auto: encrypted if both hosts have a cluster certificate; tls: encrypted, or the migration fails; "    \
       "plain: never encrypted; ssh: tunnelled through SSH.")                                                  \
-    X(migrate_stop_max_ms, OCF_INTEGER, "2000", false, false, "maximum downtime of a busy VM, ms",            \
-      "Upper limit for the downtime goal, which is raised if the guest dirties memory as fast as it is "      \
-      "transferred.")                                                                                         \
+    X(migrate_stop_max_ms, OCF_INTEGER, "2000", false, false,                                                 \
+      "maximum downtime when migrating a busy VM, in ms",                                                     \
+      "If the guest dirties memory as fast as it is transferred, the allowed downtime is raised step by "     \
+      "step up to this limit.")                                                                               \
     X(migrate_post_copy, OCF_BOOLEAN, "0", false, false, "allow post-copy migration",                         \
       "Last resort if a live migration does not converge: the VM continues on the target and fetches its "    \
       "remaining memory from the source. If either host fails during that time, the VM crashes.")             \
     X(libvirt_run_dir, OCF_STRING, "/run/libvirt/qemu", false, false, "libvirt's runtime directory",          \
-      "Directory with libvirt's status files of running domains. A rewritten file may indicate that disks "   \
-      "have moved.")                                                                                          \
+      "Directory with libvirt's status files of running domains. The agent checks these files to detect "     \
+      "that a VM's disks may have been moved.")                                                               \
     X(whole, OCF_BOOLEAN, "0", false, false, "report all changes to the running VM",                          \
-      "The disks, stop and save actions report every change to the running VM, such as memory and network "   \
-      "interfaces, not only moved disks.")                                                                    \
+      "If set, the disks, stop and save actions report every change made to the running VM, such as memory "  \
+      "or network interfaces. Otherwise they report only moved disks.")                                       \
     X(files, OCF_STRING, "", false, false, "checksum of the host files that the VM uses",                     \
-      "The checksum that the needs action printed. A start is refused if the checksum has changed. If "       \
-      "unset, it is not checked.")                                                                            \
-    X(images, OCF_STRING, "", false, false, "path of the record of the VM's image files",                     \
-      "The record lists the files that the VM last ran on, as printed by an earlier action, and the disks "   \
-      "of other VMs.")                                                                                        \
+      "Checksum of the host-local files that the VM uses, as printed by the needs action. The VM is not "     \
+      "started if the files have changed. If unset, they are not checked.")                                   \
+    X(images, OCF_STRING, "", false, false, "path of a file that lists the VM's known disk images",           \
+      "The file lists the disk images that the VM last ran on, and the disks of other VMs. The agent uses "   \
+      "it to avoid starting the VM from an outdated image.")                                                  \
     X(image_check, OCF_STRING, "", false, false, "how to check the VM's image files",                         \
-      "For start and restore: start, first (ignore overlays that no VM uses) or confirmed (only record "      \
-      "the files). For stop and save: guard (refuse if only the running VM still has an image). For "         \
-      "images: running, stopped, watch or add. Unset: nothing is checked.")                                   \
-    X(images_sealed, OCF_BOOLEAN, "0", false, false, "the record has the files' final modification times",    \
-      "The VM has not run since the record was made, so a file with a different time was modified.")          \
+      "Before a start or restore: 'start' refuses outdated images, 'first' also does but ignores overlays "   \
+      "that no VM uses, and 'confirmed' accepts the images. Before a stop or save: 'guard' refuses if a "     \
+      "deleted image exists only in the running VM. The images action takes 'running', 'stopped', 'watch' "   \
+      "or 'add'. If unset, nothing is checked.")                                                              \
+    X(images_sealed, OCF_BOOLEAN, "0", false, false, "the VM has not run since its disk images were listed",  \
+      "If set, a disk image counts as modified if its modification time differs from the one listed in the "  \
+      "file given by the images parameter.")                                                                  \
     X(paths, OCF_STRING, NULL, false, false, "path of a list of files",                                       \
-      "Path of a file with one path on each line. For mirror, settle and copy, source and destination "       \
-      "files alternate. For delete, the lines are the files to delete.")                                      \
+      "Path of a file with one path on each line. For the mirror, settle and copy actions, source and "       \
+      "destination files alternate. For the delete action, the lines are the files to delete.")               \
     X(gone, OCF_BOOLEAN, "0", false, false, "the VM has permanently moved to an external host",               \
-      "The delete action may also delete the VM's own disks if paths lists them, because that host has "      \
-      "copies.")                                                                                              \
+      "If set, the delete action may also delete the VM's own disks, because the external host has copies. "  \
+      "The disks must be listed in the paths file.")                                                          \
     X(limit, OCF_INTEGER, "0", false, false, "bandwidth limit of a copy, bytes/s",                            \
       "Bandwidth limit for copying disks, in bytes per second; 0: no limit.")                                 \
     X(stall_ms, OCF_INTEGER, "60000", false, false, "timeout for a copy without progress, ms",                \
       "A disk copy has no overall timeout. It fails after this long without progress.")                       \
-    X(quick, OCF_BOOLEAN, "0", false, false, "suspend the VM for the rest of the copy",                       \
+    X(quick, OCF_BOOLEAN, "0", false, false, "pause the VM to finish copying its disks",                      \
       "Copy a running VM's disks once while it runs, then pause the VM until the copies are complete.")       \
     X(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of an external host",                          \
-      "The host outside the cluster for hand_over, ask and release: qemu+ssh://HOST/system.")                 \
+      "libvirt URI of the host outside the cluster that the hand_over, ask and release actions connect to: "  \
+      "qemu+ssh://HOST/system.")                                                                              \
     X(remote_host, OCF_STRING, "", false, false, "UUID of the external host",                                 \
-      "The UUID that an earlier action printed. Nothing is done if the URI now leads to a different host.")   \
+      "Host UUID of the external host, as printed by an earlier action. The action does nothing if "          \
+      "remote_uri now leads to a different host.")                                                            \
     X(remote_pool, OCF_STRING, "", false, false, "storage pool or directory on the external host",            \
       "Where the VM's disks are stored on the external host. If unset: the pool 'default', or the pool "      \
       "with the most free space.")                                                                            \
     X(networks, OCF_STRING, "", false, false, "network mapping",                                              \
       "OLD=NEW OLD=NEW …: maps names of networks or bridges to those on the target. Other names are kept.")   \
     X(sources, OCF_STRING, "", false, false, "source paths of the volumes",                                   \
-      "VOLUME=SOURCE VOLUME=SOURCE …: paths at which the external host may have the same directories.")       \
+      "VOLUME=SOURCE VOLUME=SOURCE …: the source directory of each volume. The agent checks whether the "   \
+      "external host has the same storage mounted at these paths.")                                           \
     X(check, OCF_BOOLEAN, "0", false, false, "dry run",                                                       \
       "The hand_over action only reports what prevents the migration, and how many bytes it would copy.")     \
     X(marks, OCF_BOOLEAN, "0", false, false, "report which VMs clusterd has started",                         \
-      "The inventory reports which VMs have the mark that clusterd sets when it starts a VM.")                \
-    X(definitions, OCF_BOOLEAN, "0", false, false, "report which VMs libvirt could start",                    \
-      "The inventory reports stopped VMs that have a persistent libvirt definition, and could therefore be "  \
-      "started outside the cluster.")                                                                         \
-    X(ended, OCF_STRING, "", false, false, "VMs whose stop reason the inventory reports",                     \
-      "UUID NAME UUID NAME …: the inventory reports which of these VMs were shut down by their guest.")       \
+      "If set, the inventory action, which lists this host's VMs, also reports which of them were started "   \
+      "by clusterd.")                                                                                         \
+    X(definitions, OCF_BOOLEAN, "0", false, false, "report stopped VMs that are defined in libvirt",          \
+      "If set, the inventory action also lists stopped VMs that have a persistent libvirt definition, "       \
+      "because they could be started outside the cluster.")                                                   \
+    X(ended, OCF_STRING, "", false, false, "stopped VMs for which to report why they stopped",                \
+      "UUID NAME UUID NAME …: the inventory action reports which of these VMs were shut down from inside "  \
+      "the guest.")                                                                                           \
     X(guests, OCF_STRING, "", false, false, "VMs whose guest agents are queried", "UUID UUID …")              \
     X(vms, OCF_STRING, "", false, false, "VMs whose CPU features are checked", "UUID UUID …")                 \
-    X(again, OCF_BOOLEAN, "0", false, false, "recover a save whose agent was killed",                         \
+    X(again, OCF_BOOLEAN, "0", false, false, "finish a VM save that was interrupted",                         \
       "The save action only completes or cleans up the interrupted save. It does not begin a new one.")       \
     X(cpu_model, OCF_STRING, "", false, false, "CPU model that the VM starts with",                           \
       "A model that all hosts support. It replaces the model in the domain XML.")                             \
-    X(detail, OCF_BOOLEAN, "0", false, false, "report details of each VM",                                    \
-      "The inventory reports why each VM listed in the parameter ended has stopped, and which paused VMs "    \
-      "were suspended manually.")                                                                             \
+    X(detail, OCF_BOOLEAN, "0", false, false, "report why VMs are stopped or paused",                         \
+      "If set, the inventory action reports why each VM in the 'ended' parameter has stopped, and which "     \
+      "paused VMs were suspended manually.")                                                                  \
     X(stay_paused, OCF_BOOLEAN, "0", false, false, "leave a suspended VM suspended",                          \
-      "The resume action only deletes the state_file, because the VM was suspended manually before it was "   \
-      "moved.")                                                                                               \
+      "If set, the resume action deletes the saved state file but leaves the VM paused. Used for a VM that "  \
+      "was suspended manually before it was moved.")                                                          \
     X(warm, OCF_BOOLEAN, "0", false, false, "save the memory while the guest runs",                           \
-      "The save action writes the memory while the guest runs. The restore action uses the data that "        \
-      "receive has already read on this host.")                                                               \
+      "If set, the save action writes the VM's memory while the guest keeps running. The restore action "     \
+      "then uses the part that the receive action has preloaded on the target node.")                         \
     X(force, OCF_BOOLEAN, "0", false, false, "power off immediately",                                         \
       "Power the VM off without a guest shutdown.")                                                           \
     X(grace_ms, OCF_INTEGER, "0", false, false, "time for the guest to shut down, ms",                        \
@@ -166,19 +178,20 @@
       "be synced on that host.")                                                                              \
     REPEATED(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of an external host",                   \
              "The host outside the cluster from which take_over migrates the VM.")                            \
-    X(off, OCF_BOOLEAN, "0", false, false, "the VM is stopped",                                               \
+    X(off, OCF_BOOLEAN, "0", false, false, "the VM on the external host is stopped",                          \
       "A VM that is stopped on the external host stays stopped after the move.")                              \
-    X(stays, OCF_BOOLEAN, "0", false, false, "do not continue the migration",                                 \
-      "The take_over action only determines where the VM is. A VM that is still on the external host stays "  \
-      "there.")                                                                                               \
+    X(stays, OCF_BOOLEAN, "0", false, false, "only locate the VM after an interrupted import",                \
+      "If set, the take_over action only reports whether the VM is on this host or on the external host. "    \
+      "It does not migrate the VM.")                                                                          \
     X(old_disks, OCF_STRING, "", false, false, "files that the VM has left on the external host",             \
-      "The files that discard deletes on the external host, one on each line. If empty, discard only "        \
-      "prints the UUID of that host.")                                                                        \
+      "The files that the discard action deletes on the external host, one on each line. If empty, the "      \
+      "action only prints the UUID of that host.")                                                            \
     X(nodes_off, OCF_STRING, "", false, false, "names of nodes that are powered off",                         \
-      "Separated by spaces. Locks of these nodes on the VM's block devices are ignored, because a file "      \
-      "server may keep them for a while.")                                                                    \
+      "Names of powered-off nodes, separated by spaces. Their locks on the VM's block devices are ignored, "  \
+      "because a file server may keep the locks of a dead host for a while.")                                 \
     X(arrives, OCF_BOOLEAN, "0", false, false, "the VM arrives by live migration",                            \
-      "The lock-disks action locks the disks even though another host also holds them.")                      \
+      "If set, the lock-disks action locks the VM's disks even though the source node of the migration "      \
+      "still holds its locks.")                                                                               \
     X(domain, OCF_STRING, NULL, false, false, "name or UUID of a libvirt domain",                             \
       "Name or UUID of the domain whose XML the dump action prints.")
 
@@ -200,38 +213,51 @@
     X(path, OCF_STRING, NULL, false, true, "path of the volume",                                             \
       "Mount point of the volume, the same on each node; default: /var/lib/clusterd/volumes/NAME.")          \
     X(node, OCF_STRING, NULL, false, false, "name of this node",                                             \
-      "Name of this node, for its stamp file; default: the host's name.")                                    \
+      "Name of this node. It names the test file that the monitor action writes to the volume. Default: "    \
+      "the hostname.")                                                                                       \
     X(lock_dir, OCF_STRING, "/run/clusterd/volumes", false, false, "lock directory",                         \
       "Local directory for the locks that serialize the actions on each volume.")                            \
     X(launcher, OCF_INTEGER, "0", false, false, "PID of the process that launched the agent",                \
-      "If that process has exited by the time the agent holds the volume's lock, a volume of type "          \
-      "exclusive is not changed; 0: not checked.")                                                           \
+      "If this process has exited by the time the action begins, the agent does not mount or unmount a "     \
+      "volume of type exclusive. 0 disables this check.")                                                    \
     X(known, OCF_BOOLEAN, "0", false, false, "the volume was started before, on any node",                   \
-      "Refuse a source that lacks the directory '.clusterd', which the volume's first start creates. "       \
-      "Without it, the storage is not mounted.")                                                             \
+      "If set, the agent refuses a source without the directory '.clusterd'. The volume's first start "      \
+      "creates that directory, so its absence means that the storage is not mounted.")                       \
     X(cluster_id, OCF_STRING, "", false, false, "UUID of the cluster",                                       \
-      "32 hexadecimal digits. Empty: the storage is not verified.")                                          \
-    X(cluster, OCF_STRING, "", false, false, "name of the cluster", "Recorded on the volume as its owner.")  \
-    X(owner, OCF_STRING, "", false, false, "check, take or release",                                         \
+      "UUID of the cluster, as 32 hexadecimal digits. If empty, the agent does not verify that all nodes "   \
+      "see the same storage.")                                                                               \
+    X(cluster, OCF_STRING, "", false, false, "name of the cluster",                                          \
+      "Name of the cluster. It is written to the volume to show which cluster owns the storage.")            \
+    X(owner, OCF_STRING, "", false, false, "how to handle ownership of the storage: check, take or release", \
       "check: start refuses storage that belongs to another cluster; take: start accepts such storage; "     \
       "release: stop removes this cluster as the owner.")                                                    \
-    X(nonce, OCF_STRING, "0", false, false, "the volume's current nonce",                                    \
-      "Storage with a lower nonce is a copy: start refuses it, and verify does not write to it.")            \
-    X(write_nonce, OCF_STRING, "0", false, false, "the nonce that verify writes", "0: verify only reads.")   \
-    X(await_nonce, OCF_STRING, "0", false, false, "the nonce that verify expects",                           \
-      "If verify reads a lower nonce, it retries for 3 seconds.")                                            \
-    X(hold_arrivals, OCF_BOOLEAN, "0", false, false, "refuse incoming live migrations at first",             \
-      "After start, no VM on the volume may arrive until the volume's nonce has advanced.")                  \
+    X(nonce, OCF_STRING, "0", false, false, "verification value (nonce) last written to the volume",         \
+      "The cluster regularly writes an increasing value to the volume. Storage with a lower value is an "    \
+      "outdated copy: the start action refuses it, and the verify action does not write to it.")             \
+    X(write_nonce, OCF_STRING, "0", false, false, "new verification value (nonce) to write to the volume",   \
+      "The value that the verify action writes to the volume. With 0, the action only reads the current "    \
+      "value.")                                                                                              \
+    X(await_nonce, OCF_STRING, "0", false, false, "verification value (nonce) expected on the volume",       \
+      "If the verify action reads a lower value from the volume, it retries for 3 seconds.")                 \
+    X(hold_arrivals, OCF_BOOLEAN, "0", false, false,                                                         \
+      "refuse incoming live migrations until the volume is verified",                                        \
+      "After the volume starts, its VMs cannot migrate to this node until it reads a newly written "         \
+      "verification value (nonce). This shows that the storage is not a copy.")                              \
     X(node_id, OCF_INTEGER, "0", false, false, "ID of this node",                                            \
-      "Selects this node's blocks of the nonce file.")                                                       \
+      "ID of this node. It selects the blocks that this node writes in the volume's verification (nonce) "   \
+      "file.")                                                                                               \
     X(storage_id, OCF_STRING, "", false, false, "ID of the LVM group or Ceph cluster",                       \
-      "The ID that an earlier start printed. Storage with a different ID is refused.")                       \
-    X(proof, OCF_STRING, "proof", false, false, "name of the lock test",                                     \
-      "The lock-hold and lock-try actions use the file .clusterd/NAME.lock on the volume.")                  \
-    X(hold_ms, OCF_INTEGER, "0", false, false, "how long lock-hold holds the lock, ms",                      \
-      "Maximum time that lock-hold holds the lock; 0: as long as its timeout allows.")                       \
-    X(want, OCF_STRING, "", false, false, "result that lock-try waits for: refused or granted",              \
-      "The lock-try action retries until it gets this result, for at most hold_ms. Empty: it tries once.")
+      "ID of the LVM volume group or Ceph cluster, as printed by an earlier start action. Storage with a "   \
+      "different ID is refused.")                                                                            \
+    X(proof, OCF_STRING, "proof", false, false, "name of the file used to test file locking",                \
+      "The lock-hold and lock-try actions test file locking between nodes on the file .clusterd/NAME.lock "  \
+      "on the volume.")                                                                                      \
+    X(hold_ms, OCF_INTEGER, "0", false, false, "how long the file locking test holds its lock, in ms",       \
+      "Maximum time that the lock-hold action holds the lock on the test file; 0: as long as the action's "  \
+      "timeout allows.")                                                                                     \
+    X(want, OCF_STRING, "", false, false, "expected result of the file locking test: refused or granted",    \
+      "The lock-try action tries to lock the test file until it gets this result, for at most hold_ms "      \
+      "milliseconds. If empty, it tries once.")
 
 /* X(name): OCF's own meta attributes, passed as CRM_meta_NAME. */
 #define META_PARAMS(X) X(timeout) X(migrate_source) X(migrate_target)

@@ -272,7 +272,8 @@ static int take_backing(struct domain_vm *vm, const struct admission *in, const 
         return add_served(vm, in, k, err);
     }
     if (path[0] == '\0') {
-        return admit_refuse(err, RC_REFUSED, k->node, "the backing image is not a file");
+        return admit_refuse(err, RC_REFUSED, k->node,
+                            "the disk's backing image must be a file, a block device or a network disk");
     }
     return is_hosts(in, k, path) ? 0 : add_path(vm, in, k->node, "backing file", path, false, err);
 }

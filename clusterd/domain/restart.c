@@ -42,7 +42,7 @@ bool domain_needs_restart(const struct domain *d, const struct domain *now, stru
             continue;
         }
         if (k->shareable) {
-            say(why, "disk '%.60s' has no image lock", k->target);
+            say(why, "disk '%.60s' is marked <shareable/>, so QEMU does not lock its image", k->target);
         }
         if (!domain_bypasses_cache(k) && !is_chosen(d, k)) {
             say(why, "disk '%.60s' uses the host's page cache", k->target);

@@ -68,9 +68,9 @@ void jelect_search(struct journal *j, const char *why)
 void jelect_adopt(struct journal *j, uint64_t term)
 {
     if (j->role == JOURNAL_LEADER) {
-        jrepl_resign(j, false, "another member has voted in a newer election (higher term)");
+        jrepl_resign(j, false, "another node has voted in a newer coordinator election");
     } else if (j->role == JOURNAL_FOLLOWER || j->role == JOURNAL_CANDIDATE) {
-        jelect_search(j, "a newer election (higher term) has started");
+        jelect_search(j, "a newer coordinator election has started");
     }
     j->promise = (struct journal_promise){term, 0, 0};
     j->matched = 0;
@@ -198,7 +198,7 @@ void jelect_view(struct journal *j, const struct journal_event *event)
     } else if (j->role == JOURNAL_LEADER) {
         jrepl_heartbeat(j, 0);
     } else if (j->role == JOURNAL_FOLLOWER && !journal_in_view(j, j->coordinator)) {
-        jelect_search(j, "the coordinator has left the membership");
+        jelect_search(j, "the coordinator has left the corosync membership");
     } else {
         j->hello_ms = j->now_ms;
         if (j->role == JOURNAL_SEARCH) {
@@ -417,11 +417,11 @@ void jelect_on_recall(struct journal *j, const struct jmsg *m)
         jrepl_resign(j, true, "this node's journal on disk is no longer valid");
     }
     j->role = JOURNAL_WAITING;
-    journal_say(
-        j, JOURNAL_SET_ASIDE, "%s",
-        shortened
-            ? "the journal was truncated: this node had acknowledged entries that are now missing"
-            : "this node was removed from the cluster, or the cluster has registered a newer journal for it");
+    journal_say(j, JOURNAL_SET_ASIDE, "%s",
+                shortened
+                    ? "the journal was truncated: this node had acknowledged entries that are now missing"
+                    : "this node was removed from the cluster, or its journal is an outdated copy that the "
+                      "cluster has since replaced");
 }
 
 void jelect_timers(struct journal *j)

@@ -401,8 +401,9 @@ void jrepl_timers(struct journal *j)
     } else if (j->now_ms - jrepl_answered_ms(j) > allowed) {
         jrepl_resign(j, true, "timed out waiting for replies from a majority of the voters");
     } else if (!j->quorate && j->now_ms > j->quorate_ms + allowed && jwitness_decides(j)) {
-        jrepl_resign(j, true,
-                     "corosync has no quorum on this node, and another node could form one with the witness");
+        jrepl_resign(
+            j, true,
+            "this node has no corosync quorum, and another node could gain quorum with the witness's vote");
     }
 }
 

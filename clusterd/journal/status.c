@@ -197,7 +197,8 @@ static void status_why(const struct journal *j, struct journal_status *s)
                        (unsigned)j->newer);
         return;
     } else if (j->role == JOURNAL_EMPTY && j->lost) {
-        why = "this node's journal was moved aside; waiting for the other nodes to readmit this node";
+        why = "this node's journal was unusable and was moved aside; waiting for the other nodes to readmit "
+              "this node";
     } else if (j->role == JOURNAL_EMPTY && j->config.odd_quorum != NULL) {
         (void)snprintf(s->why, sizeof s->why, "this node is not in a cluster yet and cannot create one: %s",
                        j->config.odd_quorum);
@@ -215,8 +216,8 @@ static void status_why(const struct journal *j, struct journal_status *s)
         return;
     } else if (j->role == JOURNAL_SEARCH && waits_with(j, j->config.election_ms) != 0) {
         (void)snprintf(s->why, sizeof s->why,
-                       "node %u has a newer journal but no vote; to see which nodes it is waiting for, run "
-                       "on that node: clusterctl quorum",
+                       "node %u has a newer journal than this node but cannot vote; to see which nodes it is "
+                       "waiting for, run on that node: clusterctl quorum",
                        (unsigned)waits_with(j, j->config.election_ms));
         return;
     } else if (!j->quorate && jwitness_decides(j)) { /* its disk is reached from both sides */

@@ -38,8 +38,8 @@ static bool is_half(const struct arbiter *ar)
 static const char *why_not(const struct arbiter *ar)
 {
     if (!journal_halves_count(ar->replica->j)) {
-        return "the quorum device cannot break the tie: the voters were being changed, so the absent nodes "
-               "may have a quorum of their own";
+        return "the quorum device cannot break the tie: the set of voting nodes was being changed, so the "
+               "absent nodes may have their own quorum";
     }
     /* A11: the coordinator has heard of this very daemon, and committed that, so nobody went on without it.
      */
@@ -152,7 +152,8 @@ static void switch_off(struct arbiter *ar, uint32_t node)
     }
     unverified = fence_level_unverified(ar->replica->st, node, f->level);
     if (unverified != NULL) {
-        level_failed(ar, node, unverified->name, "the device is not verified for that node (N5)");
+        level_failed(ar, node, unverified->name,
+                     "the device has not been verified to control that node (N5)");
         return;
     }
     r = run_new(ar->runs, RUN_ARBITER);

@@ -185,8 +185,8 @@ static void next_device(struct jobs *js, struct run *r)
     }
     if (!r->status_only && (job == NULL || job->orphan || !js->presence->quorate)) {
         fencing_failed(js, r,
-                       "fencing timed out, or the node running it lost contact with the cluster, before the "
-                       "remaining fence devices were used"); /* C2 */
+                       "the remaining fence devices were not used because fencing timed out or the node that "
+                       "ran it lost contact with the cluster"); /* C2 */
         return;
     }
     if (next != NULL) {

@@ -356,7 +356,8 @@ static void report(struct inventory *inv, const struct listing *list)
     e.num = inv->term;
     e.flags = EVF_COMPLETE | (inv->ends_vms ? EVF_FORCE : 0);
     if (gather(inv, list, &e, &differs, &open) != 0) {
-        base_log(inv->base, LOG_L_ERROR, "this host's VM inventory is too large to report to the cluster");
+        base_log(inv->base, LOG_L_ERROR,
+                 "the list of VMs on this host is too large to report to the cluster");
     } else if (term_unsaid(inv) || differs) {
         propose(inv->proposals, &e, 0);
     }

@@ -20,8 +20,9 @@ enum obs_state job_untouched(const struct job *j)
 
 const char *job_why_not_started(int rc)
 {
-    return rc == RC_NOT_FOUND ? "the VM, volume or device that the job refers to no longer exists"
-           : rc == RC_REFUSED ? "no parameter of the fence device identifies which of its nodes to fence (S1)"
+    return rc == RC_NOT_FOUND ? "the VM, volume or fence device no longer exists in the cluster"
+           : rc == RC_REFUSED ? "the fence device serves several nodes, but has no parameter that selects "
+                                "the node to fence (S1)"
            : rc == RC_USAGE   ? FENCE_MESSAGE_WHY " (N5)"
                               : rc_key(rc);
 }

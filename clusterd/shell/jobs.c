@@ -104,7 +104,8 @@ void jobs_start(struct jobs *js)
             continue;
         }
         if (j->orphan) { /* N1: no fence for a loss that was before this one */
-            refuse_job(js, j, "the node lost contact with the cluster before the job started");
+            refuse_job(js, j,
+                       "the action was not started because its node had lost contact with the cluster");
         } else if (!js->base->leaving) {
             start_job(js, j);
         } else if (job_row(j->kind)->subject != OF_VM || job_is_launch(j->kind)) {
@@ -186,7 +187,9 @@ void jobs_cancel(struct jobs *js)
             continue;
         }
         if (vm != NULL && vm_storage_differs(js->replica->st, vm, to->id)) { /* D9 */
-            base_log(js->base, LOG_L_NOTICE, "aborting job %s '%s': node '%s' sees different storage",
+            base_log(js->base, LOG_L_NOTICE,
+                     "aborting job %s '%s': the VM's volume on node '%s' is not the same storage as on the "
+                     "other nodes",
                      job_row(r->job.kind)->word, r->job.subject, to->name);
             run_cancel(js->runs, r);
         } else if (((r->job.kind == JOB_MIGRATE || copies || warm) && to != NULL &&

@@ -323,7 +323,8 @@ int listing_parse(const char *text, struct listing *out, struct err *err)
     memset(out, 0, sizeof *out);
     if (!parse(text, out, &lines)) {
         listing_fini(out);
-        return err_set(err, RC_BAD_INPUT, "cannot parse line %u of the VM inventory", lines);
+        return err_set(err, RC_BAD_INPUT, "cannot parse line %u of the agent's list of VMs on this host",
+                       lines);
     }
     if (out->n > 1) {
         qsort(out->vm, out->n, sizeof *out->vm, vm_cmp);
@@ -331,7 +332,7 @@ int listing_parse(const char *text, struct listing *out, struct err *err)
     for (unsigned i = 1; i < out->n; i++) {
         if (strcmp(out->vm[i - 1].uuid, out->vm[i].uuid) == 0) {
             listing_fini(out);
-            return err_set(err, RC_BAD_INPUT, "the VM inventory lists a VM twice");
+            return err_set(err, RC_BAD_INPUT, "the agent's list of VMs on this host contains a VM twice");
         }
     }
     return 0;

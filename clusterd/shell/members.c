@@ -152,7 +152,7 @@ static void drive_changes(struct members *ms)
         /* An operator has started one there by hand since. Nobody would end it, or hear of it, once the node
          * is no member. */
         if (!wanted && node_holds_vms(ms->replica->st, o->node) && journal_is_coordinator(ms->replica->j)) {
-            removal_failed(ms, o, "a VM is running on the node (C1)");
+            removal_failed(ms, o, "the node cannot be removed while a VM is running on it (C1)");
         } else if (driver_feed(ms->driver, &ev, NULL) == RC_REFUSED && !wanted &&
                    journal_is_coordinator(ms->replica->j)) {
             /* Now, or for as long as the others stay away. */

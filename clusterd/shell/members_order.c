@@ -106,7 +106,7 @@ static int force_uncounted(const struct members *ms, const struct journal_peer_s
         err_hint(err, "check the log on that node and restart clusterd there (systemctl restart clusterd), "
                       "or power the node off so that it is evicted too");
     } else {
-        rc = err_set(err, RC_BUSY, "%s has not yet reported the state of its journal", name);
+        rc = err_set(err, RC_BUSY, "%s has not yet reported how up to date its journal is", name);
         err_hint(err, "try again; if this persists, check the log on that node, or power the node off so "
                       "that it is evicted too");
     }
@@ -123,8 +123,7 @@ static int force_check(const struct members *ms, const struct journal_status *s,
         return err_set(err, RC_REFUSED, "the cluster has a coordinator, so there is no need to force quorum");
     }
     if (s->role == JOURNAL_EMPTY || !s->member || (!s->voter && s->present_votes > 0)) {
-        (void)err_set(err, RC_REFUSED,
-                      "this node has no vote, so the cluster cannot continue from its journal");
+        (void)err_set(err, RC_REFUSED, "this node has no vote, so quorum cannot be forced from this node");
         err_hint(err,
                  "run this command on a node that has a vote; to list the votes, run: clusterctl quorum");
         return RC_REFUSED;
@@ -193,12 +192,13 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
     e.time_ms = ms->base->p.clock.wall_ms(ms->base->p.clock.ctx);
     age_ms = e.time_ms - ms->replica->st->time_ms;
     (void)snprintf(e.by, sizeof e.by, "%s", by);
-    (void)snprintf(
-        e.why, sizeof e.why,
-        "%s; this node had the journal up to entry %llu, and its last applied change was %s old (%s)",
-        off ? "this partition has half of the votes, and the other nodes are powered off"
-            : "the majority of the votes is permanently lost",
-        (unsigned long long)s->last, duration_text(age_ms > 0 ? age_ms : 0).text, off ? "A11" : "A16");
+    (void)snprintf(e.why, sizeof e.why,
+                   "%s; the cluster continues from this node's journal, which ends at entry %llu and was "
+                   "last changed %s earlier (%s)",
+                   off ? "this partition has half of the votes, and the other nodes are powered off"
+                       : "the majority of the votes is permanently lost",
+                   (unsigned long long)s->last, duration_text(age_ms > 0 ? age_ms : 0).text,
+                   off ? "A11" : "A16");
     if (off) {
         base_put(ms->base, &e, "off", "1");
     }
@@ -225,7 +225,7 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
     if (rc != 0) {
         return err_set(err, rc,
                        rc == RC_BUSY
-                           ? "a surviving node has not yet reported the state of its journal; try again"
+                           ? "a surviving node has not yet reported how up to date its journal is; try again"
                            : "the surviving nodes cannot form a quorum, or one of them has a newer journal; "
                              "in that case, force quorum on that node");
     }

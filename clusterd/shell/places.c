@@ -247,10 +247,14 @@ static void tell_unknown(struct places *p, const struct vm *vm, const char *reas
     char text[TEXT_SIZE];
     const struct event e = {.kind = EV_VM_HOST, .num = 1};
 
-    snprintf(text, sizeof text, "the node cannot identify the VM's disk: %.300s", reason);
+    snprintf(text, sizeof text,
+             "the node cannot determine which block device the VM's disk refers to: %.300s", reason);
     if ((vm_hosts_silent(p->replica->st, vm) & NODE_BIT(p->base->cfg.self)) != 0 &&
         propose_about(p->proposals, vm->name, &e, text) != 0) {
-        base_fail(p->base, "cannot report the host resources of VM '%s' to the cluster", vm->name);
+        base_fail(p->base,
+                  "cannot report to the cluster whether this host has the files, devices and networks that "
+                  "VM '%s' needs",
+                  vm->name);
     }
 }
 
@@ -273,7 +277,10 @@ static void places_done(void *module, struct run *r, const struct run_result *re
                  vm->name, res->reason);
         tell_unknown(p, vm, res->reason);
     } else if (vm_host_differs(vm, &e) && propose(p->proposals, &e, 0) != 0) {
-        base_fail(p->base, "cannot report the host resources of VM '%s' to the cluster", vm->name);
+        base_fail(p->base,
+                  "cannot report to the cluster whether this host has the files, devices and networks that "
+                  "VM '%s' needs",
+                  vm->name);
     }
     event_fini(&e);
     run_free(p->runs, r);

@@ -384,7 +384,7 @@ static int command(struct shell *sh, uint64_t request, struct event *e, struct e
     int rc;
 
     if (event_who(e->kind) != 'C') {
-        return err_set(err, RC_USAGE, "the request is not a command");
+        return err_set(err, RC_USAGE, "clusterd does not accept this type of request from a client");
     }
     if (sh->base.leaving) {
         return err_set(err, RC_REFUSED, "clusterd is stopping on this node");
@@ -396,7 +396,8 @@ static int command(struct shell *sh, uint64_t request, struct event *e, struct e
     }
     if (sh->digest.disputed) {
         err_set(err, RC_REFUSED, "%s", sh->digest.why);
-        err_hint(err, "on the node whose state is wrong, run: systemctl restart clusterd");
+        err_hint(err, "restart clusterd on the node whose copy of the cluster state is wrong: systemctl "
+                      "restart clusterd");
         return RC_REFUSED;
     }
     if (event_level(e->kind) > sh->replica.st->level) {
