@@ -279,14 +279,14 @@ static const struct ocf_action actions[] = {
      "mounts the source from its /etc/fstab entry unless it is already mounted, then runs the checks of "
      "validate-all."},
     {"verify", 10, 0, verify,
-     "writes write_nonce to the volume if it is set, then reads the volume's nonce, bypassing the cache, and "
-     "prints it."},
+     "reads the volume's verification marker, a number that identifies its storage, bypassing the cache, and "
+     "prints it. If write_nonce is set, first writes that value as the new marker."},
     {"lock-hold", 30, 0, lock_hold,
      "takes QEMU's image lock on a test file on the volume and prints 'lock: held' or 'lock: refused'. Holds "
      "the lock until standard input (if a pipe) closes or hold_ms expires."},
     {"lock-try", 10, 0, lock_try,
-     "tries to take the same lock as lock-hold, then releases it. Prints 'lock: granted' or 'lock: "
-     "refused'."},
+     "tests whether this node can take QEMU's image lock on the volume's test file, then releases the lock. "
+     "Prints 'lock: granted' or 'lock: refused'."},
     {NULL, 0, 0, NULL, NULL},
 };
 
@@ -294,8 +294,8 @@ static const struct ocf_agent agent = {
     "SharedVolume",
     "A directory on shared storage, mounted at the same path on every node",
     "Bind-mounts a directory on shared storage at the volume's path. Verifies that this node can write to "
-    "the volume by syncing a stamp file and reading it back. A full volume causes a warning, not a failure. "
-    "Runs on every node (a clone). If the storage hangs, the action fails within its timeout.",
+    "the volume by writing a small test file and reading it back. A full volume causes a warning, not a "
+    "failure. Runs on every node (a clone). If the storage hangs, the action fails within its timeout.",
     params,
     actions,
 };

@@ -228,10 +228,11 @@ static int give_up(struct bounded_child *c, enum bounded_late late, const char *
         (void)kill(c->pid, SIGTERM);
         return said != OCF_SUCCESS
                    ? said
-                   : ocf_fail(OCF_ERR_GENERIC,
-                              "%s: %s did not respond within %s; the request may still complete, so process "
-                              "%d keeps waiting and holds the lock; check or restart %s",
-                              ocf_action(), hangs, duration_text(ms).text, (int)c->pid, hangs);
+                   : ocf_fail(
+                         OCF_ERR_GENERIC,
+                         "%s: %s did not respond within %s; the request may still complete, so agent process "
+                         "%d keeps waiting and blocks other actions on this resource; check or restart %s",
+                         ocf_action(), hangs, duration_text(ms).text, (int)c->pid, hangs);
     }
     (void)kill(c->pid, SIGKILL);
     (void)hear(c, ocf_now_ms() + KILL_MS, NULL,
@@ -264,8 +265,8 @@ int bounded_run(int (*fn)(void), enum bounded_late late, const char *hangs, cons
     }
     if (!ended && called_off) {
         said = ocf_fail(OCF_ERR_GENERIC,
-                        "%s was cancelled, but process %d is still waiting for %s and holds the lock until "
-                        "it gets a response",
+                        "%s was cancelled, but agent process %d is still waiting for %s and blocks other "
+                        "actions on this resource until it gets a response",
                         ocf_action(), (int)c.pid, hangs);
     }
     rc = ended ? code(status, hangs) : give_up(&c, late, hangs, said);

@@ -192,7 +192,8 @@ static int hear(int fd, struct err *e)
         (void)poll(&p, 1, (int)left);
     }
     if (p.revents == 0) {
-        ocf_say("note: a volume is not responding, so the VM continues without disk locks on that volume");
+        ocf_say("note: a volume that stores disk locks is not responding; the VM continues, but other hosts "
+                "may not detect that its disks are in use");
         return RC_OK;
     }
     n = read(fd, text, sizeof text - 1);
@@ -268,7 +269,8 @@ void disk_keeper_join(const char *volume, const char *stamp)
     }
     (void)unlink(link);
     if (files_mkdirs(STAMPS, 0755, NULL) != RC_OK || symlink(stamp, link) < 0) {
-        ocf_say("note: cannot create '%s': %s; this volume will not hold disk locks for VMs on block devices",
+        ocf_say("note: cannot create '%s': %s; this volume cannot store the locks that stop two hosts from "
+                "using the same block device",
                 link, strerror(errno));
     }
 }

@@ -267,7 +267,8 @@ static int parse_lines(const char *text, size_t len, struct state *s, struct err
         len -= n + 1;
     }
     if (!*s->uuid || !*s->tag || !s->bytes || s->n_names % 2 != 0) {
-        return err_set(e, RC_CORRUPT, "the UUID, tag or size is missing");
+        return err_set(e, RC_CORRUPT,
+                       "the VM's UUID, the save ID ('tag') or the size of the saved memory is missing");
     }
     return RC_OK;
 }
@@ -575,9 +576,8 @@ int disk_mark_served(const char *disk, uint64_t *bytes, uint64_t *mark, struct e
     }
     if (rc != RC_OK) {
         err_wrap(e, "cannot read disk '%s'", disk);
-        err_hint(
-            e,
-            "the host must be able to read the disk without a secret, to detect changes made after the save");
+        err_hint(e, "the host must be able to read the disk without a libvirt secret, so that it can detect "
+                    "disk changes made after the VM was saved");
     }
     return rc == RC_OK ? RC_OK : RC_IO;
 }

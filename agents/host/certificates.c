@@ -419,7 +419,8 @@ static int put_host(const struct pki_pair *ca, struct json_object *host, struct 
     int rc;
 
     if (name == NULL || n > NAMES_MAX) {
-        return err_set(err, RC_BAD_INPUT, "a host in the request has no name, or more than %d addresses",
+        return err_set(err, RC_BAD_INPUT,
+                       "cannot issue a certificate: a host has no name, or more than %d addresses",
                        NAMES_MAX);
     }
     for (size_t i = 0; i < n; i++) {
@@ -446,8 +447,9 @@ int issue(struct json_object *request, struct json_object *result, struct err *e
     struct json_object *hosts = get_json(request, "hosts"), *all = json_object_new_object();
     size_t n = list_length(hosts);
     struct pki_pair ca = {NULL, NULL};
-    int rc = cluster != NULL ? put_authkey(get_bool(request, "new_key"), result, err)
-                             : err_set(err, RC_BAD_INPUT, "the request has no cluster name");
+    int rc = cluster != NULL
+                 ? put_authkey(get_bool(request, "new_key"), result, err)
+                 : err_set(err, RC_BAD_INPUT, "the setup request does not contain a cluster name");
 
     put_json(result, "pki", all);
     if (rc == RC_OK && n > 0 && get_bool(request, "new_ca")) {

@@ -346,7 +346,7 @@ static int configure_allowed(struct json_object *request, struct err *err)
     const char *cluster = get_text(request, "cluster");
     bool member;
 
-    return cluster == NULL ? err_set(err, RC_BAD_INPUT, "the request has no cluster name")
+    return cluster == NULL ? err_set(err, RC_BAD_INPUT, "the setup request does not contain a cluster name")
                            : check_membership(cluster, &member, err);
 }
 

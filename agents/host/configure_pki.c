@@ -543,7 +543,8 @@ int configure_pki(struct json_object *request, struct json_object *result, struc
     if (json_object_object_get_ex(request, "trust", &other)) {
         return json_object_is_type(other, json_type_string)
                    ? trust(json_object_get_string(other), result, err)
-                   : err_set(err, RC_BAD_INPUT, "'trust' must be a string");
+                   : err_set(err, RC_BAD_INPUT,
+                             "invalid setup request: the JSON field 'trust' must be a string");
     }
     if (!json_object_object_get_ex(request, "pki", &pki)) {
         return RC_OK;
@@ -551,7 +552,8 @@ int configure_pki(struct json_object *request, struct json_object *result, struc
     ca = (struct pki_pair){member(pki, "ca"), member(pki, "ca_key")};
     host = (struct pki_pair){member(pki, "cert"), member(pki, "key")};
     rc = ca.cert == NULL || host.cert == NULL || host.key == NULL
-             ? err_set(err, RC_BAD_INPUT, "'pki' requires the members ca, cert and key")
+             ? err_set(err, RC_BAD_INPUT,
+                       "invalid setup request: the JSON field 'pki' must contain 'ca', 'cert' and 'key'")
              : pki_install(&ca, &host, result, err);
     pki_fini(&ca);
     pki_fini(&host);

@@ -373,7 +373,9 @@ static int read_paths(struct probe *p, struct json_object *peers, struct err *er
                                       json_object_get_boolean(get_typed(peer, "corosync", json_type_boolean)),
                                   .control = -1};
             if (path->peer == NULL || !address_parse(path->text, &path->to)) {
-                return err_set(err, RC_BAD_INPUT, "each peer needs a name and valid IP addresses");
+                return err_set(
+                    err, RC_BAD_INPUT,
+                    "invalid network test request: each host to test needs a name and valid IP addresses");
             }
             path_find_way(path);
             p->paths++;

@@ -79,7 +79,8 @@ struct converge_next converge_decide(const struct converge_facts *f)
 
     if (need > f->time_ms) { /* for post-copy, too, which cannot be ended any more */
         return answer(CONVERGE_GIVE_UP, 0,
-                      "the remaining %s of memory would take %s at %.1f MiB/s, which exceeds the time limit",
+                      "copying the remaining %s of memory would take %s at %.1f MiB/s, which exceeds the "
+                      "migration's time limit",
                       size_text(f->left).text, duration_text((int64_t)need).text, (double)f->rate / MIB);
     }
     if (need <= f->stop_ms || gets_on(f) || is_slowing(f)) {

@@ -543,7 +543,7 @@ static int copy_state_read(struct copy_state *s, const char *const *names, size_
     if (rc == RC_OK && is) {
         rc = strcmp(s->state.uuid, vm.uuid) == 0
                  ? state_check_disks(&s->state, e)
-                 : err_set(e, RC_REFUSED, "it belongs to VM %s", s->state.uuid);
+                 : err_set(e, RC_REFUSED, "the saved state belongs to another VM (UUID %s)", s->state.uuid);
     }
     if (rc != RC_OK) {
         err_wrap(e, "the VM's saved state can no longer be restored");

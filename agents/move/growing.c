@@ -71,7 +71,9 @@ int growing_tell(int fd, const struct growing *g, struct err *e)
     growing_format(g, block);
     return pwrite(fd, block, sizeof block, 0) == (ssize_t)sizeof block
                ? RC_OK
-               : err_set(e, RC_IO, "cannot write the progress file of the save: %s", strerror(errno));
+               : err_set(e, RC_IO,
+                         "cannot write the file that reports the save's progress to the target node: %s",
+                         strerror(errno));
 }
 
 int growing_ask(const char *path, struct growing *g, struct err *e)

@@ -122,7 +122,9 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
         if (firmware_folder_is(from)) {
             m->folder = to;
         } else if (!find_disk(m, from, to, &disk)) {
-            rc = all ? err_set(e, RC_NOT_FOUND, "the running VM no longer uses image '%s'", from) : RC_OK;
+            rc = all ? err_set(e, RC_NOT_FOUND,
+                               "the running VM no longer uses image '%s', which was to be moved", from)
+                     : RC_OK;
         } else if (image_is_medium(&m->live.disks[disk])) {
             ocf_say("stays: %s",
                     from); /* another medium in its drive is nothing that a guest would not notice */

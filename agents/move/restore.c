@@ -151,7 +151,8 @@ static int stopped(struct err *e)
 static int stalled(long read_at, struct err *e)
 {
     return ocf_now_ms() - read_at > STALL_MS
-               ? err_set(e, RC_TIMED_OUT, "libvirt has not read any of the saved memory for %s",
+               ? err_set(e, RC_TIMED_OUT,
+                         "the restore stalled: libvirt has not read any of the VM's saved memory for %s",
                          duration_text(STALL_MS).text)
                : stopped(e);
 }
@@ -300,7 +301,8 @@ static int receive(struct state *st, struct err *e)
             heard = g.beat != beat ? ocf_now_ms() : heard;
             beat = g.beat;
             rc = g.is == GROWING_GIVEN_UP
-                     ? err_set(e, RC_REFUSED, "the source node fell back to a normal save")
+                     ? err_set(e, RC_REFUSED,
+                               "the source node gave up saving the VM's memory while the guest keeps running")
                      : follow(&g, &last, e);
             if (rc == RC_OK && g.is == GROWING_WHOLE) {
                 return finish(&g, last, st, e);
@@ -308,7 +310,8 @@ static int receive(struct state *st, struct err *e)
         }
         if (rc == RC_OK && r.at == before) {
             rc = ocf_now_ms() - heard > SILENT_MS
-                     ? err_set(e, RC_UNREACHABLE, "the source node stopped reporting progress")
+                     ? err_set(e, RC_UNREACHABLE,
+                               "the source node stopped reporting its progress in saving the VM's memory")
                      : stopped(e);
             ocf_sleep_ms(LOOK_MS);
         }
@@ -362,7 +365,9 @@ static int nothing_here(void)
     }
     return found == 0 && qemu_find(vm.uuid) == 0
                ? vm_refuse_other_starters(r.conn)
-               : ocf_fail(OCF_ERR_GENERIC, "cannot receive VM '%s': it may already exist on this host",
+               : ocf_fail(OCF_ERR_GENERIC,
+                          "cannot preload the memory of VM '%s' for quick migration: the VM may already "
+                          "exist on this host",
                           vm.name);
 }
 
@@ -405,8 +410,9 @@ static int prepare_receive(struct action *a)
 const struct action_row action_receive = {
     .name = "receive",
     .timeout_s = 600,
-    .description = "reads a VM's memory into a paused domain on this host while another host saves the VM "
-                   "with warm=1. A restore with warm=1 then uses that domain.",
+    .description =
+        "speeds up a quick migration: loads the VM's memory into a paused domain on this host while the "
+        "source node is still saving it (warm=1). A restore with warm=1 then uses that domain.",
     .needs = NEEDS_UUID | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_LIBVIRT,
     .params = {"state_file", "tag"},
     .prepare = prepare_receive,
@@ -427,10 +433,12 @@ static int refuse(const char *what)
 static int check_owner(const struct state *st, struct err *e)
 {
     if (strcmp(st->uuid, vm.uuid) != 0) {
-        return err_set(e, RC_REFUSED, "the state belongs to another VM (%s)", st->uuid);
+        return err_set(e, RC_REFUSED, "the saved state belongs to another VM (UUID %s)", st->uuid);
     }
     if (strcmp(st->tag, f.tag) != 0) {
-        return err_set(e, RC_REFUSED, "the state has tag '%s' instead of '%s'", st->tag, f.tag);
+        return err_set(e, RC_REFUSED,
+                       "the file is from a different save of this VM (save ID '%s', expected '%s')", st->tag,
+                       f.tag);
     }
     return RC_OK;
 }
@@ -616,9 +624,9 @@ static int bring_firmware(const struct state *st)
     struct err e = ERR_INIT;
 
     if (!*ocf_get("config")) {
-        return st->moved_ms != 0
-                   ? refuse("the state comes from another site, and parameter 'config' is not set")
-                   : OCF_SUCCESS;
+        return st->moved_ms != 0 ? refuse("the saved state comes from another site, so parameter 'config' "
+                                          "(the domain XML) is required")
+                                 : OCF_SUCCESS;
     }
     if (vm_definition(&vm.domain, &e) != RC_OK) {
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
@@ -664,8 +672,8 @@ static int restore(struct action *a)
 const struct action_row action_restore = {
     .name = "restore",
     .timeout_s = 600,
-    .description = "restores the VM from state_file and leaves it paused. Fails if the tag, the file or a "
-                   "disk has changed since the save.",
+    .description = "restores the VM from state_file and leaves it paused. Fails if the file is not from the "
+                   "save that parameter 'tag' identifies, or if the file or a disk has changed since.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_LIBVIRT,
     .params = {"state_file", "tag"},
     .prepare = prepare_files,

@@ -518,8 +518,9 @@ static bool save_warm(enum job_end *end)
     s.warm = (struct warm){.file = files.tmp, .most = used + used / 2};
     s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* the rest is for the other way */
     if (rc == RC_OK && !has_room(s.warm.most, &room)) {
-        rc = err_set(&e, RC_REFUSED,
-                     "the volume has too little free space for a save while the guest keeps running");
+        rc = err_set(
+            &e, RC_REFUSED,
+            "the volume has too little free space to save the VM's memory while the guest keeps running");
     }
     if (rc == RC_OK) {
         *end = warm_save(s.dom, &s.live, &s.warm);

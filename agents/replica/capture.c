@@ -346,7 +346,8 @@ int capture_begin(struct capture *c, struct err *e)
     c->serving = false;
     if (c->point != 0 && c->since != 0 && !marks_are_settled(c->disks, c->since)) {
         return err_set(e, RC_FAILED,
-                       "the changed blocks are spread over several dirty bitmaps that have not been merged");
+                       "cannot read the VM's changed disk blocks, because QEMU's dirty bitmaps have not been "
+                       "merged yet");
     }
     rc = take_turn(c, e);
     if (rc != RC_OK) {
@@ -504,7 +505,8 @@ static int look_around(struct reading *r, struct err *e)
     if (r->c->moment && statvfs(r->c->folder, &fs) == 0 &&
         (uint64_t)fs.f_bavail * fs.f_frsize < VOLUME_RESERVE) {
         (void)err_set(e, RC_IO, "the volume that holds '%s' is full", r->c->folder);
-        err_hint(e, "free some space on that volume; the next replication cycle will include all changes");
+        err_hint(e,
+                 "free some space on that volume; no changes are lost, and replication will then send them");
         return RC_IO;
     }
     return capture_check_moves(r->c, e);

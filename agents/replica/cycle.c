@@ -56,7 +56,8 @@ static int cycle_head(struct cycle *c, uint64_t point, struct err *e)
     rc = firmware_disks_read(&c->firmware, c->vm->xml, e);
     if (rc == RC_OK && d->disks + c->firmware.disks > DELTA_DISKS_MAX) {
         rc = err_set(e, RC_REFUSED,
-                     "the VM has more than %u disks, counting its firmware state (UEFI variables, TPM)",
+                     "cannot replicate or back up more than %u disks per VM; UEFI variables and TPM state "
+                     "count as disks",
                      DELTA_DISKS_MAX);
     }
     if (rc != RC_OK) {
@@ -423,7 +424,9 @@ static int cycle_copy(struct cycle *c, struct err *e)
     int rc = RC_OK;
 
     if (!c->news->may_copy) {
-        return err_set(e, RC_BUSY, "waiting for the full disk copies of other VMs to finish");
+        return err_set(
+            e, RC_BUSY,
+            "the full copy of this VM's disks is queued until the full copies of other VMs have finished");
     }
     c->base = c->there.coming > 0 ? c->there.coming : c->there.newest;
     c->compare = c->base > 0;
@@ -634,7 +637,9 @@ static int run(struct cycle *c, struct err *e)
     }
     still = stands_still(c);
     if (still != 0 && still == c->figures.still) {
-        return err_set(e, RC_BUSY, "the VM is being saved, and the other site already has all its writes");
+        return err_set(e, RC_BUSY,
+                       "nothing to replicate: the VM is paused while its memory is saved, and the other site "
+                       "already has all its disk writes");
     }
     rc = told == RC_OK ? cycle_turn(c, e) : told;
     c->figures.still = rc == RC_OK && still != 0 ? still : c->figures.still;

@@ -223,7 +223,7 @@ static int write_at(int fd, const uint8_t *data, size_t len, off_t at, struct er
             return err_set(e, RC_IO, "the volume is full");
         }
         if (n < 0 && errno != EINTR) {
-            return err_set(e, RC_IO, "cannot write the delta file: %s", strerror(errno));
+            return err_set(e, RC_IO, "cannot write the file of changed disk blocks: %s", strerror(errno));
         }
         if (n > 0) {
             data += n;
@@ -266,7 +266,7 @@ int delta_begin(struct delta_writer **out, int fd, const struct delta_head *head
     }
     if (w->head_at < 0) {
         delta_abandon(w);
-        return err_set(e, RC_IO, "cannot write the delta file: %s", strerror(errno));
+        return err_set(e, RC_IO, "cannot write the file of changed disk blocks: %s", strerror(errno));
     }
     *out = w;
     return RC_OK;
@@ -279,7 +279,8 @@ static int put(struct delta_writer *w, struct delta_record *r, const void *data,
     if (r->disk >= w->head.disks || r->disk < w->disk || (r->disk == w->disk && r->offset < w->offset) ||
         r->len == 0 || end > w->head.disk[r->disk].size) {
         return err_set(e, RC_BAD_INPUT,
-                       "a change to disk %u at offset %llu is out of order or beyond the end of the disk",
+                       "internal error: the changed block of disk %u at offset %llu is out of order or "
+                       "beyond the end of the disk",
                        r->disk, (unsigned long long)r->offset);
     }
     w->disk = r->disk;
@@ -320,7 +321,9 @@ int delta_put(struct delta_writer *w, unsigned disk, uint64_t offset, const void
         return delta_put_zeros(w, disk, offset, len, e);
     }
     if (len > DELTA_BLOCK) {
-        return err_set(e, RC_BAD_INPUT, "a change of %u bytes exceeds the block size", len);
+        return err_set(e, RC_BAD_INPUT,
+                       "internal error: a changed disk block of %u bytes exceeds the maximum block size",
+                       len);
     }
     w->changed += len;
     n = ZSTD_compressCCtx(w->zstd, w->packed, w->packed_size, data, len, LEVEL);
@@ -376,7 +379,7 @@ struct delta_reader {
 
 static int damaged(const struct delta_reader *r, const char *how, struct err *e)
 {
-    return err_set(e, RC_BAD_INPUT, "the delta file is damaged: %s after %llu records", how,
+    return err_set(e, RC_BAD_INPUT, "the file of changed disk blocks is damaged: %s after %llu records", how,
                    (unsigned long long)r->records);
 }
 
@@ -392,7 +395,7 @@ static int fill(struct delta_reader *r, size_t want, size_t *have, struct err *e
         ssize_t n = pread(r->fd, r->in + r->to, CHUNK - r->to, r->at);
 
         if (n < 0 && errno != EINTR) {
-            return err_set(e, RC_IO, "cannot read the delta file: %s", strerror(errno));
+            return err_set(e, RC_IO, "cannot read the file of changed disk blocks: %s", strerror(errno));
         }
         if (n == 0) {
             break;
@@ -424,15 +427,17 @@ static int read_head(struct delta_reader *r, struct delta_head *head, struct err
     len = delta_head_length(r->in, &version);
     if (len > 0 && version > DELTA_VERSION) {
         return err_set(e, RC_REFUSED,
-                       "the delta file has format version %u, but this host supports only versions up to %u",
+                       "the file of changed disk blocks has format version %u, but clusterd on this host "
+                       "supports only versions up to %u",
                        version, DELTA_VERSION);
     }
     if (len == 0 || version == 0) {
-        return err_set(e, RC_BAD_INPUT, "the file is not a delta file, or is incomplete");
+        return err_set(e, RC_BAD_INPUT,
+                       "the file of changed disk blocks is incomplete or has an unknown format");
     }
     rc = need(r, len, e);
     if (rc == RC_OK && !delta_get_head(r->in, len, &r->head)) {
-        rc = err_set(e, RC_BAD_INPUT, "the header of the delta file is damaged");
+        rc = err_set(e, RC_BAD_INPUT, "the file of changed disk blocks has a damaged header");
     }
     r->from = len;
     *head = r->head;

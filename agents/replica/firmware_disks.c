@@ -100,7 +100,7 @@ static int read_disk(struct disk *d, uint8_t **data, uint64_t *len, struct err *
     struct rd r;
 
     if (size <= LENGTH || size > FILE_MAX + DELTA_BLOCK) {
-        return err_set(e, RC_CORRUPT, "the image does not contain a valid firmware file");
+        return err_set(e, RC_CORRUPT, "the stored copy of the VM's UEFI variables or TPM state is damaged");
     }
     *data = malloc(size);
     if (*data == NULL) {
@@ -115,7 +115,7 @@ static int read_disk(struct disk *d, uint8_t **data, uint64_t *len, struct err *
     *len = rc == RC_OK ? rd_u64(&r) : 0;
     return rc != RC_OK || (*len > 0 && *len <= size - LENGTH)
                ? rc
-               : err_set(e, RC_CORRUPT, "the image does not contain a valid firmware file");
+               : err_set(e, RC_CORRUPT, "the stored copy of the VM's UEFI variables or TPM state is damaged");
 }
 
 /* Writes that file anew from the disk's qcow2 image. */

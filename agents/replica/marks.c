@@ -45,7 +45,7 @@ static int find_disk(struct json_object *blocks, struct mark_disk *d, struct err
             return RC_OK;
         }
     }
-    return err_set(e, RC_NOT_FOUND, "QEMU has no disk %s", d->name);
+    return err_set(e, RC_NOT_FOUND, "the VM's QEMU process does not report a disk named %s", d->name);
 }
 
 /* The bitmap is one of ours: its disk, or NULL. */
@@ -80,8 +80,10 @@ static int add_marks(struct mark_disks *d, struct json_object *node, struct err 
             continue;
         }
         if (disk->marks == MARKS_MAX) {
-            return err_set(e, RC_FAILED, "disk %s has more than %u clusterd dirty bitmaps", disk->name,
-                           MARKS_MAX);
+            return err_set(
+                e, RC_FAILED,
+                "disk %s has too many dirty bitmaps for clusterd's change tracking (the limit is %u)",
+                disk->name, MARKS_MAX);
         }
         m = &disk->mark[disk->marks++];
         m->number = number;

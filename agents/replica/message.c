@@ -188,10 +188,12 @@ int request_read(struct json_object *m, struct request *r, struct err *e)
     }
     r->kind = (enum request_kind)k;
     if (kinds[k].vm && (!is_uuid(message_text(m, "vm")) || !name_valid(message_text(m, "name")))) {
-        return err_set(e, RC_BAD_INPUT, "request '%s' has no valid VM name or UUID", type);
+        return err_set(e, RC_BAD_INPUT,
+                       "protocol error: request '%s' from the other site has no valid VM name or UUID", type);
     }
     if (kinds[k].disk && !is_disk(message_text(m, "disk"))) {
-        return err_set(e, RC_BAD_INPUT, "request '%s' has no valid disk name", type);
+        return err_set(e, RC_BAD_INPUT,
+                       "protocol error: request '%s' from the other site has no valid disk name", type);
     }
     (void)snprintf(r->vm, sizeof r->vm, "%s", kinds[k].vm ? message_text(m, "vm") : "");
     (void)snprintf(r->name, sizeof r->name, "%s", kinds[k].vm ? message_text(m, "name") : "");

@@ -223,7 +223,9 @@ static int answer_sums(struct receiver *r, const struct request *q, struct json_
     int rc;
 
     if (sum == NULL) {
-        return err_set(e, RC_BAD_INPUT, "too many checksums requested (%u)", q->count);
+        return err_set(e, RC_BAD_INPUT,
+                       "the primary site requested too many disk block checksums in one message (%u)",
+                       q->count);
     }
     rc = open_store(r, q, false, &s, e);
     if (rc == RC_OK) {
@@ -333,7 +335,8 @@ static int lock_file(int fd, const char *path, uint64_t at, struct err *e)
     }
     return flock(fd, LOCK_EX | LOCK_NB) == 0 && (uint64_t)st.st_size == at
                ? RC_OK
-               : err_set(e, RC_BUSY, "another connection is already sending these changes");
+               : err_set(e, RC_BUSY,
+                         "the replica site is already receiving these disk changes over another connection");
 }
 
 /* The data that are still missing, to the end of the file, which has `at` bytes. */
@@ -350,7 +353,8 @@ static int take_data(struct receiver *r, const char *path, uint64_t at, uint64_t
         rc = wire_receive(r->wire, &m, r->data, &len, WIRE_SILENT_MS, e);
         if (rc == RC_OK && (!message_is(m, "data") || len == 0 || len > missing)) {
             rc = err_set(e, RC_BAD_INPUT,
-                         "protocol error: unexpected message during the transfer of a delta file");
+                         "protocol error: the primary site sent an unexpected message while transferring "
+                         "disk changes");
         }
         if (rc == RC_OK && write(fd, r->data, len) != (ssize_t)len) {
             rc = err_set(e, RC_IO, "cannot write '%s': %s", path,
@@ -473,7 +477,7 @@ static int answer(struct receiver *r, const struct request *q, struct err *e)
     case REQUEST_HELLO:
     case REQUEST_DATA:
     default:
-        rc = err_set(e, RC_BAD_INPUT, "protocol error: unexpected request");
+        rc = err_set(e, RC_BAD_INPUT, "protocol error: the primary site sent an unexpected request");
     }
     wire_idle(r->wire);
     return m != NULL ? wire_send(r->wire, m, r->data, e) : rc;

@@ -199,8 +199,9 @@ bool schedule_judge(struct turn *t, const struct work_vm *vm, int64_t now)
         say(t, "copying", "");
     } else if (age > late) {
         say(t, "behind",
-            t->err.msg[0] != '\0' ? t->err.msg
-                                  : "replication cycles take too long for the configured interval");
+            t->err.msg[0] != '\0'
+                ? t->err.msg
+                : "sending the VM's disk changes takes too long for the configured replication interval");
     } else if (t->safe != 0 && t->failures == 0) {
         say(t, t->unproven[0] != '\0' ? "unproven" : "ok", t->unproven);
     }

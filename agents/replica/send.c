@@ -267,7 +267,9 @@ static int ask_sums(struct sender *s, const char *disk, uint64_t first, size_t n
     message_put_number(m, "count", n);
     rc = ask(s, m, "sums", &answer, data, &len, e);
     if (rc == RC_OK && len != 16 * n) {
-        return err_set(e, RC_FAILED, "the other site sent %zu checksums instead of %zu", len / 16, n);
+        return err_set(e, RC_FAILED,
+                       "protocol error: the other site sent %zu disk block checksums instead of %zu",
+                       len / 16, n);
     }
     for (size_t i = 0; rc == RC_OK && i < n; i++) {
         out[i] = (struct block_sum){read_u64(data + 16 * i), read_u64(data + 16 * i + 8)};
@@ -405,8 +407,9 @@ static int send_file(struct sender *s, struct json_object *m, int fd,
     t.at = message_number(answer, "at");
     json_object_put(answer);
     if (t.at > t.size) {
-        return err_set(e, RC_FAILED,
-                       "protocol error: the other site reports more received data than the file contains");
+        return err_set(
+            e, RC_FAILED,
+            "protocol error: the other site reports receiving more bytes than the file being sent contains");
     }
     rc = stream(s, &t, progress, ctx, e);
     rc = rc == RC_OK ? hear(s, "done", &answer, NULL, NULL, e) : rc;

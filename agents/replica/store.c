@@ -57,7 +57,7 @@ bool store_keeps(int64_t before_ms, int64_t time_ms)
 int store_writable(const struct store *s, struct err *e)
 {
     if (s->lock < 0) {
-        return err_set(e, RC_REFUSED, "the replica is open read-only");
+        return err_set(e, RC_REFUSED, "cannot change the replica, because it was opened read-only");
     }
     if (s->has->lost) {
         return err_set(e, RC_IO, "cannot reload the replica in '%s' after an error", s->folder);

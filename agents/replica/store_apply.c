@@ -235,7 +235,7 @@ static int write_waiting(struct writing *w, const struct waiting *one, struct er
     }
     rc = write_delta(w, fd, e);
     if (rc != RC_OK) {
-        err_wrap(e, "cannot apply '%s'", path);
+        err_wrap(e, "cannot apply the disk changes in '%s' to the replica", path);
     }
     return rc;
 }

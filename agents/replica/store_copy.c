@@ -53,9 +53,9 @@ int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsign
     int rc = RC_OK;
 
     if (l == NULL && s->lock < 0 && s->has->waitings > 0) {
-        return err_set(
-            e, RC_REFUSED,
-            "the newest changes have not been applied to the images yet, and the images are open read-only");
+        return err_set(e, RC_REFUSED,
+                       "the newest disk changes have not been written to the replica yet, and cannot be "
+                       "written now because it was opened read-only");
     }
     if (l == NULL) {
         rc = store_flush(s, e);
@@ -396,7 +396,9 @@ int store_seed(struct store *s, const char *disk, const char *file, struct err *
     int rc = store_writable(s, e);
 
     if (rc == RC_OK && s->newest != 0) {
-        rc = err_set(e, RC_REFUSED, "the replica of VM '%s' is already complete and does not need seeding",
+        rc = err_set(e, RC_REFUSED,
+                     "the replica of VM '%s' is already complete, so it does not need an initial copy (seed) "
+                     "of the disks",
                      s->name);
     }
     if (rc == RC_OK && (!store_is_disk(disk) || strlen(disk) >= sizeof to.name)) {

@@ -129,7 +129,8 @@ static int describe(const struct store *s, const char *path, const char *xml, st
     st->moved_ms = s->still_ms > 0 ? s->still_ms : 1;
     st->bytes = rc == RC_OK ? (uint64_t)file.st_size : 0;
     if (rc == RC_OK && !state_hash(s->memory, &st->checksum)) {
-        rc = err_set(e, RC_CORRUPT, "'%.40s' is not a valid checksum", s->memory);
+        rc =
+            err_set(e, RC_CORRUPT, "the checksum of the VM's saved memory ('%.40s') is malformed", s->memory);
     }
     return rc == RC_OK ? state_look_at_disks(&d, st, e) : rc;
 }
@@ -222,7 +223,8 @@ int store_give(struct store *s, uint64_t wish, const struct store_gift *g, struc
         return rc;
     }
     if (g->memory && s->memory[0] == '\0') {
-        return err_set(e, RC_REFUSED, "the saved memory of VM '%s' has not arrived", s->name);
+        return err_set(e, RC_REFUSED, "the saved memory of VM '%s' has not arrived at the replica site",
+                       s->name);
     }
     if (!g->memory) { /* it was discarded since */
         store_memory_forget(s);
@@ -248,7 +250,10 @@ int store_check_given(const struct store *s, uint64_t wish, struct err *e)
     int rc = s->state == STORE_TAKEN_OVER ? RC_OK : store_check_wish(s, wish, e);
 
     if (rc == RC_OK && s->state != STORE_TAKEN_OVER && s->wanted != WANTED_GIVEN) {
-        rc = err_set(e, RC_REFUSED, "the primary site has not released VM '%s' yet (H1)", s->name);
+        rc = err_set(e, RC_REFUSED,
+                     "the primary site has not yet confirmed that VM '%s' is stopped and may start at the "
+                     "replica site (H1)",
+                     s->name);
     }
     return rc;
 }

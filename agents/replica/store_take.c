@@ -137,7 +137,8 @@ static int check_order(const struct store *s, uint64_t point, uint64_t base, uin
                   " is based on point %" PRIu64 ", but the replica is at point %" PRIu64 " and has %" PRIu32
                   " parts of point %" PRIu64,
                   part, point, base, s->newest, s->parts, s->coming);
-    err_hint(e, "the next replication cycle will compare the disks and send the differences");
+    err_hint(
+        e, "no action is needed: replication will compare the disks at both sites and send the differences");
     return RC_REFUSED;
 }
 
@@ -162,9 +163,10 @@ int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, u
         rc = store_call_off(s, e);
     }
     if (rc == RC_OK && (bytes == 0 || bytes > STORE_DELTA_MAX)) {
-        rc =
-            err_set(e, RC_REFUSED, "cannot accept a delta file of %s: it must not be empty or larger than %s",
-                    size_text(bytes).text, size_text(STORE_DELTA_MAX).text);
+        rc = err_set(e, RC_REFUSED,
+                     "the replica cannot accept a file of disk changes of size %s: the file must not be "
+                     "empty or larger than %s",
+                     size_text(bytes).text, size_text(STORE_DELTA_MAX).text);
     }
     rc = rc == RC_OK ? check_order(s, point, base, part, e) : rc;
     if (rc != RC_OK) {
@@ -200,7 +202,8 @@ static int check_disks(const struct delta_head *h, struct err *e)
 
         if (!store_is_disk(d->name)) {
             return err_set(e, RC_BAD_INPUT,
-                           "a disk name contains characters other than lowercase letters and digits");
+                           "a disk name in the received changes is invalid: only lowercase letters and "
+                           "digits are allowed");
         }
         if (d->size == 0 || d->size % SECTOR != 0 || d->size > DISK_MAX) {
             return err_set(e, RC_BAD_INPUT,
@@ -210,11 +213,14 @@ static int check_disks(const struct delta_head *h, struct err *e)
         }
         for (unsigned k = 0; k < i; k++) {
             if (strcmp(d->name, h->disk[k].name) == 0) {
-                return err_set(e, RC_BAD_INPUT, "disk %s is listed twice", d->name);
+                return err_set(e, RC_BAD_INPUT, "the received file of disk changes lists disk %s twice",
+                               d->name);
             }
         }
     }
-    return h->disks > 0 ? RC_OK : err_set(e, RC_BAD_INPUT, "the delta file lists no disks");
+    return h->disks > 0
+               ? RC_OK
+               : err_set(e, RC_BAD_INPUT, "the received file of disk changes is invalid: it lists no disks");
 }
 
 /* Reads all of it, and what it will take in the images. */
@@ -226,7 +232,9 @@ static int read_through(struct delta_reader *r, const struct delta_head *h, uint
     *bytes = 0;
     while ((rc = delta_next(r, &x, e)) > 0) {
         if (x.disk >= h->disks || x.len > h->disk[x.disk].size || x.offset > h->disk[x.disk].size - x.len) {
-            return err_set(e, RC_BAD_INPUT, "the delta file writes beyond the end of a disk");
+            return err_set(
+                e, RC_BAD_INPUT,
+                "the received file of disk changes is invalid: it has data beyond the end of a disk");
         }
         *bytes += x.zero ? 0 : x.len;
     }
@@ -246,7 +254,8 @@ static int judge(const struct store *s, int fd, uint64_t point, uint32_t part, s
     *w = (struct waiting){h.point, h.base, 0, h.part, h.last, h.quiesced, h.time_ms};
     if (h.point != point || h.part != part) {
         rc = err_set(e, RC_BAD_INPUT,
-                     "the delta file unexpectedly contains part %" PRIu32 " of recovery point %" PRIu64,
+                     "received the wrong file of disk changes: it contains part %" PRIu32
+                     " of recovery point %" PRIu64,
                      h.part, h.point);
     }
     rc = rc == RC_OK ? check_order(s, h.point, h.base, h.part, e) : rc;

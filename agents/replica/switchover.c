@@ -481,10 +481,11 @@ static int begin_copy(struct store *s, struct json_object *vm, struct err *e)
         (void)files_replace(done, "", 0, 0600, NULL);
         _exit(0);
     }
-    return pid < 0 ? err_set(e, RC_FAILED, "cannot start a process")
+    return pid < 0 ? err_set(e, RC_FAILED,
+                             "cannot start the process that copies the VM's old disks into its new replica")
                    : err_set(e, RC_BUSY,
-                             "the replica site is first copying the VM's old disks, so that only the "
-                             "differences need to be sent");
+                             "the replica site is still building the replica from the VM's old disks at that "
+                             "site, so that only the differences need to be sent");
 }
 
 int switchover_prepare_failback(const struct daemon *d, const struct work_site *site, const struct request *q,

@@ -16,7 +16,8 @@ int tasks_begin(struct tasks *t, struct err *e)
         mmap(NULL, TASKS_MAX * sizeof *t->task, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (t->task == MAP_FAILED) {
         t->task = NULL;
-        return err_set(e, RC_NO_MEMORY, "cannot allocate the task table: %s", strerror(errno));
+        return err_set(e, RC_NO_MEMORY, "cannot allocate memory for the list of replication tasks: %s",
+                       strerror(errno));
     }
     return RC_OK;
 }

@@ -395,7 +395,9 @@ static int greet(struct wire **out, const char *pki, int fd, const char *peer, i
     rc = rc == RC_OK ? shake_hands(*out, until, e) : rc;
     rc = rc == RC_OK ? identity_judge((*out)->tls, authority, e) : rc;
     if (rc == RC_OK && strcmp(authority, peer) != 0) {
-        rc = err_set(e, RC_DENIED, "the cluster at this address does not match the site's key");
+        rc = err_set(e, RC_DENIED,
+                     "the cluster at this address is not the paired site: its certificate authority (CA) "
+                     "does not match the key used for pairing");
     }
     if (rc != RC_OK) {
         wire_close(*out);
@@ -535,7 +537,7 @@ static int get(struct wire *w, void *to, size_t len, int64_t first, struct err *
         int rc = n > 0 ? RC_OK : retry(w, n, until, e);
 
         if (rc != RC_OK) {
-            return rc == RC_TIMED_OUT && begun ? dead(e, "timed out in the middle of a message") : rc;
+            return rc == RC_TIMED_OUT && begun ? dead(e, "timed out while receiving a message") : rc;
         }
         if (n > 0) {
             data += n;
@@ -584,7 +586,8 @@ int wire_receive(struct wire *w, struct json_object **message, void *data, size_
         json_object_put(*message);
         *message = NULL;
     }
-    return err_set(e, RC_TIMED_OUT, "timed out after the other site spent %d minutes on one request",
+    return err_set(e, RC_TIMED_OUT,
+                   "timed out after waiting %d minutes for the other site to complete a request",
                    BUSY_MAX * BUSY_S / 60);
 }
 

@@ -161,8 +161,9 @@ static int disks(struct action *a)
 const struct action_row action_disks = {
     .name = "disks",
     .timeout_s = 10,
-    .description = "reports whether a running VM still matches config. If the VM has changed (for example by "
-                   "a snapshot or a hot-plugged device), prints the new domain XML.",
+    .description =
+        "reports whether a running VM still matches the domain XML in parameter 'config'. If the VM has "
+        "changed (for example by a snapshot or a hot-plugged device), prints the new domain XML.",
     .needs = NEEDS_DEFINITION | NEEDS_DOMAIN,
     .hangs = "libvirtd",
     .run = disks,

@@ -460,8 +460,9 @@ static int expect(struct action *a)
 const struct action_row action_expect = {
     .name = "expect",
     .timeout_s = 20,
-    .description = "prepares for an incoming live migration. Refuses the VM if one of its volumes is not "
-                   "verified, and starts its TPM emulator. Called by the libvirt hook.",
+    .description =
+        "prepares for an incoming live migration and starts the VM's TPM emulator. Refuses the VM if this "
+        "node has not yet confirmed that its volumes are the right storage. Called by the libvirt hook.",
     .run = expect,
 };
 

@@ -175,7 +175,8 @@ static int run_guests(struct action *a)
 const struct action_row action_guests = {
     .name = "guests",
     .timeout_s = 90,
-    .description = "reports whether the guest agent of each VM in `guests` responds. If not, also prints "
-                   "checksums of the VM's disk activity, network output and screen.",
+    .description =
+        "reports whether the guest agent of each VM in `guests` responds. If not, also prints checksums of "
+        "the VM's disk activity, network output and screen, which show whether the guest is hung.",
     .run = run_guests,
 };

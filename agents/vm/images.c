@@ -182,14 +182,12 @@ static bool is_newer(const struct check *c, const struct image_file *overlay, ch
     if (is_known(c, overlay) || (!overlay->foreign && overlay->entry.mtime_ns < base->mtime_ns)) {
         return false;
     }
-    (void)snprintf(
-        why, REASON_SIZE,
-        overlay->foreign
-            ? "'%.100s' of disk %s is the older backing file of '%.100s', a disk of another VM; writing "
-              "to it corrupts that disk"
-            : "'%.100s' of disk %s is older than its overlay '%.100s'; the VM would lack the overlay's "
-              "data and corrupt the overlay",
-        tail(base->path), base->target, tail(overlay->entry.path));
+    (void)snprintf(why, REASON_SIZE,
+                   overlay->foreign ? "'%.100s' of disk %s is the backing file of '%.100s', a disk of "
+                                      "another VM; this VM's writes would corrupt that disk"
+                                    : "'%.100s' of disk %s has a newer overlay, '%.100s'; the VM would run "
+                                      "without that data and corrupt the overlay",
+                   tail(base->path), base->target, tail(overlay->entry.path));
     return true;
 }
 
@@ -348,7 +346,8 @@ static int keep_files(struct check *c, int pid, const char **lost)
             }
             keep(c, &now, now.kind);
         } else if (now.kind == IMAGE_DISK) {
-            rc = err_set(&c->e, RC_BUSY, "QEMU does not have '%s' open", now.path);
+            rc =
+                err_set(&c->e, RC_BUSY, "the VM's QEMU process does not have disk image '%s' open", now.path);
         }
     }
     return *lost != NULL ? RC_OK : rc;
@@ -457,7 +456,8 @@ static int prepare_images(struct action *a)
 const struct action_row action_images = {
     .name = "images",
     .timeout_s = 20,
-    .description = "compares the VM's image files with the record in `images`, and prints the new record.",
+    .description = "detects replaced or outdated disk images: compares the VM's image files with their last "
+                   "known state in parameter 'images', and prints their current state.",
     .hangs = "the VM's storage",
     .prepare = prepare_images,
     .run = check_images,

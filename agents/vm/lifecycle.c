@@ -501,7 +501,7 @@ static int watch_writes(virDomainPtr dom)
                 ocf_say("dead: files");
                 return ocf_fail(OCF_ERR_GENERIC,
                                 "cannot resume VM '%s': its open disk files return I/O errors although the "
-                                "storage works and has free space, as after lost NFS locks",
+                                "storage works and has free space; NFS locks may have been lost",
                                 vm.name);
             }
             return ocf_fail(OCF_ERR_GENERIC,
@@ -584,8 +584,8 @@ static int resume(struct action *a)
 const struct action_row action_resume = {
     .name = "resume",
     .timeout_s = 30,
-    .description = "resumes a paused VM, but never the target of an unfinished migration. If state_file is "
-                   "set, deletes that file afterwards (S7).",
+    .description = "resumes a paused VM, unless it is the incomplete copy on the target node of an "
+                   "unfinished migration. If state_file is set, deletes that file afterwards (S7).",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
     .run = resume,
 };

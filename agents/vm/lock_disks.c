@@ -64,8 +64,8 @@ static int lock_any(struct action *a)
 const struct action_row action_lock_disks = {
     .name = "lock-disks",
     .timeout_s = 20,
-    .description = "locks the block devices of the domain in config until its QEMU process exits. Fails if "
-                   "another host is using one of them. Called by the libvirt hook before each start.",
+    .description = "locks the VM's block devices until its QEMU process exits. Fails if another host is "
+                   "using one of them. Called by the libvirt hook before each start.",
     .hangs = "the VM's storage",
     .run = lock_any,
 };

@@ -160,7 +160,9 @@ static int find_file(struct sides *s, struct err *e)
     char folder[FIRMWARE_PATH_SIZE];
 
     if (rc == RC_OK && !firmware_new_folder(def, def->name, def->uuid, ocf_get("volume_dir"), folder)) {
-        rc = err_set(e, RC_NOT_FOUND, "none of the VM's disks is on a cluster volume");
+        rc = err_set(
+            e, RC_NOT_FOUND,
+            "cannot store the snapshot metadata, because none of the VM's disks is on a cluster volume");
     }
     if (rc == RC_OK) {
         (void)snprintf(s->path, sizeof s->path, "%s/snapshots", folder);

@@ -60,7 +60,7 @@ static bool detach(struct live *l)
         ocf_sleep_ms(there ? GONE_MS : 0);
     }
     if (there) {
-        (void)snprintf(l->why, sizeof l->why, "the guest did not release the device");
+        (void)snprintf(l->why, sizeof l->why, "the guest OS did not complete the hot-unplug of the device");
     }
     return !there;
 }
@@ -161,9 +161,9 @@ static int read_next(struct action *a)
 const struct action_row action_update = {
     .name = "update",
     .timeout_s = 30,
-    .description = "applies the differences between config and next to a running VM: disks, media, network "
-                   "interfaces, and memory and vCPUs up to their maximum. Reports the changes that must wait "
-                   "for the next cold start.",
+    .description = "changes a running VM from the domain XML in 'config' to the one in 'next': disks, media, "
+                   "network interfaces, and memory and vCPUs up to their maximum. Reports the changes that "
+                   "must wait for the next cold start.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING,
     .params = {"next"},
     .prepare = read_next,

@@ -183,8 +183,8 @@ bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
         *rc = err_set(e, RC_REFUSED, "has no DRBD peer in the output of 'drbdsetup show'");
     } else if (*rc == RC_OK && !fenced) {
         *rc = err_set(e, RC_REFUSED,
-                      "could appear up to date after a network partition; add 'fencing "
-                      "resource-and-stonith;' to its DRBD resource (D6)");
+                      "has no DRBD fencing, so outdated data could appear up to date after a network "
+                      "partition; add 'fencing resource-and-stonith;' to its DRBD resource (D6)");
     }
     return true;
 }

@@ -169,7 +169,9 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
                          "may activate it (D6)",
                          attributes);
         } else if (!add_disks(d, sys, row)) {
-            rc = err_set(e, RC_NOT_FOUND, "is stored on disks that have no WWN (World Wide Name)");
+            rc = err_set(e, RC_NOT_FOUND,
+                         "is stored on disks that have no WWN, so the cluster cannot verify that all nodes "
+                         "see the same disks");
             (void)snprintf(out, DISK_ID_SIZE, "LVM %s", uuid);
         }
     }

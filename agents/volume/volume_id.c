@@ -381,7 +381,9 @@ static int check_hold(const char *volume, const char *xml, struct err *e)
     rc = nonce_read(&v, &nonce, e);
     if (rc == RC_OK && nonce <= h.nonce) {
         return err_set(e, RC_REFUSED,
-                       "volume '%s' has not been verified on this node since it was mounted (D9)", volume);
+                       "volume '%s' was mounted on this node, but the cluster has not yet confirmed that it "
+                       "is the same storage as on the other nodes (D9)",
+                       volume);
     }
     return rc;
 }

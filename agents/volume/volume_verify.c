@@ -64,9 +64,11 @@ int verify_storage(const char *root)
         return OCF_SUCCESS;
     }
     ocf_say("different: yes");
-    return ocf_fail(OCF_ERR_INSTALLED, "'%s' is not the storage of volume '%s': %s (D9)", root, v.volume,
-                    nonce == 0 ? "it lacks the marker (nonce) that the cluster wrote to the volume"
-                               : "it is an outdated copy");
+    return ocf_fail(
+        OCF_ERR_INSTALLED, "'%s' is not the storage of volume '%s': %s (D9)", root, v.volume,
+        nonce == 0
+            ? "it lacks the verification marker that the cluster wrote to the volume's '.clusterd' directory"
+            : "it is an outdated copy");
 }
 
 int verify_storage_id(const char *id)
@@ -168,7 +170,8 @@ int verify_nonce(const char *root)
         rc = rc == RC_OK ? nonce_read(&v, &nonce, &e) : rc;
         if (rc == RC_OK && !full && nonce < number("write_nonce")) {
             rc = err_set(&e, RC_IO,
-                         "the marker (nonce) read back from the volume differs from the one just written");
+                         "the volume lost a write: the verification marker read back from it is older than "
+                         "the one just written");
         }
     }
     while (rc == RC_OK && nonce < number("await_nonce") && ocf_now_ms() < until) {
