@@ -109,7 +109,7 @@
               <h3>
                 <a href="#{../../@topic}"><xsl:value-of select="../../@title"/></a>
                 <xsl:if test="@host"><xsl:call-template name="of"/>: </xsl:if>
-                <xsl:value-of select="@test"/>
+                <xsl:value-of select="@title"/>
               </h3>
               <p><xsl:value-of select="@seen"/></p>
               <xsl:if test="@remedy"><p class="remedy"><b>What to do: </b><xsl:value-of select="@remedy"/></p></xsl:if>
@@ -191,7 +191,7 @@
                                        @result, '&#10;', true(), '&#10;', @test, '&#10;', @seen, '&#10;', @remedy))[1])]">
         <li>
           <xsl:call-template name="mark"><xsl:with-param name="result" select="@result"/></xsl:call-template>
-          <b><xsl:value-of select="@test"/></b>
+          <b><xsl:value-of select="@title"/></b>
           <span class="of"><xsl:call-template name="of"/></span>
           <span class="seen"><xsl:value-of select="@seen"/></span>
         </li>

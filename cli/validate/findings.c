@@ -7,6 +7,40 @@
 
 #include <libxml/parserInternals.h>
 
+/* Test ids are released values. These do not read well, so reports show a title instead. */
+/* released wording */
+static const struct {
+    const char *topic, *test, *title;
+} titles[] = {
+    {"cluster", "size", "cluster size"},
+    {"system", "answer", "host access"},
+    {"system", "rights", "privileges"},
+    {"system", "other managers", "other cluster managers"},
+    {"system", "token", "corosync token timeout"},
+    {"system", "identity", "host identity"},
+    {"processors", "flags", "CPU flags"},
+    {"processors", "vendor", "CPU vendor"},
+    {"processors", "newest common model", "newest common CPU model"},
+    {"memory", "overcommit", "memory overcommit"},
+    {"memory", "disk requests", "asynchronous I/O limit"},
+    {"memory", "space", "free disk space"},
+    {"memory", "journal's disk", "journal disk latency"},
+    {"memory", "limit", "memory limit"},
+    {"names", "name", "host name"},
+    {"names", "known", "name resolution"},
+    {"names", "names", "host names"},
+    {"network", "addresses", "IP addresses"},
+    {"network", "reach", "connectivity"},
+    {"libvirt", "hook", "libvirt hook"},
+    {"libvirt", "VMs at a shutdown", "VMs at host shutdown"},
+    {"libvirt", "ports of moves", "migration ports"},
+    {"libvirt", "access", "libvirt access"},
+    {"libvirt", "QEMU's user", "QEMU user"},
+    {"libvirt", "libvirt's networks", "libvirt networks"},
+    {"certificates", "authority", "certificate authority"},
+    {"vms", "processor", "CPU model"},
+};
+
 void findings_init(struct findings *f)
 {
     *f = (struct findings){.topics = json_object_new_array()};
@@ -73,6 +107,21 @@ void findings_topic(struct findings *f, const char *topic, const char *title)
     append_json(f->topics, o);
 }
 
+static struct json_object *last(struct json_object *array)
+{
+    return json_object_array_get_idx(array, json_object_array_length(array) - 1);
+}
+
+static const char *title_of(const char *topic, const char *test)
+{
+    for (size_t i = 0; i < sizeof titles / sizeof *titles; i++) {
+        if (strcmp(titles[i].topic, topic) == 0 && strcmp(titles[i].test, test) == 0) {
+            return titles[i].title;
+        }
+    }
+    return test;
+}
+
 void findings_add(struct findings *f, enum verdict verdict, const char *host, const char *test,
                   const char *remedy, const char *seen, ...)
 {
@@ -88,11 +137,17 @@ void findings_add(struct findings *f, enum verdict verdict, const char *host, co
     put(o, "result", verdict_word(verdict));
     put(o, "host", host);
     put(o, "test", test);
+    put(o, "title", title_of(get_text(last(f->topics), "topic"), test));
     put(o, "seen", text);
     put(o, "remedy", remedy);
     append_json(f->tests, o);
     f->count[verdict]++;
     free(text);
+}
+
+void findings_title(struct findings *f, const char *title)
+{
+    put(last(f->tests), "title", title);
 }
 
 static enum verdict verdict_of(struct json_object *test)

@@ -2,8 +2,10 @@
  * findings.h - what a validation has found: topics, each with its tests.
  *
  *     [{"topic": "system", "title": "System and versions",
- *       "tests": [{"result": "warning", "host": "node2", "test": "kernel",
+ *       "tests": [{"result": "warning", "host": "node2", "test": "kernel", "title": "kernel",
  *                  "seen": "6.1.0-18, the others have 6.1.0-28", "remedy": "apt upgrade"}…]}…]
+ *
+ * "test" is an id for programs and never changes; reports show "title".
  *
  * A test that is about all hosts has no "host"; one that has passed has no "remedy". Where several hosts have
  * the same result, test, seen and remedy, people read it once: what differs from host to host without need,
@@ -31,6 +33,8 @@ void findings_topic(struct findings *f, const char *topic, const char *title);
 /* host NULL: it is about all of them. remedy: what to do; NULL where it has passed. seen: what there is. */
 void findings_add(struct findings *f, enum verdict verdict, const char *host, const char *test,
                   const char *remedy, const char *seen, ...) __attribute__((format(printf, 6, 7)));
+/* Replaces the title of the test that was added last. */
+void findings_title(struct findings *f, const char *title);
 /* Hosts and operators say what they like: it becomes one line of text that JSON, XML and a terminal can have.
  * Owned by the caller; NULL: text is. */
 struct json_object *findings_text(const char *text);

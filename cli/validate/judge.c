@@ -42,6 +42,7 @@ static void judge_row(const struct inspection *in, struct findings *f, size_t i)
                 f, FAILED, in->host[k].host, topics[i].topic,
                 "check that host for a hung libvirtd or a hung mount, and read its kernel log (dmesg)", "%s",
                 out_text(facts, "error"));
+            findings_title(f, topics[i].title);
         }
     }
     topics[i].judge(in, f);

@@ -11,5 +11,6 @@ void judge_timing(const struct inspection *in, struct findings *f)
 
         findings_add(f, r->verdict, NULL, r->name, r->verdict == PASSED ? NULL : r->remedy, "%s (%s)%s%s: %s",
                      r->value, r->set, r->bound[0] != '\0' ? "; must be " : "", r->bound, r->why);
+        findings_title(f, r->title);
     }
 }

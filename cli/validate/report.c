@@ -78,7 +78,7 @@ static void print_topic(struct json_object *tests, const char *result, enum colo
         struct json_object *t = json_object_array_get_idx(tests, i);
 
         if (strcmp(out_text(t, "result"), result) == 0 && print_hosts(tests, i, mark)) {
-            printf("%s: %s\n", out_text(t, "test"), out_text(t, "seen"));
+            printf("%s: %s\n", out_text(t, "title"), out_text(t, "seen"));
             if (!out_is_null(t, "remedy")) {
                 printf("      hint: %s\n", out_text(t, "remedy"));
             }

@@ -34,8 +34,22 @@ static struct time_row *add(struct times *t, int64_t ms, const char *set, const 
     va_start(ap, name);
     (void)vsnprintf(r->name, sizeof r->name, name, ap);
     va_end(ap);
+    (void)snprintf(r->title, sizeof r->title, "%s", r->name);
     (void)snprintf(r->value, sizeof r->value, "%s", timing_span(ms).text);
     (void)snprintf(r->set, sizeof r->set, "%s", set);
+    return r;
+}
+
+/* For a row whose name is not that of a setting. */
+static struct time_row *titled(struct time_row *r, const char *title, ...)
+    __attribute__((format(printf, 2, 3)));
+static struct time_row *titled(struct time_row *r, const char *title, ...)
+{
+    va_list ap;
+
+    va_start(ap, title);
+    (void)vsnprintf(r->title, sizeof r->title, title, ap);
+    va_end(ap);
     return r;
 }
 
@@ -112,7 +126,10 @@ static int64_t look_at_ring(const struct inspection *in, struct times *t)
          "remove the consensus setting from corosync.conf",
          "the nodes must agree on a membership before corosync tries to form the next one",
          "at most 5/6 of consensus (%s)", timing_span(consensus).text);
-    must(add(t, token + consensus, "token + consensus", "a dead host is out of the ring"), true, NULL,
+    /* released wording: the name is the test's id */
+    must(titled(add(t, token + consensus, "token + consensus", "a dead host is out of the ring"),
+                "failure detection"),
+         true, NULL,
          "corosync needs this long to remove a failed host from the membership; the cluster makes no "
          "decisions until then",
          "%s", "");
@@ -241,7 +258,9 @@ static void look_at_watchdogs(const struct inspection *in, struct times *t)
 
         if (takeover > 0) {
             must(
-                add(t, takeover, "computed", "takeover from %s without a fence", name), takeover > least,
+                titled(add(t, takeover, "computed", "takeover from %s without a fence", name),
+                       "self-fencing of %s", name),
+                takeover > least,
                 "restart clusterd on that node: its watchdog timeout differs from the value that it reported",
                 "by then the node must have stopped its VMs, or its watchdog must have reset it",
                 "more than %s (no_quorum_timeout_ms plus the watchdog timeout)", timing_span(least).text);
@@ -275,7 +294,8 @@ static void look_at_fences(const struct inspection *in, struct times *t)
             (void)snprintf(remedy, sizeof remedy, "clusterctl option set fence_timeout_ms=%" PRId64,
                            2 * needs);
             /* released wording: the name is the test's id */
-            must(add(t, needs, "measured", "'%.60s' switches off", judge_text(fence, "name")),
+            must(titled(add(t, needs, "measured", "'%.60s' switches off", judge_text(fence, "name")),
+                        "fencing with '%.60s'", judge_text(fence, "name")),
                  2 * needs <= all, remedy,
                  "a fence agent that exceeds fence_timeout_ms is killed, which delays the recovery of a lost "
                  "node's VMs",
@@ -305,7 +325,7 @@ static void look_at_leases(struct json_object *mounts, struct times *t)
 
         (void)snprintf(name, sizeof name, "lease of %s", judge_text(m, "path"));
         if (lease > 0 && is_new(t, name)) {
-            must(add(t, lease, "the NFS server", "%s", name), lease < LOCKS_MS,
+            must(titled(add(t, lease, "the NFS server", "%s", name), "NFS %s", name), lease < LOCKS_MS,
                  "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of "
                  "/etc/nfs.conf, then restart the NFS service",
                  "clusterd retries a VM start for only this long while a failed host still holds the disk "
@@ -344,7 +364,7 @@ void timing_print(const struct times *t)
     for (unsigned i = 0; i < t->n; i++) {
         const struct time_row *r = &t->row[i];
 
-        table_cell(table, "%s%s", r->verdict == PASSED ? "" : "! ", r->name);
+        table_cell(table, "%s%s", r->verdict == PASSED ? "" : "! ", r->title);
         table_cell(table, "%s", r->value);
         table_cell(table, "%s", r->set);
         table_cell(table, "%s", r->bound);

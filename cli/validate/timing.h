@@ -11,7 +11,8 @@
 
 struct time_row {
     enum verdict verdict;
-    char name[80], value[24];
+    char name[80]; /* the test's id */
+    char title[112], value[24];
     char set[96];    /* where */
     char bound[128]; /* "more than …" */
     char why[160], remedy[200];

@@ -146,6 +146,32 @@ static void test_texts_stay_texts(void **state)
     validate_fini(&v);
 }
 
+static void test_the_page_shows_titles_and_the_document_keeps_ids(void **state)
+{
+    struct json_object *test;
+    struct validation v;
+    char *page;
+
+    (void)state;
+    begin(&v);
+    findings_topic(&v.findings, "libvirt", "libvirt and QEMU");
+    findings_add(&v.findings, WARNING, "node1", "ports of moves", NULL, "seen");
+    findings_topic(&v.findings, "volumes", "Storage");
+    findings_add(&v.findings, PASSED, NULL, "hook", NULL, "a volume with the name of a libvirt test");
+    findings_add(&v.findings, PASSED, NULL, "some id", NULL, "seen");
+    findings_title(&v.findings, "some title");
+    test = json_object_array_get_idx(v.findings.tests, 1);
+    assert_string_equal(get_text(test, "test"), "some id");
+    assert_string_equal(get_text(test, "title"), "some title");
+    page = page_of(&v, "titles");
+    assert_int_equal(count(page, "migration ports"), 2); /* among the warnings, and among all tests */
+    assert_null(strstr(page, "ports of moves"));
+    assert_non_null(strstr(page, "<b>hook</b>"));
+    assert_non_null(strstr(page, "<b>some title</b>"));
+    free(page);
+    validate_fini(&v);
+}
+
 static void test_a_page_without_a_place_is_an_error(void **state)
 {
     struct json_object *document;
@@ -165,6 +191,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_good_page_is_short),
         cmocka_unit_test(test_texts_stay_texts),
+        cmocka_unit_test(test_the_page_shows_titles_and_the_document_keeps_ids),
         cmocka_unit_test(test_a_page_without_a_place_is_an_error),
     };
 
