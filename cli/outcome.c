@@ -19,6 +19,9 @@ void outcome_error(struct batch *b, const char *name, const struct err *err)
     (void)snprintf(msg, sizeof msg, "cannot %s%s%s%s", b->verb, name ? " '" : "", name ? name : "",
                    name ? "'" : "");
     cli_reason(msg, sizeof msg, err->msg);
+    if (name == NULL && err->rc == RC_TIMED_OUT) { /* only the wait has ended; nothing has failed */
+        (void)snprintf(msg, sizeof msg, "%s", err->msg);
+    }
     if (!b->quiet) {
         (void)cli_fail(b->c, err, "cannot %s%s%s%s", b->verb, name ? " '" : "", name ? name : "",
                        name ? "'" : "");
@@ -92,7 +95,7 @@ void outcome_begun(struct batch *b)
         char what[256];
 
         progress_describe(json_object_array_get_idx(b->ops, i), what, sizeof what);
-        printf("%s: started (operation %s)\n", what, out_text(json_object_array_get_idx(b->ops, i), "id"));
+        printf("%s: submitted (operation %s)\n", what, out_text(json_object_array_get_idx(b->ops, i), "id"));
     }
 }
 

@@ -31,8 +31,8 @@ static int find_folder(struct cli *c, const char *dir, char out[PATH_MAX])
 
     if (realpath(dir, out) == NULL || stat(out, &st) < 0 || !S_ISDIR(st.st_mode)) {
         return cli_refuse(c, RC_NOT_FOUND,
-                          "create or mount the directory on the node where you run this command; clusterctl "
-                          "does not create it",
+                          "check the path: the directory must already exist, and be mounted, on the node "
+                          "where you run this command",
                           "directory '%s' does not exist on this host", dir);
     }
     return 0;

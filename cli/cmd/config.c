@@ -77,8 +77,8 @@ static void advise_mode(const struct cli *c)
     struct stat st;
 
     if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & 077) != 0) {
-        cli_note(c, "hint: the output contains fence device passwords and other users can read the file; run "
-                    "chmod 600 on it, or use --output");
+        cli_note(c, "hint: other users can read the output file, which may contain passwords; run chmod 600 "
+                    "on it, or use --output");
     }
 }
 
@@ -179,6 +179,13 @@ static int run_import(struct cli *c)
     return rc;
 }
 
+static void print_count(struct json_object *members, const char *noun, const char *after)
+{
+    int n = json_object_object_length(members);
+
+    printf("%d %s%s%s", n, noun, n == 1 ? "" : "s", after);
+}
+
 static int run_check(struct cli *c)
 {
     struct json_object *model = config_from_file(c, c->arg[0]), *document;
@@ -188,11 +195,11 @@ static int run_check(struct cli *c)
     }
     document = client_args("valid", c->arg[0], NULL);
     if (!output_document(c, document, NULL)) {
-        printf("%s: valid configuration: %d volumes, %d fence devices, %d VMs, %d rules\n", c->arg[0],
-               json_object_object_length(out_get(model, "volumes")),
-               json_object_object_length(out_get(model, "fences")),
-               json_object_object_length(out_get(model, "vms")),
-               json_object_object_length(out_get(model, "rules")));
+        printf("%s: valid configuration: ", c->arg[0]);
+        print_count(out_get(model, "volumes"), "volume", ", ");
+        print_count(out_get(model, "fences"), "fence device", ", ");
+        print_count(out_get(model, "vms"), "VM", ", ");
+        print_count(out_get(model, "rules"), "rule", "\n");
     }
     json_object_put(document);
     json_object_put(model);
@@ -304,7 +311,7 @@ static int check_possible(struct cli *c, const struct changes *d)
 
         if (x->refusal[0] != '\0') {
             return cli_refuse(c, RC_REFUSED, "nothing was changed", "cannot %s %s '%s': %s",
-                              sign_word(x->sign), x->object, x->name, x->refusal);
+                              x->anew ? "change" : sign_word(x->sign), x->object, x->name, x->refusal);
         }
     }
     return 0;

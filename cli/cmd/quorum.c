@@ -51,7 +51,7 @@ static void print_quorum(struct json_object *q)
         printf("%s\n", out_text(q, "outlook"));
     }
     if (!out_is_null(q, "advice")) {
-        printf("%s: %s\n", out_text(q, "advice"), out_text(q, "hint"));
+        printf("%s\nhint: %s\n", out_text(q, "advice"), out_text(q, "hint"));
     }
     if (!out_is_null(q, "stopped")) {
         printf("%sthe journal of this node has stopped%s: %s\n", colour(COLOUR_RED), colour(COLOUR_NONE),

@@ -31,7 +31,7 @@ static void print_copies(struct json_object *v)
     }
     if (out_int(v, "copy_rate") != 0) {
         rate_text((uint64_t)out_int(v, "copy_rate"), text, sizeof text);
-        printf("  last copy    %s\n", text);
+        printf("  copy rate    %s (last measured)\n", text);
     }
     if (!out_is_null(v, "drains_to")) {
         printf("  draining     disks are moving to %s; no new disks are accepted\n",
@@ -218,8 +218,11 @@ static int run_add(struct cli *c)
         document = json_object_new_object();
         put_json(document, "volume", json_object_get(volume));
         if (!output_document(c, document, NULL)) {
-            printf("%s: added, online on %s, path %s\n", c->arg[0], out_join(out_get(volume, "nodes")),
-                   out_text(volume, "path"));
+            struct json_object *nodes = out_get(volume, "nodes");
+
+            printf("%s: added, %s%s, path %s\n", c->arg[0],
+                   out_length(nodes) > 0 ? "online on " : "not online yet",
+                   out_length(nodes) > 0 ? out_join(nodes) : "", out_text(volume, "path"));
             say_missing(volume);
             say_cost(out_text(volume, "path"));
         }

@@ -88,9 +88,10 @@ static void say_slowest(FILE *f, struct json_object *slowest)
 {
     for (size_t i = 0; out_int(slowest, "ms") >= SHOWN_MS && i < sizeof parts / sizeof parts[0]; i++) {
         if (strcmp(out_text(slowest, "part"), parts[i].part) == 0) {
-            fprintf(f, "; slowest step: %.1f s %s%s%s", (double)out_int(slowest, "ms") / 1000, parts[i].text,
-                    out_is_null(slowest, "vm") ? "" : ", VM ",
-                    out_is_null(slowest, "vm") ? "" : out_text(slowest, "vm"));
+            fprintf(f, "; slowest step: %.1f s %s%s%s%s", (double)out_int(slowest, "ms") / 1000,
+                    parts[i].text, out_is_null(slowest, "vm") ? "" : " (VM ",
+                    out_is_null(slowest, "vm") ? "" : out_text(slowest, "vm"),
+                    out_is_null(slowest, "vm") ? "" : ")");
         }
     }
 }
@@ -229,7 +230,7 @@ void recoveries_print(struct json_object *document)
         printf("\n");
         printf("  why: %s\n", out_text(v, "why"));
         if (!out_is_null(v, "error")) {
-            printf("  fencing took %" PRId64 " attempts; last failure: %s\n", out_int(v, "fences"),
+            printf("  fencing attempts: %" PRId64 "; last failure: %s\n", out_int(v, "fences"),
                    out_text(v, "error"));
         }
         if (!out_is_null(out_get(v, "slowest"), "hint")) {
