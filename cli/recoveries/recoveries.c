@@ -59,7 +59,8 @@ static const char *const phrases[PHRASES][WORDINGS] = {
     [DEVICES_CONFIRM] = {"fence devices"},
     /* clusterd/core/mobility.c */
     [NOT_RUNNING] = {"is not running on any node (", "exists nowhere ("},
-    [ENDED_UNHEARD] = {"; it had ended when its node was heard again"},
+    [ENDED_UNHEARD] = {"; the VM had stopped by the time its node was reachable again",
+                       "; it had ended when its node was heard again"},
     [NO_RESTART] = {"priority=none"},
 };
 

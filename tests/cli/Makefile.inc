@@ -31,7 +31,7 @@ tests_cli_tell_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli
 tests_cli_tell_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
 tests_cli_tell_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
 TESTS += tests/cli/recoveries
-EXTRA_DIST += tests/cli/recoveries tests/cli/recoveries.txt
+EXTRA_DIST += tests/cli/recoveries tests/cli/recoveries.txt tests/cli/released
 
 check_PROGRAMS += tests/cli/test_command
 tests_cli_test_command_SOURCES = tests/cli/test_command.c tests/cli/shell_double.c tests/cli/shell_double.h
