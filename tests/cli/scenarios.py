@@ -30,13 +30,15 @@ PATIENCE_S = 10
 NORMAL = [
     # Whether a short operation is seen running, or waiting for the first look at a new VM, depends on the moment.
     (re.compile(r"^.*: running \(operation \d+\)\n", re.M), ""),
-    (re.compile(r"^.*: waits: C1: node '.*' has not said yet whether it runs there already\n", re.M), ""),
+    (re.compile(r"^.*: waiting: node '.*' has not yet reported whether it is already running the VM \(C1\)\n", re.M),
+     ""),
     (re.compile(r"\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z"), "TIME"),
     (re.compile(r"\b52:54:00(:[0-9a-f]{2}){3}\b"), "MAC"),
     (re.compile(r"\b(\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d\b"), "TIME"),
     (re.compile(r"\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b"), "UUID"),
     (re.compile(r"\b(\d+ min )?\d+(\.\d)? s\b"), "T s"),
     (re.compile(r"(operation |ops cancel |index |job |rule |rule remove )\d+"), r"\1N"),
+    (re.compile(r"\(ID \d+\)"), "(ID N)"),
     (re.compile(r"(ops wait )\d+( \d+)*"), r"\1N"),
     (re.compile(r'("(id|parent|operation|op)": )"\d+"'), r'\1"N"'),
     (re.compile(r'("(index|term)": )\d+'), r"\1N"),

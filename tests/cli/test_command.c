@@ -83,17 +83,17 @@ static void rubbish_is_refused_with_a_reason(void **unused)
         const char *says;
     } cases[] = {
         {"", RC_BAD_INPUT, "0 bytes"},
-        {"{", RC_BAD_INPUT, "no JSON object"},
+        {"{", RC_BAD_INPUT, "not a JSON object"},
         {"[]", RC_BAD_INPUT, "not an object"},
-        {"{} {}", RC_BAD_INPUT, "no JSON object"},
-        {"{\"a\":\"\xff\"}", RC_BAD_INPUT, "no JSON object"},
-        {"[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]", RC_BAD_INPUT, "no JSON object"},
+        {"{} {}", RC_BAD_INPUT, "not a JSON object"},
+        {"{\"a\":\"\xff\"}", RC_BAD_INPUT, "not a JSON object"},
+        {"[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]", RC_BAD_INPUT, "not a JSON object"},
         {"{}", RC_USAGE, "version"},
         {"{\"v\":2,\"command\":\"status\"}", RC_USAGE, "version"},
         {"{\"v\":1}", RC_USAGE, "no command"},
         {"{\"v\":1,\"command\":7}", RC_USAGE, "no command"},
-        {"{\"v\":1,\"command\":\"frobnicate\"}", RC_USAGE, "knows no command 'frobnicate'"},
-        {"{\"v\":1,\"command\":\"status\",\"args\":[]}", RC_USAGE, "is no object"},
+        {"{\"v\":1,\"command\":\"frobnicate\"}", RC_USAGE, "does not support the command 'frobnicate'"},
+        {"{\"v\":1,\"command\":\"status\",\"args\":[]}", RC_USAGE, "'args' of 'status' is not a JSON object"},
         {"{\"v\":1,\"command\":\"status\",\"args\":{\"x\":1}}", RC_USAGE, "has no argument 'x'"},
     };
 
@@ -116,36 +116,38 @@ static void arguments_are_checked_by_their_kind(void **unused)
         const char *says;
     } cases[] = {
         {"vm show", "", RC_USAGE, "argument 'vm' of 'vm show' is missing"},
-        {"vm show", "\"vm\":7", RC_USAGE, "is no name"},
-        {"vm show", "\"vm\":\"../x\"", RC_USAGE, "is no name"},
-        {"vm show", "\"vm\":\"a\\u0000b\"", RC_USAGE, "is no name"},
-        {"vm show", "\"vm\":\"nobody\"", RC_NOT_FOUND, "no VM 'nobody'"},
-        {"vm start", "\"vm\":\"web1\",\"node\":\"node9\"", RC_NOT_FOUND, "no node 'node9'"},
-        {"vm stop", "\"vm\":\"web1\",\"force\":\"yes\"", RC_USAGE, "neither true nor false"},
-        {"vm stop", "\"vm\":\"web1\",\"force\":true,\"save\":true", RC_USAGE, "not both"},
-        {"vm migrate", "\"vm\":\"web1\",\"mode\":\"warm\"", RC_USAGE, "none of live|quick"},
-        {"vm migrate", "\"vm\":\"web1\",\"mode\":\"\"", RC_USAGE, "none of live|quick"},
-        {"vm migrate", "\"vm\":\"web1\",\"mode\":\"liv\"", RC_USAGE, "none of live|quick"},
-        {"vm set", "\"vm\":\"web1\",\"set\":{\"k\":{}}", RC_USAGE, "no text"},
-        {"vm set", "\"vm\":\"web1\",\"set\":{\"a b\":\"c\"}", RC_USAGE, "a key that is none"},
+        {"vm show", "\"vm\":7", RC_USAGE, "is not a valid name"},
+        {"vm show", "\"vm\":\"../x\"", RC_USAGE, "is not a valid name"},
+        {"vm show", "\"vm\":\"a\\u0000b\"", RC_USAGE, "is not a valid name"},
+        {"vm show", "\"vm\":\"nobody\"", RC_NOT_FOUND, "VM 'nobody' does not exist"},
+        {"vm start", "\"vm\":\"web1\",\"node\":\"node9\"", RC_NOT_FOUND, "node 'node9' does not exist"},
+        {"vm stop", "\"vm\":\"web1\",\"force\":\"yes\"", RC_USAGE, "must be true or false"},
+        {"vm stop", "\"vm\":\"web1\",\"force\":true,\"save\":true", RC_USAGE, "cannot be used together"},
+        {"vm migrate", "\"vm\":\"web1\",\"mode\":\"warm\"", RC_USAGE, "must be one of live|quick"},
+        {"vm migrate", "\"vm\":\"web1\",\"mode\":\"\"", RC_USAGE, "must be one of live|quick"},
+        {"vm migrate", "\"vm\":\"web1\",\"mode\":\"liv\"", RC_USAGE, "must be one of live|quick"},
+        {"vm set", "\"vm\":\"web1\",\"set\":{\"k\":{}}", RC_USAGE, "must be text"},
+        {"vm set", "\"vm\":\"web1\",\"set\":{\"a b\":\"c\"}", RC_USAGE, "has an invalid key"},
         {"vm add", "\"xml\":\"<domain/>\"", RC_REFUSED, "type"},
         {"vm add", "\"xml\":\"\\u0000\"", RC_BAD_INPUT, "NUL"},
-        {"volume add", "\"volume\":\"v\",\"type\":\"nfs\",\"source\":\"/x\"", RC_USAGE, "none of directory"},
+        {"volume add", "\"volume\":\"v\",\"type\":\"nfs\",\"source\":\"/x\"", RC_USAGE,
+         "must be one of directory"},
         {"volume add", "\"volume\":\"v\",\"type\":\"directory\",\"source\":\"/a/../b\"", RC_USAGE,
-         "no clean"},
+         "must be a normalized"},
         {"volume add", "\"volume\":\"v\",\"type\":\"directory\",\"source\":\"/a\\n\"", RC_USAGE, "control"},
         {"fence add", "\"fence\":\"f\",\"agent\":\"/bin/sh\",\"nodes\":[\"node1\"]", RC_USAGE,
-         "no fence agent"},
+         "not a fence agent"},
         {"fence add", "\"fence\":\"f\",\"agent\":\"fence_/../sh\",\"nodes\":[\"node1\"]", RC_USAGE,
-         "no fence agent"},
+         "not a fence agent"},
         {"fence add", "\"fence\":\"f\",\"agent\":\"fence_x\",\"nodes\":[]", RC_USAGE, "1 to 64 nodes"},
         {"fence add", "\"fence\":\"f\",\"agent\":\"fence_x\",\"nodes\":[\"node9\"]", RC_NOT_FOUND, "'node9'"},
         {"fence add", "\"fence\":\"f\",\"agent\":\"fence_x\",\"nodes\":[\"node1\"],\"level\":10", RC_USAGE,
          "1 to 9"},
         {"ops show", "\"op\":-1", RC_USAGE, "whole number"},
         {"ops show", "\"op\":\"12x\"", RC_USAGE, "whole number"},
-        {"ops show", "\"op\":\"99999\"", RC_NOT_FOUND, "no operation 99999"},
-        {"node drain", "\"node\":\"node1\",\"blocked\":\"never\"", RC_USAGE, "none of wait|quick|shutdown"},
+        {"ops show", "\"op\":\"99999\"", RC_NOT_FOUND, "operation 99999 does not exist"},
+        {"node drain", "\"node\":\"node1\",\"blocked\":\"never\"", RC_USAGE,
+         "must be one of wait|quick|shutdown"},
     };
 
     (void)unused;
@@ -211,7 +213,7 @@ static void pairs_cannot_smuggle_what_the_domain_says(void **unused)
     (void)unused;
     assert_int_equal(command("vm add", "\"xml\":\"" DOMAIN("web2") "\",\"set\":{\"disk\":\"/etc/shadow\"}"),
                      RC_USAGE);
-    assert_non_null(strstr(at("error/message"), "'disk' is no setting of a VM"));
+    assert_non_null(strstr(at("error/message"), "'disk' is not a VM setting"));
     assert_int_equal(command("vm add", "\"xml\":\"" DOMAIN("web2") "\",\"set\":{\"start\":\"1\"}"), RC_USAGE);
     assert_int_equal(double_event.kind, EV_NONE);
 }
@@ -220,7 +222,7 @@ static void two_vms_may_not_write_to_one_image(void **unused)
 {
     (void)unused;
     assert_int_equal(command("vm add", "\"xml\":\"" DOMAIN("web1") "\",\"name\":\"web9\""), RC_REFUSED);
-    assert_non_null(strstr(at("error/message"), "is a disk of VM 'web1' already"));
+    assert_non_null(strstr(at("error/message"), "already belongs to VM 'web1'"));
 }
 
 #define CASE(disks) "<domain type='kvm'><name>web9</name><memory unit='MiB'>512</memory>" disks "</domain>"
@@ -237,7 +239,8 @@ static void domains_that_people_have_are_adapted(void **unused)
         const char *xml, *says, *has;
     } cases[] = {
         {CASE("<devices>" IMAGE("<driver name='qemu' type='qcow2'/>", "/srv/vol1/web9.qcow2") "</devices>"),
-         "disk 'vda' is '/var/lib/clusterd/volumes/vol1/web9.qcow2' now: that is where each node sees "
+         "disk 'vda' now uses the path '/var/lib/clusterd/volumes/vol1/web9.qcow2', which is where every "
+         "node finds "
          "'/srv/vol1/web9.qcow2'",
          "type=\"qcow2\" cache=\"none\""},
         {CASE("<devices>" RIGHT
@@ -251,12 +254,13 @@ static void domains_that_people_have_are_adapted(void **unused)
         {CASE("<devices>" RIGHT
               "<interface type='bridge'><source bridge='br0'/><model type='virtio'/></interface>"
               "</devices>"),
-         "network card 1 has the MAC address 52:54:00:", "<mac address=\"52:54:00:"},
-        {CASE("<on_reboot>destroy</on_reboot><devices>" RIGHT "</devices>"), "on_reboot is 'restart' now",
-         "<on_reboot>restart<"},
+         "network card 1 had no MAC address and was assigned the permanent address 52:54:00:",
+         "<mac address=\"52:54:00:"},
+        {CASE("<on_reboot>destroy</on_reboot><devices>" RIGHT "</devices>"),
+         "changed on_reboot from 'destroy' (used for installation) to 'restart'", "<on_reboot>restart<"},
         {CASE("<on_reboot>destroy</on_reboot><devices>" RIGHT "</devices>") "\\n" CASE("<devices>" RIGHT
                                                                                        "</devices>"),
-         "the last of the file's documents is taken", "<devices>"},
+         "using the last XML document in the file", "<devices>"},
     };
     char args[2048];
 
@@ -285,7 +289,8 @@ static void all_that_keeps_a_domain_out_is_told(void **unused)
                               "/home/web9.raw") "<tpm><backend type='emulator'/></tpm></devices>") "\""),
         RC_REFUSED);
     assert_string_equal(at("error/code"), "refused");
-    assert_non_null(strstr(at("error/message"), "disk '/home/web9.raw' is on no shared volume (other nodes"));
+    assert_non_null(
+        strstr(at("error/message"), "disk '/home/web9.raw' is not on a shared volume (move it under"));
     assert_non_null(strstr(at("error/message"), "; line 1 of the domain XML: the VM's TPM"));
     assert_string_equal(at("error/hint"), "null");
     assert_non_null(strstr(at("error/causes/1/message"), "has cache mode 'writeback'"));
@@ -294,7 +299,7 @@ static void all_that_keeps_a_domain_out_is_told(void **unused)
     assert_string_equal(at("error/causes/3"), "null");
     assert_int_equal(command("vm add", "\"xml\":\"" CASE("<devices>" IMAGE("", "/home/a") "</devices>") "\""),
                      RC_REFUSED);
-    assert_non_null(strstr(at("error/hint"), "put it below"));
+    assert_non_null(strstr(at("error/hint"), "move it under"));
     assert_string_equal(at("error/causes"), "null");
     assert_int_equal(double_event.kind, EV_NONE);
 }
@@ -338,8 +343,8 @@ static void a_slow_corosync_is_a_problem(void **unused)
     (void)unused;
     double_slow_ring_ms = 20900;
     assert_int_equal(command("status", ""), 0);
-    assert_non_null(strstr(at("result/problems/0/text"),
-                           "corosync needs up to 21 s to take a dead host out of its ring"));
+    assert_non_null(
+        strstr(at("result/problems/0/text"), "corosync takes up to 20.9 s to detect a failed node"));
     double_slow_ring_ms = 0;
 }
 
@@ -398,7 +403,7 @@ static void an_operation_without_progress_is_a_problem(void **unused)
     (void)snprintf(stamp, sizeof stamp, "%s", news_stamp());
     o->job_ms = seconds_ago(90);
     assert_true(status_says("operation 900 (live-migrate 'web1') has made no progress since"));
-    assert_true(status_says("step 'migrate' on node 'node1' has not finished; it ends by"));
+    assert_true(status_says("step 'migrate' on node 'node1' has not finished; it will time out by"));
     assert_true(status_says("clusterctl ops cancel 900"));
     assert_string_not_equal(stamp, news_stamp()); /* no entry of the journal says that it has stalled */
     double_progress_ms = seconds_ago(10);
@@ -432,8 +437,9 @@ static void a_cancelled_operation_says_what_it_waits_for(void **unused)
     double_reset();
     begin_op(OP_QUICK, JOB_RESTORE, 1)->cancel = true;
     assert_int_equal(command("ops show", "\"op\":\"900\""), 0);
-    assert_non_null(strstr(at("result/cancelling"), "is not interrupted, because that node may have the only "
-                                                    "copy of the VM's memory; it ends by "));
+    assert_non_null(strstr(at("result/cancelling"),
+                           "cannot be interrupted, because that node may have the only "
+                           "copy of the VM's memory; it will finish or time out by "));
 }
 
 /* core/timing.h: what was in order stays so, unless it is forced; each that is not is named. */
@@ -445,9 +451,8 @@ static void settings_keep_times_in_order(void **unused)
     (void)unused;
     double_slow_ring_ms = 2200;
     assert_int_equal(command("option set", both), RC_REFUSED);
-    assert_non_null(strstr(at("error/causes/0/message"),
-                           "no_quorum_timeout_ms would be 5 s, and has to be at "
-                           "least 8.4 s"));
+    assert_non_null(strstr(at("error/causes/0/message"), "no_quorum_timeout_ms would be 5 s but must be at "
+                                                         "least 8.4 s"));
     assert_non_null(strstr(at("error/causes/0/hint"), "no_quorum_timeout_ms=8400"));
     assert_non_null(strstr(at("error/causes/1/message"), "restart_grace_ms"));
     assert_int_equal(command("option set", "\"set\":{\"no_quorum_timeout_ms\":\"8400\"}"), REQUEST_DEFERRED);
@@ -472,12 +477,11 @@ static void the_lost_come_first_in_a_status(void **unused)
     assert_int_equal(command("status", ""), 0);
     assert_string_equal(at("result/nodes/0/state"), "unclean");
     assert_string_equal(at("result/vms/0/state"), "unknown");
-    assert_string_equal(
-        at("result/problems/0/text"),
-        "node 'node1' is lost: no fence device reaches it, so it waits for an operator; 1 VM waits for "
-        "that");
+    assert_string_equal(at("result/problems/0/text"),
+                        "node 'node1' is lost: it has no fence device, so an operator must confirm that it "
+                        "is powered off; 1 VM is waiting");
     assert_string_equal(at("result/problems/0/hint"),
-                        "when its power is off for certain: clusterctl node confirm-down node1");
+                        "if you are sure that the host is powered off: clusterctl node confirm-down node1");
     double_quorate = false;
     assert_int_equal(command("status", ""), 0);
     assert_string_equal(at("result/cluster/quorate"), "false");
@@ -496,15 +500,15 @@ static void a_vm_that_can_run_on_one_node_only_is_told(void **unused)
     (void)unused;
     vm->disk_only_on = 1;
     assert_int_equal(command("status", ""), 0);
-    assert_null(strstr(json_object_to_json_string(answer), "only: disk")); /* it is back on a volume */
+    assert_null(strstr(json_object_to_json_string(answer), "can run only on")); /* it is back on a volume */
     (void)snprintf(vm->disk[0], sizeof vm->disk[0], "/srv/fast/web1.img");
     assert_int_equal(command("status", ""), 0);
     do {
         (void)snprintf(way, sizeof way, "result/problems/%d/text", i++);
         assert_string_not_equal(at(way), "null");
-    } while (strstr(at(way), "only: disk") == NULL);
-    assert_string_equal(at(way),
-                        "VM 'web1' can run on node1 only: disk '/srv/fast/web1.img' is on no shared volume");
+    } while (strstr(at(way), "can run only on") == NULL);
+    assert_string_equal(
+        at(way), "VM 'web1' can run only on node1: disk '/srv/fast/web1.img' is not on a shared volume");
 }
 
 /* What status says of volume vol1's room, or NULL. */
@@ -535,10 +539,10 @@ static void a_volume_that_is_nearly_full_is_told(void **unused)
     assert_null(low_volume(0, 0)); /* nobody has told yet */
     assert_null(low_volume(10 * gib, 1000 * gib));
     assert_string_equal(low_volume(10 * gib - gib / 2, 1000 * gib),
-                        "volume 'vol1' is nearly full: 9.5 GiB of 1000.0 GiB are free; VMs on it: web1");
+                        "volume 'vol1' is nearly full: 9.5 GiB of 1000 GiB free; VMs on it: web1");
     assert_null(low_volume(gib / 20 + 1, gib)); /* a small one */
     assert_string_equal(low_volume(gib / 32, gib),
-                        "volume 'vol1' is nearly full: 32 MiB of 1.0 GiB are free; VMs on it: web1");
+                        "volume 'vol1' is nearly full: 32 MiB of 1 GiB free; VMs on it: web1");
     assert_null(low_volume(200 * gib, 200 * 1024 * gib)); /* a huge one */
     assert_non_null(low_volume(199 * gib, 200 * 1024 * gib));
     (void)snprintf(state_vm(double_state(), "web1")->disk[0], PATH_SIZE, "/elsewhere/web1.img");
@@ -564,7 +568,7 @@ static void of_the_vms_on_a_full_volume_some_are_named(void **unused)
     }
     assert_string_equal(
         low_volume(0, 1 << 30),
-        "volume 'vol1' is nearly full: 0 MiB of 1.0 GiB are free; VMs on it: web1, x0, x1 and 2 more");
+        "volume 'vol1' is nearly full: 0 B of 1 GiB free; VMs on it: web1, x0, x1 and 2 more");
 }
 
 /* When all storage is gone, thousands would say the same. */
@@ -592,9 +596,9 @@ static void of_many_vms_that_are_down_some_are_told(void **unused)
         struct json_object *p = json_object_array_get_idx(problems, i);
         const char *text = json_object_get_string(json_object_object_get(p, "text"));
 
-        one_by_one += strstr(text, "priority=none: it is never restarted by itself") != NULL;
+        one_by_one += strstr(text, "priority=none: the VM is never restarted automatically") != NULL;
         if (i + 1 == json_object_array_length(problems)) {
-            assert_string_equal(text, "10 more VMs are not as they should be");
+            assert_string_equal(text, "10 more VMs have problems");
         }
     }
     assert_int_equal(one_by_one, 50);
@@ -617,10 +621,10 @@ static void a_status_says_whom_a_joining_node_waits_for(void **unused)
     state_node(s, 3)->inventory_term = s->term;
     assert_int_equal(command("status", ""), 0);
     assert_string_equal(at("result/problems/1/text"),
-                        "node 'node3' is joining: a fence agent of node 'node1', "
-                        "which is lost, may still act against it");
+                        "node 'node3' cannot finish joining yet, because a fence agent on node 'node1', "
+                        "which is lost, may still fence it");
     assert_string_equal(at("result/problems/1/hint"),
-                        "when the power of node1 is off for certain: clusterctl node "
+                        "if you are sure that node 'node1' is powered off: clusterctl node "
                         "confirm-down node1");
 }
 

@@ -75,12 +75,14 @@ static void refuses_wrong_ones(void **state)
     (void)state;
     assert_string_equal(said("pasword", "x", 1), "did you mean 'password'?");
     assert_true(is_wrong);
-    assert_string_equal(said("colour.node1", "red", 1), "clusterctl fence describe fence_ilo lists them");
+    assert_string_equal(said("colour.node1", "red", 1),
+                        "list the agent's parameters: clusterctl fence describe fence_ilo");
     assert_false(is_wrong); /* the released version took it */
-    assert_string_equal(said("ssl", "perhaps", 1), "ssl is neither 1 nor 0");
-    assert_string_equal(said("delay", "5s", 1), "delay is no whole number of seconds");
-    assert_string_equal(said("method.node1", "bike", 1), "method.node1 is none of: onoff, cycle");
-    assert_string_equal(said("password", "x", 0), "fence_ilo needs ip: its address");
+    assert_string_equal(said("ssl", "perhaps", 1), "parameter ssl must be 1 or 0");
+    assert_string_equal(said("delay", "5s", 1), "parameter delay must be a whole number of seconds");
+    assert_string_equal(said("method.node1", "bike", 1),
+                        "parameter method.node1 must be one of: onoff, cycle");
+    assert_string_equal(said("password", "x", 0), "agent fence_ilo requires the parameter ip: its address");
     assert_false(is_wrong);
 }
 

@@ -56,8 +56,9 @@ static void test_versions_that_differ_are_named_with_their_hosts(void **state)
                                                                                                "'6.1.0'") "}",
                 NULL, judge_system);
     assert_string_equal(judged_seen(&j, WARNING, NULL, "kernel"), "6.1.0 (node1, node3), 4.19.0 (node2)");
-    assert_string_equal(judged_seen(&j, FAILED, "node2", "kernel"), "4.19.0 is too old: 5.3 is needed");
-    assert_string_equal(judged_seen(&j, FAILED, "node3", "qemu"), "it is not there");
+    assert_string_equal(judged_seen(&j, FAILED, "node2", "kernel"),
+                        "version 4.19.0 is too old: 5.3 or later is required");
+    assert_string_equal(judged_seen(&j, FAILED, "node3", "qemu"), "not installed");
     assert_null(judged_seen(&j, PASSED, NULL, "qemu"));
     judged_fini(&j);
 }
@@ -68,7 +69,8 @@ static void test_corosync_3_0_is_too_old(void **state)
 
     (void)state;
     judged_init(&j, "{'node1': {'system': {'corosync': '3.0.4'}}}", NULL, judge_system);
-    assert_string_equal(judged_seen(&j, FAILED, "node1", "corosync"), "3.0.4 is too old: 3.1 is needed");
+    assert_string_equal(judged_seen(&j, FAILED, "node1", "corosync"),
+                        "version 3.0.4 is too old: 3.1 or later is required");
     judged_fini(&j);
 }
 
@@ -102,8 +104,8 @@ static void test_a_program_that_says_no_version_in_time(void **state)
                 "{'node1': {'system': {'qemu': '7.2.22'}}, 'node2': {'system': {'qemu': ''}}, 'node3': "
                 "{'system': {}}}",
                 NULL, judge_system);
-    assert_string_equal(judged_seen(&j, WARNING, "node2", "qemu"), "it has not said its version in time");
-    assert_string_equal(judged_seen(&j, FAILED, "node3", "qemu"), "it is not there");
+    assert_string_equal(judged_seen(&j, WARNING, "node2", "qemu"), "timed out reading the version");
+    assert_string_equal(judged_seen(&j, FAILED, "node3", "qemu"), "not installed");
     assert_null(judged_seen(&j, WARNING, NULL, "qemu"));
     judged_fini(&j);
 }
@@ -119,7 +121,8 @@ static void test_a_corosync_conf_that_is_slow_and_partly_ignored(void **state)
         "'ignored': 'knet_ping_interval'}}}, "
         "'fresh': {'system': {'root': true}, 'membership': {'corosync': {'free': true, 'token_ms': 3000}}}}",
         NULL, judge_system);
-    assert_string_equal(judged_seen(&j, WARNING, "slow", "token"), "a dead host is noticed only after 8 s");
+    assert_string_equal(judged_seen(&j, WARNING, "slow", "token"),
+                        "corosync needs 8 s to detect a failed host");
     assert_non_null(strstr(judged_seen(&j, WARNING, "slow", "corosync.conf"), "knet_ping_interval"));
     assert_null(judged_seen(&j, WARNING, "fresh", "token"));
     judged_fini(&j);
@@ -136,8 +139,9 @@ static void test_copies_of_a_host_are_found(void **state)
                 "'node2': {'system': {'machine_id': 'a'}, 'libvirt': {'uuid': 'u'}}}",
                 NULL, judge_system);
     assert_non_null(judged_seen(&j, WARNING, NULL, "machine-id"));
-    assert_string_equal(judged_seen(&j, FAILED, NULL, "host UUID"),
-                        "node1 and node2 have the same UUID for libvirt, which moves no VM between them");
+    assert_string_equal(
+        judged_seen(&j, FAILED, NULL, "host UUID"),
+        "node1 and node2 have the same libvirt host UUID, so libvirt refuses to migrate VMs between them");
     judged_fini(&j);
 }
 
@@ -165,7 +169,8 @@ static void test_the_newest_common_model_is_one_that_all_can_run(void **state)
                                                                                             "'works'}}}",
         NULL, judge_processors);
     assert_string_equal(judged_seen(&j, PASSED, NULL, "newest common model"), "Haswell");
-    assert_string_equal(judged_seen(&j, WARNING, "node2", "flags"), "it lacks what others have: avx512f");
+    assert_string_equal(judged_seen(&j, WARNING, "node2", "flags"),
+                        "the CPU lacks flags that other hosts have: avx512f");
     assert_null(judged_seen(&j, WARNING, "node1", "flags"));
     assert_non_null(judged_seen(&j, PASSED, NULL, "KVM"));
     judged_fini(&j);
@@ -187,7 +192,7 @@ static void test_processors_without_anything_in_common(void **state)
                         "GenuineIntel (node1), AuthenticAMD (node2)");
     assert_non_null(judged_seen(&j, FAILED, NULL, "newest common model"));
     assert_string_equal(judged_seen(&j, FAILED, "node2", "KVM"),
-                        "there is no /dev/kvm; VMs of the type kvm cannot run");
+                        "/dev/kvm does not exist; KVM guests cannot run");
     assert_non_null(strstr(judged_remedy(&j, FAILED, "node2", "KVM"), "firmware"));
     judged_fini(&j);
 }
@@ -215,9 +220,9 @@ static void test_what_ends_vms_beside_the_cluster_is_named(void **state)
     assert_string_equal(judged_seen(&j, FAILED, "node2", "libvirt"), "cannot connect");
     assert_null(judged_seen(&j, PASSED, NULL, "autostart"));
     assert_string_equal(judged_seen(&j, FAILED, NULL, "security"),
-                        "it differs: apparmor (node1), none (node2)");
+                        "differs between the hosts: apparmor (node1), none (node2)");
     assert_string_equal(judged_seen(&j, WARNING, NULL, "QEMU's user"),
-                        "it differs: 64055 (node1), 107 (node2)");
+                        "differs between the hosts: 64055 (node1), 107 (node2)");
     judged_fini(&j);
 }
 
@@ -254,8 +259,7 @@ static void test_memory_and_limits(void **state)
         "'uncorrected': 1, "
         "'memory_mib': '131072', 'state_sync_us': 250000, 'MemoryMax': '1073741824'}}}",
         NULL, judge_memory);
-    assert_string_equal(judged_seen(&j, PASSED, "good", "memory"),
-                        "64.0 GiB, of which 60.0 GiB are available");
+    assert_string_equal(judged_seen(&j, PASSED, "good", "memory"), "64 GiB total, 60 GiB available");
     assert_non_null(judged_seen(&j, WARNING, "bad", "swap"));
     assert_non_null(judged_seen(&j, WARNING, "bad", "overcommit"));
     assert_non_null(judged_seen(&j, WARNING, "bad", "disk requests"));
@@ -278,10 +282,9 @@ static void test_watchdogs_are_listed(void **state)
                 "{'node1': {'watchdog': {'devices': [{'identity': 'iTCO_wdt', 'timeout': '30', "
                 "'state': 'inactive'}]}}, 'node2': {'watchdog': {'devices': []}}}",
                 NULL, judge_watchdog);
-    assert_string_equal(
-        judged_seen(&j, PASSED, NULL, "watchdog"),
-        "iTCO_wdt, 30 s, inactive (node1), none (node2); clusterd uses one only where its clusterd.conf "
-        "names it");
+    assert_string_equal(judged_seen(&j, PASSED, NULL, "watchdog"),
+                        "iTCO_wdt, 30 s, inactive (node1), none (node2); clusterd uses a watchdog only on "
+                        "hosts where it is configured in clusterd.conf");
     judged_fini(&j);
 }
 
@@ -320,8 +323,9 @@ static void test_certificates_by_which_hosts_refuse_each_other(void **state)
                           "'node4': {'certificates': {'certificates': []}}}",
         NULL, judge_certificates);
     assert_string_equal(judged_seen(&j, FAILED, "node1", use),
-                        "c.pem does not name 10.0.0.1, by which the other hosts reach this one");
-    assert_string_equal(judged_seen(&j, WARNING, "node2", use), "c.pem expires in 3 days");
+                        "certificate c.pem does not include the address 10.0.0.1, which the other hosts use "
+                        "to reach this host");
+    assert_string_equal(judged_seen(&j, WARNING, "node2", use), "certificate c.pem expires in 3 days");
     assert_non_null(judged_seen(&j, WARNING, "node3", "certificates"));
     assert_null(judged_seen(&j, WARNING, "node4", "certificates")); /* it is no member yet */
     assert_non_null(strstr(judged_seen(&j, FAILED, NULL, "authority"), "a (node1), b (node2)"));

@@ -25,7 +25,7 @@ static void test_hosts_that_are_no_cluster_yet(void **state)
     assert_int_equal(findings_verdict(&j.f), PASSED);
     judged_fini(&j);
     judged_init(&j, "{'node1': {}, 'node2': {}}", NULL, judge_cluster);
-    assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "size"), "when one crashes, the other"));
+    assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "size"), "if one fails, the other"));
     judged_fini(&j);
     judged_init(&j,
                 "{'node1': {'membership': {'corosync': {'free': true}}}, "
@@ -36,7 +36,7 @@ static void test_hosts_that_are_no_cluster_yet(void **state)
     judged_fini(&j);
     judged_init(&j, HOSTS, NULL, judge_cluster);
     assert_string_equal(judged_seen(&j, PASSED, NULL, "size"),
-                        "3 hosts: 1 of them may fail at the same time");
+                        "3 hosts: 1 can fail at the same time without loss of quorum");
     judged_fini(&j);
 }
 
@@ -52,7 +52,8 @@ static void test_a_good_cluster(void **state)
                                                  "'test': {'state': 'done'}}], 'problems': []}",
                 judge_cluster);
     assert_int_equal(findings_verdict(&j.f), PASSED);
-    assert_string_equal(judged_seen(&j, PASSED, NULL, "fence device"), "'bmc' answers for node1, node2");
+    assert_string_equal(judged_seen(&j, PASSED, NULL, "fence device"),
+                        "'bmc' reports the status of node1, node2");
     judged_fini(&j);
 }
 
@@ -66,7 +67,7 @@ static void test_a_watchdog_instead_of_a_fence_device(void **state)
         "{" CLUSTER("true", "2", "2") ", 'nodes': [{'name': 'node1', 'state': 'online', 'mode': 'active', "
                                       "'takeover_ms': 41000}, " NODE("node2", "online", "active") "]}",
         judge_cluster);
-    assert_non_null(strstr(judged_seen(&j, PASSED, "node1", "fencing"), "after 41.0 s"));
+    assert_non_null(strstr(judged_seen(&j, PASSED, "node1", "fencing"), "within 41 s"));
     assert_non_null(judged_seen(&j, FAILED, "node2", "fencing"));
     judged_fini(&j);
 }
@@ -88,13 +89,13 @@ static void test_everything_is_wrong_with_a_cluster(void **state)
                                           "{'about': 'bmc', 'text': 'never tested'}, "
                                           "{'about': 'prod', 'text': 'it is paused', 'hint': 'arm'}]}",
         judge_cluster);
-    assert_string_equal(judged_seen(&j, FAILED, NULL, "quorum"), "there is none: it waits for node2");
-    assert_string_equal(judged_seen(&j, FAILED, "node2", "node"), "it is unclean");
-    assert_string_equal(judged_seen(&j, WARNING, "node1", "node"), "it is drained, and takes no VMs");
+    assert_string_equal(judged_seen(&j, FAILED, NULL, "quorum"), "no quorum: it waits for node2");
+    assert_string_equal(judged_seen(&j, FAILED, "node2", "node"), "the node is not online (state: unclean)");
+    assert_string_equal(judged_seen(&j, WARNING, "node1", "node"), "the node is drained and accepts no VMs");
     assert_string_equal(judged_seen(&j, FAILED, NULL, "fence device"),
-                        "'bmc' does not answer for node1: wrong password");
+                        "'bmc' cannot report the status of node1: wrong password");
     assert_string_equal(judged_seen(&j, WARNING, NULL, "fence device"),
-                        "'pdu' could not be asked: no quorum");
+                        "'pdu' could not be tested: no quorum");
     assert_null(judged_seen(&j, FAILED, "node1", "fencing"));
     assert_non_null(judged_seen(&j, FAILED, "node2", "fencing"));
     assert_string_equal(judged_seen(&j, WARNING, NULL, "status"), "it is paused"); /* the first of them */
@@ -119,8 +120,8 @@ static void test_vms_that_no_other_node_could_run(void **state)
         judge_vms);
     assert_int_equal(j.f.count[WARNING], 2);
     assert_string_equal(judged_seen(&j, WARNING, NULL, "VM"),
-                        "VM 'big' could not leave node1: no node has 64 GiB free");
-    assert_string_equal(judged_seen(&j, PASSED, NULL, "VMs"), "1 of 3 could run on another node");
+                        "VM 'big' would block a drain of node 'node1': no node has 64 GiB free");
+    assert_string_equal(judged_seen(&j, PASSED, NULL, "VMs"), "1 of 3 VMs can run on another node");
     judged_fini(&j);
 }
 
@@ -139,8 +140,9 @@ static void test_processors_that_vms_want(void **state)
         "{'node1': " GUESTS("'Nehalem': 1, 'EPYC': 2", "'avx'") ", 'node2': " GUESTS("'Nehalem': 1", "") "}",
         status, judge_vms);
     assert_int_equal(j.f.count[WARNING], 2);
-    assert_string_equal(judged_seen(&j, WARNING, NULL, "processor"),
-                        "VM 'new' has the model EPYC, which there is not on node2: it cannot run there");
+    assert_string_equal(
+        judged_seen(&j, WARNING, NULL, "processor"),
+        "VM 'new' uses CPU model EPYC and cannot run on node2, where that model is not supported");
     judged_fini(&j);
     judged_init(&j, "{'node1': " GUESTS("'Nehalem': 1, 'EPYC': 2", "'avx'") ", 'node2': {}}", status,
                 judge_vms);

@@ -28,13 +28,14 @@ static void test_of_three_clocks_the_wrong_one_is_named(void **state)
 
     (void)state;
     judged_init(&j, hosts, NULL, judge_clocks);
-    assert_string_equal(judged_seen(&j, WARNING, "node1", "time"), "its clock is 7.3 s behind the others'");
+    assert_string_equal(judged_seen(&j, WARNING, "node1", "time"),
+                        "the clock is 7.3 s behind the other hosts' clocks");
     assert_null(judged_seen(&j, WARNING, "node2", "time"));
     assert_null(judged_seen(&j, WARNING, "node3", "time"));
     assert_null(judged_seen(&j, PASSED, NULL, "time"));
     assert_non_null(judged_seen(&j, PASSED, "node2", "time service"));
     assert_string_equal(judged_seen(&j, WARNING, "node3", "time service"),
-                        "chrony.service runs, but has not set the clock yet");
+                        "chrony.service is running, but has not synchronized the clock yet");
     judged_fini(&j);
 }
 
@@ -51,7 +52,7 @@ static void test_clocks_of_hosts_that_do_not_reach_each_other(void **state)
     judged_fini(&j);
     judged_init(&j, "{'node1': {'clocks': {'now_ms': 5000}}, 'node2': {'clocks': {'now_ms': 7205000}}}", NULL,
                 judge_clocks);
-    assert_string_equal(judged_seen(&j, FAILED, "node2", "time"), "its clock is 2 h 0 min ahead of node1's");
+    assert_string_equal(judged_seen(&j, FAILED, "node2", "time"), "the clock is 2 h ahead of node1's clock");
     judged_fini(&j);
 }
 
@@ -68,7 +69,8 @@ static void test_names_that_no_node_can_have(void **state)
                 NULL, judge_names);
     assert_non_null(judged_seen(&j, FAILED, "10.0.0.1", "name"));
     assert_null(judged_seen(&j, FAILED, "10.0.0.2", "name"));
-    assert_string_equal(judged_seen(&j, FAILED, "10.0.0.3", "name"), "10.0.0.2 is called 'kvm', too");
+    assert_string_equal(judged_seen(&j, FAILED, "10.0.0.3", "name"),
+                        "10.0.0.2 has the same host name, 'kvm'");
     assert_null(judged_seen(&j, PASSED, NULL, "names"));
     judged_fini(&j);
 }
@@ -91,9 +93,9 @@ static void test_an_unknown_name_matters_to_a_node_without_certificate(void **st
     judged_fini(&j);
     judged_init(&j, KNOWS_NOBODY, "{'nodes': []}", judge_names);
     assert_string_equal(judged_seen(&j, FAILED, "node2", "known"),
-                        "node1: its name is unknown there, and VMs move to it by its name");
+                        "node1 cannot resolve this host's name, which migrations to this host need");
     assert_string_equal(judged_remedy(&j, FAILED, "node2", "known"),
-                        "in /etc/hosts there, or in DNS: 10.0.0.2 node2");
+                        "add this entry to DNS, or to /etc/hosts on those hosts: 10.0.0.2 node2");
     judged_fini(&j);
 }
 
@@ -127,9 +129,10 @@ static void test_a_network_that_is_good(void **state)
     (void)state;
     judge_two(&j, "", "", 40, OPEN);
     assert_int_equal(findings_verdict(&j.f), PASSED);
-    assert_string_equal(judged_seen(&j, PASSED, NULL, "10.0.0.0/24"),
-                        "2 hosts reach each other within 0.2 ms (at worst 0.9 ms), also with packets of 1500 "
-                        "bytes");
+    assert_string_equal(
+        judged_seen(&j, PASSED, NULL, "10.0.0.0/24"),
+        "2 hosts reach each other with a latency of 0.2 ms (at worst 0.9 ms), also with packets of 1500 "
+        "bytes");
     judged_fini(&j);
 }
 
@@ -140,9 +143,10 @@ static void test_lost_packets_and_missing_bridges(void **state)
     (void)state;
     judge_two(&j, "'bridges': ['br0', 'br1'],", "'bridges': ['br0'],", 38, OPEN);
     assert_string_equal(judged_seen(&j, WARNING, NULL, "10.0.0.0/24"),
-                        "packets are lost: 2 of 40 from node1 to node2");
-    assert_string_equal(judged_seen(&j, WARNING, "node2", "bridges"),
-                        "it has no bridge br1, as others have: VMs that use it cannot run there");
+                        "packet loss: 2 of 40 from node1 to node2");
+    assert_string_equal(
+        judged_seen(&j, WARNING, "node2", "bridges"),
+        "bridge br1 exists on other hosts but not on this one, so VMs that use it cannot run on this host");
     judged_fini(&j);
 }
 
@@ -154,7 +158,8 @@ static void test_a_firewall_that_setup_opens_is_a_warning(void **state)
     (void)state;
     judge_two(&j, "", "'firewalls': ['ufw'],", 40, SHUT);
     assert_string_equal(judged_seen(&j, WARNING, "node2", "ports"),
-                        "closed for node1: UDP 5405 (corosync), TCP 16514 (libvirt); its firewall is ufw");
+                        "node1 cannot connect to these ports: UDP 5405 (corosync), TCP 16514 (libvirt); the "
+                        "host's firewall is ufw");
     assert_int_equal(j.f.count[FAILED], 0);
     judged_fini(&j);
     judge_two(&j, "", "'corosync': true, 'firewalls': ['ufw'],", 40, SHUT);
@@ -172,7 +177,8 @@ static void test_links_that_corosync_has_lost(void **state)
 
     (void)state;
     judge_two(&j, links, "", 40, OPEN);
-    assert_string_equal(judged_seen(&j, FAILED, "node1", "corosync"), "link 1 to node2 at 10.1.0.2: down");
+    assert_string_equal(judged_seen(&j, FAILED, "node1", "corosync"),
+                        "corosync links are down: link 1 to node2 at 10.1.0.2");
     judged_fini(&j);
 }
 

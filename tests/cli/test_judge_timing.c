@@ -28,7 +28,8 @@ static void test_times_in_order(void **state)
                 judge_timing);
     assert_int_equal(findings_verdict(&j.f), PASSED);
     assert_string_equal(judged_seen(&j, PASSED, NULL, "a dead host is out of the ring"),
-                        "2.2 s (follows from these): before that nobody decides anything");
+                        "2.2 s (token + consensus): corosync needs this long to remove a failed host from "
+                        "the membership; the cluster makes no decisions until then");
     assert_non_null(strstr(judged_seen(&j, PASSED, NULL, "no_quorum_timeout_ms"), "at least 8.4 s"));
     assert_non_null(strstr(judged_seen(&j, PASSED, NULL, "'bmc' switches off"), "7 s (measured)"));
     assert_null(judged_seen(&j, PASSED, NULL, "stop_timeout_ms of web1")); /* it has what all have */
@@ -44,7 +45,8 @@ static void test_times_out_of_order(void **state)
                 "{'node1': {'timing': {'token_ms': 9000, 'consensus_ms': 9000, 'election_ms': '3000', "
                 "'commit_ms': '2000'}}}",
                 "{" OPTIONS("30000", "0", "10000") ", " FENCE ", 'stops': {'db1': 600000}}", judge_timing);
-    assert_string_equal(judged_remedy(&j, WARNING, NULL, "token"), "leave consensus out of corosync.conf");
+    assert_string_equal(judged_remedy(&j, WARNING, NULL, "token"),
+                        "remove the consensus setting from corosync.conf");
     assert_non_null(judged_seen(&j, WARNING, NULL, "election_ms"));
     assert_string_equal(judged_remedy(&j, WARNING, NULL, "no_quorum_timeout_ms"),
                         "clusterctl option set no_quorum_timeout_ms=40000");

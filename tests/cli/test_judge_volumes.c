@@ -33,8 +33,9 @@ static void test_good_storage_is_one_line(void **state)
         judge_volumes);
     assert_int_equal(findings_verdict(&j.f), PASSED);
     assert_int_equal(j.f.count[PASSED], 1);
-    assert_string_equal(judged_seen(&j, PASSED, NULL, "vol1"),
-                        "on all hosts; 465.7 GiB of 931.3 GiB are free; a durable write takes 0.4 ms");
+    assert_string_equal(
+        judged_seen(&j, PASSED, NULL, "vol1"),
+        "mounted on all hosts; 465.7 GiB of 931.3 GiB free; a synchronous write takes 0.4 ms");
     judged_fini(&j);
 }
 
@@ -49,7 +50,7 @@ static void test_other_storage_at_the_same_place_is_found(void **state)
         "{'node1': " HOST(MOUNT(VOL1, GOOD ", 'stamps': {'node1': 5000, 'node2': 10}")) ", 'node2': " HOST(
             MOUNT(VOL1, GOOD ", 'stamps': {'node1': 12, 'node2': 5000}")) "}",
         NULL, judge_volumes);
-    assert_non_null(strstr(judged_seen(&j, FAILED, "node2", "vol1"), "other storage than on node1"));
+    assert_non_null(strstr(judged_seen(&j, FAILED, "node2", "vol1"), "not the same storage as on node1"));
     assert_null(judged_seen(&j, PASSED, NULL, "vol1"));
     judged_fini(&j);
 }
@@ -95,12 +96,13 @@ static void test_all_that_is_wrong_is_named_at_once(void **state)
     assert_non_null(strstr(judged_seen(&j, FAILED, "squashed", "vol1"), "Permission denied"));
     assert_non_null(strstr(judged_remedy(&j, FAILED, "squashed", "vol1"), "no_root_squash"));
     assert_non_null(strstr(judged_seen(&j, WARNING, "squashed", "vol1"), "nearly full"));
-    assert_non_null(strstr(judged_seen(&j, WARNING, "slow", "vol1"), "30 ms, up to 50 ms"));
+    assert_non_null(strstr(judged_seen(&j, WARNING, "slow", "vol1"), "30 ms (at worst 50 ms)"));
     assert_string_equal(judged_seen(&j, FAILED, "hangs", "vol1"), "it does not answer");
     assert_non_null(judged_seen(&j, FAILED, "without", "vol1"));
     assert_null(judged_seen(&j, FAILED, "silent", "vol1"));
     assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "vol1"), "image locks"));
-    assert_string_equal(judged_seen(&j, FAILED, NULL, "vol2"), "no host has it: no such folder");
+    assert_string_equal(judged_seen(&j, FAILED, NULL, "vol2"),
+                        "the volume is not mounted on any host: no such folder");
     judged_fini(&j);
 }
 
@@ -149,9 +151,9 @@ static void test_block_devices_are_judged_by_the_clusters_looks(void **state)
                 "'size_bytes': 1073741824}, {'name': 'luns', 'type': 'device', 'path': '/dev/mapper', "
                 "'state': 'partial', 'error': 'it does not answer'}]}",
                 judge_volumes);
-    assert_string_equal(judged_seen(&j, PASSED, NULL, "san"), "block devices of 1.0 GiB, on all hosts");
+    assert_string_equal(judged_seen(&j, PASSED, NULL, "san"), "1 GiB of block devices, visible on all hosts");
     assert_string_equal(judged_seen(&j, FAILED, NULL, "luns"),
-                        "not all hosts reach its block devices: it does not answer");
+                        "some hosts cannot reach the volume's block devices: it does not answer");
     assert_int_equal(j.f.count[WARNING], 0);
     judged_fini(&j);
 }

@@ -131,12 +131,12 @@ static void a_host_of_another_cluster_is_refused(void **unused)
     is(2, ", \"journal\": \"22\"");
     assert_int_equal(decide(3, NULL), RC_REFUSED);
     assert_int_equal(all.n, 2); /* all at once */
-    assert_non_null(strstr(all.v[0].msg, "node2 belongs to cluster 'other'"));
+    assert_non_null(strstr(all.v[0].msg, "node2 already belongs to cluster 'other'"));
     assert_non_null(strstr(all.v[0].hint, "node remove"));
-    assert_non_null(strstr(all.v[1].msg, "node3 has the journal of another cluster"));
+    assert_non_null(strstr(all.v[1].msg, "node3 still holds the journal of another cluster"));
     is(1, CONF("other", TWO) ", \"key\": \"aa\"");
     assert_int_equal(decide(2, NULL), RC_REFUSED);
-    assert_non_null(strstr(all.v[0].hint, "never ended"));
+    assert_non_null(strstr(all.v[0].hint, "unfinished setup"));
 }
 
 static void a_cluster_of_the_same_name_is_another_one(void **unused)
@@ -145,10 +145,10 @@ static void a_cluster_of_the_same_name_is_another_one(void **unused)
     is(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
     is(1, CONF("prod", TWO) ", \"key\": \"bb\", \"journal\": \"22\"");
     assert_int_equal(decide(2, NULL), RC_REFUSED);
-    assert_non_null(strstr(all.v[0].msg, "its key differs"));
+    assert_non_null(strstr(all.v[0].msg, "its corosync key differs"));
     is(0, NO_CONF);
     assert_int_equal(decide(2, NULL), RC_REFUSED); /* its key is there, not here */
-    assert_non_null(strstr(all.v[0].msg, "was begun on node2"));
+    assert_non_null(strstr(all.v[0].msg, "was started on node2"));
 }
 
 static void a_cluster_has_the_nodes_that_it_has(void **unused)
@@ -158,10 +158,10 @@ static void a_cluster_has_the_nodes_that_it_has(void **unused)
     is(1, NO_CONF);
     is(2, NO_CONF);
     assert_int_equal(decide(3, NULL), RC_REFUSED);
-    assert_non_null(strstr(all.v[0].msg, "node3 is none of its nodes"));
+    assert_non_null(strstr(all.v[0].msg, "node3 is not one of its nodes"));
     assert_non_null(strstr(all.v[0].hint, "cluster join"));
     assert_int_equal(decide(1, NULL), RC_REFUSED);
-    assert_non_null(strstr(all.v[0].msg, "has node 'node2' as well"));
+    assert_non_null(strstr(all.v[0].msg, "also includes node 'node2'"));
 }
 
 static void networks_are_chosen_or_named(void **unused)
@@ -225,7 +225,7 @@ static void one_more_host_joins(void **unused)
     assert_int_equal(plan.node[2].id, 3);
     is(0, SAMPLE);
     assert_int_equal(join(NULL), RC_REFUSED);
-    assert_non_null(strstr(all.v[0].msg, "belongs to no cluster"));
+    assert_non_null(strstr(all.v[0].msg, "does not belong to a cluster"));
 }
 
 static void clones_and_silent_hosts_are_named(void **unused)
@@ -236,15 +236,15 @@ static void clones_and_silent_hosts_are_named(void **unused)
     (void)json_object_object_add(json_object_object_get(host[1].facts, "system"), "name",
                                  json_object_new_string("node1"));
     assert_int_equal(decide(2, NULL), RC_BAD_INPUT);
-    assert_non_null(strstr(all.v[0].msg, "node1 and node2 both call themselves 'node1'"));
+    assert_non_null(strstr(all.v[0].msg, "node1 and node2 have the same host name, 'node1'"));
     (void)json_object_object_add(json_object_object_get(host[1].facts, "system"), "name",
                                  json_object_new_string("localhost"));
     assert_int_equal(decide(2, NULL), RC_BAD_INPUT);
-    assert_non_null(strstr(all.v[0].msg, "node2 calls itself 'localhost'"));
+    assert_non_null(strstr(all.v[0].msg, "node2 has the host name 'localhost'"));
     (void)json_object_object_add(host[1].facts, "system", json_tokener_parse("{\"error\": \"too late\"}"));
     assert_int_equal(decide(2, NULL), RC_FAILED);
     assert_int_equal(all.n, 1);
-    assert_string_equal(all.v[0].msg, "node2 has not said in time what it is called");
+    assert_string_equal(all.v[0].msg, "timed out waiting for node2 to report its host name");
     json_object_put(host[1].facts);
     host[1].facts = NULL;
     (void)err_set(&host[1].err, RC_UNREACHABLE, "node2 cannot be reached");

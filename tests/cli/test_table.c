@@ -207,7 +207,7 @@ static void a_request_is_checked_by_its_rows(void **unused)
     (void)unused;
     assert_string_equal(request(1, "{'speed': 10}", &e), "");
     assert_string_equal(request(1, "{'mtu': 9000}", &e),
-                        "'mtu' needs feature level 2, and the cluster has 1");
+                        "'mtu' requires feature level 2, but the cluster is at level 1");
     assert_string_equal(request(2, "{'mtu': 67}", &e), "'mtu' must be 68 to 65535");
     assert_string_equal(request(2, "{'mtu': '65536'}", &e), "'mtu' must be 68 to 65535");
     assert_string_equal(request(2, "{'label': '12345678'}", &e), "'label' must be 0 to 7 bytes long");
