@@ -16,3 +16,4 @@ agents_SharedVolume_SOURCES += \
 	agents/volume/driver_network.c \
 	agents/volume/filesystem.c \
 	agents/volume/volume_verify.c
+EXTRA_DIST += agents/volume/README.md
