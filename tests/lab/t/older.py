@@ -7,6 +7,7 @@ import subprocess
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
 RELEASED = "c52f9d1"  # the commit whose data and commands work for ever
+LEVEL_6 = "4088aa94"  # a release from before the stored texts were reworded
 PLACE = "/var/lib/clusterd/older"
 DAEMON = {"clusterd/clusterd": "/usr/sbin/clusterd"}
 AGENTS = {f"agents/{name}": f"/usr/lib/ocf/resource.d/clusterd/{name}" for name in ("VirtualMachine", "SharedVolume")}
@@ -24,20 +25,20 @@ def build(lab, name, targets, *options, source=SOURCE):
     return tree
 
 
-def has_released():
+def has_released(commit=RELEASED):
     """Whether this clone has the history for it."""
-    return subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", f"{RELEASED}^{{commit}}"], check=False,
+    return subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", f"{commit}^{{commit}}"], check=False,
                           stderr=subprocess.DEVNULL).returncode == 0
 
 
-def build_released(lab, targets):
-    source = lab.build / "released-source"
+def build_released(lab, targets, *options, commit=RELEASED):
+    source = lab.build / f"released-{commit}-source"
     if not (source / "configure").exists():
         source.mkdir(exist_ok=True)
-        text = subprocess.run(["git", "-C", SOURCE, "archive", RELEASED], check=True, capture_output=True).stdout
+        text = subprocess.run(["git", "-C", SOURCE, "archive", commit], check=True, capture_output=True).stdout
         subprocess.run(["tar", "-x"], cwd=source, input=text, check=True)
         subprocess.run(["./autogen.sh"], cwd=source, check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    return build(lab, "released", targets, source=source)
+    return build(lab, f"released-{commit}", targets, *options, source=source)
 
 
 def put(host, tree, name):
