@@ -124,6 +124,7 @@ static int refuse_full(struct apply *a, const struct volume *v)
                      "volume '%s' has no free space for a logical volume: all %s are allocated", v->name,
                      size_text(v->size_bytes).text);
     } else {
+        /* released wording */
         (void)reject(a, RC_REFUSED, "volume '%s' has no room for a logical volume: 0 of %llu MiB are free",
                      v->name, (unsigned long long)(v->size_bytes >> 20));
     }

@@ -158,13 +158,13 @@ static void describe_result(const struct state *s, const struct event *e, char *
         text_format(what, sizeof what, "%s '%s'", job_phrase(j->kind), j->subject);
         if (power) {
             text_format(end, sizeof end,
-                        is_of_disks(s, j) ? "reports that the queried node can%s write to the disks"
-                                          : "reports that the power is %s",
+                        is_of_disks(s, j) ? "done, the queried node can%s write to the disks"
+                                          : "done, the power is %s",
                         is_of_disks(s, j) ? (e->num == 0 ? "" : "not")
                         : e->num == 0     ? "on"
                                           : "off");
         } else if (absent) {
-            text_copy(end, sizeof end, "found that it is not mounted");
+            text_copy(end, sizeof end, "done, not mounted");
         } else if (e->num != 0) {
             text_format(end, sizeof end, "failed (exit code %lld)", (long long)e->num);
         }
@@ -364,8 +364,8 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
     if (e->kind == EV_NODE_UP) {
         text_format(out, size, "node '%s' is up", event_get(e, "name") ? event_get(e, "name") : "?");
     } else if (e->kind == EV_INVENTORY) {
-        text_format(out, size, "node '%s' reported its VM inventory: %u VMs%s", name, e->kvs,
-                    (e->flags & EVF_COMPLETE) != 0 ? " (complete list)" : "");
+        text_format(out, size, "node '%s' reported its VM inventory: %u VM%s%s", name, e->kvs,
+                    e->kvs == 1 ? "" : "s", (e->flags & EVF_COMPLETE) != 0 ? " (complete list)" : "");
     } else if (e->kind == EV_NODE_AWAITED) {
         text_format(out, size, "node '%s' has a grace period to rejoin before it is fenced", name);
     } else if (e->kind == EV_NODE_UNSTEADY) {

@@ -277,6 +277,12 @@ bool vm_comes_back(const struct vm *vm)
            !vm_may_be_at_site(vm);
 }
 
+/* The feature level may have risen since the text was stored, so both wordings count. */
+static bool ended_unheard(const struct vm *vm)
+{
+    return strcmp(vm->error, ENDED_UNHEARD_CURRENT) == 0 || strcmp(vm->error, ENDED_UNHEARD_OLD) == 0;
+}
+
 /* Wanted running, and nowhere. */
 static void recover(struct decide *d, const struct vm *vm)
 {
@@ -327,14 +333,14 @@ static void recover(struct decide *d, const struct vm *vm)
             }
         } else if (vm->saved.tag != 0 && vm->saved.consumed) {
             decide_emit_vm(d, vm, EV_VOID,
-                           "the VM crashed after its saved state was restored; that state cannot be reused, "
-                           "so the VM boots from disk (C6)");
+                           "the VM crashed after it was restored, so its saved state is discarded and it is "
+                           "cold-started (C6)");
         } else {
             /* Where no start is free there it has its place at least: those that need one are placed as a
              * set. */
             slot = decide_may_start(d, vm, node);
-            text_format(text, sizeof text, "%s%s%s%s%s", wanted,
-                        strcmp(vm->error, ENDED_UNHEARD) == 0 ? "; " ENDED_UNHEARD : "",
+            text_format(text, sizeof text, "%s%s%s%s%s%s", wanted, ended_unheard(vm) ? "; " : "",
+                        ended_unheard(vm) ? ENDED_UNHEARD(d->s) : "",
                         vm->suspended && vm->saved.tag == 0
                             ? "; the VM was suspended, but its memory state is lost"
                             : "",

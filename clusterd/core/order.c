@@ -179,7 +179,7 @@ void order_say_without(const struct state *s, const struct vm *vm, char why[TEXT
 
         if (first != NULL && !is_up(s, first)) {
             text_format(text, sizeof text, "%.200s; starting without VM '%s' (start_after), which is %s", why,
-                        name, vm_state_key(s, first));
+                        name, vm_state_text(s, first));
             text_copy(why, TEXT_SIZE, text);
             return;
         }

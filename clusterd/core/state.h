@@ -846,6 +846,10 @@ struct hash state_digest(const struct state *s);
  */
 #define WORDING(s, current, released) ((s)->level >= 7 ? (current) : (released))
 
+/* A state as it follows "is" in a message, where "fencing" and "unknown" would mislead. Static storage. */
+const char *node_state_text(const struct state *s, const struct node *n);
+const char *vm_state_text(const struct state *s, const struct vm *vm);
+
 /* What people and programs see. `node` states add "fencing"; VM states are derived. All static storage. */
 const char *node_state_key(const struct state *s, const struct node *n);
 const char *node_mode_key(enum node_mode m);

@@ -1,4 +1,6 @@
 /* state_key.c - what people and programs see of a state: its words. */
+#include <string.h>
+
 #include "core/state.h"
 
 static const char *const mode_keys[] = {"active", "draining", "drained"};
@@ -110,4 +112,18 @@ const char *vm_state_key(const struct state *s, const struct vm *vm)
         return "saved";
     }
     return vm->wanted == WANT_RUNNING && vm->error[0] != '\0' && vm->op == 0 ? "failed" : "stopped";
+}
+
+const char *node_state_text(const struct state *s, const struct node *n)
+{
+    const char *key = node_state_key(s, n);
+
+    return strcmp(key, "fencing") == 0 ? "being fenced" : key;
+}
+
+const char *vm_state_text(const struct state *s, const struct vm *vm)
+{
+    const char *key = vm_state_key(s, vm);
+
+    return strcmp(key, "unknown") == 0 ? "in an unknown state" : key;
 }

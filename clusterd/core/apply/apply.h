@@ -158,8 +158,12 @@ int apply_job_overdue(struct apply *a);
 #define JOB_SILENT(s)                                                                                        \
     WORDING(s, "timed out waiting for the node to report the agent's result",                                \
             "the node did not report the end of the agent in time")
+#define NO_REASON(s)                                                                                         \
+    WORDING(s, "the agent failed without an error message", "the agent failed without saying why")
 /* S2: as a rule its node had no quorum, and has ended it; cli/recoveries/recoveries.c reads that. */
-#define ENDED_UNHEARD "it had ended when its node was heard again"
+#define ENDED_UNHEARD(s)      WORDING(s, ENDED_UNHEARD_CURRENT, ENDED_UNHEARD_OLD)
+#define ENDED_UNHEARD_CURRENT "the VM had stopped by the time its node was reachable again"
+#define ENDED_UNHEARD_OLD     "it had ended when its node was heard again" /* released wording */
 
 /* deadline.c */
 int apply_deadline(struct apply *a);

@@ -58,7 +58,7 @@ static int cmd_disarm(struct apply *a)
             a->s->disarm.index == 0 /* else it only lasts longer */) {
             (void)reject(a, RC_REFUSED,
                          "node '%s' is %s, and its VMs would stay down while fencing is paused (N4)", n->name,
-                         node_state_key(a->s, n));
+                         node_state_text(a->s, n));
             advise(a,
                    "wait until the node is fenced or rejoins; if you are sure that it is powered off: "
                    "clusterctl node confirm-down %s",

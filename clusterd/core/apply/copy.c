@@ -257,7 +257,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
         return true;
     }
     if (a->e->num != 0) {
-        why = a->e->text ? a->e->text : "the agent failed without saying why";
+        why = a->e->text ? a->e->text : NO_REASON(a->s);
     }
     if (j->kind == JOB_MIRROR || j->kind == JOB_SETTLE) {
         bool untouched = j->kind == JOB_MIRROR && why != NULL && begun != NULL && strcmp(begun, "no") == 0;

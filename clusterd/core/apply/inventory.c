@@ -46,7 +46,7 @@ static void vm_ended_by_itself(struct apply *a, const struct node *n, struct vm 
         vm->wait = false;
     }
     if (a->s->level >= 2 && (n->inventory_term != a->s->term || (a->e->flags & EVF_FORCE) != 0)) {
-        text_copy(vm->error, sizeof vm->error, ENDED_UNHEARD);
+        text_copy(vm->error, sizeof vm->error, ENDED_UNHEARD(a->s));
         return;
     }
     vm_count_restart(a, vm);

@@ -319,7 +319,7 @@ bool loss_allows(const struct state *s, const struct node *n, bool fence, char w
     if (s->disarm.index != 0) {
         text_format(why, TEXT_SIZE, "high availability is paused (N4)");
     } else if (n->state != NODE_ONLINE) {
-        text_format(why, TEXT_SIZE, "the node is %s", node_state_key(s, n));
+        text_format(why, TEXT_SIZE, "the node is %s", node_state_text(s, n));
     } else if (state_fences_of(s, n->id) == 0) {
         text_format(why, TEXT_SIZE, "the node has no fence device");
     } else if (!fence_is_possible(s, n->id)) {
@@ -328,7 +328,7 @@ bool loss_allows(const struct state *s, const struct node *n, bool fence, char w
         text_format(why, TEXT_SIZE, "only one node is recovered at a time, and node '%s' is %s", other->name,
                     other->state == NODE_ONLINE    ? "being drained"
                     : other->state == NODE_OFFLINE ? "still offline after fencing"
-                                                   : node_state_key(s, other));
+                                                   : node_state_text(s, other));
     } else if (!keeps_quorum(s, n)) {
         text_format(why, TEXT_SIZE, "the other nodes would lose quorum (S2)");
     } else if (fence && node_holds_mounts(s, n->id)) {

@@ -64,7 +64,7 @@ int apply_node_forgotten(struct apply *a)
     }
     if (n != NULL) {
         return reject(a, RC_REFUSED, "node '%s' is %s, so its corosync.conf still lists removed node %u (A9)",
-                      n->name, node_state_key(a->s, n), a->e->node);
+                      n->name, node_state_text(a->s, n), a->e->node);
     }
     a->s->lingering &= ~NODE_BIT(a->e->node);
     return 0;

@@ -133,7 +133,7 @@ static const char *vm_failure(const struct apply *a, const struct vm *vm, const 
         return NULL; /* S7: it was not saved after all, and has crashed */
     }
     if (a->e->num != 0) {
-        return a->e->text ? a->e->text : "the agent failed without saying why";
+        return a->e->text ? a->e->text : NO_REASON(a->s);
     }
     if (j->kind == JOB_RESUME && (j->flags & EVF_PAUSED) != 0) {
         return obs == OBS_PAUSED || obs == OBS_RUNNING
@@ -384,16 +384,13 @@ int apply_job_result(struct apply *a)
                             e->num == 0   ? POWER_ON
                             : e->num == 2 ? POWER_OFF
                                           : POWER_UNKNOWN,
-                            e->text ? e->text : "the agent failed without saying why");
+                            e->text ? e->text : NO_REASON(a->s));
     } else if (done.kind == JOB_KEY) {
-        key_result(a, &done, e->num == 0 ? NULL : e->text ? e->text : "the agent failed without saying why");
+        key_result(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
     } else if (job_row(done.kind)->subject == OF_VOLUME) {
         volume_result(a, &done);
     } else if (done.kind == JOB_ALERT) {
-        alert_result(a, &done,
-                     e->num == 0 ? NULL
-                     : e->text   ? e->text
-                                 : "the agent failed without saying why");
+        alert_result(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
     } else if (vm != NULL && vm->job == done.id) {
         pace_learn(a, vm, &done);
         result_vm(a, vm, &done);

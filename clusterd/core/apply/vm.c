@@ -136,7 +136,7 @@ int cmd_vm_remove(struct apply *a)
         return RC_REFUSED;
     }
     if (vm->claims != 0 || vm->job != 0) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is %s", vm->name, vm_state_key(a->s, vm));
+        (void)reject(a, RC_REFUSED, "VM '%s' is %s", vm->name, vm_state_text(a->s, vm));
         advise(a, "stop the VM first: clusterctl vm stop %s", vm->name);
         return RC_REFUSED;
     }

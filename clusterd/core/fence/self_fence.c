@@ -35,6 +35,7 @@ void core_takeover_parts(const struct state *s, const struct node *n, char *out,
 /* A13: the same as it is stored in the state up to feature level 6. */
 static void released_parts(const struct node *n, char *out, size_t size)
 {
+    /* released wording */
     (void)snprintf(
         out, size,
         "%.1f s in which it has ended its VMs, %.1f s of its watchdog, %.1f s for clocks that differ",
@@ -107,7 +108,10 @@ int deadline_self_fence(struct apply *a)
     node_down(a, n, false);
     op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
     if (n->state == NODE_OFFLINE) {
-        text_format(n->error, sizeof n->error, "its watchdog has reset it (%s)", parts);
+        text_format(
+            n->error, sizeof n->error,
+            WORDING(a->s, "the node was reset by its watchdog (%s)", "its watchdog has reset it (%s)"),
+            parts);
     }
     return 0;
 }

@@ -138,7 +138,7 @@ int apply_fence_seen(struct apply *a)
     }
     if (e->num != FENCE_SAYS_ON && e->num != FENCE_SAYS_OFF) {
         text_format(text, sizeof text, "node '%s': %.300s", a->s->node[e->to].name,
-                    e->text != NULL ? e->text : "the fence agent failed without an error message");
+                    e->text != NULL ? e->text : NO_REASON(a->s));
         fence_note(a, f->name, text);
         return 0;
     }

@@ -77,7 +77,7 @@ static int check(struct apply *a, const struct vm *vm)
     }
     if (vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING) {
         (void)reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be migrated to an external host",
-                     vm->name, vm_state_key(a->s, vm));
+                     vm->name, vm_state_text(a->s, vm));
         advise(a, "start the VM first: clusterctl vm start %s", vm->name);
         return RC_REFUSED;
     }

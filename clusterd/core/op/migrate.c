@@ -40,11 +40,11 @@ static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind
     }
     if (!off && (vm->claims != 1 || (vm->claim[0].obs != OBS_RUNNING && vm->claim[0].obs != OBS_PAUSED))) {
         return reject(a, RC_REFUSED, "VM '%s' is %s and cannot be migrated now", vm->name,
-                      vm_state_key(a->s, vm));
+                      vm_state_text(a->s, vm));
     }
     if (live && (off || vm->claim[0].obs != OBS_RUNNING)) {
         (void)reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be live-migrated", vm->name,
-                     vm_state_key(a->s, vm));
+                     vm_state_text(a->s, vm));
         advise(a, "repeat the command without --live");
         return RC_REFUSED;
     }

@@ -21,7 +21,7 @@ static int check_all_there(struct apply *a)
     } else {
         (void)reject(a, RC_REFUSED,
                      "node '%s' is %s, so its corosync.conf cannot be updated with node '%s' (A9)", n->name,
-                     node_state_key(a->s, n), a->e->subject);
+                     node_state_text(a->s, n), a->e->subject);
     }
     if (n->stopped) {
         advise(a, "first start clusterd on that node: systemctl start clusterd");

@@ -79,7 +79,7 @@ static int begin(struct apply *a)
     if (n->state != NODE_ONLINE && n->state != NODE_OFFLINE) {
         (void)reject(a, RC_REFUSED,
                      "node '%s' is %s, so the cluster does not know which VMs are running on it (S3)",
-                     n->name, node_state_key(a->s, n));
+                     n->name, node_state_text(a->s, n));
         advise(a,
                n->state == NODE_JOINING ? "wait until the node is online"
                : n->stopped             ? "first start clusterd on that node: systemctl start clusterd"

@@ -11,7 +11,7 @@ static int begin(struct apply *a)
     }
     if (vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING) {
         return reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be reset", vm->name,
-                      vm_state_key(a->s, vm));
+                      vm_state_text(a->s, vm));
     }
     o = vm_begin(a, vm, OP_RESET);
     if (o == NULL) {

@@ -57,7 +57,7 @@ static int begin(struct apply *a)
     }
     if (now && a->s->level >= 2 && (n->state == NODE_OFFLINE || n->state == NODE_UNCLEAN)) {
         (void)reject(a, RC_REFUSED, "VMs cannot fail back to node '%s' yet, because the node is %s", n->name,
-                     node_state_key(a->s, n));
+                     node_state_text(a->s, n));
         advise(a,
                "try again when the node is online, or resume it without moving VMs back: clusterctl node "
                "resume %s --failback no",

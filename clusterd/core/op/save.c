@@ -6,7 +6,7 @@ static int check(struct apply *a, const struct vm *vm)
 {
     if (vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING) {
         return reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be saved", vm->name,
-                      vm_state_key(a->s, vm));
+                      vm_state_text(a->s, vm));
     }
     return check_savable(a, vm);
 }

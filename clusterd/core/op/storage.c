@@ -116,7 +116,7 @@ static int check_vm(struct apply *a, const struct vm *vm)
         (void)reject(a, RC_REFUSED,
                      WORDING(a->s, "VM '%s' is %s, so its disks cannot be moved now",
                              "VM '%s' is %s: its disks cannot move now"),
-                     vm->name, vm_state_key(a->s, vm));
+                     vm->name, WORDING(a->s, vm_state_text(a->s, vm), vm_state_key(a->s, vm)));
         advise(a, "for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }

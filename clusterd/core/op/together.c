@@ -401,9 +401,9 @@ static const char *is_closed(const struct decide *d, uint32_t node, char why[TEX
         return NULL;
     }
     text_format(why, TEXT_SIZE, "node '%s' is %s", decide_node_name(d, node),
-                n == NULL ? "gone"
+                n == NULL ? "not a member"
                 : there   ? node_mode_key(n->mode)
-                          : node_state_key(d->s, n));
+                          : node_state_text(d->s, n));
     return why;
 }
 

@@ -103,7 +103,7 @@ int check_takes_vms(struct apply *a, uint32_t id)
         return a->out->rc;
     }
     if (n->state != NODE_ONLINE) {
-        return reject(a, RC_REFUSED, "node '%s' is %s", n->name, node_state_key(a->s, n));
+        return reject(a, RC_REFUSED, "node '%s' is %s", n->name, node_state_text(a->s, n));
     }
     if (n->mode != MODE_ACTIVE) {
         (void)reject(a, RC_REFUSED, "node '%s' is %s", n->name, node_mode_key(n->mode));

@@ -125,7 +125,7 @@ bool vm_is_tied(const struct state *s, const struct vm *vm, node_set *to, char w
     if (why != NULL && disk != NULL) {
         text_format(why, TEXT_SIZE, "disk '%s' is not on a shared volume", disk);
     } else if (why != NULL && vm->lacks != 0) {
-        text_format(why, TEXT_SIZE, "%s%s", *to != 0 ? "on the other nodes, " : "", vm->lacks_what);
+        text_format(why, TEXT_SIZE, *to != 0 ? "on the other nodes, %s" : "%s", vm->lacks_what);
     } else if (why != NULL) {
         text_format(why, TEXT_SIZE,
                     vm->files_ran == NOT_NAMED ? "%s"

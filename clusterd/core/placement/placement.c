@@ -213,7 +213,7 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
                                            : n->state == NODE_GRACE && !n->stopped && /* restart_grace_ms */
                                                  (d->w->ring & NODE_BIT(node)) != 0);
         text_format(why, TEXT_SIZE, "the node is %s",
-                    n->state != NODE_ONLINE ? node_state_key(d->s, n) : node_mode_key(n->mode));
+                    n->state != NODE_ONLINE ? node_state_text(d->s, n) : node_mode_key(n->mode));
         return false;
     }
     if (!decide_ready(d, node)) {
