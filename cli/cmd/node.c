@@ -179,11 +179,29 @@ static int run_add(struct cli *c)
     return rc;
 }
 
+/* The removal may finish before the daemon answers, and the daemon then knows the node only as "node ID".
+ * That is kept only if the user gave the ID, as for a node that never joined. */
+static void restore_name(struct json_object *op, const char *given)
+{
+    if (op != NULL && strcmp(out_text(op, "node"), cli_format("node %s", given).text) != 0) {
+        put_text(op, "node", given);
+    }
+}
+
 static int run_remove(struct cli *c)
 {
+    struct batch b;
     int rc = cli_confirm(c, "This permanently removes node '%s' from the cluster.", c->arg[0]);
 
-    return rc != 0 ? rc : one(c, "node remove", "remove node", client_args("node", c->arg[0], NULL));
+    if (rc != 0) {
+        return rc;
+    }
+    batch_init(&b, c, "remove node");
+    (void)batch_send(&b, "node remove", c->arg[0], client_args("node", c->arg[0], NULL));
+    restore_name(json_object_array_get_idx(b.ops, 0), c->arg[0]);
+    rc = batch_finish(&b, false, NULL);
+    batch_fini(&b);
+    return rc;
 }
 
 static int run_fence(struct cli *c)
