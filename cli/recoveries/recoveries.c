@@ -44,7 +44,7 @@ static const char *const phrases[PHRASES][WORDINGS] = {
     [SAME_BOOT] = {" is up again"},
     [FENCED_NODE] = {" (of node '"},
     /* clusterd/shell/decider.c */
-    [LAST_CONTACT] = {"; it was last heard "},
+    [LAST_CONTACT] = {"; the last contact with the node was ", "; it was last heard "},
     /* clusterd/core/describe.c */
     [FENCE_JOB] = {"fence node '"},
     [FENCE_RESULT] = {"fence '"},
@@ -476,9 +476,9 @@ static struct recovery *cause_of(struct recoveries *r, const struct row *e, cons
         return went_unseen(r, e, n);
     }
     if (has(e->why, ENDED_UNHEARD)) {
-        return ended_together(
-            r, e,
-            "the VMs were no longer running when the node rejoined; a node without quorum stops its VMs");
+        return ended_together(r, e,
+                              "the VMs were no longer running when their node rejoined, probably because it "
+                              "stopped them after losing quorum");
     }
     return r->gap_ms != 0 && e->ms - r->gap_ms < LATE_MS
                ? ended_together(

@@ -15,7 +15,10 @@ static void say_heard(const struct decider *dc, struct event *e)
     size_t len = strlen(e->why);
 
     if (heard != 0) {
-        (void)snprintf(e->why + len, sizeof e->why - len, "; it was last heard %.2f s before",
+        /* released wording: up to level 6, an older clusterctl may parse this text for its recoveries */
+        (void)snprintf(e->why + len, sizeof e->why - len,
+                       WORDING(dc->replica->st, "; the last contact with the node was %.2f s earlier",
+                               "; it was last heard %.2f s before"),
                        (double)(dc->base->now - heard) / 1000);
     }
 }
