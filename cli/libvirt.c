@@ -75,8 +75,8 @@ static int fail(struct cli *c, int status, const char *node, const char *vm, con
                                          : RC_UNREACHABLE,
                       code == NO_SUCH_VM || code == NOT_SO
                           ? NULL
-                          : "run the command on that node, or check migration_uri in clusterd(8), which is "
-                            "also used to reach libvirt on other nodes",
+                          : "run the command on that node, or check migration_uri in clusterd.conf; "
+                            "clusterctl also uses that URI to reach libvirt on other nodes",
                       "cannot read VM '%s' from node '%s': %s", vm, node, why);
 }
 

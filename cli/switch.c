@@ -41,10 +41,11 @@ struct asking {
 
 static int refuse_late(struct asking *a, const char *why)
 {
-    return cli_refuse(a->c, RC_TIMED_OUT,
-                      "the VM continues at that site once the cancellation reaches it; if that site is down "
-                      "and the VM is off there, repeat the command with --unplanned",
-                      "%s: site '%s' %s", a->name, a->site, why);
+    return cli_refuse(
+        a->c, RC_TIMED_OUT,
+        "the failover is cancelled, and that site continues the VM when it receives the cancellation; if "
+        "that site is down and the VM is off there, repeat the command with --unplanned",
+        "%s: site '%s' %s", a->name, a->site, why);
 }
 
 /* 1: it is to be asked again; 0: out is filled; or the code of the printed error. */

@@ -102,8 +102,8 @@ static int judge(struct leaver *l, struct json_object *vm)
     (void)snprintf(l->uuid, sizeof l->uuid, "%s", out_text(vm, "uuid"));
     if (replica == NULL && cli_flag(l->c, "dry-run")) {
         cli_note(l->c,
-                 "%s: no replica at site '%s' yet; the disks would be copied first while the VM runs. That "
-                 "site can check the migration only after the copy",
+                 "%s: no replica at site '%s' yet; the disks would be copied first while the VM runs. "
+                 "Whether that site can run the VM is checked only after the copy",
                  l->name, l->site);
         return NOTHING_TO_ASK;
     }

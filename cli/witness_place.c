@@ -30,7 +30,7 @@ static int refuse(struct cli *c, const struct place *p, const char *node, const 
 {
     return cli_refuse(
         c, RC_REFUSED, "use a volume or a small LUN on storage that is not hosted by a cluster node",
-        "the witness must be stored outside the cluster nodes, but '%s' is not: on node %s, %s (A12)",
+        "the witness storage must be independent of the cluster nodes, but '%s' is not: on node %s, %s (A12)",
         p->where, node, why);
 }
 

@@ -112,7 +112,8 @@ static int wait_settled(struct cli *c, struct json_object **vm)
         return cli_refuse(
             c, RC_REFUSED,
             cli_format("start the VM, then repeat the backup: clusterctl vm start %s", c->arg[0]).text,
-            "cannot back up VM '%s': the VM has a saved state, and its disks alone are not consistent",
+            "cannot back up VM '%s': its memory is saved to a file, and its disks are not consistent without "
+            "that saved state",
             c->arg[0]);
     }
     return rc;

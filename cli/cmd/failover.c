@@ -100,7 +100,8 @@ static int confirm(struct failover *f, struct json_object *replica, struct json_
         cli_note(f->c, "%s", text);
         return 0;
     }
-    rc = cli_confirm(f->c, "%s%s", text, f->all ? " The same applies to all remaining VMs." : "");
+    rc =
+        cli_confirm(f->c, "%s%s", text, f->all ? " The same applies to all remaining VMs of that site." : "");
     f->vouched = rc == 0;
     return rc;
 }

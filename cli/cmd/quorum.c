@@ -28,7 +28,7 @@ static void print_members(struct json_object *list)
         table_cell(t, "%s", out_bool(o, "present") ? "yes" : "no");
         table_cell(t, "%s",
                    out_bool(o, "catching_up") ? "catching up"
-                   : out_bool(o, "cut_off")   ? "partitioned but alive (still writes to the witness)"
+                   : out_bool(o, "cut_off")   ? "unreachable, but still running (it writes to the witness)"
                                               : "");
     }
     table_print(t, 0);
@@ -54,8 +54,8 @@ static void print_quorum(struct json_object *q)
         printf("%s\nhint: %s\n", out_text(q, "advice"), out_text(q, "hint"));
     }
     if (!out_is_null(q, "stopped")) {
-        printf("%sthe journal of this node has stopped%s: %s\n", colour(COLOUR_RED), colour(COLOUR_NONE),
-               out_text(q, "stopped"));
+        printf("%sthis node can no longer update its journal (its copy of the cluster state)%s: %s\n",
+               colour(COLOUR_RED), colour(COLOUR_NONE), out_text(q, "stopped"));
     }
     printf("coordinator %s, term %" PRId64 "%s\n", out_text(q, "coordinator"), out_int(q, "term"),
            out_is_null(q, "witness") ? ", no witness" : "");
@@ -176,7 +176,7 @@ static void add_volume_signs(struct life *l, struct json_object *signs, bool nam
         if (named && !out_is_null(s, "node")) {
             (void)snprintf(words, sizeof words,
                            strcmp(out_text(s, "kind"), "stamp") == 0
-                               ? "%s is still updating its stamp file on volume '%s'"
+                               ? "%s is still updating its heartbeat file on volume '%s'"
                                : "%s holds a disk lock on volume '%s'",
                            out_text(s, "node"), out_text(s, "volume"));
             add_sign(l, out_text(s, "node"), words);
@@ -262,7 +262,7 @@ static void say_what(struct cli *c, struct json_object *q, struct json_object *n
 {
     cli_note(c,
              "this node has the journal up to entry %" PRId64 " of term %" PRId64
-             " (%s); any later changes that the evicted nodes committed are lost",
+             " (%s); cluster changes after that time, which only the evicted nodes stored, are lost",
              out_int(q, "index"), out_int(q, "term"), out_when(out_text(q, "time")));
     cli_note(c,
              "evicting %s. Keep these nodes powered off, or remove their journals, until they can rejoin "

@@ -141,13 +141,13 @@ static void print_figures(struct json_object *f)
         return;
     }
     printf("  newest point %s old\n", age(out_int(f, "point_ms")).text);
-    printf("  cycles       %lld done, %lld missed\n", (long long)out_int(f, "cycles_done"),
+    printf("  updates      %lld done, %lld missed\n", (long long)out_int(f, "cycles_done"),
            (long long)out_int(f, "cycles_missed"));
-    printf("  last cycle   %s in %s\n", out_bytes(out_int(f, "last_bytes")),
+    printf("  last update  %s in %s\n", out_bytes(out_int(f, "last_bytes")),
            duration_text(out_int(f, "last_ms")).text);
-    printf("  avg cycle    %s in %s\n", out_bytes(out_int(f, "mean_bytes")),
+    printf("  avg update   %s in %s\n", out_bytes(out_int(f, "mean_bytes")),
            duration_text(out_int(f, "mean_ms")).text);
-    printf("  pending      %s\n", out_bytes(out_int(f, "pending_bytes")));
+    printf("  not yet sent %s\n", out_bytes(out_int(f, "pending_bytes")));
 }
 
 static void print_show(struct json_object *o)
@@ -374,13 +374,12 @@ static bool is_paused(struct cli *c)
 
 static int run_sync(struct cli *c)
 {
-    return change(
-        c, "replica sync", client_args("vm", c->arg[0], NULL), "synchronize the replica",
-        is_paused(c)
-            ? cli_format("replication is paused; to start the next cycle: clusterctl replica resume %s",
-                         c->arg[0])
-                  .text
-            : "next replication cycle started");
+    return change(c, "replica sync", client_args("vm", c->arg[0], NULL), "synchronize the replica",
+                  is_paused(c) ? cli_format("replication is paused, so the replica is not updated; to resume "
+                                            "it: clusterctl replica resume %s",
+                                            c->arg[0])
+                                     .text
+                               : "replica update started");
 }
 
 static int run_pause(struct cli *c)

@@ -94,7 +94,8 @@ static int check_gone(struct cli *c)
                        "clusterctl vm remove %s",
                        c->arg[0])
                 .text,
-            "VM '%s' still exists in this cluster, so its replica cannot be received", c->arg[0]);
+            "VM '%s' still exists in this cluster, so this cluster cannot also receive a replica of it",
+            c->arg[0]);
     }
     return err.rc == RC_NOT_FOUND ? 0
                                   : cli_fail(c, &err, "cannot check whether the VM exists in this cluster");
@@ -114,7 +115,7 @@ static int run_receive(struct cli *c)
     if (replicas_call("receive", args, SEED_MS, &result, &err) != 0) {
         rc = cli_fail(c, &err, "cannot resume receiving the replica of VM '%s'", c->arg[0]);
     } else {
-        cli_note(c, "%s: receiving the replica again; the next cycle sends only the differences", c->arg[0]);
+        cli_note(c, "%s: receiving the replica again; the next update sends only the differences", c->arg[0]);
     }
     json_object_put(args);
     json_object_put(result);

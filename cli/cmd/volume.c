@@ -75,14 +75,15 @@ static void print_volume(struct json_object *v)
     }
     printf("  image locks  %s\n",
            out_length(out_get(v, "nodes")) < 2 ? "not tested: the volume is online on fewer than two nodes"
-           : out_bool(v, "locks_proven")
-               ? "verified between the nodes"
-               : "not verified: only fencing protects the disks, and a live migration arrives paused");
+           : out_bool(v, "locks_proven")       ? "verified between the nodes"
+                                               : "not verified: only fencing protects the disks, and live "
+                                           "migration downtime is slightly longer");
     if (!out_is_null(v, "disk_locks_proven") && out_length(out_get(v, "nodes")) >= 2) {
         printf("  disk locks   %s\n",
                out_bool(v, "disk_locks_proven")
-                   ? "verified: starting a VM a second time on another node is refused"
-                   : "not verified on any directory volume: virsh might be able to start a VM a second time");
+                   ? "verified: a VM that runs on one node cannot also be started on another node"
+                   : "not verified on any directory volume: virsh might be able to start a running VM again "
+                     "on another node");
     }
     print_copies(v);
     print_last(v);

@@ -32,7 +32,7 @@ void witness_print(struct json_object *w)
                        : is_in(w, "idle") ? "standby; it votes only when the number of voting nodes is even"
                        : is_in(w, "joining") ? "joining, no vote yet"
                        : is_in(w, "removing")
-                           ? "being removed, once the nodes that are present have quorum without its vote"
+                           ? "being removed; it keeps its vote until the online nodes have quorum without it"
                        : out_is_null(w, "problem") ? "not reachable from this node"
                                                    : "not usable by this node";
     enum colour c = is_in(w, "votes") || is_in(w, "idle") ? COLOUR_GREEN : COLOUR_YELLOW;
@@ -75,8 +75,9 @@ static int no_vote(struct cli *c, struct json_object *w, int rc)
                       "first: clusterctl quorum witness remove",
                       "the witness on %s was added, but has no vote yet: %s", place(w),
                       !out_is_null(w, "problem") ? out_text(w, "problem")
-                      : is_in(w, "missing")      ? "not reachable from this node"
-                                                 : "the nodes have not accepted it as a member yet");
+                      : is_in(w, "missing")
+                          ? "not reachable from this node"
+                          : "the nodes have not yet added the witness to the cluster's voting members");
 }
 
 static int wait_for_vote(struct cli *c)
@@ -132,8 +133,8 @@ static int wait_until_gone(struct cli *c)
 
         if (!over && waited >= max) {
             rc = cli_refuse(c, RC_TIMED_OUT, "see which nodes are absent: clusterctl quorum",
-                            "timed out: the witness keeps its vote until the nodes that are present have "
-                            "quorum without it");
+                            "timed out waiting for the removal: the witness keeps its vote until the online "
+                            "nodes have quorum without it");
             over = true;
         } else if (over && rc == 0 && !output_document(c, q, NULL)) {
             printf("witness removed\n");

@@ -336,8 +336,8 @@ static void diff_wanted(struct changes *d, const char *name, const char *now, co
 
         say(c, "%s -> %s", now, wanted);
         (void)snprintf(c->refusal, sizeof c->refusal,
-                       "the VM has a saved state; start the VM, or discard the saved state: clusterctl vm "
-                       "stop --force %s",
+                       "the VM is saved, not shut down; start the VM, or discard its saved state: clusterctl "
+                       "vm stop --force %s",
                        name);
     }
 }

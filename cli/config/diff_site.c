@@ -36,8 +36,8 @@ static void diff_way(struct changes *d, const char *name, struct json_object *no
                    value(wanted, member, "none"));
     if (out_is_null(wanted, member)) {
         (void)snprintf(c->refusal, sizeof c->refusal,
-                       "one direction of replication cannot be removed alone; remove the site (clusterctl "
-                       "site remove %s), then apply the file again",
+                       "the file removes only one direction of replication with this site, which is not "
+                       "supported; remove the site (clusterctl site remove %s), then apply the file again",
                        name);
     } else if (out_is_null(wanted, "authority")) {
         (void)snprintf(c->refusal, sizeof c->refusal,

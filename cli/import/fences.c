@@ -269,7 +269,8 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
         }
         if (out_length(own) > 0 && level == 0) {
             import_say(im, REMARK_DIFFERS, id, NULL,
-                       "the device is not used for %s, because it is in none of their fencing levels",
+                       "the device will not fence %s, because Pacemaker's fencing topology does not list it "
+                       "for those nodes",
                        out_join(own));
         } else if (out_length(own) > 0) {
             put_device(im, id, agent, level, own, pairs);
@@ -346,10 +347,10 @@ static void import_fence(struct import *im, struct json_object *r)
             "add a power fence device: clusterctl fence add NAME --agent AGENT --nodes NODE KEY=VALUE…", "%s",
             why);
     } else if (out_length(nodes) == 0) {
-        import_say(
-            im, REMARK_LEFT_OUT, id,
-            "add the device manually: clusterctl fence add NAME --agent AGENT --nodes NODE KEY=VALUE…",
-            "the device has no host list (Pacemaker queries the device for it), but clusterd needs one");
+        import_say(im, REMARK_LEFT_OUT, id,
+                   "add the device manually: clusterctl fence add NAME --agent AGENT --nodes NODE KEY=VALUE…",
+                   "the device has no list of the nodes that it can fence; Pacemaker queries the device for "
+                   "that list, but clusterd does not");
     } else if (is_baseboard(agent) && out_length(nodes) > 1 && map == NULL &&
                !import_true(from, "port_as_ip", false)) {
         import_say(

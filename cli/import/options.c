@@ -114,7 +114,8 @@ static void say_properties(struct import *im)
     }
     if (policy != NULL && strcmp(policy, "stop") != 0) {
         import_say(im, REMARK_DIFFERS, "no-quorum-policy", NULL,
-                   "a node without quorum stops its VMs; the policy in Pacemaker was '%s'", policy);
+                   "in clusterd, a node that loses quorum will stop its VMs; the policy in Pacemaker is '%s'",
+                   policy);
     }
     if (watchdog != NULL && strtol(watchdog, NULL, 10) != 0) {
         import_say(im, REMARK_LEFT_OUT, watchdog_key,
@@ -139,8 +140,8 @@ static void say_ambiguous_levels(struct import *im)
     if (out_length(nodes) > 0) {
         import_say(im, REMARK_TO_DO, "fencing-topology",
                    "check the fence devices of these nodes in the imported configuration",
-                   "several patterns or attributes match %s. Pacemaker uses the levels of any one of them; "
-                   "the import used the first",
+                   "fencing levels are defined for %s by several patterns or attributes; Pacemaker may use "
+                   "any of them, and only the first was imported",
                    out_join(nodes));
     }
 }

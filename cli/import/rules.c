@@ -102,11 +102,11 @@ static void add_locations(struct import *im, struct places *p)
             add_location(p, text_at(vms, k), l);
         }
         if (out_length(vms) > 0 && strncmp(out_text(l, "id"), "cli-", 4) == 0) {
-            import_say(
-                im, REMARK_DIFFERS, out_text(l, "id"),
-                "if the rule is not needed, remove it: clusterctl rule remove RULE",
-                "the constraint was left by a manual move, and was imported as a permanent rule for %s",
-                out_join(vms));
+            import_say(im, REMARK_DIFFERS, out_text(l, "id"),
+                       "if the rule is not needed, remove it: clusterctl rule remove RULE",
+                       "the constraint is left over from a manual move in Pacemaker, and was imported as a "
+                       "permanent placement rule for %s",
+                       out_join(vms));
         }
         json_object_put(vms);
     }
@@ -169,8 +169,8 @@ static void put_owners(struct import *im, const char *vm, struct json_object *sc
     }
     if (likes && has_ranks(possible, scores, best)) {
         import_say(im, REMARK_DIFFERS, vm, NULL,
-                   "only the nodes with the VM's highest score become preferred nodes; all other nodes rank "
-                   "equally");
+                   "location scores are simplified: the nodes with the highest score become the VM's "
+                   "preferred nodes, and all others rank equally");
     }
     json_object_put(preferred);
 }
@@ -202,7 +202,7 @@ static void put_all_owners(struct import *im)
             import_say(im, REMARK_DIFFERS, vm,
                        "allow it on some nodes (clusterctl rule add owners VM --possible NODE,…), then start "
                        "it: clusterctl vm start VM",
-                       "the VM's constraints allow no node, so it is imported as stopped");
+                       "the VM's location constraints exclude every node, so the VM is imported as stopped");
         }
     }
     json_object_put(p.scores);
@@ -274,7 +274,7 @@ static void put_apart(struct import *im, const char *id, struct json_object *set
     if (pairs == RULES_MAX) {
         import_say(im, REMARK_LEFT_OUT, id,
                    "add the rules that you need manually: clusterctl rule add apart VM VM…",
-                   "the constraint would need more than %u rules", RULES_MAX);
+                   "converting the constraint would create more than %u placement rules", RULES_MAX);
     }
 }
 

@@ -180,15 +180,15 @@ static void put_migration(struct import *im, const char *vm, struct json_object 
 {
     if (get_text(meta, "allow-migrate") == NULL) {
         import_say(im, REMARK_DIFFERS, vm, "to prevent migration: clusterctl vm set VM migration=none",
-                   "the VM will live migrate; Pacemaker stopped and restarted it instead, because "
-                   "allow-migrate was not set");
+                   "clusterd will live-migrate the VM; Pacemaker stops and restarts it instead, because "
+                   "allow-migrate is not set");
     } else if (!import_true(meta, "allow-migrate", false)) {
         put_text(settings, "migration", "none");
         import_say(
             im, REMARK_DIFFERS, vm,
             "allow migration (clusterctl vm set VM migration=auto), or drain nodes with --blocked shutdown",
-            "the VM cannot migrate while running (allow-migrate is false), so it stays on a node that is "
-            "drained");
+            "the VM may not migrate while running (allow-migrate is false), so draining its node will not "
+            "move it");
     }
 }
 
@@ -212,19 +212,28 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
     static const struct {
         const char *key, *text, *remedy;
     } known[] = {
-        {"migration_transport", "migrations use TLS with the hosts' certificates", NULL},
-        {"migration_network_suffix", "migrations use the cluster network",
+        {"migration_transport",
+         "clusterd ignores the configured transport, and will migrate the VM over TLS with the hosts' "
+         "certificates",
+         NULL},
+        {"migration_network_suffix",
+         "clusterd ignores the host name suffix, and will migrate the VM over the cluster network",
          "to use another network, set migration_uri in /etc/clusterd/clusterd.conf"},
         {"migration_speed", "the VM's migration bandwidth limit is not imported", NULL},
         {"migration_downtime", "the VM's migration downtime limit is not imported", NULL},
         {"migrate_options", "the VM's custom migration options are not imported", NULL},
-        {"snapshot", "a stop shuts the VM down, whereas Pacemaker saved its memory",
+        {"snapshot",
+         "clusterd will shut the guest down when it stops the VM; Pacemaker is configured to save the VM's "
+         "memory instead",
          "to save the VM instead: clusterctl vm stop --save VM"},
         {"monitor_scripts", "clusterd does not run monitor scripts for the guest",
          "let systemd inside the guest restart its services"},
-        {"shutdown_mode", "the guest is shut down through ACPI and its guest agent", NULL},
-        {"copyindirs", "no files are copied into the VM's disk before a start", NULL},
-        {"backingfile", "the VM's disk is not recreated at each start",
+        {"shutdown_mode",
+         "clusterd ignores the configured shutdown method, and will shut the guest down through ACPI and its "
+         "guest agent",
+         NULL},
+        {"copyindirs", "clusterd will not copy files into the VM's disk before it starts the VM", NULL},
+        {"backingfile", "clusterd will not recreate the VM's disk from its backing file at each start",
          "use a snapshot instead: virsh snapshot-create"},
     };
 
@@ -237,7 +246,8 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
     }
     if (import_true(parameters, "force_stop", false)) {
         import_say(im, REMARK_DIFFERS, vm, "to power the VM off immediately: clusterctl vm stop --force VM",
-                   "a stop first asks the guest to shut down, instead of powering it off (force_stop)");
+                   "clusterd will first ask the guest to shut down when it stops the VM; Pacemaker powers it "
+                   "off immediately (force_stop)");
     }
 }
 
@@ -395,8 +405,8 @@ static void put_priorities(struct import *im, const struct guest *all, unsigned 
         }
         if (word == NULL && steps > 3) {
             import_say(im, REMARK_DIFFERS, vm, NULL,
-                       "priorities are mapped to high, medium and low, so all values between the highest and "
-                       "the lowest become medium");
+                       "clusterd has only the priorities high, medium and low; all Pacemaker priorities "
+                       "between the highest and the lowest become medium");
         }
     }
     free(rank);

@@ -121,17 +121,18 @@ static void say_mount(struct import *im, struct json_object *r)
     char remedy[1024];
 
     type = type != NULL && type[0] != '\0' ? type : "auto";
-    (void)snprintf(
-        remedy, sizeof remedy,
-        "add this line to /etc/fstab on each host: %s %s %s "
-        "%s%s_netdev,x-systemd.before=clusterd-drain.service 0 0%s",
-        out_text(p, "device"), out_text(p, "directory"), type, options != NULL ? options : "",
-        options != NULL && options[0] != '\0' ? "," : "",
-        strcasecmp(type, "gfs2") == 0 || strcasecmp(type, "ocfs2") == 0
-            ? "; its lock manager must also start at boot, and VMs must be stopped while corosync restarts"
-            : "");
+    (void)snprintf(remedy, sizeof remedy,
+                   "add this line to /etc/fstab on each host: %s %s %s "
+                   "%s%s_netdev,x-systemd.before=clusterd-drain.service 0 0%s",
+                   out_text(p, "device"), out_text(p, "directory"), type, options != NULL ? options : "",
+                   options != NULL && options[0] != '\0' ? "," : "",
+                   strcasecmp(type, "gfs2") == 0 || strcasecmp(type, "ocfs2") == 0
+                       ? "; the file system's lock manager (DLM) must also start at boot, and VMs must be "
+                         "stopped while corosync restarts"
+                       : "");
     import_say(im, REMARK_TO_DO, get_text(r, "id"), remedy,
-               "'%s' holds VM disks and is mounted by Pacemaker, so each host must now mount it itself",
+               "Pacemaker mounts '%s', which holds VM disks; clusterd will not mount it, so each host must "
+               "mount it at boot",
                out_text(p, "directory"));
 }
 

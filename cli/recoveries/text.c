@@ -44,7 +44,8 @@ static void say_lost(FILE *f, struct json_object *v)
     } else if (strcmp(out_text(v, "how"), "ended") == 0) {
         fprintf(f, "VMs of %s were found down at %s", node, out_when(lost));
     } else if (!out_bool(v, "seen")) {
-        fprintf(f, "%s went down unnoticed, %s at %s", node, how_text(v), out_when(lost));
+        fprintf(f, "%s went down without being detected as lost; %s at %s", node, how_text(v),
+                out_when(lost));
     } else {
         fprintf(f, "%s lost at %s", node, out_when(lost));
         if (!out_is_null(v, "heard")) {

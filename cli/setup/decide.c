@@ -126,9 +126,11 @@ static void check_host(const struct inspection *in, unsigned i, unsigned here, s
         refuse(all, RC_REFUSED, way_out(own, i == here), "%s already belongs to cluster '%s'", host,
                out_text(conf, "cluster"));
     } else if (conf != NULL && i != here && conf_of(in, here) == NULL) {
-        refuse(
-            all, RC_REFUSED, "repeat this command on that host; the setup continues where it was interrupted",
-            "the setup of cluster '%s' was started on %s, which holds the cluster key", plan->cluster, host);
+        refuse(all, RC_REFUSED,
+               "repeat this command on that host; the setup continues where it was interrupted",
+               "an earlier setup of cluster '%s' was started on %s, and must be continued there because that "
+               "host has the corosync key",
+               plan->cluster, host);
     } else if (conf != NULL && i != here && !out_is_null(own, "key") && !is_same(own, mine, "key")) {
         refuse(all, RC_REFUSED,
                "omit that host, or first remove it from its current cluster: clusterctl node remove NODE",

@@ -75,11 +75,11 @@ static void judge_fence(struct findings *f, struct json_object *fence)
     if (strcmp(state, "done") == 0 && out_length(out_get(fence, "unverified")) > 0) {
         (void)snprintf(hint, sizeof hint, "when the node is up: clusterctl fence test %s", name);
         findings_add(f, FAILED, NULL, "fence device", hint,
-                     "'%s' responds, but is not used for fencing %s: it has not reported ON while the node "
-                     "was up (N5)",
+                     "'%s' responds, but is not used to fence %s, because it has never reported power ON "
+                     "while that node was online (N5)",
                      name, out_join(out_get(fence, "unverified")));
     } else if (strcmp(state, "done") == 0) {
-        findings_add(f, PASSED, NULL, "fence device", NULL, "'%s' reports the status of %s", name,
+        findings_add(f, PASSED, NULL, "fence device", NULL, "'%s' reports the power state of %s", name,
                      out_join(out_get(fence, "nodes")));
     } else if (test == NULL) {
         findings_add(f, WARNING, NULL, "fence device", hint, "'%s' could not be tested: %s", name,
@@ -178,7 +178,8 @@ static void judge_membership(const struct inspection *in, struct findings *f)
                 f, WARNING, in->host[i].host, "membership",
                 "start clusterd on this host (systemctl start clusterd), or run on a node of that cluster: "
                 "clusterctl validate",
-                "the host is configured as a node of cluster '%s', whose status is not available here",
+                "the host is configured as a node of cluster '%s', but that cluster's status cannot be read "
+                "from the host that runs this validation",
                 judge_text(corosync, "cluster"));
         }
     }

@@ -21,8 +21,9 @@ static bool refuses(struct json_object *facts, char *seen, size_t size)
 
 static bool guests_handled(struct json_object *facts, char *seen, size_t size)
 {
-    (void)snprintf(seen, size,
-                   "the service is enabled: at host shutdown it stops VMs that the cluster should migrate");
+    (void)snprintf(
+        seen, size,
+        "libvirt-guests.service is enabled: at host shutdown it stops VMs that the cluster should migrate");
     return is(out_get(out_get(facts, "units"), "libvirt-guests.service"), "enabled", "enabled");
 }
 
@@ -133,7 +134,7 @@ static const struct {
     {"libvirt-guests", WARNING, guests_handled,
      "disable the service, but without --now, which would stop the VMs: systemctl disable libvirt-guests "
      "(the cluster setup also does this)",
-     "the service is disabled"},
+     "libvirt-guests.service is disabled"},
     {"autostart", WARNING, autostart,
      "disable autostart for each VM that the cluster manages: virsh autostart --disable NAME",
      "libvirt starts no VM automatically"},
@@ -142,7 +143,7 @@ static const struct {
      "libvirt does not stop VMs at host shutdown, so the cluster can migrate them"},
     {"keepalive", WARNING, keepalive,
      "remove keepalive_interval from /etc/libvirt/qemu.conf, then restart libvirt",
-     "a migration is aborted if the target host fails"},
+     "libvirt's keepalive is enabled, so a migration is aborted if the target host fails"},
     {"ports of moves", WARNING, migration_ports,
      "open these ports in the firewalls manually, or remove migration_port_min and migration_port_max from "
      "/etc/libvirt/qemu.conf",

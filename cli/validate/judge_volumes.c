@@ -300,8 +300,8 @@ static void judge_bare(struct json_object *v, struct findings *f)
         findings_add(f, WARNING, NULL, judge_text(v, "name"),
                      "add a directory volume on NFS 4.1 or later, CephFS or GFS2: "
                      "clusterctl volume add NAME --source DIRECTORY",
-                     "no directory volume has verified locks between all nodes, so a VM that is started with "
-                     "virsh may open a disk that is in use on another node (C7)");
+                     "file locks are not verified between all nodes on any directory volume, so a VM that is "
+                     "started with virsh could open a disk that another node uses (C7)");
     } else if (online && served) {
         findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL, "all hosts can reach the storage server");
     } else if (online) {

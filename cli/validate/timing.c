@@ -34,7 +34,7 @@ static struct time_row *add(struct times *t, int64_t ms, const char *set, const 
     va_start(ap, name);
     (void)vsnprintf(r->name, sizeof r->name, name, ap);
     va_end(ap);
-    (void)snprintf(r->title, sizeof r->title, "%s", r->name);
+    memcpy(r->title, r->name, sizeof r->name);
     (void)snprintf(r->value, sizeof r->value, "%s", timing_span(ms).text);
     (void)snprintf(r->set, sizeof r->set, "%s", set);
     return r;
@@ -163,8 +163,8 @@ static void look_at_journal(const struct inspection *in, struct times *t)
     if (election > 0) {
         must(add(t, election, CLUSTERD, "election_ms"), election < commit,
              "remove election_ms and commit_ms from clusterd.conf",
-             "an unresponsive coordinator must be replaced sooner than a coordinator with a slow disk steps "
-             "down",
+             "the nodes must replace an unresponsive coordinator (election_ms) before a coordinator with a "
+             "slow disk would step down (commit_ms)",
              "less than commit_ms (%s)", timing_span(commit).text);
     }
 }
@@ -199,7 +199,8 @@ static void look_at_stops(const struct inspection *in, struct times *t)
                            ms * 100 / share);
             must(add(t, ms, "VM setting", "stop_timeout_ms of %.60s", json_object_iter_peek_name(&it)),
                  ms <= room, remedy,
-                 "otherwise the VM is killed before its shutdown timeout expires when its node loses quorum",
+                 "otherwise, if its node loses quorum, the VM is killed before it has had its full time to "
+                 "shut down",
                  "at most %s, %" PRId64 " %% of no_quorum_timeout_ms", timing_span(room).text, share);
         }
     }
@@ -257,13 +258,14 @@ static void look_at_watchdogs(const struct inspection *in, struct times *t)
                 least = option(in, "no_quorum_timeout_ms") + dog;
 
         if (takeover > 0) {
-            must(
-                titled(add(t, takeover, "computed", "takeover from %s without a fence", name),
-                       "self-fencing of %s", name),
-                takeover > least,
-                "restart clusterd on that node: its watchdog timeout differs from the value that it reported",
-                "by then the node must have stopped its VMs, or its watchdog must have reset it",
-                "more than %s (no_quorum_timeout_ms plus the watchdog timeout)", timing_span(least).text);
+            must(titled(add(t, takeover, "computed", "takeover from %s without a fence", name),
+                        "self-fencing of %s", name),
+                 takeover > least,
+                 "restart clusterd on that node: its watchdog timeout differs from the value that the node "
+                 "reported to the cluster",
+                 "the lost node's VMs restart elsewhere after this time, so by then the node must have "
+                 "stopped them or been reset by its watchdog",
+                 "more than %s (no_quorum_timeout_ms plus the watchdog timeout)", timing_span(least).text);
         }
     }
 }
@@ -328,8 +330,8 @@ static void look_at_leases(struct json_object *mounts, struct times *t)
             must(titled(add(t, lease, "the NFS server", "%s", name), "NFS %s", name), lease < LOCKS_MS,
                  "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of "
                  "/etc/nfs.conf, then restart the NFS service",
-                 "clusterd retries a VM start for only this long while a failed host still holds the disk "
-                 "locks",
+                 "the server keeps a failed host's disk locks until the lease expires, and clusterd must "
+                 "still be retrying the VM's start by then",
                  "less than %s", timing_span(LOCKS_MS).text);
         }
     }

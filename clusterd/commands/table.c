@@ -36,7 +36,9 @@ static const struct command validate[] = {
     {.name = "validate",
      .summary = "check hosts before setup, or check a running cluster",
      .details = "Tests each host, the connections between the hosts, and the cluster. Each problem is "
-                "reported with its fix. Running VMs are not affected.\n\n"
+                "reported with its fix. Running VMs are not affected. The network test takes at most 6 s. "
+                "Each host sends 45 pings to every address of the other hosts, five of them at full MTU. It "
+                "also probes UDP port 5405 (unless corosync is running) and TCP ports 16514 and 49215.\n\n"
                 "Without HOST, all nodes of this cluster are tested, or only this host if it is not in a "
                 "cluster. Hosts outside the cluster are accessed as root over SSH.\n\n"
                 "The exit status is 1 if a test fails. Warnings do not change it. docs/validate.md describes "
@@ -92,8 +94,9 @@ static const struct command cluster[] = {
                 "are online and none has belonged to a cluster before. This command creates it with only the "
                 "nodes that are online; corosync must have quorum. The other nodes get their votes when they "
                 "join with an empty journal.\n\n"
-                "Also use this command to start over after the journals of all nodes were set aside (see "
-                "clusterd(8)). Their contents are not restored. Asks for confirmation."},
+                "Also use this command to start over after all nodes have moved their journals to "
+                "/var/lib/clusterd/aside (see clusterd(8)). The old configuration is not restored. Asks for "
+                "confirmation."},
     {.name = NULL},
 };
 
@@ -114,16 +117,17 @@ static const struct command node[] = {
              {.option = "live", .help = "use live migration for all VMs"},
              {.option = "quick", .help = "use quick migration for all VMs"},
              {.option = "by", .value = "DURATION", .type = ARG_DURATION, .key = "by_ms",
-              .help = "finish within this time, such as 10m; as few VMs as possible use quick migration to "
-                      "meet the deadline"},
+              .help = "finish within this time, such as 10m; to meet the deadline, as few VMs as possible "
+                      "use quick migration or, with --blocked shutdown, are shut down"},
              {.option = "blocked", .value = "HOW", .type = ARG_WORD, .choices = "wait|quick|shutdown",
               .key = "blocked",
               .help = "what to do with a VM that cannot be migrated normally: leave it on the node (wait, "
                       "the default), use quick migration (quick), or shut it down and start it on another "
                       "node (shutdown)"},
              {.option = "until-boot",
-              .help = "resume the node automatically after its next boot, unless it was already drained; "
-                      "with --blocked shutdown, VMs that have not moved in time are shut down"},
+              .help = "for a host reboot: resume the node automatically after it boots, unless it was "
+                      "already drained; with --blocked shutdown, VMs that have not moved in time are shut "
+                      "down"},
              {.option = "dry-run", .help = "only show where each VM would go"},
              /* from --live, --quick and --until-boot: */
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
@@ -160,10 +164,10 @@ static const struct command node[] = {
      .summary = "remove a node from the cluster permanently",
      .details = "The node must be drained if it is online, or fenced if it is lost. The command is refused "
                 "while a VM may still be running on the node.\n\n"
-                "The node loses its vote, sets its journal aside and stops corosync. Fence devices that "
-                "serve no other node are removed too. The node is deleted from every corosync.conf once all "
-                "members are online, because differing node lists prevent a stable membership. Asks for "
-                "confirmation.",
+                "The node loses its vote, moves its journal to /var/lib/clusterd/aside and stops corosync. "
+                "Fence devices that serve no other node are removed too. The node is deleted from every "
+                "corosync.conf once all members are online, because differing node lists prevent a stable "
+                "membership. Asks for confirmation.",
      .arg = {{.word = "NODE", .type = ARG_ANY_NODE, .key = "node", .needed = ALWAYS}}},
     {.name = "node fence",
      .summary = "power off a node through its fence device",
@@ -172,13 +176,13 @@ static const struct command node[] = {
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
     {.name = "node confirm-down",
      .summary = "confirm manually that a lost node is powered off",
-     .details = "Use this for an unclean node that cannot be fenced. Check the machine first: if it is still "
-                "running, its VMs will run twice and can corrupt their disks. The command is refused while "
-                "the node is in the cluster membership, or while its fence device reports that it is on. "
-                "Asks for confirmation.",
+     .details = "Use this for a lost node that cannot be fenced. Check the machine first: if it is still "
+                "running, its VMs will run twice and can corrupt their disks. The command is always refused "
+                "while the node is in the corosync membership. Without --force, it is also refused while the "
+                "node writes to the witness, or a fence device reports that it is on. Asks for confirmation.",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
              {.option = "force", .key = "force",
-              .help = "confirm even if the fence device reports that the node is on"}}},
+              .help = "do not query the fence devices, and ignore the node's heartbeat on the witness"}}},
     {.name = NULL},
 };
 
@@ -284,7 +288,8 @@ static const struct command vm[] = {
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
               .help = "start on this node (default: chosen by the cluster)"},
              {.option = "use-spare", .key = "use_spare",
-              .help = "allow the use of reserved failover capacity (cluster option spare_nodes)"},
+              .help = "start the VM even if it needs memory that is reserved for failover (cluster option "
+                      "spare_nodes)"},
              {.option = "force", .key = "force",
               .help = "start even though the replica site may have taken over the VM; you confirm that the "
                       "VM is not running at that site"}}},
@@ -294,11 +299,11 @@ static const struct command vm[] = {
                 "stop_timeout_ms, the VM is powered off.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
              {.option = "all",
-              .help = "stop all VMs that are running or should be running; a busy VM is stopped when its "
-                      "operation has finished"},
+              .help = "stop all VMs that are running or should be running; a VM with an operation in "
+                      "progress is stopped after that operation"},
              {.option = "force", .key = "force",
-              .help = "power off immediately; also discards a saved state, and the data of a deleted image "
-                      "that is still in use; asks for confirmation"},
+              .help = "power off immediately; this also discards a saved state, and the data of any deleted "
+                      "disk image that the VM still has open; asks for confirmation"},
              {.option = "save", .key = "save",
               .help = "save the VM's memory to its shared volume; the next start resumes from this saved "
                       "state"}}},
@@ -343,9 +348,11 @@ static const struct command vm[] = {
              {.option = "live", .help = "use only live migration; fail if it is not possible"},
              {.option = "method", .value = "METHOD", .type = ARG_WORD, .key = "method",
               .choices = "auto|single|parallel|compressed|rdma",
-              .help = "how the memory is transferred (default: cluster option migration_method)"},
+              .help = "how a live migration transfers the VM's memory (default: cluster option "
+                      "migration_method)"},
              {.option = "quick",
-              .help = "use quick migration; for disks: pause the VM for the last part of the copy"},
+              .help = "use quick migration (save and restore); with --storage or --disk: pause the VM for "
+                      "the last part of the copy"},
              {.option = "keep", .key = "keep", .help = "keep the old files of moved disks"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
               .help = "bandwidth limit for memory or disks, such as 100M (MiB/s), 1G or 800Mbit/s"},
@@ -404,9 +411,11 @@ static const struct command vm[] = {
 static const struct command explain[] = {
     {.name = "explain vm", .look = true,
      .summary = "explain a VM's placement, which nodes can run it, and what it is waiting for",
+     .details = "Also names the nodes where the VM failed to start or arrive in the last ten minutes, with "
+                "the reason. The cluster may still try these nodes.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "explain node", .look = true,
-     .summary = "explain what a node is doing, what it is waiting for, and what it blocks",
+     .summary = "explain what a node is doing, what it is waiting for, and what is waiting for the node",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
     {.name = NULL},
 };
@@ -437,7 +446,7 @@ static const struct command volume[] = {
     {.name = "volume add",
      .summary = "add a shared volume",
      .details = "By default, PATH is a directory on a shared file system. Each node mounts it at "
-                "/var/lib/clusterd/volumes/NAME and writes a stamp file to it. The cluster then tests "
+                "/var/lib/clusterd/volumes/NAME and writes a heartbeat file to it. The cluster then tests "
                 "whether image locks work between the nodes. It never relies on the locks of a FUSE file "
                 "system such as GlusterFS, because the server can lose them silently.\n\n"
                 "Each node checks the volume about once a minute and remounts it if it has failed. If "
@@ -472,7 +481,7 @@ static const struct command volume[] = {
                 "confirmation.",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS},
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
-              .help = "the node that sees the correct storage, if the nodes disagree"}}},
+              .help = "if the nodes see different storage: the node whose storage is the correct one"}}},
     {.name = "volume set",
      .summary = "change a volume's settings",
      .details = "limit=100M limits the bandwidth of each storage migration to this volume. With limit=none, "
@@ -505,7 +514,8 @@ static const struct command fence[] = {
     {.name = "fence list", .look = true,
      .summary = "list the fence devices",
      .details = "Parameter values are masked with asterisks unless they are known not to be secret. "
-                "`clusterctl config export` shows all values.",
+                "`clusterctl config export` shows all values. In the source tree, clusterd/common/secret.c "
+                "lists the parameter names that are not masked.",
      .arg = {{.key = "secrets", .secret = true}}},
     {.name = "fence agents",
      .summary = "list the fence agents that are installed on this host",
@@ -730,7 +740,8 @@ static const struct command replica[] = {
               .help = "move a running VM with its memory instead of shutting it down; the VM is paused "
                       "during the transfer"},
              {.option = "dry-run",
-              .help = "with --live: only check whether this host can resume the VM from its memory"},
+              .help = "with --live: only check whether this host could resume the VM from its transferred "
+                      "memory"},
              {.option = "no-start", .help = "add the VM to this cluster, but do not start it"}}},
     {.name = "replica failback",
      .summary = "move VMs back to their original site after a failover",
@@ -755,7 +766,8 @@ static const struct command replica[] = {
               .help = "move a running VM with its memory instead of shutting it down; the VM is paused "
                       "during the transfer"},
              {.option = "dry-run",
-              .help = "with --live: only check whether this host can resume the VM from its memory"},
+              .help = "with --live: only check whether this host could resume the VM from its transferred "
+                      "memory"},
              {.option = "no-start", .help = "add the VM to this cluster, but do not start it"}}},
     {.name = "replica test",
      .summary = "start an isolated copy of a replica to test it",
@@ -798,36 +810,28 @@ static const struct command replica[] = {
                 "that `clusterctl replica show VM` prints at that site.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "force", .key = "force",
-              .help = "remove even though the replica site may have taken over the VM; you confirm that the "
-                      "VM is not running at that site"}}},
+              .help = "stop replicating even though the replica site may have taken over the VM; you confirm "
+                      "that the VM is not running at that site"}}},
     {.name = NULL},
 };
 
 static const struct command quorum_group[] = {
     {.name = "quorum force",
-     .summary = "force quorum after a majority of the nodes is permanently lost",
-     .details = "Run this on a surviving node. All absent nodes are evicted, and only the surviving voters "
-                "keep their votes. Changes that only the evicted nodes had committed are lost. The command "
-                "is recorded in the audit trail.\n\n"
-                "Power off all absent nodes first. Confirm each node by typing its name, or all of them with "
-                "--yes. The command then watches the shared volumes for 6 s. It is refused if an absent node "
-                "shows signs of life: its stamp file changes, or a VM image is locked.\n\n"
-                "Evicted nodes that have a fence device are also fenced; for the others, your confirmation "
-                "counts. No VM starts until every evicted node is confirmed off and the survivors have "
-                "reported their running VMs.\n\n"
-                "Do not start the evicted nodes where they cannot reach the survivors, unless you have "
-                "deleted their journals. Together they could form a separate quorum (split brain).\n\n"
-                "Before you start an evicted node again, copy /etc/corosync/corosync.conf to it from a "
-                "survivor. An outdated node list can prevent a stable membership. The node sets its journal "
-                "aside and copies the survivors' state. It has no vote until it has rebooted and is up to "
-                "date.\n\n"
-                "A node that is online with an empty journal, for example after a disk replacement, has lost "
-                "its vote. Power it off, evict it with the others, and start it again afterwards. See "
-                "docs/quorum.md.",
+     .summary = "force quorum when too few nodes remain",
+     .details = "Run this on a surviving node. All absent nodes are evicted and lose their votes. Changes "
+                "that only they had stored are lost. Follow the procedure in docs/troubleshooting.md.\n\n"
+                "Power off all absent nodes first. The command watches the shared storage for 6 s, and is "
+                "refused if an absent node shows signs of running. You then confirm that each node is off by "
+                "typing its name, or all of them with --yes.\n\n"
+                "The cluster then queries the evicted nodes' fence devices. If a node is reported as on, no "
+                "VM starts until it is fenced. If no device answers, your confirmation alone counts, and the "
+                "VMs start.\n\n"
+                "Do not boot the evicted nodes where they cannot reach the survivors, unless you have "
+                "deleted their journals. Together they could form a separate quorum (split brain).",
      .arg = {{.key = "nodes", .type = ARG_MEMBERS, .needed = IN_REQUEST},
              {.key = "alive", .type = ARG_MEMBERS},
              {.option = "force",
-              .help = "also evict nodes that show signs of life; no VM starts until they are fenced or "
+              .help = "also evict nodes that still seem to be running; no VM starts until they are fenced or "
                       "confirmed down"}}},
     {.name = "quorum witness",
      .summary = "show, add or remove the disk witness",
@@ -862,7 +866,8 @@ static const struct command arm[] = {
                 "or was confirmed off. A node that loses quorum still stops its VMs within "
                 "no_quorum_timeout_ms.",
      .arg = {{.option = "for", .value = "DURATION", .type = ARG_DURATION, .key = "for_ms",
-              .help = "resume automatically after this time: a number with s, m, h or d, at most 30d"}}},
+              .help = "resume high availability automatically after this time: a number with s, m, h or d, "
+                      "at most 30d"}}},
     {.name = "arm",
      .summary = "resume high availability",
      .details = "Nodes that were lost during the pause are now fenced, and failed VMs are recovered."},
@@ -893,7 +898,12 @@ static const struct command events[] = {
      .summary = "show the audit trail: commands, decisions, their reasons and results",
      .details = "Shows the latest 500 matching events, or with --recoveries at least the latest 10 "
                 "recoveries. With --since, all matches are shown. With --json, each event is one JSON object "
-                "per line.",
+                "per line.\n\n"
+                "With --recoveries, VM crashes and restarts after a loss of quorum are listed too. Each node "
+                "shows only what happened while it was up. PLACEMENT is the time from fencing until a node "
+                "was chosen, including any wait for capacity. QUEUED is the wait for other VMs to start "
+                "(starts_per_node), and START is the time to start QEMU. TOTAL runs from the loss of the "
+                "node until QEMU was running, and GUEST BOOT from then until the guest agent answered.",
      .arg = {{.option = "recoveries", .key = "recoveries",
               .help = "show recoveries instead: when each lost node was confirmed off, and how its VMs were "
                       "restarted"},
@@ -936,7 +946,8 @@ static const struct command option[] = {
                 "returns. no_quorum=reset needs a watchdog on every node; the command lists the nodes that "
                 "have none.",
      .arg = {{.word = "KEY=VALUE…", .type = ARG_OPTIONS, .many = true, .key = "set", .needed = ON_LINE},
-             {.option = "force", .key = "force", .help = "apply the change even if timeouts conflict"}}},
+             {.option = "force", .key = "force",
+              .help = "apply the change even if the new value conflicts with another timeout"}}},
     {.name = NULL},
 };
 
@@ -974,6 +985,8 @@ static const struct command config[] = {
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS}}},
     {.name = "config diff",
      .summary = "show what applying a configuration file would change",
+     .details = "Domain XML is compared after it has been adapted as in `clusterctl vm add`, so a file that "
+                "was just applied shows no differences.",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS}}},
     {.name = "config apply",

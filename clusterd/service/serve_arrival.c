@@ -92,7 +92,9 @@ int arriving_init(struct arriving *from, struct call *c, struct admission *in)
     from->arrival.host_cache = in->host_cache;
     if (getrandom(&from->arrival.chance, sizeof from->arrival.chance, 0) !=
         (ssize_t)sizeof from->arrival.chance) {
-        return err_set(c->err, RC_IO, "cannot get random numbers to name the VM's disks");
+        return err_set(
+            c->err, RC_IO,
+            "cannot generate unique file names for the VM's disks: the kernel returned no random numbers");
     }
     in->arrival = &from->arrival;
     return check_host(c, uri) != 0 ? c->err->rc : read_networks(from, c);

@@ -282,8 +282,8 @@ static void add_vms(struct families *f)
     unsigned vms[STATES] = {0};
 
     family(f, "clusterd_vm_up", "gauge",
-           "Whether a VM that should be running is running. Manually suspended VMs and VMs that should be "
-           "off have no sample.");
+           "1 if the VM is running, 0 if it should be running but is not. Manually suspended VMs and VMs "
+           "that should be off have no sample.");
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
         const char *state = vm_state_key(s, vm);

@@ -99,10 +99,10 @@ static int check_daemons(struct call *c)
 
         if (n == NULL && id != c->event.node &&
             (c->view.world.ring & ~c->view.world.members & NODE_BIT(id)) != 0) {
-            (void)err_set(
-                c->err, RC_REFUSED,
-                "corosync is still running on removed node %u, which cannot be updated with the new node",
-                id);
+            (void)err_set(c->err, RC_REFUSED,
+                          "corosync is still running on removed node %u, and the new node cannot be added to "
+                          "that host's corosync.conf",
+                          id);
             err_hint(c->err, "run on that host: systemctl disable --now corosync");
             return RC_REFUSED;
         }

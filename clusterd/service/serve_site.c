@@ -320,7 +320,8 @@ static int c_replica_report(struct call *c, struct json_object **result)
     if ((arg_get(c, "state") != NULL) + (arg_get(c, "taken_over") != NULL) + (arg_get(c, "proven") != NULL) !=
         1) {
         return err_set(c->err, RC_USAGE,
-                       "a report must have exactly one of 'state', 'taken_over' and 'proven'");
+                       "a replica status report must contain exactly one of the arguments 'state', "
+                       "'taken_over' and 'proven'");
     }
     if (arg_get(c, "proven") != NULL) {
         return fill_number(c, "proven");

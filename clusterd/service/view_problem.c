@@ -56,11 +56,10 @@ static void far_problem(const struct view *v, struct json_object *list)
     char names[400];
 
     if (far != 0) {
-        view_put_problem(
-            list, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
-            "to see the cause, run on each of those nodes: clusterctl status",
-            "the witness is unreachable from %s, which would lose quorum if the other nodes failed",
-            view_names_text(v, far, names, sizeof names));
+        view_put_problem(list, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
+                         "to see the cause, run on each of those nodes: clusterctl status",
+                         "%s cannot reach the witness, and so would lose quorum if the other nodes failed",
+                         view_names_text(v, far, names, sizeof names));
     }
 }
 
@@ -177,11 +176,11 @@ static void level_problem(const struct view *v, struct json_object *list)
         old |= n != NULL && n->feature_level < newest ? NODE_BIT(id) : 0;
     }
     if (newest > v->s->level && old != 0) {
-        view_put_problem(
-            list, PROBLEM_MIXED_VERSIONS, v->cluster,
-            "upgrade clusterd on those nodes; the feature level then rises automatically",
-            "the cluster uses feature level %u instead of %u, because an older clusterd version runs on %s",
-            v->s->level, newest, view_names_text(v, old, names, sizeof names));
+        view_put_problem(list, PROBLEM_MIXED_VERSIONS, v->cluster,
+                         "upgrade clusterd on those nodes; the feature level then rises automatically",
+                         "new features are not available yet: the cluster stays at feature level %u instead "
+                         "of %u, because an older clusterd version runs on %s",
+                         v->s->level, newest, view_names_text(v, old, names, sizeof names));
     }
 }
 
@@ -243,7 +242,7 @@ static void tied_hint(const struct view *v, const struct vm *vm, char hint[TEXT_
                     vm->name);
     } else {
         text_format(hint, TEXT_SIZE,
-                    "provide the same resource on every host, or move the file or directory to a cluster "
+                    "give every host the device or file that the VM uses, or move the file to a cluster "
                     "volume; to see what each node lacks: clusterctl explain vm %s",
                     vm->name);
     }

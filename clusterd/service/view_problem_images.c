@@ -96,8 +96,10 @@ static void overlay_problem(const struct view *v, const struct vm *vm, struct js
             return;
         }
         if (entry.kind == IMAGE_OVERLAY && clone == NULL) {
-            (void)snprintf(hint, sizeof hint,
-                           "the overlay blocks nothing; if you do not need its data: rm '%s'", entry.path);
+            (void)snprintf(
+                hint, sizeof hint,
+                "no VM in the cluster uses the overlay; if you do not need its data, delete it: rm '%s'",
+                entry.path);
             view_put_problem(
                 list, PROBLEM_OVERLAY_LEFT_OVER, vm->name, hint,
                 "overlay '%s' is no longer valid, because VM '%s' writes to its backing file (disk %s)",

@@ -51,7 +51,8 @@ static void unclean_problem(const struct view *v, const struct node *n, struct j
                        "it has no verified fence device, so an operator must confirm that it is powered off");
     } else if (node_is_cut_off(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait,
-                       "%.300s; only VMs stored entirely on the fenced disks restart on other nodes%s",
+                       "%.300s; only VMs whose disks are all on storage that the node was fenced from "
+                       "restart on other nodes%s",
                        n->error, n->ended ? "" : ", after the lost node has had time to stop them");
     } else if (v->s->disarm.index != 0 && !n->fence_wanted) {
         (void)snprintf(wait, sizeof wait, "it is not fenced while high availability is paused");
@@ -138,11 +139,12 @@ static void gone_down_problem(const struct view *v, const struct node *n, struct
 /* A16: it is back with the boot in which it was evicted. */
 static void evicted_problem(const struct node *n, struct json_object *list)
 {
-    view_put_problem(list, PROBLEM_NODE_EVICTED, n->name,
-                     "unless the node is being fenced, run on that host: systemctl reboot",
-                     "node '%s' was evicted by a forced quorum: it has no vote and gets no VMs until it has "
-                     "rebooted (A16)",
-                     n->name);
+    view_put_problem(
+        list, PROBLEM_NODE_EVICTED, n->name,
+        "reboot the host, unless the cluster is already fencing it; run on that host: systemctl reboot",
+        "node '%s' was evicted by a forced quorum: it has no vote and gets no VMs until it has "
+        "rebooted (A16)",
+        n->name);
 }
 
 /* VMs that are off count as well: the drain could not give them to another node. */
@@ -179,10 +181,10 @@ static void barred_problem(const struct node *n, const struct node *by, struct j
         (void)snprintf(hint, sizeof hint,
                        "wait for the fence agent to finish; to follow it: clusterctl events --follow");
     }
-    view_put_problem(
-        list, PROBLEM_NODE_JOINING, n->name, hint,
-        "node '%s' cannot finish joining yet, because a fence agent on node '%s'%s may still fence it",
-        n->name, by->name, lost ? ", which is lost," : "");
+    view_put_problem(list, PROBLEM_NODE_JOINING, n->name, hint,
+                     "node '%s' cannot finish joining yet, because an earlier attempt to fence it may still "
+                     "be running on node '%s'%s",
+                     n->name, by->name, lost ? ", which is lost" : "");
 }
 
 /* After a cold start it may be booting; who is there knows better. */
@@ -299,8 +301,8 @@ static void disk_problems(const struct view *v, struct json_object *list)
         view_put_problem(list, PROBLEM_NO_POWER_FENCE_DEVICE, open->name,
                          "add a power fence device at another level: clusterctl fence add NAME --agent AGENT "
                          "--nodes NODE --level LEVEL",
-                         "the fence devices of %s only block disk access and do not cover volume '%s'; its "
-                         "VMs stay down if such a node is lost",
+                         "the fence devices of %s only block disk access, and not to volume '%s'; if such a "
+                         "node is lost, its VMs on that volume are not restarted",
                          view_names_text(v, nodes, names, sizeof names), open->name);
     }
 }

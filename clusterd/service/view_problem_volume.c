@@ -47,8 +47,8 @@ static void exclusive_problem(const struct view *v, const struct volume *vol, st
     }
     if (__builtin_popcountll(vol->online) > 1) {
         view_put_problem(list, PROBLEM_VOLUME_MOUNTED_TWICE, vol->name,
-                         "stop the volume's VMs (clusterctl vm stop VM), unmount it on all nodes but one, "
-                         "and check the file system",
+                         "stop the volume's VMs immediately (clusterctl vm stop VM); then unmount it on "
+                         "every node and check the file system, as described in docs/troubleshooting.md",
                          "exclusive volume '%s' is mounted on more than one node: %s", vol->name,
                          view_names_text(v, vol->online, names, sizeof names));
     } else if (vol->online == 0 && held != 0) {
@@ -156,7 +156,7 @@ static void identity_problems(const struct view *v, const struct volume *vol, st
         if (on != 0 && view_is_on_volume(v->s, vm, vol)) {
             view_put_problem(list, PROBLEM_VM_ON_WRONG_STORAGE, vm->name,
                              "fix the mount on that node before you stop or migrate the VM: its latest "
-                             "writes may be on either storage",
+                             "writes may be on the expected storage or on the wrong one",
                              "VM '%s' is running on %s, where volume '%s' points to different storage than "
                              "the cluster expects",
                              vm->name, view_names_text(v, on, names, sizeof names), vol->name);
@@ -165,8 +165,8 @@ static void identity_problems(const struct view *v, const struct volume *vol, st
     if (vol->id.unknown != 0) {
         view_put_problem(list, PROBLEM_VOLUME_UNVERIFIED, vol->name,
                          "check the connection to the storage; the check is repeated every 5 s",
-                         "the identity of volume '%s' cannot be verified on %s, so its VMs cannot start or "
-                         "migrate there for now: %s",
+                         "cannot check whether volume '%s' is the expected storage on %s, so its VMs cannot "
+                         "start or migrate there for now: %s",
                          vol->name, view_names_text(v, vol->id.unknown, names, sizeof names), vol->id.error);
     }
 }

@@ -149,8 +149,8 @@ static void put_next_loss(struct json_object *o, const struct view *v, const str
         (void)snprintf(text, sizeof text, "only %s has a vote: the cluster stops if it fails", names);
     } else if (v->quorate && spare == 0 && view_half_goes_on(v)) {
         (void)snprintf(text, sizeof text,
-                       "the cluster survives the loss of any one of %s: once that node is powered off, "
-                       "corosync-qnetd gives the others quorum",
+                       "the cluster survives the loss of any one of %s: corosync-qnetd gives the remaining "
+                       "nodes quorum once the lost node is powered off",
                        names);
     } else if (v->quorate && spare == 0) {
         (void)snprintf(text, sizeof text, "the cluster loses quorum if any one of %s is lost", names);
@@ -164,7 +164,7 @@ static void put_next_loss(struct json_object *o, const struct view *v, const str
         size_t at = strlen(text);
 
         (void)snprintf(text + at, sizeof text - at,
-                       ", unless that leaves only %s, which cannot reach the witness",
+                       ", unless the only survivors (%s) cannot reach the witness",
                        view_names_text(v, far, there, sizeof there));
     }
     view_put_text(o, "next_loss", text);

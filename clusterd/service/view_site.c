@@ -114,7 +114,7 @@ static void replica_problem(const struct vm *vm, struct json_object *list)
 
     (void)snprintf(hint, sizeof hint, "clusterctl replica show %s", vm->name);
     view_put_problem(list, unproven ? PROBLEM_REPLICA_TEST_FAILED : PROBLEM_REPLICA_BEHIND, vm->name, hint,
-                     unproven ? "the test start of the replica of VM '%s' failed at site '%s': %s"
+                     unproven ? "the replica of VM '%s' failed its boot test at site '%s': %s"
                               : "the replica of VM '%s' at site '%s' is not up to date: %s",
                      vm->name, r->site, r->text);
 }
@@ -128,7 +128,7 @@ static void site_problems(const struct view *v, struct json_object *list)
             view_put_problem(
                 list, PROBLEM_REPLICA_TEST_FAILED, site->name,
                 "to list the replicas: clusterctl replica list; to repeat a test: clusterctl replica test VM",
-                "%u replica%s from site '%s' failed the test start: %s", site->unproven,
+                "%u replica%s from site '%s' failed the boot test: %s", site->unproven,
                 site->unproven == 1 ? "" : "s", site->name, site->unproven_text);
         }
     }
