@@ -246,7 +246,7 @@ static void set_aside(struct node *n, const char *why)
     sim.stats.set_aside++;
     trace("node %u: set aside: %s", n->id, why);
     if (!n->aside_expected && !n->fsync_pending && !n->left_behind &&
-        (strstr(why, "newer journal") == NULL || !is_removed(n))) {
+        (strstr(why, "removed from the cluster") == NULL || !is_removed(n))) {
         fail("node %u sets a healthy journal aside: %s", n->id, why);
     }
     n->aside_expected = n->fsync_pending = n->left_behind = false;

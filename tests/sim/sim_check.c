@@ -210,7 +210,7 @@ static void check_paused(const struct state *st, uint64_t before)
         const struct vm *vm = state_vm(st, st->op[i].subject);
 
         if (st->op[i].recovery && st->op[i].kind == OP_START && st->op[i].id > st->disarm.index &&
-            st->op[i].id > before && vm->saved.tag == 0 && strncmp(st->op[i].why, "W5: ", 4) != 0) {
+            st->op[i].id > before && vm->saved.tag == 0 && strstr(st->op[i].why, "(W5)") == NULL) {
             fail("N4: %s is recovered while high availability is paused", st->op[i].subject);
         }
     }
@@ -424,7 +424,7 @@ static void check_core(const struct host *h)
 {
     const char *wrong = h->sh->driver.broken ? core_check(h->sh->replica.st) : NULL;
 
-    if (h->sh->driver.broken && (!anything_lied() || (wrong != NULL && strncmp(wrong, "S1", 2) != 0))) {
+    if (h->sh->driver.broken && (!anything_lied() || (wrong != NULL && strstr(wrong, "(S1)") == NULL))) {
         fail("core_check: %s: %s", h->name, wrong ? wrong : "it was broken before");
     }
 }

@@ -12,7 +12,7 @@
 #include "sim.h"
 
 static const struct cover_rule {
-    const char *key; /* a last * stands for anything */
+    const char *key; /* a * stands for anything; | separates alternatives */
     bool rare;       /* 1,000 seeds need not reach it */
 } rules[] = {
 /* Rare: a blackout soon after its clusterd was stopped in order, and it stays off (startup-stopped-before).
@@ -66,18 +66,41 @@ void __wrap_op_become(struct apply *a, struct op *o, enum op_state st)
 
 /* ---- the audit trail ---- */
 
-/* Appends text without what differs from case to case: names in quotes become _, numbers #. */
+/* The length of the number at p, with its decimals and its unit: both depend on the value. */
+static size_t quantity_length(const char *p)
+{
+    static const char *const units[] = {" B",  " KiB", " MiB", " GiB", " TiB",
+                                        " ms", " s",   " min", " h",   " d"};
+    size_t n = 0;
+
+    while (isdigit((unsigned char)p[n]) || (p[n] == '.' && isdigit((unsigned char)p[n + 1]))) {
+        n++;
+    }
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+        size_t len = strlen(units[i]);
+
+        if (strncmp(p + n, units[i], len) == 0 && !isalpha((unsigned char)p[n + len])) {
+            return n + len;
+        }
+    }
+    return n;
+}
+
+/* Appends text without what differs from case to case: names in quotes become _, quantities #. */
 static void plain(char *out, size_t size, const char *text, const char *end)
 {
     size_t n = strlen(out);
 
     for (const char *p = text; *p != '\0' && p != end && n + 1 < size; p++) {
-        if (*p == '\'' && strchr(p + 1, '\'') != NULL) {
+        bool in_word = p != text && isalpha((unsigned char)p[-1]); /* "the VM's" opens no quote */
+
+        if (*p == '\'' && !in_word && strchr(p + 1, '\'') != NULL) {
             p = strchr(p + 1, '\'');
             out[n++] = '_';
         } else if (!isdigit((unsigned char)*p)) {
             out[n++] = *p;
-        } else if (n == 0 || out[n - 1] != '#') {
+        } else {
+            p += quantity_length(p) - 1;
             out[n++] = '#';
         }
     }
@@ -100,15 +123,38 @@ static void note_other(struct cover *c, const char *key)
     c->seeds[i]++;
 }
 
+/* Whether the key fits the pattern up to its first |. */
+static bool fits_alternative(const char *pattern, const char *key)
+{
+    for (; *pattern != '\0' && *pattern != '|' && *pattern != '*'; pattern++, key++) {
+        if (*pattern != *key) {
+            return false;
+        }
+    }
+    if (*pattern != '*') {
+        return *key == '\0';
+    }
+    while (!fits_alternative(pattern + 1, key)) {
+        if (*key++ == '\0') {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool fits(const char *pattern, const char *key)
+{
+    const char *bar = strchr(pattern, '|');
+
+    return fits_alternative(pattern, key) || (bar != NULL && fits(bar + 1, key));
+}
+
 static void note(const char *key)
 {
     struct cover *c = &sim.cover;
 
     for (size_t i = 0; i < RULES; i++) {
-        size_t len = strlen(rules[i].key);
-
-        if (rules[i].key[len - 1] == '*' ? strncmp(key, rules[i].key, len - 1) == 0
-                                         : strcmp(key, rules[i].key) == 0) {
+        if (fits(rules[i].key, key)) {
             c->reached[i]++;
             return;
         }

@@ -116,7 +116,10 @@ bool dog_took_again(const struct host *h, const struct node *n)
 
 bool dog_took(struct host *h, const struct node *n)
 {
-    if (strncmp(n->error, "its watchdog", 12) != 0) {
+    static const char current[] = "the node was reset by its watchdog", released[] = "its watchdog";
+
+    if (strncmp(n->error, current, strlen(current)) != 0 &&
+        strncmp(n->error, released, strlen(released)) != 0) {
         return false;
     }
     sim.stats.dog_takeovers++;

@@ -183,7 +183,7 @@ struct stats {
 /* Which rows of the transition tables were reached; those that sim_rules.inc does not know by name. */
 #define COVER_RULES  800
 #define COVER_OTHERS 400
-#define COVER_KEY    200
+#define COVER_KEY    512
 struct cover {
     uint64_t reached[COVER_RULES];
     unsigned others, seeds[COVER_OTHERS]; /* seeds: in how many */
