@@ -56,8 +56,7 @@ static unsigned list_tls(const char *addresses, struct route *routes, unsigned m
 static const char *plain(const char *why)
 {
     return strstr(why, "verify peer's certificate") != NULL || strstr(why, "TLS confirmation") != NULL
-               ? "the certificate of one of the two hosts is expired, revoked or from another cluster; to "
-                 "see which, run: clusterctl validate"
+               ? "one of the two hosts has an expired, revoked or foreign certificate (clusterctl validate)"
                : why;
 }
 
@@ -112,8 +111,7 @@ int reach(enum channel channel, const char *addresses, const char *uri, long ms,
         len = len < sizeof why ? len : sizeof why - 1;
     }
     if (channel == CHANNEL_TLS) {
-        (void)err_set(err, RC_UNREACHABLE,
-                      "cannot reach libvirt over TLS (required by migration_transport=tls) at %.440s", why);
+        (void)err_set(err, RC_UNREACHABLE, "cannot reach libvirt (migration_transport=tls) at %.440s", why);
         err_hint(err,
                  "check the certificates (clusterctl validate), or allow other transports: " CHANNEL_ANY);
     } else {
