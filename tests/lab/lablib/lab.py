@@ -45,7 +45,7 @@ nodelist {{
 """
 
 FAST = """  transport: knet
-  token: 300
+  token: TOKEN_MS
   interface {
     linknumber: 0
     knet_ping_interval: 200
@@ -137,7 +137,8 @@ class Lab:
         return "\n".join(lines) + "\n"
 
     def corosync_conf(self):
-        transport = FAST if len(self.hosts) < LARGE_FROM else LARGE
+        fast = FAST.replace("TOKEN_MS", os.environ.get("LAB_TOKEN_MS", "300"))
+        transport = fast if len(self.hosts) < LARGE_FROM else LARGE
         return COROSYNC_CONF.format(name=self.name, transport=transport,
                                     device=qnetd.DEVICE if self.arbiter else "", nodes="".join(
             NODE.format(number=host.number, address=net.host_address(host.number))
