@@ -267,8 +267,7 @@ static int parse_lines(const char *text, size_t len, struct state *s, struct err
         len -= n + 1;
     }
     if (!*s->uuid || !*s->tag || !s->bytes || s->n_names % 2 != 0) {
-        return err_set(e, RC_CORRUPT,
-                       "the VM's UUID, the save ID ('tag') or the size of the saved memory is missing");
+        return err_set(e, RC_CORRUPT, "a required field is missing (VM UUID, save ID or memory size)");
     }
     return RC_OK;
 }

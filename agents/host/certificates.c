@@ -337,8 +337,8 @@ static void judge_authority(char *out, size_t size)
     }
     if (out[0] == '\0' && stat(PKI_DIR "/" PKI_OTHER_CA, &st) == 0 && time(NULL) - st.st_mtime > HOUR) {
         (void)snprintf(out, size,
-                       "two certificate authorities are trusted because a CA change is unfinished; complete "
-                       "it: clusterctl cluster setup NAME HOST...");
+                       "the replacement of the cluster's certificate authority (CA) is unfinished, so both "
+                       "CAs are still trusted; complete it: clusterctl cluster setup NAME HOST...");
     }
 }
 
@@ -418,9 +418,11 @@ static int put_host(const struct pki_pair *ca, struct json_object *host, struct 
     CLEANUP(pki_fini) struct pki_pair own = {NULL, NULL};
     int rc;
 
-    if (name == NULL || n > NAMES_MAX) {
-        return err_set(err, RC_BAD_INPUT,
-                       "cannot issue a certificate: a host has no name, or more than %d addresses",
+    if (name == NULL) {
+        return err_set(err, RC_BAD_INPUT, "cannot issue a certificate for a host that has no name");
+    }
+    if (n > NAMES_MAX) {
+        return err_set(err, RC_BAD_INPUT, "cannot issue a certificate for a host with more than %d addresses",
                        NAMES_MAX);
     }
     for (size_t i = 0; i < n; i++) {
@@ -489,12 +491,12 @@ static int put_secret(struct json_object *result, struct err *err)
     const char *text;
 
     if (gnutls_rnd(GNUTLS_RND_KEY, made, sizeof made) != 0) {
-        return err_set(err, RC_FAILED, "cannot generate a secret");
+        return err_set(err, RC_FAILED, "cannot generate the secret for pairing two sites");
     }
     put_hex(result, "secret", made, sizeof made);
     text = get_text(result, "secret");
     if (gnutls_hash_fast(GNUTLS_DIG_SHA256, text, 2 * sizeof made, hash) != 0) {
-        return err_set(err, RC_FAILED, "cannot generate a secret");
+        return err_set(err, RC_FAILED, "cannot generate the secret for pairing two sites");
     }
     put_hex(result, "hash", hash, sizeof hash);
     return RC_OK;

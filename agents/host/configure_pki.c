@@ -298,7 +298,8 @@ static int fill(const struct place *p, const struct pki_pair *ca, const struct p
 {
     bool qemu = p->part == PKI_QEMU, key = p->kind == KEY;
     char *text = p->kind == CA ? trusted(ca->cert, p->part) : pki_part(key ? host->key : host->cert, p->part);
-    int rc = text == NULL ? err_set(err, RC_BAD_INPUT, "the certificate bundle has no entry for %s",
+    int rc = text == NULL ? err_set(err, RC_BAD_INPUT,
+                                    "the certificate or key for %s is missing from the setup request",
                                     qemu ? "QEMU" : "libvirt")
                           : put(p->folder, p->file, text,
                                 !key   ? 0644
@@ -459,11 +460,11 @@ static int pki_install(const struct pki_pair *ca, const struct pki_pair *offered
     int rc;
 
     if (find_foreign(path, sizeof path)) {
-        configure_note(
-            result,
-            "'%s' was not created by clusterd, so libvirt's existing certificates were kept; for migration, "
-            "give root passwordless SSH access to the other hosts, or set migration_uri (see clusterd(8))",
-            path);
+        configure_note(result,
+                       "the cluster's certificates were not installed for libvirt, because '%s' already "
+                       "exists and is not from clusterd; for migration, give root passwordless SSH access to "
+                       "the other hosts, or set migration_uri (see clusterd(8))",
+                       path);
         return RC_OK;
     }
     read_own(&own);

@@ -246,7 +246,9 @@ static int open_original(struct copy_file *f, struct err *e)
     f->folder = S_ISDIR(f->st.st_mode) && firmware_folder_is(f->from);
     return f->folder || S_ISREG(f->st.st_mode)
                ? RC_OK
-               : err_set(e, RC_REFUSED, "'%s' is neither a regular file nor the VM's firmware directory",
+               : err_set(e, RC_REFUSED,
+                         "cannot copy '%s': it is neither a regular file nor the directory with the VM's "
+                         "UEFI variables and TPM state",
                          f->from);
 }
 
@@ -263,7 +265,8 @@ static int check_place(const struct copy_file *f, struct err *e)
         return err_set(e, RC_REFUSED, "'%s' is not on a cluster volume", f->to);
     }
     if (!volume_is_mounted(volume)) {
-        return err_set(e, RC_NOT_FOUND, "the volume for '%s' is not mounted on this host", f->to);
+        return err_set(e, RC_NOT_FOUND, "the volume that should hold '%s' is not mounted on this host",
+                       f->to);
     }
     return f->folder || (access(f->to, F_OK) < 0 && errno == ENOENT)
                ? RC_OK
@@ -732,7 +735,7 @@ const struct action_row action_make_disks = {
     .description =
         "creates an inactive logical volume for each disk that `paths` moves to an LVM volume group.",
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK | NEEDS_LIVE_XML,
-    .failure = "cannot create logical volumes for its disks",
+    .failure = "cannot create logical volumes for the VM's disks",
     .unmet = unmet_make_disks,
     .run = make_disks,
 };

@@ -57,12 +57,12 @@ static void keep_file(const char *path)
 
     for (size_t i = 0; i < n_waste; i++) {
         if (lvm_volume_is(path) && strcmp(waste[i].path, path) == 0) {
-            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to it");
+            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to this logical volume");
         }
     }
     for (size_t i = 0; *path == '/' && stat(path, &st) == 0 && i < n_waste; i++) {
         if (waste[i].there && waste[i].st.st_dev == st.st_dev && waste[i].st.st_ino == st.st_ino) {
-            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to it as '%s'", path);
+            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to the file as '%s'", path);
         }
     }
 }
@@ -156,7 +156,7 @@ static void check(struct waste *w)
         w->there = true;
     } else {
         keep(w, RC_REFUSED, "%s",
-             S_ISLNK(w->st.st_mode) ? "it is a symbolic link, and its target may be in use elsewhere"
+             S_ISLNK(w->st.st_mode) ? "the file is a symbolic link, and its target may be in use elsewhere"
                                     : "not a regular file");
     }
 }
@@ -170,9 +170,10 @@ static void keep_backing_files(void)
 
     for (size_t i = 0; i < n_waste; i++) {
         if (waste[i].there && S_ISREG(waste[i].st.st_mode) && bases[i].above[0] != '\0') {
-            keep(&waste[i], RC_REFUSED, "it is the backing file of '%s'", bases[i].above);
+            keep(&waste[i], RC_REFUSED, "image '%s' uses the file as its backing file", bases[i].above);
         } else if (waste[i].there && S_ISREG(waste[i].st.st_mode) && rc != RC_OK) {
-            keep(&waste[i], RC_IO, "cannot check whether it is the backing file of another image: %s", e.msg);
+            keep(&waste[i], RC_IO, "cannot check whether another image uses the file as its backing file: %s",
+                 e.msg);
         }
     }
     while (more) {
@@ -181,8 +182,8 @@ static void keep_backing_files(void)
             size_t on = bases[i].on;
 
             if (waste[i].why.rc == RC_OK && on > 0 && waste[on - 1].why.rc != RC_OK) {
-                keep(&waste[i], waste[on - 1].why.rc, "it is the backing file of '%s', which was not deleted",
-                     waste[on - 1].path);
+                keep(&waste[i], waste[on - 1].why.rc,
+                     "image '%s' was not deleted and uses the file as its backing file", waste[on - 1].path);
                 more = true;
             }
         }

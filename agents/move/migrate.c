@@ -811,10 +811,11 @@ static int migrate_from(struct action *a)
 
     ocf_say("state: %s", virt_state_word(state));
     if (state != wanted) {
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s' has not arrived from %s (state on this host: %s); check whether it still "
-                        "runs on the source node, and stop any copy on this host with force=1",
-                        vm.name, ocf_meta("migrate_source"), virt_state_word(state));
+        return ocf_fail(
+            OCF_ERR_GENERIC,
+            "VM '%s' has not arrived from %s (state on this host: %s); check whether it still runs on the "
+            "source node, and remove any copy on this host (stop action with force=1)",
+            vm.name, ocf_meta("migrate_source"), virt_state_word(state));
     }
     say_figures(dom);
     return state == VIRT_RUNNING ? vm_check_exclusive(dom) : OCF_SUCCESS;

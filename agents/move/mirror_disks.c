@@ -123,7 +123,7 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
             m->folder = to;
         } else if (!find_disk(m, from, to, &disk)) {
             rc = all ? err_set(e, RC_NOT_FOUND,
-                               "the running VM no longer uses image '%s', which was to be moved", from)
+                               "cannot move image '%s', because the running VM no longer uses it", from)
                      : RC_OK;
         } else if (image_is_medium(&m->live.disks[disk])) {
             ocf_say("stays: %s",

@@ -220,7 +220,7 @@ static ssize_t take(uint64_t upto, struct err *e)
         if (n < 0 || ocf_now_ms() > until) {
             return err_set(e, RC_IO, "cannot read the saved memory: %s",
                            n < 0 ? strerror(errno)
-                                 : "the file is shorter on this node than on the source node");
+                                 : "this node sees less data in the file than the source node wrote");
         }
         ocf_sleep_ms(LOOK_MS);
     }
@@ -268,8 +268,7 @@ static int finish(const struct growing *g, ssize_t last, struct state *st, struc
 
     if (rc == RC_OK && (strcmp(st->tag, g->tag) != 0 || strcmp(st->uuid, vm.uuid) != 0 ||
                         st->bytes != g->bytes || !hash_eq(st->checksum, g->sum) || last == 0)) {
-        rc = err_set(e, RC_CORRUPT, "metadata file '%s' does not match the saved memory that was read",
-                     f.meta);
+        rc = err_set(e, RC_CORRUPT, "the VM's saved memory does not match its metadata file '%s'", f.meta);
     }
     rc = rc == RC_OK ? state_check_disks(st, e) : rc;
     rc = rc == RC_OK ? feed(r.chunk, (size_t)last, e) : rc;
@@ -300,10 +299,10 @@ static int receive(struct state *st, struct err *e)
         if (known == RC_OK && strcmp(g.tag, f.tag) == 0) {
             heard = g.beat != beat ? ocf_now_ms() : heard;
             beat = g.beat;
-            rc = g.is == GROWING_GIVEN_UP
-                     ? err_set(e, RC_REFUSED,
-                               "the source node gave up saving the VM's memory while the guest keeps running")
-                     : follow(&g, &last, e);
+            rc = g.is == GROWING_GIVEN_UP ? err_set(e, RC_REFUSED,
+                                                    "the source node aborted its attempt to save the VM's "
+                                                    "memory without pausing the VM")
+                                          : follow(&g, &last, e);
             if (rc == RC_OK && g.is == GROWING_WHOLE) {
                 return finish(&g, last, st, e);
             }
@@ -437,8 +436,8 @@ static int check_owner(const struct state *st, struct err *e)
     }
     if (strcmp(st->tag, f.tag) != 0) {
         return err_set(e, RC_REFUSED,
-                       "the file is from a different save of this VM (save ID '%s', expected '%s')", st->tag,
-                       f.tag);
+                       "the saved state is from a different save of this VM (save ID '%s', expected '%s')",
+                       st->tag, f.tag);
     }
     return RC_OK;
 }
@@ -454,7 +453,8 @@ static int check(const struct state *st, struct err *e)
         rc = state_checksum(f.file, &bytes, &sum, e);
     }
     if (rc == RC_OK && (bytes != st->bytes || !hash_eq(sum, st->checksum))) {
-        rc = err_set(e, RC_CORRUPT, "the file is damaged: its %s has changed since the save",
+        rc = err_set(e, RC_CORRUPT,
+                     "the saved state is damaged: the file's %s has changed since the VM was saved",
                      bytes != st->bytes ? "size" : "checksum");
     }
     return rc == RC_OK && bounded_cancelled()

@@ -56,7 +56,8 @@ static unsigned list_tls(const char *addresses, struct route *routes, unsigned m
 static const char *plain(const char *why)
 {
     return strstr(why, "verify peer's certificate") != NULL || strstr(why, "TLS confirmation") != NULL
-               ? "one of the two hosts has an expired, revoked or foreign certificate (clusterctl validate)"
+               ? "the TLS certificate of the source or target host is expired, revoked or not from this "
+                 "cluster; to check, run: clusterctl validate"
                : why;
 }
 
@@ -139,8 +140,8 @@ static int print_route(struct action *a)
 const struct action_row action_reach = {
     .name = "reach",
     .timeout_s = 30,
-    .description = "prints the URI at which this host can reach another host's libvirt, trying "
-                   "node_addresses first and then hypervisor.",
+    .description = "prints the URI at which this host can reach another host's libvirt. Tries the addresses "
+                   "in parameter 'node_addresses' first, then the URI in parameter 'hypervisor'.",
     .run = print_route,
 };
 

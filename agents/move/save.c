@@ -255,8 +255,8 @@ static int fail_ended(const struct err *e, const char *file)
     tell_target(false);
     if (virDomainRestoreFlags(s.conn, file, NULL, VIR_DOMAIN_SAVE_PAUSED) < 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "cannot save VM '%s': %s; restoring the VM also failed: %s; its memory is in '%s' "
-                        "and may be damaged; inspect that file, or cold boot the VM",
+                        "cannot save VM '%s': %s; restoring the VM also failed: %s; the VM's saved memory in "
+                        "'%s' may be damaged; inspect that file, or cold boot the VM",
                         vm.name, e->msg, virt_why(), file);
     }
     runs = take_name_away() && runs && !bounded_cancelled() && resume();
@@ -518,9 +518,9 @@ static bool save_warm(enum job_end *end)
     s.warm = (struct warm){.file = files.tmp, .most = used + used / 2};
     s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* the rest is for the other way */
     if (rc == RC_OK && !has_room(s.warm.most, &room)) {
-        rc = err_set(
-            &e, RC_REFUSED,
-            "the volume has too little free space to save the VM's memory while the guest keeps running");
+        rc = err_set(&e, RC_REFUSED,
+                     "the VM must be paused while its memory is saved, because the volume has too little "
+                     "free space for a live save");
     }
     if (rc == RC_OK) {
         *end = warm_save(s.dom, &s.live, &s.warm);

@@ -54,7 +54,9 @@ static struct {
 int warm_check(const struct domain *live, struct err *e)
 {
     if (firmware_tpm(live) != NULL) {
-        return err_set(e, RC_REFUSED, "the VM has a TPM, which only one host can open at a time");
+        return err_set(e, RC_REFUSED,
+                       "the VM must be paused while its memory is saved, because only one host at a time can "
+                       "open its TPM");
     }
     for (size_t i = 0; i < live->n_disks; i++) {
         if (live->disks[i].writable && strcmp(live->disks[i].type, "file") != 0) {

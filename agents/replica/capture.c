@@ -346,8 +346,8 @@ int capture_begin(struct capture *c, struct err *e)
     c->serving = false;
     if (c->point != 0 && c->since != 0 && !marks_are_settled(c->disks, c->since)) {
         return err_set(e, RC_FAILED,
-                       "cannot read the VM's changed disk blocks, because QEMU's dirty bitmaps have not been "
-                       "merged yet");
+                       "cannot read the VM's changed disk blocks yet, because QEMU's dirty bitmaps (which "
+                       "track the changes) must be merged first");
     }
     rc = take_turn(c, e);
     if (rc != RC_OK) {
@@ -506,7 +506,7 @@ static int look_around(struct reading *r, struct err *e)
         (uint64_t)fs.f_bavail * fs.f_frsize < VOLUME_RESERVE) {
         (void)err_set(e, RC_IO, "the volume that holds '%s' is full", r->c->folder);
         err_hint(e,
-                 "free some space on that volume; no changes are lost, and replication will then send them");
+                 "free some space on that volume; replication then continues, and no disk changes are lost");
         return RC_IO;
     }
     return capture_check_moves(r->c, e);

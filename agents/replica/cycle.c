@@ -426,7 +426,7 @@ static int cycle_copy(struct cycle *c, struct err *e)
     if (!c->news->may_copy) {
         return err_set(
             e, RC_BUSY,
-            "the full copy of this VM's disks is queued until the full copies of other VMs have finished");
+            "the full copy of this VM's disks is waiting for the full copies of other VMs to finish");
     }
     c->base = c->there.coming > 0 ? c->there.coming : c->there.newest;
     c->compare = c->base > 0;
@@ -486,12 +486,11 @@ static int backup_check_space(struct cycle *c, struct err *e)
     if (rc != RC_OK || has_space(c, data, free_bytes)) {
         return rc;
     }
-    (void)err_set(
-        e, RC_REFUSED,
-        "not enough free space in '%.200s', which is on the VM's own volume: the backup needs %s plus %s of "
-        "temporary files; %s are free, including %s reserved for running VMs",
-        dir, size_text(data).text, size_text(temporary(c, data)).text, size_text(free_bytes).text,
-        size_text(VOLUME_RESERVE).text);
+    (void)err_set(e, RC_REFUSED,
+                  "not enough free space in '%.200s' (on the VM's own volume): the backup needs %s plus %s "
+                  "of temporary files, but only %s are free, including %s reserved for running VMs",
+                  dir, size_text(data).text, size_text(temporary(c, data)).text, size_text(free_bytes).text,
+                  size_text(VOLUME_RESERVE).text);
     err_hint(e, "free some space, or use other storage: clusterctl vm backup %s --to DIRECTORY",
              c->to->vm->name);
     return RC_REFUSED;

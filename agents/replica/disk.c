@@ -32,8 +32,8 @@ static int fail(const struct disk *d, const char *what, struct err *e)
 
     if (why == ENOSPC) {
         (void)err_set(e, RC_IO, "cannot write '%s': the volume is full", d->path);
-        err_hint(e, "free some space on that volume; the received disk changes are kept, and will then be "
-                    "written to the replica");
+        err_hint(e,
+                 "free some space on that volume; replication then continues, and no disk changes are lost");
         return RC_IO;
     }
     return err_set(e, RC_IO, "cannot %s '%s': %s", what, d->path, nbd_get_error());

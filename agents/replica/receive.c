@@ -107,7 +107,8 @@ static int answer_hello(struct receiver *r, struct err *e)
     }
     if (r->site->folder[0] == '\0') {
         return err_set(e, RC_REFUSED,
-                       "the volume for replicas from site '%s' is not available on the receiving host",
+                       "the volume that stores the replicas from site '%s' is not available on the receiving "
+                       "host at the replica site",
                        r->site->name);
     }
     welcome = message_new("welcome");

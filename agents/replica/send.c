@@ -118,9 +118,11 @@ static int open_line(struct sender *s, struct err *e)
     while (s->site != NULL && address_of(s->site, n, address)) {
         n++;
     }
-    if (n == 0 || s->site->peer[0] == '\0') {
-        return err_set(e, RC_NOT_FOUND, "site '%s' has no address, or is not paired with this cluster",
-                       s->vm->site);
+    if (s->site == NULL || s->site->peer[0] == '\0') {
+        return err_set(e, RC_NOT_FOUND, "site '%s' is not paired with this cluster", s->vm->site);
+    }
+    if (n == 0) {
+        return err_set(e, RC_NOT_FOUND, "no address is configured for site '%s'", s->vm->site);
     }
     for (size_t i = 0; s->vm->uuid[i] != '\0'; i++) {
         first += (unsigned char)s->vm->uuid[i];
@@ -409,7 +411,7 @@ static int send_file(struct sender *s, struct json_object *m, int fd,
     if (t.at > t.size) {
         return err_set(
             e, RC_FAILED,
-            "protocol error: the other site reports receiving more bytes than the file being sent contains");
+            "protocol error: the other site acknowledged more bytes than the transferred file contains");
     }
     rc = stream(s, &t, progress, ctx, e);
     rc = rc == RC_OK ? hear(s, "done", &answer, NULL, NULL, e) : rc;

@@ -52,12 +52,14 @@ static int add_disk(struct source *s, const struct domain_disk *disk, struct err
     xmlChar *name = alias != NULL ? xmlGetNoNsProp(alias, X("name")) : NULL;
     struct mark_disk *d = &s->disks.disk[s->disks.disks];
 
-    if (name == NULL || s->disks.disks == DELTA_DISKS_MAX) {
+    if (name == NULL) {
+        return err_set(e, RC_REFUSED, "cannot copy disk %s: it has no <alias> in the live domain XML",
+                       disk->target);
+    }
+    if (s->disks.disks == DELTA_DISKS_MAX) {
         xmlFree(name);
-        return err_set(
-            e, RC_REFUSED,
-            "cannot copy disk %s: it has no <alias> in the live domain XML, or the VM has more than %u disks",
-            disk->target, DELTA_DISKS_MAX);
+        return err_set(e, RC_REFUSED, "cannot copy disk %s: the VM has more than %u disks", disk->target,
+                       DELTA_DISKS_MAX);
     }
     s->disks.disks++;
     (void)snprintf(d->name, sizeof d->name, "%s", disk->target);

@@ -94,7 +94,7 @@ static int fit_part(struct spool *s, struct err *e)
                       "cannot write temporary files in '%.200s': the volume is full (%s free, %s reserved "
                       "for running VMs)",
                       s->folder, size_text(free_bytes).text, size_text(VOLUME_RESERVE).text);
-        err_hint(e, "free some space on that volume; no changes are lost");
+        err_hint(e, "free some space on that volume; none of the VM's disk changes are lost");
         return RC_IO;
     }
     s->fits = (free_bytes - VOLUME_RESERVE) / 2;

@@ -60,7 +60,10 @@ int store_writable(const struct store *s, struct err *e)
         return err_set(e, RC_REFUSED, "cannot change the replica, because it was opened read-only");
     }
     if (s->has->lost) {
-        return err_set(e, RC_IO, "cannot reload the replica in '%s' after an error", s->folder);
+        return err_set(e, RC_IO,
+                       "cannot change the replica in '%s', because its state could not be reloaded after an "
+                       "earlier error",
+                       s->folder);
     }
     if (s->state != STORE_RECEIVING) {
         return err_set(

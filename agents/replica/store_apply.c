@@ -54,11 +54,16 @@ static bool is_closed(const struct store *s, const struct layer *l)
 static int add_layer(struct writing *w, struct err *e)
 {
     struct store_has *h = w->s->has;
-    struct layer *l = h->layers < STORE_LAYERS_MAX ? calloc(1, sizeof *l) : NULL;
+    struct layer *l;
 
+    if (h->layers >= STORE_LAYERS_MAX) {
+        return err_set(
+            e, RC_NO_MEMORY,
+            "cannot add a recovery point: the replica already has the maximum number of recovery points");
+    }
+    l = calloc(1, sizeof *l);
     if (l == NULL) {
-        return err_set(e, RC_NO_MEMORY,
-                       "cannot add a recovery point: too many recovery points, or out of memory");
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     h->layer[h->layers++] = l;
     w->on = l;

@@ -54,8 +54,8 @@ int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsign
 
     if (l == NULL && s->lock < 0 && s->has->waitings > 0) {
         return err_set(e, RC_REFUSED,
-                       "the newest disk changes have not been written to the replica yet, and cannot be "
-                       "written now because it was opened read-only");
+                       "the replica is open read-only, so the disk changes that were last received cannot be "
+                       "applied to it");
     }
     if (l == NULL) {
         rc = store_flush(s, e);
@@ -128,7 +128,7 @@ int store_test(struct store *s, uint64_t point, const char *folder, char **xml, 
         rc = err_set(e, RC_REFUSED,
                      find_test(s, folder) >= 0
                          ? "a test of this replica is already running"
-                         : "the maximum number of tests of this replica is already running");
+                         : "this replica already has the maximum number of running tests");
         err_hint(e, "stop the running test first: clusterctl replica test --end %s", s->name);
     }
     if (rc != RC_OK) {
@@ -372,8 +372,12 @@ static int put_disk(struct store *s, const char *name, uint32_t image, uint64_t 
     while (l != NULL && i < l->disks && strcmp(l->disk[i].name, name) != 0) {
         i++;
     }
-    if (l == NULL || i == DELTA_DISKS_MAX) {
-        return err_set(e, RC_NO_MEMORY, "cannot add a disk to the replica: too many disks, or out of memory");
+    if (l == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    if (i == DELTA_DISKS_MAX) {
+        return err_set(e, RC_NO_MEMORY,
+                       "cannot add a disk: the replica already has the maximum number of disks");
     }
     l->disks += i == l->disks;
     l->disk[i] = (struct layer_disk){.size = size, .image = image};
@@ -488,7 +492,7 @@ static int check_move(const struct store *s, const char *volume, const char *to,
         return err_set(e, RC_REFUSED, "no directory volume is mounted at '%.200s' on this host", volume);
     }
     if (strcmp(s->folder, to) == 0) {
-        return err_set(e, RC_REFUSED, "the replica of VM '%s' is already on that volume", s->name);
+        return err_set(e, RC_REFUSED, "the replica of VM '%s' is already on the target volume", s->name);
     }
     if (s->tests > 0) {
         (void)err_set(e, RC_REFUSED, "a test copy of VM '%s' is using the replica", s->name);

@@ -133,9 +133,9 @@ static int check_order(const struct store *s, uint64_t point, uint64_t base, uin
         return RC_OK;
     }
     (void)err_set(e, RC_REFUSED,
-                  "received changes out of order: part %" PRIu32 " of recovery point %" PRIu64
-                  " is based on point %" PRIu64 ", but the replica is at point %" PRIu64 " and has %" PRIu32
-                  " parts of point %" PRIu64,
+                  "the replica site received disk changes out of order: part %" PRIu32
+                  " of recovery point %" PRIu64 " is based on point %" PRIu64
+                  ", but the replica is at point %" PRIu64 " and has %" PRIu32 " parts of point %" PRIu64,
                   part, point, base, s->newest, s->parts, s->coming);
     err_hint(
         e, "no action is needed: replication will compare the disks at both sites and send the differences");
@@ -164,8 +164,8 @@ int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, u
     }
     if (rc == RC_OK && (bytes == 0 || bytes > STORE_DELTA_MAX)) {
         rc = err_set(e, RC_REFUSED,
-                     "the replica cannot accept a file of disk changes of size %s: the file must not be "
-                     "empty or larger than %s",
+                     "the replica site received a file of disk changes with an invalid size (%s): expected 1 "
+                     "byte to %s",
                      size_text(bytes).text, size_text(STORE_DELTA_MAX).text);
     }
     rc = rc == RC_OK ? check_order(s, point, base, part, e) : rc;

@@ -137,7 +137,7 @@ static const char *what_is_done(const struct work_vm *vm, bool whole)
     }
     if (!whole) {
         return vm->memory[0] != '\0'
-                   ? "the VM is suspended, and its memory is being sent"
+                   ? "the VM's memory was saved at the primary site and is being sent to the replica site"
                    : "the VM is stopped at the primary site, and its last changes are being sent";
     }
     return "all of the VM's changes have arrived at the replica site";
@@ -170,7 +170,8 @@ static int check_still(const struct work_vm *vm, struct err *e)
     return (uint64_t)f.still == vm->memory_tag
                ? RC_OK
                : err_set(e, RC_REFUSED,
-                         "the VM was saved, but it is unknown whether the replica site has all its writes");
+                         "the VM's memory was saved, but the replica site has not confirmed that it received "
+                         "the VM's last disk writes");
 }
 
 int switchover_send_memory(struct sender *to, struct err *e)
@@ -378,11 +379,11 @@ int switchover_serve_move(struct wire *wire, const struct work_site *site, const
     int rc, status = 0;
 
     if (!site->moves) {
-        (void)err_set(e, RC_DENIED, "the replica site does not allow site '%s' to start a migration",
+        (void)err_set(e, RC_DENIED, "the replica site does not allow site '%s' to migrate VMs to it",
                       site->name);
         err_hint(e,
-                 "at the replica site, allow such migrations (clusterctl site accept %s --volume VOLUME "
-                 "--moves), or run: clusterctl replica failover --live %s",
+                 "at the replica site, allow incoming migrations (clusterctl site accept %s --volume VOLUME "
+                 "--moves), or start the migration from there: clusterctl replica failover --live %s",
                  site->name, q->name);
         return RC_DENIED;
     }
@@ -482,10 +483,11 @@ static int begin_copy(struct store *s, struct json_object *vm, struct err *e)
         _exit(0);
     }
     return pid < 0 ? err_set(e, RC_FAILED,
-                             "cannot start the process that copies the VM's old disks into its new replica")
+                             "cannot start the process that builds the VM's replica from its old disks at "
+                             "the former primary site")
                    : err_set(e, RC_BUSY,
-                             "the replica site is still building the replica from the VM's old disks at that "
-                             "site, so that only the differences need to be sent");
+                             "the former primary site is still building a replica from the VM's old disks; "
+                             "afterwards, only the differences will be sent");
 }
 
 int switchover_prepare_failback(const struct daemon *d, const struct work_site *site, const struct request *q,

@@ -201,8 +201,9 @@ static int identity_load(gnutls_certificate_credentials_t *out, const char *pki,
 static const char *fault(unsigned status)
 {
     return status & GNUTLS_CERT_NOT_ACTIVATED ? "is not valid yet according to this host's clock"
-           : status & GNUTLS_CERT_EXPIRED     ? "has expired according to this host's clock"
-                                          : "was not issued by the certificate authority (CA) sent with it";
+           : status & GNUTLS_CERT_EXPIRED
+               ? "has expired according to this host's clock"
+               : "was not signed by the certificate authority (CA) that the same host presented";
 }
 
 static int judge(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct err *e)

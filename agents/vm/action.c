@@ -153,8 +153,8 @@ static int await_pending_stop(void)
         if (found == 0) {
             ocf_say("begun: no");
             return ocf_fail(OCF_ERR_GENERIC,
-                            "VM '%s': action %s failed: the VM has stopped on this host after an earlier "
-                            "shutdown request",
+                            "VM '%s': action %s failed, because the VM has just shut down in response to an "
+                            "earlier stop request",
                             vm.name, ocf_action());
         }
         if (found < 0 || qemu_began(q.pid) >= noted) {

@@ -38,8 +38,8 @@ static void keep_tpm(virDomainPtr dom)
     AUTO_DOMAIN virDomainPtr defined = xml ? virDomainDefineXML(virDomainGetConnect(dom), xml) : NULL;
 
     if (xml != NULL && defined == NULL) {
-        ocf_say("note: libvirt will delete the VM's TPM state when the VM stops, because defining the domain "
-                "failed: %s",
+        ocf_say("note: libvirt will delete the VM's TPM state when the VM stops, because the domain could "
+                "not be made persistent: %s",
                 virt_why());
     }
 }

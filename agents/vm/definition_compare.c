@@ -63,8 +63,8 @@ static uint64_t balloon_kib(void)
 static int say_restart(const struct domain *d, const char *live, const struct buf *apart, struct err *e)
 {
     static const char given[] = "the running VM uses host-local resources that are not in its definition: ";
-    static const char firmware[] = "its firmware state (UEFI variables, TPM) is stored locally on its host; "
-                                   "stopping the VM moves the state to its volume";
+    static const char firmware[] = "the VM's UEFI variables or TPM state exist only on its host; they move "
+                                   "to the VM's volume when the VM stops";
     bool stuck = apart->len > 0;
     CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
     CLEANUP(buf_fini) struct buf why = BUF_INIT;

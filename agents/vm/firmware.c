@@ -307,8 +307,8 @@ static int check_libvirts(const struct domain *d, struct err *e)
     }
     (void)err_set(e, RC_REFUSED, "cannot start the VM because its TPM keys are not on this host (in '%s')",
                   SWTPM_DIR);
-    err_hint(e, "start the VM on the host that has the keys; to move them to its volume, stop the VM, remove "
-                "it from the cluster and add it again");
+    err_hint(e, "start the VM on the host that has its TPM keys; to store the keys on a volume, stop the VM, "
+                "remove it from the cluster and add it again");
     return RC_REFUSED;
 }
 
@@ -460,9 +460,9 @@ static int expect(struct action *a)
 const struct action_row action_expect = {
     .name = "expect",
     .timeout_s = 20,
-    .description =
-        "prepares for an incoming live migration and starts the VM's TPM emulator. Refuses the VM if this "
-        "node has not yet confirmed that its volumes are the right storage. Called by the libvirt hook.",
+    .description = "prepares for an incoming live migration and starts the VM's TPM emulator. Refuses the VM "
+                   "until this node has confirmed that it sees the same storage for the VM's volumes as the "
+                   "other nodes. Called by the libvirt hook.",
     .run = expect,
 };
 

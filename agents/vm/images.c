@@ -146,16 +146,15 @@ static bool differs(const struct check *c, const struct image_file *file, char w
         return false;
     }
     if (before->kind == IMAGE_LOST || before->inode != now->inode) {
-        (void)snprintf(
-            why, REASON_SIZE,
-            "'%.100s' of disk %s (modified %s) has replaced the file that the VM last ran on, and may "
-            "be older",
-            tail(now->path), now->target, time_text(now->mtime_ns, is));
+        (void)snprintf(why, REASON_SIZE,
+                       "image '%.100s' (disk %s, modified %s) is not the file that the VM last used, and may "
+                       "be an older copy",
+                       tail(now->path), now->target, time_text(now->mtime_ns, is));
         return true;
     }
     if (is_modified(file, before)) {
         (void)snprintf(why, REASON_SIZE,
-                       "'%.100s' of disk %s was modified while the VM was off, and may be an older copy "
+                       "image '%.100s' (disk %s) was modified while the VM was off, and may be an older copy "
                        "(modified %s, expected %s)",
                        tail(now->path), now->target, time_text(now->mtime_ns, is),
                        time_text(before->mtime_ns, was));
@@ -183,10 +182,10 @@ static bool is_newer(const struct check *c, const struct image_file *overlay, ch
         return false;
     }
     (void)snprintf(why, REASON_SIZE,
-                   overlay->foreign ? "'%.100s' of disk %s is the backing file of '%.100s', a disk of "
-                                      "another VM; this VM's writes would corrupt that disk"
-                                    : "'%.100s' of disk %s has a newer overlay, '%.100s'; the VM would run "
-                                      "without that data and corrupt the overlay",
+                   overlay->foreign ? "image '%.100s' (disk %s) is the backing file of another VM's disk "
+                                      "'%.100s'; starting this VM would corrupt that disk"
+                                    : "image '%.100s' (disk %s) has a newer overlay, '%.100s'; starting the "
+                                      "VM would ignore the overlay's data and corrupt it",
                    tail(base->path), base->target, tail(overlay->entry.path));
     return true;
 }

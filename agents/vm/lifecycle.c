@@ -584,8 +584,8 @@ static int resume(struct action *a)
 const struct action_row action_resume = {
     .name = "resume",
     .timeout_s = 30,
-    .description = "resumes a paused VM, unless it is the incomplete copy on the target node of an "
-                   "unfinished migration. If state_file is set, deletes that file afterwards (S7).",
+    .description = "resumes a paused VM. Refuses an incomplete copy of the VM that an unfinished migration "
+                   "left on the target node. If state_file is set, deletes that file afterwards (S7).",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
     .run = resume,
 };

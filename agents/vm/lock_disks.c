@@ -26,8 +26,8 @@ static void shut_out(void)
 
     if (rbd_locks_break(&vm.domain, &e) != RC_OK) {
         (void)ocf_fail(OCF_SUCCESS,
-                       "cannot add the disk's previous client to the Ceph blocklist, so the VM's first "
-                       "writes may stall for 30 s after a host failure: %s%s%s",
+                       "cannot add the host that last used the disk to the Ceph blocklist; if that host "
+                       "crashed, the VM's first writes may stall for 30 s: %s%s%s",
                        e.msg, e.hint[0] != '\0' ? "; " : "", e.hint);
     }
 }

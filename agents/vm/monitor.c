@@ -288,7 +288,7 @@ static int list_inventory(struct action *a)
 const struct action_row action_inventory = {
     .name = "inventory",
     .timeout_s = 5,
-    .description =
-        "prints one line for each VM on this host that appears in libvirt or /proc, or whose lock is held.",
+    .description = "prints one line for each VM on this host that libvirt lists, that has a QEMU process, or "
+                   "that is locked by an agent action.",
     .run = list_inventory,
 };

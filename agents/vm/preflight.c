@@ -258,8 +258,8 @@ static int check_open(const struct shared *mounts, int pid, const struct domain_
     }
     if (realpath(k->source, real) == NULL || stat(real, &st) < 0 || qemu_has_open(pid, &st) == 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "cannot live-migrate VM '%s': '%s' was deleted or replaced, and the VM still uses "
-                        "the old file (D1)",
+                        "cannot live-migrate VM '%s': disk '%s' was deleted or replaced while the VM was "
+                        "running, so the target node cannot open the same file (D1)",
                         vm.name, k->source);
     }
     return S_ISBLK(st.st_mode) ||

@@ -228,7 +228,7 @@ int vm_fail_locked(const char *image)
     }
     ocf_say("conflict: image-lock %s", image);
     return ocf_fail(OCF_ERR_GENERIC,
-                    "VM '%s': image lock conflict on %s (%s): the lock is held by %s; the lock of a fenced "
+                    "VM '%s': cannot open %s (%s), because the image is locked by %s; the lock of a fenced "
                     "host is released automatically (C7)",
                     vm.name, disk, image, holder);
 }

@@ -70,8 +70,8 @@ static int check_known(const struct volume *v)
     ocf_say("different: empty");
     return ocf_fail(
         OCF_ERR_INSTALLED,
-        "volume '%s' on %s: '%s' has no '.clusterd' directory, so it is not the volume's storage; check that "
-        "the storage is mounted on this host, and if it is, create that directory again",
+        "volume '%s' on %s: '%s' does not look like the volume's storage, because its '.clusterd' directory "
+        "is missing; mount the storage, or recreate that directory if the right storage is mounted",
         v->name, v->node, v->source);
 }
 

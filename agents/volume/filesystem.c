@@ -151,8 +151,8 @@ static int open_proof(const struct volume *v, int *fd)
     if (fs.f_type == FUSE_SUPER_MAGIC) {
         /* GlusterFS is one: when its bricks restart, all locks are gone, and nobody is told. */
         return ocf_fail(OCF_ERR_GENERIC,
-                        "volume '%s' on %s: image locks are not trusted on a FUSE file system, because its "
-                        "server can lose them silently (C5)",
+                        "volume '%s' on %s: the cluster cannot rely on QEMU's image locks, because this is a "
+                        "FUSE file system, which can lose locks silently (C5)",
                         v->name, v->node);
     }
     (void)snprintf(path, sizeof path, "%s/.clusterd/%s.lock", v->path, ocf_get("proof"));

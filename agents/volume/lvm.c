@@ -165,8 +165,8 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
         attributes = field(&row);
         if (attributes[0] != '-') {
             rc = err_set(e, RC_REFUSED,
-                         "is not a plain logical volume (lvs attributes '%s'), so only one host at a time "
-                         "may activate it (D6)",
+                         "cannot be shared, because it is not a plain logical volume (lvs attributes '%s') "
+                         "and only one host at a time may activate it (D6)",
                          attributes);
         } else if (!add_disks(d, sys, row)) {
             rc = err_set(e, RC_NOT_FOUND,
@@ -318,7 +318,7 @@ int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e)
     }
     if (!ours) {
         (void)lvm_volume_activate(path, false, NULL); /* its VM is not there any more */
-        (void)err_set(e, RC_REFUSED, "the logical volume was not created by the cluster");
+        (void)err_set(e, RC_REFUSED, "the cluster does not delete a logical volume that it did not create");
         err_hint(e, "when it is no longer needed, run: lvremove %s", name_of(path));
         return RC_REFUSED;
     }

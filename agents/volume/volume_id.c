@@ -266,8 +266,9 @@ static int check(const struct volume_id *v, uint64_t current, struct err *e)
     rc = nonce_read(v, &nonce, e);
     if (rc == RC_OK && nonce < current) {
         return err_set(e, RC_REFUSED,
-                       "the storage at '%s' on this node is not the storage of volume '%s' (D9)", v->root,
-                       v->volume);
+                       "on this node, '%s' is not the shared storage of volume '%s', but different storage "
+                       "or an outdated copy (D9)",
+                       v->root, v->volume);
     }
     return rc;
 }

@@ -81,7 +81,7 @@ int verify_storage_id(const char *id)
     if (*known != '\0' && strcmp(id, known) != 0) {
         ocf_say("different: yes");
         return ocf_fail(OCF_ERR_INSTALLED,
-                        "volume '%s' has different storage on this node: found %s, expected %s (D9)",
+                        "this node sees the wrong storage for volume '%s': found %s, expected %s (D9)",
                         ocf_get("name"), id, known);
     }
     ocf_say("storage_id: %s", id);
@@ -170,8 +170,8 @@ int verify_nonce(const char *root)
         rc = rc == RC_OK ? nonce_read(&v, &nonce, &e) : rc;
         if (rc == RC_OK && !full && nonce < number("write_nonce")) {
             rc = err_set(&e, RC_IO,
-                         "the volume lost a write: the verification marker read back from it is older than "
-                         "the one just written");
+                         "the volume's storage lost a write: a test value was written to it, but an older "
+                         "value was read back");
         }
     }
     while (rc == RC_OK && nonce < number("await_nonce") && ocf_now_ms() < until) {

@@ -255,8 +255,8 @@ static bool is_of_other_vm(const struct domain *a, const struct domain *b)
 static int read_one(struct domain_vm *vm, const char *xml, size_t len, const struct admission *in,
                     struct document *at, struct err *err)
 {
-    static const char last[] =
-        "using the last XML document in the file; the earlier ones are only for the installation\n";
+    static const char last[] = "the file contains several definitions of the VM; using the last, because the "
+                               "earlier ones are only for installing the guest OS\n";
     struct document part[ADAPT_DOCUMENTS_MAX];
     unsigned n = adapt_documents(xml, len, part);
     int rc = 0;

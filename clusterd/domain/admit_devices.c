@@ -12,7 +12,7 @@ static int check_tpm(const struct domain_device *tpm, struct err *err)
 {
     if (strcmp(tpm->type, "emulator") != 0) {
         (void)admit_refuse(err, RC_REFUSED, tpm->node,
-                           "the VM's TPM is a device of one host, so it cannot move with the VM");
+                           "the VM uses a TPM device of its host, which cannot move to another node");
         err_hint(err, "use an emulated TPM: <backend type='emulator' version='2.0'/>");
         return RC_REFUSED;
     }
@@ -27,8 +27,8 @@ static int check_tpm(const struct domain_device *tpm, struct err *err)
     if (tpm->source[0] == '\0' && strcmp(tpm->kept, "yes") != 0) {
         (void)admit_refuse(err, RC_REFUSED, tpm->node,
                            "the VM's TPM state, including all keys, would be deleted when the VM stops");
-        err_hint(err, "the TPM state is stored next to the VM's first disk: put that disk on a volume, and "
-                      "upgrade clusterd on all nodes");
+        err_hint(err, "put the VM's first disk on a volume, so that the cluster can keep the TPM state next "
+                      "to it; if it is already on a volume, upgrade clusterd on all nodes");
         return RC_REFUSED;
     }
     return 0;
@@ -43,8 +43,8 @@ static int check_managed(const struct domain_device *dev, struct err *err)
         return 0;
     }
     (void)admit_refuse(err, RC_REFUSED, dev->node,
-                       "with managed PCI passthrough, libvirt would detach whichever device has this address "
-                       "on the host where the VM starts");
+                       "PCI passthrough with managed='yes' is not allowed: on another host, libvirt could "
+                       "detach a different device that has the same PCI address");
     err_hint(err, "set managed='no', and bind the device to vfio-pci on each host that has it (driverctl "
                   "set-override ADDRESS vfio-pci)");
     return RC_REFUSED;

@@ -117,7 +117,7 @@ static int add_served(struct domain_vm *vm, const struct admission *in, const st
     xml_printable(shown);
     (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: network disk '%s' %s", xmlGetLineNo(k->node),
                   shown,
-                  local ? "uses a local server address, which means a different server on each host"
+                  local ? "uses a host-local server address, so each node would connect to a different server"
                         : "does not belong to any cluster volume");
     if (local) {
         err_hint(err, "use a server name or address that all hosts can reach, both in the domain XML and in "
@@ -289,7 +289,7 @@ static int take_nvram(struct domain_vm *vm, const struct admission *in, struct e
     }
     if (path[0] == '\0') {
         (void)admit_refuse(err, RC_REFUSED, d->os,
-                           "the VM uses UEFI, but has no location for its UEFI variables");
+                           "the VM uses UEFI, but has no file in which to store its UEFI variables");
         err_hint(err,
                  "put the VM's first disk on a volume to have a location assigned automatically, or add "
                  "<nvram>%s/VOLUME/NAME.fd</nvram>",

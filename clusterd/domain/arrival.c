@@ -16,8 +16,8 @@ static void say(struct buf *said, const char *what, const char *from, const char
 {
     char line[3 * PATH_SIZE];
 
-    (void)snprintf(line, sizeof line, "%.40s '%.250s' is replaced by '%.250s' in this cluster", what, from,
-                   to);
+    (void)snprintf(line, sizeof line, "%.40s '%.250s' on the external host becomes '%.250s' in this cluster",
+                   what, from, to);
     xml_printable(line);
     buf_raw(said, line, strlen(line));
     buf_raw(said, "\n", 1);

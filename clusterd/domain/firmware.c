@@ -197,8 +197,8 @@ static void say(struct buf *said, const char *what, const char *folder)
     int len = (int)(strrchr(folder, '/') - folder);
 
     (void)snprintf(line, sizeof line,
-                   "%s now stored on the VM's volume, under '%.*s/', where every node has access; existing "
-                   "data on a host is copied there",
+                   "%s now stored on the VM's volume, under '%.*s/', so that every node has access; any "
+                   "existing host-local data is copied to that directory",
                    what, len, folder);
     xml_printable(line);
     buf_raw(said, line, strlen(line));

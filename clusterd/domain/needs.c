@@ -365,7 +365,8 @@ void domain_tell_needs(const struct domain_needs *n, const struct admission *in,
         (void)snprintf(
             line, sizeof line,
             need->optional
-                ? "%s '%.600s' is local to the host; the VM also starts on hosts that do not have it"
+                ? "%s '%.600s' is local to the host, but optional; the VM can also start on hosts that do "
+                  "not have it"
                 : "%s '%.600s' is local to the host; the VM can run only on hosts that have it (%s)",
             need->what, need->name, remedy(need));
         xml_printable(line);
@@ -376,8 +377,8 @@ void domain_tell_needs(const struct domain_needs *n, const struct admission *in,
         char line[200];
 
         (void)snprintf(line, sizeof line,
-                       "the VM cannot be live-migrated or saved because %s; a drain leaves it in place, or "
-                       "with --blocked shutdown restarts it on another node\n",
+                       "the VM cannot be live-migrated or saved because %s; a node drain skips the VM, "
+                       "unless --blocked shutdown is given to restart it elsewhere\n",
                        n->fixed);
         buf_raw(said, line, strlen(line));
     }

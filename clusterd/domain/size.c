@@ -161,8 +161,9 @@ static int the_cell(const struct domain *d, xmlNode **cell, struct err *err)
     for (const xmlNode *n = *cell ? (*cell)->next : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE) {
             (void)err_set(err, RC_REFUSED,
-                          "the VM's definition divides its memory and vCPUs among several NUMA cells");
-            err_hint(err, "change the size together with the NUMA cells: clusterctl vm edit %s", d->name);
+                          "the VM has several NUMA cells, so its memory and vCPUs can be changed only in the "
+                          "domain XML");
+            err_hint(err, "edit the memory, vCPUs and NUMA cells together: clusterctl vm edit %s", d->name);
             return RC_REFUSED;
         }
     }
@@ -179,8 +180,11 @@ int domain_set_memory(struct domain *d, uint64_t mib, struct err *err)
         return rc;
     }
     if (xml_child(xml_child(root, "devices", true), "memory", true) != NULL) {
-        (void)err_set(err, RC_REFUSED, "the VM's definition contains memory modules (<memory> devices)");
-        err_hint(err, "change the modules together with <memory>: clusterctl vm edit %s", d->name);
+        (void)err_set(err, RC_REFUSED,
+                      "the VM has memory modules (<memory> devices), so its memory size can be changed only "
+                      "in the domain XML");
+        err_hint(err, "edit the memory modules and the total <memory> together: clusterctl vm edit %s",
+                 d->name);
         return RC_REFUSED;
     }
     memory = need_child(d, "memory", xml_child(root, "uuid", true));
