@@ -39,7 +39,8 @@ static const struct conf_row {
     WORD(log_file, CONF_TEXT, "", "log to this file instead of the system log"),
     WORD(hypervisor, CONF_TEXT, "qemu:///system", "libvirt URI of this host"),
     WORD(migration_uri, CONF_TEXT, "",
-         "libvirt URI of a migration target; %s is replaced by the node name (default: TLS, otherwise SSH)"),
+         "libvirt URI of a migration target; %s is replaced by the node name (default: TLS if the hosts have "
+         "cluster certificates, otherwise SSH)"),
     WORD(libvirt_run_dir, CONF_PATH, "/run/libvirt/qemu",
          "libvirt's runtime directory, which clusterd watches for VM state changes"),
     WORD(corosync_conf, CONF_PATH, "/etc/corosync/corosync.conf",
@@ -64,7 +65,8 @@ static const struct conf_row {
     NUMBER(watchdog_timeout_ms, 2000, 600000,
            "milliseconds from the last watchdog keepalive until the host is reset (default: 10000)"),
     NUMBER(watchdog_trusted, 1, 1,
-           "1: other nodes rely on this watchdog even if it is a software or virtual one (for tests only)"),
+           "if 1, the other nodes rely on this host's watchdog for self-fencing even if it is a software or "
+           "virtual watchdog (for tests only)"),
     NUMBER(replica_port, 1, 65535,
            "TCP port on which this node receives VM replicas from other sites (default: 5414)"),
     NUMBER(crash_limit, 1, 1000,

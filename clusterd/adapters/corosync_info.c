@@ -57,8 +57,8 @@ static int read_arbiter(cmap_handle_t h, struct corosync_info *out, struct err *
                       "the quorum device in corosync.conf has no 'quorum.device.votes' setting; without it, "
                       "corosync-qdevice never votes with the ffsplit algorithm");
     }
-    err_hint(err, "set 'votes: 1' and 'algorithm: ffsplit' in the 'device' section on every node, then "
-                  "restart corosync and corosync-qdevice");
+    err_hint(err, "set 'votes: 1' and 'algorithm: ffsplit' in the 'device' section of corosync.conf on every "
+                  "node, then restart corosync and corosync-qdevice");
     return RC_REFUSED;
 }
 

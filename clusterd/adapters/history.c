@@ -218,7 +218,7 @@ int history_belongs(struct history *h, struct journal_uuid cluster, char note[PA
             return 0;
         }
         (void)history_flush(h, NULL);
-        (void)err_set(err, RC_OK, "it belongs to a cluster that this node was in before");
+        (void)err_set(err, RC_OK, "the audit trail is from a cluster that this node previously belonged to");
         rc = history_renew(h, note, err);
         return rc ? rc : history_belongs(h, cluster, (char[PATH_MAX]){0}, err);
     }

@@ -303,14 +303,16 @@ static bool is_virtual(void)
 static void say(struct watchdog_device *w, bool trusted_anyway)
 {
     const char *why =
-        w->retired ? "; it is no longer in clusterd.conf and will be disarmed once all nodes have stopped "
-                     "relying on it"
-        : is_virtual() ? "; this host is a virtual machine, so its watchdog pauses when the host pauses (W4)"
+        w->retired ? "; the watchdog is no longer set in clusterd.conf and will be disarmed once the other "
+                     "nodes have stopped relying on it"
+        : is_virtual() ? "; this host is itself a virtual machine, so the watchdog does not fire while that "
+                         "machine is paused (W4)"
         : w->fifo || strcmp(identity(w), SOFTDOG) == 0
             ? "; it is a software watchdog, which does not fire if the kernel hangs (W6)"
-        : is_ipmi(w)                                ? ipmi_flaw()
-        : (w->info.options & WDIOF_MAGICCLOSE) == 0 ? "; its driver disarms it when clusterd crashes (W6)"
-                                                    : "";
+        : is_ipmi(w) ? ipmi_flaw()
+        : (w->info.options & WDIOF_MAGICCLOSE) == 0
+            ? "; the driver disarms the watchdog if clusterd crashes, so the host would not be reset (W6)"
+            : "";
 
     w->trusted = !w->retired && (*why == '\0' || trusted_anyway);
     log_notice("watchdog '%s' (%.32s) resets this host if it is not fed for %.1f s%s%s", w->path, identity(w),

@@ -30,19 +30,19 @@
     X(lock_dir, OCF_STRING, "/run/clusterd/vms", false, false, "lock directory",                              \
       "Local directory for the lock that each action holds on its VM.")                                       \
     X(volume_dir, OCF_STRING, "/var/lib/clusterd/volumes", false, false, "directory of the volumes",          \
-      "Directory with one subdirectory for each shared volume. A VM's own directory is on the volume of "     \
-      "its first disk. Files outside this directory count as local to the host.")                             \
+      "Directory with one subdirectory for each shared volume. The cluster keeps its files for a VM on the "  \
+      "volume that holds the VM's first disk. Files outside this directory count as local to the host.")      \
     X(cluster_id, OCF_STRING, "", false, false, "UUID of the cluster",                                        \
-      "The cluster's UUID is part of the name of the file in which each volume stores its verification "      \
-      "value (nonce).")                                                                                       \
+      "UUID of the cluster. The agent needs it to find this cluster's verification file on each volume, "     \
+      "which shows whether the storage is an outdated copy.")                                                 \
     X(nonces, OCF_STRING, "", false, false, "expected verification values (nonces) of the VM's volumes",      \
-      "VOLUME=NONCE VOLUME=NONCE …: the values that the cluster last wrote to the volumes. If this host "   \
-      "reads a lower value, its storage is an outdated copy, and the action does nothing.")                   \
+      "VOLUME=NONCE VOLUME=NONCE …: the counter that the cluster last wrote to each volume. If this host "  \
+      "reads a lower value, it sees an outdated copy of the volume, and the action does nothing.")            \
     X(launcher, OCF_INTEGER, "0", false, false, "PID of the process that launched the agent",                 \
-      "If set, the agent refuses to change a VM after this process has exited.")                              \
+      "If set, the agent refuses to change a VM once the process with this PID has exited.")                  \
     X(state_file, OCF_STRING, NULL, false, true, "path of the saved state",                                   \
-      "Path of the file on shared storage that save writes and restore reads. FILE.meta in the same "         \
-      "directory identifies the saved state.")                                                                \
+      "Path of the file on shared storage that the 'save' action writes and the 'restore' action reads. "     \
+      "FILE.meta in the same directory identifies the saved state.")                                          \
     X(tag, OCF_STRING, NULL, false, false, "identifier of the saved state",                                   \
       "An arbitrary string that the save action stores with the saved state. The restore action refuses a "   \
       "saved state with a different identifier.")                                                             \
@@ -54,12 +54,13 @@
       "URI by which this host's libvirtd connects to the target's libvirtd; %s is replaced by the target's "  \
       "name.")                                                                                                \
     X(node_addresses, OCF_STRING, "", false, false, "comma-separated IP addresses of another node",           \
-      "If this host has a cluster certificate, the migrate_to and reach actions first try TLS to these "      \
-      "addresses. A node without a certificate is contacted through the URI in migration_uri or "             \
-      "hypervisor.")                                                                                          \
+      "If this host has a cluster certificate, the 'migrate_to' and 'reach' actions first try to connect "    \
+      "to these addresses with TLS. A node without a certificate is contacted through the URI in the "        \
+      "'migration_uri' or 'hypervisor' parameter.")                                                           \
     X(migration_data_uri, OCF_STRING, NULL, false, false, "URI for the migration data",                       \
-      "Where the memory is sent, such as tcp://%s or tcp://%s.migration.example; %s is replaced by the "      \
-      "target's name. If unset, the target's libvirt chooses.")                                               \
+      "URI to which a live migration sends the VM's memory, such as tcp://%s or "                             \
+      "tcp://%s.migration.example; %s is replaced by the target's name. If unset, the target's libvirt "      \
+      "chooses the address.")                                                                                 \
     X(migration_networks, OCF_STRING, "", false, false, "networks for the migration data",                    \
       "NAME=ADDRESS/MIB NAME=ADDRESS/MIB …, in order of preference: the target's address in each network, " \
       "and the bandwidth limit in MiB/s (0: no limit). If a network fails, the next is tried, and finally "   \
@@ -99,57 +100,60 @@
       "Directory with libvirt's status files of running domains. The agent checks these files to detect "     \
       "that a VM's disks may have been moved.")                                                               \
     X(whole, OCF_BOOLEAN, "0", false, false, "report all changes to the running VM",                          \
-      "If set, the disks, stop and save actions report every change made to the running VM, such as memory "  \
-      "or network interfaces. Otherwise they report only moved disks.")                                       \
+      "If set, the 'disks', 'stop' and 'save' actions report every change made to the running VM, such as "   \
+      "to its memory size or network interfaces. Otherwise they report only disks that were moved.")          \
     X(files, OCF_STRING, "", false, false, "checksum of the host files that the VM uses",                     \
-      "Checksum of the host-local files that the VM uses, as printed by the needs action. The VM is not "     \
+      "Checksum of the host-local files that the VM uses, as printed by the 'needs' action. The VM is not "   \
       "started if the files have changed. If unset, they are not checked.")                                   \
     X(images, OCF_STRING, "", false, false, "path of a file that lists the VM's known disk images",           \
       "The file lists the disk images that the VM last ran on, and the disks of other VMs. The agent uses "   \
       "it to avoid starting the VM from an outdated image.")                                                  \
     X(image_check, OCF_STRING, "", false, false, "how to check the VM's image files",                         \
-      "Before a start or restore: 'start' refuses outdated images, 'first' also does but ignores overlays "   \
-      "that no VM uses, and 'confirmed' accepts the images. Before a stop or save: 'guard' refuses if a "     \
-      "deleted image exists only in the running VM. The images action takes 'running', 'stopped', 'watch' "   \
-      "or 'add'. If unset, nothing is checked.")                                                              \
+      "Before a start or restore: 'start' refuses to run the VM from outdated disk images; 'first' does "     \
+      "the same, but ignores overlays that no VM uses; 'confirmed' accepts outdated images. Before a stop "   \
+      "or save: 'guard' refuses the action if only the running VM still has the data of a deleted image. "    \
+      "For the 'images' action, use 'running', 'stopped', 'watch' or 'add'. If unset, nothing is checked.")   \
     X(images_sealed, OCF_BOOLEAN, "0", false, false, "the VM has not run since its disk images were listed",  \
       "If set, a disk image counts as modified if its modification time differs from the one listed in the "  \
       "file given by the images parameter.")                                                                  \
     X(paths, OCF_STRING, NULL, false, false, "path of a list of files",                                       \
-      "Path of a file with one path on each line. For the mirror, settle and copy actions, source and "       \
-      "destination files alternate. For the delete action, the lines are the files to delete.")               \
-    X(gone, OCF_BOOLEAN, "0", false, false, "the VM has permanently moved to an external host",               \
-      "If set, the delete action may also delete the VM's own disks, because the external host has copies. "  \
-      "The disks must be listed in the paths file.")                                                          \
+      "Path of a file with one path on each line. For the 'mirror', 'settle' and 'copy' actions, each "       \
+      "source file is followed by its destination. For the 'delete' action, the lines are the files to "      \
+      "delete.")                                                                                              \
+    X(gone, OCF_BOOLEAN, "0", false, false, "the VM has permanently moved to a host outside the cluster",     \
+      "If set, the 'delete' action may also delete the VM's own disks, because they were copied to the "      \
+      "host outside the cluster. The disks must be listed in the file given by the 'paths' parameter.")       \
     X(limit, OCF_INTEGER, "0", false, false, "bandwidth limit of a copy, bytes/s",                            \
       "Bandwidth limit for copying disks, in bytes per second; 0: no limit.")                                 \
     X(stall_ms, OCF_INTEGER, "60000", false, false, "timeout for a copy without progress, ms",                \
       "A disk copy has no overall timeout. It fails after this long without progress.")                       \
     X(quick, OCF_BOOLEAN, "0", false, false, "pause the VM to finish copying its disks",                      \
       "Copy a running VM's disks once while it runs, then pause the VM until the copies are complete.")       \
-    X(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of an external host",                          \
-      "libvirt URI of the host outside the cluster that the hand_over, ask and release actions connect to: "  \
-      "qemu+ssh://HOST/system.")                                                                              \
-    X(remote_host, OCF_STRING, "", false, false, "UUID of the external host",                                 \
-      "Host UUID of the external host, as printed by an earlier action. The action does nothing if "          \
+    X(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of a host outside the cluster",                \
+      "libvirt URI of the host outside the cluster that the 'hand_over', 'ask' and 'release' actions "        \
+      "connect to: qemu+ssh://HOST/system.")                                                                  \
+    X(remote_host, OCF_STRING, "", false, false, "UUID of the host outside the cluster",                      \
+      "UUID of the host outside the cluster, as printed by an earlier action. The action does nothing if "    \
       "remote_uri now leads to a different host.")                                                            \
-    X(remote_pool, OCF_STRING, "", false, false, "storage pool or directory on the external host",            \
-      "Where the VM's disks are stored on the external host. If unset: the pool 'default', or the pool "      \
-      "with the most free space.")                                                                            \
+    X(remote_pool, OCF_STRING, "", false, false,                                                              \
+      "storage pool or directory on the host outside the cluster",                                            \
+      "Storage pool or directory for the VM's disks on the host outside the cluster. If unset: the pool "     \
+      "'default', or the pool with the most free space.")                                                     \
     X(networks, OCF_STRING, "", false, false, "network mapping",                                              \
       "OLD=NEW OLD=NEW …: maps names of networks or bridges to those on the target. Other names are kept.")   \
     X(sources, OCF_STRING, "", false, false, "source paths of the volumes",                                   \
       "VOLUME=SOURCE VOLUME=SOURCE …: the source directory of each volume. The agent checks whether the "   \
-      "external host has the same storage mounted at these paths.")                                           \
+      "target host outside the cluster has the same storage mounted at these paths.")                         \
     X(check, OCF_BOOLEAN, "0", false, false, "dry run",                                                       \
-      "The hand_over action only reports what prevents the migration, and how many bytes it would copy.")     \
+      "If set, the 'hand_over' action does not move the VM out of the cluster. It only reports what would "   \
+      "prevent the migration, and how many bytes it would copy.")                                             \
     X(marks, OCF_BOOLEAN, "0", false, false, "report which VMs clusterd has started",                         \
       "If set, the inventory action, which lists this host's VMs, also reports which of them were started "   \
       "by clusterd.")                                                                                         \
     X(definitions, OCF_BOOLEAN, "0", false, false, "report stopped VMs that are defined in libvirt",          \
       "If set, the inventory action also lists stopped VMs that have a persistent libvirt definition, "       \
       "because they could be started outside the cluster.")                                                   \
-    X(ended, OCF_STRING, "", false, false, "stopped VMs for which to report why they stopped",                \
+    X(ended, OCF_STRING, "", false, false, "VMs whose reason for stopping is reported",                       \
       "UUID NAME UUID NAME …: the inventory action reports which of these VMs were shut down from inside "  \
       "the guest.")                                                                                           \
     X(guests, OCF_STRING, "", false, false, "VMs whose guest agents are queried", "UUID UUID …")              \
@@ -165,27 +169,28 @@
       "If set, the resume action deletes the saved state file but leaves the VM paused. Used for a VM that "  \
       "was suspended manually before it was moved.")                                                          \
     X(warm, OCF_BOOLEAN, "0", false, false, "save the memory while the guest runs",                           \
-      "If set, the save action writes the VM's memory while the guest keeps running. The restore action "     \
-      "then uses the part that the receive action has preloaded on the target node.")                         \
+      "If set, the 'save' action writes the VM's memory while the guest keeps running. The 'restore' "        \
+      "action then uses the memory that the 'receive' action has already loaded on the target node.")         \
     X(force, OCF_BOOLEAN, "0", false, false, "power off immediately",                                         \
       "Power the VM off without a guest shutdown.")                                                           \
     X(grace_ms, OCF_INTEGER, "0", false, false, "time for the guest to shut down, ms",                        \
-      "How long stop waits for the guest to shut down before it powers the VM off. With 0, or a value "       \
-      "beyond the action's timeout, it waits as long as the timeout allows.")                                 \
+      "How long the 'stop' action waits for the guest to shut down before it powers the VM off. With 0, or "  \
+      "a value beyond the action's timeout, it waits as long as the timeout allows.")                         \
     X(host_cache, OCF_BOOLEAN, "0", false, false, "allow the host's page cache",                              \
-      "The VM's disks may use any cache mode except 'unsafe', including those that use the host's page "      \
-      "cache. Such a VM cannot be live-migrated. If it stops while its host keeps running, its images must "  \
-      "be synced on that host.")                                                                              \
-    REPEATED(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of an external host",                   \
-             "The host outside the cluster from which take_over migrates the VM.")                            \
-    X(off, OCF_BOOLEAN, "0", false, false, "the VM on the external host is stopped",                          \
-      "A VM that is stopped on the external host stays stopped after the move.")                              \
+      "If set, the VM's disks may use any cache mode except 'unsafe', including those that use the host's "   \
+      "page cache. Such a VM cannot be live-migrated. After it stops, its host must flush the cached "        \
+      "writes before the VM starts elsewhere.")                                                               \
+    REPEATED(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of a host outside the cluster",         \
+             "The host outside the cluster from which the 'take_over' action migrates the VM.")               \
+    X(off, OCF_BOOLEAN, "0", false, false, "the VM to import is stopped",                                     \
+      "Set if the VM is stopped on the host outside the cluster. The VM then stays stopped after the "        \
+      "import.")                                                                                              \
     X(stays, OCF_BOOLEAN, "0", false, false, "only locate the VM after an interrupted import",                \
-      "If set, the take_over action only reports whether the VM is on this host or on the external host. "    \
-      "It does not migrate the VM.")                                                                          \
-    X(old_disks, OCF_STRING, "", false, false, "files that the VM has left on the external host",             \
-      "The files that the discard action deletes on the external host, one on each line. If empty, the "      \
-      "action only prints the UUID of that host.")                                                            \
+      "If set, the 'take_over' action only reports whether the VM is on this host or still on the host "      \
+      "outside the cluster. It does not migrate the VM.")                                                     \
+    X(old_disks, OCF_STRING, "", false, false, "files that an imported VM has left on its old host",          \
+      "The files that the 'discard' action deletes on the host outside the cluster, one on each line. If "    \
+      "empty, the action only prints the UUID of that host.")                                                 \
     X(nodes_off, OCF_STRING, "", false, false, "names of nodes that are powered off",                         \
       "Names of powered-off nodes, separated by spaces. Their locks on the VM's block devices are ignored, "  \
       "because a file server may keep the locks of a dead host for a while.")                                 \
@@ -201,10 +206,10 @@
     X(source, OCF_STRING, NULL, true, false, "source directory on this host",                                \
       "Absolute path of a directory on storage that all nodes share. It is mounted at the volume's path.")   \
     X(type, OCF_STRING, "directory", false, true, "directory, device, network or exclusive",                 \
-      "directory: files below the source. device: block devices below the source, or those of an LVM "       \
-      "group. network: disks on a server, such as rbd:vms or nbd:storage. Volumes of type device and "       \
-      "network are only checked, not changed, and their path is the source. exclusive: a file system on "    \
-      "the source block device, which the agents mount on one node at a time.")                              \
+      "directory: disks are files in the source directory. device: disks are block devices in the source "   \
+      "directory or LVM volume group. network: disks are on a server, such as rbd:vms or nbd:storage. "      \
+      "exclusive: the source is a block device whose file system is mounted on one node at a time. For "     \
+      "device and network volumes, the agent only checks the storage, and the volume's path is its source.") \
     X(secret, OCF_STRING, "", false, false, "UUID of the libvirt secret for the server",                     \
       "The secret must be defined in this host's libvirt. Empty: the server needs no secret.")               \
     X(agents, OCF_STRING, "", false, false, "OCF agents that mount the volume",                              \
@@ -218,8 +223,8 @@
     X(lock_dir, OCF_STRING, "/run/clusterd/volumes", false, false, "lock directory",                         \
       "Local directory for the locks that serialize the actions on each volume.")                            \
     X(launcher, OCF_INTEGER, "0", false, false, "PID of the process that launched the agent",                \
-      "If this process has exited by the time the action begins, the agent does not mount or unmount a "     \
-      "volume of type exclusive. 0 disables this check.")                                                    \
+      "If the process with this PID has exited by the time the action begins, the agent does not mount or "  \
+      "unmount a volume of type exclusive. 0 disables this check.")                                          \
     X(known, OCF_BOOLEAN, "0", false, false, "the volume was started before, on any node",                   \
       "If set, the agent refuses a source without the directory '.clusterd'. The volume's first start "      \
       "creates that directory, so its absence means that the storage is not mounted.")                       \
@@ -229,8 +234,8 @@
     X(cluster, OCF_STRING, "", false, false, "name of the cluster",                                          \
       "Name of the cluster. It is written to the volume to show which cluster owns the storage.")            \
     X(owner, OCF_STRING, "", false, false, "how to handle ownership of the storage: check, take or release", \
-      "check: start refuses storage that belongs to another cluster; take: start accepts such storage; "     \
-      "release: stop removes this cluster as the owner.")                                                    \
+      "check: the 'start' action refuses storage that belongs to another cluster; take: 'start' accepts "    \
+      "such storage; release: the 'stop' action removes this cluster as the owner.")                         \
     X(nonce, OCF_STRING, "0", false, false, "verification value (nonce) last written to the volume",         \
       "The cluster regularly writes an increasing value to the volume. Storage with a lower value is an "    \
       "outdated copy: the start action refuses it, and the verify action does not write to it.")             \
@@ -238,11 +243,12 @@
       "The value that the verify action writes to the volume. With 0, the action only reads the current "    \
       "value.")                                                                                              \
     X(await_nonce, OCF_STRING, "0", false, false, "verification value (nonce) expected on the volume",       \
-      "If the verify action reads a lower value from the volume, it retries for 3 seconds.")                 \
+      "If the 'verify' action reads a value lower than this one from the volume, it keeps rereading for 3 "  \
+      "seconds.")                                                                                            \
     X(hold_arrivals, OCF_BOOLEAN, "0", false, false,                                                         \
-      "refuse incoming live migrations until the volume is verified",                                        \
-      "After the volume starts, its VMs cannot migrate to this node until it reads a newly written "         \
-      "verification value (nonce). This shows that the storage is not a copy.")                              \
+      "refuse incoming live migrations until this node is known to see the shared storage",                  \
+      "If set, VMs on a newly started volume cannot migrate to this node until the node has read a freshly " \
+      "written verification value (nonce). That shows that the node sees the shared storage, not a copy.")   \
     X(node_id, OCF_INTEGER, "0", false, false, "ID of this node",                                            \
       "ID of this node. It selects the blocks that this node writes in the volume's verification (nonce) "   \
       "file.")                                                                                               \

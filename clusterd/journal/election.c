@@ -420,8 +420,8 @@ void jelect_on_recall(struct journal *j, const struct jmsg *m)
     journal_say(j, JOURNAL_SET_ASIDE, "%s",
                 shortened
                     ? "the journal was truncated: this node had acknowledged entries that are now missing"
-                    : "this node was removed from the cluster, or its journal is an outdated copy that the "
-                      "cluster has since replaced");
+                    : "this node's journal is no longer valid: either the node was removed from the cluster, "
+                      "or the journal is an outdated copy");
 }
 
 void jelect_timers(struct journal *j)

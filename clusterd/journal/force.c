@@ -115,8 +115,8 @@ bool jforce_lost(struct journal *j, const struct jmsg *m, uint64_t index, uint64
     }
     j->role = JOURNAL_WAITING;
     journal_say(j, JOURNAL_SET_ASIDE,
-                "quorum was forced without this node; the cluster continues without this node's journal "
-                "entries %llu to %llu (term %llu), which node %u lacks",
+                "quorum was forced while this node was absent; this node's journal entries %llu to %llu "
+                "(term %llu) are discarded because node %u does not have them",
                 (unsigned long long)index, (unsigned long long)jlog_last(&j->log),
                 (unsigned long long)jlog_last_term(&j->log), (unsigned)m->from);
     return true;

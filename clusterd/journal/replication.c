@@ -241,8 +241,8 @@ static void feed_start(struct journal *j, struct jprogress *p, const struct jmsg
         if (peer != NULL && !peer->alarmed) {
             peer->alarmed = true;
             journal_say(j, JOURNAL_ALARM,
-                        "node %u has committed journal entries that conflict with this node's; not "
-                        "replicating the journal to it (A7)",
+                        "node %u has committed journal entries that conflict with this node's journal; no "
+                        "more entries are sent to that node (A7)",
                         (unsigned)m->from);
         }
         return;

@@ -106,10 +106,9 @@ int fill_pairs(struct call *c, const char *arg, const char *prefix)
 
         (void)snprintf(full, sizeof full, "%s%s", prefix, key);
         if (event_put(&c->event, full, json_object_get_string(value)) != 0) {
-            return err_set(c->err, RC_BAD_INPUT,
-                           "parameter '%s' does not fit: the command has too many parameters, or their "
-                           "values are too long",
-                           key);
+            return err_set(
+                c->err, RC_BAD_INPUT,
+                "cannot add parameter '%s': together, the command's parameters exceed the size limit", key);
         }
     }
     return 0;

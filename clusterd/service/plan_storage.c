@@ -15,7 +15,8 @@ static const char *how(const struct vm *vm)
     if (vm->claims == 0) {
         return "the VM is off, so its files are simply copied";
     }
-    return vm->copy->quick ? "the VM runs while most of the data is copied, and is paused for the rest"
+    return vm->copy->quick ? "the VM keeps running while most of its data is copied, then is paused until "
+                             "the copy is complete"
                            : "the VM keeps running while its disks are copied, then switches to all new "
                              "disks at the same time";
 }

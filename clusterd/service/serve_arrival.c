@@ -34,8 +34,10 @@ static int check_host(struct call *c, const char *uri)
         const struct node *n = state_node(c->view.s, id);
 
         if (n != NULL && strcasecmp(n->name, host) == 0) {
-            (void)err_set(c->err, RC_REFUSED, "'%s' is not an external host: it is node '%s' of this cluster",
-                          uri, n->name);
+            (void)err_set(
+                c->err, RC_REFUSED,
+                "'%s' is node '%s' of this cluster, but the source must be a host outside the cluster", uri,
+                n->name);
             err_hint(c->err,
                      "to add the VM from that node: clusterctl vm add --from %s VM; to move its disks "
                      "afterwards: clusterctl vm migrate VM --storage VOLUME",

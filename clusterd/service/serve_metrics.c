@@ -227,8 +227,8 @@ static void add_nodes(struct families *f)
     static const char *const modes[] = {"active", "draining", "drained", NULL};
 
     each_node_word(f, "clusterd_node_state", "state",
-                   "1 for the node's current state, otherwise 0. A lost node is unclean or fencing; its VMs "
-                   "wait until it is confirmed off.",
+                   "1 for the node's current state, otherwise 0. A lost node has the state unclean or "
+                   "fencing, and its VMs are not restarted until it is confirmed to be off.",
                    states, node_state_key);
     each_node_word(f, "clusterd_node_mode", "mode",
                    "1 for the node's current mode, otherwise 0. Only an active node accepts VMs.", modes,
@@ -237,7 +237,8 @@ static void add_nodes(struct families *f)
     each_node(f, "clusterd_node_memory_used_bytes", "Memory allocated to VMs on the node.", memory_used);
     each_node(f, "clusterd_node_cpus", "Number of CPUs of the node.", cpus);
     each_node(f, "clusterd_node_cpus_used", "Number of vCPUs allocated to VMs on the node.", cpus_used);
-    each_node(f, "clusterd_node_vms", "Number of VMs that are or may be active on the node.", vms_on);
+    each_node(f, "clusterd_node_vms", "Number of VMs that are running, or may be running, on the node.",
+              vms_on);
 }
 
 /* ---- VMs ---- */

@@ -100,8 +100,8 @@ static int check_daemons(struct call *c)
         if (n == NULL && id != c->event.node &&
             (c->view.world.ring & ~c->view.world.members & NODE_BIT(id)) != 0) {
             (void)err_set(c->err, RC_REFUSED,
-                          "corosync is still running on removed node %u, and the new node cannot be added to "
-                          "that host's corosync.conf",
+                          "node %u was removed from the cluster but still runs corosync, and its "
+                          "corosync.conf cannot be updated with the new node",
                           id);
             err_hint(c->err, "run on that host: systemctl disable --now corosync");
             return RC_REFUSED;
@@ -123,7 +123,10 @@ static int check_daemons(struct call *c)
             return RC_REFUSED;
         }
         if ((c->view.world.present & NODE_BIT(id)) == 0) {
-            (void)err_set(c->err, RC_BUSY, "node '%s' is unreachable, but may rejoin shortly", n->name);
+            (void)err_set(
+                c->err, RC_BUSY,
+                "node '%s' is unreachable, so its corosync.conf cannot be updated with the new node",
+                n->name);
             err_hint(c->err,
                      "try again when the node has rejoined or has been declared lost; to check: clusterctl "
                      "node show %s",
@@ -186,8 +189,8 @@ static int q_node_libvirt(struct call *c, struct json_object **result)
         (void)snprintf(uri, sizeof uri, "%s", ctx->hypervisor);
     } else if (!put_name(template, n->name, uri)) {
         return err_set(c->err, RC_FAILED,
-                       "migration_uri in clusterd.conf must contain %%s for the node name, and must not be "
-                       "too long: '%s'",
+                       "migration_uri '%s' in clusterd.conf is invalid: it lacks the placeholder %%s for the "
+                       "node name, or is too long",
                        template);
     }
     *result = answer_wrap("uri", json_object_new_string(uri));

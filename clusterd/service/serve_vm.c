@@ -265,7 +265,9 @@ static int fill_install(struct call *c, const struct domain_vm *d, struct admiss
     in.name = d->name;
     rc = admit(c, first, &in, NULL, xml, len);
     if (rc == 0 && strcmp(first->uuid, d->uuid) != 0) {
-        rc = err_set(c->err, RC_BAD_INPUT, "the two XML documents in the file have different <uuid> values");
+        rc = err_set(c->err, RC_BAD_INPUT,
+                     "the file contains two domain XML documents (as printed by virt-install), but their "
+                     "<uuid> values differ");
     }
     rc = rc != 0 ? rc : fill_domain(c, first);
     rc = rc != 0 ? rc : fill_later(&c->event, d);

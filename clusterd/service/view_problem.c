@@ -56,10 +56,11 @@ static void far_problem(const struct view *v, struct json_object *list)
     char names[400];
 
     if (far != 0) {
-        view_put_problem(list, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
-                         "to see the cause, run on each of those nodes: clusterctl status",
-                         "%s cannot reach the witness, and so would lose quorum if the other nodes failed",
-                         view_names_text(v, far, names, sizeof names));
+        view_put_problem(
+            list, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
+            "to see the cause, run on each of those nodes: clusterctl status",
+            "%s cannot reach the witness and would therefore lose quorum if the other nodes failed",
+            view_names_text(v, far, names, sizeof names));
     }
 }
 
@@ -237,8 +238,8 @@ static void tied_hint(const struct view *v, const struct vm *vm, char hint[TEXT_
             vm->name, vm->name);
     } else if (vm_device(v->s, vm) != NULL) {
         text_format(hint, TEXT_SIZE,
-                    "connect the same storage to every host; to choose the node that has the right disk: "
-                    "clusterctl vm start %s --node NODE",
+                    "connect the same storage to every host; to start the VM on a node that you know has the "
+                    "right disk: clusterctl vm start %s --node NODE",
                     vm->name);
     } else {
         text_format(hint, TEXT_SIZE,
@@ -357,12 +358,13 @@ static void stranger_problems(const struct view *v, struct json_object *list)
             (void)snprintf(name, sizeof name, "node %u", id);
         }
         if (v->journal != NULL && journal_is_foreign(v->journal, id)) {
-            view_put_problem(list, PROBLEM_NODE_IN_OTHER_CLUSTER, name,
-                             "to discard one of the two clusters and all its configuration, run on its node: "
-                             "systemctl stop clusterd; move /var/lib/clusterd/clusterd.* to another "
-                             "directory; systemctl start clusterd. If the remaining cluster does not list "
-                             "that node: clusterctl node add NODE --address ADDRESS",
-                             "%s belongs to another cluster, so this cluster ignores it", name);
+            view_put_problem(
+                list, PROBLEM_NODE_IN_OTHER_CLUSTER, name,
+                "choose which of the two clusters to discard, with all its configuration. On the node of "
+                "that cluster: systemctl stop clusterd; move /var/lib/clusterd/clusterd.* to another "
+                "directory; systemctl start clusterd. If the remaining cluster does not list that node: "
+                "clusterctl node add NODE --address ADDRESS",
+                "%s belongs to another cluster, so this cluster ignores it", name);
         } else if (refusal != NULL && (n == NULL || (n->state != NODE_ONLINE && n->state != NODE_JOINING))) {
             view_put_problem(list, PROBLEM_NODE_CANNOT_JOIN, name,
                              refusal->hint[0] != '\0' ? refusal->hint

@@ -64,7 +64,7 @@ static void last_copy_problem(const struct view *v, const struct vm *vm, struct 
                    backup, vm->name, lost.target, volume != NULL ? volume->path : "/var/tmp", vm->name,
                    lost.target, vm->name);
     view_put_problem(list, PROBLEM_VM_HOLDS_LAST_COPY, vm->name, hint,
-                     "VM '%s' will lose disk %s when it stops: %s", vm->name, lost.target, why);
+                     "VM '%s' will lose all data on disk %s when it stops: %s", vm->name, lost.target, why);
 }
 
 static const struct vm *user_of(const struct state *s, const char *path)
@@ -91,7 +91,8 @@ static void overlay_problem(const struct view *v, const struct vm *vm, struct js
             (void)snprintf(hint, sizeof hint,
                            "create that disk again, or remove the VM: clusterctl vm remove %s", clone->name);
             view_put_problem(list, PROBLEM_OVERLAY_CORRUPT, clone->name, hint,
-                             "disk '%s' of VM '%s' is probably corrupt: VM '%s' writes to its backing file",
+                             "disk '%s' of VM '%s' is probably corrupt, because VM '%s' writes to that "
+                             "disk's backing file",
                              entry.path, clone->name, vm->name);
             return;
         }
@@ -100,10 +101,10 @@ static void overlay_problem(const struct view *v, const struct vm *vm, struct js
                 hint, sizeof hint,
                 "no VM in the cluster uses the overlay; if you do not need its data, delete it: rm '%s'",
                 entry.path);
-            view_put_problem(
-                list, PROBLEM_OVERLAY_LEFT_OVER, vm->name, hint,
-                "overlay '%s' is no longer valid, because VM '%s' writes to its backing file (disk %s)",
-                entry.path, vm->name, entry.target);
+            view_put_problem(list, PROBLEM_OVERLAY_LEFT_OVER, vm->name, hint,
+                             "overlay '%s' is no longer valid, because VM '%s' writes to the overlay's "
+                             "backing file (disk %s)",
+                             entry.path, vm->name, entry.target);
             return;
         }
     }

@@ -41,7 +41,8 @@ static void unclean_problem(const struct view *v, const struct node *n, struct j
         (void)snprintf(hint, sizeof hint,
                        "wait for the result; to follow it: clusterctl events --follow --node %s", n->name);
     } else if (!fence_is_possible(v->s, n->id) && n->armed_ms != 0) {
-        (void)snprintf(wait, sizeof wait, "its watchdog resets it within %s of the loss",
+        (void)snprintf(wait, sizeof wait,
+                       "the node's watchdog will reset the host within %s of the node being lost",
                        duration_text(core_takeover_ms(v->s, n)).text);
     } else if (!has_fence_device(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait,
@@ -51,9 +52,9 @@ static void unclean_problem(const struct view *v, const struct node *n, struct j
                        "it has no verified fence device, so an operator must confirm that it is powered off");
     } else if (node_is_cut_off(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait,
-                       "%.300s; only VMs whose disks are all on storage that the node was fenced from "
-                       "restart on other nodes%s",
-                       n->error, n->ended ? "" : ", after the lost node has had time to stop them");
+                       "%.300s; a VM restarts on another node only if the lost node was fenced from all of "
+                       "that VM's disks%s",
+                       n->error, n->ended ? "" : ", and has had time to stop the VM");
     } else if (v->s->disarm.index != 0 && !n->fence_wanted) {
         (void)snprintf(wait, sizeof wait, "it is not fenced while high availability is paused");
     } else if (n->patience == PATIENCE_RUNS) {
@@ -84,8 +85,8 @@ static void unsteady_problem(const struct view *v, const struct node *n, struct 
         "find and fix the cause (clusterctl events --node %s), then run: clusterctl node resume %s", n->name,
         n->name);
     view_put_problem(list, PROBLEM_NODE_UNSTABLE, n->name, hint,
-                     "node '%s' was lost repeatedly; for %s after the last loss, it gets only VMs that no "
-                     "other node can run",
+                     "node '%s' was lost repeatedly; for %s after the last loss, VMs are placed on it only "
+                     "if no other node can run them",
                      n->name, duration_text(v->s->opt.unsteady_window_ms).text);
 }
 
@@ -301,8 +302,8 @@ static void disk_problems(const struct view *v, struct json_object *list)
         view_put_problem(list, PROBLEM_NO_POWER_FENCE_DEVICE, open->name,
                          "add a power fence device at another level: clusterctl fence add NAME --agent AGENT "
                          "--nodes NODE --level LEVEL",
-                         "the fence devices of %s only block disk access, and not to volume '%s'; if such a "
-                         "node is lost, its VMs on that volume are not restarted",
+                         "the fence devices of %s only block disk access and do not cover volume '%s'; if "
+                         "such a node is lost, its VMs on that volume are not restarted",
                          view_names_text(v, nodes, names, sizeof names), open->name);
     }
 }

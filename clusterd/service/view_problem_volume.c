@@ -155,8 +155,8 @@ static void identity_problems(const struct view *v, const struct volume *vol, st
 
         if (on != 0 && view_is_on_volume(v->s, vm, vol)) {
             view_put_problem(list, PROBLEM_VM_ON_WRONG_STORAGE, vm->name,
-                             "fix the mount on that node before you stop or migrate the VM: its latest "
-                             "writes may be on the expected storage or on the wrong one",
+                             "fix the mount on that node before you stop or migrate the VM, because the VM's "
+                             "latest writes may have gone to the wrong storage",
                              "VM '%s' is running on %s, where volume '%s' points to different storage than "
                              "the cluster expects",
                              vm->name, view_names_text(v, on, names, sizeof names), vol->name);

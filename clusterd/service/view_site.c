@@ -98,8 +98,8 @@ static void twins_problem(const struct vm *vm, struct json_object *list)
     char hint[4 * NAME_SIZE + 160];
 
     (void)snprintf(hint, sizeof hint,
-                   "keep only one copy. To keep this one: clusterctl replica remove --force %s; to keep the "
-                   "other: clusterctl vm stop --force %s; then: clusterctl vm remove %s",
+                   "keep only one copy. To keep the VM here: clusterctl replica remove --force %s; to keep "
+                   "the VM at the other site: clusterctl vm stop --force %s; then: clusterctl vm remove %s",
                    vm->name, vm->name, vm->name);
     view_put_problem(list, PROBLEM_VM_AT_BOTH_SITES, vm->name, hint,
                      "VM '%s' is running here, but has also failed over to site '%s' (split brain)", vm->name,

@@ -38,7 +38,7 @@ static bool is_half(const struct arbiter *ar)
 static const char *why_not(const struct arbiter *ar)
 {
     if (!journal_halves_count(ar->replica->j)) {
-        return "the quorum device cannot break the tie: the set of voting nodes was being changed, so the "
+        return "the quorum device cannot break the tie: a change of the voting nodes was in progress, so the "
                "absent nodes may have their own quorum";
     }
     /* A11: the coordinator has heard of this very daemon, and committed that, so nobody went on without it.

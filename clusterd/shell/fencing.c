@@ -100,12 +100,12 @@ void fencing_own_key_done(struct jobs *js, struct run *r, const struct run_resul
     if (res->started && !res->timed_out && fencing_says_off(res)) {
         base_put(js->base, &r->result, "keys", "lost");
         fencing_failed(js, r,
-                       "this node's reservation key is no longer registered on the disks, so disk fencing "
-                       "has no effect; all nodes will register their keys again (D7)");
+                       "this node's SCSI reservation key is no longer registered on the disks, so disk "
+                       "fencing has no effect; all nodes will register their keys again (D7)");
         return;
     }
     snprintf(why, sizeof why,
-             "cannot check whether this node's reservation key is registered on the disks: %.290s (D7)",
+             "cannot check whether this node's SCSI reservation key is registered on the disks: %.290s (D7)",
              fencing_why_unread(res));
     fencing_failed(js, r, why);
 }
@@ -149,7 +149,8 @@ bool fencing_says_off(const struct run_result *res)
 const char *fencing_why_unread(const struct run_result *res)
 {
     return res->reason[0] == '\0' && res->code == 2
-               ? "the fence agent exited with status 2, but no line of its output ends with \"off\""
+               ? "the fence agent exited with status 2 (powered off), but its output does not confirm this: "
+                 "no line ends with \"off\""
                : res->reason;
 }
 
@@ -185,8 +186,8 @@ static void next_device(struct jobs *js, struct run *r)
     }
     if (!r->status_only && (job == NULL || job->orphan || !js->presence->quorate)) {
         fencing_failed(js, r,
-                       "the remaining fence devices were not used because fencing timed out or the node that "
-                       "ran it lost contact with the cluster"); /* C2 */
+                       "the remaining fence devices were not tried: either fencing timed out, or the node "
+                       "that was doing the fencing lost contact with the cluster"); /* C2 */
         return;
     }
     if (next != NULL) {

@@ -150,8 +150,9 @@ void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     if (r->cancelled && r->job.kind == JOB_FENCE) { /* nothing more of it is begun */
         fencing_failed(js, r,
-                       js->base->leaving ? "clusterd is stopping on the node that runs the job"
-                                         : "cancelled because the node has rejoined or is known to be down");
+                       js->base->leaving
+                           ? "clusterd is stopping on the node that runs the job"
+                           : "fencing was cancelled because the node has rejoined or is known to be down");
     } else if (r->job.kind == JOB_ALERT) {
         alerting_done(js, r, res);
     } else if (r->purpose == RUN_LAST_SYNC) {
@@ -171,9 +172,10 @@ void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
 void jobs_received(struct jobs *js, struct run *r, const struct run_result *res)
 {
     if (!res->started || res->timed_out || res->code != 0) {
-        base_log(js->base, LOG_L_NOTICE,
-                 "cannot preload the saved state of VM '%s' on this node while it is being written: %s",
-                 r->job.subject, res->reason);
+        base_log(
+            js->base, LOG_L_NOTICE,
+            "cannot preload the memory of VM '%s' on this node while the source node is still saving it: %s",
+            r->job.subject, res->reason);
     }
     run_free(js->runs, r);
     inventory_ask(js->inventory, true);

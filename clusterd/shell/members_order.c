@@ -160,8 +160,10 @@ static int force_check(const struct members *ms, const struct journal_status *s,
         } else if (!p->counted) {
             return force_uncounted(ms, p, err);
         } else if (p->ahead) {
-            (void)err_set(err, RC_REFUSED, "%s has a newer journal than this node",
-                          status_node_name(ms->status, id, name));
+            (void)err_set(
+                err, RC_REFUSED,
+                "%s has a newer journal than this node, so forcing quorum here would lose cluster changes",
+                status_node_name(ms->status, id, name));
             err_hint(err, "on that node, run: clusterctl quorum force");
             return RC_REFUSED;
         } else if (force_level(ms, id, err) != 0) {
@@ -223,11 +225,12 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
     rc = b.failed ? RC_NO_MEMORY : driver_feed(ms->driver, &ev, NULL);
     buf_fini(&b);
     if (rc != 0) {
-        return err_set(err, rc,
-                       rc == RC_BUSY
-                           ? "a surviving node has not yet reported how up to date its journal is; try again"
-                           : "the surviving nodes cannot form a quorum, or one of them has a newer journal; "
-                             "in that case, force quorum on that node");
+        return err_set(
+            err, rc,
+            rc == RC_BUSY
+                ? "a surviving node has not yet reported how up to date its journal is; try again"
+                : "quorum cannot be forced from this node now; check the votes (clusterctl quorum). If "
+                  "another surviving node has a newer journal than this node, force quorum on that node");
     }
     ms->expect_ms = ms->base->now; /* corosync need not be given time to say that it is not quorate */
     base_log(ms->base, LOG_L_WARNING, "alarm: quorum was forced by %s", by);

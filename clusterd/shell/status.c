@@ -66,8 +66,8 @@ bool status_quorate(const struct status *s, char *why, size_t size)
     }
     if (s->persist->error[0] != '\0') {
         snprintf(why, size, "%s%s", s->persist->error,
-                 lease_is_spared(s->lease) ? "; VMs on this node keep running while corosync has quorum, but "
-                                             "cannot be managed until this is fixed"
+                 lease_is_spared(s->lease) ? "; VMs on this node keep running as long as corosync has "
+                                             "quorum, but cannot be managed until the journal is usable again"
                                            : "");
         return false;
     }
