@@ -34,7 +34,7 @@ static void read_reason(int fd, char out[TEXT_MAX])
     ssize_t n = pread(fd, text, sizeof text - 1, 0);
     char *at, *next = text;
 
-    (void)snprintf(out, TEXT_MAX, "the agent reported no reason");
+    (void)snprintf(out, TEXT_MAX, "clusterd's VM resource agent failed without an error message");
     text[n > 0 ? n : 0] = '\0';
     while ((at = strstr(next, REASON)) != NULL) {
         next = at + strlen(REASON);
@@ -137,7 +137,7 @@ bool libvirt_is_uri(const char *from)
 static int choose_uri(struct cli *c, struct json_object *how, const char *node)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;
-    char *uri = NULL, why[TEXT_MAX] = "cannot run the VM agent";
+    char *uri = NULL, why[TEXT_MAX] = "cannot run clusterd's VM resource agent";
     pid_t pid = 0;
     size_t len = 0;
 
@@ -218,7 +218,7 @@ bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const cha
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;
     AUTO_JSON struct json_object *how = NULL;
     struct err e = ERR_INIT;
-    char why[TEXT_MAX] = "cannot run the VM agent", *text = NULL;
+    char why[TEXT_MAX] = "cannot run clusterd's VM resource agent", *text = NULL;
     pid_t pid = 0;
     size_t len = 0;
 

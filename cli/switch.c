@@ -43,8 +43,8 @@ static int refuse_late(struct asking *a, const char *why)
 {
     return cli_refuse(
         a->c, RC_TIMED_OUT,
-        "the failover is cancelled, and that site continues the VM when it receives the cancellation; if "
-        "that site is down and the VM is off there, repeat the command with --unplanned",
+        "the failover is cancelled; the VM continues at that site once the cancellation reaches it. If that "
+        "site is down and the VM is off there, repeat the command with --unplanned",
         "%s: site '%s' %s", a->name, a->site, why);
 }
 
@@ -118,7 +118,8 @@ static int check_room(struct cli *c, const char *name, int64_t needs_mib)
     return rc != 0 || most >= needs_mib
                ? rc
                : cli_refuse(c, RC_REFUSED,
-                            "free memory on a node first; show the memory usage: clusterctl node list",
+                            "stop or migrate VMs to free memory on one node; to see the memory usage: "
+                            "clusterctl node list",
                             "VM '%s' needs %s of memory, but no node at this site has more than %s free",
                             name, mib_text((uint64_t)needs_mib).text, mib_text((uint64_t)most).text);
 }
@@ -206,9 +207,9 @@ void switch_reverse(struct cli *c, struct json_object *replica)
 
     if (!is_open(c, site)) {
         cli_note(c,
-                 "%s: not replicated back, because site '%s' does not accept replicas from this site. At "
-                 "that site, run: clusterctl site accept NAME --volume VOLUME. Here, run the command that it "
-                 "prints, then: clusterctl replica add %s --to %s",
+                 "%s: the VM is not replicated back, because site '%s' does not accept replicas from this "
+                 "site. At that site, run: clusterctl site accept NAME --volume VOLUME. At this site, run "
+                 "the command that it prints, then: clusterctl replica add %s --to %s",
                  name, site, name, site);
         return;
     }

@@ -98,7 +98,7 @@ static int run_test(struct cli *c)
         if (!out_is_null(o, "error") || client_now_ms() > until) {
             (void)snprintf(what, sizeof what, "alert '%.64s' could not be delivered", c->arg[0]);
             rc = cli_refuse(c, RC_FAILED, "clusterd retries the delivery automatically", "%s: %s", what,
-                            out_is_null(o, "error") ? "timed out waiting for the delivery"
+                            out_is_null(o, "error") ? "timed out waiting for the test event to be sent"
                                                     : out_text(o, "error"));
         }
         (void)nanosleep(&pause, NULL);

@@ -24,9 +24,9 @@ static int run_disarm(struct cli *c)
         printf(
             "high availability is paused%s%s: nodes are not fenced and VMs are not restarted automatically\n",
             span ? " for " : "", span ? span : "");
-        printf("%s\n",
-               span ? "high availability then resumes automatically; to resume it earlier: clusterctl arm"
-                    : "to resume high availability: clusterctl arm");
+        printf("%s\n", span ? "high availability resumes automatically after that time; to resume it "
+                              "earlier: clusterctl arm"
+                            : "to resume high availability: clusterctl arm");
     }
     json_object_put(result);
     return rc;

@@ -112,8 +112,8 @@ static int wait_settled(struct cli *c, struct json_object **vm)
         return cli_refuse(
             c, RC_REFUSED,
             cli_format("start the VM, then repeat the backup: clusterctl vm start %s", c->arg[0]).text,
-            "cannot back up VM '%s': its memory is saved to a file, and its disks are not consistent without "
-            "that saved state",
+            "cannot back up VM '%s' while it is saved: its disks are consistent only together with its saved "
+            "memory",
             c->arg[0]);
     }
     return rc;
@@ -186,7 +186,9 @@ static int back_up(struct cli *c, struct json_object *volumes, const char *dir, 
                  : NULL;
     if (rc == 0 && volume == NULL) {
         rc = cli_refuse(c, RC_REFUSED, NULL,
-                        "cannot back up VM '%s': its first disk is not on a cluster volume", c->arg[0]);
+                        "cannot back up VM '%s': a backup requires the VM's first disk to be on a cluster "
+                        "volume, and it is not",
+                        c->arg[0]);
     }
     if (rc == 0) {
         if (!*again) {

@@ -63,10 +63,10 @@ static int check_state(struct cli *c, struct json_object *quorum)
             "cannot export the configuration: this node has not received the cluster state yet");
     }
     if (!out_bool(quorum, "quorate")) {
-        cli_note(
-            c,
-            "warning: this node has no quorum; the exported configuration is from %s and may be out of date",
-            out_when(out_text(quorum, "time")));
+        cli_note(c,
+                 "warning: this node has no quorum, so it exports the configuration as of %s, which may be "
+                 "out of date",
+                 out_when(out_text(quorum, "time")));
     }
     return 0;
 }

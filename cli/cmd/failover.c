@@ -67,11 +67,11 @@ static void say_lost(struct json_object *replica, int64_t point_ms, int64_t newe
         return;
     }
     if (since == point_ms) {
-        (void)snprintf(out, size, " (%s at the last contact, %s ago)", out_bytes(pending),
+        (void)snprintf(out, size, " (%s unsent at the last contact, %s ago)", out_bytes(pending),
                        duration_text(now_ms() - heard).text);
     } else if (since > 0 && heard > since) { /* that has come since; it will have gone on so */
         (void)snprintf(
-            out, size, " (about %s at the previous write rate)",
+            out, size, " (about %s, estimated from the VM's earlier write rate)",
             out_bytes((int64_t)((double)pending / (double)(heard - since) * (double)(now_ms() - point_ms))));
     }
 }
@@ -250,8 +250,10 @@ static int bring(struct failover *f, const char *name, bool *start)
     *start = rc == 0 && !cli_flag(c, "no-start") && !cli_flag(c, "dry-run") &&
              (got.ran || (!f->all && !cli_flag(c, "live")));
     if (rc == 0 && !got.ran && cli_flag(c, "live")) {
-        cli_note(c, "%s: the VM was stopped and stays stopped; to start it: clusterctl vm start %s", name,
-                 name);
+        cli_note(c,
+                 "%s: not started, because the VM was not running at the other site; to start it: clusterctl "
+                 "vm start %s",
+                 name, name);
     }
     json_object_put(old);
     json_object_put(replica);

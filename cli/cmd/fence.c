@@ -97,8 +97,8 @@ static void tell_reach(struct cli *c, struct json_object *pairs)
 
     if (kind == FENCE_KEYS) {
         cli_note(c,
-                 "%s only revokes a lost node's write access to these disks; it does not power the node off. "
-                 "Only VMs stored entirely on these disks are restarted elsewhere, after "
+                 "%s only revokes a lost node's write access to the disks listed in 'devices'; it does not "
+                 "power the node off. Only VMs stored entirely on these disks are restarted elsewhere, after "
                  "no_quorum_timeout_ms. For all other VMs, add a power fence device with a different --level",
                  c->arg[0]);
     } else if (kind == FENCE_FABRIC) {
@@ -112,8 +112,9 @@ static void tell_reach(struct cli *c, struct json_object *pairs)
         len = strcspn(devices, ",");
         if (fence_disk_name(devices, len, &name_len) == NULL) {
             cli_note(c,
-                     "'%.*s' may refer to a different disk on each host, so fencing it does not allow any VM "
-                     "to restart. Use its /dev/disk/by-id/wwn-0x… path instead (ls -l /dev/disk/by-id)",
+                     "'%.*s' may refer to a different disk on each host, so blocking a lost node's access to "
+                     "it does not let any VM restart elsewhere. Use the disk's /dev/disk/by-id/wwn-0x… path "
+                     "instead (ls -l /dev/disk/by-id)",
                      (int)len, devices);
         }
     }

@@ -218,7 +218,7 @@ static int run_confirm(struct cli *c)
     struct json_object *args = client_args("node", c->arg[0], NULL);
     int rc =
         cli_confirm(c,
-                    "You confirm that node '%s' is powered off, and its VMs are restarted on other nodes. If "
+                    "You confirm that node '%s' is powered off. Its VMs will then restart on other nodes. If "
                     "the node is still running, the VMs run twice and their disks are corrupted.",
                     c->arg[0]);
 

@@ -131,8 +131,8 @@ static int find_absent(struct cli *c, struct json_object *q, struct json_object 
     return voter ? 0
                  : cli_refuse(
                        c, RC_REFUSED,
-                       "if a node is present but has lost its vote, power it off, force the quorum without "
-                       "it, then start it again",
+                       "if a node is online but cannot vote, power that node off, force the quorum without "
+                       "it, then boot it again",
                        "cannot force the quorum: no voting node is absent, so there is no node to evict: %s",
                        out_text(q, "problem"));
 }
@@ -206,9 +206,12 @@ static void find_life(struct cli *c, struct json_object *q, struct life *l)
         cli_note(c, "checking the shared volumes for activity from %s", out_join(l->absent));
     }
     if (client_call(c, "quorum life", NULL, &found, &err) != 0) {
-        cli_note(c, "warning: cannot check the volumes: %s", err.msg);
+        cli_note(c, "warning: cannot check the shared volumes for activity from the absent nodes: %s",
+                 err.msg);
     } else if (out_length(out_get(found, "unread")) > 0) {
-        cli_note(c, "warning: cannot check these volumes, because this node cannot read them: %s",
+        cli_note(c,
+                 "warning: this node cannot read these volumes, so it cannot check them for activity from "
+                 "the absent nodes: %s",
                  out_join(out_get(found, "unread")));
     }
     add_volume_signs(l, out_get(found, "signs"), true);
@@ -261,12 +264,12 @@ static int wait_quorate(struct cli *c, struct json_object **q)
 static void say_what(struct cli *c, struct json_object *q, struct json_object *names)
 {
     cli_note(c,
-             "this node has the journal up to entry %" PRId64 " of term %" PRId64
-             " (%s); cluster changes after that time, which only the evicted nodes stored, are lost",
+             "this node's journal (its copy of the cluster state) ends at entry %" PRId64 " of term %" PRId64
+             " (%s); any later cluster changes were stored only by the evicted nodes, and are lost",
              out_int(q, "index"), out_int(q, "term"), out_when(out_text(q, "time")));
     cli_note(c,
-             "evicting %s. Keep these nodes powered off, or remove their journals, until they can rejoin "
-             "this cluster. Otherwise they could form a separate quorum (split brain)",
+             "evicting %s. Do not boot these nodes while they cannot reach this cluster, unless you have "
+             "deleted their journals: they could form a separate quorum (split brain)",
              out_join(names));
 }
 

@@ -97,8 +97,9 @@ static void print_accepted(struct cli *c, struct json_object *here, struct json_
     }
     document = client_args("accepted", c->arg[0], "key", secret ? text : NULL, "addresses", addresses, NULL);
     if (!output_document(c, document, NULL)) {
-        printf("site '%s' may now send replicas to this cluster. Run this on one of its nodes:\n\n",
-               c->arg[0]);
+        printf(
+            "site '%s' may now send replicas to this cluster. Run this command on a node of that site:\n\n",
+            c->arg[0]);
         printf("  clusterctl site add %s --address %s%s%s\n\n", out_text(here, "name"), addresses,
                secret ? " --key " : "", text);
         printf("%sOpen the replication port on each node of this cluster:\n\n",
@@ -160,7 +161,7 @@ static int run_add(struct cli *c)
     }
     if (key != NULL && (strlen(key) <= FINGERPRINT + 1 || key[FINGERPRINT] != '-')) {
         return cli_refuse(c, RC_USAGE,
-                          "copy the whole key that this command prints at the other site: clusterctl site "
+                          "copy the whole key; the other site prints it when you run there: clusterctl site "
                           "accept NAME --volume VOLUME",
                           "the value of --key is incomplete or malformed");
     }

@@ -454,10 +454,11 @@ static int run_migrate(struct cli *c)
 
 static int run_reclaim(struct cli *c)
 {
-    int rc = cli_confirm(c,
-                         "VM '%s' may be running on the external host that it was migrated to. If so, "
-                         "reclaiming it runs the VM twice, and the data written on that host is lost.",
-                         c->arg[0]);
+    int rc = cli_confirm(
+        c,
+        "VM '%s' may be running on the host outside the cluster that it was migrating to. If it is, "
+        "reclaiming the VM starts a second copy here, and the data written on that host is lost.",
+        c->arg[0]);
 
     return rc != 0 ? rc : plain(c, "vm reclaim", client_args("vm", c->arg[0], NULL), "reclaim");
 }

@@ -126,7 +126,8 @@ static int add_arrival(struct cli *c, struct json_object *args)
     for (size_t i = 0; i < sizeof only / sizeof *only && !arrives(c); i++) {
         if (cli_flag(c, only[i])) {
             return cli_refuse(c, RC_USAGE, "specify the external host with --from qemu+ssh://HOST/system",
-                              "--%s applies only to a VM that is imported from an external host", only[i]);
+                              "--%s applies only to a VM that is imported from a host outside the cluster",
+                              only[i]);
         }
     }
     if (!arrives(c)) {
@@ -181,8 +182,8 @@ static void say_added(struct cli *c, const struct addition *a, struct json_objec
         printf("%s: %s\n", a->name, out_clean(text_at(adapted, i)));
     }
     if (a->install) {
-        printf("%s: the first start runs the installer (first XML document in the file); after the guest "
-               "reboots or shuts down, the second document is used\n",
+        printf("%s: the first start runs the installer (the file's first domain XML); after the guest "
+               "reboots or shuts down, the VM uses the file's second domain XML\n",
                a->name);
     } else if (a->why_not[0] != '\0') {
         printf("%s: the installation step is skipped: %s\n", a->name, a->why_not);

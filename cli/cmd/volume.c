@@ -75,15 +75,16 @@ static void print_volume(struct json_object *v)
     }
     printf("  image locks  %s\n",
            out_length(out_get(v, "nodes")) < 2 ? "not tested: the volume is online on fewer than two nodes"
-           : out_bool(v, "locks_proven")       ? "verified between the nodes"
-                                               : "not verified: only fencing protects the disks, and live "
-                                           "migration downtime is slightly longer");
+           : out_bool(v, "locks_proven")
+               ? "verified between the nodes"
+               : "not verified between the nodes: only fencing prevents two nodes from writing to one disk, "
+                 "and live migration downtime is slightly longer");
     if (!out_is_null(v, "disk_locks_proven") && out_length(out_get(v, "nodes")) >= 2) {
         printf("  disk locks   %s\n",
                out_bool(v, "disk_locks_proven")
                    ? "verified: a VM that runs on one node cannot also be started on another node"
-                   : "not verified on any directory volume: virsh might be able to start a running VM again "
-                     "on another node");
+                   : "not verified, because no directory volume has verified file locks: virsh could start a "
+                     "second copy of a running VM on another node");
     }
     print_copies(v);
     print_last(v);
@@ -260,8 +261,8 @@ static int run_accept(struct cli *c)
     char what[128];
     int rc =
         cli_confirm(c,
-                    "VMs on volume '%s' will start from the storage that is mounted now. If it is an older "
-                    "copy, everything that they wrote after the copy was made is lost.",
+                    "VMs on volume '%s' will start from the storage that is mounted now. If that storage is "
+                    "an older snapshot or backup, everything that the VMs wrote since then is lost.",
                     name);
 
     (void)snprintf(what, sizeof what, "accept the storage of volume '%.64s'", name);

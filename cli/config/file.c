@@ -267,7 +267,7 @@ static void check_place(struct loader *l, const struct admission *in, const stru
     (void)domain_check_volumes(d, in, all);
     if (d->name[0] != '\0' && strcmp(d->name, name) != 0) {
         (void)errs_keep(all, err_set(errs_next(all), RC_BAD_INPUT,
-                                     "the name in its domain XML is different: '%s'", d->name));
+                                     "the domain XML gives the VM a different name, '%s'", d->name));
     }
     if (d->uuid[0] != '\0' && out_get(l->uuids, d->uuid) != NULL) {
         (void)errs_keep(all, err_set(errs_next(all), RC_BAD_INPUT, "VM '%s' has the same UUID",

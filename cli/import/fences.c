@@ -269,8 +269,8 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
         }
         if (out_length(own) > 0 && level == 0) {
             import_say(im, REMARK_DIFFERS, id, NULL,
-                       "the device will not fence %s, because Pacemaker's fencing topology does not list it "
-                       "for those nodes",
+                       "the fence device will not be used for %s, because Pacemaker's fencing topology does "
+                       "not assign it to those nodes",
                        out_join(own));
         } else if (out_length(own) > 0) {
             put_device(im, id, agent, level, own, pairs);
@@ -282,14 +282,14 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
 static const char *why_not(const char *agent)
 {
     if (strstr(agent, "fence_scsi") != NULL || strstr(agent, "fence_mpath") != NULL) {
-        return "the agent only blocks a host's storage access and does not power the host off";
+        return "the fence agent only blocks a host's storage access and does not power the host off";
     }
     if (strstr(agent, "sbd") != NULL) {
         return "clusterd does not support SBD fencing";
     }
     if (strcmp(agent, "fence_watchdog") == 0 || strcmp(agent, "fence_kdump") == 0 ||
         strcmp(agent, "fence_heuristics_ping") == 0 || strcmp(agent, "meatware") == 0) {
-        return "the agent does not power a host off";
+        return "the fence agent does not power a host off, so a lost host's VMs could keep running";
     }
     return strncmp(agent, "fence_", 6) != 0 ? "clusterd supports only fence agents named fence_…" : NULL;
 }

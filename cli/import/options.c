@@ -22,7 +22,7 @@ static void say_nodes(struct import *im)
 
         if (get_text(n, "guest") != NULL) {
             import_say(
-                im, REMARK_LEFT_OUT, name, "start those services with systemd inside the guest",
+                im, REMARK_LEFT_OUT, name, "start those resources as systemd services inside the guest",
                 "Pacemaker runs resources inside this guest (remote-node), which clusterd does not support");
             continue;
         }
@@ -40,7 +40,7 @@ static void say_nodes(struct import *im)
     }
     (void)snprintf(hosts, sizeof hosts, "%s", out_join(members));
     import_say(im, REMARK_TO_DO, "nodes", "follow the steps in docs/from-pacemaker.md",
-               "%s must be nodes of the new cluster, with exactly these names", hosts);
+               "the new cluster must have nodes with exactly these names: %s", hosts);
     if (out_length(members) == 2) {
         import_say(im, REMARK_TO_DO, "nodes",
                    "after the volumes are added, add a witness (see docs/quorum.md): clusterctl quorum "
@@ -105,8 +105,8 @@ static void say_properties(struct import *im)
 
     if (!import_true(p, enabled_key, true)) {
         import_say(im, REMARK_TO_DO, enabled_key, "add a fence device for each host; see docs/fencing.md",
-                   "FENCING IS DISABLED in Pacemaker: clusterd never restarts a lost host's VMs elsewhere "
-                   "until that host is known to be off");
+                   "FENCING IS DISABLED in Pacemaker, but clusterd needs it: a lost host's VMs restart "
+                   "elsewhere only when that host is known to be off");
     } else if (json_object_object_length(out_get(im->model, "fences")) == 0) {
         import_say(
             im, REMARK_TO_DO, "fencing", "add a fence device for each host; see docs/fencing.md",
@@ -140,8 +140,8 @@ static void say_ambiguous_levels(struct import *im)
     if (out_length(nodes) > 0) {
         import_say(im, REMARK_TO_DO, "fencing-topology",
                    "check the fence devices of these nodes in the imported configuration",
-                   "fencing levels are defined for %s by several patterns or attributes; Pacemaker may use "
-                   "any of them, and only the first was imported",
+                   "several patterns or attributes define fencing levels for %s; Pacemaker may use any of "
+                   "these definitions, but only the first was imported",
                    out_join(nodes));
     }
 }
@@ -159,20 +159,21 @@ static void say_resource(struct import *im, struct json_object *r)
         return;
     }
     if (strcmp(class, "bundle") == 0) {
-        import_say(im, REMARK_LEFT_OUT, id, "run its containers in a VM",
+        import_say(im, REMARK_LEFT_OUT, id, "run the bundle's containers in a VM",
                    "the resource is a container bundle, and clusterd runs only VMs");
         return;
     }
     if (strcmp(class, "ocf") == 0) {
         (void)snprintf(remedy, sizeof remedy, "%s",
                        get_text(r, "clone") != NULL
-                           ? "if VMs depend on it, start it with systemd on each host"
-                           : "run it in a VM, or keep it in a Pacemaker cluster on other hosts");
+                           ? "if VMs depend on this resource, start it with systemd on each host"
+                           : "run this resource in a VM, or keep it in a Pacemaker cluster on other hosts");
     } else if (get_text(r, "clone") != NULL) {
         (void)snprintf(remedy, sizeof remedy, "run on each host: systemctl enable --now %.60s", type);
     } else {
         (void)snprintf(remedy, sizeof remedy,
-                       "run it in a VM, or enable it on one host: systemctl enable --now %.60s", type);
+                       "run this service in a VM, or enable it on one host: systemctl enable --now %.60s",
+                       type);
     }
     import_say(im, REMARK_LEFT_OUT, id, remedy,
                "the resource is not a VM (%s:%s), and clusterd runs only VMs", class, type);

@@ -121,11 +121,12 @@ static int check_uuids(struct cli *c, struct json_object *vms)
         has = d.uuid[0] != '\0';
         domain_fini(&d);
         if (!has) {
-            return cli_refuse(
-                c, RC_REFUSED,
-                "add <uuid> to its domain XML: run 'virsh domuuid VM' on the host where the VM runs, or use "
-                "uuidgen if it is not running",
-                "VM '%s' has no UUID; if it is already running, it would be started a second time", name);
+            return cli_refuse(c, RC_REFUSED,
+                              "add <uuid> to the VM's domain XML: get it with 'virsh domuuid VM' on the host "
+                              "where the VM runs, or with uuidgen if the VM is not running",
+                              "VM '%s' has no UUID, so the cluster cannot tell whether it is already "
+                              "running, and could start it a second time",
+                              name);
         }
     }
     return 0;
@@ -151,8 +152,8 @@ int import_check_released(struct cli *c, struct json_object *model)
     } else if (rc == 0 && out_length(unknown) > 0) {
         rc = cli_confirm(
             c,
-            "Cannot check whether Pacemaker or any of these VMs still runs on %s. If so, VMs will run twice. "
-            "Confirm that Pacemaker is stopped and disabled there, and that no VM runs there.",
+            "Cannot check whether Pacemaker or any of these VMs still runs on %s. If either does, VMs will "
+            "run twice. Confirm that Pacemaker is stopped and disabled there, and that no VM runs there.",
             out_join(unknown));
     }
     return rc;

@@ -200,8 +200,8 @@ static void put_all_owners(struct import *im)
         } else if (members > 0) {
             put_text(json_object_iter_peek_value(&it), "wanted", "stopped");
             import_say(im, REMARK_DIFFERS, vm,
-                       "allow it on some nodes (clusterctl rule add owners VM --possible NODE,…), then start "
-                       "it: clusterctl vm start VM",
+                       "allow the VM on some nodes (clusterctl rule add owners VM --possible NODE,…), then "
+                       "start it: clusterctl vm start VM",
                        "the VM's location constraints exclude every node, so the VM is imported as stopped");
         }
     }
@@ -343,7 +343,8 @@ static void put_colocation(struct import *im, struct json_object *o)
         say_other(im, id, sets, vms);
     } else if (get_text(o, "attribute") != NULL && !import_is(o, "attribute", "#uname")) {
         import_say(im, REMARK_LEFT_OUT, id,
-                   "restrict the VMs to those nodes: clusterctl rule add owners VM --possible NODE,…",
+                   "restrict the VMs to nodes with the same attribute value: clusterctl rule add owners VM "
+                   "--possible NODE,…",
                    "the constraint groups nodes by the attribute '%s', but clusterd rules apply only to "
                    "individual nodes",
                    out_text(o, "attribute"));
@@ -359,10 +360,10 @@ static void put_colocation(struct import *im, struct json_object *o)
         put_apart(im, id, sets);
     } else {
         import_say(im, REMARK_LEFT_OUT, id,
-                   score < 0 ? "to make it mandatory: clusterctl rule add apart VM VM…"
-                             : "to make it mandatory: clusterctl rule add together VM VM…",
-                   "the constraint only prefers %s to be on %s (score %d), but clusterd rules between VMs "
-                   "are always mandatory",
+                   score < 0 ? "to add a mandatory rule instead: clusterctl rule add apart VM VM…"
+                             : "to add a mandatory rule instead: clusterctl rule add together VM VM…",
+                   "the constraint is only a preference to run %s on %s (score %d), and clusterd has only "
+                   "mandatory rules between VMs",
                    out_join(vms), score < 0 ? "different nodes" : "the same node", score);
     }
     json_object_put(vms);

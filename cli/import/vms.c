@@ -45,7 +45,7 @@ static void refuse_other(struct import *im, struct json_object *r)
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         if (import_is(r, "class", "ocf") && import_is(r, "type", others[i])) {
             import_say(im, REMARK_LEFT_OUT, get_text(r, "id"),
-                       "convert it to a libvirt/QEMU VM, or run it inside one",
+                       "convert the guest to a libvirt/QEMU VM, or run it inside such a VM",
                        "the resource is a %s guest, and clusterd runs only libvirt/QEMU VMs", others[i]);
             put_json(im->vm_of, get_text(r, "id"), NULL); /* it is told */
         }
@@ -85,7 +85,7 @@ static void load(struct import *im, struct guest *g)
     char path[PATH_MAX], remedy[PATH_MAX + 100];
 
     if (is_foreign(hypervisor)) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "convert it to a libvirt/QEMU VM",
+        import_say(im, REMARK_LEFT_OUT, g->id, "convert the guest to a libvirt/QEMU VM",
                    "the VM's hypervisor is '%s', and clusterd runs only QEMU VMs", hypervisor);
     } else if (get_text(g->resource, "clone") != NULL) {
         import_say(im, REMARK_LEFT_OUT, g->id, "add a separate VM for each instance: clusterctl vm add FILE",
@@ -187,8 +187,8 @@ static void put_migration(struct import *im, const char *vm, struct json_object 
         import_say(
             im, REMARK_DIFFERS, vm,
             "allow migration (clusterctl vm set VM migration=auto), or drain nodes with --blocked shutdown",
-            "the VM may not migrate while running (allow-migrate is false), so draining its node will not "
-            "move it");
+            "the VM is imported with migration disabled (allow-migrate is false), so draining its node will "
+            "not move the running VM");
     }
 }
 
@@ -213,11 +213,12 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
         const char *key, *text, *remedy;
     } known[] = {
         {"migration_transport",
-         "clusterd ignores the configured transport, and will migrate the VM over TLS with the hosts' "
+         "clusterd ignores Pacemaker's migration_transport, and will migrate the VM over TLS with the hosts' "
          "certificates",
          NULL},
         {"migration_network_suffix",
-         "clusterd ignores the host name suffix, and will migrate the VM over the cluster network",
+         "clusterd ignores Pacemaker's migration_network_suffix, and will migrate the VM over the cluster "
+         "network",
          "to use another network, set migration_uri in /etc/clusterd/clusterd.conf"},
         {"migration_speed", "the VM's migration bandwidth limit is not imported", NULL},
         {"migration_downtime", "the VM's migration downtime limit is not imported", NULL},
@@ -229,10 +230,13 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
         {"monitor_scripts", "clusterd does not run monitor scripts for the guest",
          "let systemd inside the guest restart its services"},
         {"shutdown_mode",
-         "clusterd ignores the configured shutdown method, and will shut the guest down through ACPI and its "
+         "clusterd ignores Pacemaker's shutdown_mode, and will shut the guest down through ACPI and its "
          "guest agent",
          NULL},
-        {"copyindirs", "clusterd will not copy files into the VM's disk before it starts the VM", NULL},
+        {"copyindirs",
+         "clusterd ignores Pacemaker's copyindirs, and will not copy files into the VM's disk before it "
+         "starts the VM",
+         NULL},
         {"backingfile", "clusterd will not recreate the VM's disk from its backing file at each start",
          "use a snapshot instead: virsh snapshot-create"},
     };
@@ -302,8 +306,8 @@ static void take(struct import *im, const struct guest *g, const struct domain_v
     if (d->host_cache) {
         put_text(settings, "host_cache", "accept");
         import_say(im, REMARK_DIFFERS, d->name,
-                   "set cache='none' on its disks, then run: clusterctl vm set VM host_cache=refuse",
-                   "the VM's disks use the host's page cache, so it cannot live migrate");
+                   "set cache='none' on the VM's disks, then run: clusterctl vm set VM host_cache=refuse",
+                   "the VM cannot live migrate, because its disks use the host's page cache");
     }
     put_timeouts(g->resource, settings);
     put_restarts(im, meta, settings);

@@ -202,7 +202,7 @@ void import_volumes(struct import *im, struct json_object *disks)
         const char *folder = json_object_iter_peek_name(&it);
 
         if (!has_upper(folders, folder)) {
-            import_say(im, REMARK_TO_DO, folder, "mount it on all hosts; see docs/storage.md",
+            import_say(im, REMARK_TO_DO, folder, "mount the directory on all hosts; see docs/storage.md",
                        "this directory holds VM disks, so it must be the same shared storage on every host");
             put_volume(im, folder);
         }

@@ -141,7 +141,7 @@ static void check_host(const struct inspection *in, unsigned i, unsigned here, s
         refuse(all, RC_REFUSED,
                "if that cluster's data is no longer needed, stop clusterd on that host (systemctl stop "
                "clusterd) and move /var/lib/clusterd/clusterd.* elsewhere",
-               "%s still holds the journal of another cluster", host);
+               "%s still holds the journal (stored cluster state) of another cluster", host);
     } else if (conf != NULL && i == here) { /* the others of this cluster have the same */
         check_nodes(in, i, plan, all);
     }
@@ -307,9 +307,13 @@ static void take_new(const struct inspection *in, struct setup_plan *plan, const
     last->host = in->host[1].host;
     last->certified = !plan->has_ca; /* nobody in this cluster has one */
     here = find(plan, out_text(judge_facts(&in->host[0], "system"), "name"));
-    if (!judge_is_node_name(name) || here == NULL || here == last) {
+    if (!judge_is_node_name(name) || here == last) {
         refuse(all, RC_BAD_INPUT, "give the host a valid, unique name: hostnamectl set-hostname NAME",
-               "the host name of %s, '%s', is not valid or is already in use", in->host[1].host, name);
+               "the host name of %s, '%s', %s", in->host[1].host, name,
+               here == last ? "is already in use by this host" : "is not a valid node name");
+    } else if (here == NULL) {
+        refuse(all, RC_BAD_INPUT, "run the command on a node whose host name matches its node name",
+               "this host's name is not in the node list of corosync.conf");
     } else if (known == NULL) {
         (void)errs_keep(all, setup_links_join(plan, address, in, here, errs_next(all)));
     }

@@ -151,12 +151,14 @@ static int read_networks(const char *text, const struct inspection *in, struct n
         if (slash != NULL) {
             *slash++ = '\0';
         }
-        if (*n == SETUP_LINKS || slash == NULL || !read_address(one, &out[*n]) ||
+        if (*n == SETUP_LINKS) {
+            return err_set(err, RC_BAD_INPUT, "too many networks: corosync supports at most %d", SETUP_LINKS);
+        }
+        if (slash == NULL || !read_address(one, &out[*n]) ||
             (out[*n].prefix = (unsigned)strtoul(slash, &end, 10)) > (out[*n].family == AF_INET ? 32 : 128) ||
             end == slash || *end != '\0') {
-            return err_set(err, RC_BAD_INPUT, "'%.*s' is not a valid network (for example 10.0.0.0/24)%s",
-                           (int)len, text,
-                           *n == SETUP_LINKS ? ", or there are more networks than corosync supports" : "");
+            return err_set(err, RC_BAD_INPUT, "'%.*s' is not a valid network (for example 10.0.0.0/24)",
+                           (int)len, text);
         }
         for (unsigned i = 0; i < in->hosts; i++) {
             if (address_in(&in->host[i], &out[*n]) == NULL) {
@@ -251,7 +253,7 @@ static int take_named(struct setup_plan *plan, const char *address, struct setup
     return links == plan->links && *address == '\0'
                ? 0
                : err_set(err, RC_BAD_INPUT,
-                         "--address must list one address for each corosync link, and this cluster has %u",
+                         "--address must list one address for each corosync link (this cluster's links: %u)",
                          plan->links);
 }
 

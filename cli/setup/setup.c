@@ -78,8 +78,9 @@ static int decide(struct cli *c, struct setup *s)
     int rc = setup_decide(c->arg[0], cli_value(c, "networks"), &s->v.in, 0, &s->plan, &all);
 
     if (rc == 0 && cli_flag(c, "new-authority") && !setup_renew(&s->plan)) {
-        cli_note(c, "the certificate authority (CA) is not replaced yet, because some hosts first need a "
-                    "certificate from the current CA; repeat the command after it has finished");
+        cli_note(
+            c, "the certificate authority (CA) is not replaced yet, because some hosts first need a "
+               "certificate from the current CA; when this setup has finished, repeat it to replace the CA");
     }
     return rc != 0 ? cli_fail_errs(c, &all, "cannot set up cluster '%.64s'", c->arg[0])
                    : setup_judge(c, &s->v);

@@ -176,8 +176,8 @@ static void judge_membership(const struct inspection *in, struct findings *f)
         if (corosync != NULL && !out_bool(corosync, "free")) {
             findings_add(
                 f, WARNING, in->host[i].host, "membership",
-                "start clusterd on this host (systemctl start clusterd), or run on a node of that cluster: "
-                "clusterctl validate",
+                "start clusterd on this host (systemctl start clusterd), or repeat the validation on a node "
+                "of that cluster: clusterctl validate",
                 "the host is configured as a node of cluster '%s', but that cluster's status cannot be read "
                 "from the host that runs this validation",
                 judge_text(corosync, "cluster"));

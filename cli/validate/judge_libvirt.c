@@ -75,8 +75,10 @@ static bool migration_ports(struct json_object *facts, char *seen, size_t size)
                *to =
                    out_is_null(qemu, "migration_port_max") ? "49215" : judge_text(qemu, "migration_port_max");
 
-    (void)snprintf(seen, size, "qemu.conf sets non-default TCP ports for incoming migrations: %s to %s", from,
-                   to);
+    (void)snprintf(seen, size,
+                   "qemu.conf sets non-default TCP ports for incoming migrations, which clusterd does not "
+                   "open in the firewall: %s to %s",
+                   from, to);
     return strcmp(from, "49152") != 0 || strcmp(to, "49215") != 0;
 }
 
@@ -96,10 +98,10 @@ static bool rules_missing(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *lacks = out_get(facts, "rules_missing");
 
-    (void)snprintf(
-        seen, size,
-        "AppArmor blocks VMs from accessing images with snapshots, or their TPM; missing rules: %s",
-        out_join(lacks));
+    (void)snprintf(seen, size,
+                   "AppArmor blocks VMs from accessing their TPM state and disk images that have snapshots; "
+                   "missing rules: %s",
+                   out_join(lacks));
     return out_length(lacks) > 0;
 }
 
@@ -162,7 +164,8 @@ static const struct {
     const char *well; /* before the value that all have */
 } same[] = {
     {"security", "security", FAILED,
-     "enable AppArmor (or SELinux) on all hosts or on none: a confined VM cannot start on a host without it",
+     "enable AppArmor (or SELinux) on all hosts or on none: a VM that is confined by AppArmor cannot start "
+     "on a host without AppArmor",
      "security driver for VMs: "},
     {"uid", "QEMU's user", WARNING,
      "give the QEMU user the same UID on all hosts, because shared storage records file ownership by UID",

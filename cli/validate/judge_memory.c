@@ -78,7 +78,8 @@ static bool judge_sync(const char *host, struct json_object *facts, struct findi
     }
     findings_add(f, WARNING, host, "journal's disk",
                  "move /var/lib/clusterd to a faster disk, or reduce the other load on this disk",
-                 "a synchronous write takes %lld ms, which delays every cluster decision",
+                 "a synchronous write to the cluster journal's disk takes %lld ms, which delays every "
+                 "cluster decision",
                  (long long)us / 1000);
     return false;
 }
@@ -120,10 +121,11 @@ static bool judge_share(const char *host, struct json_object *facts, struct find
     if (share <= out_int(facts, "total")) {
         return true;
     }
-    findings_add(f, FAILED, host, "memory_mib",
-                 "lower or remove memory_mib in that file, then run: systemctl restart clusterd",
-                 "/etc/clusterd/clusterd.conf assigns %s to VMs, but the host has only %s", out_bytes(share),
-                 out_bytes(out_int(facts, "total")));
+    findings_add(
+        f, FAILED, host, "memory_mib",
+        "lower or remove memory_mib in /etc/clusterd/clusterd.conf, then run: systemctl restart clusterd",
+        "/etc/clusterd/clusterd.conf assigns %s to VMs, but the host has only %s", out_bytes(share),
+        out_bytes(out_int(facts, "total")));
     return false;
 }
 

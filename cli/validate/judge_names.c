@@ -123,7 +123,7 @@ static void judge_known(const struct inspection *in, const struct inspected *hos
     }
     if (unknown.n > 0 && by_name) {
         findings_add(f, FAILED, host->host, "known", remedy,
-                     "%s cannot resolve this host's name, which migrations to this host need",
+                     "%s cannot resolve this host's name, and so cannot migrate VMs to this host",
                      listing_text(&unknown));
     } else if (unknown.n > 0) {
         findings_add(

@@ -171,8 +171,9 @@ void judge_processors(const struct inspection *in, struct findings *f)
         findings_add(f, PASSED, NULL, "newest common model", NULL, "%s", model);
         judge_flags(in, model, f);
     } else if (known > 0) {
-        findings_add(f, FAILED, NULL, "newest common model",
-                     "group hosts with compatible CPUs into separate clusters",
-                     "no CPU model is supported by all hosts, so VMs cannot live migrate between them");
+        findings_add(
+            f, FAILED, NULL, "newest common model",
+            "split the hosts into several clusters, so that the CPUs within each cluster are compatible",
+            "no CPU model is supported by all hosts, so VMs cannot live migrate between them");
     }
 }

@@ -51,7 +51,8 @@ static void judge_version(const struct inspection *in, const struct version *v, 
         }
         if (out_is_null(facts, v->key)) {
             findings_add(f, FAILED, in->host[i].host, v->key,
-                         "install it; the clusterd package pulls in all required packages", "not installed");
+                         "install the missing software; the clusterd package pulls in all required packages",
+                         "not installed");
             fit = false;
         } else if (judge_text(facts, v->key)[0] == '\0') {
             findings_add(f, WARNING, in->host[i].host, v->key,

@@ -58,21 +58,22 @@ static bool judge_options(const char *host, const char *name, struct json_object
     bool fine = true;
 
     if (has_option(options, "soft") || has_option(options, "softerr")) {
-        findings_add(f, FAILED, host, name,
-                     "remount it without the options soft and softerr, and remove them from /etc/fstab",
-                     "mounted with 'soft': VM writes can be lost when the server is slow");
+        findings_add(
+            f, FAILED, host, name,
+            "remount the file system without the options soft and softerr, and remove them from /etc/fstab",
+            "mounted with 'soft': VM writes can be lost when the server is slow");
         fine = false;
     }
     for (size_t i = 0; i < sizeof local / sizeof *local; i++) {
         if (has_option(options, local[i])) {
             findings_add(f, FAILED, host, name,
-                         "remount it without that option, and remove the option from /etc/fstab",
+                         "remount the file system without that option, and remove the option from /etc/fstab",
                          "mounted with '%s': other hosts cannot see this host's image locks", local[i]);
             fine = false;
         }
     }
     if (has_option(options, "ro")) {
-        findings_add(f, FAILED, host, name, "remount it read-write", "mounted read-only");
+        findings_add(f, FAILED, host, name, "remount the file system read-write", "mounted read-only");
         fine = false;
     }
     return fine;
@@ -83,10 +84,10 @@ static bool judge_writes(const char *host, const char *name, struct json_object 
     int64_t us = out_int(m, "write_us"), worst = out_int(m, "write_worst_us");
 
     if (!out_is_null(m, "write_error")) {
-        findings_add(
-            f, FAILED, host, name,
-            "allow root to write to it (an NFS export needs no_root_squash), or free up space if it is full",
-            "root cannot write to this storage: %s", judge_text(m, "write_error"));
+        findings_add(f, FAILED, host, name,
+                     "allow root to write to the storage (an NFS export needs no_root_squash), or free up "
+                     "space if it is full",
+                     "root cannot write to this storage: %s", judge_text(m, "write_error"));
         return false;
     }
     if (us > WRITE_SLOW_US || worst > WRITE_HANG_US) {
@@ -134,8 +135,8 @@ static bool judge_mount(const char *host, const char *name, struct json_object *
     bool fine;
 
     if (!out_is_null(m, "error")) {
-        findings_add(f, FAILED, host, name, "check the storage and its network, then remount it", "%s",
-                     judge_text(m, "error"));
+        findings_add(f, FAILED, host, name, "check the storage and its network, then remount the file system",
+                     "%s", judge_text(m, "error"));
         return false;
     }
     fine = judge_options(host, name, m, f);
@@ -196,7 +197,7 @@ static bool judge_everywhere(const struct inspection *in, const char *path, stru
                              ? cli_format("see why the host cannot use the volume: clusterctl volume show %s",
                                           name_of(path))
                                    .text
-                             : "if VMs will be stored on it, mount it on this host as on the others",
+                             : "if this file system will hold VM disks, mount it on this host too",
                          "mounted on other hosts, but not on this host");
             fine = false;
         }
@@ -230,8 +231,8 @@ static bool judge_locks(const struct inspection *in, const char *path, struct fi
     findings_add(f, WARNING, NULL, name_of(path),
                  "use NFS 4.1 or later, whose locks work between nodes; clusterd never relies on locks on "
                  "GlusterFS or other FUSE file systems",
-                 "image locks between the nodes are not verified: only fencing protects the disks, and live "
-                 "migration downtime is slightly longer");
+                 "image locks are not verified between the nodes: only fencing prevents two nodes from "
+                 "writing to one disk, and live migration downtime is slightly longer");
     return false;
 }
 
@@ -300,8 +301,8 @@ static void judge_bare(struct json_object *v, struct findings *f)
         findings_add(f, WARNING, NULL, judge_text(v, "name"),
                      "add a directory volume on NFS 4.1 or later, CephFS or GFS2: "
                      "clusterctl volume add NAME --source DIRECTORY",
-                     "file locks are not verified between all nodes on any directory volume, so a VM that is "
-                     "started with virsh could open a disk that another node uses (C7)");
+                     "no directory volume has file locks that are verified between all nodes, so a VM that "
+                     "is started with virsh could open a disk that another node uses (C7)");
     } else if (online && served) {
         findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL, "all hosts can reach the storage server");
     } else if (online) {

@@ -124,7 +124,8 @@ static int64_t look_at_ring(const struct inspection *in, struct times *t)
     }
     must(add(t, token, COROSYNC, "token"), 6 * token <= 5 * consensus,
          "remove the consensus setting from corosync.conf",
-         "the nodes must agree on a membership before corosync tries to form the next one",
+         "the token timeout must expire well before the consensus timeout, or corosync may not agree on a "
+         "new membership",
          "at most 5/6 of consensus (%s)", timing_span(consensus).text);
     /* released wording: the name is the test's id */
     must(titled(add(t, token + consensus, "token + consensus", "a dead host is out of the ring"),
@@ -151,7 +152,8 @@ static void look_at_links(const struct inspection *in, struct times *t)
         " and knet_ping_interval: %" PRId64 "; then run: corosync-cfgtool -R",
         token * 2 / 5, token / 5);
     must(add(t, timeout, COROSYNC, "knet_ping_timeout"), 2 * timeout <= token, remedy,
-         "otherwise a healthy node can be fenced when one network fails, although another network works",
+         "with a longer ping timeout, a healthy node can be fenced when one network fails, although another "
+         "network works",
          "at most half of token (%s)", timing_span(token).text);
 }
 
@@ -163,8 +165,8 @@ static void look_at_journal(const struct inspection *in, struct times *t)
     if (election > 0) {
         must(add(t, election, CLUSTERD, "election_ms"), election < commit,
              "remove election_ms and commit_ms from clusterd.conf",
-             "the nodes must replace an unresponsive coordinator (election_ms) before a coordinator with a "
-             "slow disk would step down (commit_ms)",
+             "the nodes must replace an unresponsive coordinator (election_ms) sooner than a coordinator "
+             "steps down when it cannot store changes (commit_ms)",
              "less than commit_ms (%s)", timing_span(commit).text);
     }
 }
@@ -199,8 +201,8 @@ static void look_at_stops(const struct inspection *in, struct times *t)
                            ms * 100 / share);
             must(add(t, ms, "VM setting", "stop_timeout_ms of %.60s", json_object_iter_peek_name(&it)),
                  ms <= room, remedy,
-                 "otherwise, if its node loses quorum, the VM is killed before it has had its full time to "
-                 "shut down",
+                 "a node that loses quorum kills its VMs after this share of no_quorum_timeout_ms, even if a "
+                 "guest is still shutting down",
                  "at most %s, %" PRId64 " %% of no_quorum_timeout_ms", timing_span(room).text, share);
         }
     }
@@ -263,8 +265,8 @@ static void look_at_watchdogs(const struct inspection *in, struct times *t)
                  takeover > least,
                  "restart clusterd on that node: its watchdog timeout differs from the value that the node "
                  "reported to the cluster",
-                 "the lost node's VMs restart elsewhere after this time, so by then the node must have "
-                 "stopped them or been reset by its watchdog",
+                 "a lost node's VMs restart elsewhere after this time, so by then the node must have stopped "
+                 "them or been reset by its watchdog",
                  "more than %s (no_quorum_timeout_ms plus the watchdog timeout)", timing_span(least).text);
         }
     }
@@ -330,8 +332,8 @@ static void look_at_leases(struct json_object *mounts, struct times *t)
             must(titled(add(t, lease, "the NFS server", "%s", name), "NFS %s", name), lease < LOCKS_MS,
                  "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of "
                  "/etc/nfs.conf, then restart the NFS service",
-                 "the server keeps a failed host's disk locks until the lease expires, and clusterd must "
-                 "still be retrying the VM's start by then",
+                 "the NFS server keeps a failed host's disk locks until the lease expires; if that takes too "
+                 "long, clusterd stops retrying the start of that host's VMs",
                  "less than %s", timing_span(LOCKS_MS).text);
         }
     }

@@ -117,8 +117,8 @@ static const struct command node[] = {
              {.option = "live", .help = "use live migration for all VMs"},
              {.option = "quick", .help = "use quick migration for all VMs"},
              {.option = "by", .value = "DURATION", .type = ARG_DURATION, .key = "by_ms",
-              .help = "finish within this time, such as 10m; to meet the deadline, as few VMs as possible "
-                      "use quick migration or, with --blocked shutdown, are shut down"},
+              .help = "finish within this time, such as 10m; if live migration would take too long, as few "
+                      "VMs as possible are quick-migrated instead (or shut down, with --blocked shutdown)"},
              {.option = "blocked", .value = "HOW", .type = ARG_WORD, .choices = "wait|quick|shutdown",
               .key = "blocked",
               .help = "what to do with a VM that cannot be migrated normally: leave it on the node (wait, "
@@ -218,7 +218,8 @@ static const struct command vm[] = {
                 "that host.",
      .arg = {{.word = "FILE|VM", .type = ARG_FILE, .key = "xml", .needed = ALWAYS},
              {.option = "from", .value = "NODE|URI", .type = ARG_NODE,
-              .help = "take VM (a name or UUID) from the libvirt of this node, or of an external host"},
+              .help = "take the VM (given by name or UUID) from libvirt on NODE, or on the host outside the "
+                      "cluster at URI"},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
               .help = "with --from URI: the volume for the VM's disks"},
              {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to",
@@ -302,8 +303,8 @@ static const struct command vm[] = {
               .help = "stop all VMs that are running or should be running; a VM with an operation in "
                       "progress is stopped after that operation"},
              {.option = "force", .key = "force",
-              .help = "power off immediately; this also discards a saved state, and the data of any deleted "
-                      "disk image that the VM still has open; asks for confirmation"},
+              .help = "power off immediately, after confirmation; discards any saved state; if a disk image "
+                      "was deleted while the VM ran, its data is lost"},
              {.option = "save", .key = "save",
               .help = "save the VM's memory to its shared volume; the next start resumes from this saved "
                       "state"}}},
@@ -337,7 +338,7 @@ static const struct command vm[] = {
              {.option = "disk", .value = "DISK=VOLUME,…", .type = ARG_PAIRS, .many = true, .key = "disks",
               .help = "move only these disks, such as vda=fast"},
              {.option = "to-host", .value = "URI", .type = ARG_TEXT, .key = "to_host",
-              .help = "move the VM to an external libvirt host: qemu+ssh://HOST/system"},
+              .help = "move the VM to a libvirt host outside the cluster: qemu+ssh://HOST/system"},
              {.option = "to-site", .value = "SITE", .type = ARG_SITE,
               .help = "move the VM, with its memory, to another cluster"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true, .key = "networks",
@@ -396,11 +397,11 @@ static const struct command vm[] = {
               .help = "the volume for the disks (default: the original volume of the first disk)"},
              {.option = "list", .help = "only list the recovery points and their images"}}},
     {.name = "vm reclaim",
-     .summary = "take back a VM whose migration to an external host has an unknown result",
-     .details = "If an external host stops answering during a migration, the cluster does not start the VM "
-                "until that host reports that it does not have it. If the host will never answer, use this "
-                "command to confirm that the VM is not running on it. The VM then starts in the cluster from "
-                "its old disks.\n\n"
+     .summary = "take back a VM whose migration to a host outside the cluster has an unknown result",
+     .details = "If a host outside the cluster stops answering during a migration to it, the cluster keeps "
+                "the VM stopped until that host reports that it does not have the VM. If the host will never "
+                "answer, use this command to confirm that the VM is not running on it. The VM then starts in "
+                "the cluster from its old disks.\n\n"
                 "If the VM is in fact running on that host, it will run twice, and the data written on that "
                 "host is lost. To leave the VM to that host instead, use `clusterctl vm remove VM`. Asks for "
                 "confirmation.",
@@ -411,8 +412,8 @@ static const struct command vm[] = {
 static const struct command explain[] = {
     {.name = "explain vm", .look = true,
      .summary = "explain a VM's placement, which nodes can run it, and what it is waiting for",
-     .details = "Also names the nodes where the VM failed to start or arrive in the last ten minutes, with "
-                "the reason. The cluster may still try these nodes.",
+     .details = "Also lists the nodes where a start or an incoming migration of the VM failed in the last "
+                "ten minutes, with the reason. The cluster may still try these nodes.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "explain node", .look = true,
      .summary = "explain what a node is doing, what it is waiting for, and what is waiting for the node",
@@ -605,11 +606,11 @@ static const struct command network[] = {
     {.name = "network list", .look = true,
      .summary = "list the networks, and which nodes are connected to each"},
     {.name = "network add",
-     .summary = "assign roles to a subnet of the hosts",
+     .summary = "declare a subnet of the hosts and its roles, such as migration or storage",
      .details = "Each node detects its own address in the subnet. A live migration uses the migration "
-                "network with the lowest --order that is up on both nodes. Networks with the same order "
-                "share the migrations. Without a migration network, corosync's addresses are used. For the "
-                "other roles, the cluster only monitors the links.\n\n"
+                "network with the lowest --order that is up on both nodes. Migrations are spread over "
+                "networks with the same order. Without a migration network, corosync's addresses are used. "
+                "For roles other than migration, the cluster only monitors the links.\n\n"
                 "Run the command again for an existing network to replace all of its settings. See "
                 "docs/migration.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "network", .needed = ALWAYS},
@@ -784,7 +785,7 @@ static const struct command replica[] = {
               .help = "connect the copy to this isolated libvirt network"},
              {.option = "end", .help = "stop and delete the copy"}}},
     {.name = "replica seed",
-     .summary = "load a replica's initial copy from local disk images instead of the network",
+     .summary = "load a replica's initial copy from local disk images instead of sending it over the network",
      .details = "First add the replica at the primary site and pause it, so that the replica site knows the "
                 "VM. Then run this command on a node of the replica site, and resume the replica afterwards. "
                 "The images may have been copied while the VM was running. They are compared with the VM's "
@@ -886,9 +887,9 @@ static const struct command ops[] = {
              {.option = "all", .help = "wait for all operations in progress"}}},
     {.name = "ops cancel",
      .summary = "cancel an operation as soon as it is safe",
-     .details = "A drain stops moving VMs. A start, shutdown, save, restore, migration or copy is "
-                "interrupted. If the current step cannot be interrupted safely, the command prints the "
-                "reason and the step's deadline.",
+     .details = "A cancelled drain moves no more VMs. A cancelled start, shutdown, save, restore, migration "
+                "or copy is interrupted. If the current step cannot be interrupted safely, the command "
+                "prints the reason and when that step will time out.",
      .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
     {.name = NULL},
 };
