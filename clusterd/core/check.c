@@ -14,24 +14,25 @@ static const char *check_vm(const struct state *s, const struct vm *vm)
         running += vm->claim[i].obs == OBS_RUNNING;
         for (unsigned k = i + 1; k < vm->claims; k++) {
             if (vm->claim[k].node == vm->claim[i].node) {
-                return "a VM has two claims on one node";
+                return "the cluster state records a VM twice on the same node";
             }
         }
         if (state_node(s, vm->claim[i].node) == NULL) {
-            return "a VM has a claim on a node that does not exist";
+            return "the cluster state records a VM on a node that does not exist";
         }
         if (vm->claim[i].from != 0 && vm_claim(vm, vm->claim[i].from) == NULL) {
-            return "a VM is waiting for a migration from a node on which it has no claim (C1)";
+            return "a VM is waiting for a migration from a node on which the cluster state does not record "
+                   "it (C1)";
         }
         if (vm->claim[i].obs == OBS_ABSENT && vm->claim[i].from == 0) {
-            return "a VM has a claim on a node where it is known not to exist (C1)";
+            return "the cluster state records a VM on a node where it is known not to exist (C1)";
         }
     }
     if (running > 1) {
         return "a VM was seen running on two nodes (S1)";
     }
     if (vm->copy != NULL && vm->copy->unsettled && vm->claims == 0) {
-        return "a VM has no claim on any node, but is still marked as switching to new disk files (D2)";
+        return "a VM is not active on any node, but is still marked as switching to new disk files (D2)";
     }
     if (vm->job != 0 && (j == NULL || strcmp(j->subject, vm->name) != 0)) {
         return "a VM refers to a job that is not in progress";
@@ -51,10 +52,12 @@ static const char *check_node(const struct state *s, const struct node *n)
     bool lost = n->state == NODE_GRACE || n->state == NODE_UNCLEAN;
 
     if (lost != (n->loss != 0)) {
-        return "a lost node has no loss ID, or a node that is not lost has one (N1)";
+        return "a node is marked as lost without a record of the failure, or has such a record but is not "
+               "lost (N1)";
     }
     if (n->inventory_term != 0 && n->state != NODE_ONLINE && n->state != NODE_JOINING) {
-        return "a node that is neither online nor joining has a current VM inventory (C3)";
+        return "a node's list of VMs is marked as current, although the node is neither online nor joining "
+               "(C3)";
     }
     if (((n->fence_wait && node_has_come(s, n)) || n->fence_wanted) && n->state != NODE_UNCLEAN) {
         return "a node is waiting to be fenced but is not marked as lost (S3)";
@@ -126,7 +129,7 @@ const char *core_check(const struct state *s)
     }
     for (unsigned i = 0; i < s->volumes; i++) {
         if (volume_is_exclusive(s->volume[i]) && (s->volume[i]->online & ~s->volume[i]->held) != 0) {
-            return "an exclusive volume is mounted on a node that has no claim on it (D5)";
+            return "an exclusive volume is mounted on a node that the cluster has not assigned it to (D5)";
         }
     }
     return state_accounts(s)

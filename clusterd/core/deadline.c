@@ -203,7 +203,8 @@ static int deadline_vm(struct apply *a)
             return 0;
         }
     }
-    return reject(a, RC_REFUSED, "the VM is no longer waiting for a retry");
+    return reject(a, RC_REFUSED,
+                  "the retry timer is obsolete, because the VM is no longer waiting for a retry");
 }
 
 static int deadline_copy(struct apply *a)
@@ -218,7 +219,9 @@ static int deadline_copy(struct apply *a)
             return 0;
         }
     }
-    return reject(a, RC_REFUSED, "the VM's disk files are no longer waiting for a retry");
+    return reject(
+        a, RC_REFUSED,
+        "the retry timer is obsolete, because the VM's storage migration is no longer waiting for a retry");
 }
 
 static int deadline_volume(struct apply *a)
@@ -233,7 +236,8 @@ static int deadline_volume(struct apply *a)
             }
         }
     }
-    return reject(a, RC_REFUSED, "the volume is no longer waiting for a retry");
+    return reject(a, RC_REFUSED,
+                  "the retry timer is obsolete, because the volume is no longer waiting for a retry");
 }
 
 int apply_deadline(struct apply *a)
@@ -250,7 +254,9 @@ int apply_deadline(struct apply *a)
         return 0;
     case DL_FENCE:
         if (n == NULL || !n->fence_wait || n->fence_tries != a->e->index) {
-            return reject(a, RC_REFUSED, "fencing of the node is no longer waiting for a retry");
+            return reject(
+                a, RC_REFUSED,
+                "the retry timer is obsolete, because fencing of the node is no longer waiting for a retry");
         }
         n->fence_wait = false;
         return 0;
@@ -262,7 +268,8 @@ int apply_deadline(struct apply *a)
         return apply_job_overdue(a);
     case DL_STARTUP:
         if (a->e->id != a->s->term) {
-            return reject(a, RC_REFUSED, "the timer was set in an earlier term");
+            return reject(a, RC_REFUSED,
+                          "the timer is obsolete, because a coordinator was elected after it was set");
         }
         if (a->s->level >= 6 && a->e->index != startup_n(a->s)) {
             return reject(a, RC_REFUSED, "startup_grace_ms was changed after the timer was set");

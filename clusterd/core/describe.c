@@ -56,10 +56,10 @@ static const char *job_phrase(enum job_kind kind)
         [JOB_FENCE_STATUS] = "query fence device",
         [JOB_VOLUME_START] = "activate volume",
         [JOB_VOLUME_STOP] = "deactivate volume",
-        [JOB_LOCK_HOLD] = "hold a test lock on volume",
-        [JOB_LOCK_TRY] = "try the test lock on volume",
+        [JOB_LOCK_HOLD] = "hold an image lock for testing on volume",
+        [JOB_LOCK_TRY] = "test image locking on volume",
         [JOB_UPDATE] = "apply definition changes to",
-        [JOB_MIRROR] = "mirror the disks of",
+        [JOB_MIRROR] = "copy the disks of running VM",
         [JOB_SETTLE] = "clean up the interrupted disk copy of",
         [JOB_COPY] = "copy the disks of",
         [JOB_DELETE] = "delete the unused disk files of",
@@ -68,7 +68,7 @@ static const char *job_phrase(enum job_kind kind)
         [JOB_RELEASE] = "let the external host resume",
         [JOB_TAKE_OVER] = "take over",
         [JOB_ALERT] = "send alert",
-        [JOB_KEY] = "register the key for fence device",
+        [JOB_KEY] = "register the disk reservation key for fence device",
         [JOB_VOLUME_LOOK] = "check the status of volume",
         [JOB_MAKE_DISKS] = "create logical volumes for",
     };
@@ -85,7 +85,7 @@ static void describe_job(const struct state *s, const struct event *e, char *out
     } else if (job_row(kind)->subject == OF_FENCE) {
         text_format(out, size, "%s node '%s' by device '%s' from node '%s'",
                     kind == JOB_FENCE ? "fence"
-                    : kind == JOB_KEY ? "register the fencing key of"
+                    : kind == JOB_KEY ? "register the disk reservation key of"
                                       : "query the status of",
                     node_name(s, e->to), e->subject, node_name(s, e->node));
     } else if (kind == JOB_LOCK_TRY) {
@@ -235,7 +235,7 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_BOOT] = "delay before more VMs may start from a volume",
         [DL_SELF_FENCE] = "time for the watchdog to reset a lost node",
         [DL_ENDED] = "time for a lost node to stop its VMs",
-        [DL_KEY] = "delay before a node retries registering its fencing key",
+        [DL_KEY] = "delay before a node retries registering its disk reservation key",
         [DL_LOSS] = "time for a node to regain access to a volume",
     };
 
@@ -364,7 +364,7 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
     if (e->kind == EV_NODE_UP) {
         text_format(out, size, "node '%s' is up", event_get(e, "name") ? event_get(e, "name") : "?");
     } else if (e->kind == EV_INVENTORY) {
-        text_format(out, size, "node '%s' reported its VM inventory: %u VM%s%s", name, e->kvs,
+        text_format(out, size, "node '%s' reported which VMs it has: %u VM%s%s", name, e->kvs,
                     e->kvs == 1 ? "" : "s", (e->flags & EVF_COMPLETE) != 0 ? " (complete list)" : "");
     } else if (e->kind == EV_NODE_AWAITED) {
         text_format(out, size, "node '%s' has a grace period to rejoin before it is fenced", name);

@@ -102,10 +102,11 @@ void explain_node(const struct state *s, const struct world *w, const struct nod
 
     decide_init(&d, s, w, NULL);
     d.all = true;
-    explain_line(e, "node '%s' (id %u): state %s, mode %s; clusterd %s, corosync %s", n->name, n->id,
+    explain_line(e, "node '%s' (id %u): state %s, mode %s; clusterd is %s; the node is %s", n->name, n->id,
                  node_state_key(s, n), node_mode_key(n->mode),
                  (w->present & NODE_BIT(n->id)) != 0 ? "reachable" : "not reachable",
-                 (w->ring & NODE_BIT(n->id)) != 0 ? "in the membership" : "not in the membership");
+                 (w->ring & NODE_BIT(n->id)) != 0 ? "in the corosync membership"
+                                                  : "not in the corosync membership");
     if (n->unlisted) {
         explain_line(e, "corosync.conf on this node does not yet list the node that is being added");
     }

@@ -78,7 +78,7 @@ static void explain_rules(const struct explanation *e, const struct decide *d, c
 static void explain_host(const struct explanation *e, const struct vm *vm)
 {
     if (vm->tied[0] != '\0') {
-        explain_line(e, "depends on its host for: %s", vm->tied);
+        explain_line(e, "host dependency (the VM can run only on nodes that have it): %s", vm->tied);
     }
     if (vm->fixed[0] != '\0') {
         explain_line(e, "cannot be live-migrated or saved: %s", vm->fixed);

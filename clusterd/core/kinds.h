@@ -23,6 +23,7 @@
 #define CLUSTERD_CORE_KINDS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* What an operation or a job is about; an operation's or job's `subject` names it, but for a node. */
@@ -103,6 +104,7 @@ enum job_time {
 
 struct job_row {
     const char *word;   /* as people and programs see it */
+    const char *noun;   /* in prose; NULL: the word is clear enough */
     const char *action; /* of the agent: what it is told to do */
     const char *state;  /* of the VM, as it is shown meanwhile; NULL: as without the job */
     const char *past;   /* "cannot be …", where it needs the VM on its node alone */
@@ -146,21 +148,25 @@ struct job_row {
     /* is the power of `to` on? Its result's number: 0 on, 2 off */                                          \
     X(JOB_FENCE_STATUS, 10, .word = "fence-status", .action = "status", .subject = OF_FENCE,                 \
       .time = TIME_FENCE, .unready = true)                                                                   \
-    X(JOB_VOLUME_START, 11, .word = "volume-start", .action = "start", .subject = OF_VOLUME)                 \
-    X(JOB_VOLUME_STOP, 12, .word = "volume-stop", .action = "stop", .subject = OF_VOLUME)                    \
+    X(JOB_VOLUME_START, 11, .word = "volume-start", .noun = "volume activation", .action = "start",          \
+      .subject = OF_VOLUME)                                                                                  \
+    X(JOB_VOLUME_STOP, 12, .word = "volume-stop", .noun = "volume deactivation", .action = "stop",           \
+      .subject = OF_VOLUME)                                                                                  \
     /* C5: does an image lock that one node holds keep the others out? */                                    \
-    X(JOB_LOCK_HOLD, 13, .word = "lock-hold", .action = "lock-hold", .subject = OF_VOLUME)                   \
-    X(JOB_LOCK_TRY, 14, .word = "lock-try", .action = "lock-try", .subject = OF_VOLUME)                      \
+    X(JOB_LOCK_HOLD, 13, .word = "lock-hold", .noun = "image lock test", .action = "lock-hold",              \
+      .subject = OF_VOLUME)                                                                                  \
+    X(JOB_LOCK_TRY, 14, .word = "lock-try", .noun = "image lock test", .action = "lock-try",                 \
+      .subject = OF_VOLUME)                                                                                  \
     /* it becomes what vm->next says, as far as it can while it runs */                                      \
     X(JOB_UPDATE, 15, .word = "update", .action = "update", .subject = OF_VM, .since = 3,                    \
       .needs = NEEDS_ONLY_HERE, .past = "updated", .completes = true)                                        \
     /* D2: the files of vm->copy are copied while it runs, and at the end it stands paused on the new ones   \
      */                                                                                                      \
-    X(JOB_MIRROR, 16, .word = "mirror", .action = "mirror", .subject = OF_VM, .since = 4, .time = TIME_COPY, \
-      .needs = NEEDS_ONLY_HERE, .past = "mirrored")                                                          \
+    X(JOB_MIRROR, 16, .word = "mirror", .noun = "live disk copy", .action = "mirror", .subject = OF_VM,      \
+      .since = 4, .time = TIME_COPY, .needs = NEEDS_ONLY_HERE, .past = "mirrored")                           \
     /* D2: ends what an agent that died has left of its copies, and says which files the VM has */           \
-    X(JOB_SETTLE, 17, .word = "settle", .action = "settle", .subject = OF_VM, .since = 4,                    \
-      .needs = NEEDS_HERE)                                                                                   \
+    X(JOB_SETTLE, 17, .word = "settle", .noun = "disk copy cleanup", .action = "settle", .subject = OF_VM,   \
+      .since = 4, .needs = NEEDS_HERE)                                                                       \
     X(JOB_COPY, 18, .word = "copy", .action = "copy", .subject = OF_VM, .since = 4, .time = TIME_COPY,       \
       .needs = NEEDS_OFF)                                                                                    \
     /* D3: the files of vm->copy that no definition names any more */                                        \
@@ -170,10 +176,11 @@ struct job_row {
     X(JOB_HAND_OVER, 20, .word = "hand-over", .action = "hand_over", .state = "migrating", .subject = OF_VM, \
       .since = 4, .time = TIME_COPY, .needs = NEEDS_ONLY_HERE, .past = "handed over", .leaves = true)        \
     /* H1: has that host the VM? */                                                                          \
-    X(JOB_ASK, 21, .word = "ask", .action = "ask", .subject = OF_VM, .since = 4, .needs = NEEDS_ANY)         \
+    X(JOB_ASK, 21, .word = "ask", .noun = "external host query", .action = "ask", .subject = OF_VM,          \
+      .since = 4, .needs = NEEDS_ANY)                                                                        \
     /* H1: that host lets it run */                                                                          \
-    X(JOB_RELEASE, 22, .word = "release", .action = "release", .subject = OF_VM, .since = 4,                 \
-      .needs = NEEDS_ANY)                                                                                    \
+    X(JOB_RELEASE, 22, .word = "release", .noun = "external host resume", .action = "release",               \
+      .subject = OF_VM, .since = 4, .needs = NEEDS_ANY)                                                      \
     /* H1: from such a host to here, where it stands paused then */                                          \
     X(JOB_TAKE_OVER, 23, .word = "take-over", .action = "take_over", .state = "migrating", .subject = OF_VM, \
       .since = 4, .time = TIME_COPY, .needs = NEEDS_NOT_AWAY, .enters = ENTERS_EXECUTOR)                     \
@@ -183,11 +190,11 @@ struct job_row {
     X(JOB_KEY, 25, .word = "register-key", .action = "on", .subject = OF_FENCE, .since = 6,                  \
       .time = TIME_FENCE)                                                                                    \
     /* D5: is it mounted there? Its result's number: 0 yes, VOLUME_ABSENT no, else that is not known */      \
-    X(JOB_VOLUME_LOOK, 26, .word = "volume-look", .action = "monitor", .subject = OF_VOLUME, .since = 6,     \
-      .time = TIME_MOUNT)                                                                                    \
+    X(JOB_VOLUME_LOOK, 26, .word = "volume-look", .noun = "volume status check", .action = "monitor",        \
+      .subject = OF_VOLUME, .since = 6, .time = TIME_MOUNT)                                                  \
     /* D6: logical volumes for disks of vm->copy */                                                          \
-    X(JOB_MAKE_DISKS, 27, .word = "make-disks", .action = "make_disks", .subject = OF_VM, .since = 6,        \
-      .time = TIME_MOUNT, .needs = NEEDS_NOT_AWAY)
+    X(JOB_MAKE_DISKS, 27, .word = "make-disks", .noun = "logical volume creation", .action = "make_disks",   \
+      .subject = OF_VM, .since = 6, .time = TIME_MOUNT, .needs = NEEDS_NOT_AWAY)
 
 enum job_kind {
 #define X(kind, number, ...) kind = number,
@@ -218,6 +225,13 @@ static inline const struct op_row *op_row(uint64_t number)
 static inline const struct job_row *job_row(uint64_t number)
 {
     return &job_table[job_kind_of(number)];
+}
+
+static inline const char *job_noun(uint64_t number)
+{
+    const struct job_row *row = job_row(number);
+
+    return row->noun != NULL ? row->noun : row->word;
 }
 
 #endif

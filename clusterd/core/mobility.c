@@ -191,7 +191,7 @@ static bool is_untold(struct decide *d, const struct vm *vm)
     if (silent == 0 || vm->wanted != WANT_RUNNING || (o != NULL && o->cancel)) {
         return false;
     }
-    decide_note(d, "node '%s' has not yet reported the identity of disk '%s' (D1)",
+    decide_note(d, "node '%s' has not yet reported which device (WWID or UUID) it sees as disk '%s' (D1)",
                 decide_node_name(d, silent), vm_device(d->s, vm));
     return true;
 }
@@ -288,7 +288,7 @@ static void recover(struct decide *d, const struct vm *vm)
 {
     /* cli/recoveries/recoveries.c parses this, also on nodes that run an older version. */
     const char *wanted =
-        WORDING(d->s, "the VM should be running but is not running on any node (it has no claim)",
+        WORDING(d->s, "the VM should be running but is not running on any node (desired state: running)",
                 "it is wanted running and exists nowhere (its claims are empty)");
     const struct place p = {.need_room = true};
     char why[TEXT_SIZE], text[TEXT_SIZE];
@@ -318,7 +318,7 @@ static void recover(struct decide *d, const struct vm *vm)
     } else if (vm->wait) {
         decide_note(d, "%s; will retry automatically", vm->error);
     } else if (vm->unit == 0 && owner_soon(d, vm)) {
-        decide_note(d, "the VM's previous node '%s' is expected to be ready shortly",
+        decide_note(d, "waiting for the VM's previous node '%s', which is expected to be ready shortly",
                     decide_node_name(d, vm->owner));
     } else {
         node = place_of(d, vm, &p, &soon, why);
@@ -523,8 +523,10 @@ uint32_t vm_unheard(const struct decide *d, const struct vm *vm)
 
 void vm_why_unheard(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
+    char text[TEXT_SIZE];
+
     text_format(why, TEXT_SIZE, "the VM may exist on node '%s', which cannot report its state: %s (S3)",
-                decide_node_name(d, node), decide_unheard(d, node));
+                decide_node_name(d, node), decide_unheard_text(d, node, text));
 }
 
 /* L2: what a node alone could say may never come, so no operation waits for it. A stop does what it can:
@@ -537,7 +539,8 @@ static void go_without(struct decide *d, const struct vm *vm, const struct op *o
     vm_why_unheard(d, node, why);
     if (o != NULL && o->kind == OP_STOP && runs != NULL && !o->cancel && o->tries == 0) {
         (void)decide_emit_job(d, vm, JOB_STOP, runs->node,
-                              "the VM should be stopped, and is known to be running on this node");
+                              "stopping the VM on the node where it is known to run, without waiting for the "
+                              "node that cannot report");
     } else if (o != NULL && o->kind == OP_STOP && decide_ready(d, vm->claim[0].node)) {
         decide_vm_op(d, vm, o);
     } else if (o != NULL) {
@@ -556,13 +559,14 @@ void decide_vm(struct decide *d, const struct vm *vm)
 
     d->note[0] = '\0';
     if (j != NULL) {
-        const char *mute = decide_unheard(d, j->node);
+        char text[TEXT_SIZE];
+        const char *mute = decide_unheard_text(d, j->node, text);
 
         decide_note(d,
                     mute != NULL
                         ? "the %s job on node '%s' is in progress, but its result cannot be reported: %s"
                         : "the %s job on node '%s' is in progress",
-                    job_row(j->kind)->word, decide_node_name(d, j->node), mute);
+                    job_noun(j->kind), decide_node_name(d, j->node), mute);
         return;
     }
     if (decide_last_copy(d, vm, o)) {

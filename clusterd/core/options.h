@@ -17,23 +17,25 @@
  */
 #define OPTION_NUMBERS(X)                                                                                    \
     X(no_quorum_timeout_ms, 30000, 5000, 3600000, 1,                                                         \
-      "time within which a node that has lost quorum stops its VMs")                                         \
+      "time within which a node that has lost quorum stops its VMs, in milliseconds")                        \
     X(migrations_per_node, 2, 1, 64, 1,                                                                      \
       "maximum simultaneous migrations from a node, and to a node; auto: based on the measured bandwidth")   \
     X(starts_per_node, 4, 1, 256, 1, "maximum simultaneous VM starts on one node")                           \
     X(restart_grace_ms, 15000, 0, 600000, 1,                                                                 \
-      "time for a node to rejoin after its clusterd exits or quorum is restored, before it becomes unclean") \
+      "how long a node may take to rejoin after its clusterd exits or quorum is restored before it counts "  \
+      "as lost, in milliseconds")                                                                            \
     X(startup_grace_ms, 600000, 0, 3600000, 1,                                                               \
-      "time for nodes to join after the whole cluster starts, before they are fenced")                       \
+      "how long nodes may take to join after the whole cluster starts before they are fenced, in "           \
+      "milliseconds")                                                                                        \
     X(monitor_interval_ms, 10000, 1000, 600000, 1,                                                           \
-      "interval at which each node checks the status of its VMs")                                            \
+      "interval at which each node checks the status of its VMs, in milliseconds")                           \
     X(vm_overhead_mib, 128, 0, 65536, 1,                                                                     \
-      "memory allocated to each VM for QEMU itself, in addition to the guest's memory")                      \
-    X(fence_timeout_ms, 60000, 1000, 600000, 1, "timeout for one run of a fence agent")                      \
+      "memory allocated to each VM for QEMU itself, in addition to the guest's memory, in MiB")              \
+    X(fence_timeout_ms, 60000, 1000, 600000, 1, "timeout for one call of a fence agent, in milliseconds")    \
     X(history_max_days, 90, 1, 36500, 1, "number of days for which events are kept in the audit trail")      \
-    X(history_max_mib, 256, 1, 1048576, 1, "maximum size of the audit trail")                                \
+    X(history_max_mib, 256, 1, 1048576, 1, "maximum size of the audit trail, in MiB")                        \
     X(memory_reserve_mib, 0, 0, 16777216, 2,                                                                 \
-      "memory on each node that is not available to VMs, subtracted from the node's memory_mib")             \
+      "memory on each node that is reserved for the host and not available to VMs, in MiB")                  \
     X(cpu_reserve, 0, 0, 4096, 2, "number of CPUs on each node that are not available to VMs")               \
     X(cpu_overcommit_percent, 1600, 0, 100000, 2,                                                            \
       "maximum vCPUs on a node, as a percentage of its CPUs; 0: no limit")                                   \
@@ -41,22 +43,26 @@
     X(storage_limit, 0, 0, 4294967295, 4,                                                                    \
       "bandwidth limit for each storage migration, in bytes per second; 0: no limit")                        \
     X(outage_grace_ms, 15000, 0, 600000, 6,                                                                  \
-      "delay before fencing when at least half of the nodes are lost simultaneously; 0: no delay")           \
+      "delay before fencing when at least half of the nodes are lost simultaneously, in milliseconds; 0: "   \
+      "no delay")                                                                                            \
     X(unsteady_losses, 3, 0, 10, 6,                                                                          \
       "a node lost this many times within unsteady_window_ms gets VMs only as a last resort; 0: disabled")   \
     X(unsteady_window_ms, 3600000, 60000, 86400000, 6,                                                       \
-      "period in which unsteady_losses are counted, and for which such a node must then stay up")            \
+      "period in which a node's failures count towards unsteady_losses, in milliseconds; an unstable node "  \
+      "must then stay up this long to count as stable")                                                      \
     X(starts_per_volume, 32, 0, 65536, 6,                                                                    \
       "maximum VM starts from one volume within 20 s, to limit boot storms; 0: no limit")                    \
     X(start_after_timeout_ms, 600000, 1000, 86400000, 6,                                                     \
-      "maximum time that a VM waits for the VMs in its start_after setting")                                 \
+      "maximum time that a VM waits for the VMs in its start_after setting, in milliseconds")                \
     X(spare_nodes, 0, 0, 63, 6,                                                                              \
       "number of node failures to reserve failover capacity for; a manual VM start that would use this "     \
       "capacity needs --use-spare")                                                                          \
     X(guest_hang_ms, 120000, 5000, 3600000, 6,                                                               \
-      "a guest counts as hung after this long with no activity and no response from its guest agent")        \
+      "a guest counts as hung after this many milliseconds with no activity and no response from its guest " \
+      "agent")                                                                                               \
     X(storage_loss_ms, 30000, 1000, 3600000, 6,                                                              \
-      "with storage_loss=move, how long a node may be without a volume before the affected VMs are moved")
+      "with storage_loss=move, how long a node may be without a volume before the affected VMs are moved, "  \
+      "in milliseconds")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */
 #define OPTION_WORDS(X)                                                                                      \
     X(no_quorum, 0, "stop|pause|reset", 1,                                                                   \
@@ -64,8 +70,8 @@
     X(quick_priority, 1, "none|low|medium|high", 1,                                                          \
       "a drain moves VMs of this priority or lower by quick migration (save and restore)")                   \
     X(live_arrival, 0, "direct|paused", 2,                                                                   \
-      "when a live-migrated VM resumes on the target node: immediately if image locks are verified, or "     \
-      "only after the source has stopped")                                                                   \
+      "when a live-migrated VM resumes on the target node; direct: immediately, if image locking is "        \
+      "verified; paused: only after the source has stopped")                                                 \
     X(quick_method, 2, "cold|warm|auto", 6,                                                                  \
       "quick migration pauses the guest at the start (cold) or after copying most of its memory (warm); "    \
       "auto: warm if the VM and its volume allow it")                                                        \
@@ -91,14 +97,16 @@
     X(restart_limit, 5, 0, 1000, 1,                                                                          \
       "maximum automatic restarts within restart_window_ms; after that the VM stays failed")                 \
     X(restart_window_ms, 3600000, 1000, 604800000, 1,                                                        \
-      "period in which restarts count towards restart_limit")                                                \
-    X(start_timeout_ms, 120000, 1000, 3600000, 1, "timeout for starting the VM")                             \
+      "period in which restarts count towards restart_limit, in milliseconds")                               \
+    X(start_timeout_ms, 120000, 1000, 3600000, 1, "timeout for starting the VM, in milliseconds")            \
     X(stop_timeout_ms, 90000, 1000, 3600000, 1,                                                              \
-      "timeout for stopping the VM; the guest has most of this time to shut down before it is powered off")  \
+      "timeout for stopping the VM, in milliseconds; the guest has most of this time to shut down before "   \
+      "it is powered off")                                                                                   \
     X(migrate_timeout_ms, 1800000, 1000, 86400000, 1,                                                        \
-      "timeout for a migration; when it expires, the VM stays on the source node")                           \
+      "timeout for a migration, in milliseconds; when it expires, the VM stays on the source node")          \
     X(migrate_downtime_ms, 2000, 100, 60000, 6,                                                              \
-      "maximum downtime at the end of a live migration, for a VM that changes its memory quickly")
+      "maximum downtime at the end of a live migration, in milliseconds, for a VM that changes its memory "  \
+      "quickly")
 #define VM_WORDS(X)                                                                                          \
     X(priority, 2, "none|low|medium|high", 1,                                                                \
       "VMs of higher priority are restarted and migrated first; none: never restarted automatically")        \
@@ -108,7 +116,8 @@
     X(on_hang, 0, "report|reset", 6,                                                                         \
       "action when the guest is hung (no activity and no response from its guest agent)")                    \
     X(cpu, 0, "definition|cluster", 6,                                                                       \
-      "CPU model from the next start on: the one in the definition, or the newest that all nodes support")   \
+      "CPU model that the VM uses from its next start; definition: the model in its domain XML; cluster: "   \
+      "the newest model that all nodes support")                                                             \
     X(host_cache, 0, "refuse|accept", 3,                                                                     \
       "whether the VM's disks may use the host's page cache for writes; accept rules out live migration")    \
     X(storage_loss, 0, "default|wait|move", 6,                                                               \

@@ -157,7 +157,9 @@ static int on_announce(struct apply *a, struct volume *v)
 {
     if (a->e->node != nonce_writer(v)) {
         return reject(a, RC_REFUSED,
-                      "another node is responsible for writing the identity marker of volume '%s'", v->name);
+                      "another node is responsible for writing the test value that verifies shared access to "
+                      "volume '%s'",
+                      v->name);
     }
     close_round(v);
     v->id.writer = a->e->node;
@@ -254,7 +256,10 @@ static int apply_step(struct apply *a, struct volume *v)
     case NONCE_WRITTEN:
     case NONCE_FULL:
         if (!is_its_round(a, v)) {
-            return reject(a, RC_REFUSED, "this identity marker of volume '%s' is no longer pending", v->name);
+            return reject(a, RC_REFUSED,
+                          "the report is out of date: the test value that verifies shared access to volume "
+                          "'%s' is no longer pending",
+                          v->name);
         }
         if (a->e->num == NONCE_WRITTEN) {
             on_written(a, v);
@@ -335,13 +340,19 @@ void describe_nonce(const struct event *e, const char *node, char *out, size_t s
         text_format(out, size, "a different file system was mounted at the path of volume '%s' on node '%s'",
                     e->subject, node);
     } else if (e->num == NONCE_ANNOUNCE || e->num == NONCE_FULL) {
-        text_format(out, size, "node '%s' %s a new identity marker on volume '%s'", node,
-                    e->num == NONCE_FULL ? "has no free space to write" : "announces", e->subject);
+        text_format(out, size,
+                    "node '%s' %s a new test value to volume '%s' (used to verify that all nodes see the "
+                    "same storage)",
+                    node, e->num == NONCE_FULL ? "has no free space to write" : "is about to write",
+                    e->subject);
     } else if (e->id < e->index) {
-        text_format(out, size, "node '%s' read identity marker %llu on volume '%s', but expected %llu", node,
-                    (unsigned long long)e->id, e->subject, (unsigned long long)e->index);
+        text_format(out, size,
+                    "node '%s' read test value %llu from volume '%s' while verifying shared access, but "
+                    "expected %llu",
+                    node, (unsigned long long)e->id, e->subject, (unsigned long long)e->index);
     } else {
-        text_format(out, size, "node '%s' read identity marker %llu on volume '%s'", node,
+        text_format(out, size,
+                    "node '%s' read test value %llu from volume '%s' while verifying shared access", node,
                     (unsigned long long)e->id, e->subject);
     }
 }

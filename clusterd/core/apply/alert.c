@@ -262,7 +262,9 @@ int apply_alert_job(struct apply *a)
     const struct notice *n = al != NULL ? alert_next(a->s, al) : NULL;
 
     if (n == NULL || n->index != a->e->index || al->wait || alert_job(a->s, al) != NULL) {
-        return reject(a, RC_REFUSED, "this notification is not due for alert '%s'", a->e->subject);
+        return reject(a, RC_REFUSED,
+                      "alert '%s' has already sent this notification, or is not ready to send it yet",
+                      a->e->subject);
     }
     return state_add_job(a->s, a->index, JOB_ALERT) ? 0 : reject(a, RC_NO_MEMORY, "out of memory");
 }
@@ -300,5 +302,7 @@ int deadline_alert(struct apply *a)
             return 0;
         }
     }
-    return reject(a, RC_REFUSED, "the alert is no longer waiting for a retry");
+    return reject(
+        a, RC_REFUSED,
+        "the retry timer is obsolete, because the alert is no longer waiting to resend a notification");
 }

@@ -294,6 +294,12 @@ int apply_node_given_up(struct apply *a);
 
 uint64_t name_hash(const char *name);
 
+/* A13: how a stored error names the job that failed. */
+static inline const char *job_error_name(const struct state *s, const struct job *j)
+{
+    return WORDING(s, job_noun(j->kind), job_row(j->kind)->word);
+}
+
 /* The only ways to change these states: along the rows of transition.h. */
 void node_become(struct apply *a, struct node *n, enum node_state st);
 void op_become(struct apply *a, struct op *o, enum op_state st);

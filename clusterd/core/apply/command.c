@@ -77,7 +77,7 @@ static int cmd_disarm(struct apply *a)
 static int cmd_arm(struct apply *a)
 {
     if (a->s->disarm.index == 0) {
-        return reject(a, RC_REFUSED, "high availability is not paused: the cluster is already armed");
+        return reject(a, RC_REFUSED, "the cluster is already armed, so there is no pause to end");
     }
     memset(&a->s->disarm, 0, sizeof a->s->disarm);
     return 0;

@@ -201,7 +201,7 @@ static void note_failure(struct apply *a, struct vm *vm, const struct job *j, co
     struct op *o = state_op(a->s, vm->op);
     char text[TEXT_SIZE];
 
-    text_format(text, sizeof text, "%s on node '%s': %s", job_row(j->kind)->word, a->s->node[j->node].name,
+    text_format(text, sizeof text, "%s on node '%s': %s", job_error_name(a->s, j), a->s->node[j->node].name,
                 why);
     if (j->op != 0 && (j->kind == JOB_MIRROR || j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS)) {
         if (o != NULL && o->id == j->op) {

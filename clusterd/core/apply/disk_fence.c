@@ -175,7 +175,9 @@ int deadline_unkeyed(struct apply *a)
             }
         }
     }
-    return reject(a, RC_REFUSED, "the key registration is no longer waiting for a retry");
+    return reject(a, RC_REFUSED,
+                  "the retry timer is obsolete, because the node is no longer waiting to register its disk "
+                  "reservation key");
 }
 
 void disk_fence_keys_lost(struct apply *a, const char *device)

@@ -136,7 +136,7 @@ void exclusive_result(struct apply *a, struct volume *v, const struct job *j)
     } else {
         v->failed |= bit; /* it is stopped there next, whatever has come of it */
         v->wait |= bit;
-        text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_row(j->kind)->word,
+        text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, why);
         if (j->kind == JOB_VOLUME_STOP) {
             volume_stays_mounted(a, v, j->node);

@@ -30,8 +30,9 @@ int apply_vm_guest(struct apply *a)
         return a->out->rc;
     }
     if (e->node != e->origin || e->num >= GUESTS) {
-        return reject(a, RC_BAD_INPUT, "only node %u may report its own guest status for VM '%s'", e->node,
-                      vm->name);
+        return reject(a, RC_BAD_INPUT,
+                      "the guest status that node %u sees for VM '%s' cannot be reported by another node",
+                      e->node, vm->name);
     }
     if (c == NULL || c->obs != OBS_RUNNING || e->index < c->index) {
         return reject(a, RC_REFUSED, "VM '%s' is no longer running on the reporting node", vm->name);

@@ -139,7 +139,9 @@ static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, c
     bool taken;
 
     if (vm->claims == CLAIMS_MAX) {
-        alarm_raise(a, "VM '%s' was found on node '%s' and on more other nodes than the cluster can track",
+        alarm_raise(a,
+                    "VM '%s' was found on node '%s', but already exists on so many nodes that the cluster "
+                    "cannot record another copy",
                     vm->name, n->name);
         return;
     }
@@ -246,7 +248,8 @@ int apply_inventory(struct apply *a)
     unsigned count;
 
     if (n == NULL || e->origin != n->id || (n->state != NODE_JOINING && n->state != NODE_ONLINE)) {
-        return reject(a, RC_REFUSED, "the VM inventory of node %u is ignored, because the node is not online",
+        return reject(a, RC_REFUSED,
+                      "the list of VMs that node %u reported is ignored, because the node is not online",
                       e->node);
     }
     for (unsigned i = 0; i < e->kvs; i++) {

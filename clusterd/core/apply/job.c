@@ -98,8 +98,10 @@ static int check_place(struct apply *a, const struct vm *vm, uint32_t node)
                       a->s->node[node].name, why);
     }
     if ((vm_hosts_silent(a->s, vm) & NODE_BIT(node)) != 0) {
-        return reject(a, RC_REFUSED, "node '%s' has not yet reported the identity of disk '%.200s' (D1)",
-                      a->s->node[node].name, vm_device(a->s, vm));
+        return reject(
+            a, RC_REFUSED,
+            "node '%s' has not yet reported which device (WWID or UUID) it sees as disk '%.200s' (D1)",
+            a->s->node[node].name, vm_device(a->s, vm));
     }
     if (check_mounted(a, vm, node) != 0 || check_volumes_verified(a, vm, node) != 0) {
         return a->out->rc;
@@ -115,7 +117,7 @@ static bool saved_usable(const struct vm *vm)
 static int reject_unseen(struct apply *a, const struct vm *vm)
 {
     return reject(a, RC_REFUSED,
-                  "VM '%s' may already be running on a node that has not yet reported its VM inventory (C1)",
+                  "VM '%s' may already be running on a node that has not yet reported which VMs it runs (C1)",
                   vm->name);
 }
 
@@ -132,7 +134,9 @@ static int check_only_here(struct apply *a, const struct vm *vm, const struct jo
             vm->name, row->past, a->e->node);
     }
     if (row->needs == NEEDS_PAUSED_HERE && c->obs != OBS_PAUSED) {
-        return reject(a, RC_REFUSED, "VM '%s' is not confirmed to be paused (C5)", vm->name);
+        return reject(a, RC_REFUSED,
+                      "VM '%s' cannot be resumed, because its node has not reported it as paused (C5)",
+                      vm->name);
     }
     if (c->half && c->obs == OBS_PAUSED) {
         return reject(
@@ -261,8 +265,8 @@ static int check_migrate(struct apply *a, const struct vm *vm)
     }
     if ((e->flags & EVF_PAUSED) == 0 && !vm_locks_proven(a->s, vm, e->node, e->to)) {
         return reject(a, RC_REFUSED,
-                      "VM '%s' must stay paused on arrival, because image locking is not verified between "
-                      "nodes %u and %u (C5)",
+                      "VM '%s' must stay paused on the target node until the source has stopped, because "
+                      "image locking is not verified between nodes %u and %u (C5)",
                       vm->name, e->node, e->to);
     }
     return check_place(a, vm, e->to);
@@ -274,7 +278,9 @@ static int check_resume(struct apply *a, const struct vm *vm)
         return reject_unseen(a, vm);
     }
     if (saved_usable(vm)) {
-        return reject(a, RC_REFUSED, "VM '%s' cannot be resumed until its saved state is marked as used (S7)",
+        return reject(a, RC_REFUSED,
+                      "VM '%s' cannot be resumed until the cluster has recorded that its saved state must "
+                      "not be restored again (S7)",
                       vm->name);
     }
     return 0;
@@ -302,7 +308,7 @@ static int check_copy(struct apply *a, const struct vm *vm)
                       vm_device(a->s, vm), a->s->node[a->e->node].name, vm->name);
     }
     return vm->copy == NULL || (waste && (vm->copy->agent_on != 0 || copy_waste(a->s, vm, NULL) == 0))
-               ? reject(a, RC_REFUSED, "VM '%s' has no files waiting to be %s", vm->name,
+               ? reject(a, RC_REFUSED, "VM '%s' has no disk files waiting to be %s", vm->name,
                         waste ? "deleted" : "moved")
                : check_groups(a, vm);
 }

@@ -59,7 +59,9 @@ int apply_node_forgotten(struct apply *a)
     const struct node *n = state_absent(a->s);
 
     if (a->e->node == 0 || a->e->node > NODES_MAX || (a->s->lingering & NODE_BIT(a->e->node)) == 0) {
-        return reject(a, RC_REFUSED, "node %u is not a removed node that is still listed in corosync.conf",
+        return reject(a, RC_REFUSED,
+                      "node %u cannot be dropped from corosync.conf: it was not removed from the cluster, or "
+                      "was already dropped",
                       a->e->node);
     }
     if (n != NULL) {

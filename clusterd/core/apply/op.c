@@ -204,7 +204,7 @@ int apply_op_end(struct apply *a)
     if (op_move_wrong(o->state, (enum op_state)a->e->num) != NULL) {
         return reject(
             a, RC_BAD_INPUT,
-            "the operation cannot finish with this result in its current state"); /* nothing decides so */
+            "the reported result is not valid for an operation in this state"); /* nothing decides so */
     }
     vm = state_vm(a->s, o->subject);
     parent = state_op(a->s, o->parent);

@@ -167,7 +167,7 @@ static void vm_job_failed(struct apply *a, struct vm *vm, const struct job *j, c
         text_format(text, sizeof text, "migrate from node '%s' to node '%s': %s", a->s->node[j->node].name,
                     a->s->node[j->to].name, why);
     } else {
-        text_format(text, sizeof text, "%s on node '%s': %s", job_row(j->kind)->word,
+        text_format(text, sizeof text, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, why);
     }
     if (j->kind == JOB_MIGRATE && busy_goes_quick(a, vm, j, text)) {

@@ -197,7 +197,10 @@ int apply_consume(struct apply *a)
      * does not run any more, and stays saved. */
     if (vm == NULL || !vm_is_saved(vm) || vm->claims != 1 || vm->job != 0 || vm->claim[0].obs != OBS_PAUSED ||
         vm->claim[0].half || (o != NULL && o->kind == OP_STOP)) {
-        return reject(a, RC_REFUSED, "VM '%s' has no restored saved state to mark as used", a->e->subject);
+        return reject(a, RC_REFUSED,
+                      "the saved state of VM '%s' cannot be marked as used, because the VM is not waiting to "
+                      "resume after a restore",
+                      a->e->subject);
     }
     vm->saved.consumed = true;
     vm->changed = a->index;
@@ -214,7 +217,10 @@ int apply_void(struct apply *a)
      * explicit word. */
     if (vm == NULL || vm->saved.tag == 0 || vm->claims != 0 || vm->job != 0 ||
         (!vm->saved.consumed && !word)) {
-        return reject(a, RC_REFUSED, "the saved state of VM '%s' cannot be discarded now", a->e->subject);
+        return reject(a, RC_REFUSED,
+                      "the saved state of VM '%s' cannot be discarded: the VM is active or busy, has no "
+                      "saved state, or still needs it",
+                      a->e->subject);
     }
     vm->saved.tag = 0;
     vm->saved.consumed = false;

@@ -178,7 +178,7 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
         v->wait |= bit;
         v->failed |= j->kind == JOB_VOLUME_START && a->s->level >= 2 ? bit : 0;
         v->online |= v->removing && volume_may_linger(a->s, v) ? bit : 0;
-        text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_row(j->kind)->word,
+        text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, a->e->text ? a->e->text : "no reason given");
         if (event_get(a->e, "dead") != NULL && a->s->level >= 6) {
             volume_dies(a, v, j->node);
@@ -233,7 +233,7 @@ void volume_job_overdue(struct apply *a, const struct job *j)
         v->busy &= ~NODE_BIT(j->node);
         v->wait |= NODE_BIT(j->node);
         v->failed |= j->kind == JOB_VOLUME_START && a->s->level >= 2 ? NODE_BIT(j->node) : 0;
-        text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_row(j->kind)->word,
+        text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, JOB_SILENT(a->s));
         start_failed(a, v, j);
         if (j->kind == JOB_VOLUME_STOP) {

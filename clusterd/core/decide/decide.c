@@ -344,7 +344,9 @@ static void decide_lists(struct decide *d)
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         struct event *e = (d->s->lingering & NODE_BIT(id)) != 0
-                              ? decide_emit(d, EV_NODE_FORGOTTEN, "all nodes are present (A9)")
+                              ? decide_emit(d, EV_NODE_FORGOTTEN,
+                                            "all remaining nodes are online, so none still needs the removed "
+                                            "node in corosync.conf (A9)")
                               : NULL;
 
         if (e != NULL) {

@@ -151,6 +151,8 @@ void decide_fence(struct decide *d, const struct node *n);
 /* Why what a node alone could say of a VM may never come: it ails, or is lost and nothing switches it off.
  * NULL: it comes. Static storage. */
 const char *decide_unheard(const struct decide *d, uint32_t node);
+/* The same, with the command that ends the wait if there is one. Returns `text`, static storage or NULL. */
+const char *decide_unheard_text(const struct decide *d, uint32_t node, char text[TEXT_SIZE]);
 /* An agent is at work that switches it off. */
 bool fence_runs(const struct state *s, uint32_t node);
 /* L2: each level of its devices has been tried as often as an operator's fence does. */

@@ -136,12 +136,12 @@ static void note_watchdog(struct decide *d, const struct node *n)
 static bool may_return(struct decide *d, const struct node *n)
 {
     if (d->s->startup && n->loss < d->s->cold.index && d->s->level >= 2) {
-        decide_note(d, "the node was lost before the cluster was restarted; it has startup_grace_ms to join "
-                       "before it is fenced");
+        decide_note(d, "the node was lost before the cluster was restarted; it is fenced unless it joins "
+                       "within startup_grace_ms");
     } else if ((d->w->coming & NODE_BIT(n->id)) != 0) {
         decide_note(
             d,
-            "the node was lost when quorum was lost; it has restart_grace_ms to rejoin before it is fenced");
+            "the node was lost when quorum was lost; it is fenced unless it rejoins within restart_grace_ms");
     } else {
         return false;
     }
@@ -216,7 +216,7 @@ void decide_fence(struct decide *d, const struct node *n)
         return;
     }
     if ((d->w->present & ~d->w->late & NODE_BIT(n->id)) != 0 && !n->outcast && !n->fence_wanted) {
-        decide_note(d, "the node is back and is about to report its VM inventory (N1)");
+        decide_note(d, "the node is back; waiting for it to report which VMs it runs (N1)");
         return;
     }
     if (f == NULL) {
@@ -234,6 +234,8 @@ void decide_fence(struct decide *d, const struct node *n)
     fence_by(d, n, f, executor);
 }
 
+static const char fencing_paused[] = "the node is lost, and is not fenced while high availability is paused";
+
 const char *decide_unheard(const struct decide *d, uint32_t node)
 {
     const struct node *n = state_node(d->s, node);
@@ -247,25 +249,31 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
         return NULL; /* W2: its watchdog resets it in time */
     }
     if (state_fences_of(d->s, node) == 0) {
-        return "the node is lost and has no fence device (once it is powered off: clusterctl node "
-               "confirm-down NODE)";
+        return "the node is lost and has no fence device";
     }
     if (!fence_is_possible(d->s, node)) {
-        return "the node is lost and has no verified fence device (once it is powered off: clusterctl node "
-               "confirm-down NODE)";
+        return "the node is lost and has no verified fence device";
     }
     if (node_is_cut_off(d->s, node) &&
         (fences_of_power(d->s, node) == 0 || verified_from(d->s, node, 0) == NULL)) {
-        return n->ended ? "the node is fenced off from the shared disks but may still be running (once it is "
-                          "powered off: clusterctl node confirm-down NODE)"
-                        : NULL;
+        return n->ended ? "the node is fenced off from the shared disks but may still be running" : NULL;
     }
     if (d->s->disarm.index != 0 && !n->fence_wanted) {
-        return "the node is lost, and is not fenced while high availability is paused";
+        return fencing_paused;
     }
-    return fence_is_spent(d->s, n) ? "the node is lost and fencing failed (once it is powered off: "
-                                     "clusterctl node confirm-down NODE)"
-                                   : NULL;
+    return fence_is_spent(d->s, n) ? "the node is lost and fencing failed" : NULL;
+}
+
+const char *decide_unheard_text(const struct decide *d, uint32_t node, char text[TEXT_SIZE])
+{
+    const char *reason = decide_unheard(d, node);
+
+    if (reason == NULL || reason == fencing_paused || core_ailment(d->w, node) != NULL) {
+        return reason;
+    }
+    text_format(text, TEXT_SIZE, "%s (once it is powered off: clusterctl node confirm-down %s)", reason,
+                decide_node_name(d, node));
+    return text;
 }
 
 /* ---- on or off? ---- */
@@ -332,10 +340,10 @@ void decide_keys(struct decide *d, const struct node *n)
             (f->nodes & ~(f->keyed | f->busy | f->wait | f->cut) & NODE_BIT(n->id)) == 0) {
             continue;
         }
-        e = decide_emit(
-            d, EV_JOB,
-            "node '%s' must register its key before it can write to the disks of fence device '%s' (D7)",
-            n->name, f->name);
+        e = decide_emit(d, EV_JOB,
+                        "node '%s' must register its reservation key before it can write to the disks of "
+                        "fence device '%s' (D7)",
+                        n->name, f->name);
         if (e != NULL) {
             e->num = JOB_KEY;
             e->node = e->to = n->id;

@@ -15,7 +15,8 @@ const char *core_ailment(const struct world *w, uint32_t node)
            : (w->observing & bit) != 0 ? "clusterd on the node is in observer mode (its log gives the reason)"
            : (w->unstored & bit) != 0  ? "the node cannot write its journal"
            : (w->blind & bit) != 0     ? "libvirt on the node is not responding"
-           : (w->late & bit) != 0      ? "the node's VM inventory is long overdue"
+           : (w->late & bit) != 0
+               ? "the node has not reported which VMs it runs, and that report is long overdue"
            : (w->barred & bit) != 0 ? "a fence agent running on another node may still fence this node (N1)"
                                     : NULL;
 }
@@ -49,11 +50,12 @@ static void decide_lost(struct decide *d, const struct node *n)
         return;
     }
     if (d->s->startup && is_booting(d->s, n)) {
-        decide_note(d, "the cluster has just started; the node has startup_grace_ms to join");
+        decide_note(d, "the cluster has just started; waiting up to startup_grace_ms for the node to join");
         return;
     }
     if ((d->w->coming & NODE_BIT(n->id)) != 0) {
-        decide_note(d, "quorum has just been restored; the node has restart_grace_ms to rejoin");
+        decide_note(d,
+                    "quorum has just been restored; waiting up to restart_grace_ms for the node to rejoin");
         return;
     }
     if (n->stopped && (d->w->stopped & NODE_BIT(n->id)) != 0) {
@@ -63,7 +65,7 @@ static void decide_lost(struct decide *d, const struct node *n)
                        : ring ? "clusterd on the node was stopped cleanly; its VMs keep running unmanaged as "
                                 "long as corosync is running on the node (N2)"
                               : "clusterd on the node was stopped cleanly, and its corosync is now down too; "
-                                "the node has restart_grace_ms to rejoin (N2)");
+                                "waiting up to restart_grace_ms for the node to rejoin (N2)");
         return;
     }
     if (n->state == NODE_GRACE && (d->w->observing & NODE_BIT(n->id)) != 0) {
@@ -71,8 +73,8 @@ static void decide_lost(struct decide *d, const struct node *n)
         return;
     }
     if (n->state == NODE_GRACE && ring) {
-        decide_note(d, "clusterd on the node is not responding, but corosync is still running; the node has "
-                       "restart_grace_ms to rejoin");
+        decide_note(d, "clusterd on the node is not responding, but corosync is still running; waiting up to "
+                       "restart_grace_ms for the node to rejoin");
         return;
     }
     e = decide_emit(

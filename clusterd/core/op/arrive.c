@@ -111,10 +111,11 @@ static bool only_look(struct decide *d, const struct vm *vm)
     char why[TEXT_SIZE];
     bool soon = false;
     uint32_t node = place_choose(d, vm, &p, &soon, why);
-    struct event *e = node != 0 ? decide_emit_job(d, vm, JOB_TAKE_OVER, node,
-                                                  "no node has capacity for the VM any more; only checking "
-                                                  "whether it has left the external host (H1)")
-                                : NULL;
+    struct event *e = node != 0
+                          ? decide_emit_job(d, vm, JOB_TAKE_OVER, node,
+                                            "no node has capacity for the VM any more, so the cluster only "
+                                            "checks whether the VM has already left the external host (H1)")
+                          : NULL;
 
     if (e != NULL) {
         e->flags = EVF_STAYS;

@@ -35,7 +35,10 @@ static int decided(struct apply *a)
     struct op *o;
 
     if (n == NULL || !is_awaited(a->s, n) || fences_of_power(a->s, n->id) == 0) {
-        return reject(a, RC_REFUSED, "no power status check is needed for node %u", a->e->node);
+        return reject(a, RC_REFUSED,
+                      "the power status of node %u is not checked: the cluster is not waiting for the node, "
+                      "or it has no power fence device",
+                      a->e->node);
     }
     o = op_begin_node(a, n, OP_CONFIRM);
     if (o == NULL) {

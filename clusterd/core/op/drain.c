@@ -96,10 +96,11 @@ static int decided(struct apply *a)
         return a->out->rc;
     }
     if ((a->e->flags & EVF_LOSS) == 0 || n->op != 0 || !loss_allows(a->s, n, false, why)) {
-        return reject(a, RC_REFUSED, "node '%s' cannot be drained after losing its storage: %s (D8)", n->name,
-                      n->op != 0 || (a->e->flags & EVF_LOSS) == 0
-                          ? "the node is busy, or no storage loss requires a drain"
-                          : why);
+        return reject(
+            a, RC_REFUSED, "node '%s' cannot be drained after losing its storage: %s (D8)", n->name,
+            n->op != 0 || (a->e->flags & EVF_LOSS) == 0
+                ? "the node is busy with another operation, or the drain was not caused by a storage loss"
+                : why);
     }
     o = op_begin_node(a, n, OP_DRAIN);
     if (o == NULL) {

@@ -289,7 +289,7 @@ bool drain_blocked(struct decide *d, const struct vm *vm, const struct op *drain
         return false;
     }
     if (unheard != 0) {
-        decide_note(d, "node '%s': %s", decide_node_name(d, unheard), decide_unheard(d, unheard));
+        decide_note(d, "node '%s': %s", decide_node_name(d, unheard), decide_unheard_text(d, unheard, why));
         return true;
     }
     if (drain_gives_up(d, vm, drain)) {

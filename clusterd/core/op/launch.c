@@ -158,9 +158,9 @@ void bring_up(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (c->obs == OBS_RUNNING) {
         decide_op_end(d, o, OPS_DONE, "the VM is running");
     } else if (vm_is_saved(vm)) {
-        decide_emit_vm(
-            d, vm, EV_CONSUME,
-            "the VM is restored and paused; its saved state is marked as used before it resumes (C6, S7)");
+        decide_emit_vm(d, vm, EV_CONSUME,
+                       "the VM is restored but still paused; before it resumes, its saved state is marked so "
+                       "that it is never restored twice (C6, S7)");
     } else if (o->tries >= DRAIN_TRIES) {
         decide_op_failed(d, o, "");
     } else if (vm->suspended && vm->saved.tag == 0) {

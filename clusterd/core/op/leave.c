@@ -130,7 +130,8 @@ int check_away(struct apply *a, const struct vm *vm)
     enum abroad needs = kind == JOB_HAND_OVER ? ABROAD_NO : kind == JOB_ASK ? ABROAD_GOES : ABROAD_GONE;
 
     if (vm->away == NULL || vm->abroad != needs) {
-        return reject(a, RC_REFUSED, "VM '%s' is not at this step of a migration to an external host (H1)",
+        return reject(a, RC_REFUSED,
+                      "the job does not match the current step of migrating VM '%s' to an external host (H1)",
                       vm->name);
     }
     for (unsigned i = 0; i < vm->claims && kind == JOB_ASK; i++) {
@@ -313,7 +314,8 @@ static void finish(struct decide *d, const struct vm *vm, const struct op *o)
     }
     if ((o->phase & DELETED) == 0 && node != 0) {
         (void)decide_emit_job(d, vm, JOB_DELETE, node,
-                              "the VM now uses its own copies of these files on the external host (D3)");
+                              "the VM now uses its own disk files on the external host, so the old files in "
+                              "this cluster can be deleted (D3)");
         return;
     }
     if ((o->phase & DELETED) == 0 && soon) {

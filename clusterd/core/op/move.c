@@ -17,7 +17,7 @@ void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, ui
     d->used = used;
     if (to != 0) {
         text_format(text, sizeof text, "the VM is stopped, so only its owner node changes; %.300s%s", why,
-                    d->off_mib[to] != 0 ? ", after allowing for the stopped VMs just assigned to that node"
+                    d->off_mib[to] != 0 ? ", counting the stopped VMs that were just assigned to that node"
                                         : "");
         d->off_mib[to] += vm->memory_mib + d->s->opt.vm_overhead_mib;
         decide_emit_assign(d, vm, to, op, text);

@@ -35,7 +35,7 @@ static const char *why_cold(const struct decide *d, const struct vm *vm, uint32_
            : vm_stuck_live(vm) != NULL       ? vm_stuck_live(vm) /* C4: its last writes come late */
            : vm_device(d->s, vm) != NULL     ? "the VM has a block device or network disk"
            : may_be_late(d->s, vm, to) ? "image locking is not verified between the two nodes, so the target "
-                                         "may see the source's writes late"
+                                         "node might read outdated disk data"
                                        : NULL;
 }
 
@@ -82,9 +82,11 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
 
     if (vm->claims != 0 && (claim_is_received(vm, c->node) || claim_may_be_received(d->s, vm, c->node))) {
         e = decide_emit_job(d, vm, JOB_RESTORE, c->node,
-                            vm->saved.tag != 0 ? "the target node has already loaded the VM's memory (C6)"
-                                               : "the VM disappeared from the source node during the save, "
-                                                 "but the target node may have all of its memory (S7)");
+                            vm->saved.tag != 0
+                                ? "the target node has already loaded the VM's memory, so the restore is "
+                                  "completed on that node (C6)"
+                                : "the VM disappeared from the source node during the save; trying to "
+                                  "restore it on the target node, which may have all of its memory (S7)");
         if (e != NULL) {
             e->flags = EVF_WARM;
             d->starts[c->node]++; /* it never waits for starts_per_node, but later starts wait for it */

@@ -94,6 +94,17 @@ static void undone(struct vm *vm, bool cancelled)
     }
 }
 
+static const char *why_stop(const struct state *s, const struct op *o)
+{
+    const struct op *parent = state_op(s, o->parent);
+
+    if (o->tries != 0) {
+        return "the previous stop attempt failed; forcing the VM off";
+    }
+    return parent != NULL && parent->kind == OP_DRAIN ? "the VM is shut down to drain its node"
+                                                      : "a stop of the VM was requested";
+}
+
 static void next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     struct event *e;
@@ -111,9 +122,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
     } else {
-        e = decide_emit_job(d, vm, JOB_STOP, vm->claim[0].node,
-                            o->tries ? "the previous stop attempt failed; forcing the VM off"
-                                     : "a stop of the VM was requested");
+        e = decide_emit_job(d, vm, JOB_STOP, vm->claim[0].node, why_stop(d->s, o));
         if (e != NULL) {
             e->flags = o->tries ? EVF_FORCE : o->flags & EVF_FORCE;
         }

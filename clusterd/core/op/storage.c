@@ -166,11 +166,12 @@ static int check_devices(struct apply *a, const struct vm *vm)
             (void)vm_host_lacks(a->s, vm, id, why);
         }
     }
-    (void)reject(a, RC_REFUSED,
-                 WORDING(a->s, "no node has%s confirmed the identity of disk '%.200s' of VM '%s'%s%.250s",
-                         "it is not known%s which disk '%.200s' of VM '%s' is%s%.250s"),
-                 why[0] != '\0' ? "" : " yet", vm_device(a->s, vm), vm->name, why[0] != '\0' ? ": " : "",
-                 why);
+    (void)reject(
+        a, RC_REFUSED,
+        WORDING(a->s,
+                "no node has%s confirmed which device (WWID or UUID) is disk '%.200s' of VM '%s'%s%.250s",
+                "it is not known%s which disk '%.200s' of VM '%s' is%s%.250s"),
+        why[0] != '\0' ? "" : " yet", vm_device(a->s, vm), vm->name, why[0] != '\0' ? ": " : "", why);
     advise(a, "see what each node reports: clusterctl explain vm %s", vm->name);
     return RC_REFUSED;
 }

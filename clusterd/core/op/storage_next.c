@@ -176,7 +176,7 @@ static void go_on(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (state_node(d->s, o->to) == NULL) {
         decide_op_end(d, o, OPS_FAILED, "the VM's disks have been moved, but the target node was removed");
     } else {
-        decide_emit_assign(d, vm, o->to, 0, "an operator requested this node");
+        decide_emit_assign(d, vm, o->to, 0, "an operator chose this node as the VM's new owner");
     }
 }
 
@@ -244,5 +244,6 @@ bool storage_clears_up(struct decide *d, const struct vm *vm)
     return decide_emit_job(d, vm, later ? JOB_COPY : JOB_DELETE, node,
                            later ? "the VM is stopped, so its firmware files can now be moved to the same "
                                    "volume as its disks (D4)"
-                                 : "no VM definition uses these files any more (D3)") != NULL;
+                                 : "the leftover disk files can be deleted, because no VM definition uses "
+                                   "them any more (D3)") != NULL;
 }

@@ -411,11 +411,12 @@ static const char *is_closed(const struct decide *d, uint32_t node, char why[TEX
 static const char *is_stuck(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
     uint32_t mute = vm_unheard(d, vm);
+    char text[TEXT_SIZE];
 
     if (mute != 0) {
         text_format(why, TEXT_SIZE,
                     "VM '%s' may be running on node '%s', which cannot report its status: %s (S3)", vm->name,
-                    decide_node_name(d, mute), decide_unheard(d, mute));
+                    decide_node_name(d, mute), decide_unheard_text(d, mute, text));
         return why;
     }
     if (half_stays(vm)) {

@@ -215,7 +215,8 @@ int apply_vm_host(struct apply *a)
         return a->out->rc;
     }
     if (e->node != e->origin || state_node(a->s, e->node) == NULL) {
-        return reject(a, RC_REFUSED, "only node %u can report which of its host resources VM '%s' is missing",
+        return reject(a, RC_REFUSED,
+                      "the host resources that node %u lacks for VM '%s' cannot be reported by another node",
                       e->node, vm->name);
     }
     ran = ran_after(vm, e);

@@ -58,18 +58,18 @@ static enum place_bar barred(const struct state *s, const struct usage *u, const
     }
     if (mib < need) {
         if (why != NULL) {
-            text_format(
-                why, TEXT_SIZE,
-                "not enough memory: the VM needs %s (including %s overhead), but only %s of %s is free",
-                mib_text(need).text, mib_text(s->opt.vm_overhead_mib).text, mib_text(mib).text,
-                mib_text(node_memory_mib(s, n)).text);
+            text_format(why, TEXT_SIZE,
+                        "not enough memory: the VM needs %s (including %s overhead), but the node has %s "
+                        "free (%s in total)",
+                        mib_text(need).text, mib_text(s->opt.vm_overhead_mib).text, mib_text(mib).text,
+                        mib_text(node_memory_mib(s, n)).text);
         }
         return BAR_ROOM;
     }
     if (cpus < vm->cpus) {
         if (why != NULL) {
             text_format(why, TEXT_SIZE,
-                        "not enough vCPUs: the VM needs %u, but only %u of %u are free (%u CPUs, "
+                        "not enough vCPUs: the VM needs %u, but the node has %u free (%u in total: %u CPUs, "
                         "cpu_overcommit_percent=%u)",
                         vm->cpus, cpus, node_vcpus(s, n), n->cpus, s->opt.cpu_overcommit_percent);
         }
@@ -147,7 +147,8 @@ static bool volumes_fit(const struct decide *d, const struct vm *vm, uint32_t no
     }
     if (f != NULL) {
         *soon |= (fence_awaits_keys(d->s, f) & NODE_BIT(node)) != 0;
-        text_format(why, TEXT_SIZE, "the node has not registered its key with fence device '%s'%s%.250s (D7)",
+        text_format(why, TEXT_SIZE,
+                    "the node has not registered its reservation key with fence device '%s'%s%.250s (D7)",
                     f->name, f->error[0] ? ": " : "", f->error);
         return false;
     }
@@ -172,7 +173,8 @@ static bool volumes_fit(const struct decide *d, const struct vm *vm, uint32_t no
     }
     if ((vm_hosts_silent(d->s, vm) & NODE_BIT(node)) != 0) {
         *soon = true;
-        text_format(why, TEXT_SIZE, "the node has not yet reported the identity of disk '%s' (D1)",
+        text_format(why, TEXT_SIZE,
+                    "the node has not yet reported which device (WWID or UUID) it sees as disk '%s' (D1)",
                     vm_device(d->s, vm));
         return false;
     }
@@ -219,7 +221,7 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
     if (!decide_ready(d, node)) {
         *soon = true;
         text_format(why, TEXT_SIZE,
-                    "the node has not yet reported its VM inventory to the current coordinator");
+                    "the node has not yet reported to the current coordinator which VMs it runs");
         return false;
     }
     if (live_goes_not_to(d, vm, node)) {
