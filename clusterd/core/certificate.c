@@ -26,7 +26,9 @@ int apply_node_certificate(struct apply *a)
 
     serials = serials != NULL ? serials : "";
     if (n == NULL || e->node != e->origin) {
-        return reject(a, RC_REFUSED, "only node %u can report its own certificate", e->node);
+        return reject(a, RC_REFUSED,
+                      "the certificate report for node %u is ignored, because that node did not send it",
+                      e->node);
     }
     if (strlen(serials) >= sizeof n->serials || serials[strspn(serials, "0123456789abcdef ")] != '\0') {
         return reject(a, RC_BAD_INPUT, "node '%s' reported an invalid certificate serial number", n->name);

@@ -21,8 +21,8 @@ static const char *check_vm(const struct state *s, const struct vm *vm)
             return "the cluster state records a VM on a node that does not exist";
         }
         if (vm->claim[i].from != 0 && vm_claim(vm, vm->claim[i].from) == NULL) {
-            return "a VM is waiting for a migration from a node on which the cluster state does not record "
-                   "it (C1)";
+            return "a VM has an incoming migration, but the cluster state does not record the VM on the "
+                   "source node (C1)";
         }
         if (vm->claim[i].obs == OBS_ABSENT && vm->claim[i].from == 0) {
             return "the cluster state records a VM on a node where it is known not to exist (C1)";
@@ -35,10 +35,10 @@ static const char *check_vm(const struct state *s, const struct vm *vm)
         return "a VM is not active on any node, but is still marked as switching to new disk files (D2)";
     }
     if (vm->job != 0 && (j == NULL || strcmp(j->subject, vm->name) != 0)) {
-        return "a VM refers to a job that is not in progress";
+        return "the cluster state links a VM to a job that is not in progress";
     }
     if (vm->op != 0 && (o == NULL || o->state >= OPS_DONE)) {
-        return "a VM refers to an operation that has already finished";
+        return "the cluster state links a VM to an operation that has already finished";
     }
     if (j != NULL && job_row(j->kind)->needs == NEEDS_NOWHERE &&
         (vm_claim_set(vm) & ~NODE_BIT(j->node)) != 0) {
@@ -52,8 +52,7 @@ static const char *check_node(const struct state *s, const struct node *n)
     bool lost = n->state == NODE_GRACE || n->state == NODE_UNCLEAN;
 
     if (lost != (n->loss != 0)) {
-        return "a node is marked as lost without a record of the failure, or has such a record but is not "
-               "lost (N1)";
+        return "a node's state and its failure record disagree about whether the node is lost (N1)";
     }
     if (n->inventory_term != 0 && n->state != NODE_ONLINE && n->state != NODE_JOINING) {
         return "a node's list of VMs is marked as current, although the node is neither online nor joining "

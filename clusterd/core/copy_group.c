@@ -145,7 +145,7 @@ int check_takes_disks(struct apply *a, const struct volume *v)
         return refuse_full(a, v);
     }
     (void)reject(a, RC_REFUSED,
-                 WORDING(a->s, "volume '%s' holds %s, which the cluster cannot create",
+                 WORDING(a->s, "the cluster cannot create disks on volume '%s', because the volume holds %s",
                          "volume '%s' has %s, and the cluster can make none there"),
                  v->name, WORDING(a->s, volume_has(v), released));
     advise(a, "create the disk yourself, stop the VM and copy its data (qemu-img convert), then put the new "

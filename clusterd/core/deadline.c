@@ -247,7 +247,8 @@ int apply_deadline(struct apply *a)
     switch ((enum deadline_kind)a->e->num) {
     case DL_GRACE:
         if (n == NULL || n->state != NODE_GRACE || n->loss != a->e->index) {
-            return reject(a, RC_REFUSED, "clusterd on the node is running again");
+            return reject(a, RC_REFUSED,
+                          "the timer is obsolete, because clusterd on the node is running again");
         }
         node_become(a, n, NODE_UNCLEAN); /* N2 */
         losses_count(a, n);
@@ -272,13 +273,17 @@ int apply_deadline(struct apply *a)
                           "the timer is obsolete, because a coordinator was elected after it was set");
         }
         if (a->s->level >= 6 && a->e->index != startup_n(a->s)) {
-            return reject(a, RC_REFUSED, "startup_grace_ms was changed after the timer was set");
+            return reject(
+                a, RC_REFUSED,
+                "the timer is obsolete, because startup_grace_ms has changed since the timer was set");
         }
         a->s->startup = false;
         return 0;
     case DL_ARM:
         if (a->e->id != a->s->disarm.index) {
-            return reject(a, RC_REFUSED, "this pause of high availability is no longer in effect");
+            return reject(
+                a, RC_REFUSED,
+                "the timer is obsolete, because its pause of high availability was ended or replaced");
         }
         memset(&a->s->disarm, 0, sizeof a->s->disarm);
         return 0;

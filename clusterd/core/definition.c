@@ -359,10 +359,11 @@ static int follow_next(struct apply *a, struct vm *vm)
     struct vm_next *d = is_of_next(a->e, vm) ? definition_read(a) : NULL;
 
     if (d == NULL) {
-        return a->out->rc != 0
-                   ? a->out->rc
-                   : reject(a, RC_REFUSED, "the pending changes of VM '%s' were replaced in the meantime",
-                            vm->name);
+        return a->out->rc != 0 ? a->out->rc
+                               : reject(a, RC_REFUSED,
+                                        "the report on the pending changes of VM '%s' is out of date, "
+                                        "because newer changes have replaced them",
+                                        vm->name);
     }
     take_disks(a, vm, d);
     d->based_on = (struct hash){.hi = a->e->num, .lo = a->e->id};
@@ -433,8 +434,9 @@ int apply_vm_disks(struct apply *a)
         (!is_copied(a, vm) &&
          (c == NULL || c->index > e->index || (c->obs != OBS_RUNNING && (c->half || vm->claims > 1))))) {
         return reject(a, RC_REFUSED,
-                      "the report is out of date: VM '%s' is not known to be running on node %u", vm->name,
-                      e->node);
+                      "the report of a changed definition is out of date: VM '%s' is not known to be running "
+                      "on node %u",
+                      vm->name, e->node);
     }
     if (whole && event_get(e, "left") != NULL) {
         return follow_next(a, vm);
@@ -449,7 +451,7 @@ int apply_vm_disks(struct apply *a)
 
         if (v != NULL && v->removing) { /* L1: else the VM could start nowhere once it is gone */
             text_format(why, sizeof why,
-                        WORDING(a->s, "a disk of VM '%s' was moved to the volume",
+                        WORDING(a->s, "the volume is in use again, because a disk of VM '%s' was moved to it",
                                 "a disk of VM '%s' has moved to it"),
                         vm->name);
             volume_keep(a, state_volume(a->s, v->name), why);

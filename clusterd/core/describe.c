@@ -205,7 +205,7 @@ static void describe_forced(const struct state *s, const struct event *e, char *
     size_t at;
 
     text_format(out, size,
-                "%s forced quorum, with the journal known up to entry %llu (term %llu); evicted nodes:",
+                "%s forced quorum; the cluster continues from journal entry %llu (term %llu); evicted nodes:",
                 e->by, (unsigned long long)e->index, (unsigned long long)e->num);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         at = strlen(out);
@@ -284,8 +284,9 @@ static void describe_disks(const struct state *s, const struct event *e, char *o
     const char *restart = event_get(e, "restart");
 
     if (event_get(e, "memory_mib") != NULL && e->why[0] == '\0') {
-        text_format(out, size, "VM '%s' on node '%s' was compared with its definition%s%s", e->subject,
-                    node_name(s, e->node), restart ? "; restart required: " : "", restart ? restart : "");
+        text_format(
+            out, size, "VM '%s' on node '%s' was checked for differences from its stored definition%s%s",
+            e->subject, node_name(s, e->node), restart ? "; restart required: " : "", restart ? restart : "");
     } else if (event_get(e, "memory_mib") != NULL && !is_off(s, e->subject)) {
         text_format(out, size,
                     "VM '%s' was modified while running on node '%s'; its definition was updated to match",
@@ -367,7 +368,7 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
         text_format(out, size, "node '%s' reported which VMs it has: %u VM%s%s", name, e->kvs,
                     e->kvs == 1 ? "" : "s", (e->flags & EVF_COMPLETE) != 0 ? " (complete list)" : "");
     } else if (e->kind == EV_NODE_AWAITED) {
-        text_format(out, size, "node '%s' has a grace period to rejoin before it is fenced", name);
+        text_format(out, size, "node '%s' is lost; fencing is delayed to give the node time to rejoin", name);
     } else if (e->kind == EV_NODE_UNSTEADY) {
         text_format(out, size, "node '%s' is unstable: it was lost repeatedly", name);
     } else if (e->kind == EV_NODE_STOPPED) {
@@ -376,8 +377,10 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
         if (e->num == 0) {
             text_format(out, size, "the watchdog of node '%s' is no longer armed", name);
         } else {
-            text_format(out, size, "the watchdog of node '%s' is armed: an isolated node is reset within %s",
-                        name, duration_text((int64_t)e->num).text);
+            text_format(
+                out, size,
+                "the watchdog of node '%s' is armed: if the node becomes isolated, it is reset within %s",
+                name, duration_text((int64_t)e->num).text);
         }
     } else if (e->kind == EV_NODE_NETWORKS) {
         describe_networks(name, e, out, size);
@@ -447,11 +450,14 @@ static bool describe_cluster(const struct state *s, const struct event *e, char 
     } else if (e->kind == EV_VOLUME_NONCE) {
         describe_nonce(e, node_name(s, e->node), out, size);
     } else if (e->kind == EV_VOLUME_UNVERIFIED) {
-        text_format(out, size, "volume '%s' is no longer verified on node '%s'", e->subject,
-                    node_name(s, e->node));
+        text_format(out, size,
+                    "volume '%s' cannot be used on node '%s' until the node confirms again that it sees the "
+                    "shared storage",
+                    e->subject, node_name(s, e->node));
     } else if (e->kind == EV_WITHDRAWN) {
         text_format(out, size,
-                    "command %s%s%s from node '%s' was withdrawn because it was not committed in time",
+                    "command %s%s%s from node '%s' was withdrawn and has no effect, because the cluster did "
+                    "not commit it in time",
                     e->text ? e->text : "?", e->subject[0] ? " " : "", e->subject, node_name(s, e->node));
     } else {
         return false;

@@ -202,8 +202,9 @@ static void decode_kvs(struct event *e, struct rd *r)
 
 static int newer(struct err *err, const char *what, unsigned is, unsigned known)
 {
-    return refuse_newer(err, "an event has %s %u, but this version of clusterd supports only up to %u", what,
-                        is, known);
+    return refuse_newer(
+        err, "a journal event has %s number %u, but the highest that this version of clusterd supports is %u",
+        what, is, known);
 }
 
 int event_decode(struct event *e, const void *data, size_t len, struct err *err)

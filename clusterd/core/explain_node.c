@@ -67,7 +67,7 @@ static void explain_migration(const struct explanation *e, const struct state *s
                                              : "bandwidth not measured yet");
     }
     if (n->home_later) {
-        explain_line(e, "the VMs that a drain moved away fail back to this node during quiet_hours");
+        explain_line(e, "VMs that were moved off this node by a drain will fail back during quiet_hours");
     }
     if (n->unsteady) {
         explain_line(e,

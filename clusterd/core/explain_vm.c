@@ -55,7 +55,7 @@ static void explain_notes(const struct explanation *e, const struct vm *vm)
     }
     if (vm->restart[0] != '\0') {
         explain_line(e, "restart needed: %s%s", vm->restart,
-                     vm->stuck_live ? "; live migration is not possible until then" : "");
+                     vm->stuck_live ? "; live migration is not possible until the VM is restarted" : "");
     }
 }
 
@@ -78,7 +78,7 @@ static void explain_rules(const struct explanation *e, const struct decide *d, c
 static void explain_host(const struct explanation *e, const struct vm *vm)
 {
     if (vm->tied[0] != '\0') {
-        explain_line(e, "host dependency (the VM can run only on nodes that have it): %s", vm->tied);
+        explain_line(e, "the VM can run only on nodes that have this host resource: %s", vm->tied);
     }
     if (vm->fixed[0] != '\0') {
         explain_line(e, "cannot be live-migrated or saved: %s", vm->fixed);
@@ -235,8 +235,8 @@ static void explain_away(const struct explanation *e, const struct vm *vm)
     text_format(reason, sizeof reason, "the VM may be on external host '%s': %s", vm->abroad_uri,
                 vm->abroad_text);
     text_format(hint, sizeof hint,
-                "if that host never answers, check it yourself. If the VM is not running there: clusterctl "
-                "vm reclaim %s; to leave the VM to that host: clusterctl vm remove %s",
+                "if the external host stays unreachable, check it manually. If the VM is not running on it: "
+                "clusterctl vm reclaim %s; to leave the VM on that host: clusterctl vm remove %s",
                 vm->name, vm->name);
     explain_blocker(e, "", reason, hint);
 }
@@ -249,9 +249,10 @@ static void explain_replica(const struct explanation *e, const struct vm *vm)
 
     if (r != NULL && r->taken_over) {
         text_format(reason, sizeof reason, "the VM has failed over to site '%s' (H2)", r->site);
-        text_format(hint, sizeof hint,
-                    "if you are sure that the VM is not running there: clusterctl %s --force %s",
-                    vm->claims == 0 ? "vm start" : "replica remove", vm->name);
+        text_format(
+            hint, sizeof hint,
+            "if you are sure that the VM is not running at the replica site: clusterctl %s --force %s",
+            vm->claims == 0 ? "vm start" : "replica remove", vm->name);
         explain_blocker(e, "", reason, hint);
     } else if (r != NULL && vm_goes_to_site(vm)) {
         text_format(reason, sizeof reason,
@@ -259,8 +260,8 @@ static void explain_replica(const struct explanation *e, const struct vm *vm)
                     "failover (H1)",
                     r->site);
         text_format(hint, sizeof hint,
-                    "if that site never answers, and you are sure that the VM will never run there: "
-                    "clusterctl vm start --force %s",
+                    "if the replica site stays unreachable, and you are sure that it will never start the "
+                    "VM: clusterctl vm start --force %s",
                     vm->name);
         explain_blocker(e, "", reason, hint);
     } else if (r != NULL) {
@@ -277,7 +278,7 @@ static void hint_of_node(const struct decide *d, const struct vm *vm, char hint[
         const struct node *n = state_node(d->s, vm->claim[i].node);
 
         if (n != NULL && !decide_ready(d, n->id) && !explain_confirm_hint(d, n, hint)) {
-            text_format(hint, TEXT_SIZE, "to see what that node is waiting for: clusterctl explain node %s",
+            text_format(hint, TEXT_SIZE, "to see why the VM's node is not ready: clusterctl explain node %s",
                         n->name);
         }
     }
@@ -340,7 +341,7 @@ void explain_vm(const struct state *s, const struct world *w, const struct vm *v
     explain_host(e, vm);
     place_plan(&d, s->vm, s->vms);
     if (vm->ahead_of != NULL) {
-        explain_line(e, "starts with priority %s, because VM '%s' must start after it",
+        explain_line(e, "the VM starts with priority %s, because VM '%s' depends on it (start_after)",
                      priority_key((enum priority)order_priority(vm)), vm->ahead_of->name);
     }
     explain_waits(e, &d, vm);

@@ -44,8 +44,10 @@ int apply_node_awaited(struct apply *a)
     struct node *n = state_node(a->s, a->e->node);
 
     if (n == NULL || n->state != NODE_UNCLEAN || n->loss != a->e->id || n->patience != PATIENCE_NONE) {
-        return reject(a, RC_REFUSED, "node %u is no longer lost, or has already had its grace period",
-                      a->e->node);
+        return reject(
+            a, RC_REFUSED,
+            "no grace period is started for node %u: the node is no longer lost, or has already had one",
+            a->e->node);
     }
     n->patience = PATIENCE_RUNS;
     return 0;
@@ -64,7 +66,8 @@ static void ask_the_power(struct decide *d, const struct node *n)
         }
     }
     e = decide_emit(d, EV_OP_BEGIN,
-                    "if node '%s' is already powered off, recovery does not need to wait for it (L1)",
+                    "if node '%s' is already powered off, its VMs can be recovered without waiting for the "
+                    "node to rejoin (L1)",
                     n->name);
     if (e != NULL) {
         e->num = OP_CONFIRM;
@@ -141,7 +144,9 @@ int apply_node_unsteady(struct apply *a)
     struct node *n = state_node(a->s, a->e->node);
 
     if (n == NULL || n->unsteady || n->lost_ms[0] == 0) {
-        return reject(a, RC_REFUSED, "node %u is already marked as unstable, or its failure count was reset",
+        return reject(a, RC_REFUSED,
+                      "the request to mark node %u as unstable is obsolete: the node is already marked, or "
+                      "its failure count was reset",
                       a->e->node);
     }
     n->unsteady = true;
@@ -174,7 +179,8 @@ void losses_deadlines(const struct state *s, const struct node *n,
 int deadline_outage(struct apply *a, struct node *n)
 {
     if (n == NULL || n->patience != PATIENCE_RUNS || n->loss != a->e->index) {
-        return reject(a, RC_REFUSED, "the node's grace period is no longer running");
+        return reject(a, RC_REFUSED,
+                      "the timer is obsolete, because fencing of the node is no longer being delayed");
     }
     n->patience = PATIENCE_OVER;
     return 0;
@@ -183,7 +189,9 @@ int deadline_outage(struct apply *a, struct node *n)
 int deadline_steady(struct apply *a, struct node *n)
 {
     if (n == NULL || !n->unsteady || (uint64_t)n->lost_ms[0] != a->e->index) {
-        return reject(a, RC_REFUSED, "the node is no longer marked as unstable, or was lost again");
+        return reject(a, RC_REFUSED,
+                      "the timer that clears the node's unstable status is obsolete: the status is already "
+                      "cleared, or the node was lost again");
     }
     losses_forget(n);
     return 0;

@@ -37,7 +37,9 @@ static const struct claim *claim_with(const struct decide *d, const struct vm *v
 }
 
 /* The copy that a node has paused for want of a quorum. */
-#define GIVEN_UP "the VM was paused when its node lost quorum, and may have run on another node since (W5)"
+#define GIVEN_UP                                                                                             \
+    "this copy of the VM must not resume: it was paused when its node lost quorum, and the VM may have run " \
+    "elsewhere since (W5)"
 
 static void stop_half(struct decide *d, const struct vm *vm, const struct claim *c, const char *why)
 {
@@ -55,7 +57,8 @@ static void stop_half(struct decide *d, const struct vm *vm, const struct claim 
     }
     e = decide_emit_job(d, vm, JOB_STOP, c->node,
                         vm_is_cut_off(d->s, vm, c->node)
-                            ? "the node was fenced off from the VM's disks, which may have changed since (D7)"
+                            ? "this copy of the VM must not continue: its node was fenced off from the "
+                              "disks, which may have changed since (D7)"
                             : why);
     if (e != NULL) {
         e->flags = EVF_FORCE;
@@ -333,8 +336,8 @@ static void recover(struct decide *d, const struct vm *vm)
             }
         } else if (vm->saved.tag != 0 && vm->saved.consumed) {
             decide_emit_vm(d, vm, EV_VOID,
-                           "the VM crashed after it was restored, so its saved state is discarded and it is "
-                           "cold-started (C6)");
+                           "the VM crashed after it was restored, so the outdated saved state is discarded "
+                           "and the VM is cold-started (C6)");
         } else {
             /* Where no start is free there it has its place at least: those that need one are placed as a
              * set. */
@@ -369,8 +372,9 @@ static const char *why_resumed(const struct vm *vm)
 {
     return vm->saved.tag != 0 ? "the VM was restored from its saved state and is still paused"
            : vm_is_halted(vm)
-               ? "the VM was paused when its node lost quorum, and is still assigned to that node (W5)"
-               : "the VM is paused and does not exist on any other node (S6)";
+               ? "the VM was paused when its node lost quorum; it is still assigned to that node, so it can "
+                 "be resumed (W5)"
+               : "the VM is paused and does not exist on any other node, so it can be resumed (S6)";
 }
 
 static void without_op(struct decide *d, const struct vm *vm)
@@ -564,7 +568,7 @@ void decide_vm(struct decide *d, const struct vm *vm)
 
         decide_note(d,
                     mute != NULL
-                        ? "the %s job on node '%s' is in progress, but its result cannot be reported: %s"
+                        ? "the %s job on node '%s' is in progress, but the node cannot report the result: %s"
                         : "the %s job on node '%s' is in progress",
                     job_noun(j->kind), decide_node_name(d, j->node), mute);
         return;

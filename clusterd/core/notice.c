@@ -112,7 +112,7 @@ static void judge_node(const struct apply *a, const struct before *b, struct not
         {EV_NODE_ADDED, ALERT_NODE, "was added"},
         {EV_NODE_REMOVED, ALERT_NODE, "was removed"},
         {EV_NODE_DOWN, ALERT_FENCING, "was confirmed as powered off by an operator"},
-        {EV_NODE_AWAITED, ALERT_NODE, "has a grace period to rejoin before it is fenced"},
+        {EV_NODE_AWAITED, ALERT_NODE, "is lost; fencing is delayed to give the node time to rejoin"},
     };
     bool over = a->e->kind == EV_DEADLINE && a->e->num == DL_GRACE;
     const struct node *node = state_node(a->s, over ? (uint32_t)a->e->id : a->e->node);
@@ -139,7 +139,8 @@ static void judge_fence(const struct apply *a, const struct before *b, struct no
 
     if (a->e->kind == EV_FENCE_REFUTED) {
         say(n, ALERT_FENCING | ALERT_PROBLEM, false,
-            "fence device '%s' reported OFF while node '%s' was running, and is not used for that node",
+            "fence device '%s' reported OFF while node '%s' was running, so the device is no longer used to "
+            "fence that node",
             a->e->subject, a->s->node[a->e->node].name);
     }
     if (b->job.kind != JOB_FENCE || node == NULL) {
@@ -184,9 +185,8 @@ static void judge_together(const struct apply *a, const struct op *o, struct not
 {
     name_node(a->s, n, o->state == OPS_DONE ? o->to : o->from);
     text_copy(n->why, sizeof n->why, o->why);
-    say(n, ALERT_VM, o->state != OPS_FAILED,
-        "operation %s on VM '%s' and the VMs grouped with it by together rules %s%s%s", op_row(o->kind)->word,
-        o->subject, o->state == OPS_FAILED ? "failed" : "is ",
+    say(n, ALERT_VM, o->state != OPS_FAILED, "operation %s on VM '%s' and its group (together rule) %s%s%s",
+        op_row(o->kind)->word, o->subject, o->state == OPS_FAILED ? "failed" : "is ",
         o->state == OPS_FAILED ? ": " : op_state_key(o->state), o->state == OPS_FAILED ? o->error : "");
 }
 
@@ -219,6 +219,7 @@ static void judge_vm(const struct apply *a, const struct before *b, struct notic
     struct vm *vm = state_vm(a->s, b->subject);
     const struct op *o = vm != NULL && b->op != 0 ? state_op(a->s, b->op) : NULL,
                     *whole = a->e->kind == EV_OP_END ? state_op(a->s, a->e->id) : NULL;
+    struct image_entry lost;
     char why[TEXT_SIZE];
 
     if (whole != NULL && whole->kind == OP_TOGETHER && whole->state >= OPS_DONE) {
@@ -236,9 +237,11 @@ static void judge_vm(const struct apply *a, const struct before *b, struct notic
         name_node(a->s, n, a->e->node);
         say(n, ALERT_VM | ALERT_PROBLEM, false, "the guest OS of VM '%s' is hung%s%s", vm->name,
             a->e->text ? ": " : "", a->e->text ? a->e->text : "");
-    } else if (a->e->kind == EV_VM_IMAGES && last_copy_say(a->s, vm, why, n->why)) {
+    } else if (a->e->kind == EV_VM_IMAGES && vm_is_last_copy(a->s, vm, &lost) &&
+               last_copy_say(a->s, vm, why, n->why)) {
         name_node(a->s, n, a->e->node);
-        say(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' will lose a disk when it stops: %s", vm->name, why);
+        say(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' will lose all data on disk %s when it stops: %s",
+            vm->name, lost.target, why);
     } else if (a->e->kind == EV_CMD_REPLICA_REPORT) {
         judge_replica(a->e, vm, n);
     } else if (vm->end.time_ms != 0 && vm->end.time_ms != b->end_ms) {

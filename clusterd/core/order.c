@@ -262,7 +262,8 @@ int deadline_order(struct apply *a)
     struct op *o = state_op(a->s, a->e->id);
 
     if (o == NULL || o->kind != OP_START || o->state != OPS_QUEUED || (o->phase & START_WAITED) != 0) {
-        return reject(a, RC_REFUSED, "the VM start is no longer waiting for other VMs");
+        return reject(a, RC_REFUSED,
+                      "the timer is obsolete, because the VM is no longer waiting for other VMs to start");
     }
     o->phase |= START_WAITED;
     return 0;
@@ -359,7 +360,7 @@ int deadline_boot(struct apply *a)
             return 0;
         }
     }
-    return reject(a, RC_REFUSED, "no VM start is waiting for the volume any longer");
+    return reject(a, RC_REFUSED, "the timer is obsolete, because no VM is waiting to start from the volume");
 }
 
 void order_count(const struct state *s)
@@ -408,7 +409,7 @@ bool order_say(struct decide *d, const struct vm *vm)
     const struct volume *v = full_volume(d->s, vm);
 
     if (first != NULL) {
-        decide_note(d, "the VM starts when VM '%s' is running%s (start_after), or after %s at the latest",
+        decide_note(d, "the VM waits until VM '%s' is running%s (start_after), but no longer than %s",
                     first->name, first->has_agent ? " and its guest agent responds" : "",
                     duration_text(d->s->opt.start_after_timeout_ms).text);
     } else if (v != NULL) {

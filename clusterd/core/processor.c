@@ -226,7 +226,8 @@ int apply_node_processor(struct apply *a)
     const struct processor *p;
 
     if (n == NULL || e->node != e->origin) {
-        return reject(a, RC_REFUSED, "only node %u can report its own CPU features", e->node);
+        return reject(a, RC_REFUSED,
+                      "the CPU report for node %u is ignored, because that node did not send it", e->node);
     }
     p = processor_keep(a->s, e->text != NULL ? e->text : "", models != NULL ? models : "");
     if (p == NULL) {
@@ -248,7 +249,8 @@ int apply_vm_processor(struct apply *a)
         return a->out->rc;
     }
     if (e->node != e->origin || c == NULL || vm->claims != 1 || e->index < c->index) {
-        return reject(a, RC_REFUSED, "VM '%s' is no longer running on node %u", vm->name, e->node);
+        return reject(a, RC_REFUSED, "the CPU report is out of date: VM '%s' is no longer running on node %u",
+                      vm->name, e->node);
     }
     p = e->text != NULL ? processor_keep(a->s, e->text, "") : processor_find(a->s, e->id);
     if (p == NULL) {

@@ -136,15 +136,18 @@ static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
         advise(a, "specify the node that sees the correct storage: clusterctl volume accept %s --node NODE",
                v->name);
     } else if (volume_verified(v) != 0 && a->e->to == 0) {
-        (void)reject(a, RC_REFUSED, "node '%s' still sees the current storage of volume '%s'", holder,
-                     v->name);
+        (void)reject(a, RC_REFUSED,
+                     "node '%s' still sees the original storage of volume '%s', so you must choose which "
+                     "storage to use",
+                     holder, v->name);
         advise(a,
-               "mount that storage on node '%s'; or switch all nodes to the storage that it sees: clusterctl "
-               "volume accept %s --node %s",
+               "to keep the original storage, mount it on node '%s'; to switch all nodes to the new storage: "
+               "clusterctl volume accept %s --node %s",
                a->s->node[node].name, v->name, a->s->node[node].name);
     } else if (vm != NULL) {
-        (void)reject(a, RC_REFUSED, "VM '%s' is running on the current storage of volume '%s'", vm->name,
-                     v->name);
+        (void)reject(a, RC_REFUSED,
+                     "VM '%s' is running on the original storage of volume '%s', which would be replaced",
+                     vm->name, v->name);
         advise(a, "stop the VM first: clusterctl vm stop %s", vm->name);
     }
     return a->out->rc;

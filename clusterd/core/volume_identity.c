@@ -41,7 +41,8 @@ bool volume_is_missing_briefly(const struct volume *v, uint32_t node, char why[T
         return ((v->wait | v->failed) & NODE_BIT(node)) == 0;
     }
     if ((v->id.different & NODE_BIT(node)) != 0) {
-        text_format(why, TEXT_SIZE, "the node sees different storage at the source path of volume '%s' (D9)",
+        text_format(why, TEXT_SIZE,
+                    "the node sees different storage for volume '%s' than the cluster has on record (D9)",
                     v->name);
     } else if (v->id.disputed) {
         text_format(
@@ -49,9 +50,12 @@ bool volume_is_missing_briefly(const struct volume *v, uint32_t node, char why[T
             "the nodes see different storage for volume '%s', and it is unknown which is correct (D9)",
             v->name);
     } else if (!volume_is_being_verified(v, node)) {
-        text_format(why, TEXT_SIZE, "volume '%s' cannot be verified on the node: %s", v->name, v->id.error);
+        text_format(why, TEXT_SIZE, "cannot confirm that the node sees the shared storage of volume '%s': %s",
+                    v->name, v->id.error);
     } else {
-        text_format(why, TEXT_SIZE, "volume '%s' is being verified on the node (D9)", v->name);
+        text_format(why, TEXT_SIZE,
+                    "the cluster is still checking that the node sees the shared storage of volume '%s' (D9)",
+                    v->name);
     }
     return volume_is_being_verified(v, node);
 }
@@ -110,8 +114,9 @@ int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
         /* D9: the VM could start from a copy of its disks. A copy may still be mounted where the volume
          * failed. */
         if (v != NULL && ((v->id.has_nonce ? ~volume_usable(v) : v->id.different) & NODE_BIT(node)) != 0) {
-            return reject(a, RC_REFUSED, "volume '%s' is not verified on node '%s' (D9)", v->name,
-                          a->s->node[node].name);
+            return reject(a, RC_REFUSED,
+                          "node '%s' has not confirmed that it sees the shared storage of volume '%s' (D9)",
+                          a->s->node[node].name, v->name);
         }
     }
     return 0;

@@ -257,8 +257,8 @@ static int apply_step(struct apply *a, struct volume *v)
     case NONCE_FULL:
         if (!is_its_round(a, v)) {
             return reject(a, RC_REFUSED,
-                          "the report is out of date: the test value that verifies shared access to volume "
-                          "'%s' is no longer pending",
+                          "the report is out of date, because this check of shared access to volume '%s' has "
+                          "already ended",
                           v->name);
         }
         if (a->e->num == NONCE_WRITTEN) {
@@ -334,8 +334,8 @@ int apply_volume_unverified(struct apply *a)
 void describe_nonce(const struct event *e, const char *node, char *out, size_t size)
 {
     if (e->num == NONCE_UNKNOWN) {
-        text_format(out, size, "volume '%s' cannot be verified on node '%s': %s", e->subject, node,
-                    e->text != NULL ? e->text : "no reason given");
+        text_format(out, size, "cannot confirm that node '%s' sees the shared storage of volume '%s': %s",
+                    node, e->subject, e->text != NULL ? e->text : "no reason given");
     } else if (e->num == NONCE_REMOUNTED) {
         text_format(out, size, "a different file system was mounted at the path of volume '%s' on node '%s'",
                     e->subject, node);

@@ -45,7 +45,7 @@ static int cmd_disarm(struct apply *a)
                       (unsigned)(DISARM_MS_MAX / 86400000));
     }
     if (p->index != 0 && ms != 0 && (p->ms == 0 || p->since_ms + p->ms > a->e->time_ms + (int64_t)ms)) {
-        (void)reject(a, RC_REFUSED, "'%s' has already paused high availability for a longer time (N4)",
+        (void)reject(a, RC_REFUSED, "user '%s' has already paused high availability for a longer time (N4)",
                      p->by);
         advise(a, "see when the pause expires (clusterctl status), or re-enable high availability now: "
                   "clusterctl arm");
@@ -77,7 +77,7 @@ static int cmd_disarm(struct apply *a)
 static int cmd_arm(struct apply *a)
 {
     if (a->s->disarm.index == 0) {
-        return reject(a, RC_REFUSED, "the cluster is already armed, so there is no pause to end");
+        return reject(a, RC_REFUSED, "high availability is not paused, so there is nothing to re-enable");
     }
     memset(&a->s->disarm, 0, sizeof a->s->disarm);
     return 0;

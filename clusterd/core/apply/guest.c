@@ -30,9 +30,10 @@ int apply_vm_guest(struct apply *a)
         return a->out->rc;
     }
     if (e->node != e->origin || e->num >= GUESTS) {
-        return reject(a, RC_BAD_INPUT,
-                      "the guest status that node %u sees for VM '%s' cannot be reported by another node",
-                      e->node, vm->name);
+        return reject(
+            a, RC_BAD_INPUT,
+            "the report of node %u on the guest of VM '%s' is ignored, because another node sent it", e->node,
+            vm->name);
     }
     if (c == NULL || c->obs != OBS_RUNNING || e->index < c->index) {
         return reject(a, RC_REFUSED, "VM '%s' is no longer running on the reporting node", vm->name);
@@ -66,9 +67,10 @@ bool guest_is_reset(const struct vm *vm)
 int guest_reset(struct apply *a, struct vm *vm)
 {
     if (!guest_is_reset(vm) || a->s->disarm.index != 0) {
-        return reject(a, RC_REFUSED,
-                      "the guest of VM '%s' is no longer hung, or an automatic reset is not allowed",
-                      vm->name);
+        return reject(
+            a, RC_REFUSED,
+            "VM '%s' is not reset: its guest is no longer hung, or an automatic reset is not allowed",
+            vm->name);
     }
     vm_count_restart(a, vm);
     return 0;

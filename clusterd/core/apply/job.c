@@ -299,8 +299,9 @@ static int check_copy(struct apply *a, const struct vm *vm)
 
     /* D9: the VM would go on from files that only a copy of the volume has. */
     if (a->s->level >= IDENTITY_LEVEL && a->e->num != JOB_SETTLE && v != NULL) {
-        return reject(a, RC_REFUSED, "volume '%s' is not verified on node '%s' (D9)", v->name,
-                      a->s->node[a->e->node].name);
+        return reject(a, RC_REFUSED,
+                      "node '%s' has not confirmed that it sees the shared storage of volume '%s' (D9)",
+                      a->s->node[a->e->node].name, v->name);
     }
     if (!waste && !copy_finds_devices(a->s, vm, a->e->node)) {
         return reject(a, RC_REFUSED,

@@ -163,7 +163,8 @@ int deadline_loss(struct apply *a)
             }
         }
     }
-    return reject(a, RC_REFUSED, "the node has regained access to the volume, or is down");
+    return reject(a, RC_REFUSED,
+                  "the timer is obsolete, because the node has regained access to the volume or is down");
 }
 
 /* ---- open files that fail on storage that works ---- */

@@ -70,7 +70,9 @@ static struct network *network_make(struct apply *a)
         return n;
     }
     if (a->e->subject[0] == '\0' || a->s->networks == NETWORKS_KEPT) {
-        (void)reject(a, RC_REFUSED, "the network name is empty, or the limit of %d networks is reached",
+        (void)reject(a, RC_REFUSED,
+                     a->e->subject[0] == '\0' ? "a network needs a name"
+                                              : "the limit of %d networks is reached",
                      NETWORKS_KEPT);
         return NULL;
     }
@@ -159,7 +161,9 @@ int apply_node_networks(struct apply *a)
     const struct event *e = a->e;
 
     if (e->node != e->origin || state_node(a->s, e->node) == NULL) {
-        return reject(a, RC_REFUSED, "only node %u may report its own network addresses", e->node);
+        return reject(a, RC_REFUSED,
+                      "the address report for node %u is ignored, because that node did not send it",
+                      e->node);
     }
     for (unsigned i = 0; i < e->kvs; i++) {
         struct network *n = state_network(a->s, e->kv[i].key);

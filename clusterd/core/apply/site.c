@@ -48,7 +48,9 @@ static struct site *site_make(struct apply *a)
         return site;
     }
     if (a->e->subject[0] == '\0' || a->s->sites == SITES_MAX) {
-        (void)reject(a, RC_REFUSED, "the site name is empty, or the limit of %d sites is reached", SITES_MAX);
+        (void)reject(a, RC_REFUSED,
+                     a->e->subject[0] == '\0' ? "a site needs a name" : "the limit of %d sites is reached",
+                     SITES_MAX);
         return NULL;
     }
     site = calloc(1, sizeof *site);

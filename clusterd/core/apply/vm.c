@@ -237,7 +237,10 @@ int apply_assign(struct apply *a)
     struct op *o, *parent = state_op(a->s, a->e->id);
 
     if (vm == NULL || vm->claims != 0 || vm->job != 0 || state_node(a->s, a->e->to) == NULL) {
-        return reject(a, RC_REFUSED, "VM '%s' is not stopped or no longer exists", a->e->subject);
+        return reject(
+            a, RC_REFUSED,
+            "the owner node of VM '%s' is not changed, because the VM is not stopped or no longer exists",
+            a->e->subject);
     }
     if (parent != NULL && (parent->kind == OP_DRAIN || parent->kind == OP_RESUME)) {
         vm->home = parent->kind == OP_DRAIN ? home_of(a->s, vm, parent->node) : 0;

@@ -21,7 +21,8 @@ int check_shared(struct apply *a, const struct volume *v)
         return 0;
     }
     (void)reject(a, RC_REFUSED,
-                 "volume '%s' is exclusive (mounted on one node at a time), but all nodes need access to it",
+                 "volume '%s' is exclusive (mounted on one node at a time), but a volume that all nodes can "
+                 "access is required",
                  v->name);
     advise(a, "choose a volume of type directory: clusterctl volume list");
     return RC_REFUSED;
@@ -92,7 +93,9 @@ int apply_volume_seen(struct apply *a)
     struct volume *v = state_volume(a->s, e->subject);
 
     if (v == NULL || v->removing || e->node != e->origin || (v->online & ~v->busy & NODE_BIT(e->node)) == 0) {
-        return reject(a, RC_REFUSED, "volume '%s' is busy or not online on node %u", e->subject, e->node);
+        return reject(a, RC_REFUSED,
+                      "the status report is ignored, because volume '%s' is busy or not online on node %u",
+                      e->subject, e->node);
     }
     if (e->num == 0) {
         v->size_bytes = event_get_u64(e, "size_bytes", v->size_bytes);

@@ -8,11 +8,12 @@
 static const char *is_of_host(const char *path)
 {
     static const char *const kinds[][2] = {
-        {"/dev/loop", "a loop device is backed by a file on one host"},
+        {"/dev/loop", "a loop device is backed by a file that is local to one host"},
         {"/dev/ram", "a RAM disk exists only on one host"},
         {"/dev/zram", "a RAM disk exists only on one host"},
-        {"/dev/drbd", "with DRBD, each host reads its own copy of the data"},
-        {"/dev/md", "each host assembles its own MD RAID array"}};
+        {"/dev/drbd",
+         "a DRBD device is a separate copy on each host, so isolated hosts cannot see each other's writes"},
+        {"/dev/md", "each host assembles an MD RAID array separately, so the hosts may see different data"}};
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (strncmp(path, kinds[i][0], strlen(kinds[i][0])) == 0) {

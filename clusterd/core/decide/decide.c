@@ -345,8 +345,8 @@ static void decide_lists(struct decide *d)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         struct event *e = (d->s->lingering & NODE_BIT(id)) != 0
                               ? decide_emit(d, EV_NODE_FORGOTTEN,
-                                            "all remaining nodes are online, so none still needs the removed "
-                                            "node in corosync.conf (A9)")
+                                            "all remaining nodes are online, so the removed node can be "
+                                            "dropped from corosync.conf (A9)")
                               : NULL;
 
         if (e != NULL) {

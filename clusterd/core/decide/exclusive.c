@@ -222,10 +222,10 @@ static void mount(struct decide *d, const struct volume *v)
     }
     to = best_node(d, v, nodes, &most, &all);
     if (to != 0) {
-        text_format(
-            why, sizeof why,
-            "the volume is not mounted on any node; node '%s' can take %u of the %u VMs on the volume (D5)",
-            decide_node_name(d, to), most, all);
+        text_format(why, sizeof why,
+                    "the volume is not mounted on any node; node '%s' was chosen because it can run %u of "
+                    "the volume's %u VMs (D5)",
+                    decide_node_name(d, to), most, all);
         emit(d, v, JOB_VOLUME_START, to, why);
     }
 }

@@ -392,7 +392,9 @@ void loss_drain_next(struct decide *d, const struct op *drain)
     } else if (!is_possible(d, stuck, drain, &rest, why)) {
         decide_op_end(d, drain, OPS_FAILED, why);
     } else if (!rest && loss_allows(d->s, n, true, why)) {
-        (void)emit(d, OP_FENCE, n->id, stuck->name, "all other VMs have left, so the node is fenced");
+        (void)emit(
+            d, OP_FENCE, n->id, stuck->name,
+            "only VMs that have lost their storage remain on the node, so it is fenced to recover them");
     }
 }
 

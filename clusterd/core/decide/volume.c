@@ -122,7 +122,7 @@ void decide_locks(struct decide *d, const struct volume *v)
             (void)emit_lock_job(
                 d, v, JOB_LOCK_TRY, b,
                 v->holding
-                    ? "image lock test: another node holds the lock, so this node must be refused (C5)"
+                    ? "image lock test: another node holds the lock, so this node must fail to take it (C5)"
                     : "image lock test: the lock was released, so this node must be able to take it (C5)");
             turn = false;
         }

@@ -157,10 +157,10 @@ int apply_fence_refuted(struct apply *a)
 
     if (f == NULL || e->node != e->origin || (f->said_off & NODE_BIT(e->node)) == 0 ||
         e->index < f->said_off_at) {
-        return reject(
-            a, RC_REFUSED,
-            "the report that node %u is running although fence device '%s' reported OFF is out of date",
-            e->node, e->subject);
+        return reject(a, RC_REFUSED,
+                      "an outdated report is ignored: it says that node %u is running although fence device "
+                      "'%s' reported OFF",
+                      e->node, e->subject);
     }
     f->verified &= ~NODE_BIT(e->node);
     f->said_off &= ~NODE_BIT(e->node);

@@ -197,8 +197,8 @@ static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
     }
     if (off && !failed) {
         return d->s->opt.migration_transport == MEMORY_BY_TLS
-                   ? "the VM cannot be saved, and live migration is disabled or lacks TLS certificates on "
-                     "its node or on all other nodes"
+                   ? "the VM cannot be saved or live-migrated: its node, or every other node, has live "
+                     "migration disabled or lacks TLS certificates"
                    : "the VM cannot be saved, and live migration is disabled on its node or on all other "
                      "nodes";
     }

@@ -32,8 +32,8 @@ static bool start_slot(struct decide *d, const struct vm *vm, uint32_t node)
             vm->error, decide_node_name(d, node));
     } else if ((d->alone & NODE_BIT(node)) != 0) {
         decide_note(d,
-                    "node '%s' is reserved for starting a single VM, because a node went down during that "
-                    "VM's last start",
+                    "node '%s' is starting another VM in isolation, because a node went down the last time "
+                    "that VM was started",
                     decide_node_name(d, node));
     } else {
         decide_note(d, "start limit reached: %u in progress on node '%s' (starts_per_node)", d->starts[node],
@@ -75,8 +75,9 @@ static bool named_node_waits(struct decide *d, const struct vm *vm, const struct
                                  : NULL;
 
     if (v != NULL) {
-        decide_note(d, "volume '%s' is being verified on node '%s' (D9)", v->name,
-                    decide_node_name(d, o->to));
+        decide_note(
+            d, "the cluster is still checking that node '%s' sees the shared storage of volume '%s' (D9)",
+            decide_node_name(d, o->to), v->name);
     }
     return v != NULL;
 }
@@ -91,8 +92,8 @@ static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const s
 
     if (vm->saved.tag != 0 && vm->saved.consumed) {
         decide_emit_vm(d, vm, EV_VOID,
-                       "the VM crashed after it was restored, so its saved state is discarded and it is "
-                       "cold-started (C6)");
+                       "the VM crashed after it was restored, so the outdated saved state is discarded and "
+                       "the VM is cold-started (C6)");
         return;
     }
     if (o->cancel) {
@@ -104,9 +105,8 @@ static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const s
         return;
     }
     if (o->recovery && !vm_is_saved(vm) && decide_paused(d)) {
-        decide_op_end(
-            d, o, OPS_CANCELLED,
-            "high availability is paused; the start is retried when the cluster is armed again (N4)");
+        decide_op_end(d, o, OPS_CANCELLED,
+                      "high availability is paused; the VM start is retried when the pause ends (N4)");
         return;
     }
     if (conflict_waits(d, vm) || named_node_waits(d, vm, o)) {

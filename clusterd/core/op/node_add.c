@@ -15,13 +15,12 @@ static int check_all_there(struct apply *a)
     }
     if (node_is_awaited(n)) {
         (void)reject(a, RC_REFUSED,
-                     "node '%s' was added but has not joined yet, so its corosync.conf cannot be updated "
-                     "with node '%s' (A9)",
+                     "node '%s' was added but has not joined yet, so node '%s' cannot be added to its "
+                     "corosync.conf (A9)",
                      n->name, a->e->subject);
     } else {
-        (void)reject(a, RC_REFUSED,
-                     "node '%s' is %s, so its corosync.conf cannot be updated with node '%s' (A9)", n->name,
-                     node_state_text(a->s, n), a->e->subject);
+        (void)reject(a, RC_REFUSED, "node '%s' is %s, so node '%s' cannot be added to its corosync.conf (A9)",
+                     n->name, node_state_text(a->s, n), a->e->subject);
     }
     if (n->stopped) {
         advise(a, "first start clusterd on that node: systemctl start clusterd");

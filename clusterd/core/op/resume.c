@@ -97,7 +97,7 @@ static int decided(struct apply *a)
     struct op *o;
 
     if (n == NULL || !n->home_later || n->mode != MODE_ACTIVE || n->op != 0) {
-        return reject(a, RC_REFUSED, "no failback to node %u is waiting for the quiet hours", a->e->node);
+        return reject(a, RC_REFUSED, "node %u has no failback scheduled for the quiet hours", a->e->node);
     }
     o = op_begin_node(a, n, OP_RESUME);
     if (o == NULL) {

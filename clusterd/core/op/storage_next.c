@@ -174,7 +174,9 @@ static void go_on(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (vm->claims != 0) {
         op_row(OP_LIVE)->driver->next_of_vm(d, vm, o);
     } else if (state_node(d->s, o->to) == NULL) {
-        decide_op_end(d, o, OPS_FAILED, "the VM's disks have been moved, but the target node was removed");
+        decide_op_end(
+            d, o, OPS_FAILED,
+            "the VM's disks have been moved, but the VM itself was not, because the target node was removed");
     } else {
         decide_emit_assign(d, vm, o->to, 0, "an operator chose this node as the VM's new owner");
     }

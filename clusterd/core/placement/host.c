@@ -72,7 +72,8 @@ static bool device_differs(const struct state *s, const struct vm *vm, uint32_t 
     }
     if (files_meant(vm) != 0) {
         text_format(why, TEXT_SIZE,
-                    WORDING(s, "%s is a different disk on the node (D1)", "D1: %s is another disk there"),
+                    WORDING(s, "%s on the node is not the disk that the VM uses (D1)",
+                            "D1: %s is another disk there"),
                     vm->tied);
     } else {
         text_format(why, TEXT_SIZE,
@@ -216,7 +217,8 @@ int apply_vm_host(struct apply *a)
     }
     if (e->node != e->origin || state_node(a->s, e->node) == NULL) {
         return reject(a, RC_REFUSED,
-                      "the host resources that node %u lacks for VM '%s' cannot be reported by another node",
+                      "the report of node %u on the host resources for VM '%s' is ignored, because another "
+                      "node sent it",
                       e->node, vm->name);
     }
     ran = ran_after(vm, e);
