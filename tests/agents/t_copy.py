@@ -278,7 +278,8 @@ def what_is_of_use_is_not_deleted():
     top, below = copied.files[1:]
     other, link, folder = (f"{VOLUME}/useful/more-{part}" for part in ("other.qcow2", "link", "folder"))
     answer = copied.delete([*copied.files, f"{VOLUME}/useful", "/etc/hostname"])
-    expect(sum("definition still refers to it" in line for line in answer.out) == 3 and exist(*copied.files), answer)
+    expect(sum("definition still refers to the file" in line for line in answer.out) == 3 and exist(*copied.files),
+           answer)
     expect(f"stays: {VOLUME}/useful: not a regular file" in answer.out, answer)
     expect("stays: /etc/hostname: the file is not on a cluster volume" in answer.out, answer)
     # Another VM's disk lies on it, on another volume.
@@ -287,8 +288,8 @@ def what_is_of_use_is_not_deleted():
     sh(f"ln -s {copied.vm.disk} {link} && mkdir {folder}")
     answer = copied.delete([below, top, link, f"{folder}/gone", other])
     expect(exist(below, link) and not exist(top, folder), answer)
-    expect(f"stays: {below}: it is the backing file of '{SECOND}/other.qcow2'" in answer.out, answer)
-    expect(any(line.startswith(f"stays: {link}: it is a symbolic link") for line in answer.out), answer)
+    expect(f"stays: {below}: image '{SECOND}/other.qcow2' uses the file as its backing file" in answer.out, answer)
+    expect(any(line.startswith(f"stays: {link}: the file is a symbolic link") for line in answer.out), answer)
     sh(f"rm {SECOND}/other.qcow2")
     copied.delete([below])
     expect(not exist(below) and exist(copied.vm.disk))

@@ -78,7 +78,7 @@ def what_speaks_against_it_is_said_before():
     vm.fails(1, "hand_over", "the same host", rc=6, **move(remote_uri="qemu+tcp://node1/system"))
     vm.fails(1, "hand_over", "no storage pool 'x'", rc=6, remote_pool="x", **move())
     vm.fails(1, "hand_over", "not a libvirt QEMU URI", **move(remote_uri="node1"))
-    vm.fails(1, "ask", "now connects to a different host", remote_host=vm.uuid, **move())
+    vm.fails(1, "ask", "now connects to host", "but the VM was migrated to the host", remote_host=vm.uuid, **move())
     outside("sh", "-c", f"virsh dumpxml {vm.name} 2>&1; echo \"<domain type='qemu'><name>{vm.name}</name>"
             "<memory>1024</memory><os><type>hvm</type></os></domain>\" >/tmp/x.xml; virsh define /tmp/x.xml")
     vm.fails(1, "hand_over", "a different VM named", rc=6, **move())

@@ -226,7 +226,8 @@ def a_late_migration_does_not_land_on_a_copy():
     vm = Vm("g1").fresh(1).booted()
     expect(volume(1, "verify", node_id="1", write_nonce="5", **cluster).rc == 0)
     expect(volume(2, "start", hold_arrivals="1", nonce="5", **cluster).rc == 0)
-    vm.fails(1, "migrate_to", "volume 'vol1' has not been verified", "still running on node1", **vm.move(1, 2))
+    vm.fails(1, "migrate_to", "volume 'vol1' was mounted on this node, but the cluster has not yet confirmed",
+             "still running on node1", **vm.move(1, 2))
     vm.is_at(2, "absent")
     expect(volume(1, "verify", node_id="1", write_nonce="6", **cluster).rc == 0)
     vm.ok(1, "migrate_to", **vm.move(1, 2))

@@ -32,7 +32,7 @@ def start_twice_here_and_there():
     expect(vm.line(2) is None)
     line = vm.line(1)
     expect(line[2:4] == ["running", vm.name] and line[4] != "pid=0" and line[5] == "lock=free", line)
-    answer = vm.fails(2, "start", "image lock", "vda", vm.disk)  # C7
+    answer = vm.fails(2, "start", "the image is locked", "vda", vm.disk)  # C7
     expect(f"conflict: image-lock {vm.disk}" in answer.out, answer)
     vm.is_at(2, "absent")
     vm.is_at(1)
@@ -159,7 +159,7 @@ def a_guest_that_shuts_down_after_all_is_not_moved():
             time.sleep(1)
             host(1).run("virsh", "shutdown", vm.name, check=False)
             answer = vm.finish(process)
-        expect(answer.rc == 1 and "after an earlier shutdown request" in answer.reason, answer)
+        expect(answer.rc == 1 and "in response to an earlier stop request" in answer.reason, answer)
         for number in (1, 2):
             line = vm.line(number, ended=f"{vm.uuid} {vm.name}")
             expect(line is None, way, line)
@@ -382,7 +382,7 @@ def a_hung_libvirtd_hangs_nobody():
         expect(answer.rc == 0 and "state: unknown" in answer.out, answer)
         expect(vm.line(1, CRM_meta_timeout="1000")[2] == "unknown")
         other.fails(1, "monitor", "libvirtd is not responding", CRM_meta_timeout="1500")
-        other.fails(1, "start", "holds the lock", CRM_meta_timeout="1500")
+        other.fails(1, "start", "blocks other actions", CRM_meta_timeout="1500")
         # What hangs in libvirtd may still be carried out: the lock is held for as long (C3).
         expect(other.line(1, CRM_meta_timeout="1000")[2:] == ["unknown", "-", "pid=0", "lock=held"])
         other.fails(1, "stop", "(start)", CRM_meta_timeout="1000")

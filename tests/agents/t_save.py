@@ -39,7 +39,7 @@ def saved_somewhere():
 @test
 def a_saved_state_is_restored_paused_and_once():
     vm, before = saved_somewhere()
-    vm.fails(2, "restore", "S7", "tag", "'op-1'", "'op-2'", tag="op-2")
+    vm.fails(2, "restore", "S7", "save ID", "'op-1'", "'op-2'", tag="op-2")
     vm.is_at(2, "absent")
     answer = vm.ok(2, "restore")
     expect("state: paused" in answer.out, answer)
@@ -47,7 +47,7 @@ def a_saved_state_is_restored_paused_and_once():
     expect(marked(2, vm), "the mark was saved with it")
     expect(host(2).file(vm.state).exists(), "restore never deletes the state")
     vm.fails(2, "restore", "already exists on this host")
-    vm.fails(1, "restore", "image lock", "vda", vm.disk)  # S8, C7: QEMU alone would not refuse it
+    vm.fails(1, "restore", "the image is locked", "vda", vm.disk)  # S8, C7: QEMU alone would not refuse it
     vm.is_at(1, "absent")
     vm.ok(2, "resume")
     until("its ticks go on", lambda: vm.evidence()["ticks"] > before["ticks"] + 50)
@@ -64,7 +64,7 @@ def a_second_life_made_by_hand_is_stopped_at_its_resumption():
     vm, _ = saved_somewhere()
     vm.ok(2, "restore")
     host(1).run("virsh", "restore", "--paused", vm.state)
-    vm.fails(1, "resume", "image lock", vm.disk)
+    vm.fails(1, "resume", "the image is locked", vm.disk)
     vm.is_at(1, "paused")
     vm.ok(1, "stop", **QUICK_STOP)
     vm.ok(2, "stop", **QUICK_STOP)
@@ -93,7 +93,7 @@ def a_state_that_does_not_fit_is_refused():
         file.seek(-1, os.SEEK_CUR)
         file.write(bytes([byte[0] ^ 1]))
         file.flush()
-        refused("damaged", "its checksum has changed")
+        refused("damaged", "the file's checksum has changed")
         file.seek(-1, os.SEEK_CUR)
         file.write(byte)
         file.flush()

@@ -157,7 +157,7 @@ def storage_that_is_not_mounted_yet_is_no_volume():
     path = "/var/lib/clusterd/volumes/late"
     host(1).run("mkdir", "/run/late")
     answer = agent(1, "SharedVolume", "start", known="1", **there)
-    expect(answer.rc == 5 and "has no '.clusterd' directory" in answer.reason, answer)
+    expect(answer.rc == 5 and "its '.clusterd' directory is missing" in answer.reason, answer)
     expect(agent(1, "SharedVolume", "monitor", **there).rc == 7, "a failed start leaves nothing")
     # The volume's very first start cannot know. It gives way once the storage is there, but not under whoever uses it.
     expect(agent(1, "SharedVolume", "start", **there).rc == 0)
@@ -266,7 +266,7 @@ def image_locks_are_proven_between_two_nodes():
     path = f"{VOLUME}/g1/real.xml"
     host(1).file(path).write_text(vm.text().replace(vm.disk, f"{VOLUME}/.clusterd/real.lock"), encoding="utf-8")
     with holder(2, "real"):
-        vm.fails(1, "start", "image lock", "vda", config=path)
+        vm.fails(1, "start", "the image is locked", "vda", config=path)
     vm.ok(1, "start", config=path)
     expect(volume(2, "lock-try", proof="real").out == ["lock: refused"])
     vm.ok(1, "stop", config=path, **QUICK_STOP)
