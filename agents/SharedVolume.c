@@ -276,11 +276,11 @@ static const struct ocf_action actions[] = {
     {"monitor", 20, 10, monitor, NULL},
     {"validate-all", 20, 0, validate, NULL},
     {"mount", 30, 0, mount_source,
-     "mounts the source from its /etc/fstab entry unless it is already mounted, then runs the checks of "
-     "validate-all."},
+     "mounts the source directory as listed in /etc/fstab, if it is not mounted yet. Then runs the same "
+     "checks as the validate-all action."},
     {"verify", 10, 0, verify,
-     "reads the volume's verification marker, a number that identifies its storage, bypassing the cache, and "
-     "prints it. If write_nonce is set, first writes that value as the new marker."},
+     "prints the volume's marker, a number that identifies its storage. The read bypasses the cache. If "
+     "write_nonce is set, first writes that value as the new marker."},
     {"lock-hold", 30, 0, lock_hold,
      "takes QEMU's image lock on a test file on the volume and prints 'lock: held' or 'lock: refused'. Holds "
      "the lock until standard input (if a pipe) closes or hold_ms expires."},

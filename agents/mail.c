@@ -112,9 +112,10 @@ static void write_mail(FILE *f)
     put_fact(f, "VM:", said("CLUSTERD_VM"));
     put_fact(f, "Volume:", said("CLUSTERD_VOLUME"));
     if (strcmp(said("CLUSTERD_MISSED"), "0") != 0) {
-        (void)fprintf(
-            f, "\nNo alert could be sent for %s earlier events. To list them, run: clusterctl events\n",
-            said("CLUSTERD_MISSED"));
+        (void)fprintf(f,
+                      "\n%s earlier events were not reported because their alerts could not be sent. To list "
+                      "them, run: clusterctl events\n",
+                      said("CLUSTERD_MISSED"));
     }
     (void)fprintf(f,
                   "\nThis is event %s, sent by alert '%s'. For the current state of the cluster, run: "

@@ -15,7 +15,7 @@ static int refuse_unknown(struct cli *c, const char *name)
 {
     struct json_object *vm = arrival_show(c, name), *sent = out_get(vm, "replica");
     char hint[400] =
-        "list the replicas on a node that has mounted the volume that receives them: clusterctl replica list";
+        "to list the replicas, run on a node where the replicas' volume is mounted: clusterctl replica list";
 
     if (strcmp(out_text(sent, "state"), "taken-over") == 0) { /* it is to come home */
         (void)snprintf(hint, sizeof hint,

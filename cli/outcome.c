@@ -55,15 +55,15 @@ void outcome_judge(struct batch *b)
                       out_is_null(op, "error") ? out_text(op, "state") : out_text(op, "error"));
         if (outcome_needs_confirmation(op)) {
             err.rc = RC_REFUSED;
-            err_hint(&err, "to start from this image anyway: clusterctl --yes vm start %s",
+            err_hint(&err, "to start the VM from its current disk image anyway: clusterctl --yes vm start %s",
                      out_text(op, "vm"));
         } else if (!out_is_null(op, "vm")) {
             err_hint(&err, "clusterctl explain vm %s", out_text(op, "vm"));
         } else if (!out_is_null(op, "node")) {
             err_hint(&err, "clusterctl explain node %s", out_text(op, "node"));
         } else if (strcmp(out_text(op, "kind"), "volume-drain") == 0) {
-            err_hint(&err, "see why a VM is blocked (clusterctl vm migrate VM --storage VOLUME), fix the "
-                           "cause, then repeat the drain");
+            err_hint(&err, "to see why a VM cannot move, try to move it alone: clusterctl vm migrate VM "
+                           "--storage VOLUME; fix the cause, then repeat the drain");
         }
         outcome_error(b, name ? json_object_get_string(name) : NULL, &err);
     }

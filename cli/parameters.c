@@ -43,7 +43,7 @@ static int read_value(struct cli *c, const char *key, const char *path, struct j
     skip = strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0 ? strlen(BYTE_ORDER_MARK) : 0;
     line = strcspn(text + skip, "\r\n");
     if (line == 0 || skip + line + strspn(text + skip + line, "\r\n") != len) {
-        rc = cli_refuse(c, RC_BAD_INPUT, "the file must contain the value and nothing else",
+        rc = cli_refuse(c, RC_BAD_INPUT, "the file must contain only the parameter's value, on a single line",
                         "cannot read parameter '%s' from '%s': %s", key, path,
                         line == 0 ? "the first line is empty" : "the file is not a single line of text");
     } else {

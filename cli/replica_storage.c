@@ -74,8 +74,8 @@ int replica_storage_move(struct cli *c)
         name_home(c, replica, home, sizeof home);
         args = client_args("folder", out_text(replica, "folder"), "volume", out_text(found, "path"), "home",
                            home, NULL);
-        cli_note(c, "%s: moving the replica from site '%s' to volume '%s'", name, out_text(replica, "site"),
-                 volume);
+        cli_note(c, "%s: moving the replica (received from site '%s') to volume '%s'", name,
+                 out_text(replica, "site"), volume);
         rc = replicas_call("move", args, MOVE_MS, &answer, &err) == 0
                  ? 0
                  : cli_fail(c, &err, "cannot move the replica");

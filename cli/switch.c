@@ -43,8 +43,8 @@ static int refuse_late(struct asking *a, const char *why)
 {
     return cli_refuse(
         a->c, RC_TIMED_OUT,
-        "the failover is cancelled; the VM continues at that site once the cancellation reaches it. If that "
-        "site is down and the VM is off there, repeat the command with --unplanned",
+        "the failover is cancelled; the VM continues at the primary site once the cancellation arrives "
+        "there. If the primary site is down and the VM is off there, repeat the command with --unplanned",
         "%s: site '%s' %s", a->name, a->site, why);
 }
 
@@ -59,8 +59,8 @@ static int judge(struct asking *a, struct json_object *answer, struct switched *
         a->last = now;
     }
     if (strcmp(state, "called-off") == 0) {
-        return cli_refuse(a->c, RC_REFUSED, NULL, "%s: site '%s' did not hand over the VM: %s", a->name,
-                          a->site, said[0] != '\0' ? said : "the failover was cancelled");
+        return cli_refuse(a->c, RC_REFUSED, NULL, "%s: site '%s' did not release the VM for failover: %s",
+                          a->name, a->site, said[0] != '\0' ? said : "the failover was cancelled");
     }
     if (said[0] != '\0' && strcmp(said, a->said) != 0) {
         (void)snprintf(a->said, sizeof a->said, "%s", said);
@@ -90,7 +90,8 @@ static int await(struct asking *a, struct switched *out)
 
         client_pause(a->c, BEAT_MS);
         if (replicas_call("await", a->request, CALL_MS, &answer, &err) != 0) {
-            return cli_fail(a->c, &err, "failed while waiting for the handover of VM '%s'", a->name);
+            return cli_fail(a->c, &err, "cannot check whether the other site has handed over VM '%s'",
+                            a->name);
         }
         rc = judge(a, answer, out);
         json_object_put(answer);
@@ -152,7 +153,7 @@ int switch_ask(struct cli *c, struct json_object *replica, struct switched *out)
     a.begun = client_now_ms();
     rc = switch_call(c, "wish", a.request, &answer, &err);
     if (rc != 0) {
-        rc = cli_fail(c, &err, "cannot request the handover of VM '%s'", a.name);
+        rc = cli_fail(c, &err, "cannot ask the primary site to hand over VM '%s'", a.name);
     } else {
         put_json(a.request, "wish", json_object_get(out_get(answer, "wish")));
         cli_note(c, "%s: requesting the handover from site '%s'", a.name, a.site);

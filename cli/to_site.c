@@ -40,8 +40,8 @@ static int add_replica(const struct leaver *l)
     json_object_put(result);
     if (rc == 0) {
         cli_note(l->c,
-                 "%s: no replica at site '%s' yet, so the disks are copied first; if the migration fails, "
-                 "stop the replication with: clusterctl replica remove %s",
+                 "%s: the VM has no replica at site '%s' yet, so its disks are replicated first. If the "
+                 "migration fails, stop the replication with: clusterctl replica remove %s",
                  l->name, l->site, l->name);
     }
     return rc;
@@ -87,8 +87,8 @@ static void tell_time(const struct leaver *l, struct json_object *vm)
             l->name, (double)memory / (double)rate + 2, out_bytes(memory));
     } else {
         cli_note(l->c,
-                 "%s: the VM would be paused while up to %s of memory is transferred; the bandwidth has not "
-                 "been measured yet",
+                 "%s: cannot estimate the downtime, because the bandwidth has not been measured yet; a "
+                 "migration pauses the VM while up to %s of memory is transferred",
                  l->name, out_bytes(memory));
     }
 }
@@ -195,11 +195,12 @@ static int check_options(struct cli *c)
             (void)snprintf(named + used, sizeof named - used, "%s--%s", used > 0 ? ", " : "", others[i]);
         }
     }
-    return named[0] == '\0' ? 0
-                            : cli_refuse(c, RC_USAGE,
-                                         "remove these options: the VM always migrates with its memory, to "
-                                         "the volume that the target site has configured",
-                                         "--to-site cannot be combined with %s", named);
+    return named[0] == '\0'
+               ? 0
+               : cli_refuse(c, RC_USAGE,
+                            "omit the options named above; --to-site always transfers the VM's memory, and "
+                            "always uses the volume that the target site has configured",
+                            "--to-site cannot be combined with %s", named);
 }
 
 int to_site_move(struct cli *c)

@@ -125,10 +125,10 @@ static int judge_forgotten(struct watch *w, struct json_object *op, struct err *
         return 0; /* the next look asks again */
     }
     done = vm != NULL ? is_outcome(op, vm) : strcmp(out_text(op, "kind"), "hand-over") == 0;
-    (void)snprintf(
-        why, sizeof why,
-        "the result of the operation is unknown, because clusterd keeps only the most recent operations%s%s",
-        vm ? "; the VM is " : "", vm ? out_text(vm, "state") : "");
+    (void)snprintf(why, sizeof why,
+                   "the result of the operation is unknown: clusterd keeps only the most recent operations, "
+                   "and no longer has this one%s%s",
+                   vm ? "; the VM is " : "", vm ? out_text(vm, "state") : "");
     (void)strftime(now, sizeof now, "%Y-%m-%dT%H:%M:%S.000Z", gmtime_r(&t, &tm));
     put_text(op, "state", done ? "done" : "failed");
     put_json(op, "error", done ? NULL : json_object_new_string(why));

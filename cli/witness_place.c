@@ -100,7 +100,7 @@ static int judge_volume(struct cli *c, const struct place *p)
         }
         if (network && !out_bool(f, "network")) {
             return refuse(c, p, p->asked[i].host,
-                          "it is a local disk that the other nodes access over the network");
+                          "it is that node's own disk, which the other nodes access over the network");
         }
         if (i == 0 && strcmp(out_text(f, "type"), "fuse.glusterfs") == 0) {
             cli_note(c,

@@ -216,8 +216,8 @@ static bool on_corosync_back(void *ctx)
          now.arbiter == d->info.arbiter)) {
         return true;
     }
-    log_notice("this node's corosync settings changed to '%s' (ID %u) at %s, from '%s' (ID %u) at %s; "
-               "restarting clusterd to apply them",
+    log_notice("this node's corosync settings have changed (now: name '%s', ID %u, address %s; before: name "
+               "'%s', ID %u, address %s); restarting clusterd to apply them",
                now.name, now.self, now.address, d->info.name, d->info.self, d->info.address);
     g_main_loop_quit(d->loop);
     return false;

@@ -19,10 +19,11 @@ static uint64_t now_ms(const struct observer *o)
 void observer_why(const struct observer *o, struct err *err)
 {
     if (o->unread.rc != 0) {
-        (void)err_set(err, RC_REFUSED,
-                      "clusterd on this node is in observer mode because it cannot read its journal: %s. VMs "
-                      "on this node keep running, but clusterd does not start, migrate or stop them",
-                      o->unread.msg);
+        (void)err_set(
+            err, RC_REFUSED,
+            "clusterd on this node cannot read its copy of the cluster state (journal): %s. It is in "
+            "observer mode: VMs on this node keep running, but clusterd does not start, migrate or stop them",
+            o->unread.msg);
         err_hint(err, "repair this host's disk; clusterd retries every %u s", STORE_RETRY_MS / 1000);
         return;
     }
@@ -51,7 +52,8 @@ static gboolean on_timer(gpointer ctx)
     }
     o->timer = 0;
     if (o->unread.rc == 0) {
-        log_notice("leaving observer mode: the waiting period after the crashes has expired");
+        log_notice("resuming VM management (leaving observer mode): the waiting period after clusterd's "
+                   "repeated crashes has expired");
     }
     o->over(o->ctx); /* which may let it observe anew */
     return G_SOURCE_REMOVE;

@@ -192,8 +192,8 @@ static int hear(int fd, struct err *e)
         (void)poll(&p, 1, (int)left);
     }
     if (p.revents == 0) {
-        ocf_say("note: a volume that stores disk locks is not responding; the VM continues, but other hosts "
-                "may not detect that its disks are in use");
+        ocf_say("note: a volume that stores the lock files for the VM's disks is not responding; this does "
+                "not stop the VM, but other hosts may not detect that its disks are in use");
         return RC_OK;
     }
     n = read(fd, text, sizeof text - 1);

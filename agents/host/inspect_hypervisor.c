@@ -437,7 +437,8 @@ static int run_guest(int kvm, int vm, int cpu)
         return kvm_fail("cannot run a test VM");
     }
     if (state->exit_reason != KVM_EXIT_HLT) {
-        printf("the test VM stopped with KVM exit reason %u instead of halting", state->exit_reason);
+        printf("a minimal VM that tests KVM stopped with exit reason %u instead of the expected KVM_EXIT_HLT",
+               state->exit_reason);
         return 1;
     }
     return 0;

@@ -77,7 +77,8 @@ static int check_image(const char *path, const char *format, struct err *e)
     int rc = strcmp(format, "qcow2") == 0 && path[0] == '/' ? qcow2_read(path, &q, e) : RC_OK;
 
     if (rc == RC_OK && strcmp(format, "qcow2") == 0 && path[0] == '/' && (q.snapshots > 0 || q.encrypted)) {
-        (void)err_set(e, RC_REFUSED, "'%s' has %s, which would be lost in a raw copy", path,
+        (void)err_set(e, RC_REFUSED,
+                      "'%s' has %s, which would be lost when the image is copied to raw format", path,
                       q.snapshots > 0 ? "internal snapshots" : "encryption");
         err_hint(e, q.snapshots > 0 ? "delete the snapshots first: virsh snapshot-delete VM SNAPSHOT"
                                     : "decrypt the image first");
@@ -646,8 +647,8 @@ static int prepare_copy(struct action *a)
 const struct action_row action_copy = {
     .name = "copy",
     .timeout_s = 600,
-    .description = "copies the files of a stopped VM as listed in `paths`, and prints the domain XML that "
-                   "refers to the copies.",
+    .description = "copies a stopped VM's files to the destinations listed in `paths`, and prints domain XML "
+                   "that refers to the copies.",
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK,
     .prepare = prepare_copy,
     .run = copy,

@@ -56,7 +56,8 @@ static void make_optional(virDomainPtr dom, const struct domain_disk *k)
     (void)xmlSetProp(k->source_node, X("startupPolicy"), X("optional"));
     if (b == NULL || xmlNodeDump(b, k->node->doc, k->node, 0, 0) <= 0 ||
         virDomainUpdateDeviceFlags(dom, (const char *)xmlBufferContent(b), VIR_DOMAIN_AFFECT_LIVE) < 0) {
-        ocf_say("note: cannot mark medium '%s' in drive %s as optional, so it may block the migration: %s",
+        ocf_say("note: cannot set startupPolicy='optional' on '%s' in drive %s, so the migration may fail if "
+                "the target host lacks that file: %s",
                 k->source, k->target, virt_why());
     }
     xmlBufferFree(b);
@@ -323,7 +324,8 @@ static enum job_end resume(struct copying *c, const struct job_watch *watch, enu
         c->resumes = true;
         end = job_run_watched(c->steer.dom, perform, c, watch, remaining);
         if (end == JOB_DONE) {
-            ocf_say("progress: step: the migration resumed, and all memory has been transferred");
+            ocf_say("progress: step: the migration resumed after the network failure, and all memory has "
+                    "been transferred");
         } else if (lanes_next(&c->lanes, c->why)) {
             share_begin(&c->steer.share, &c->lanes, c->steer.dom);
             c->limit_mib = c->steer.share.mib;
@@ -527,8 +529,8 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
                         vm.name, source, target, what);
     }
     return ocf_fail(OCF_ERR_GENERIC,
-                    "live migration of VM '%s' from %s to %s %s; state on %s: %s (QEMU pid %d), on %s: %s; "
-                    "find out which copy is current before resuming either",
+                    "live migration of VM '%s' from %s to %s %s; the VM's state on %s is %s (QEMU pid %d), "
+                    "and on %s it is %s; find out which copy is current before resuming either",
                     vm.name, source, target, what, source, virt_state_word(here), pid, target,
                     virt_state_word(there));
 }
@@ -652,10 +654,9 @@ static int say_firmware(void)
     m.xml = NULL;
     return rc == RC_OK
                ? OCF_SUCCESS
-               : ocf_fail(
-                     OCF_ERR_GENERIC,
-                     "VM '%s' was migrated, but its new definition cannot be reported to the cluster: %s",
-                     vm.name, e.msg);
+               : ocf_fail(OCF_ERR_GENERIC,
+                          "VM '%s' was migrated, but its updated domain XML cannot be passed to clusterd: %s",
+                          vm.name, e.msg);
 }
 
 static int migrate_dom(const char *source, const char *target)
@@ -814,7 +815,7 @@ static int migrate_from(struct action *a)
         return ocf_fail(
             OCF_ERR_GENERIC,
             "VM '%s' has not arrived from %s (state on this host: %s); check whether it still runs on the "
-            "source node, and remove any copy on this host (stop action with force=1)",
+            "source node. To remove a copy left on this host, run this agent's stop action with force=1",
             vm.name, ocf_meta("migrate_source"), virt_state_word(state));
     }
     say_figures(dom);

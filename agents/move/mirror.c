@@ -196,9 +196,10 @@ static int switch_all(void)
     ended = outlast(any_ends, SWITCH_MS);
     for (size_t i = 0; i < m.n; i++) {
         if (!m.v[i].switched) {
-            return why.msg[0] ? RC_FAILED
-                              : err_set(&why, RC_FAILED, "disk %s did not switch to its new file%s",
-                                        m.v[i].disk, ended ? "" : " in time");
+            return why.msg[0]
+                       ? RC_FAILED
+                       : err_set(&why, RC_FAILED, "the VM did not switch disk %s to the new image file%s",
+                                 m.v[i].disk, ended ? "" : " in time");
         }
     }
     return RC_OK;
@@ -215,7 +216,7 @@ static int say_definition(void)
                           : err_set(&e, RC_FAILED, "cannot read the domain XML: %s", virt_why());
 
     if (rc != RC_OK) {
-        (void)err_set(&why, rc, "cannot report the VM's new definition to the cluster: %s", e.msg);
+        (void)err_set(&why, rc, "cannot send the VM's updated domain XML to the cluster: %s", e.msg);
     }
     return rc;
 }
@@ -296,7 +297,9 @@ static int settle(void)
     int rc = RC_OK;
 
     if (!end_copies()) {
-        rc = why.msg[0] ? RC_FAILED : err_set(&why, RC_FAILED, "a block copy job could not be stopped");
+        rc = why.msg[0] ? RC_FAILED
+                        : err_set(&why, RC_FAILED,
+                                  "cannot stop a libvirt block job that copies one of the VM's disks");
     }
     rc = rc == RC_OK ? say_definition() : rc;
     ocf_say("state: %s", virt_state_word(virt_state(m.dom)));
@@ -402,7 +405,8 @@ const struct action_row action_mirror = {
 const struct action_row action_settle = {
     .name = "settle",
     .timeout_s = 60,
-    .description = "cleans up after an interrupted mirror action, and reports which disk files the VM uses.",
+    .description = "cleans up after an interrupted live disk copy (the 'mirror' action), and reports which "
+                   "disk files the VM uses.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
     .unmet = unmet,
     .run = run_settle,

@@ -134,10 +134,10 @@ static int stalled(struct err *e)
                  ocf_int("limit") > 0 ? "raise the bandwidth limit, or " : "or ");
         return RC_TIMED_OUT;
     }
-    return err_set(
-        e, RC_TIMED_OUT,
-        "the disk copy made no progress for %s (%s left); check whether the target volume is hanging",
-        duration_text(ocf_int("stall_ms")).text, size_text(p.left).text);
+    return err_set(e, RC_TIMED_OUT,
+                   "the disk copy made no progress for %s (%s still to copy); check whether the target "
+                   "volume is hanging",
+                   duration_text(ocf_int("stall_ms")).text, size_text(p.left).text);
 }
 
 /* still: the guest stands still; so all has to be there. */

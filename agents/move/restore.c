@@ -220,7 +220,8 @@ static ssize_t take(uint64_t upto, struct err *e)
         if (n < 0 || ocf_now_ms() > until) {
             return err_set(e, RC_IO, "cannot read the saved memory: %s",
                            n < 0 ? strerror(errno)
-                                 : "this node sees less data in the file than the source node wrote");
+                                 : "this node can read only part of the data that the source node wrote to "
+                                   "the memory file");
         }
         ocf_sleep_ms(LOOK_MS);
     }
@@ -236,9 +237,9 @@ static int compare(const struct growing *g, struct err *e)
 {
     return hash_eq(growing_sum_now(r.sum), g->sum)
                ? RC_OK
-               : err_set(
-                     e, RC_CORRUPT,
-                     "checksum mismatch: the data read on this node differs from what the source node wrote");
+               : err_set(e, RC_CORRUPT,
+                         "checksum mismatch: the saved VM state that this node read differs from what the "
+                         "source node wrote");
 }
 
 /* Reads and passes on what there is up to there, but for the last chunk of the whole file: *last. */
@@ -299,10 +300,11 @@ static int receive(struct state *st, struct err *e)
         if (known == RC_OK && strcmp(g.tag, f.tag) == 0) {
             heard = g.beat != beat ? ocf_now_ms() : heard;
             beat = g.beat;
-            rc = g.is == GROWING_GIVEN_UP ? err_set(e, RC_REFUSED,
-                                                    "the source node aborted its attempt to save the VM's "
-                                                    "memory without pausing the VM")
-                                          : follow(&g, &last, e);
+            rc = g.is == GROWING_GIVEN_UP
+                     ? err_set(
+                           e, RC_REFUSED,
+                           "the source node aborted the live save (saving the VM's memory while the VM runs)")
+                     : follow(&g, &last, e);
             if (rc == RC_OK && g.is == GROWING_WHOLE) {
                 return finish(&g, last, st, e);
             }
@@ -365,8 +367,8 @@ static int nothing_here(void)
     return found == 0 && qemu_find(vm.uuid) == 0
                ? vm_refuse_other_starters(r.conn)
                : ocf_fail(OCF_ERR_GENERIC,
-                          "cannot preload the memory of VM '%s' for quick migration: the VM may already "
-                          "exist on this host",
+                          "cannot preload the memory of VM '%s' for quick migration: cannot confirm that the "
+                          "VM does not already exist on this host",
                           vm.name);
 }
 
@@ -387,8 +389,9 @@ static int run_receive(struct action *a)
         undo();
         (void)leave_note(&st, e.msg, NULL);
         rc = ocf_fail(OCF_ERR_GENERIC,
-                      "cannot preload the memory of VM '%s' while it runs on the source node: %s", vm.name,
-                      e.msg);
+                      "cannot copy the memory of VM '%s' to this node in advance, while the VM still runs on "
+                      "the source node: %s",
+                      vm.name, e.msg);
     }
     (void)unlink(r.pipe);
     return rc;
@@ -410,8 +413,8 @@ const struct action_row action_receive = {
     .name = "receive",
     .timeout_s = 600,
     .description =
-        "speeds up a quick migration: loads the VM's memory into a paused domain on this host while the "
-        "source node is still saving it (warm=1). A restore with warm=1 then uses that domain.",
+        "speeds up a quick migration. While 'save' with warm=1 writes the VM's memory on the source node, "
+        "this action loads it into a paused domain here. 'restore' with warm=1 then uses that domain.",
     .needs = NEEDS_UUID | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_LIBVIRT,
     .params = {"state_file", "tag"},
     .prepare = prepare_receive,
@@ -672,8 +675,8 @@ static int restore(struct action *a)
 const struct action_row action_restore = {
     .name = "restore",
     .timeout_s = 600,
-    .description = "restores the VM from state_file and leaves it paused. Fails if the file is not from the "
-                   "save that parameter 'tag' identifies, or if the file or a disk has changed since.",
+    .description = "restores the VM from state_file and leaves it paused. Fails if the file's tag does not "
+                   "match parameter 'tag', or if the file or a disk has changed since the VM was saved.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_LIBVIRT,
     .params = {"state_file", "tag"},
     .prepare = prepare_files,

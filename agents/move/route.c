@@ -56,8 +56,7 @@ static unsigned list_tls(const char *addresses, struct route *routes, unsigned m
 static const char *plain(const char *why)
 {
     return strstr(why, "verify peer's certificate") != NULL || strstr(why, "TLS confirmation") != NULL
-               ? "the TLS certificate of the source or target host is expired, revoked or not from this "
-                 "cluster; to check, run: clusterctl validate"
+               ? "a host's TLS certificate is expired, revoked or not from this cluster (clusterctl validate)"
                : why;
 }
 

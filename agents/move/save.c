@@ -255,8 +255,8 @@ static int fail_ended(const struct err *e, const char *file)
     tell_target(false);
     if (virDomainRestoreFlags(s.conn, file, NULL, VIR_DOMAIN_SAVE_PAUSED) < 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "cannot save VM '%s': %s; restoring the VM also failed: %s; the VM's saved memory in "
-                        "'%s' may be damaged; inspect that file, or cold boot the VM",
+                        "cannot save VM '%s': %s; restarting it from its saved memory also failed: %s; the "
+                        "saved memory in '%s' may be damaged; inspect that file, or cold boot the VM",
                         vm.name, e->msg, virt_why(), file);
     }
     runs = take_name_away() && runs && !bounded_cancelled() && resume();
@@ -411,7 +411,7 @@ static int take_up_ended(void)
 
     if (was_published()) { /* the target may have all of it, so this cannot be called off any more */
         tell_target(true);
-        ocf_say("saved: by an agent that was killed");
+        ocf_say("saved: an earlier run of the agent saved the VM, and that run was then killed");
         return OCF_SUCCESS;
     }
     if (read_saved_xml(&e) != RC_OK) {

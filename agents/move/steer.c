@@ -410,7 +410,8 @@ bool post_copy_await(struct steer *s, const char *uri, char *why, size_t size)
             return false; /* it had not switched yet, or QEMU has finished the migration without libvirt */
         }
         if (bounded_cancelled() || ocf_now_ms() >= s->until || post_copy_stalled(s)) {
-            return give_up(why, size, "the migration could not be resumed in time");
+            return give_up(why, size,
+                           "the interrupted post-copy migration could not be resumed before the timeout");
         }
         if (vm_state_at(uri) == VIRT_ABSENT) {
             return give_up(why, size, "QEMU has exited on the target node");

@@ -60,9 +60,10 @@ int warm_check(const struct domain *live, struct err *e)
     }
     for (size_t i = 0; i < live->n_disks; i++) {
         if (live->disks[i].writable && strcmp(live->disks[i].type, "file") != 0) {
-            return err_set(e, RC_REFUSED,
-                           "disk %s is not an image file, so the VM must be paused while its memory is saved",
-                           live->disks[i].target);
+            return err_set(
+                e, RC_REFUSED,
+                "the VM must be paused while its memory is saved, because disk %s is not an image file",
+                live->disks[i].target);
         }
     }
     return RC_OK;

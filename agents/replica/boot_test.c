@@ -350,8 +350,8 @@ static void watch(const struct copy *c, struct proof *proof)
         c->p->rest();
         if (is_in_the_way(c, &needed)) {
             (void)snprintf(proof->waits, sizeof proof->waits,
-                           "the test was postponed because a node is lost or draining, or another VM is "
-                           "waiting to start");
+                           "the boot test was postponed because the cluster is busy (a node is lost or "
+                           "draining, or another VM is waiting to start)");
             return;
         }
         vm = show(c);

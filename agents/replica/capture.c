@@ -346,8 +346,8 @@ int capture_begin(struct capture *c, struct err *e)
     c->serving = false;
     if (c->point != 0 && c->since != 0 && !marks_are_settled(c->disks, c->since)) {
         return err_set(e, RC_FAILED,
-                       "cannot read the VM's changed disk blocks yet, because QEMU's dirty bitmaps (which "
-                       "track the changes) must be merged first");
+                       "cannot read the VM's changed disk blocks, because the replication agent has not yet "
+                       "merged QEMU's dirty bitmaps (which track the changes)");
     }
     rc = take_turn(c, e);
     if (rc != RC_OK) {

@@ -101,8 +101,8 @@ static int answer_hello(struct receiver *r, struct err *e)
     }
     if (r->site == NULL) {
         (void)err_set(e, RC_DENIED, "the replica site has not authorized this cluster");
-        err_hint(e, "get a new key at the replica site (clusterctl site accept NAME --volume VOLUME), then "
-                    "run the command that it prints on this cluster");
+        err_hint(e, "get a new key at the replica site (clusterctl site accept NAME --volume VOLUME); then, "
+                    "on this cluster, run the command that was printed");
         return RC_DENIED;
     }
     if (r->site->folder[0] == '\0') {

@@ -58,8 +58,8 @@ static int add_disk(struct source *s, const struct domain_disk *disk, struct err
     }
     if (s->disks.disks == DELTA_DISKS_MAX) {
         xmlFree(name);
-        return err_set(e, RC_REFUSED, "cannot copy disk %s: the VM has more than %u disks", disk->target,
-                       DELTA_DISKS_MAX);
+        return err_set(e, RC_REFUSED, "cannot copy disk %s: at most %u disks per VM are supported",
+                       disk->target, DELTA_DISKS_MAX);
     }
     s->disks.disks++;
     (void)snprintf(d->name, sizeof d->name, "%s", disk->target);
@@ -108,7 +108,8 @@ static int read_disks(struct source *s, const char *only, struct err *e)
         }
     }
     if (rc == RC_OK && s->disks.disks == 0) {
-        rc = err_set(e, RC_REFUSED, "the VM has no disk to replicate (disk selection: %s)",
+        rc = err_set(e, RC_REFUSED,
+                     "the VM has no writable disk to replicate (disks selected with --disks: %s)",
                      *only != '\0' ? only : "all");
     }
     s->agent = rc == RC_OK && has_agent(&d);

@@ -61,8 +61,8 @@ int store_writable(const struct store *s, struct err *e)
     }
     if (s->has->lost) {
         return err_set(e, RC_IO,
-                       "cannot change the replica in '%s', because its state could not be reloaded after an "
-                       "earlier error",
+                       "cannot change the replica in '%s': an earlier error occurred, and the replica's "
+                       "state could not be reread from disk afterward",
                        s->folder);
     }
     if (s->state != STORE_RECEIVING) {
@@ -436,7 +436,8 @@ static int store_load(struct store *s, struct err *e)
                         path, number(doc, "version"));
         } else if (!read_all(s, doc)) {
             rc = err_set(e, RC_CORRUPT, "'%s' is damaged", path);
-            err_hint(e, "move the replica's directory aside; replication then restarts with a full copy");
+            err_hint(e, "move the replica's directory to another location; replication then restarts with a "
+                        "full copy");
         }
     }
     return rc;

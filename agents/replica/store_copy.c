@@ -128,7 +128,7 @@ int store_test(struct store *s, uint64_t point, const char *folder, char **xml, 
         rc = err_set(e, RC_REFUSED,
                      find_test(s, folder) >= 0
                          ? "a test of this replica is already running"
-                         : "this replica already has the maximum number of running tests");
+                         : "this replica already has the maximum number of test copies running");
         err_hint(e, "stop the running test first: clusterctl replica test --end %s", s->name);
     }
     if (rc != RC_OK) {

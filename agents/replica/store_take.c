@@ -164,8 +164,8 @@ int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, u
     }
     if (rc == RC_OK && (bytes == 0 || bytes > STORE_DELTA_MAX)) {
         rc = err_set(e, RC_REFUSED,
-                     "the replica site received a file of disk changes with an invalid size (%s): expected 1 "
-                     "byte to %s",
+                     "the replica site received a file of disk changes with an invalid size (%s): the size "
+                     "must be between 1 byte and %s",
                      size_text(bytes).text, size_text(STORE_DELTA_MAX).text);
     }
     rc = rc == RC_OK ? check_order(s, point, base, part, e) : rc;

@@ -381,10 +381,11 @@ int switchover_serve_move(struct wire *wire, const struct work_site *site, const
     if (!site->moves) {
         (void)err_set(e, RC_DENIED, "the replica site does not allow site '%s' to migrate VMs to it",
                       site->name);
-        err_hint(e,
-                 "at the replica site, allow incoming migrations (clusterctl site accept %s --volume VOLUME "
-                 "--moves), or start the migration from there: clusterctl replica failover --live %s",
-                 site->name, q->name);
+        err_hint(
+            e,
+            "run one of these at the replica site. To allow incoming migrations: clusterctl site accept %s "
+            "--volume VOLUME --moves. To start this migration there: clusterctl replica failover --live %s",
+            site->name, q->name);
         return RC_DENIED;
     }
     rc = start_command(&c, site, q, e);
@@ -483,11 +484,11 @@ static int begin_copy(struct store *s, struct json_object *vm, struct err *e)
         _exit(0);
     }
     return pid < 0 ? err_set(e, RC_FAILED,
-                             "cannot start the process that builds the VM's replica from its old disks at "
-                             "the former primary site")
+                             "the former primary site cannot start the process that builds a replica from "
+                             "the VM's old disks")
                    : err_set(e, RC_BUSY,
-                             "the former primary site is still building a replica from the VM's old disks; "
-                             "afterwards, only the differences will be sent");
+                             "the former primary site is still building a replica from its old copy of the "
+                             "VM's disks; once it is done, only the differences will be sent to it");
 }
 
 int switchover_prepare_failback(const struct daemon *d, const struct work_site *site, const struct request *q,

@@ -216,7 +216,8 @@ static int judge(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct err *e)
     }
     (void)err_set(e, RC_DENIED, "the certificate of the other site's host %s",
                   rc != 0 ? "cannot be verified" : fault(status));
-    err_hint(e, "compare the clocks of both hosts; clusterd renews a host's certificate at startup");
+    err_hint(e, "check that the clocks of both hosts are correct; to renew an expired certificate, restart "
+                "clusterd on that host");
     return RC_DENIED;
 }
 

@@ -94,8 +94,8 @@ static int adopt(struct action *a)
 const struct action_row action_adopt = {
     .name = "adopt",
     .timeout_s = 30,
-    .description = "takes control of a VM that was defined in libvirt outside the cluster. Marks the VM as "
-                   "managed by clusterd if it is running, and disables libvirt autostart.",
+    .description = "takes control of a VM that was defined in libvirt outside the cluster. Disables libvirt "
+                   "autostart for the VM. If the VM is running, also marks it as managed by clusterd.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_LIBVIRT,
     .run = adopt,
 };

@@ -13,7 +13,7 @@
 #define CAUSES(X)                                                                                            \
     /* its owner's wish; libvirt keeps no word of who has asked the guest */                                 \
     X(CAUSE_SHUTDOWN, "shutdown",                                                                            \
-      "the guest shut down, from inside or on a request from virsh or virt-manager")                         \
+      "the guest OS shut down, either on its own or at the request of virsh or virt-manager")                \
     X(CAUSE_DESTROYED, "destroyed",                                                                          \
       "the VM was forcibly stopped on its host, for example with virsh destroy")                             \
     X(CAUSE_HOST, "host", "the host's libvirt-guests service shut the VM down")                              \

@@ -434,9 +434,9 @@ void firmware_ended(const char *live)
         rc = domain_load(live, strlen(live), "the VM's last domain XML", &was, &e);
         rc = rc == RC_OK ? bring_after_end(&d, &was, &e) : rc;
         if (rc != RC_OK) {
-            ocf_say(
-                "note: the VM's firmware state (UEFI variables, TPM) is still stored only on this host: %s",
-                e.msg);
+            ocf_say("note: the VM's firmware state (UEFI variables, TPM) was not copied to shared storage "
+                    "and exists only on this host: %s",
+                    e.msg);
         }
     }
 }
@@ -460,8 +460,8 @@ static int expect(struct action *a)
 const struct action_row action_expect = {
     .name = "expect",
     .timeout_s = 20,
-    .description = "prepares for an incoming live migration and starts the VM's TPM emulator. Refuses the VM "
-                   "until this node has confirmed that it sees the same storage for the VM's volumes as the "
+    .description = "prepares for an incoming live migration and starts the VM's TPM emulator. Fails if this "
+                   "node has not yet confirmed that the VM's volumes are the same storage here as on the "
                    "other nodes. Called by the libvirt hook.",
     .run = expect,
 };

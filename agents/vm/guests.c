@@ -176,7 +176,7 @@ const struct action_row action_guests = {
     .name = "guests",
     .timeout_s = 90,
     .description =
-        "reports whether the guest agent of each VM in `guests` responds. If not, also prints checksums of "
-        "the VM's disk activity, network output and screen, which show whether the guest is hung.",
+        "reports whether the guest agent of each VM in `guests` responds. If an agent does not, also prints "
+        "checksums of that VM's disk activity, network output and screen, to help detect a hung guest.",
     .run = run_guests,
 };

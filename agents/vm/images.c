@@ -182,10 +182,11 @@ static bool is_newer(const struct check *c, const struct image_file *overlay, ch
         return false;
     }
     (void)snprintf(why, REASON_SIZE,
-                   overlay->foreign ? "image '%.100s' (disk %s) is the backing file of another VM's disk "
-                                      "'%.100s'; starting this VM would corrupt that disk"
-                                    : "image '%.100s' (disk %s) has a newer overlay, '%.100s'; starting the "
-                                      "VM would ignore the overlay's data and corrupt it",
+                   overlay->foreign
+                       ? "image '%.100s' (disk %s) is the backing file of another VM's disk "
+                         "'%.100s'; starting this VM would corrupt that disk"
+                       : "image '%.100s' (disk %s) has a newer overlay, '%.100s'; if started, the VM would "
+                         "not see the overlay's data, and its writes would corrupt the overlay",
                    tail(base->path), base->target, tail(overlay->entry.path));
     return true;
 }
@@ -345,8 +346,7 @@ static int keep_files(struct check *c, int pid, const char **lost)
             }
             keep(c, &now, now.kind);
         } else if (now.kind == IMAGE_DISK) {
-            rc =
-                err_set(&c->e, RC_BUSY, "the VM's QEMU process does not have disk image '%s' open", now.path);
+            rc = err_set(&c->e, RC_BUSY, "disk image '%s' is not open in the VM's QEMU process", now.path);
         }
     }
     return *lost != NULL ? RC_OK : rc;

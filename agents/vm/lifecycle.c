@@ -500,8 +500,8 @@ static int watch_writes(virDomainPtr dom)
             if (io_error_is_stale(dom, qemu_find(vm.uuid))) {
                 ocf_say("dead: files");
                 return ocf_fail(OCF_ERR_GENERIC,
-                                "cannot resume VM '%s': its open disk files return I/O errors although the "
-                                "storage works and has free space; NFS locks may have been lost",
+                                "cannot resume VM '%s': the storage works and has free space, but the disk "
+                                "files that QEMU has open return I/O errors; NFS locks may have been lost",
                                 vm.name);
             }
             return ocf_fail(OCF_ERR_GENERIC,
@@ -657,7 +657,9 @@ static int sync_images(struct action *a)
     (void)a;
     if (qemu_find(vm.uuid) != 0) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "cannot sync the disks of VM '%s': its QEMU process may still be running", vm.name);
+                        "cannot flush cached writes to the disks of VM '%s', because its QEMU process may "
+                        "still be running",
+                        vm.name);
     }
     for (size_t i = 0; i < d->n_disks && rc == OCF_SUCCESS; i++) {
         if (d->disks[i].writable && *d->disks[i].source == '/') {

@@ -292,7 +292,7 @@ const struct action_row action_needs = {
     .name = "needs",
     .timeout_s = 600,
     .description = "reports the host-local resources that the VM depends on: files outside shared volumes "
-                   "(with a checksum), and anything that is missing.",
+                   "(with a checksum), and required resources that this host lacks.",
     .needs = NEEDS_DEFINITION,
     .hangs = "the VM's storage",
     .run = report_needs,

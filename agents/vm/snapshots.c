@@ -313,7 +313,7 @@ static void give(struct sides *s)
         if (item->kind == KEPT_SNAPSHOT && !give_snapshot(s, item)) {
             item->refused = true;
             ocf_say("event: cannot redefine snapshot '%.80s' in libvirt: %.200s; its data remains in the "
-                    "disk images, and the next start will retry",
+                    "disk images, and clusterd retries when the VM next starts",
                     item->name, virt_why());
         } else if (item->kind == KEPT_CHECKPOINT && !give_checkpoint(s, item)) {
             ocf_say("event: checkpoint '%.80s' was dropped, so the next backup must be a full backup: %.200s",
@@ -497,7 +497,9 @@ void snapshots_return(virDomainPtr dom)
         kept_fini(&moving.file);
         kept_fini(&moving.libvirt);
         if (agree(&moving, &e) != RC_OK) {
-            ocf_say("note: cannot redefine the VM's snapshots in libvirt yet: %s", e.msg);
+            ocf_say("note: the VM stays on this host, but its snapshots cannot be registered with libvirt "
+                    "again yet: %s",
+                    e.msg);
         }
     }
     end(&moving);

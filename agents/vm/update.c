@@ -148,7 +148,8 @@ static int read_next(struct action *a)
     rc =
         rc != RC_OK ? rc : domain_parse((const char *)b.data, b.len, "the VM's pending definition", &next, e);
     if (rc == RC_OK && strcmp(next.uuid, vm.uuid) != 0) {
-        rc = err_set(e, RC_REFUSED, "the pending definition has the UUID of a different VM");
+        rc = err_set(e, RC_REFUSED,
+                     "the new domain XML that is waiting to be applied has the UUID of a different VM");
     }
     /* C4, S8: what is attached now obeys them as what is started does. */
     rc = rc != RC_OK ? rc : domain_safe(&next, e);
@@ -161,9 +162,9 @@ static int read_next(struct action *a)
 const struct action_row action_update = {
     .name = "update",
     .timeout_s = 30,
-    .description = "changes a running VM from the domain XML in 'config' to the one in 'next': disks, media, "
-                   "network interfaces, and memory and vCPUs up to their maximum. Reports the changes that "
-                   "must wait for the next cold start.",
+    .description = "applies to a running VM the differences between its old domain XML ('config') and its "
+                   "new one ('next'): disks, media, network interfaces, and memory and vCPUs up to their "
+                   "maximum. Reports the changes that must wait for the next cold start.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING,
     .params = {"next"},
     .prepare = read_next,

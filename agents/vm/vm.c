@@ -333,7 +333,8 @@ int vm_find_before_launch(virConnectPtr conn, virDomainPtr *dom)
     if (found <= 0 || !virt_is_halted(*dom)) {
         return found;
     }
-    ocf_say("note: stopping an old instance of the VM on this host, which was paused after a loss of quorum");
+    ocf_say("note: stopping the VM's old QEMU process on this host; that process was paused when quorum was "
+            "lost");
     if (virDomainDestroy(*dom) < 0) {
         return found;
     }

@@ -59,9 +59,12 @@ static int read_links(const struct volume *v, struct links *l)
             l->link[l->n - 1].to = l->words;
         }
     }
-    return *at == '\0' ? OCF_SUCCESS
-                       : ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': its OCF agents have too many parameters",
-                                  v->name);
+    return *at == '\0'
+               ? OCF_SUCCESS
+               : ocf_fail(
+                     OCF_ERR_CONFIGURED,
+                     "volume '%s': too many parameters are set for the OCF resource agents that mount it",
+                     v->name);
 }
 
 static int validate(const struct volume *v)
@@ -223,8 +226,9 @@ static int monitor_agents(const struct volume *v)
     }
     if (running < l.n || mounts_at(v->path) != 1) {
         return ocf_fail(OCF_ERR_GENERIC,
-                        "volume '%s' on %s: %u of %u OCF agents are running, and '%s' is %smounted", v->name,
-                        v->node, running, l.n, v->path, mounts_at(v->path) == 1 ? "" : "not ");
+                        "volume '%s' on %s is only partly started: %u of its %u OCF agents are running, and "
+                        "'%s' is %smounted",
+                        v->name, v->node, running, l.n, v->path, mounts_at(v->path) == 1 ? "" : "not ");
     }
     return OCF_SUCCESS;
 }

@@ -319,7 +319,7 @@ int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e)
     if (!ours) {
         (void)lvm_volume_activate(path, false, NULL); /* its VM is not there any more */
         (void)err_set(e, RC_REFUSED, "the cluster does not delete a logical volume that it did not create");
-        err_hint(e, "when it is no longer needed, run: lvremove %s", name_of(path));
+        err_hint(e, "when you no longer need the logical volume, run: lvremove %s", name_of(path));
         return RC_REFUSED;
     }
     return program_run(args, e);

@@ -266,8 +266,8 @@ static int check(const struct volume_id *v, uint64_t current, struct err *e)
     rc = nonce_read(v, &nonce, e);
     if (rc == RC_OK && nonce < current) {
         return err_set(e, RC_REFUSED,
-                       "on this node, '%s' is not the shared storage of volume '%s', but different storage "
-                       "or an outdated copy (D9)",
+                       "on this node, '%s' is different storage than volume '%s', or an outdated copy of "
+                       "that volume (D9)",
                        v->root, v->volume);
     }
     return rc;

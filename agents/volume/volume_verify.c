@@ -67,7 +67,7 @@ int verify_storage(const char *root)
     return ocf_fail(
         OCF_ERR_INSTALLED, "'%s' is not the storage of volume '%s': %s (D9)", root, v.volume,
         nonce == 0
-            ? "it lacks the verification marker that the cluster wrote to the volume's '.clusterd' directory"
+            ? "its '.clusterd' directory lacks the marker that the cluster wrote to identify the volume"
             : "it is an outdated copy");
 }
 

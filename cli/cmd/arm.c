@@ -38,8 +38,8 @@ static int run_arm(struct cli *c)
     int rc = query_get(c, "arm", NULL, &result, "resume high availability");
 
     if (rc == 0 && !output_document(c, result, NULL)) {
-        printf("high availability is active: any node that was lost during the pause is now fenced, and its "
-               "VMs are recovered\n");
+        printf("high availability is active: if a node was lost during the pause, the cluster will now fence "
+               "it and recover its VMs\n");
     }
     return rc;
 }

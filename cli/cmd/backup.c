@@ -185,10 +185,9 @@ static int back_up(struct cli *c, struct json_object *volumes, const char *dir, 
                  ? volume_of(volumes, text_at(out_get(vm, "disks"), 0))
                  : NULL;
     if (rc == 0 && volume == NULL) {
-        rc = cli_refuse(c, RC_REFUSED, NULL,
-                        "cannot back up VM '%s': a backup requires the VM's first disk to be on a cluster "
-                        "volume, and it is not",
-                        c->arg[0]);
+        rc =
+            cli_refuse(c, RC_REFUSED, NULL,
+                       "cannot back up VM '%s' because its first disk is not on a cluster volume", c->arg[0]);
     }
     if (rc == 0) {
         if (!*again) {
@@ -325,8 +324,9 @@ static int find_volume(struct cli *c, struct json_object *volumes, struct json_o
     return name != NULL
                ? cli_refuse(c, RC_NOT_FOUND, "list the volumes: clusterctl volume list",
                             "volume '%s' does not exist", name)
-               : cli_refuse(c, RC_USAGE, "choose a volume for the restored disks with --volume VOLUME",
-                            "the VM's original volume does not exist in this cluster");
+               : cli_refuse(
+                     c, RC_USAGE, "choose a volume for the restored disks with --volume VOLUME",
+                     "the volume that held the VM when it was backed up does not exist in this cluster");
 }
 
 /* The files of a VM that the cluster does not take are nobody's. */

@@ -137,7 +137,7 @@ static int run_recoveries(struct cli *c, int64_t since)
     int rc;
 
     if (cli_flag(c, "follow") || cli_flag(c, "search")) {
-        return cli_refuse(c, RC_USAGE, "filter recoveries with --since, --node or --vm",
+        return cli_refuse(c, RC_USAGE, "to filter the output of --recoveries, use --since, --node or --vm",
                           "--recoveries cannot be combined with --follow or --search");
     }
     document = recoveries_ask(c, since, cli_value(c, "node"), cli_value(c, "vm"), &rc);

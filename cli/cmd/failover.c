@@ -91,11 +91,11 @@ static int confirm(struct failover *f, struct json_object *replica, struct json_
     }
     moment(out_int(point, "time_ms"), when, sizeof when);
     say_lost(replica, out_int(point, "time_ms"), newest, bytes, sizeof bytes);
-    (void)snprintf(
-        text, sizeof text,
-        "VM '%s' will be recovered at this site as of %s. Data written in the %s since then is lost%s. "
-        "The VM must be off at site '%s' and stay off.%s",
-        out_text(replica, "vm"), when, duration_text(lost).text, bytes, out_text(replica, "site"), alive);
+    (void)snprintf(text, sizeof text,
+                   "VM '%s' will be recovered at this site with its data as of %s. Data written in the last "
+                   "%s is lost%s. The VM must be off at site '%s' and stay off.%s",
+                   out_text(replica, "vm"), when, duration_text(lost).text, bytes, out_text(replica, "site"),
+                   alive);
     if (f->vouched || cli_flag(f->c, "unplanned")) {
         cli_note(f->c, "%s", text);
         return 0;
@@ -327,7 +327,9 @@ static int list_all(struct cli *c, struct json_object **list)
         }
         if (site != NULL && strcmp(site, out_text(o, "site")) != 0) {
             rc = cli_refuse(c, RC_USAGE, "choose the site with --from SITE",
-                            "sites '%s' and '%s' both replicate VMs to this site", site, out_text(o, "site"));
+                            "the site to fail over from is ambiguous: sites '%s' and '%s' both replicate VMs "
+                            "to this site",
+                            site, out_text(o, "site"));
         }
         site = out_text(o, "site");
         append_json(*list, json_object_get(o));
@@ -390,10 +392,10 @@ static int start(struct failover *f, const char *name)
         cli_note(c, "%s: resumed at this site with its memory; downtime %.1f s", name,
                  (double)(now_ms() - f->still_ms) / 1e3);
     } else if (is_unfit(c, name)) {
-        cli_note(
-            c,
-            "%s: the saved state cannot be restored at this site, so the VM boots as after a power failure",
-            name);
+        cli_note(c,
+                 "%s: the saved state cannot be restored at this site, so the VM boots as it would after a "
+                 "power failure",
+                 name);
         rc = arrival_run(c, "vm stop", "discard the saved state of VM", name, true);
         rc = rc != 0 ? rc : arrival_run(c, "vm start", "start VM", name, false);
     }
@@ -407,9 +409,9 @@ static int run_failover(struct cli *c)
     int rc;
 
     if (cli_flag(c, "dry-run") && !cli_flag(c, "live")) {
-        return cli_refuse(
-            c, RC_USAGE, NULL,
-            "--dry-run requires --live: it checks whether this site can restore the VM's memory");
+        return cli_refuse(c, RC_USAGE, NULL,
+                          "--dry-run requires --live, because a dry run checks whether this site can restore "
+                          "the VM's memory");
     }
     if (f.all == (c->args > 0)) {
         return cli_refuse(c, RC_USAGE, NULL,

@@ -97,24 +97,25 @@ static void tell_reach(struct cli *c, struct json_object *pairs)
 
     if (kind == FENCE_KEYS) {
         cli_note(c,
-                 "%s only revokes a lost node's write access to the disks listed in 'devices'; it does not "
-                 "power the node off. Only VMs stored entirely on these disks are restarted elsewhere, after "
-                 "no_quorum_timeout_ms. For all other VMs, add a power fence device with a different --level",
+                 "%s does not power off a failed node; it only revokes the node's write access to the disks "
+                 "listed in 'devices'. After no_quorum_timeout_ms, VMs stored entirely on these disks are "
+                 "restarted elsewhere. To have other VMs restarted too, add a power fence device with a "
+                 "different --level",
                  c->arg[0]);
     } else if (kind == FENCE_FABRIC) {
         cli_note(c,
-                 "%s does not power a lost node off, and clusterd cannot verify which disks it blocks. This "
-                 "device alone never allows a VM to restart elsewhere. Add a power fence device with a "
-                 "different --level",
+                 "%s does not power off a failed node, and clusterd cannot verify which disks the device "
+                 "blocks. With only this device, VMs never restart elsewhere. Add a power fence device with "
+                 "a different --level",
                  c->arg[0]);
     }
     for (size_t len; kind == FENCE_KEYS && *devices != '\0'; devices += len + (devices[len] == ',')) {
         len = strcspn(devices, ",");
         if (fence_disk_name(devices, len, &name_len) == NULL) {
             cli_note(c,
-                     "'%.*s' may refer to a different disk on each host, so blocking a lost node's access to "
-                     "it does not let any VM restart elsewhere. Use the disk's /dev/disk/by-id/wwn-0x… path "
-                     "instead (ls -l /dev/disk/by-id)",
+                     "the path '%.*s' may refer to a different disk on each host. The cluster therefore "
+                     "restarts no VM after fencing a node from this disk alone. Use the disk's "
+                     "/dev/disk/by-id/wwn-0x… path instead (ls -l /dev/disk/by-id)",
                      (int)len, devices);
         }
     }

@@ -206,12 +206,12 @@ static void find_life(struct cli *c, struct json_object *q, struct life *l)
         cli_note(c, "checking the shared volumes for activity from %s", out_join(l->absent));
     }
     if (client_call(c, "quorum life", NULL, &found, &err) != 0) {
-        cli_note(c, "warning: cannot check the shared volumes for activity from the absent nodes: %s",
+        cli_note(c, "warning: cannot check whether the absent nodes are still using the shared volumes: %s",
                  err.msg);
     } else if (out_length(out_get(found, "unread")) > 0) {
         cli_note(c,
-                 "warning: this node cannot read these volumes, so it cannot check them for activity from "
-                 "the absent nodes: %s",
+                 "warning: cannot check whether the absent nodes are still using these volumes, because this "
+                 "node cannot read them: %s",
                  out_join(out_get(found, "unread")));
     }
     add_volume_signs(l, out_get(found, "signs"), true);
@@ -225,11 +225,11 @@ static int check_life(struct cli *c, const struct life *l)
         return 0;
     }
     if (!cli_flag(c, "force")) {
-        return cli_refuse(
-            c, RC_REFUSED,
-            "repair the network, or power these nodes off and repeat the command; to evict them "
-            "anyway: clusterctl quorum force --force",
-            "cannot force the quorum: %s may still be running: %s (A16)", out_join(l->alive), l->said);
+        return cli_refuse(c, RC_REFUSED,
+                          "repair the network, or power these nodes off and repeat the command; to continue "
+                          "without them although they may be running: clusterctl quorum force --force",
+                          "cannot force the quorum: %s may still be running: %s (A16)", out_join(l->alive),
+                          l->said);
     }
     cli_note(c, "warning: %s may still be running: %s", out_join(l->alive), l->said);
     cli_note(c,
@@ -267,10 +267,11 @@ static void say_what(struct cli *c, struct json_object *q, struct json_object *n
              "this node's journal (its copy of the cluster state) ends at entry %" PRId64 " of term %" PRId64
              " (%s); any later cluster changes were stored only by the evicted nodes, and are lost",
              out_int(q, "index"), out_int(q, "term"), out_when(out_text(q, "time")));
-    cli_note(c,
-             "evicting %s. Do not boot these nodes while they cannot reach this cluster, unless you have "
-             "deleted their journals: they could form a separate quorum (split brain)",
-             out_join(names));
+    cli_note(
+        c,
+        "evicting %s. If these nodes boot while they cannot reach this cluster, they could form a separate "
+        "quorum (split brain). Delete their journals (their copies of the cluster state) before such a boot",
+        out_join(names));
 }
 
 /* Fills in whom the operator evicts, or prints why nobody is. */

@@ -115,7 +115,10 @@ static int run_receive(struct cli *c)
     if (replicas_call("receive", args, SEED_MS, &result, &err) != 0) {
         rc = cli_fail(c, &err, "cannot resume receiving the replica of VM '%s'", c->arg[0]);
     } else {
-        cli_note(c, "%s: receiving the replica again; the next update sends only the differences", c->arg[0]);
+        cli_note(c,
+                 "%s: this site accepts updates to the VM's replica again; the next update transfers only "
+                 "the differences",
+                 c->arg[0]);
     }
     json_object_put(args);
     json_object_put(result);

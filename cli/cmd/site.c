@@ -161,8 +161,8 @@ static int run_add(struct cli *c)
     }
     if (key != NULL && (strlen(key) <= FINGERPRINT + 1 || key[FINGERPRINT] != '-')) {
         return cli_refuse(c, RC_USAGE,
-                          "copy the whole key; the other site prints it when you run there: clusterctl site "
-                          "accept NAME --volume VOLUME",
+                          "copy the whole key. To get it, run at the other site: clusterctl site accept NAME "
+                          "--volume VOLUME",
                           "the value of --key is incomplete or malformed");
     }
     if (key != NULL) {

@@ -456,8 +456,8 @@ static int run_reclaim(struct cli *c)
 {
     int rc = cli_confirm(
         c,
-        "VM '%s' may be running on the host outside the cluster that it was migrating to. If it is, "
-        "reclaiming the VM starts a second copy here, and the data written on that host is lost.",
+        "VM '%s' was migrating to a host outside the cluster and may be running there. If it is, this "
+        "command starts a second copy in the cluster, and the data written on that host is lost.",
         c->arg[0]);
 
     return rc != 0 ? rc : plain(c, "vm reclaim", client_args("vm", c->arg[0], NULL), "reclaim");

@@ -125,9 +125,9 @@ static int add_arrival(struct cli *c, struct json_object *args)
 
     for (size_t i = 0; i < sizeof only / sizeof *only && !arrives(c); i++) {
         if (cli_flag(c, only[i])) {
-            return cli_refuse(c, RC_USAGE, "specify the external host with --from qemu+ssh://HOST/system",
-                              "--%s applies only to a VM that is imported from a host outside the cluster",
-                              only[i]);
+            return cli_refuse(
+                c, RC_USAGE, "specify the host to import the VM from: --from qemu+ssh://HOST/system",
+                "--%s applies only to a VM that is imported from a host outside the cluster", only[i]);
         }
     }
     if (!arrives(c)) {
@@ -205,10 +205,11 @@ static void say_stays(struct cli *c, const struct addition *a, const char *disks
 
         n = strcspn(disks, "\n");
         (void)snprintf(line, sizeof line, "%.*s", (int)n, disks);
-        cli_note(c, "%s: an old disk was kept on '%s': %s", a->name, cli_value(c, "from"), out_clean(line));
+        cli_note(c, "%s: the original copy of a disk remains on source host '%s': %s", a->name,
+                 cli_value(c, "from"), out_clean(line));
     }
-    cli_note(c, "%s: %s; to delete a disk on that host, use rm or: virsh -c %s vol-delete PATH", a->name,
-             out_clean(why), cli_value(c, "from"));
+    cli_note(c, "%s: %s; to delete a disk on that host, run rm there, or run: virsh -c %s vol-delete PATH",
+             a->name, out_clean(why), cli_value(c, "from"));
 }
 
 /* D3: that host's copies go only once the daemon has said, from what is committed, that the VM is the
@@ -226,11 +227,14 @@ static void end_old_disks(struct cli *c, const struct addition *a)
     }
     if (cli_flag(c, "keep") || c->no_wait) {
         say_stays(c, a, disks,
-                  cli_flag(c, "keep") ? "old disks are kept because of --keep"
-                                      : "old disks are kept because of --no-wait");
+                  cli_flag(c, "keep")
+                      ? "old disks are kept because of --keep"
+                      : "the VM's original disks were not deleted, because --no-wait was given");
     } else if (client_call(c, "vm show", client_args("vm", a->name, NULL), &vm, &err) != 0 ||
                strcmp(out_text(vm, "state"), "running") != 0 || !out_is_null(vm, "abroad")) {
-        say_stays(c, a, disks, "old disks are kept because the VM is not running in this cluster yet");
+        say_stays(
+            c, a, disks,
+            "the VM's original disks were not deleted, because the VM is not running in this cluster yet");
     } else if (!libvirt_discard(c, cli_value(c, "from"), a->uuid, disks, host, &kept)) {
         say_stays(c, a, disks, kept != NULL ? kept : "out of memory");
     } else if (kept != NULL && kept[0] != '\0') {

@@ -77,14 +77,14 @@ static void print_volume(struct json_object *v)
            out_length(out_get(v, "nodes")) < 2 ? "not tested: the volume is online on fewer than two nodes"
            : out_bool(v, "locks_proven")
                ? "verified between the nodes"
-               : "not verified between the nodes: only fencing prevents two nodes from writing to one disk, "
-                 "and live migration downtime is slightly longer");
+               : "not shown to work between the nodes, so only fencing prevents two nodes from writing to "
+                 "one disk, and live migration downtime is slightly longer");
     if (!out_is_null(v, "disk_locks_proven") && out_length(out_get(v, "nodes")) >= 2) {
         printf("  disk locks   %s\n",
                out_bool(v, "disk_locks_proven")
                    ? "verified: a VM that runs on one node cannot also be started on another node"
-                   : "not verified, because no directory volume has verified file locks: virsh could start a "
-                     "second copy of a running VM on another node");
+                   : "not verified: they need a directory volume whose file locks were shown to work between "
+                     "nodes; virsh could start a second copy of a running VM on another node");
     }
     print_copies(v);
     print_last(v);
@@ -160,9 +160,10 @@ static int wait_online(struct cli *c, const char *name, struct json_object **vol
         if (!out_is_null(*volume, "error") && (tried || waited >= max)) {
             return cli_refuse(
                 c, RC_FAILED,
-                cli_format("the nodes keep retrying (clusterctl volume show %s); if the source is wrong, "
-                           "remove the volume and add it again: clusterctl volume remove %s",
-                           name, name)
+                cli_format(
+                    "the nodes keep trying to bring the volume online (clusterctl volume show %s); if its "
+                    "source is wrong, remove the volume and add it again: clusterctl volume remove %s",
+                    name, name)
                     .text,
                 "volume '%s' was added, but is %s%s: %s", name,
                 missing > 0 ? "not online on " : "not mounted on any node",
@@ -183,15 +184,16 @@ static int wait_online(struct cli *c, const char *name, struct json_object **vol
 static void say_cost(const char *path)
 {
     if (strncmp(path, "gluster:", 8) == 0) {
-        printf("note: VMs on this volume pause for 10 s in each live migration, and must be stopped and "
-               "started after a server outage. Mounted GlusterFS (--type directory) has neither problem\n");
+        printf(
+            "note: VMs on this volume pause for 10 s in each live migration, and must be stopped and started "
+            "after a server outage. To avoid both, mount the GlusterFS volume and use --type directory\n");
     }
 }
 
 static void say_missing(struct json_object *volume)
 {
     if (out_length(out_get(volume, "missing_on")) > 0 && !out_is_null(volume, "error")) {
-        printf("note: the volume is not online yet on %s (drained): %s\n",
+        printf("note: the volume is not online yet on the drained node(s) %s: %s\n",
                out_join(out_get(volume, "missing_on")), out_text(volume, "error"));
     }
 }

@@ -71,8 +71,8 @@ static int show(struct cli *c)
 static int no_vote(struct cli *c, struct json_object *w, int rc)
 {
     return cli_refuse(c, rc,
-                      "check its state (clusterctl quorum); to use another location, remove the witness "
-                      "first: clusterctl quorum witness remove",
+                      "check the witness's state (clusterctl quorum); to use another location, remove the "
+                      "witness first: clusterctl quorum witness remove",
                       "the witness on %s was added, but has no vote yet: %s", place(w),
                       !out_is_null(w, "problem") ? out_text(w, "problem")
                       : is_in(w, "missing")
@@ -91,7 +91,8 @@ static int wait_for_vote(struct cli *c)
 
         w = out_get(q, "witness");
         if (rc == 0 && w == NULL) {
-            rc = cli_refuse(c, RC_FAILED, NULL, "the witness was removed before it got its vote");
+            rc = cli_refuse(c, RC_FAILED, NULL,
+                            "the witness was removed from the cluster before it could start voting");
         }
         if (rc != 0 || c->no_wait || is_in(w, "votes") || is_in(w, "idle")) {
             if (rc == 0 && !output_document(c, q, NULL)) {
@@ -133,8 +134,8 @@ static int wait_until_gone(struct cli *c)
 
         if (!over && waited >= max) {
             rc = cli_refuse(c, RC_TIMED_OUT, "see which nodes are absent: clusterctl quorum",
-                            "timed out waiting for the removal: the witness keeps its vote until the online "
-                            "nodes have quorum without it");
+                            "timed out waiting for the witness to be removed; it keeps its vote until the "
+                            "online nodes have quorum without it");
             over = true;
         } else if (over && rc == 0 && !output_document(c, q, NULL)) {
             printf("witness removed\n");

@@ -222,7 +222,7 @@ static void diff_volumes(struct changes *d, struct json_object *now, struct json
             say(c, "the mount agents differ");
             (void)snprintf(
                 c->refusal, sizeof c->refusal,
-                "the mount agents of a volume cannot be changed; remove the volume and add it again");
+                "the OCF agents that mount a volume cannot be changed; remove the volume and add it again");
         }
         diff_limit(d, name, n, w);
     }
@@ -365,7 +365,8 @@ static void diff_vms_removed(struct changes *d, struct json_object *now, struct 
             vm_remove(d, name, states, "removed");
         } else if (!same_domain(n, w)) {
             vm_remove(d, name, states, "redefined");
-            say(&d->v[d->n - 1], "the domain XML differs, so the VM is removed and added again");
+            say(&d->v[d->n - 1], "the domain XML in the file differs from the cluster's, so the VM is "
+                                 "removed and added again");
             d->v[d->n - 1].anew = true;
         }
     }

@@ -35,10 +35,11 @@ static void diff_way(struct changes *d, const char *name, struct json_object *no
     (void)snprintf(c->text, sizeof c->text, "%s %s -> %s", member, value(now, member, "none"),
                    value(wanted, member, "none"));
     if (out_is_null(wanted, member)) {
-        (void)snprintf(c->refusal, sizeof c->refusal,
-                       "the file removes only one direction of replication with this site, which is not "
-                       "supported; remove the site (clusterctl site remove %s), then apply the file again",
-                       name);
+        (void)snprintf(
+            c->refusal, sizeof c->refusal,
+            "the file removes one direction of replication with this site, but only both can be removed "
+            "together; remove the site (clusterctl site remove %s), then apply the file again",
+            name);
     } else if (out_is_null(wanted, "authority")) {
         (void)snprintf(c->refusal, sizeof c->refusal,
                        "the file has no CA fingerprint ('authority') for this site; pair the sites with a "

@@ -48,7 +48,8 @@ static void put_alert(struct import *im, struct json_object *a)
         import_say(im, REMARK_LEFT_OUT, id, "add an alert manually: clusterctl alert add NAME --program FILE",
                    out_length(kinds) == 0
                        ? "the alert selects only node attribute events, which clusterd does not have"
-                       : "the alert's program path, recipient or parameters are not valid");
+                       : "clusterd cannot accept one of the alert's settings; check its program path, "
+                         "recipient and parameters");
         json_object_put(kinds);
         return;
     }

@@ -256,7 +256,7 @@ int main(void)
     (void)alarm(DEADLINE_S);
     text = read_input(&len);
     if (text == NULL) {
-        (void)err_set(&err, RC_BAD_INPUT, "the file is unreadable or too large");
+        (void)err_set(&err, RC_BAD_INPUT, "the file cannot be read, or is larger than 256 MiB");
     } else if (len > 3 && memcmp(text, "BZh", 3) == 0) {
         text = unpack(text, &len, &err);
     }

@@ -138,11 +138,12 @@ static void say_ambiguous_levels(struct import *im)
     struct json_object *nodes = out_get(im->facts, "ambiguous_levels");
 
     if (out_length(nodes) > 0) {
-        import_say(im, REMARK_TO_DO, "fencing-topology",
-                   "check the fence devices of these nodes in the imported configuration",
-                   "several patterns or attributes define fencing levels for %s; Pacemaker may use any of "
-                   "these definitions, but only the first was imported",
-                   out_join(nodes));
+        import_say(
+            im, REMARK_TO_DO, "fencing-topology",
+            "in the imported configuration, check the fence devices of the nodes named above",
+            "the fencing levels for %s are defined by more than one target-pattern or target-attribute; "
+            "Pacemaker may use any of these definitions, but only the first was imported",
+            out_join(nodes));
     }
 }
 

@@ -53,7 +53,7 @@ static enum word judge(struct json_object *answer, struct json_object *origin)
 static int find_hosts(struct cli *c, struct json_object *origin, struct json_object **hosts)
 {
     struct json_object *answer, *nodes, *names = out_get(origin, "nodes");
-    int rc = query_get(c, "node list", NULL, &answer, "check whether Pacemaker has released the VMs");
+    int rc = query_get(c, "node list", NULL, &answer, "check whether Pacemaker has stopped managing the VMs");
 
     *hosts = json_object_new_object();
     for (size_t i = 0; i < out_length(names); i++) {
@@ -150,11 +150,11 @@ int import_check_released(struct cli *c, struct json_object *model)
                        "systemctl disable --now pacemaker; then apply the file again. The VMs keep running",
                        "Pacemaker still manages these VMs on %s, so they could run twice", out_join(managed));
     } else if (rc == 0 && out_length(unknown) > 0) {
-        rc = cli_confirm(
-            c,
-            "Cannot check whether Pacemaker or any of these VMs still runs on %s. If either does, VMs will "
-            "run twice. Confirm that Pacemaker is stopped and disabled there, and that no VM runs there.",
-            out_join(unknown));
+        rc = cli_confirm(c,
+                         "Cannot check whether Pacemaker or any of these VMs still runs on %s. If so, a VM "
+                         "could run on two hosts at the same time. Confirm that Pacemaker is stopped and "
+                         "disabled there, and that no VM runs there.",
+                         out_join(unknown));
     }
     return rc;
 }

@@ -104,8 +104,8 @@ static void add_locations(struct import *im, struct places *p)
         if (out_length(vms) > 0 && strncmp(out_text(l, "id"), "cli-", 4) == 0) {
             import_say(im, REMARK_DIFFERS, out_text(l, "id"),
                        "if the rule is not needed, remove it: clusterctl rule remove RULE",
-                       "the constraint is left over from a manual move in Pacemaker, and was imported as a "
-                       "permanent placement rule for %s",
+                       "this constraint is left over from a manual move in Pacemaker; it was imported as a "
+                       "permanent rule for where to run %s",
                        out_join(vms));
         }
         json_object_put(vms);
@@ -273,7 +273,7 @@ static void put_apart(struct import *im, const char *id, struct json_object *set
     }
     if (pairs == RULES_MAX) {
         import_say(im, REMARK_LEFT_OUT, id,
-                   "add the rules that you need manually: clusterctl rule add apart VM VM…",
+                   "manually add the rules that you need: clusterctl rule add apart VM VM…",
                    "converting the constraint would create more than %u placement rules", RULES_MAX);
     }
 }
@@ -343,15 +343,15 @@ static void put_colocation(struct import *im, struct json_object *o)
         say_other(im, id, sets, vms);
     } else if (get_text(o, "attribute") != NULL && !import_is(o, "attribute", "#uname")) {
         import_say(im, REMARK_LEFT_OUT, id,
-                   "restrict the VMs to nodes with the same attribute value: clusterctl rule add owners VM "
-                   "--possible NODE,…",
+                   "restrict the VMs to nodes that share one value of that attribute: clusterctl rule add "
+                   "owners VM --possible NODE,…",
                    "the constraint groups nodes by the attribute '%s', but clusterd rules apply only to "
                    "individual nodes",
                    out_text(o, "attribute"));
     } else if (out_length(vms) > RULE_VMS_MAX) {
         import_say(im, REMARK_LEFT_OUT, id,
-                   "add rules with fewer VMs manually: clusterctl rule add together VM VM…, or clusterctl "
-                   "rule add apart VM VM…",
+                   "split the VMs into smaller groups and add a rule for each: clusterctl rule add together "
+                   "VM VM…, or clusterctl rule add apart VM VM…",
                    "the constraint has %zu VMs, but a rule can have at most %u", out_length(vms),
                    RULE_VMS_MAX);
     } else if (score >= INFINITE) {
@@ -392,9 +392,10 @@ static void put_groups(struct import *im)
 
         if (out_length(vms) > 1 && out_length(vms) <= RULE_VMS_MAX) {
             put_rule(im, "together", json_object_get(vms), NULL, NULL);
-            import_say(im, REMARK_DIFFERS, json_object_iter_peek_name(&it),
-                       "to start one VM after another: clusterctl vm set VM start_after=OTHER",
-                       "the group's VMs stay on the same node, but their start order is not imported");
+            import_say(
+                im, REMARK_DIFFERS, json_object_iter_peek_name(&it),
+                "to start one VM after another: clusterctl vm set VM start_after=OTHER",
+                "the group's VMs will be kept together on one node, but their start order is not imported");
         }
     }
     json_object_put(groups);
@@ -410,7 +411,7 @@ static void say_orders(struct import *im)
         if (out_length(vms) > 1) {
             import_say(im, REMARK_LEFT_OUT, out_text(o, "id"),
                        "to start one VM after another: clusterctl vm set VM start_after=OTHER",
-                       "the start order of %s is not imported", out_join(vms));
+                       "the order constraint between the VMs %s is not imported", out_join(vms));
         }
         json_object_put(vms);
     }

@@ -97,9 +97,9 @@ static void load(struct import *im, struct guest *g)
         (void)snprintf(path, sizeof path, "%s%s%s", im->root, config[0] == '/' ? "" : "/", config);
         g->xml = read_domain(path, &g->len);
         if (g->xml == NULL) {
-            (void)snprintf(
-                remedy, sizeof remedy,
-                "copy that file to this host, or pass the directory that holds such copies with --root DIR");
+            (void)snprintf(remedy, sizeof remedy,
+                           "copy that file to the same path on this host; or copy it to that path under a "
+                           "directory DIR, and pass --root DIR");
             import_say(im, REMARK_LEFT_OUT, g->id, remedy, "cannot read the VM's domain XML '%s': %s", path,
                        strerror(errno));
         }
@@ -180,8 +180,8 @@ static void put_migration(struct import *im, const char *vm, struct json_object 
 {
     if (get_text(meta, "allow-migrate") == NULL) {
         import_say(im, REMARK_DIFFERS, vm, "to prevent migration: clusterctl vm set VM migration=none",
-                   "clusterd will live-migrate the VM; Pacemaker stops and restarts it instead, because "
-                   "allow-migrate is not set");
+                   "allow-migrate is not set, so Pacemaker moves this VM by stopping and restarting it; "
+                   "clusterd will live-migrate it instead");
     } else if (!import_true(meta, "allow-migrate", false)) {
         put_text(settings, "migration", "none");
         import_say(
@@ -200,8 +200,8 @@ static const char *wanted(struct import *im, const char *vm, struct json_object 
         !out_bool(resource, "managed")) {
         import_say(im, REMARK_DIFFERS, vm,
                    "to prevent automatic restarts: clusterctl vm set VM priority=none",
-                   "the VM is unmanaged in Pacemaker (is-managed is false), but clusterd will keep it in its "
-                   "desired state");
+                   "the VM is unmanaged in Pacemaker (is-managed is false), but clusterd will manage it, and "
+                   "restart it if it fails");
     }
     return import_is(meta, "target-role", "Stopped") ? "stopped" : "running";
 }
@@ -227,7 +227,8 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
          "clusterd will shut the guest down when it stops the VM; Pacemaker is configured to save the VM's "
          "memory instead",
          "to save the VM instead: clusterctl vm stop --save VM"},
-        {"monitor_scripts", "clusterd does not run monitor scripts for the guest",
+        {"monitor_scripts",
+         "clusterd does not run the scripts in monitor_scripts, which check services in the guest",
          "let systemd inside the guest restart its services"},
         {"shutdown_mode",
          "clusterd ignores Pacemaker's shutdown_mode, and will shut the guest down through ACPI and its "
@@ -250,8 +251,8 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
     }
     if (import_true(parameters, "force_stop", false)) {
         import_say(im, REMARK_DIFFERS, vm, "to power the VM off immediately: clusterctl vm stop --force VM",
-                   "clusterd will first ask the guest to shut down when it stops the VM; Pacemaker powers it "
-                   "off immediately (force_stop)");
+                   "to stop this VM, clusterd first asks the guest to shut down, whereas Pacemaker powers "
+                   "the VM off immediately (force_stop)");
     }
 }
 
@@ -306,7 +307,8 @@ static void take(struct import *im, const struct guest *g, const struct domain_v
     if (d->host_cache) {
         put_text(settings, "host_cache", "accept");
         import_say(im, REMARK_DIFFERS, d->name,
-                   "set cache='none' on the VM's disks, then run: clusterctl vm set VM host_cache=refuse",
+                   "set cache='none' on the VM's disks, then disallow use of the host's page cache: "
+                   "clusterctl vm set VM host_cache=refuse",
                    "the VM cannot live migrate, because its disks use the host's page cache");
     }
     put_timeouts(g->resource, settings);

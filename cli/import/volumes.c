@@ -147,7 +147,8 @@ static void place(struct import *im, struct json_object *mounts, const char *pat
         folder[strcspn(folder, "/")] = '\0';
         import_say(
             im, REMARK_LEFT_OUT, id,
-            "add the volume, with its source directory, to the imported configuration",
+            "add the volume to the imported configuration, and set its source to the directory where the "
+            "storage is mounted",
             "the VM's disk is on clusterd volume '%s', which the Pacemaker configuration does not describe",
             folder);
         return;
@@ -203,7 +204,8 @@ void import_volumes(struct import *im, struct json_object *disks)
 
         if (!has_upper(folders, folder)) {
             import_say(im, REMARK_TO_DO, folder, "mount the directory on all hosts; see docs/storage.md",
-                       "this directory holds VM disks, so it must be the same shared storage on every host");
+                       "this directory holds VM disks, so every host must mount the same shared storage at "
+                       "this path");
             put_volume(im, folder);
         }
     }

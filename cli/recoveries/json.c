@@ -69,8 +69,8 @@ static const char *remedy(const struct recovery *v, const struct recovered *last
                    ? "add a fence device, so that a lost node is powered off automatically: clusterctl fence "
                      "add NAME --agent AGENT --nodes NODE KEY=VALUE…"
                : v->how == HOW_FENCED && v->confirmed_ms - v->fence_ms > v->fence_ms - v->lost_ms
-                   ? "set power_wait=0 on the fence device, if its agent supports that; the agent checks the "
-                     "power state anyway"
+                   ? "if the fence agent supports it, set power_wait=0 on the fence device; the wait is "
+                     "unnecessary, because the agent checks the power state"
                    : NULL;
     case TURN:
         return "allow more simultaneous VM starts per node: clusterctl option set starts_per_node=N";

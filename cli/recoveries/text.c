@@ -42,9 +42,9 @@ static void say_lost(FILE *f, struct json_object *v)
     if (!out_is_null(v, "vm")) {
         fprintf(f, "VM %s stopped unexpectedly at %s on %s", out_text(v, "vm"), out_when(lost), node);
     } else if (strcmp(out_text(v, "how"), "ended") == 0) {
-        fprintf(f, "VMs of %s were found down at %s", node, out_when(lost));
+        fprintf(f, "VMs on %s had stopped for an unknown reason; detected at %s", node, out_when(lost));
     } else if (!out_bool(v, "seen")) {
-        fprintf(f, "%s went down without being detected as lost; %s at %s", node, how_text(v),
+        fprintf(f, "%s went down, but no other node detected the failure; %s at %s", node, how_text(v),
                 out_when(lost));
     } else {
         fprintf(f, "%s lost at %s", node, out_when(lost));

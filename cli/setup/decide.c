@@ -59,8 +59,8 @@ static void take_names(const struct inspection *in, struct setup_plan *plan, str
         for (unsigned k = 0; k < i; k++) {
             if (strcmp(plan->node[k].name, name) == 0) {
                 refuse(all, RC_BAD_INPUT,
-                       "list each host only once; give a cloned host its own name: hostnamectl set-hostname "
-                       "NAME",
+                       "if you listed the same host twice, list it once; if one host is a clone, rename it: "
+                       "hostnamectl set-hostname NAME",
                        "%s and %s have the same host name, '%s'", in->host[k].host, in->host[i].host, name);
             }
         }
@@ -89,7 +89,8 @@ static void check_nodes(const struct inspection *in, unsigned i, struct setup_pl
 
         if (find(plan, name) == NULL) {
             refuse(all, RC_REFUSED,
-                   "list all hosts of the existing cluster, or choose a different name for a new cluster",
+                   "include all hosts of the existing cluster in the command, or choose a different name to "
+                   "create a new cluster",
                    "cluster '%s' already exists on %s and also includes node '%s', which you did not list",
                    plan->cluster, in->host[i].host, name);
         }
@@ -103,8 +104,8 @@ static const char *way_out(struct json_object *membership, bool here)
 
     if (out_is_null(membership, "journal")) {
         /* it may be another cluster manager's, and run */
-        return "omit that host. If its configuration is left from an unfinished setup, repeat that setup, or "
-               "remove /etc/corosync/corosync.conf on that host";
+        return "run the command without that host. If an unfinished setup left its corosync configuration "
+               "behind, repeat that setup, or remove /etc/corosync/corosync.conf on that host";
     }
     if (here) {
         return "to add a host to the existing cluster: clusterctl cluster join HOST";
@@ -365,13 +366,11 @@ void setup_conf(const struct setup_plan *plan, struct buf *out)
     unsigned ping_timeout_ms = plan->links > 1 ? 400 : 2000;
 
     put(out,
-        "# The same on all nodes. clusterd keeps the nodelist in step with the cluster's members.\n"
-        "totem {\n  version: 2\n  cluster_name: %s\n  transport: knet\n"
-        "  crypto_cipher: aes256\n  crypto_hash: sha256\n"
-        "  # a dead host is noticed after two seconds, however many hosts there are\n"
-        "  token: 1000\n  token_coefficient: 0\n"
-        "  # the token may rest between clusterd's heartbeats\n"
-        "  seqno_unchanged_const: 10\n",
+        "# The same on all nodes. clusterd keeps the nodelist in step with the cluster's members.\ntotem {\n "
+        " version: 2\n  cluster_name: %s\n  transport: knet\n  crypto_cipher: aes256\n  crypto_hash: "
+        "sha256\n  # a dead host is noticed after two seconds, however many hosts there are\n  token: 1000\n "
+        " token_coefficient: 0\n  # let corosync hold the idle token between clusterd's heartbeats\n  "
+        "seqno_unchanged_const: 10\n",
         plan->cluster);
     for (unsigned i = 0; i < plan->links; i++) {
         put(out,

@@ -253,7 +253,7 @@ static int take_named(struct setup_plan *plan, const char *address, struct setup
     return links == plan->links && *address == '\0'
                ? 0
                : err_set(err, RC_BAD_INPUT,
-                         "--address must list one address for each corosync link (this cluster's links: %u)",
+                         "--address must list one address for each corosync link, and this cluster has %u",
                          plan->links);
 }
 
@@ -271,8 +271,10 @@ int setup_links_join(struct setup_plan *plan, const char *address, const struct 
             network_of(&in->host[0], here->address[k], &n) ? address_in(&in->host[1], &n) : NULL;
 
         if (own == NULL) {
-            (void)err_set(err, RC_NOT_FOUND, "%s has no address in the same network as %s (node '%s')",
-                          new->host, here->address[k], here->name);
+            (void)err_set(
+                err, RC_NOT_FOUND,
+                "host %s has no IP address in the network of %s, which is a corosync address of node '%s'",
+                new->host, here->address[k], here->name);
             err_hint(err, "specify the host's addresses with --address ADDRESS, one for each link, separated "
                           "by commas");
             return RC_NOT_FOUND;

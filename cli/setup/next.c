@@ -117,8 +117,8 @@ static void print_size(const struct setup_plan *plan)
     } else if (plan->nodes == 2) {
         printf("\nTWO HOSTS: VMs can migrate, and either host can be rebooted cleanly. But if one host "
                "crashes, the\nother loses quorum: it stops its VMs within 30 s, and they stay off until both "
-               "hosts are back.\nTo keep the surviving host running, add a witness (a small file on a volume "
-               "that holds a third vote):\n\n   clusterctl quorum witness add VOLUME\n");
+               "hosts are back.\nTo keep the surviving host running, add a witness (a third vote, stored in "
+               "a small file on a volume):\n\n   clusterctl quorum witness add VOLUME\n");
     }
 }
 

@@ -16,8 +16,8 @@ static const char *renewal(struct json_object *certificate)
 {
     return out_bool(certificate, "ours")
                ? "restart clusterd to renew the certificate (VMs keep running): systemctl restart clusterd"
-               : "clusterd did not issue this certificate: renew it with its own CA, or remove the file and "
-                 "run: clusterctl cluster setup NAME";
+               : "clusterd did not issue this certificate: renew it with the CA that issued it, or remove "
+                 "the file and run: clusterctl cluster setup NAME";
 }
 
 static struct json_object *certificates_of(const struct inspected *host)

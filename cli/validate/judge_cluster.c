@@ -106,9 +106,10 @@ static void judge_fencing(struct findings *f, struct json_object *fences, struct
             reached |= out_has(out_get(json_object_array_get_idx(fences, k), "nodes"), name);
         }
         if (!reached && takeover > 0) {
-            findings_add(f, PASSED, name, "fencing", NULL,
-                         "the node has no fence device; if it is lost, its watchdog resets it within %s",
-                         duration_text(takeover).text);
+            findings_add(
+                f, PASSED, name, "fencing", NULL,
+                "the node has no fence device; if it becomes unreachable, its watchdog resets it within %s",
+                duration_text(takeover).text);
         } else if (!reached) {
             findings_add(f, FAILED, name, "fencing",
                          "add a fence device (clusterctl fence add NAME --agent AGENT --nodes NODE), or set "
@@ -178,8 +179,8 @@ static void judge_membership(const struct inspection *in, struct findings *f)
                 f, WARNING, in->host[i].host, "membership",
                 "start clusterd on this host (systemctl start clusterd), or repeat the validation on a node "
                 "of that cluster: clusterctl validate",
-                "the host is configured as a node of cluster '%s', but that cluster's status cannot be read "
-                "from the host that runs this validation",
+                "the host is configured as a node of cluster '%s', but this validation runs on a host that "
+                "cannot read that cluster's status",
                 judge_text(corosync, "cluster"));
         }
     }

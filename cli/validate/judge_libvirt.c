@@ -46,8 +46,8 @@ static bool auto_shutdown(struct json_object *facts, char *seen, size_t size)
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         if (!out_is_null(qemu, keys[i]) && !is(qemu, keys[i], "none")) {
             (void)snprintf(seen, size,
-                           "qemu.conf sets %s = \"%s\": at host shutdown libvirt stops VMs that the cluster "
-                           "should migrate",
+                           "qemu.conf sets %s = \"%s\": at host shutdown, libvirt stops the VMs instead of "
+                           "letting the cluster migrate them",
                            keys[i], judge_text(qemu, keys[i]));
             return true;
         }
@@ -76,8 +76,8 @@ static bool migration_ports(struct json_object *facts, char *seen, size_t size)
                    out_is_null(qemu, "migration_port_max") ? "49215" : judge_text(qemu, "migration_port_max");
 
     (void)snprintf(seen, size,
-                   "qemu.conf sets non-default TCP ports for incoming migrations, which clusterd does not "
-                   "open in the firewall: %s to %s",
+                   "qemu.conf sets TCP ports %s to %s for incoming migrations, but clusterd opens only the "
+                   "default ports in the firewall",
                    from, to);
     return strcmp(from, "49152") != 0 || strcmp(to, "49215") != 0;
 }
@@ -99,7 +99,7 @@ static bool rules_missing(struct json_object *facts, char *seen, size_t size)
     struct json_object *lacks = out_get(facts, "rules_missing");
 
     (void)snprintf(seen, size,
-                   "AppArmor blocks VMs from accessing their TPM state and disk images that have snapshots; "
+                   "AppArmor does not let VMs access their TPM state, or any disk image that has snapshots; "
                    "missing rules: %s",
                    out_join(lacks));
     return out_length(lacks) > 0;
@@ -108,8 +108,8 @@ static bool rules_missing(struct json_object *facts, char *seen, size_t size)
 static bool hook_unread(struct json_object *facts, char *seen, size_t size)
 {
     (void)snprintf(seen, size,
-                   "libvirt has not loaded clusterd's hook yet. VMs with a TPM cannot live migrate to this "
-                   "host, and a manually started VM could write to a block device that another host uses");
+                   "libvirt has not loaded clusterd's hook yet. VMs with a TPM cannot be live-migrated to "
+                   "this host. A VM started with virsh could write to a block device that another host uses");
     return out_bool(facts, "hook_unread");
 }
 
@@ -122,27 +122,27 @@ static const struct {
 } tests[] = {
     {"libvirt", FAILED, refuses,
      "enable and restart libvirt (VMs keep running): systemctl enable libvirtd; systemctl restart libvirtd. "
-     "To see the cause: journalctl -b -u libvirtd",
+     "To see why libvirt did not respond: journalctl -b -u libvirtd",
      "libvirt responds"},
     {"AppArmor", WARNING, rules_missing,
      "add each missing rule to its file, then run: systemctl reload apparmor (the cluster setup also does "
      "this)",
      "AppArmor allows VMs to access their files"},
     {"hook", WARNING, hook_unread,
-     "restart libvirtd or virtqemud; VMs keep running: systemctl restart libvirtd (the cluster setup also "
-     "does this)",
-     "the libvirt hook is loaded: VMs with a TPM can live migrate, and block devices in use on another host "
-     "are refused"},
+     "restart libvirtd or virtqemud (VMs keep running): systemctl restart libvirtd; the cluster setup also "
+     "does this",
+     "libvirt has loaded clusterd's hook: VMs with a TPM can be live-migrated, and no VM can start with a "
+     "block device that another host is using"},
     {"libvirt-guests", WARNING, guests_handled,
-     "disable the service, but without --now, which would stop the VMs: systemctl disable libvirt-guests "
-     "(the cluster setup also does this)",
+     "run: systemctl disable libvirt-guests (the cluster setup also disables it). Do not add --now, which "
+     "would stop the VMs",
      "libvirt-guests.service is disabled"},
     {"autostart", WARNING, autostart,
      "disable autostart for each VM that the cluster manages: virsh autostart --disable NAME",
      "libvirt starts no VM automatically"},
     {"VMs at a shutdown", WARNING, auto_shutdown,
      "remove the auto_shutdown settings from /etc/libvirt/qemu.conf, then restart libvirt",
-     "libvirt does not stop VMs at host shutdown, so the cluster can migrate them"},
+     "libvirt leaves VMs running at host shutdown, which lets the cluster migrate them"},
     {"keepalive", WARNING, keepalive,
      "remove keepalive_interval from /etc/libvirt/qemu.conf, then restart libvirt",
      "libvirt's keepalive is enabled, so a migration is aborted if the target host fails"},

@@ -63,8 +63,8 @@ static bool judge_space(const char *host, struct json_object *facts, struct find
         return true;
     }
     findings_add(f, FAILED, host, "space", "free up space on the file system that holds /var/lib/clusterd",
-                 "only %s is free for the cluster journal; if the disk fills up, this host cannot take part "
-                 "in cluster decisions",
+                 "only %s is free for the cluster database (journal); if the disk fills up, this host cannot "
+                 "take part in cluster decisions",
                  out_bytes(space));
     return false;
 }
@@ -78,8 +78,8 @@ static bool judge_sync(const char *host, struct json_object *facts, struct findi
     }
     findings_add(f, WARNING, host, "journal's disk",
                  "move /var/lib/clusterd to a faster disk, or reduce the other load on this disk",
-                 "a synchronous write to the cluster journal's disk takes %lld ms, which delays every "
-                 "cluster decision",
+                 "a synchronous write to the disk that holds the cluster state takes %lld ms, which delays "
+                 "every cluster decision",
                  (long long)us / 1000);
     return false;
 }
@@ -144,8 +144,8 @@ static void judge_hugepages(const struct inspection *in, struct findings *f)
     }
     if (with > 0 && with < known) {
         findings_add(f, WARNING, without, "huge pages",
-                     "reserve the same number of huge pages on all hosts: VMs that use them cannot start on "
-                     "a host without them",
+                     "reserve the same number of huge pages on all hosts: a VM that uses huge pages cannot "
+                     "start on a host that has none",
                      "no huge pages are reserved on this host, unlike on other hosts");
     }
 }

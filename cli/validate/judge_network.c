@@ -79,8 +79,8 @@ static void tell(struct seen *s, const char *network, unsigned hosts, bool other
     }
     if (s->unreached.n + s->cut.n + s->lossy.n + s->slow.n == 0) {
         findings_add(f, PASSED, NULL, network, NULL,
-                     "%u hosts reach each other with a latency of %.1f ms (at worst %.1f ms), also with "
-                     "packets of %" PRId64 " bytes",
+                     "%u hosts reach each other with a latency of %.1f ms (at worst %.1f ms), and can "
+                     "exchange packets of %" PRId64 " bytes",
                      hosts, (double)s->median_us / 1000, (double)s->worst_us / 1000, s->mtu);
     }
 }

@@ -115,7 +115,8 @@ static void judge_corosync(const struct inspected *h, struct findings *f)
         findings_add(f, WARNING, h->host, "corosync.conf",
                      "on all hosts, move these settings into totem { interface { linknumber: 0 … } }, then "
                      "run: corosync-cfgtool -R",
-                     "corosync ignores these settings, because they are directly in the totem section: %s",
+                     "corosync ignores these settings, because they are in the totem section instead of its "
+                     "interface subsection: %s",
                      out_text(conf, "ignored"));
     }
     if (token_ms > TOKEN_MOST_MS) { /* the token is lost, then the others agree on that: 1.2 times as long */

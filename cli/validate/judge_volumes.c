@@ -68,7 +68,9 @@ static bool judge_options(const char *host, const char *name, struct json_object
         if (has_option(options, local[i])) {
             findings_add(f, FAILED, host, name,
                          "remount the file system without that option, and remove the option from /etc/fstab",
-                         "mounted with '%s': other hosts cannot see this host's image locks", local[i]);
+                         "mounted with '%s': other hosts cannot see this host's locks on disk images, and "
+                         "could write to an image in use",
+                         local[i]);
             fine = false;
         }
     }
@@ -176,7 +178,8 @@ static bool judge_same(const struct inspection *in, const char *path, struct fin
         } else if (stamps != NULL && (!same_stamps(known, stamps) || !same_stamps(stamps, known))) {
             findings_add(f, FAILED, in->host[i].host, name_of(path),
                          "mount the same storage on every host, and check that all hosts see the same files",
-                         "this is not the same storage as on %s: the hosts do not see each other's writes",
+                         "the volume is on different storage on this host than on %s: the hosts do not see "
+                         "each other's writes",
                          first->host);
             fine = false;
         }
@@ -229,10 +232,10 @@ static bool judge_locks(const struct inspection *in, const char *path, struct fi
         return true;
     }
     findings_add(f, WARNING, NULL, name_of(path),
-                 "use NFS 4.1 or later, whose locks work between nodes; clusterd never relies on locks on "
+                 "use NFS 4.1 or later, whose locks work between nodes; clusterd does not trust the locks of "
                  "GlusterFS or other FUSE file systems",
-                 "image locks are not verified between the nodes: only fencing prevents two nodes from "
-                 "writing to one disk, and live migration downtime is slightly longer");
+                 "file locks on disk images are not known to work between the nodes: only fencing prevents "
+                 "two nodes from writing to one disk, and live migration downtime is slightly longer");
     return false;
 }
 
@@ -301,13 +304,15 @@ static void judge_bare(struct json_object *v, struct findings *f)
         findings_add(f, WARNING, NULL, judge_text(v, "name"),
                      "add a directory volume on NFS 4.1 or later, CephFS or GFS2: "
                      "clusterctl volume add NAME --source DIRECTORY",
-                     "no directory volume has file locks that are verified between all nodes, so a VM that "
-                     "is started with virsh could open a disk that another node uses (C7)");
+                     "this volume's disks are protected by lock files, but no directory volume has passed "
+                     "the test of file locking between all nodes. A VM started with virsh could open a disk "
+                     "that another node uses (C7)");
     } else if (online && served) {
         findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL, "all hosts can reach the storage server");
     } else if (online) {
         findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL,
-                     "%s of block devices, visible on all hosts", out_bytes(out_int(v, "size_bytes")));
+                     "the block devices (%s in total) are visible on all hosts",
+                     out_bytes(out_int(v, "size_bytes")));
     } else {
         findings_add(f, FAILED, NULL, judge_text(v, "name"),
                      "connect the storage to all hosts; the nodes then bring the volume online automatically",

@@ -152,8 +152,8 @@ static void look_at_links(const struct inspection *in, struct times *t)
         " and knet_ping_interval: %" PRId64 "; then run: corosync-cfgtool -R",
         token * 2 / 5, token / 5);
     must(add(t, timeout, COROSYNC, "knet_ping_timeout"), 2 * timeout <= token, remedy,
-         "with a longer ping timeout, a healthy node can be fenced when one network fails, although another "
-         "network works",
+         "if knet_ping_timeout is too long, the failure of one network can get a healthy node fenced even "
+         "though another network still works",
          "at most half of token (%s)", timing_span(token).text);
 }
 
@@ -165,8 +165,8 @@ static void look_at_journal(const struct inspection *in, struct times *t)
     if (election > 0) {
         must(add(t, election, CLUSTERD, "election_ms"), election < commit,
              "remove election_ms and commit_ms from clusterd.conf",
-             "the nodes must replace an unresponsive coordinator (election_ms) sooner than a coordinator "
-             "steps down when it cannot store changes (commit_ms)",
+             "the wait before the nodes replace an unresponsive coordinator (election_ms) must be shorter "
+             "than the time that a coordinator has to store a change (commit_ms)",
              "less than commit_ms (%s)", timing_span(commit).text);
     }
 }
@@ -201,8 +201,8 @@ static void look_at_stops(const struct inspection *in, struct times *t)
                            ms * 100 / share);
             must(add(t, ms, "VM setting", "stop_timeout_ms of %.60s", json_object_iter_peek_name(&it)),
                  ms <= room, remedy,
-                 "a node that loses quorum kills its VMs after this share of no_quorum_timeout_ms, even if a "
-                 "guest is still shutting down",
+                 "a node that loses quorum kills its VMs when this percentage of no_quorum_timeout_ms has "
+                 "passed, even if a guest is still shutting down",
                  "at most %s, %" PRId64 " %% of no_quorum_timeout_ms", timing_span(room).text, share);
         }
     }
@@ -263,10 +263,10 @@ static void look_at_watchdogs(const struct inspection *in, struct times *t)
             must(titled(add(t, takeover, "computed", "takeover from %s without a fence", name),
                         "self-fencing of %s", name),
                  takeover > least,
-                 "restart clusterd on that node: its watchdog timeout differs from the value that the node "
-                 "reported to the cluster",
-                 "a lost node's VMs restart elsewhere after this time, so by then the node must have stopped "
-                 "them or been reset by its watchdog",
+                 "restart clusterd on that node, so that it reports its current watchdog timeout to the "
+                 "cluster",
+                 "this is how long the cluster waits before it restarts a lost node's VMs elsewhere; by then "
+                 "the node must have stopped them or been reset by its watchdog",
                  "more than %s (no_quorum_timeout_ms plus the watchdog timeout)", timing_span(least).text);
         }
     }
@@ -332,8 +332,8 @@ static void look_at_leases(struct json_object *mounts, struct times *t)
             must(titled(add(t, lease, "the NFS server", "%s", name), "NFS %s", name), lease < LOCKS_MS,
                  "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of "
                  "/etc/nfs.conf, then restart the NFS service",
-                 "the NFS server keeps a failed host's disk locks until the lease expires; if that takes too "
-                 "long, clusterd stops retrying the start of that host's VMs",
+                 "the NFS server keeps a failed host's disk locks until the lease expires; with a lease this "
+                 "long, clusterd may give up restarting that host's VMs before their disks are unlocked",
                  "less than %s", timing_span(LOCKS_MS).text);
         }
     }

@@ -33,7 +33,7 @@ static const struct conf_row {
 #field, CONF_NUMBER, offsetof(struct conf, field), min, max, "0", help                               \
     }
     WORD(state_dir, CONF_PATH, CLUSTERD_STATE_DIR,
-         "directory for the journal and the mount points of shared volumes"),
+         "directory for the stored cluster state and the mount points of shared volumes"),
     WORD(run_dir, CONF_PATH, CLUSTERD_RUN_DIR, "directory for locks and runtime files"),
     WORD(log_level, CONF_LEVEL, "info", "minimum severity to log: error, warning, notice, info or debug"),
     WORD(log_file, CONF_TEXT, "", "log to this file instead of the system log"),
@@ -57,21 +57,21 @@ static const struct conf_row {
            "milliseconds between the coordinator's heartbeats (default: 100, or a quarter of election_ms if "
            "that is less)"),
     NUMBER(commit_ms, 500, 600000,
-           "milliseconds after which a coordinator that cannot commit changes resigns (default: 5 times "
-           "election_ms, at least 2000)"),
+           "milliseconds that the coordinator (leader node) may fail to commit changes to the cluster state "
+           "before it resigns (default: 5 times election_ms, at least 2000)"),
     WORD(watchdog, CONF_DEVICE, "",
          "hardware watchdog for self-fencing, such as /dev/watchdog; lets the other nodes recover this "
          "host's VMs without a fence device"),
     NUMBER(watchdog_timeout_ms, 2000, 600000,
            "milliseconds from the last watchdog keepalive until the host is reset (default: 10000)"),
     NUMBER(watchdog_trusted, 1, 1,
-           "if 1, the other nodes rely on this host's watchdog for self-fencing even if it is a software or "
-           "virtual watchdog (for tests only)"),
+           "for tests only: if 1, the other nodes trust this host's watchdog to fence it, even if the "
+           "watchdog is a software or virtual one"),
     NUMBER(replica_port, 1, 65535,
            "TCP port on which this node receives VM replicas from other sites (default: 5414)"),
     NUMBER(crash_limit, 1, 1000,
-           "number of crashes within crash_window_ms after which clusterd stops managing VMs (observer mode; "
-           "default: 5)"),
+           "if clusterd crashes this many times within crash_window_ms, it temporarily stops managing VMs "
+           "(observer mode; default: 5)"),
     NUMBER(crash_window_ms, 1000, 86400000,
            "time window in which crashes count toward crash_limit, in milliseconds (default: 300000)"),
 #undef WORD

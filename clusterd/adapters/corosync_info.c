@@ -258,7 +258,7 @@ int corosync_read_info(struct corosync_info *out, struct err *err)
     rc = refuse_settings(h, out, err);
     if (rc == 0 && !get_text(h, "totem.cluster_name", out->cluster, sizeof out->cluster)) {
         (void)err_set(err, RC_REFUSED,
-                      "totem.cluster_name in corosync.conf is missing or longer than %d bytes",
+                      "corosync.conf must set totem.cluster_name to a name of at most %d bytes",
                       NAME_SIZE - 1);
         err_hint(err, "set the same cluster_name in corosync.conf on every node");
         rc = RC_REFUSED;

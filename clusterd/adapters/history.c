@@ -58,7 +58,7 @@ int history_renew(struct history *h, char note[PATH_MAX], struct err *err)
     close_file(h);
     rc = db_set_aside(h->dir, files, 2, why.msg, where, err);
     if (rc == 0) {
-        (void)snprintf(note, PATH_MAX, "moved the audit trail aside to '%.3000s': %s", where, why.msg);
+        (void)snprintf(note, PATH_MAX, "moved the unusable audit trail to '%.3000s': %s", where, why.msg);
         rc = open_file(h, err);
     }
     return rc;

@@ -107,7 +107,8 @@ void log_open(const char *file, bool foreground, int priority)
     error = open_target(file, foreground, priority);
     if (error) {
         (void)open_target("", foreground, priority);
-        log_error("cannot open the log file '%s': %s; logging here instead", file, strerror(error));
+        log_error("cannot open the log file '%s': %s; logging to the system log or standard error instead",
+                  file, strerror(error));
     }
     remove_old_blackboxes();
     (void)qb_log_filter_ctl(QB_LOG_BLACKBOX, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, LOG_NAME, LOG_DEBUG);

@@ -257,10 +257,10 @@ bool rows_snapshot_decode(struct journal_snapshot *s, struct rd *r)
 /* ---- entries ---- */
 
 /* The journal says "the store keeps every field": a new one is to be met here, not at the next start. */
-_Static_assert(sizeof(void *) != 8 ||
-                   (sizeof(struct journal_entry) == 48 && sizeof(struct journal_member) == 24 &&
-                    sizeof(struct journal_promise) == 24),
-               "the journal's records have changed: store what is new, and raise ROWS_FORMAT");
+_Static_assert(
+    sizeof(void *) != 8 || (sizeof(struct journal_entry) == 48 && sizeof(struct journal_member) == 24 &&
+                            sizeof(struct journal_promise) == 24),
+    "a journal struct changed size: save any new field in the database, and increment ROWS_FORMAT");
 
 static struct hash entry_sum(const struct journal_entry *e)
 {
@@ -299,8 +299,10 @@ int rows_entry_put(struct rows *rows, const struct journal_entry *e)
 
 static int entry_damaged(const struct rows *rows, const struct journal_entry *e, struct err *err)
 {
-    return err_set(err, RC_CORRUPT, "'%s' is corrupt: checksum mismatch in journal entry %llu", rows->db.path,
-                   (unsigned long long)e->index);
+    return err_set(
+        err, RC_CORRUPT,
+        "'%s' is corrupt: checksum mismatch in entry %llu of the journal (the log of cluster state changes)",
+        rows->db.path, (unsigned long long)e->index);
 }
 
 /* One row, its payload copied (owned). */

@@ -148,7 +148,8 @@ static void add_fence_param(GString *in, const char *key, const char *value, cha
         return;
     }
     if (strpbrk(key, "=\n") || strchr(value, '\n')) {
-        *refused = g_strdup_printf("parameter '%.64s' contains a line break, or its name contains '='", key);
+        *refused = g_strdup_printf(
+            "invalid parameter '%.64s': line breaks are not allowed, and the name must not contain '='", key);
         return;
     }
     g_string_append_printf(in, "%s=%s\n", key, value);

@@ -304,12 +304,11 @@ static int finish(struct store *st, const struct change *c, int code, bool *fsyn
         int rc;
 
         *fsync_failed = db_is_fsync(code);
-        rc = code == SQLITE_MISUSE
-                 ? err_set(
-                       err, RC_IO,
-                       "cannot append to '%s': the new journal entries do not follow the last stored entry",
-                       st->rows.db.path)
-                 : db_fail(&st->rows.db, code, "writing", err);
+        rc = code == SQLITE_MISUSE ? err_set(err, RC_IO,
+                                             "cannot append to the cluster database '%s': the new entries "
+                                             "are out of sequence with the stored ones",
+                                             st->rows.db.path)
+                                   : db_fail(&st->rows.db, code, "writing", err);
         if (!sqlite3_get_autocommit(st->rows.db.h)) {
             (void)rows_run(&st->rows, SQL_ROLLBACK);
         }
@@ -372,7 +371,8 @@ static int store_persist(void *ctx, const struct journal *j, const struct journa
     if (rc == 0 && st->sync_lost) {
         st->sync_lost = false;
         *fsync_failed = true;
-        rc = err_set(err, RC_IO, "an fsync of the file clusterd.mark failed");
+        rc = err_set(err, RC_IO,
+                     "an fsync of clusterd.mark (the file used to detect lost cluster state changes) failed");
     }
     if (rc) {
         return rc;

@@ -53,7 +53,8 @@ static int load_blob(struct store *st, struct journal_load *out, struct err *err
     if (!found || len != out->snapshot.size ||
         !hash_eq(hash_bytes((struct hash){0, 0}, data, out->snapshot.size), out->snapshot.digest)) {
         return err_set(err, RC_CORRUPT,
-                       "'%s' is corrupt: the snapshot at journal entry %llu is missing or fails its checksum",
+                       "'%s' is corrupt: the snapshot of the cluster state (at change %llu) is missing or "
+                       "fails its checksum",
                        st->rows.db.path, (unsigned long long)out->snapshot.index);
     }
     out->blob = malloc(out->snapshot.size + 1);
@@ -126,9 +127,11 @@ static int append_entry(struct store *st, sqlite3_stmt *s, struct journal_load *
         return rc;
     }
     if (out->entries[out->n_entries].index != st->last + 1 || out->n_entries >= STORE_ENTRIES_MAX) {
-        rc = err_set(err, RC_CORRUPT, "'%s' is corrupt: journal entry %llu directly follows entry %llu",
-                     st->rows.db.path, (unsigned long long)out->entries[out->n_entries].index,
-                     (unsigned long long)st->last);
+        rc = err_set(
+            err, RC_CORRUPT,
+            "'%s' is corrupt: in the log of cluster state changes, entry %llu directly follows entry %llu",
+            st->rows.db.path, (unsigned long long)out->entries[out->n_entries].index,
+            (unsigned long long)st->last);
     }
     st->last = out->entries[out->n_entries++].index;
     return rc;

@@ -85,8 +85,8 @@ static void record_write(const struct watchdog_device *w, uint64_t until_ms, uin
                      until_ms, span_ms, w->timeout_ms, w->path);
 
     if (pwrite(w->record, text, (size_t)n, 0) != n) {
-        log_error("cannot write the file '%s' in run_dir: %s; if clusterd restarts, the watchdog may reset "
-                  "this host",
+        log_error("cannot write the file '%s' in clusterd's runtime directory (run_dir): %s; if clusterd "
+                  "restarts, the watchdog may reset this host",
                   RECORD, strerror(errno));
     }
 }
@@ -375,7 +375,7 @@ struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot,
     if (held && w->clock.now_ms(w->clock.ctx) >= old.until_ms) {
         (void)err_set(err, RC_REFUSED,
                       "the watchdog '%s' will reset this host: the previous clusterd process left it armed, "
-                      "and the deadline for feeding it has passed (W1)",
+                      "and the deadline for the next keepalive has passed (W1)",
                       w->path);
     } else if (begin(w, conf, err) == 0) {
         return w;

@@ -93,7 +93,7 @@ static const struct command cluster[] = {
      .details = "Normally an empty cluster is created automatically, once all nodes in corosync's node list "
                 "are online and none has belonged to a cluster before. This command creates it with only the "
                 "nodes that are online; corosync must have quorum. The other nodes get their votes when they "
-                "join with an empty journal.\n\n"
+                "join with an empty journal (a node's copy of the cluster database).\n\n"
                 "Also use this command to start over after all nodes have moved their journals to "
                 "/var/lib/clusterd/aside (see clusterd(8)). The old configuration is not restored. Asks for "
                 "confirmation."},
@@ -117,17 +117,18 @@ static const struct command node[] = {
              {.option = "live", .help = "use live migration for all VMs"},
              {.option = "quick", .help = "use quick migration for all VMs"},
              {.option = "by", .value = "DURATION", .type = ARG_DURATION, .key = "by_ms",
-              .help = "finish within this time, such as 10m; if live migration would take too long, as few "
-                      "VMs as possible are quick-migrated instead (or shut down, with --blocked shutdown)"},
+              .help = "finish within this time, such as 10m. If live migration would take too long, some VMs "
+                      "(as few as possible) are quick-migrated instead; with --blocked shutdown, they are "
+                      "shut down"},
              {.option = "blocked", .value = "HOW", .type = ARG_WORD, .choices = "wait|quick|shutdown",
               .key = "blocked",
               .help = "what to do with a VM that cannot be migrated normally: leave it on the node (wait, "
                       "the default), use quick migration (quick), or shut it down and start it on another "
                       "node (shutdown)"},
              {.option = "until-boot",
-              .help = "for a host reboot: resume the node automatically after it boots, unless it was "
-                      "already drained; with --blocked shutdown, VMs that have not moved in time are shut "
-                      "down"},
+              .help = "use before a host reboot: the node resumes automatically after it boots, unless it "
+                      "was already drained. If you add --blocked shutdown, VMs that have not moved in time "
+                      "are shut down"},
              {.option = "dry-run", .help = "only show where each VM would go"},
              /* from --live, --quick and --until-boot: */
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
@@ -137,16 +138,16 @@ static const struct command node[] = {
      .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true, .key = "node", .needed = ALWAYS},
              {.option = "failback", .value = "WHEN", .type = ARG_WORD, .choices = "now|later|no",
               .key = "failback",
-              .help = "when to move back the VMs that the drain moved away: now, later (during the cluster "
-                      "option quiet_hours), or no (the default)"}}},
+              .help = "when to move back the VMs that the drain moved away: now, later (in the hours set by "
+                      "the cluster option quiet_hours), or no (the default)"}}},
     {.name = "node set",
      .summary = "change a node's settings",
      .details = "migration=off disables live migration to and from the node. VMs that can be saved use quick "
-                "migration instead. migration=auto is the default.",
+                "migration (save, then restore on the target node) instead. migration=auto is the default.",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
              {.word = "KEY=VALUE…", .type = ARG_PAIRS, .many = true, .key = "set", .needed = ALWAYS}}},
     {.name = "node add",
-     .summary = "register a new node that you configure manually",
+     .summary = "add a node to the cluster; you then set up its host manually",
      .details = "Every node adds NODE to its corosync.conf, and NODE becomes a member without a vote. Then "
                 "copy corosync.conf and authkey to the new host, restart corosync on it and start clusterd. "
                 "The node gets its vote when it is up to date. `clusterctl cluster join HOST` does all of "
@@ -162,12 +163,12 @@ static const struct command node[] = {
               .help = "corosync nodeid, 1 to 64 (default: the lowest that was never used)"}}},
     {.name = "node remove",
      .summary = "remove a node from the cluster permanently",
-     .details = "The node must be drained if it is online, or fenced if it is lost. The command is refused "
-                "while a VM may still be running on the node.\n\n"
-                "The node loses its vote, moves its journal to /var/lib/clusterd/aside and stops corosync. "
-                "Fence devices that serve no other node are removed too. The node is deleted from every "
-                "corosync.conf once all members are online, because differing node lists prevent a stable "
-                "membership. Asks for confirmation.",
+     .details = "An online node must be drained first, and a lost node must be fenced. The command is "
+                "refused while a VM may still be running on the node.\n\n"
+                "The node loses its vote, moves its copy of the cluster database (journal) to "
+                "/var/lib/clusterd/aside and stops corosync. Fence devices that serve no other node are "
+                "removed too. The node is deleted from every corosync.conf once all members are online, "
+                "because differing node lists prevent a stable membership. Asks for confirmation.",
      .arg = {{.word = "NODE", .type = ARG_ANY_NODE, .key = "node", .needed = ALWAYS}}},
     {.name = "node fence",
      .summary = "power off a node through its fence device",
@@ -182,7 +183,8 @@ static const struct command node[] = {
                 "node writes to the witness, or a fence device reports that it is on. Asks for confirmation.",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
              {.option = "force", .key = "force",
-              .help = "do not query the fence devices, and ignore the node's heartbeat on the witness"}}},
+              .help = "skip the checks that the node is off: do not query its fence devices, and ignore its "
+                      "heartbeat on the witness"}}},
     {.name = NULL},
 };
 
@@ -196,7 +198,8 @@ static const struct command vm[] = {
                 "it restarts with its previous definition.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "domain", .key = "xml", .secret = true,
-              .help = "print the domain XML instead (with --json or --xml: in addition)"}}},
+              .help = "print only the domain XML; with --json or --xml, add the domain XML to the normal "
+                      "output"}}},
     {.name = "vm add",
      .summary = "put a VM under cluster control, from a domain XML file or from libvirt",
      .details = "FILE is a libvirt domain XML, as printed by `virsh dumpxml --inactive VM` or `virt-install "
@@ -207,10 +210,10 @@ static const struct command vm[] = {
                 "definition and autostart flag are removed on every online host. An offline host that boots "
                 "with such a definition could start the VM a second time. Remove the definition on that host "
                 "first (`virsh undefine --keep-nvram --keep-tpm VM`).\n\n"
-                "The domain XML is adapted where the cluster requires it, and each change is printed. If "
-                "virt-install printed two documents, the first installs the VM, provided that its disk is "
-                "empty and the installation medium exists. The second is used afterwards. docs/vms.md lists "
-                "the adaptations.\n\n"
+                "The domain XML is adapted where the cluster requires it, and each change is printed. "
+                "virt-install may print two XML documents. If the disk is empty and the installation medium "
+                "exists, the first is used to install the guest. The second is used for normal starts. "
+                "docs/vms.md lists the adaptations.\n\n"
                 "With --from URI (qemu+ssh://HOST/system), the VM and its disks are migrated from a libvirt "
                 "host outside the cluster, live if the VM is running. The VM is then undefined on that host. "
                 "Once it runs in the cluster, its old disks are deleted, unless another VM or image on that "
@@ -218,23 +221,23 @@ static const struct command vm[] = {
                 "that host.",
      .arg = {{.word = "FILE|VM", .type = ARG_FILE, .key = "xml", .needed = ALWAYS},
              {.option = "from", .value = "NODE|URI", .type = ARG_NODE,
-              .help = "take the VM (given by name or UUID) from libvirt on NODE, or on the host outside the "
-                      "cluster at URI"},
+              .help = "add an existing libvirt VM (given by name or UUID) from NODE, or from a host outside "
+                      "the cluster at URI"},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
               .help = "with --from URI: the volume for the VM's disks"},
              {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to",
               .help = "with --from URI: the target node (default: chosen by the cluster)"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true, .key = "networks",
-              .help = "with --from URI: map the external host's networks or bridges (OLD) to the cluster's "
-                      "(NEW)"},
+              .help = "with --from URI: map networks or bridges of the source host (OLD) to those of the "
+                      "cluster (NEW)"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
               .help = "with --from URI: bandwidth limit, such as 100M (MiB/s), 1G or 800Mbit/s"},
-             {.option = "keep", .help = "with --from URI: keep the old disks on the external host"},
+             {.option = "keep", .help = "with --from URI: keep the old disks on the source host"},
              {.option = "name", .value = "NAME", .type = ARG_NAME, .key = "name",
               .help = "use this name instead of the name in the domain XML"},
              {.option = "priority", .value = "P", .type = ARG_WORD, .choices = "high|medium|low|none",
-              .help = "priority for restarts and migrations (default: medium); none: never restart the VM "
-                      "automatically"},
+              .help = "VMs with a higher priority are restarted and migrated first (default: medium); with "
+                      "'none', the VM is never restarted automatically"},
              {.option = "host-cache",
               .help = "allow cache modes that use the host's page cache; the VM cannot be live-migrated, and "
                       "a host crash loses writes that the guest has not flushed"},
@@ -280,9 +283,9 @@ static const struct command vm[] = {
              {.option = "force", .help = "disconnect an existing console session"}}},
     {.name = "vm start",
      .summary = "start VMs, or resume them from their saved state",
-     .details = "Asks for confirmation if a disk may not hold the VM's latest data. This applies if its file "
-                "was replaced or modified while the VM was stopped. It also applies if the disk is the "
-                "backing file of a newer image or of another VM's disk.",
+     .details = "Asks for confirmation if a disk may not hold the VM's latest data. This happens if the "
+                "disk's file was replaced or modified while the VM was stopped. It also happens if the disk "
+                "is the backing file of a newer image or of another VM's disk.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
              {.option = "all", .help = "start all stopped VMs"},
              {.key = "confirm_images", .type = ARG_FLAG}, /* the answer to that question */
@@ -303,8 +306,8 @@ static const struct command vm[] = {
               .help = "stop all VMs that are running or should be running; a VM with an operation in "
                       "progress is stopped after that operation"},
              {.option = "force", .key = "force",
-              .help = "power off immediately, after confirmation; discards any saved state; if a disk image "
-                      "was deleted while the VM ran, its data is lost"},
+              .help = "power off immediately and discard any saved state; asks for confirmation. If the VM "
+                      "is still using a deleted disk image, the data in that image is lost"},
              {.option = "save", .key = "save",
               .help = "save the VM's memory to its shared volume; the next start resumes from this saved "
                       "state"}}},
@@ -331,16 +334,16 @@ static const struct command vm[] = {
                 "stays stopped. See docs/replicas.md.",
      .arg = {{.word = "VM…", .type = ARG_VM, .many = true, .key = "vm", .needed = ALWAYS},
              {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to",
-              .help = "the target node (default: chosen by the cluster; with --storage or --disk: the VM "
-                      "stays on its node)"},
+              .help = "the target node; by default the cluster chooses one, but with --storage or --disk the "
+                      "VM stays on its current node"},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
-              .help = "move all of the VM's files on shared volumes to this volume"},
+              .help = "move all of the VM's files from their current shared volumes to this volume"},
              {.option = "disk", .value = "DISK=VOLUME,…", .type = ARG_PAIRS, .many = true, .key = "disks",
-              .help = "move only these disks, such as vda=fast"},
+              .help = "move only these disks; for example, vda=fast moves disk vda to volume 'fast'"},
              {.option = "to-host", .value = "URI", .type = ARG_TEXT, .key = "to_host",
               .help = "move the VM to a libvirt host outside the cluster: qemu+ssh://HOST/system"},
              {.option = "to-site", .value = "SITE", .type = ARG_SITE,
-              .help = "move the VM, with its memory, to another cluster"},
+              .help = "move the VM to another cluster without rebooting it"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true, .key = "networks",
               .help = "with --to-host or --to-site: map this cluster's networks or bridges (OLD) to the "
                       "target's (NEW)"},
@@ -352,13 +355,15 @@ static const struct command vm[] = {
               .help = "how a live migration transfers the VM's memory (default: cluster option "
                       "migration_method)"},
              {.option = "quick",
-              .help = "use quick migration (save and restore); with --storage or --disk: pause the VM for "
-                      "the last part of the copy"},
+              .help = "save the VM and restore it on the target node (quick migration). With --storage or "
+                      "--disk, this option pauses the VM for the last part of the disk copy"},
              {.option = "keep", .key = "keep", .help = "keep the old files of moved disks"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
-              .help = "bandwidth limit for memory or disks, such as 100M (MiB/s), 1G or 800Mbit/s"},
+              .help = "bandwidth limit for copying memory or disks, such as 100M (100 MiB/s), 1G or "
+                      "800Mbit/s"},
              {.option = "dry-run",
-              .help = "only show the plan; for disks, also the required space and the estimated time"},
+              .help = "only show the plan; when moving disks, also show the required space and the estimated "
+                      "time"},
              /* from --live and --quick: */
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
              /* how much each volume needs for the disks that go there, so that it is refused in time */
@@ -385,7 +390,7 @@ static const struct command vm[] = {
      .summary = "restore a VM from a backup",
      .details = "The disks are restored to a volume as new files, and the VM is added to the cluster but not "
                 "started. Existing files and VMs are never overwritten. If the VM still exists, use --name "
-                "to restore the backup as a separate VM. The network interfaces of that VM are initially "
+                "to restore the backup as a separate VM. The network interfaces of this copy are initially "
                 "disconnected.",
      .local = true,
      .arg = {{.word = "DIR", .type = ARG_PATH, .needed = ON_LINE},
@@ -394,17 +399,19 @@ static const struct command vm[] = {
               .help = "use the last recovery point before TIME, such as 2h (ago) or '2026-01-31 14:00' "
                       "(default: the latest)"},
              {.option = "volume", .value = "VOLUME", .type = ARG_VOLUME,
-              .help = "the volume for the disks (default: the original volume of the first disk)"},
+              .help = "the volume to restore the disks to (default: the volume that held the VM's first "
+                      "disk)"},
              {.option = "list", .help = "only list the recovery points and their images"}}},
     {.name = "vm reclaim",
-     .summary = "take back a VM whose migration to a host outside the cluster has an unknown result",
+     .summary = "run a VM in the cluster again when it is unknown whether its migration to an outside host "
+                "succeeded",
      .details = "If a host outside the cluster stops answering during a migration to it, the cluster keeps "
                 "the VM stopped until that host reports that it does not have the VM. If the host will never "
                 "answer, use this command to confirm that the VM is not running on it. The VM then starts in "
                 "the cluster from its old disks.\n\n"
-                "If the VM is in fact running on that host, it will run twice, and the data written on that "
-                "host is lost. To leave the VM to that host instead, use `clusterctl vm remove VM`. Asks for "
-                "confirmation.",
+                "If the VM is in fact running on that host, two copies will run at the same time, and the "
+                "data written on that host is lost. To leave the VM on that host instead, use `clusterctl vm "
+                "remove VM`. Asks for confirmation.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = NULL},
 };
@@ -477,12 +484,12 @@ static const struct command volume[] = {
      .summary = "accept storage that was deliberately restored from a snapshot or backup",
      .details = "The nodes continuously verify that they all see the storage that the cluster last used. A "
                 "snapshot or restored backup of a whole volume counts as different storage, so no VM starts "
-                "from it. This command accepts that storage as the volume. Its VMs then start from the "
-                "restored disks, and everything that they wrote after the copy was made is lost. Asks for "
-                "confirmation.",
+                "from it. This command tells the cluster to use the restored copy as the volume. The "
+                "volume's VMs then start from the restored disks, and everything that they wrote after the "
+                "copy was made is lost. Asks for confirmation.",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS},
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
-              .help = "if the nodes see different storage: the node whose storage is the correct one"}}},
+              .help = "accept the storage that NODE sees, if the nodes see different storage"}}},
     {.name = "volume set",
      .summary = "change a volume's settings",
      .details = "limit=100M limits the bandwidth of each storage migration to this volume. With limit=none, "
@@ -502,7 +509,7 @@ static const struct command volume[] = {
              {.option = "to", .value = "VOLUME", .type = ARG_VOLUME, .key = "to", .needed = ALWAYS,
               .help = "the target volume"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
-              .help = "bandwidth limit for each VM, such as 100M (MiB/s), 1G or 800Mbit/s"}}},
+              .help = "bandwidth limit for each VM, such as 100M (100 MiB/s), 1G or 800Mbit/s"}}},
     {.name = "volume remove",
      .summary = "unmount a volume on all nodes and remove it; its files are kept",
      .details = "The command is refused while a VM has a disk on the volume. Move the disks first "
@@ -514,9 +521,9 @@ static const struct command volume[] = {
 static const struct command fence[] = {
     {.name = "fence list", .look = true,
      .summary = "list the fence devices",
-     .details = "Parameter values are masked with asterisks unless they are known not to be secret. "
-                "`clusterctl config export` shows all values. In the source tree, clusterd/common/secret.c "
-                "lists the parameter names that are not masked.",
+     .details = "Only parameters that are known to be non-secret are shown with their values; all other "
+                "values appear as asterisks. `clusterctl config export` shows all values. In the source "
+                "tree, clusterd/common/secret.c lists the non-secret parameters.",
      .arg = {{.key = "secrets", .secret = true}}},
     {.name = "fence agents",
      .summary = "list the fence agents that are installed on this host",
@@ -550,15 +557,16 @@ static const struct command fence[] = {
               .help = "read the value of KEY from FILE ('-': standard input); use this for passwords, "
                       "because all users can see a command line"},
              {.option = "replace", .key = "replace",
-              .help = "replace the existing device with this name in one step"},
+              .help = "if a device of this name already exists, replace it in one step"},
              {.option = "force", .help = "skip the check of the agent's parameters"}}},
     {.name = "fence test",
      .summary = "query a fence device for the power state of its nodes, without fencing",
-     .details = "The test also fails if an online node is reported as off, because the device would then "
-                "fence the wrong machine. For SCSI reservations, it checks that each node's key is "
-                "registered on the disks.\n\n"
-                "A device is used for a node only after it is verified: it must have reported ON while that "
-                "node was online. `clusterctl status` lists the devices that failed or are not verified.",
+     .details = "The test fails if the query fails. It also fails if an online node is reported as off, "
+                "because the device would then fence the wrong machine. For SCSI reservations, it checks "
+                "that each node's key is registered on the disks.\n\n"
+                "A device is used for a node only after it has reported ON while that node was online. It "
+                "then counts as verified. `clusterctl status` lists the devices that failed or are not "
+                "verified.",
      .arg = {{.word = "NAME", .type = ARG_FENCE, .key = "fence", .needed = ALWAYS}}},
     {.name = "fence remove",
      .summary = "remove a fence device",
@@ -570,8 +578,8 @@ static const struct command fence[] = {
 static const struct command alert[] = {
     {.name = "alert list", .look = true,
      .summary = "list the alerts, their recipients and their delivery status",
-     .details = "Parameter values are masked with asterisks unless they are known not to be secret. "
-                "`clusterctl config export` shows all values.",
+     .details = "Only parameter values that are known to be safe to display are shown; the others appear as "
+                "asterisks. `clusterctl config export` shows all values.",
      .arg = {{.key = "secrets", .secret = true}}},
     {.name = "alert add",
      .summary = "add an alert that reports events by email or through a program",
@@ -606,7 +614,7 @@ static const struct command network[] = {
     {.name = "network list", .look = true,
      .summary = "list the networks, and which nodes are connected to each"},
     {.name = "network add",
-     .summary = "declare a subnet of the hosts and its roles, such as migration or storage",
+     .summary = "declare a subnet that connects the hosts, and set its roles, such as migration or storage",
      .details = "Each node detects its own address in the subnet. A live migration uses the migration "
                 "network with the lowest --order that is up on both nodes. Migrations are spread over "
                 "networks with the same order. Without a migration network, corosync's addresses are used. "
@@ -629,7 +637,7 @@ static const struct command site[] = {
      .summary = "allow another cluster to send replicas to this cluster",
      .details = "NAME is the local name for the other cluster. The command prints a key, the command to run "
                 "on the other cluster, and the firewall rule that this cluster needs. The key is shown only "
-                "once and admits only one cluster.\n\n"
+                "once, and only one cluster can use it.\n\n"
                 "Run the command again for an existing site to change --volume, --share, --prove and "
                 "--moves. See docs/replicas.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "site", .needed = ALWAYS},
@@ -639,13 +647,13 @@ static const struct command site[] = {
              {.key = "peer", .type = ARG_TEXT}}},
     {.name = "site add",
      .summary = "add another cluster as a replica site",
-     .details = "Run `clusterctl site accept` on the other cluster first; it prints this command with the "
-                "key. No key is needed if that cluster already sends replicas here and has accepted this "
-                "cluster.",
+     .details = "First run `clusterctl site accept` on the other cluster; it prints the command to run here, "
+                "with the key. No key is needed if that cluster already sends replicas here and has accepted "
+                "this cluster.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "site", .needed = ALWAYS},
              {.fields = &site_type},
              {.option = "key", .value = "KEY", .type = ARG_TEXT,
-              .help = "the key that the other cluster printed"},
+              .help = "the key printed by 'site accept' on the other cluster"},
              /* from --key: */
              {.key = "peer", .type = ARG_TEXT},
              {.key = "secret", .type = ARG_TEXT}}},
@@ -689,16 +697,16 @@ static const struct command replica[] = {
               .help = "replicate only these disks, such as vda,vdb (default: all writable disks)"}}},
     {.name = "replica set",
      .summary = "change a VM's replication settings",
-     .details = "At failover, the --address is passed to the guest on a small disk that cloud-init reads "
-                "(data source NoCloud). A guest without cloud-init keeps its address.",
+     .details = "At failover, the IP address set with --address is passed to the guest on a small disk that "
+                "cloud-init reads (data source NoCloud). A guest without cloud-init keeps its address.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "every", .value = "TIME", .type = ARG_DURATION, .key = "every_ms",
               .help = "replication interval, such as 30s or 15m"},
              {.option = "points", .value = "N", .type = ARG_NUMBER, .key = "points",
               .help = "keep N hourly recovery points"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
-              .help = "bandwidth limit, such as 10M, or by time of day: 10M,22:00-06:00=100M; none: no "
-                      "limit"},
+              .help = "bandwidth limit, such as 10M, or 10M,22:00-06:00=100M to vary it by time of day; "
+                      "'none' removes the limit"},
              {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, .key = "address",
               .help = "the guest's IP address at the replica site, such as "
                       "10.2.0.15/24,gateway=10.2.0.1,dns=10.2.0.53; none: keep its address"},
@@ -708,7 +716,8 @@ static const struct command replica[] = {
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "replica pause",
      .summary = "pause the replication of a VM",
-     .details = "Changes are still tracked, and are sent after `clusterctl replica resume VM`.",
+     .details = "Changes to the VM's disks are still tracked, and are sent after `clusterctl replica resume "
+                "VM`.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "replica resume",
      .summary = "resume the replication of a VM",
@@ -727,22 +736,22 @@ static const struct command replica[] = {
              {.option = "all",
               .help = "fail over all VMs of the site, one at a time, highest priority first"},
              {.option = "unplanned",
-              .help = "do not contact the primary site or ask for confirmation; you confirm that the VM is "
-                      "off at that site"},
+              .help = "do not contact the primary site or ask for confirmation; with this option, you "
+                      "declare that the VM is off at that site"},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
               .help = "the primary site, if several sites send replicas here"},
              {.option = "point", .value = "TIME", .type = ARG_TIME,
-              .help = "use the last recovery point before TIME, such as 2h (ago) or '2026-01-31 14:00'; the "
-                      "primary site is not contacted"},
+              .help = "use the last recovery point before TIME, such as 2h (two hours ago) or '2026-01-31 "
+                      "14:00'; the primary site is not contacted"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true,
               .help = "map the other site's networks or bridges (OLD) to this site's (NEW) (default: same "
                       "names)"},
              {.option = "live",
-              .help = "move a running VM with its memory instead of shutting it down; the VM is paused "
-                      "during the transfer"},
+              .help = "keep the VM's running state instead of shutting it down; the VM is paused while its "
+                      "memory is sent to this site"},
              {.option = "dry-run",
-              .help = "with --live: only check whether this host could resume the VM from its transferred "
-                      "memory"},
+              .help = "with --live: only check whether the running VM could be resumed on this host; do not "
+                      "move it"},
              {.option = "no-start", .help = "add the VM to this cluster, but do not start it"}}},
     {.name = "replica failback",
      .summary = "move VMs back to their original site after a failover",
@@ -754,21 +763,22 @@ static const struct command replica[] = {
              {.option = "all",
               .help = "fail back all VMs that the other site replicates here, highest priority first"},
              {.option = "unplanned",
-              .help = "do not contact the other site or ask for confirmation; you confirm that the VM is off "
-                      "at that site"},
+              .help = "do not contact the other site or ask for confirmation; with this option, you declare "
+                      "that the VM is off at that site"},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
-              .help = "the site that has the VM now, if several sites send replicas here"},
+              .help = "the VM's current primary site; use this if several sites send replicas to this "
+                      "cluster"},
              {.option = "point", .value = "TIME", .type = ARG_TIME,
               .help = "use the last recovery point before TIME; the other site is not contacted"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true,
               .help = "map the other site's networks or bridges (OLD) to this site's (NEW) (default: same "
                       "names)"},
              {.option = "live",
-              .help = "move a running VM with its memory instead of shutting it down; the VM is paused "
-                      "during the transfer"},
+              .help = "keep the VM's running state instead of shutting it down; the VM is paused while its "
+                      "memory is sent to this site"},
              {.option = "dry-run",
-              .help = "with --live: only check whether this host could resume the VM from its transferred "
-                      "memory"},
+              .help = "with --live: only check whether the running VM could be resumed on this host; do not "
+                      "move it"},
              {.option = "no-start", .help = "add the VM to this cluster, but do not start it"}}},
     {.name = "replica test",
      .summary = "start an isolated copy of a replica to test it",
@@ -778,33 +788,34 @@ static const struct command replica[] = {
      .local = true,
      .arg = {{.word = "VM", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
-              .help = "the primary site, if several sites replicate a VM with this name"},
+              .help = "the VM's primary site; needed only if several sites replicate a VM with this name"},
              {.option = "point", .value = "TIME", .type = ARG_TIME,
               .help = "use the last recovery point before TIME (default: the latest)"},
              {.option = "network", .value = "NAME", .type = ARG_TEXT,
-              .help = "connect the copy to this isolated libvirt network"},
+              .help = "connect the test VM to this isolated libvirt network"},
              {.option = "end", .help = "stop and delete the copy"}}},
     {.name = "replica seed",
      .summary = "load a replica's initial copy from local disk images instead of sending it over the network",
-     .details = "First add the replica at the primary site and pause it, so that the replica site knows the "
-                "VM. Then run this command on a node of the replica site, and resume the replica afterwards. "
-                "The images may have been copied while the VM was running. They are compared with the VM's "
-                "disks, and only the differences are sent.",
+     .details = "At the primary site, add the replica and pause it, so that the replica site knows the VM. "
+                "Then run this command on a node of the replica site. Finally, resume the replica. The "
+                "images given with --disk may be copies made while the VM was running. They are compared "
+                "with the VM's disks, and only the differences are sent.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "disk", .value = "DISK=PATH,…", .type = ARG_PAIRS, .many = true, .needed = ON_LINE,
-              .help = "a raw or qcow2 image, or a block device, with the contents of DISK (such as vda)"},
+              .help = "load the VM's disk DISK (such as vda) from PATH, which is a raw image, a qcow2 image "
+                      "or a block device"},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
-              .help = "the primary site, if several sites replicate a VM with this name"}}},
+              .help = "the VM's primary site; needed only if several sites replicate a VM with this name"}}},
     {.name = "replica receive",
-     .summary = "resume receiving a replica after the VM has returned to its original site",
-     .details = "Run this on a node of the site that had taken over the VM. The VM must be running at its "
+     .summary = "make this site receive a VM's replica again after the VM has returned to its original site",
+     .details = "After a failback, run this on a node of the replica site. The VM must be running at its "
                 "original site again, and must have been removed from this cluster. The disks at both sites "
                 "are compared, and only the differences are sent.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
-              .help = "the primary site, if several sites replicate a VM with this name"}}},
+              .help = "the VM's primary site; needed only if several sites replicate a VM with this name"}}},
     {.name = "replica remove",
      .summary = "stop replicating a VM",
      .details = "The replica's files are kept at the replica site. To free the space, delete the directory "
@@ -819,16 +830,18 @@ static const struct command replica[] = {
 static const struct command quorum_group[] = {
     {.name = "quorum force",
      .summary = "force quorum when too few nodes remain",
-     .details = "Run this on a surviving node. All absent nodes are evicted and lose their votes. Changes "
-                "that only they had stored are lost. Follow the procedure in docs/troubleshooting.md.\n\n"
+     .details = "Run this on a surviving node. All absent nodes are evicted and lose their votes. "
+                "Configuration changes stored only on them are lost. Follow the procedure in "
+                "docs/troubleshooting.md.\n\n"
                 "Power off all absent nodes first. The command watches the shared storage for 6 s, and is "
-                "refused if an absent node shows signs of running. You then confirm that each node is off by "
-                "typing its name, or all of them with --yes.\n\n"
+                "refused if an absent node shows signs of running. You then type each node's name to confirm "
+                "that it is off; --yes confirms all of them.\n\n"
                 "The cluster then queries the evicted nodes' fence devices. If a node is reported as on, no "
-                "VM starts until it is fenced. If no device answers, your confirmation alone counts, and the "
-                "VMs start.\n\n"
-                "Do not boot the evicted nodes where they cannot reach the survivors, unless you have "
-                "deleted their journals. Together they could form a separate quorum (split brain).",
+                "VM starts until it is fenced. If no device answers, the cluster trusts your confirmation "
+                "and starts the VMs.\n\n"
+                "Boot an evicted node only when it can reach the survivors, or after deleting its copy of "
+                "the cluster state (journal). Otherwise the evicted nodes could form a separate quorum "
+                "(split brain).",
      .arg = {{.key = "nodes", .type = ARG_MEMBERS, .needed = IN_REQUEST},
              {.key = "alive", .type = ARG_MEMBERS},
              {.option = "force",
@@ -840,7 +853,7 @@ static const struct command quorum_group[] = {
                 "volume, or a whole LUN. A LUN must have the same path below /dev on all nodes. The storage "
                 "must be independent of the nodes; a disk that is detected as local to a node is refused.\n\n"
                 "With a witness, either node of a two-node cluster keeps quorum when the other fails. The "
-                "witness stores a copy of the journal, so one node can also start alone after a power "
+                "witness stores a copy of the cluster state, so one node can also start alone after a power "
                 "failure. While the number of voting nodes is odd, the witness is on standby and has no "
                 "vote. If the witness fails, only its vote is lost.\n\n"
                 "'add' waits until the witness has its vote, or reports why it has none. 'remove' is refused "
@@ -860,18 +873,19 @@ static const struct command quorum[] = {
 static const struct command arm[] = {
     {.name = "disarm",
      .summary = "pause high availability: no automatic fencing, recovery or restarts",
-     .details = "Use this during work on the network, the power supply or the cluster software. Your own "
-                "commands still work. The command is refused while a node is unclean. Running it again can "
-                "only extend the pause.\n\n"
+     .details = "Use this during work on the network, the power supply or the cluster software. Manual "
+                "commands still work. The command is refused while a node is unclean (lost but not yet "
+                "fenced). Running it again can only extend the pause.\n\n"
                 "A node that is lost during the pause is fenced when the pause ends, unless it has rejoined "
-                "or was confirmed off. A node that loses quorum still stops its VMs within "
+                "or you have confirmed that it is off. A node that loses quorum still stops its VMs within "
                 "no_quorum_timeout_ms.",
      .arg = {{.option = "for", .value = "DURATION", .type = ARG_DURATION, .key = "for_ms",
               .help = "resume high availability automatically after this time: a number with s, m, h or d, "
                       "at most 30d"}}},
     {.name = "arm",
      .summary = "resume high availability",
-     .details = "Nodes that were lost during the pause are now fenced, and failed VMs are recovered."},
+     .details = "When high availability resumes, the cluster fences nodes that were lost during the pause "
+                "and recovers failed VMs."},
     {.name = NULL},
 };
 
@@ -881,7 +895,7 @@ static const struct command ops[] = {
      .arg = {{.option = "all", .key = "all", .help = "also list recently finished operations"}}},
     {.name = "ops wait",
      .summary = "wait for operations to finish, and show their progress",
-     .details = "The exit status is the one that the original command would have returned.",
+     .details = "The exit status is the same as if the command that started the operation had waited for it.",
      .local = true,
      .arg = {{.word = "ID…|--all", .type = ARG_OP, .many = true},
              {.option = "all", .help = "wait for all operations in progress"}}},
@@ -897,14 +911,14 @@ static const struct command ops[] = {
 static const struct command events[] = {
     {.name = "events", .look = true,
      .summary = "show the audit trail: commands, decisions, their reasons and results",
-     .details = "Shows the latest 500 matching events, or with --recoveries at least the latest 10 "
-                "recoveries. With --since, all matches are shown. With --json, each event is one JSON object "
-                "per line.\n\n"
-                "With --recoveries, VM crashes and restarts after a loss of quorum are listed too. Each node "
-                "shows only what happened while it was up. PLACEMENT is the time from fencing until a node "
-                "was chosen, including any wait for capacity. QUEUED is the wait for other VMs to start "
-                "(starts_per_node), and START is the time to start QEMU. TOTAL runs from the loss of the "
-                "node until QEMU was running, and GUEST BOOT from then until the guest agent answered.",
+     .details = "Shows the latest 500 matching events. With --since, all matches are shown. With --json, "
+                "each event is one JSON object per line.\n\n"
+                "--recoveries shows at least the latest 10 recoveries, including those after a VM crash or a "
+                "loss of quorum. Each node shows only what happened while it was up. PLACEMENT is the time "
+                "from fencing until a node was chosen, including any wait for capacity. QUEUED is the wait "
+                "for other VMs to start (starts_per_node), and START is the time to start QEMU. TOTAL runs "
+                "from the loss of the node until QEMU was running, and GUEST BOOT from then until the guest "
+                "agent answered.",
      .arg = {{.option = "recoveries", .key = "recoveries",
               .help = "show recoveries instead: when each lost node was confirmed off, and how its VMs were "
                       "restarted"},
@@ -916,7 +930,7 @@ static const struct command events[] = {
              {.option = "node", .value = "NODE", .type = ARG_ANY_NODE, .key = "node",
               .help = "only events about this node"},
              {.option = "search", .value = "TEXT", .type = ARG_TEXT, .key = "search",
-              .help = "only events whose text or names contain TEXT (case-insensitive)"},
+              .help = "only events whose message, reason, kind, node or VM contains TEXT (case-insensitive)"},
              {.key = "after_index", .type = ARG_NUMBER},
              {.key = "before_index", .type = ARG_NUMBER},
              {.key = "limit", .type = ARG_NUMBER}}},
@@ -986,8 +1000,8 @@ static const struct command config[] = {
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS}}},
     {.name = "config diff",
      .summary = "show what applying a configuration file would change",
-     .details = "Domain XML is compared after it has been adapted as in `clusterctl vm add`, so a file that "
-                "was just applied shows no differences.",
+     .details = "The file's domain XML first gets the same automatic changes that `clusterctl vm add` makes. "
+                "A file that was just applied therefore shows no differences.",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS}}},
     {.name = "config apply",
@@ -995,9 +1009,9 @@ static const struct command config[] = {
      .details = "The differences are applied as individual commands, each recorded in the audit trail. This "
                 "is not atomic: after an interruption, run the command again to continue. Objects that are "
                 "not in FILE are removed, after confirmation.\n\n"
-                "A VM whose domain XML differs must be stopped, because it is removed and added again. "
-                "Export the configuration again after a disk image has changed (a snapshot, `virsh "
-                "blockcopy`), because an older FILE refers to the old image.",
+                "If a VM's domain XML differs from that in FILE, stop the VM first, because it will be "
+                "removed and added again. Export the configuration again after a disk image has changed (a "
+                "snapshot, `virsh blockcopy`), because an older FILE refers to the old image.",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS},
              {.option = "dry-run", .help = "only show the differences"}}},

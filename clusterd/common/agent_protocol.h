@@ -28,16 +28,18 @@
     X(hypervisor, OCF_STRING, "qemu:///system", false, false, "libvirt URI of this host",                     \
       "libvirt URI of this host.")                                                                            \
     X(lock_dir, OCF_STRING, "/run/clusterd/vms", false, false, "lock directory",                              \
-      "Local directory for the lock that each action holds on its VM.")                                       \
+      "Local directory for lock files. An action of this agent locks its VM's file while it runs.")           \
     X(volume_dir, OCF_STRING, "/var/lib/clusterd/volumes", false, false, "directory of the volumes",          \
       "Directory with one subdirectory for each shared volume. The cluster keeps its files for a VM on the "  \
-      "volume that holds the VM's first disk. Files outside this directory count as local to the host.")      \
+      "volume that holds the VM's first disk. Files outside this directory are treated as not shared.")       \
     X(cluster_id, OCF_STRING, "", false, false, "UUID of the cluster",                                        \
-      "UUID of the cluster. The agent needs it to find this cluster's verification file on each volume, "     \
-      "which shows whether the storage is an outdated copy.")                                                 \
-    X(nonces, OCF_STRING, "", false, false, "expected verification values (nonces) of the VM's volumes",      \
-      "VOLUME=NONCE VOLUME=NONCE …: the counter that the cluster last wrote to each volume. If this host "  \
-      "reads a lower value, it sees an outdated copy of the volume, and the action does nothing.")            \
+      "UUID of the cluster. The agent uses it to find a counter file that this cluster keeps on each "        \
+      "volume. The counter shows whether the storage is an outdated copy.")                                   \
+    X(nonces, OCF_STRING, "", false, false,                                                                   \
+      "counter values (nonces) that this host must find on the VM's volumes",                                 \
+      "VOLUME=NONCE VOLUME=NONCE …: NONCE is the last value of a counter that the cluster writes to the "   \
+      "volume. If this host reads a lower value, it sees an outdated copy of the volume, and the action "     \
+      "does nothing.")                                                                                        \
     X(launcher, OCF_INTEGER, "0", false, false, "PID of the process that launched the agent",                 \
       "If set, the agent refuses to change a VM once the process with this PID has exited.")                  \
     X(state_file, OCF_STRING, NULL, false, true, "path of the saved state",                                   \
@@ -55,8 +57,8 @@
       "name.")                                                                                                \
     X(node_addresses, OCF_STRING, "", false, false, "comma-separated IP addresses of another node",           \
       "If this host has a cluster certificate, the 'migrate_to' and 'reach' actions first try to connect "    \
-      "to these addresses with TLS. A node without a certificate is contacted through the URI in the "        \
-      "'migration_uri' or 'hypervisor' parameter.")                                                           \
+      "to the other node at these addresses with TLS. A node without a certificate is contacted through "     \
+      "the URI in the 'migration_uri' or 'hypervisor' parameter.")                                            \
     X(migration_data_uri, OCF_STRING, NULL, false, false, "URI for the migration data",                       \
       "URI to which a live migration sends the VM's memory, such as tcp://%s or "                             \
       "tcp://%s.migration.example; %s is replaced by the target's name. If unset, the target's libvirt "      \
@@ -65,9 +67,10 @@
       "NAME=ADDRESS/MIB NAME=ADDRESS/MIB …, in order of preference: the target's address in each network, " \
       "and the bandwidth limit in MiB/s (0: no limit). If a network fails, the next is tried, and finally "   \
       "the address of the libvirt connection. Ignored if migration_data_uri is set.")                         \
-    X(told, OCF_STRING, "", false, false, "path of a file with updated bandwidth limits",                     \
-      "The file has the format of migration_networks. It is rewritten whenever this migration's share of a "  \
-      "network's bandwidth changes.")                                                                         \
+    X(told, OCF_STRING, "", false, false,                                                                     \
+      "path of a file with the running migration's current bandwidth limits",                                 \
+      "Path of a file with updated bandwidth limits, in the format of migration_networks. It is rewritten "   \
+      "whenever the bandwidth allotted to this migration changes.")                                           \
     X(migrate_paused, OCF_BOOLEAN, "0", false, false, "leave the VM paused on the target",                    \
       "The VM arrives paused and is resumed by a separate action.")                                           \
     X(migrate_unsafe, OCF_BOOLEAN, "0", false, false, "assume that the disks are shared",                     \
@@ -84,8 +87,8 @@
     X(migrate_method, OCF_STRING, "auto", false, false, "how the memory is transferred",                      \
       "auto, single (one stream), parallel (several streams), compressed or rdma.")                           \
     X(migrate_line_kib_s, OCF_INTEGER, "0", false, false, "bandwidth of the network link, KiB/s",             \
-      "Bandwidth measured in earlier migrations; 0: unknown. On a slow link the memory is compressed from "   \
-      "the start.")                                                                                           \
+      "Bandwidth measured in earlier migrations, in KiB/s, or 0 if unknown. On a slow link, the VM's "        \
+      "memory is compressed from the start of the migration.")                                                \
     X(migrate_transport, OCF_STRING, "auto", false, false, "encryption of the migration data",                \
       "auto: encrypted if both hosts have a cluster certificate; tls: encrypted, or the migration fails; "    \
       "plain: never encrypted; ssh: tunnelled through SSH.")                                                  \
@@ -97,41 +100,44 @@
       "Last resort if a live migration does not converge: the VM continues on the target and fetches its "    \
       "remaining memory from the source. If either host fails during that time, the VM crashes.")             \
     X(libvirt_run_dir, OCF_STRING, "/run/libvirt/qemu", false, false, "libvirt's runtime directory",          \
-      "Directory with libvirt's status files of running domains. The agent checks these files to detect "     \
-      "that a VM's disks may have been moved.")                                                               \
-    X(whole, OCF_BOOLEAN, "0", false, false, "report all changes to the running VM",                          \
+      "Directory with libvirt's status files of running domains. A changed file tells the agent that the "    \
+      "VM may now use other disk paths, as after a block copy.")                                              \
+    X(whole, OCF_BOOLEAN, "0", false, false,                                                                  \
+      "report every change made to the running VM, not only moved disks",                                     \
       "If set, the 'disks', 'stop' and 'save' actions report every change made to the running VM, such as "   \
       "to its memory size or network interfaces. Otherwise they report only disks that were moved.")          \
-    X(files, OCF_STRING, "", false, false, "checksum of the host files that the VM uses",                     \
+    X(files, OCF_STRING, "", false, false, "checksum of the host-local files that the VM uses",               \
       "Checksum of the host-local files that the VM uses, as printed by the 'needs' action. The VM is not "   \
       "started if the files have changed. If unset, they are not checked.")                                   \
     X(images, OCF_STRING, "", false, false, "path of a file that lists the VM's known disk images",           \
-      "The file lists the disk images that the VM last ran on, and the disks of other VMs. The agent uses "   \
+      "This file lists the disk images that the VM last used, and the disks of other VMs. The agent reads "   \
       "it to avoid starting the VM from an outdated image.")                                                  \
     X(image_check, OCF_STRING, "", false, false, "how to check the VM's image files",                         \
       "Before a start or restore: 'start' refuses to run the VM from outdated disk images; 'first' does "     \
       "the same, but ignores overlays that no VM uses; 'confirmed' accepts outdated images. Before a stop "   \
       "or save: 'guard' refuses the action if only the running VM still has the data of a deleted image. "    \
       "For the 'images' action, use 'running', 'stopped', 'watch' or 'add'. If unset, nothing is checked.")   \
-    X(images_sealed, OCF_BOOLEAN, "0", false, false, "the VM has not run since its disk images were listed",  \
-      "If set, a disk image counts as modified if its modification time differs from the one listed in the "  \
-      "file given by the images parameter.")                                                                  \
+    X(images_sealed, OCF_BOOLEAN, "0", false, false,                                                          \
+      "the VM has not run since its list of disk images (parameter 'images') was written",                    \
+      "If set, the agent compares each disk image's modification time with the time in the file named by "    \
+      "the images parameter. Any difference means that the image was modified.")                              \
     X(paths, OCF_STRING, NULL, false, false, "path of a list of files",                                       \
       "Path of a file with one path on each line. For the 'mirror', 'settle' and 'copy' actions, each "       \
       "source file is followed by its destination. For the 'delete' action, the lines are the files to "      \
       "delete.")                                                                                              \
     X(gone, OCF_BOOLEAN, "0", false, false, "the VM has permanently moved to a host outside the cluster",     \
-      "If set, the 'delete' action may also delete the VM's own disks, because they were copied to the "      \
-      "host outside the cluster. The disks must be listed in the file given by the 'paths' parameter.")       \
+      "Set if the VM and its disks moved to a host outside the cluster. The 'delete' action may then also "   \
+      "delete the VM's own disks. The disks must be listed in the file given by the 'paths' parameter.")      \
     X(limit, OCF_INTEGER, "0", false, false, "bandwidth limit of a copy, bytes/s",                            \
       "Bandwidth limit for copying disks, in bytes per second; 0: no limit.")                                 \
-    X(stall_ms, OCF_INTEGER, "60000", false, false, "timeout for a copy without progress, ms",                \
+    X(stall_ms, OCF_INTEGER, "60000", false, false, "how long a disk copy may make no progress, ms",          \
       "A disk copy has no overall timeout. It fails after this long without progress.")                       \
     X(quick, OCF_BOOLEAN, "0", false, false, "pause the VM to finish copying its disks",                      \
-      "Copy a running VM's disks once while it runs, then pause the VM until the copies are complete.")       \
+      "Copy the disks in one pass while the VM runs. Then pause the VM and copy the blocks that changed "     \
+      "meanwhile.")                                                                                           \
     X(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of a host outside the cluster",                \
-      "libvirt URI of the host outside the cluster that the 'hand_over', 'ask' and 'release' actions "        \
-      "connect to: qemu+ssh://HOST/system.")                                                                  \
+      "libvirt URI of the host outside the cluster, in the form qemu+ssh://HOST/system. The 'hand_over', "    \
+      "'ask' and 'release' actions connect to this host.")                                                    \
     X(remote_host, OCF_STRING, "", false, false, "UUID of the host outside the cluster",                      \
       "UUID of the host outside the cluster, as printed by an earlier action. The action does nothing if "    \
       "remote_uri now leads to a different host.")                                                            \
@@ -142,8 +148,9 @@
     X(networks, OCF_STRING, "", false, false, "network mapping",                                              \
       "OLD=NEW OLD=NEW …: maps names of networks or bridges to those on the target. Other names are kept.")   \
     X(sources, OCF_STRING, "", false, false, "source paths of the volumes",                                   \
-      "VOLUME=SOURCE VOLUME=SOURCE …: the source directory of each volume. The agent checks whether the "   \
-      "target host outside the cluster has the same storage mounted at these paths.")                         \
+      "VOLUME=SOURCE VOLUME=SOURCE …: the source directory of each volume. When a VM moves to a host "      \
+      "outside the cluster, the agent checks whether that host has the same storage mounted at these "        \
+      "paths.")                                                                                               \
     X(check, OCF_BOOLEAN, "0", false, false, "dry run",                                                       \
       "If set, the 'hand_over' action does not move the VM out of the cluster. It only reports what would "   \
       "prevent the migration, and how many bytes it would copy.")                                             \
@@ -151,52 +158,54 @@
       "If set, the inventory action, which lists this host's VMs, also reports which of them were started "   \
       "by clusterd.")                                                                                         \
     X(definitions, OCF_BOOLEAN, "0", false, false, "report stopped VMs that are defined in libvirt",          \
-      "If set, the inventory action also lists stopped VMs that have a persistent libvirt definition, "       \
-      "because they could be started outside the cluster.")                                                   \
-    X(ended, OCF_STRING, "", false, false, "VMs whose reason for stopping is reported",                       \
-      "UUID NAME UUID NAME …: the inventory action reports which of these VMs were shut down from inside "  \
-      "the guest.")                                                                                           \
+      "If set, the 'inventory' action, which lists this host's VMs, includes stopped VMs that have a "        \
+      "persistent libvirt definition. Such VMs could be started outside the cluster.")                        \
+    X(ended, OCF_STRING, "", false, false, "VMs to check for a shutdown from inside the guest",               \
+      "A list of VMs in the form UUID NAME UUID NAME …. The 'inventory' action reports which of them were " \
+      "shut down from inside the guest.")                                                                     \
     X(guests, OCF_STRING, "", false, false, "VMs whose guest agents are queried", "UUID UUID …")              \
     X(vms, OCF_STRING, "", false, false, "VMs whose CPU features are checked", "UUID UUID …")                 \
     X(again, OCF_BOOLEAN, "0", false, false, "finish a VM save that was interrupted",                         \
-      "The save action only completes or cleans up the interrupted save. It does not begin a new one.")       \
+      "If set, the save action only completes or cleans up an earlier save that was interrupted. It does "    \
+      "not begin a new one.")                                                                                 \
     X(cpu_model, OCF_STRING, "", false, false, "CPU model that the VM starts with",                           \
-      "A model that all hosts support. It replaces the model in the domain XML.")                             \
+      "A CPU model that all hosts support. It replaces the CPU model in the domain XML.")                     \
     X(detail, OCF_BOOLEAN, "0", false, false, "report why VMs are stopped or paused",                         \
-      "If set, the inventory action reports why each VM in the 'ended' parameter has stopped, and which "     \
-      "paused VMs were suspended manually.")                                                                  \
+      "If set, the 'inventory' action (which lists this host's VMs) reports why each VM in the 'ended' "      \
+      "parameter has stopped, and which paused VMs were suspended manually.")                                 \
     X(stay_paused, OCF_BOOLEAN, "0", false, false, "leave a suspended VM suspended",                          \
       "If set, the resume action deletes the saved state file but leaves the VM paused. Used for a VM that "  \
       "was suspended manually before it was moved.")                                                          \
     X(warm, OCF_BOOLEAN, "0", false, false, "save the memory while the guest runs",                           \
-      "If set, the 'save' action writes the VM's memory while the guest keeps running. The 'restore' "        \
-      "action then uses the memory that the 'receive' action has already loaded on the target node.")         \
+      "If set, the 'save' action saves the VM's memory while the guest keeps running. On the target node, "   \
+      "'receive' loads that memory in advance, and 'restore' then uses it.")                                  \
     X(force, OCF_BOOLEAN, "0", false, false, "power off immediately",                                         \
       "Power the VM off without a guest shutdown.")                                                           \
     X(grace_ms, OCF_INTEGER, "0", false, false, "time for the guest to shut down, ms",                        \
-      "How long the 'stop' action waits for the guest to shut down before it powers the VM off. With 0, or "  \
-      "a value beyond the action's timeout, it waits as long as the timeout allows.")                         \
+      "How long the 'stop' action waits for the guest to shut down before it powers the VM off. If the "      \
+      "value is 0 or exceeds the action's timeout, the action waits as long as the timeout allows.")          \
     X(host_cache, OCF_BOOLEAN, "0", false, false, "allow the host's page cache",                              \
       "If set, the VM's disks may use any cache mode except 'unsafe', including those that use the host's "   \
       "page cache. Such a VM cannot be live-migrated. After it stops, its host must flush the cached "        \
       "writes before the VM starts elsewhere.")                                                               \
     REPEATED(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of a host outside the cluster",         \
              "The host outside the cluster from which the 'take_over' action migrates the VM.")               \
-    X(off, OCF_BOOLEAN, "0", false, false, "the VM to import is stopped",                                     \
+    X(off, OCF_BOOLEAN, "0", false, false, "whether the VM to import is stopped",                             \
       "Set if the VM is stopped on the host outside the cluster. The VM then stays stopped after the "        \
       "import.")                                                                                              \
-    X(stays, OCF_BOOLEAN, "0", false, false, "only locate the VM after an interrupted import",                \
+    X(stays, OCF_BOOLEAN, "0", false, false,                                                                  \
+      "do not migrate; only report which host has the VM after an interrupted import",                        \
       "If set, the 'take_over' action only reports whether the VM is on this host or still on the host "      \
       "outside the cluster. It does not migrate the VM.")                                                     \
-    X(old_disks, OCF_STRING, "", false, false, "files that an imported VM has left on its old host",          \
-      "The files that the 'discard' action deletes on the host outside the cluster, one on each line. If "    \
-      "empty, the action only prints the UUID of that host.")                                                 \
+    X(old_disks, OCF_STRING, "", false, false, "files to delete on the host from which the VM was imported",  \
+      "The files that the 'discard' action deletes on the host outside the cluster, one per line. If the "    \
+      "list is empty, the action deletes nothing and only prints the UUID of that host.")                     \
     X(nodes_off, OCF_STRING, "", false, false, "names of nodes that are powered off",                         \
       "Names of powered-off nodes, separated by spaces. Their locks on the VM's block devices are ignored, "  \
       "because a file server may keep the locks of a dead host for a while.")                                 \
-    X(arrives, OCF_BOOLEAN, "0", false, false, "the VM arrives by live migration",                            \
-      "If set, the lock-disks action locks the VM's disks even though the source node of the migration "      \
-      "still holds its locks.")                                                                               \
+    X(arrives, OCF_BOOLEAN, "0", false, false, "whether the VM is being live-migrated to this node",          \
+      "If set, the lock-disks action locks the VM's disks even though the migration's source node still "     \
+      "has them locked.")                                                                                     \
     X(domain, OCF_STRING, NULL, false, false, "name or UUID of a libvirt domain",                             \
       "Name or UUID of the domain whose XML the dump action prints.")
 
@@ -204,17 +213,19 @@
     X(name, OCF_STRING, NULL, true, true, "name of the volume",                                              \
       "Name of the volume, the same on each node.")                                                          \
     X(source, OCF_STRING, NULL, true, false, "source directory on this host",                                \
-      "Absolute path of a directory on storage that all nodes share. It is mounted at the volume's path.")   \
+      "Absolute path of a directory on storage that all nodes share. The agent bind-mounts this directory "  \
+      "at the volume's mount point (parameter 'path').")                                                     \
     X(type, OCF_STRING, "directory", false, true, "directory, device, network or exclusive",                 \
       "directory: disks are files in the source directory. device: disks are block devices in the source "   \
       "directory or LVM volume group. network: disks are on a server, such as rbd:vms or nbd:storage. "      \
       "exclusive: the source is a block device whose file system is mounted on one node at a time. For "     \
       "device and network volumes, the agent only checks the storage, and the volume's path is its source.") \
-    X(secret, OCF_STRING, "", false, false, "UUID of the libvirt secret for the server",                     \
-      "The secret must be defined in this host's libvirt. Empty: the server needs no secret.")               \
+    X(secret, OCF_STRING, "", false, false,                                                                  \
+      "UUID of the libvirt secret for the storage server of a network volume",                               \
+      "The secret must be defined in this host's libvirt. Leave this empty if the server needs no secret.")  \
     X(agents, OCF_STRING, "", false, false, "OCF agents that mount the volume",                              \
-      "For type exclusive: the agents in start order. Each has a line with its name (ocf:PROVIDER:TYPE), "   \
-      "followed by one line for each parameter (KEY=VALUE).")                                                \
+      "For a volume of type 'exclusive': the OCF agents that mount it, in start order. Each has a line "     \
+      "with its name (ocf:PROVIDER:TYPE), followed by one line for each parameter (KEY=VALUE).")             \
     X(path, OCF_STRING, NULL, false, true, "path of the volume",                                             \
       "Mount point of the volume, the same on each node; default: /var/lib/clusterd/volumes/NAME.")          \
     X(node, OCF_STRING, NULL, false, false, "name of this node",                                             \
@@ -225,45 +236,50 @@
     X(launcher, OCF_INTEGER, "0", false, false, "PID of the process that launched the agent",                \
       "If the process with this PID has exited by the time the action begins, the agent does not mount or "  \
       "unmount a volume of type exclusive. 0 disables this check.")                                          \
-    X(known, OCF_BOOLEAN, "0", false, false, "the volume was started before, on any node",                   \
-      "If set, the agent refuses a source without the directory '.clusterd'. The volume's first start "      \
-      "creates that directory, so its absence means that the storage is not mounted.")                       \
+    X(known, OCF_BOOLEAN, "0", false, false, "whether any node has started the volume before",               \
+      "If set, the agent refuses a source directory that has no '.clusterd' subdirectory. It is created "    \
+      "when the volume is first started, so its absence means that the storage is not mounted.")             \
     X(cluster_id, OCF_STRING, "", false, false, "UUID of the cluster",                                       \
       "UUID of the cluster, as 32 hexadecimal digits. If empty, the agent does not verify that all nodes "   \
       "see the same storage.")                                                                               \
     X(cluster, OCF_STRING, "", false, false, "name of the cluster",                                          \
       "Name of the cluster. It is written to the volume to show which cluster owns the storage.")            \
-    X(owner, OCF_STRING, "", false, false, "how to handle ownership of the storage: check, take or release", \
+    X(owner, OCF_STRING, "", false, false,                                                                   \
+      "whether to check, take or release this cluster's ownership of the storage",                           \
       "check: the 'start' action refuses storage that belongs to another cluster; take: 'start' accepts "    \
       "such storage; release: the 'stop' action removes this cluster as the owner.")                         \
-    X(nonce, OCF_STRING, "0", false, false, "verification value (nonce) last written to the volume",         \
-      "The cluster regularly writes an increasing value to the volume. Storage with a lower value is an "    \
-      "outdated copy: the start action refuses it, and the verify action does not write to it.")             \
-    X(write_nonce, OCF_STRING, "0", false, false, "new verification value (nonce) to write to the volume",   \
-      "The value that the verify action writes to the volume. With 0, the action only reads the current "    \
-      "value.")                                                                                              \
-    X(await_nonce, OCF_STRING, "0", false, false, "verification value (nonce) expected on the volume",       \
-      "If the 'verify' action reads a value lower than this one from the volume, it keeps rereading for 3 "  \
-      "seconds.")                                                                                            \
+    X(nonce, OCF_STRING, "0", false, false,                                                                  \
+      "last counter value written to the volume to detect outdated copies",                                  \
+      "The cluster regularly writes an increasing counter to the volume. Storage whose counter is below "    \
+      "this value is an outdated copy: the start action refuses it, and the verify action does not write "   \
+      "to it.")                                                                                              \
+    X(write_nonce, OCF_STRING, "0", false, false,                                                            \
+      "new counter value (nonce) to write to the volume, used to detect outdated copies",                    \
+      "The value that the 'verify' action writes to the volume to test that the nodes share the same "       \
+      "storage. With 0, the action only reads the stored value.")                                            \
+    X(await_nonce, OCF_STRING, "0", false, false,                                                            \
+      "value (nonce) to wait for in the volume's verification counter",                                      \
+      "If the counter on the volume is lower than this parameter, the 'verify' action rereads it for up to " \
+      "3 seconds.")                                                                                          \
     X(hold_arrivals, OCF_BOOLEAN, "0", false, false,                                                         \
-      "refuse incoming live migrations until this node is known to see the shared storage",                  \
-      "If set, VMs on a newly started volume cannot migrate to this node until the node has read a freshly " \
-      "written verification value (nonce). That shows that the node sees the shared storage, not a copy.")   \
+      "refuse incoming live migrations until a test shows that this node sees the shared storage",           \
+      "If set, once this node brings a volume online, VMs on it cannot migrate here until the node has "     \
+      "read a freshly written test value (nonce). That shows that it sees the shared storage, not a copy.")  \
     X(node_id, OCF_INTEGER, "0", false, false, "ID of this node",                                            \
-      "ID of this node. It selects the blocks that this node writes in the volume's verification (nonce) "   \
-      "file.")                                                                                               \
-    X(storage_id, OCF_STRING, "", false, false, "ID of the LVM group or Ceph cluster",                       \
+      "ID of this node. It determines which blocks this node writes in the file that is used to check that " \
+      "all nodes see the same storage.")                                                                     \
+    X(storage_id, OCF_STRING, "", false, false, "ID of the LVM volume group or Ceph cluster",                \
       "ID of the LVM volume group or Ceph cluster, as printed by an earlier start action. Storage with a "   \
       "different ID is refused.")                                                                            \
     X(proof, OCF_STRING, "proof", false, false, "name of the file used to test file locking",                \
-      "The lock-hold and lock-try actions test file locking between nodes on the file .clusterd/NAME.lock "  \
-      "on the volume.")                                                                                      \
+      "NAME in .clusterd/NAME.lock, the file on the volume that the lock-hold and lock-try actions use to "  \
+      "test file locking between nodes.")                                                                    \
     X(hold_ms, OCF_INTEGER, "0", false, false, "how long the file locking test holds its lock, in ms",       \
       "Maximum time that the lock-hold action holds the lock on the test file; 0: as long as the action's "  \
       "timeout allows.")                                                                                     \
-    X(want, OCF_STRING, "", false, false, "expected result of the file locking test: refused or granted",    \
-      "The lock-try action tries to lock the test file until it gets this result, for at most hold_ms "      \
-      "milliseconds. If empty, it tries once.")
+    X(want, OCF_STRING, "", false, false, "result that the lock-try action waits for: refused or granted",   \
+      "The expected result: 'refused' or 'granted'. The lock-try action tries to lock the test file until "  \
+      "it gets that result, for at most hold_ms milliseconds. If empty, it tries once.")
 
 /* X(name): OCF's own meta attributes, passed as CRM_meta_NAME. */
 #define META_PARAMS(X) X(timeout) X(migrate_source) X(migrate_target)

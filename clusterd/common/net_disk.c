@@ -139,7 +139,8 @@ const char *net_source(const char *text, char out[NET_DISK_SIZE])
     unsigned names;
 
     if (!net_disk_read(text, &d)) {
-        return "the protocol is unknown, or the server is missing";
+        return "it must begin with a supported protocol, followed by a valid server if the protocol needs "
+               "one";
     }
     p = find(d.protocol);
     names = count_names(d.name);
@@ -154,7 +155,7 @@ const char *net_source(const char *text, char out[NET_DISK_SIZE])
         return "it names a single disk, not the server, pool or target that holds the disks";
     }
     if (net_host_is_local(d.host)) {
-        return "a local address refers to a different server on each host";
+        return "an address such as localhost refers to a different server on each host";
     }
     if (!net_disk_text(d.protocol, d.host, d.port, d.name, out)) {
         return "it is too long";

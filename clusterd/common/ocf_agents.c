@@ -89,7 +89,8 @@ int ocf_agents_check(const char *text, struct err *e)
     int rc = 0;
 
     if (strlen(text) >= OCF_AGENTS_SIZE) {
-        return err_set(e, RC_USAGE, "the agents and their parameters exceed the limit of %d bytes",
+        return err_set(e, RC_USAGE,
+                       "the volume's list of OCF agents and parameters is longer than the limit of %d bytes",
                        OCF_AGENTS_SIZE - 1);
     }
     while (rc == 0 && ocf_agents_next(&text, line, sizeof line)) {

@@ -26,9 +26,10 @@ int apply_node_certificate(struct apply *a)
 
     serials = serials != NULL ? serials : "";
     if (n == NULL || e->node != e->origin) {
-        return reject(a, RC_REFUSED,
-                      "the certificate report for node %u is ignored, because that node did not send it",
-                      e->node);
+        return reject(
+            a, RC_REFUSED,
+            "a report about the certificates of node %u is ignored, because it did not come from that node",
+            e->node);
     }
     if (strlen(serials) >= sizeof n->serials || serials[strspn(serials, "0123456789abcdef ")] != '\0') {
         return reject(a, RC_BAD_INPUT, "node '%s' reported an invalid certificate serial number", n->name);

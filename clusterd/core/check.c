@@ -25,7 +25,8 @@ static const char *check_vm(const struct state *s, const struct vm *vm)
                    "source node (C1)";
         }
         if (vm->claim[i].obs == OBS_ABSENT && vm->claim[i].from == 0) {
-            return "the cluster state records a VM on a node where it is known not to exist (C1)";
+            return "the cluster state records a VM on a node, although the VM is known to be absent from "
+                   "that node (C1)";
         }
     }
     if (running > 1) {
@@ -35,7 +36,7 @@ static const char *check_vm(const struct state *s, const struct vm *vm)
         return "a VM is not active on any node, but is still marked as switching to new disk files (D2)";
     }
     if (vm->job != 0 && (j == NULL || strcmp(j->subject, vm->name) != 0)) {
-        return "the cluster state links a VM to a job that is not in progress";
+        return "the cluster state links a VM to a task that is not in progress";
     }
     if (vm->op != 0 && (o == NULL || o->state >= OPS_DONE)) {
         return "the cluster state links a VM to an operation that has already finished";
@@ -52,7 +53,8 @@ static const char *check_node(const struct state *s, const struct node *n)
     bool lost = n->state == NODE_GRACE || n->state == NODE_UNCLEAN;
 
     if (lost != (n->loss != 0)) {
-        return "a node's state and its failure record disagree about whether the node is lost (N1)";
+        return "a node is in a lost state with no loss recorded, or has a loss recorded without being in a "
+               "lost state (N1)";
     }
     if (n->inventory_term != 0 && n->state != NODE_ONLINE && n->state != NODE_JOINING) {
         return "a node's list of VMs is marked as current, although the node is neither online nor joining "
@@ -72,10 +74,11 @@ static const char *check_job(const struct state *s, const struct job *j)
     const struct node *n = state_node(s, j->node);
 
     if (!j->orphan && (n == NULL || (n->state != NODE_ONLINE && n->state != NODE_JOINING))) {
-        return "a job is in progress on a node that is neither online nor joining (C2)";
+        return "an action is recorded as in progress on a node that is neither online nor joining (C2)";
     }
     if (j->orphan && j->kind != JOB_FENCE) {
-        return "a job other than fencing is still recorded after clusterd on its node exited (N1)";
+        return "a task other than fencing is still recorded as running on a node whose clusterd has exited "
+               "(N1)";
     }
     return NULL;
 }

@@ -120,9 +120,10 @@ int check_groups(struct apply *a, const struct vm *vm)
 static int refuse_full(struct apply *a, const struct volume *v)
 {
     if (a->s->level >= 7) {
-        (void)reject(a, RC_REFUSED,
-                     "volume '%s' has no free space for a logical volume: all %s are allocated", v->name,
-                     size_text(v->size_bytes).text);
+        (void)reject(
+            a, RC_REFUSED,
+            "volume '%s' has no free space for a logical volume: its whole capacity (%s) is allocated",
+            v->name, size_text(v->size_bytes).text);
     } else {
         /* released wording */
         (void)reject(a, RC_REFUSED, "volume '%s' has no room for a logical volume: 0 of %llu MiB are free",
@@ -148,7 +149,7 @@ int check_takes_disks(struct apply *a, const struct volume *v)
                  WORDING(a->s, "the cluster cannot create disks on volume '%s', because the volume holds %s",
                          "volume '%s' has %s, and the cluster can make none there"),
                  v->name, WORDING(a->s, volume_has(v), released));
-    advise(a, "create the disk yourself, stop the VM and copy its data (qemu-img convert), then put the new "
-              "disk in the definition: clusterctl vm edit VM");
+    advise(a, "create the new disk yourself, stop the VM, copy the old disk to the new one (qemu-img "
+              "convert), then put the new disk in the definition: clusterctl vm edit VM");
     return RC_REFUSED;
 }

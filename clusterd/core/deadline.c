@@ -204,7 +204,7 @@ static int deadline_vm(struct apply *a)
         }
     }
     return reject(a, RC_REFUSED,
-                  "the retry timer is obsolete, because the VM is no longer waiting for a retry");
+                  "the scheduled retry is not needed, because the VM is no longer waiting for it");
 }
 
 static int deadline_copy(struct apply *a)
@@ -281,9 +281,9 @@ int apply_deadline(struct apply *a)
         return 0;
     case DL_ARM:
         if (a->e->id != a->s->disarm.index) {
-            return reject(
-                a, RC_REFUSED,
-                "the timer is obsolete, because its pause of high availability was ended or replaced");
+            return reject(a, RC_REFUSED,
+                          "the timer to end a pause of high availability is obsolete, because that pause was "
+                          "already ended or replaced");
         }
         memset(&a->s->disarm, 0, sizeof a->s->disarm);
         return 0;

@@ -361,8 +361,8 @@ static int follow_next(struct apply *a, struct vm *vm)
     if (d == NULL) {
         return a->out->rc != 0 ? a->out->rc
                                : reject(a, RC_REFUSED,
-                                        "the report on the pending changes of VM '%s' is out of date, "
-                                        "because newer changes have replaced them",
+                                        "a node's report about pending changes to VM '%s' is ignored, "
+                                        "because those changes are no longer the pending ones",
                                         vm->name);
     }
     take_disks(a, vm, d);
@@ -434,8 +434,8 @@ int apply_vm_disks(struct apply *a)
         (!is_copied(a, vm) &&
          (c == NULL || c->index > e->index || (c->obs != OBS_RUNNING && (c->half || vm->claims > 1))))) {
         return reject(a, RC_REFUSED,
-                      "the report of a changed definition is out of date: VM '%s' is not known to be running "
-                      "on node %u",
+                      "VM '%s' is not known to be running on node %u, so that node's report of a changed VM "
+                      "definition is ignored",
                       vm->name, e->node);
     }
     if (whole && event_get(e, "left") != NULL) {
@@ -450,10 +450,12 @@ int apply_vm_disks(struct apply *a)
         char why[TEXT_SIZE];
 
         if (v != NULL && v->removing) { /* L1: else the VM could start nowhere once it is gone */
-            text_format(why, sizeof why,
-                        WORDING(a->s, "the volume is in use again, because a disk of VM '%s' was moved to it",
-                                "a disk of VM '%s' has moved to it"),
-                        vm->name);
+            text_format(
+                why, sizeof why,
+                WORDING(a->s,
+                        "the volume cannot be removed, because a disk of VM '%s' has just been moved to it",
+                        "a disk of VM '%s' has moved to it"),
+                vm->name);
             volume_keep(a, state_volume(a->s, v->name), why);
         }
     }

@@ -56,7 +56,7 @@ static const char *job_phrase(enum job_kind kind)
         [JOB_FENCE_STATUS] = "query fence device",
         [JOB_VOLUME_START] = "activate volume",
         [JOB_VOLUME_STOP] = "deactivate volume",
-        [JOB_LOCK_HOLD] = "hold an image lock for testing on volume",
+        [JOB_LOCK_HOLD] = "lock a test file (to check that other nodes see the lock) on volume",
         [JOB_LOCK_TRY] = "test image locking on volume",
         [JOB_UPDATE] = "apply definition changes to",
         [JOB_MIRROR] = "copy the disks of running VM",
@@ -158,7 +158,7 @@ static void describe_result(const struct state *s, const struct event *e, char *
         text_format(what, sizeof what, "%s '%s'", job_phrase(j->kind), j->subject);
         if (power) {
             text_format(end, sizeof end,
-                        is_of_disks(s, j) ? "done, the queried node can%s write to the disks"
+                        is_of_disks(s, j) ? "done, the node that was checked can%s write to the disks"
                                           : "done, the power is %s",
                         is_of_disks(s, j) ? (e->num == 0 ? "" : "not")
                         : e->num == 0     ? "on"
@@ -205,7 +205,8 @@ static void describe_forced(const struct state *s, const struct event *e, char *
     size_t at;
 
     text_format(out, size,
-                "%s forced quorum; the cluster continues from journal entry %llu (term %llu); evicted nodes:",
+                "%s forced quorum; the cluster continues from entry %llu of its state log (election term "
+                "%llu); evicted nodes:",
                 e->by, (unsigned long long)e->index, (unsigned long long)e->num);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         at = strlen(out);
@@ -225,13 +226,13 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_FENCE] = "delay before fencing is retried",
         [DL_VM] = "delay before an action on a VM is retried",
         [DL_VOLUME] = "delay before a failed volume is retried",
-        [DL_JOB] = "time for a node to report the result of a job",
-        [DL_STARTUP] = "time for nodes to join after the cluster start",
+        [DL_JOB] = "time for a node to report the result of an action",
+        [DL_STARTUP] = "time for nodes to join after the cluster starts",
         [DL_ARM] = "pause of high availability",
         [DL_DRAIN] = "time to migrate VMs off a host that is shutting down",
         [DL_COPY] = "delay before a step of a storage migration is retried",
         [DL_ALERT] = "delay before an alert is retried",
-        [DL_ORDER] = "time that a VM waits for the VMs in its start_after setting",
+        [DL_ORDER] = "maximum wait for the VMs listed in a VM's start_after setting",
         [DL_BOOT] = "delay before more VMs may start from a volume",
         [DL_SELF_FENCE] = "time for the watchdog to reset a lost node",
         [DL_ENDED] = "time for a lost node to stop its VMs",
@@ -396,8 +397,8 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
                     : e->text != NULL          ? e->text
                                                : "no response");
     } else if (e->kind == EV_FENCE_REFUTED) {
-        text_format(out, size, "node '%s' is running, although fence device '%s' reported OFF", name,
-                    e->subject);
+        text_format(out, size, "node '%s' is running, although fence device '%s' reported it as powered off",
+                    name, e->subject);
     } else if (e->kind == EV_NODE_LISTS) {
         text_format(out, size, "corosync.conf on node '%s' now lists all cluster nodes", name);
     } else if (e->kind == EV_NODE_FORGOTTEN) {

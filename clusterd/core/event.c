@@ -202,9 +202,10 @@ static void decode_kvs(struct event *e, struct rd *r)
 
 static int newer(struct err *err, const char *what, unsigned is, unsigned known)
 {
-    return refuse_newer(
-        err, "a journal event has %s number %u, but the highest that this version of clusterd supports is %u",
-        what, is, known);
+    return refuse_newer(err,
+                        "an entry in the cluster's state log has %s number %u, but this version of clusterd "
+                        "supports numbers only up to %u",
+                        what, is, known);
 }
 
 int event_decode(struct event *e, const void *data, size_t len, struct err *err)
@@ -248,7 +249,8 @@ int event_decode(struct event *e, const void *data, size_t len, struct err *err)
     }
     if (!rd_done(&r) || e->kind == EV_NONE || e->obs >= OBS_COUNT) {
         event_fini(e);
-        return err_set(err, RC_CORRUPT, "a journal event is corrupt (%zu bytes)", len);
+        return err_set(err, RC_CORRUPT,
+                       "an event in the cluster's replicated log (journal) is corrupt (%zu bytes)", len);
     }
     return 0;
 }

@@ -51,7 +51,7 @@ static void explain_op(const struct explanation *e, const struct decide *d, cons
 static void explain_notes(const struct explanation *e, const struct vm *vm)
 {
     if (vm->next != NULL) {
-        explain_line(e, "pending changes (apply at the next cold start): %s", vm->next->left);
+        explain_line(e, "pending changes, which take effect at the next cold start: %s", vm->next->left);
     }
     if (vm->restart[0] != '\0') {
         explain_line(e, "restart needed: %s%s", vm->restart,
@@ -191,7 +191,7 @@ static enum node_verdict judge_node(const struct decide *d, const struct vm *vm,
         return judge_other(d, vm, n, r);
     }
     if (c->obs == OBS_UNKNOWN || n->state != NODE_ONLINE || node_may_come(d->s, n)) {
-        add_reason(r, "the VM may be on this node");
+        add_reason(r, "the VM may be on this node, but the cluster cannot confirm that now");
         return VERDICT_UNCONFIRMED;
     }
     add_reason(r, "the VM is on this node");
@@ -235,8 +235,8 @@ static void explain_away(const struct explanation *e, const struct vm *vm)
     text_format(reason, sizeof reason, "the VM may be on external host '%s': %s", vm->abroad_uri,
                 vm->abroad_text);
     text_format(hint, sizeof hint,
-                "if the external host stays unreachable, check it manually. If the VM is not running on it: "
-                "clusterctl vm reclaim %s; to leave the VM on that host: clusterctl vm remove %s",
+                "if the external host stays unreachable, log in to it and look for the VM. If it is not "
+                "running there: clusterctl vm reclaim %s. To leave it there: clusterctl vm remove %s",
                 vm->name, vm->name);
     explain_blocker(e, "", reason, hint);
 }

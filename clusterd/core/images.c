@@ -289,7 +289,8 @@ bool last_copy_say(const struct state *s, const struct vm *vm, char why[TEXT_SIZ
     text_format(why, TEXT_SIZE,
                 "image '%.200s' was deleted or replaced, and only the running VM still has its data (D11)",
                 lost.path);
-    text_format(hint, TEXT_SIZE, "rescue the disk on node '%s': clusterctl vm backup %s --to %s",
+    text_format(hint, TEXT_SIZE,
+                "to save the data, back up the VM on node '%s': clusterctl vm backup %s --to %s",
                 s->node[vm->images.lost_on].name, vm->name, v != NULL ? v->path : "/var/tmp");
     return true;
 }

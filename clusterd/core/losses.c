@@ -44,10 +44,10 @@ int apply_node_awaited(struct apply *a)
     struct node *n = state_node(a->s, a->e->node);
 
     if (n == NULL || n->state != NODE_UNCLEAN || n->loss != a->e->id || n->patience != PATIENCE_NONE) {
-        return reject(
-            a, RC_REFUSED,
-            "no grace period is started for node %u: the node is no longer lost, or has already had one",
-            a->e->node);
+        return reject(a, RC_REFUSED,
+                      "node %u gets no grace period to rejoin, because it is no longer lost or has already "
+                      "had that period",
+                      a->e->node);
     }
     n->patience = PATIENCE_RUNS;
     return 0;
@@ -66,8 +66,8 @@ static void ask_the_power(struct decide *d, const struct node *n)
         }
     }
     e = decide_emit(d, EV_OP_BEGIN,
-                    "if node '%s' is already powered off, its VMs can be recovered without waiting for the "
-                    "node to rejoin (L1)",
+                    "checking whether node '%s' is already powered off; if it is, its VMs can be recovered "
+                    "without waiting for it to rejoin (L1)",
                     n->name);
     if (e != NULL) {
         e->num = OP_CONFIRM;
@@ -85,7 +85,7 @@ static bool begins(struct decide *d, const struct node *n)
         return false;
     }
     e = decide_emit(d, EV_NODE_AWAITED,
-                    "%u of %u nodes were lost simultaneously, which may be a network failure; node '%s' has "
+                    "%u of %u nodes were lost simultaneously, so the network may have failed; node '%s' has "
                     "%s to rejoin before it is fenced (outage_grace_ms)",
                     lost, of, n->name, duration_text(d->s->opt.outage_grace_ms).text);
     if (e != NULL) {
@@ -102,7 +102,7 @@ bool losses_wait(struct decide *d, const struct node *n)
         return false;
     }
     decide_note(d, "at least half of the nodes were lost simultaneously, which may be a network failure; "
-                   "fencing is delayed by outage_grace_ms so the node can rejoin");
+                   "fencing of this node is delayed by outage_grace_ms so that it can rejoin");
     if (n->patience == PATIENCE_RUNS) {
         ask_the_power(d, n);
     }
@@ -190,8 +190,8 @@ int deadline_steady(struct apply *a, struct node *n)
 {
     if (n == NULL || !n->unsteady || (uint64_t)n->lost_ms[0] != a->e->index) {
         return reject(a, RC_REFUSED,
-                      "the timer that clears the node's unstable status is obsolete: the status is already "
-                      "cleared, or the node was lost again");
+                      "the timer to clear the node's unstable status is ignored, because the status was "
+                      "cleared or renewed after the timer started");
     }
     losses_forget(n);
     return 0;

@@ -22,7 +22,7 @@ static const char *node_is(const struct state *s, const struct node *n)
     const char *key = node_state_key(s, n);
 
     return strcmp(key, "fencing") == 0 ? "being fenced"
-           : node_may_come(s, n)       ? "still expected to join after the cluster start"
+           : node_may_come(s, n)       ? "still expected to join, because the cluster has just started"
                                        : key;
 }
 
@@ -51,14 +51,14 @@ static void stop_half(struct decide *d, const struct vm *vm, const struct claim 
         return;
     }
     if (vm->wait) {
-        decide_note(d, "the incomplete copy of the VM on node '%s' could not be stopped yet: %s",
+        decide_note(d, "the partly migrated copy of the VM on node '%s' could not be stopped yet: %s",
                     decide_node_name(d, c->node), vm->error);
         return;
     }
     e = decide_emit_job(d, vm, JOB_STOP, c->node,
                         vm_is_cut_off(d->s, vm, c->node)
-                            ? "this copy of the VM must not continue: its node was fenced off from the "
-                              "disks, which may have changed since (D7)"
+                            ? "this instance of the VM must not continue: fencing blocked its node's disk "
+                              "access, and the disks may have changed since then (D7)"
                             : why);
     if (e != NULL) {
         e->flags = EVF_FORCE;
@@ -144,7 +144,7 @@ static void settle(struct decide *d, const struct vm *vm)
             const struct node *n = state_node(d->s, c->node);
 
             if (n != NULL && n->state == NODE_OFFLINE) {
-                decide_note(d, "a migration from node '%s' may still deliver the VM to node '%s' (C5)",
+                decide_note(d, "the VM was migrating from node '%s' and may still arrive on node '%s' (C5)",
                             decide_node_name(d, c->from), n->name);
             } else {
                 decide_note(d, "the VM may exist on node '%s', which is %s (S3)",
@@ -153,8 +153,10 @@ static void settle(struct decide *d, const struct vm *vm)
             continue;
         }
         if (c->obs == OBS_INCOMING && c->from != 0 && !decide_ready(d, c->from)) {
-            decide_note(d, "node '%s' is lost, but its migration may still deliver the VM to node '%s' (S6)",
-                        decide_node_name(d, c->from), decide_node_name(d, c->node));
+            decide_note(
+                d,
+                "node '%s' is lost, but a migration that it started may still move the VM to node '%s' (S6)",
+                decide_node_name(d, c->from), decide_node_name(d, c->node));
             continue;
         }
         if (c == runs || (c->obs == OBS_RUNNING && runs != NULL)) {
@@ -165,7 +167,8 @@ static void settle(struct decide *d, const struct vm *vm)
                 d, vm, c,
                 c->halted ? GIVEN_UP
                 : runs != NULL
-                    ? "the VM is running on another node; this is an incomplete copy left by a migration (C5)"
+                    ? "the VM is running on another node; a migration left an incomplete copy of it on this "
+                      "node (C5)"
                     : "an interrupted migration left an incomplete copy of the VM, which must not run (C5)");
             return;
         }
@@ -228,9 +231,10 @@ static bool is_clear(struct decide *d, const struct vm *vm)
         return false;
     }
     if (!decide_ready(d, c->node) && vm_is_cut_off(d->s, vm, c->node)) {
-        decide_note(
-            d, "node '%s' is fenced off from the VM's disks, and is being given time to stop the VM (D7)",
-            decide_node_name(d, c->node));
+        decide_note(d,
+                    "fencing has blocked node '%s' from accessing the VM's disks; waiting for that node to "
+                    "stop the VM (D7)",
+                    decide_node_name(d, c->node));
         return false;
     }
     if (!decide_ready(d, c->node)) {
@@ -363,7 +367,7 @@ static bool is_abroad(struct decide *d, const struct vm *vm)
 {
     if ((vm->abroad == ABROAD_COMES || vm->abroad == ABROAD_STAYS) && !vm->wait) {
         (void)decide_emit_begin(d, vm, OP_ARRIVE, 0, 0, 0,
-                                "it is unknown whether the external host still has the VM (H1)");
+                                "it is unknown whether the host outside the cluster still has the VM (H1)");
     }
     return vm->abroad != ABROAD_NO;
 }
@@ -543,8 +547,8 @@ static void go_without(struct decide *d, const struct vm *vm, const struct op *o
     vm_why_unheard(d, node, why);
     if (o != NULL && o->kind == OP_STOP && runs != NULL && !o->cancel && o->tries == 0) {
         (void)decide_emit_job(d, vm, JOB_STOP, runs->node,
-                              "stopping the VM on the node where it is known to run, without waiting for the "
-                              "node that cannot report");
+                              "stopping the VM on the node where it is known to run, without waiting for "
+                              "another node that cannot report whether it has a copy");
     } else if (o != NULL && o->kind == OP_STOP && decide_ready(d, vm->claim[0].node)) {
         decide_vm_op(d, vm, o);
     } else if (o != NULL) {
@@ -568,8 +572,8 @@ void decide_vm(struct decide *d, const struct vm *vm)
 
         decide_note(d,
                     mute != NULL
-                        ? "the %s job on node '%s' is in progress, but the node cannot report the result: %s"
-                        : "the %s job on node '%s' is in progress",
+                        ? "the %s task on node '%s' is in progress, but the node cannot report the result: %s"
+                        : "the %s action on node '%s' is in progress",
                     job_noun(j->kind), decide_node_name(d, j->node), mute);
         return;
     }

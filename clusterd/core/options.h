@@ -19,14 +19,14 @@
     X(no_quorum_timeout_ms, 30000, 5000, 3600000, 1,                                                         \
       "time within which a node that has lost quorum stops its VMs, in milliseconds")                        \
     X(migrations_per_node, 2, 1, 64, 1,                                                                      \
-      "maximum simultaneous migrations from a node, and to a node; auto: based on the measured bandwidth")   \
+      "maximum simultaneous migrations per node in each direction; auto: based on the measured bandwidth")   \
     X(starts_per_node, 4, 1, 256, 1, "maximum simultaneous VM starts on one node")                           \
     X(restart_grace_ms, 15000, 0, 600000, 1,                                                                 \
-      "how long a node may take to rejoin after its clusterd exits or quorum is restored before it counts "  \
-      "as lost, in milliseconds")                                                                            \
+      "time allowed for a node to rejoin after its clusterd exits or quorum is restored, in milliseconds; "  \
+      "the node then counts as lost")                                                                        \
     X(startup_grace_ms, 600000, 0, 3600000, 1,                                                               \
-      "how long nodes may take to join after the whole cluster starts before they are fenced, in "           \
-      "milliseconds")                                                                                        \
+      "time allowed for nodes to join after the whole cluster starts, in milliseconds; nodes still missing " \
+      "are then fenced")                                                                                     \
     X(monitor_interval_ms, 10000, 1000, 600000, 1,                                                           \
       "interval at which each node checks the status of its VMs, in milliseconds")                           \
     X(vm_overhead_mib, 128, 0, 65536, 1,                                                                     \
@@ -46,10 +46,11 @@
       "delay before fencing when at least half of the nodes are lost simultaneously, in milliseconds; 0: "   \
       "no delay")                                                                                            \
     X(unsteady_losses, 3, 0, 10, 6,                                                                          \
-      "a node lost this many times within unsteady_window_ms gets VMs only as a last resort; 0: disabled")   \
+      "if a node is lost this many times within unsteady_window_ms, VMs are placed on it only as a last "    \
+      "resort; 0: disabled")                                                                                 \
     X(unsteady_window_ms, 3600000, 60000, 86400000, 6,                                                       \
-      "period in which a node's failures count towards unsteady_losses, in milliseconds; an unstable node "  \
-      "must then stay up this long to count as stable")                                                      \
+      "period in which a node's failures are counted for unsteady_losses, in milliseconds; a node marked "   \
+      "as unstable must stay up this long to clear the mark")                                                \
     X(starts_per_volume, 32, 0, 65536, 6,                                                                    \
       "maximum VM starts from one volume within 20 s, to limit boot storms; 0: no limit")                    \
     X(start_after_timeout_ms, 600000, 1000, 86400000, 6,                                                     \
@@ -61,8 +62,8 @@
       "a guest counts as hung after this many milliseconds with no activity and no response from its guest " \
       "agent")                                                                                               \
     X(storage_loss_ms, 30000, 1000, 3600000, 6,                                                              \
-      "with storage_loss=move, how long a node may be without a volume before the affected VMs are moved, "  \
-      "in milliseconds")
+      "with storage_loss=move, the delay between a node losing access to a volume and the move of the "      \
+      "affected VMs, in milliseconds")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */
 #define OPTION_WORDS(X)                                                                                      \
     X(no_quorum, 0, "stop|pause|reset", 1,                                                                   \
@@ -70,14 +71,14 @@
     X(quick_priority, 1, "none|low|medium|high", 1,                                                          \
       "a drain moves VMs of this priority or lower by quick migration (save and restore)")                   \
     X(live_arrival, 0, "direct|paused", 2,                                                                   \
-      "when a live-migrated VM resumes on the target node; direct: immediately, if image locking is "        \
-      "verified; paused: only after the source has stopped")                                                 \
+      "the point at which a live-migrated VM resumes on the target; direct: immediately, if disk image "     \
+      "locks are known to work between the nodes; paused: only after the source has stopped")                \
     X(quick_method, 2, "cold|warm|auto", 6,                                                                  \
-      "quick migration pauses the guest at the start (cold) or after copying most of its memory (warm); "    \
-      "auto: warm if the VM and its volume allow it")                                                        \
+      "when quick migration pauses the guest; cold: before saving its memory; warm: after saving most of "   \
+      "it; auto: warm if the VM and its volume allow it")                                                    \
     X(storage_loss, 0, "wait|move", 6,                                                                       \
-      "action when a node loses a volume that other nodes can still use: its VMs wait, or move to other "    \
-      "nodes, which may require fencing the node")                                                           \
+      "what happens to VMs whose node loses a volume that other nodes can still use; wait: they stay on "    \
+      "the node; move: they move to other nodes, which may require fencing the node")                        \
     X(on_busy, 0, "quick|stay", 6,                                                                           \
       "action when a VM changes its memory too fast for live migration: use quick migration, or leave the "  \
       "VM on its node")                                                                                      \
@@ -90,7 +91,8 @@
 /* X(field, level, help) for hours of the day; the field holds HOURS(), 0 for none. By default none. */
 #define OPTION_HOURS(X)                                                                                      \
     X(quiet_hours, 6,                                                                                        \
-      "hours in which `node resume --failback later` fails VMs back, such as 22:00-04:00, or none")
+      "daily time range for the failback that `node resume --failback later` requests, such as "             \
+      "22:00-04:00, or none")
 #define HOURS(from, to) ((from)*1441 + (to)) /* minutes of the day */
 
 #define VM_NUMBERS(X)                                                                                        \
@@ -105,8 +107,8 @@
     X(migrate_timeout_ms, 1800000, 1000, 86400000, 1,                                                        \
       "timeout for a migration, in milliseconds; when it expires, the VM stays on the source node")          \
     X(migrate_downtime_ms, 2000, 100, 60000, 6,                                                              \
-      "maximum downtime at the end of a live migration, in milliseconds, for a VM that changes its memory "  \
-      "quickly")
+      "longest pause allowed at the end of a live migration if the VM's memory changes quickly, in "         \
+      "milliseconds")
 #define VM_WORDS(X)                                                                                          \
     X(priority, 2, "none|low|medium|high", 1,                                                                \
       "VMs of higher priority are restarted and migrated first; none: never restarted automatically")        \
@@ -116,14 +118,16 @@
     X(on_hang, 0, "report|reset", 6,                                                                         \
       "action when the guest is hung (no activity and no response from its guest agent)")                    \
     X(cpu, 0, "definition|cluster", 6,                                                                       \
-      "CPU model that the VM uses from its next start; definition: the model in its domain XML; cluster: "   \
-      "the newest model that all nodes support")                                                             \
+      "CPU model that the VM uses from its next start: the model in its domain XML (definition), or the "    \
+      "newest model that all nodes support (cluster)")                                                       \
     X(host_cache, 0, "refuse|accept", 3,                                                                     \
-      "whether the VM's disks may use the host's page cache for writes; accept rules out live migration")    \
+      "whether the VM's disks may use the host's page cache for writes; with 'accept', the VM cannot be "    \
+      "live-migrated")                                                                                       \
     X(storage_loss, 0, "default|wait|move", 6,                                                               \
       "action when the VM's node loses access to its volume; default: use the cluster option")               \
     X(on_busy, 0, "default|quick|stay", 6,                                                                   \
-      "action when the VM changes its memory too fast for live migration; default: use the cluster option")  \
+      "action when the VM changes its memory too fast for live migration; the value 'default' uses the "     \
+      "cluster option")                                                                                      \
     X(post_copy, 0, "no|yes", 6,                                                                             \
       "allow the VM to resume on the target node before all its memory is copied; if either node fails "     \
       "during that phase, the VM crashes")

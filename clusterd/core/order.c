@@ -178,7 +178,8 @@ void order_say_without(const struct state *s, const struct vm *vm, char why[TEXT
         const struct vm *first = state_vm(s, name);
 
         if (first != NULL && !is_up(s, first)) {
-            text_format(text, sizeof text, "%.200s; starting without VM '%s' (start_after), which is %s", why,
+            text_format(text, sizeof text,
+                        "%.200s; the VM starts without waiting for VM '%s' (start_after), which is %s", why,
                         name, vm_state_text(s, first));
             text_copy(why, TEXT_SIZE, text);
             return;
@@ -409,7 +410,7 @@ bool order_say(struct decide *d, const struct vm *vm)
     const struct volume *v = full_volume(d->s, vm);
 
     if (first != NULL) {
-        decide_note(d, "the VM waits until VM '%s' is running%s (start_after), but no longer than %s",
+        decide_note(d, "the VM waits until VM '%s' is running%s (start_after); it waits at most %s",
                     first->name, first->has_agent ? " and its guest agent responds" : "",
                     duration_text(d->s->opt.start_after_timeout_ms).text);
     } else if (v != NULL) {

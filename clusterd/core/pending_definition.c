@@ -57,11 +57,12 @@ void given_compare(struct apply *a, struct vm *vm, struct vm_next *running)
         return;
     }
     given->based_on = vm->xml_hash;
-    text_format(
-        given->left, sizeof given->left,
-        WORDING(a->s, "the definition that the VM was added with, which differs from the running VM%s%.300s",
-                "it was added otherwise than it runs%s%.300s"),
-        a->e->why[0] != '\0' ? ": " : "", a->e->why);
+    text_format(given->left, sizeof given->left,
+                WORDING(a->s,
+                        "the definition supplied when the VM was added (the VM currently runs with a "
+                        "different one)%s%.300s",
+                        "it was added otherwise than it runs%s%.300s"),
+                a->e->why[0] != '\0' ? ": " : "", a->e->why);
     if (has_disks_of(given, vm->disk, vm->disks)) {
         vm->next = given;
     } else {

@@ -227,7 +227,8 @@ int apply_node_processor(struct apply *a)
 
     if (n == NULL || e->node != e->origin) {
         return reject(a, RC_REFUSED,
-                      "the CPU report for node %u is ignored, because that node did not send it", e->node);
+                      "a report about the CPU of node %u is ignored, because it did not come from that node",
+                      e->node);
     }
     p = processor_keep(a->s, e->text != NULL ? e->text : "", models != NULL ? models : "");
     if (p == NULL) {

@@ -27,7 +27,8 @@ void timing_quorum(struct time_order *o, int64_t ms, int64_t ring)
     *o = (struct time_order){
         .ms = ms,
         .holds = ms >= least,
-        .why = "otherwise healthy nodes stop their VMs while corosync is still removing a failed node"};
+        .why =
+            "if it is shorter, healthy nodes stop their VMs while corosync is still removing a failed node"};
     (void)snprintf(o->name, sizeof o->name, "no_quorum_timeout_ms");
     (void)snprintf(o->bound, sizeof o->bound, "at least %s", timing_span(least).text);
     (void)snprintf(o->remedy, sizeof o->remedy, "clusterctl option set no_quorum_timeout_ms=%" PRId64, least);

@@ -126,8 +126,10 @@ static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
 
     if (node == 0 || (volume_verified(v) & NODE_BIT(node)) != 0 ||
         ((v->id.different | v->online) & NODE_BIT(node)) == 0) {
-        (void)reject(a, RC_REFUSED, "%s storage that differs from volume '%s', so there is nothing to accept",
-                     a->e->to != 0 ? "the given node does not see" : "no node sees", v->name);
+        (void)reject(
+            a, RC_REFUSED,
+            "%s different storage at the location of volume '%s', so there is no new storage to accept",
+            a->e->to != 0 ? "the given node does not see" : "no node sees", v->name);
         advise(a, "check the state of the volume: clusterctl volume show %s", v->name);
         return RC_REFUSED;
     }

@@ -156,10 +156,10 @@ static void settle(struct apply *a, struct volume *v)
 static int on_announce(struct apply *a, struct volume *v)
 {
     if (a->e->node != nonce_writer(v)) {
-        return reject(a, RC_REFUSED,
-                      "another node is responsible for writing the test value that verifies shared access to "
-                      "volume '%s'",
-                      v->name);
+        return reject(
+            a, RC_REFUSED,
+            "the check that all nodes see the same storage for volume '%s' must be started by another node",
+            v->name);
     }
     close_round(v);
     v->id.writer = a->e->node;

@@ -229,7 +229,7 @@ void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_v
             continue;
         }
         name_disk(k, name);
-        say(said, "%s now uses the path '%s', which is valid on every node, instead of '%s'",
+        say(said, "%s now uses the path '%s' instead of '%s', because the new path is valid on every node",
             k == &d->nvram ? "the UEFI variables file"
             : k->below > 0 ? "a backing file"
                            : name,

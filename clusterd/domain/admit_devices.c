@@ -26,9 +26,10 @@ static int check_tpm(const struct domain_device *tpm, struct err *err)
     }
     if (tpm->source[0] == '\0' && strcmp(tpm->kept, "yes") != 0) {
         (void)admit_refuse(err, RC_REFUSED, tpm->node,
-                           "the VM's TPM state, including all keys, would be deleted when the VM stops");
-        err_hint(err, "put the VM's first disk on a volume, so that the cluster can keep the TPM state next "
-                      "to it; if it is already on a volume, upgrade clusterd on all nodes");
+                           "the VM's TPM state is not stored on a volume, so the state and all its keys "
+                           "would be deleted when the VM stops");
+        err_hint(err, "put the VM's first disk on a cluster volume, so that the TPM state can be stored "
+                      "there too. If the disk is already on a cluster volume, upgrade clusterd on all nodes");
         return RC_REFUSED;
     }
     return 0;
@@ -56,8 +57,8 @@ static const struct {
     const char *msg, *hint;
 } unfit[] = {
     {"hostdev", "type", "scsi",
-     "SCSI passthrough is not supported: the same address can be a different disk on each host, and the VM "
-     "would write to it",
+     "SCSI passthrough is not supported: the same SCSI address can be a different disk on another host, so "
+     "the VM could write to the wrong disk",
      "stop the VM, then copy the disk to a file on a volume: qemu-img convert -O raw /dev/… PATH"},
     {"memory", "model", "nvdimm",
      "NVDIMM devices are not supported: guest writes are cached in host memory and would be lost if the host "

@@ -117,7 +117,8 @@ static int add_served(struct domain_vm *vm, const struct admission *in, const st
     xml_printable(shown);
     (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: network disk '%s' %s", xmlGetLineNo(k->node),
                   shown,
-                  local ? "uses a host-local server address, so each node would connect to a different server"
+                  local ? "names its server by a local address (such as localhost) or a socket, so each node "
+                          "would connect to a different server"
                         : "does not belong to any cluster volume");
     if (local) {
         err_hint(err, "use a server name or address that all hosts can reach, both in the domain XML and in "
@@ -171,9 +172,9 @@ static int check_cache(const struct domain_disk *k, bool accepted, const char *p
     err_hint(err, "%s",
              unsafe ? "use cache='none'; mode 'unsafe' ignores the guest's flushes, so a host crash would "
                       "corrupt the guest's file systems"
-                    : "use cache='none' or 'directsync', or keep this mode with --host-cache (setting "
-                      "host_cache=accept). The VM then cannot be live-migrated, and a host crash loses "
-                      "writes that the guest has not flushed");
+                    : "use cache='none' or 'directsync'. To keep this mode, add --host-cache (setting "
+                      "host_cache=accept); such a VM cannot be live-migrated, and a host crash loses writes "
+                      "that the guest has not flushed");
     return RC_REFUSED;
 }
 

@@ -16,7 +16,7 @@ static void say(struct buf *said, const char *what, const char *from, const char
 {
     char line[3 * PATH_SIZE];
 
-    (void)snprintf(line, sizeof line, "%.40s '%.250s' on the external host becomes '%.250s' in this cluster",
+    (void)snprintf(line, sizeof line, "%.40s '%.250s' on the source host becomes '%.250s' in this cluster",
                    what, from, to);
     xml_printable(line);
     buf_raw(said, line, strlen(line));

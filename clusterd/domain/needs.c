@@ -127,7 +127,7 @@ static void take_os(struct taker *t)
 
 /* ---- devices ---- */
 
-#define FIXED_FOLDER "it uses a shared directory of its host"
+#define FIXED_FOLDER "it shares a directory with its host"
 #define FIXED_DEVICE "it uses a passthrough device of its host"
 
 /* A device that names something of its host. type: its own or its source's; "" any. */
@@ -344,10 +344,10 @@ static const char *remedy(const struct domain_need *need)
         return "put it on a volume, or put an identical file on each host";
     }
     if (need->kind == NEED_FOLDER) {
-        return "put it on a volume, or create it on each host";
+        return "put the directory on a volume, or create it on each host";
     }
     return need->kind == NEED_ADDRESS ? "use 0.0.0.0 or 127.0.0.1 instead"
-                                      : "provide it on every host that should run the VM";
+                                      : "provide this resource on every host that should run the VM";
 }
 
 void domain_tell_needs(const struct domain_needs *n, const struct admission *in, struct buf *said)
@@ -377,8 +377,8 @@ void domain_tell_needs(const struct domain_needs *n, const struct admission *in,
         char line[200];
 
         (void)snprintf(line, sizeof line,
-                       "the VM cannot be live-migrated or saved because %s; a node drain skips the VM, "
-                       "unless --blocked shutdown is given to restart it elsewhere\n",
+                       "the VM cannot be live-migrated or saved because %s; 'node drain' skips it by "
+                       "default, but restarts it elsewhere with --blocked shutdown\n",
                        n->fixed);
         buf_raw(said, line, strlen(line));
     }

@@ -49,7 +49,7 @@ bool domain_needs_restart(const struct domain *d, const struct domain *now, stru
         }
     }
     if (now->unlocked) {
-        say(why, "the VM's QEMU process was started without image locks");
+        say(why, "the VM's QEMU process was started with locking of its disk images turned off");
     }
     return why->len > before;
 }

@@ -194,7 +194,8 @@ void jelect_view(struct journal *j, const struct journal_event *event)
         votes += m->node == j->config.node || journal_in_view(j, m->node) ? m->votes : 0;
     }
     if (j->role == JOURNAL_LEADER && votes < jvoters_majority(&j->members)) {
-        jrepl_resign(j, false, "a majority of the voters is no longer reachable");
+        jrepl_resign(j, false,
+                     "the members that this node can still reach do not have a majority of the votes");
     } else if (j->role == JOURNAL_LEADER) {
         jrepl_heartbeat(j, 0);
     } else if (j->role == JOURNAL_FOLLOWER && !journal_in_view(j, j->coordinator)) {
@@ -414,14 +415,14 @@ void jelect_on_recall(struct journal *j, const struct jmsg *m)
         return; /* it comes again as long as we speak */
     }
     if (j->role == JOURNAL_LEADER) {
-        jrepl_resign(j, true, "this node's journal on disk is no longer valid");
+        jrepl_resign(j, true, "this node's stored log of cluster changes (journal) is no longer valid");
     }
     j->role = JOURNAL_WAITING;
     journal_say(j, JOURNAL_SET_ASIDE, "%s",
-                shortened
-                    ? "the journal was truncated: this node had acknowledged entries that are now missing"
-                    : "this node's journal is no longer valid: either the node was removed from the cluster, "
-                      "or the journal is an outdated copy");
+                shortened ? "the cluster database (journal) was truncated: entries that this node had "
+                            "acknowledged are missing"
+                          : "this node's cluster database (journal) is no longer valid: either the node was "
+                            "removed from the cluster, or the database is an outdated copy");
 }
 
 void jelect_timers(struct journal *j)
@@ -433,7 +434,7 @@ void jelect_timers(struct journal *j)
         if (j->stand_due) {
             j->hold_ms = j->now_ms + 2 * (uint64_t)j->config.election_ms; /* a disk so slow must not lead */
         }
-        jelect_search(j, "this node did not win the election");
+        jelect_search(j, "this node was not elected coordinator");
     }
     if (journal_is_empty(j) && j->config.n_configured == 1) {
         jsnap_consider_creation(j); /* it hears nobody's HELLO */

@@ -77,7 +77,7 @@ bool jforce_hear(struct journal *j, const struct jmsg *m)
         bool believed = believe_line(j, m->line);
 
         if (jforce_superseded(j) && j->role == JOURNAL_LEADER) {
-            jrepl_resign(j, true, "quorum was forced without this node");
+            jrepl_resign(j, true, "quorum was forced on a group of nodes that did not include this node");
         } else if (jforce_superseded(j) && (j->role == JOURNAL_CANDIDATE || j->role == JOURNAL_FOLLOWER)) {
             jelect_search(j, "quorum was forced on another node");
         }
@@ -115,8 +115,8 @@ bool jforce_lost(struct journal *j, const struct jmsg *m, uint64_t index, uint64
     }
     j->role = JOURNAL_WAITING;
     journal_say(j, JOURNAL_SET_ASIDE,
-                "quorum was forced while this node was absent; this node's journal entries %llu to %llu "
-                "(term %llu) are discarded because node %u does not have them",
+                "quorum was forced while this node was absent; cluster state changes %llu to %llu (election "
+                "term %llu) are discarded on this node because node %u does not have them",
                 (unsigned long long)index, (unsigned long long)jlog_last(&j->log),
                 (unsigned long long)jlog_last_term(&j->log), (unsigned)m->from);
     return true;

@@ -57,7 +57,9 @@ void journal_stop(struct journal *j, const char *fmt, ...)
     va_list ap;
 
     if (j->role == JOURNAL_LEADER) {
-        jrepl_resign(j, true, "this node is stopping after a fatal journal error");
+        jrepl_resign(
+            j, true,
+            "this node is stopping after a fatal error in its copy of the cluster database (journal)");
     }
     j->role = JOURNAL_STOPPED;
     va_start(ap, fmt);
@@ -614,7 +616,7 @@ static int on_event(struct journal *j, const struct journal_event *event)
             return RC_REFUSED;
         }
         j->ends = j->ends != 0 ? ENDS_NOW : 0;
-        jrepl_resign(j, true, "handing the coordinator role over to another node");
+        jrepl_resign(j, true, "handing the coordinator (cluster leader) role over to another node");
         return RC_OK;
     case JOURNAL_EV_CREATE:
         return jsnap_create(j);

@@ -31,15 +31,15 @@ static const char *check_log(const struct journal_load *s)
 
         if (e->index != ++index || e->term < term || e->term == 0 || e->len > JOURNAL_PAYLOAD_MAX ||
             e->format != JOURNAL_FORMAT) {
-            return "the journal on disk has a gap or an invalid entry";
+            return "an entry in this node's cluster database (journal) is missing or invalid";
         }
         term = e->term;
         chain = jlog_chain(chain, e);
         if (!hash_eq(chain, e->chain)) {
-            return "the checksum chain of the journal on disk is broken";
+            return "the cluster state on disk is corrupt: an entry's checksum does not match";
         }
         if (e->kind == JOURNAL_CONFIG && !journal_members_decode(&members, e->payload, e->len)) {
-            return "a member list in the journal on disk is corrupt";
+            return "a list of cluster members in the stored log of cluster changes (journal) is corrupt";
         }
         if (index == s->snapshot.index) {
             at_snapshot = chain;
@@ -47,9 +47,12 @@ static const char *check_log(const struct journal_load *s)
     }
     if (s->snapshot.index < s->prev.index || s->snapshot.index > last ||
         !hash_eq(at_snapshot, s->snapshot.chain)) {
-        return "the journal entries on disk do not match the snapshot";
+        return "the stored log of cluster changes (journal) does not match the stored snapshot of the "
+               "cluster state";
     }
-    return s->promise.term < term || s->commit > last ? "the journal on disk was truncated" : NULL;
+    return s->promise.term < term || s->commit > last
+               ? "this node's log of cluster state changes (journal) was truncated on disk"
+               : NULL;
 }
 
 /* It has promised nothing yet, and has no mark. */
@@ -67,13 +70,15 @@ static const char *check_mark(const struct journal_load *s, const struct journal
         return NULL;
     }
     if (m->incarnation != s->incarnation) {
-        return "the file clusterd.mark is missing or belongs to another journal";
+        return "the file clusterd.mark is missing, or was written for another copy of the cluster state";
     }
     if (!journal_uuid_none(m->cluster) && !journal_uuid_eq(m->cluster, s->cluster)) {
-        return "the journal on disk and the file clusterd.mark belong to different clusters";
+        return "this node's cluster database (journal) and the file clusterd.mark belong to different "
+               "clusters";
     }
     if (s->promise.term < m->term || (s->promise.term == m->term && last < m->index)) {
-        return "the journal on disk was truncated: entries that this node had acknowledged are missing";
+        return "the journal (log of cluster changes) on disk was truncated: entries that this node had "
+               "acknowledged are missing";
     }
     return NULL;
 }
@@ -83,16 +88,16 @@ static const char *check_stored(const struct journal *j, const struct journal_lo
     const char *bad;
 
     if (s->incarnation == 0) {
-        return s->mark.incarnation == 0
-                   ? NULL
-                   : "the journal database is missing, but the file clusterd.mark shows that it existed";
+        return s->mark.incarnation == 0 ? NULL
+                                        : "the cluster state database is missing, but the file clusterd.mark "
+                                          "shows that this node had one";
     }
     if (!journal_uuid_none(s->cluster) && (jvoters_votes(&s->snapshot.members) == 0)) {
-        return "the journal on disk lists no cluster members";
+        return "this node's copy of the cluster database (journal) lists no cluster members";
     }
     if (journal_uuid_none(s->cluster) && (s->prev.index > 0 || s->n_entries > 0 || s->snapshot.index > 0 ||
                                           s->promise.term > 0 || s->commit > 0)) {
-        return "the journal on disk has entries but no cluster ID";
+        return "this node's cluster database (journal) has entries but no cluster ID";
     }
     bad = journal_uuid_none(s->cluster) ? NULL : check_log(s);
     if (bad == NULL) {
@@ -104,7 +109,7 @@ static const char *check_stored(const struct journal *j, const struct journal_lo
     }
     if (bad == NULL && j->incarnation == s->incarnation && journal_uuid_eq(j->cluster, s->cluster) &&
         j->commit > s->prev.index + s->n_entries) {
-        bad = "the journal on disk was truncated: committed entries are missing";
+        bad = "the cluster state on disk was truncated: committed changes are missing";
     }
     return bad;
 }

@@ -241,8 +241,8 @@ static void feed_start(struct journal *j, struct jprogress *p, const struct jmsg
         if (peer != NULL && !peer->alarmed) {
             peer->alarmed = true;
             journal_say(j, JOURNAL_ALARM,
-                        "node %u has committed journal entries that conflict with this node's journal; no "
-                        "more entries are sent to that node (A7)",
+                        "the cluster database (journal) of node %u has committed entries that conflict with "
+                        "this node's; no more entries are sent to that node (A7)",
                         (unsigned)m->from);
         }
         return;
@@ -558,8 +558,8 @@ static int connect(struct journal *j, const struct jmsg *m)
     }
     if (prev <= j->commit) {
         journal_stop(j,
-                     "the coordinator (node %u) has a journal entry %llu that conflicts with the one "
-                     "committed on this node (A7)",
+                     "the coordinator (node %u) and this node disagree on cluster state change %llu, which "
+                     "this node has already committed (A7)",
                      (unsigned)m->from, (unsigned long long)prev);
         return -2;
     }
@@ -583,8 +583,8 @@ static bool take_entries(struct journal *j, const struct jmsg *m, unsigned skip)
             }
             if (e->index <= j->commit) {
                 journal_stop(j,
-                             "the coordinator (node %u) has a journal entry %llu that conflicts with the one "
-                             "committed on this node (A7)",
+                             "the coordinator (node %u) and this node disagree on cluster state change %llu, "
+                             "which this node has already committed (A7)",
                              (unsigned)m->from, (unsigned long long)e->index);
                 return false;
             }

@@ -349,8 +349,8 @@ static bool have_it(struct journal *j, const struct jmsg *m)
         }
         if (s->index <= j->commit || s->index <= j->matched) {
             journal_stop(j,
-                         "the snapshot from node %u at journal entry %llu conflicts with entries committed "
-                         "on this node (A7)",
+                         "the copy of the cluster state from node %u (up to change %llu) conflicts with "
+                         "changes committed on this node (A7)",
                          (unsigned)m->from, (unsigned long long)s->index);
             return true;
         }

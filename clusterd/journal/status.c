@@ -189,7 +189,7 @@ static void status_why(const struct journal *j, struct journal_status *s)
     if (j->role == JOURNAL_STOPPED) {
         why = j->stopped;
     } else if (j->role == JOURNAL_WAITING) {
-        why = "this node is waiting for access to its journal on disk";
+        why = "this node is waiting for disk access to its copy of the cluster database (journal)";
     } else if (j->newer != 0) {
         (void)snprintf(s->why, sizeof s->why,
                        "this node cannot read messages from node %u, which runs a newer clusterd; upgrade "
@@ -197,15 +197,15 @@ static void status_why(const struct journal *j, struct journal_status *s)
                        (unsigned)j->newer);
         return;
     } else if (j->role == JOURNAL_EMPTY && j->lost) {
-        why = "this node's journal was unusable and was moved aside; waiting for the other nodes to readmit "
-              "this node";
+        why = "this node's cluster database (journal) was unusable and was moved aside; waiting for the "
+              "other nodes to readmit this node";
     } else if (j->role == JOURNAL_EMPTY && j->config.odd_quorum != NULL) {
         (void)snprintf(s->why, sizeof s->why, "this node is not in a cluster yet and cannot create one: %s",
                        j->config.odd_quorum);
         return;
     } else if (j->role == JOURNAL_EMPTY && other_configuration(j)) {
-        why =
-            "this node is not in a cluster yet, and the nodelist in corosync.conf differs between the nodes";
+        why = "this node is not in a cluster yet and cannot create one, because the nodelist in "
+              "corosync.conf differs between the nodes";
     } else if (j->role == JOURNAL_EMPTY) {
         missing_configured(s, s->why, sizeof s->why);
         return;
@@ -216,8 +216,8 @@ static void status_why(const struct journal *j, struct journal_status *s)
         return;
     } else if (j->role == JOURNAL_SEARCH && waits_with(j, j->config.election_ms) != 0) {
         (void)snprintf(s->why, sizeof s->why,
-                       "node %u has a newer journal than this node, but cannot vote until other nodes "
-                       "return; to see which, run on that node: clusterctl quorum",
+                       "node %u has a newer cluster database (journal) than this node, but cannot vote until "
+                       "missing nodes return; to list them, run on that node: clusterctl quorum",
                        (unsigned)waits_with(j, j->config.election_ms));
         return;
     } else if (!j->quorate && jwitness_decides(j)) { /* its disk is reached from both sides */
@@ -227,7 +227,8 @@ static void status_why(const struct journal *j, struct journal_status *s)
     } else if (!s->voter && j->role == JOURNAL_SEARCH) {
         why = "this node has no vote, and no coordinator is reachable";
     } else if (j->role == JOURNAL_LEADER || j->role == JOURNAL_FOLLOWER) {
-        why = "a coordinator was just elected and is waiting for a majority to confirm it";
+        why =
+            "a coordinator (leader node) was just elected, but a majority has not confirmed the election yet";
     }
     (void)snprintf(s->why, sizeof s->why, "%s", why);
 }

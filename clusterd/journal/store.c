@@ -133,12 +133,16 @@ static void store_failed(struct journal *j, bool fsync)
         return;
     }
     if (j->role == JOURNAL_LEADER) {
-        jrepl_resign(j, true, fsync ? "an fsync of the journal failed" : "a write to the journal failed");
+        jrepl_resign(j, true,
+                     fsync ? "an fsync of the journal (this node's copy of the cluster state) failed"
+                           : "a write to the journal failed");
     }
     j->role = JOURNAL_WAITING;
     s->failures++;
     if (fsync) {
-        journal_say(j, JOURNAL_SET_ASIDE, "an fsync failed, so the journal on disk can no longer be trusted");
+        journal_say(j, JOURNAL_SET_ASIDE,
+                    "an fsync failed, so this node's copy of the cluster database (journal) can no longer be "
+                    "trusted");
         return;
     }
     a = journal_act(j, JOURNAL_RELOAD);

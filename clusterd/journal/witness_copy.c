@@ -44,7 +44,8 @@ static void new_copy(struct journal *j)
     w->copy.last_term = s->term;
     w->copy.last_chain = s->chain;
     if (w->copy.end > w->label.half) {
-        (void)snprintf(w->why, sizeof w->why, "the witness disk is too small for the journal: %s required",
+        (void)snprintf(w->why, sizeof w->why,
+                       "the witness disk is too small for a copy of the cluster state: %s required",
                        size_text(3 * w->copy.end * 2 * w->label.slots + WIT_AREAS).text);
         memset(&w->copy, 0, sizeof w->copy);
         w->follow_ms = j->now_ms + 60 * FOLLOW_MS;

@@ -187,7 +187,7 @@ void wit_judge_vote(struct journal *j)
     if (wit_better(j) == 0) {
         jelect_granted(j, p);
     } else {
-        jelect_search(j, "the witness has a newer journal than this node");
+        jelect_search(j, "the witness has recorded newer cluster changes than this node has");
     }
 }
 

@@ -197,7 +197,7 @@ static void taken(struct journal *j, struct wit_peer *p)
     if (!wit_take(j, &p->head.copy)) {
         p->bad = true; /* until its node writes there again */
         (void)snprintf(j->wit.why, sizeof j->wit.why,
-                       "the copy of node %u's journal on the witness disk is unusable",
+                       "the copy of the cluster state that node %u wrote to the witness disk is unusable",
                        (unsigned)j->wit.scan.node);
     }
 }

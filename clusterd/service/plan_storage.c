@@ -32,7 +32,7 @@ static const char *stays(const struct vm *vm, const struct volume *from, const c
         return NULL;
     }
     if (!volume_is_group(from)) {
-        return "use the management tools of its storage system";
+        return "use your storage system's management tools";
     }
     (void)snprintf(out, PATH_SIZE + 16, "lvremove %s", path + sizeof "/dev/" - 1);
     return strncmp(path + strlen(from->path), ours, strlen(ours)) == 0 ? NULL : out;

@@ -14,8 +14,8 @@ struct json_object *request_parse(const void *data, size_t len, struct err *err)
     struct json_object *o = NULL;
 
     if (len == 0 || len > IPC_MESSAGE_MAX) {
-        (void)err_set(err, RC_BAD_INPUT, "the request has %zu bytes, but must have 1 to %d", len,
-                      IPC_MESSAGE_MAX);
+        (void)err_set(err, RC_BAD_INPUT, "the request is %zu bytes long, but must be between 1 and %d bytes",
+                      len, IPC_MESSAGE_MAX);
         return NULL;
     }
     tok = json_tokener_new_ex(DEPTH_MAX);

@@ -78,7 +78,8 @@ static void add_own(struct families *f, bool coordinator)
 {
     struct journal_status *j = calloc(1, sizeof *j);
 
-    family(f, "clusterd_build_info", "gauge", "Version of clusterd on this node, as a label; always 1.");
+    family(f, "clusterd_build_info", "gauge",
+           "A label gives the version of clusterd on this node. The metric's value is always 1.");
     sample(f, 1, "version", PACKAGE_VERSION, NULL);
     gauge(f, "clusterd_quorate", "Whether this node has quorum.", f->v->quorate);
     gauge(f, "clusterd_coordinator",
@@ -94,7 +95,9 @@ static void add_own(struct families *f, bool coordinator)
               j->present_votes > j->quorum ? j->present_votes - j->quorum : 0);
     }
     gauge(f, "clusterd_journal_applied_index",
-          "Index of the last cluster journal entry that this node has applied.", f->v->s->index);
+          "Index of the last entry that this node has applied from the journal (the log of cluster state "
+          "changes).",
+          f->v->s->index);
     free(j);
 }
 
@@ -145,7 +148,8 @@ static void add_counters(struct families *f)
            "Number of node losses while this node was the coordinator.");
     sample(f, t.losses, NULL);
     family(f, "clusterd_fences_total", "counter",
-           "Number of fencing attempts that finished while this node was the coordinator.");
+           "Number of fencing attempts that finished while this node was the coordinator (the cluster's "
+           "elected leader).");
     sample(f, t.fences[1], "result", "done", NULL);
     sample(f, t.fences[0], "result", "failed", NULL);
     family(f, "clusterd_vm_recovery_duration_seconds", "histogram",
@@ -227,8 +231,8 @@ static void add_nodes(struct families *f)
     static const char *const modes[] = {"active", "draining", "drained", NULL};
 
     each_node_word(f, "clusterd_node_state", "state",
-                   "1 for the node's current state, otherwise 0. A lost node has the state unclean or "
-                   "fencing, and its VMs are not restarted until it is confirmed to be off.",
+                   "1 if the node is in the state that the label names, otherwise 0. A lost node has the "
+                   "state unclean or fencing, and its VMs are not restarted until it is confirmed to be off.",
                    states, node_state_key);
     each_node_word(f, "clusterd_node_mode", "mode",
                    "1 for the node's current mode, otherwise 0. Only an active node accepts VMs.", modes,
@@ -361,7 +365,8 @@ static void add_volumes(struct families *f)
 static void add_fences(struct families *f)
 {
     family(f, "clusterd_fence_device_up", "gauge",
-           "Whether the fence device is verified and its last action succeeded; 0 if it was never tested.");
+           "1 if the fence device has reported each of its nodes as ON while that node ran, and its last "
+           "action succeeded; 0 otherwise or if untested.");
     for (unsigned i = 0; i < f->v->s->fences; i++) {
         const struct fence_device *d = f->v->s->fence[i];
 

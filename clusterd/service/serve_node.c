@@ -100,15 +100,16 @@ static int check_daemons(struct call *c)
         if (n == NULL && id != c->event.node &&
             (c->view.world.ring & ~c->view.world.members & NODE_BIT(id)) != 0) {
             (void)err_set(c->err, RC_REFUSED,
-                          "node %u was removed from the cluster but still runs corosync, and its "
-                          "corosync.conf cannot be updated with the new node",
+                          "node %u was removed from the cluster but still runs corosync; the cluster cannot "
+                          "add the new node to that host's corosync.conf",
                           id);
             err_hint(c->err, "run on that host: systemctl disable --now corosync");
             return RC_REFUSED;
         }
         if (n == NULL && (c->view.world.members & NODE_BIT(id)) != 0) {
-            (void)err_set(c->err, RC_REFUSED,
-                          "node %u is listed in the initial corosync.conf but has never joined", id);
+            (void)err_set(
+                c->err, RC_REFUSED,
+                "node %u has been in corosync.conf since the cluster was created, but has never joined", id);
             err_hint(c->err, "start that node first, or remove it: clusterctl node remove %u", id);
             return RC_REFUSED;
         }

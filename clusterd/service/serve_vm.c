@@ -181,7 +181,8 @@ static void check_edited(struct call *c, const struct domain_vm *d, const struct
 
     if (d->name[0] != '\0' && strcmp(d->name, of->name) != 0) {
         (void)errs_keep(c->all, err_set(errs_next(c->all), RC_REFUSED,
-                                        "VM '%s' cannot be renamed, but the new domain XML has the name '%s'",
+                                        "renaming a VM is not supported: the VM is named '%s', but the new "
+                                        "domain XML has the name '%s'",
                                         of->name, d->name));
     }
     if (domain_load(of->xml, strlen(of->xml), "the VM's domain XML", &old, NULL) == 0) {
@@ -332,10 +333,10 @@ static int check_spare(struct call *c)
         core_spare(s, &c->view.world, vm, c->event.to, &after) != 0 || after.nodes >= wanted) {
         return 0;
     }
-    (void)err_set(
-        c->err, RC_REFUSED,
-        "VM '%s' would use failover capacity that is reserved for the loss of %u node%s (spare_nodes)",
-        vm->name, wanted, wanted == 1 ? "" : "s");
+    (void)err_set(c->err, RC_REFUSED,
+                  "starting VM '%s' would leave too little capacity to restart all VMs after the loss of %u "
+                  "node%s (cluster option spare_nodes)",
+                  vm->name, wanted, wanted == 1 ? "" : "s");
     err_hint(c->err, "free some capacity first, or start the VM anyway: clusterctl vm start --use-spare %s",
              vm->name);
     return RC_REFUSED;

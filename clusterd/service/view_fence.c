@@ -29,10 +29,11 @@ static void unverified_problem(const struct view *v, const struct fence_device *
                        "clusterctl fence remove %s",
                        f->name);
     } else if (refuted) {
-        (void)snprintf(hint, sizeof hint,
-                       "check the device's plug or address (clusterctl fence list), then correct it: "
-                       "clusterctl fence add %s --replace --agent %s --nodes NODE KEY=VALUE",
-                       f->name, f->agent);
+        (void)snprintf(
+            hint, sizeof hint,
+            "check that the device has the right outlet (plug) or address (clusterctl fence list), then "
+            "correct it: clusterctl fence add %s --replace --agent %s --nodes NODE KEY=VALUE",
+            f->name, f->agent);
     } else {
         (void)snprintf(hint, sizeof hint, "%sclusterctl fence test %s",
                        (nodes & fence_nodes_up(v->s)) == 0 ? "when the node is up: "

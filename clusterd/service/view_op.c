@@ -117,8 +117,8 @@ struct json_object *view_guess(const struct state *s, node_set drained)
                 (void)snprintf(as, sizeof as, "the speed measured on node '%s'", other->name);
             }
             (void)snprintf(text, sizeof text,
-                           "no migration from node '%s' has been measured yet, so the estimate assumes %s "
-                           "and that each VM uses all of its memory",
+                           "no migration from node '%s' has been measured yet, so the estimate assumes %s; "
+                           "it also assumes that each VM uses all of its memory",
                            s->node[id].name, as);
             return json_object_new_string(text);
         }

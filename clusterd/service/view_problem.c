@@ -17,8 +17,8 @@ static void trail_problem(const struct view *v, struct json_object *list)
 
     if (why != NULL) {
         view_put_problem(list, PROBLEM_HISTORY_UNWRITABLE, v->cluster,
-                         "free space in /var/lib/clusterd on this host, or repair its disk; for details: "
-                         "journalctl -u clusterd",
+                         "free up space in /var/lib/clusterd on this host, or repair the disk that holds it; "
+                         "for details: journalctl -u clusterd",
                          "this node cannot write its event history: %s", why);
     }
 }
@@ -84,8 +84,8 @@ static void slow_ring_problem(const struct view *v, struct json_object *list)
         view_put_problem(
             list, PROBLEM_SLOW_FAILURE_DETECTION, v->cluster,
             "lower token and token_coefficient in corosync.conf on every node, then run: corosync-cfgtool -R",
-            "corosync takes up to %s to detect a failed node; this delays failover, and a node without "
-            "quorum stops its VMs later than no_quorum_timeout_ms specifies",
+            "corosync takes up to %s to detect a failed node. This delays failover. It also makes a node "
+            "that loses quorum stop its VMs later than no_quorum_timeout_ms specifies",
             duration_text(ms).text);
     }
 }
@@ -118,8 +118,8 @@ static void unwatched_problem(const struct view *v, struct json_object *list)
         view_put_problem(list, PROBLEM_NO_WATCHDOG, v->cluster,
                          "set 'watchdog' in /etc/clusterd/clusterd.conf on those nodes, or run: clusterctl "
                          "option set no_quorum=stop",
-                         "no_quorum=reset needs a watchdog, but none is in use on %s; if quorum is lost, VMs "
-                         "there are shut down instead",
+                         "no_quorum=reset needs a watchdog, but none is in use on %s; if quorum is lost, "
+                         "those nodes shut down their VMs instead of resetting themselves",
                          view_names_text(v, without, names, sizeof names));
     }
 }
@@ -360,10 +360,10 @@ static void stranger_problems(const struct view *v, struct json_object *list)
         if (v->journal != NULL && journal_is_foreign(v->journal, id)) {
             view_put_problem(
                 list, PROBLEM_NODE_IN_OTHER_CLUSTER, name,
-                "choose which of the two clusters to discard, with all its configuration. On the node of "
-                "that cluster: systemctl stop clusterd; move /var/lib/clusterd/clusterd.* to another "
-                "directory; systemctl start clusterd. If the remaining cluster does not list that node: "
-                "clusterctl node add NODE --address ADDRESS",
+                "choose one of the two clusters to discard; its configuration will be lost. On the discarded "
+                "cluster's node: systemctl stop clusterd; move /var/lib/clusterd/clusterd.* to another "
+                "directory; systemctl start clusterd. Then add that node to the remaining cluster, unless it "
+                "is already listed there: clusterctl node add NODE --address ADDRESS",
                 "%s belongs to another cluster, so this cluster ignores it", name);
         } else if (refusal != NULL && (n == NULL || (n->state != NODE_ONLINE && n->state != NODE_JOINING))) {
             view_put_problem(list, PROBLEM_NODE_CANNOT_JOIN, name,

@@ -102,8 +102,8 @@ static void overlay_problem(const struct view *v, const struct vm *vm, struct js
                 "no VM in the cluster uses the overlay; if you do not need its data, delete it: rm '%s'",
                 entry.path);
             view_put_problem(list, PROBLEM_OVERLAY_LEFT_OVER, vm->name, hint,
-                             "overlay '%s' is no longer valid, because VM '%s' writes to the overlay's "
-                             "backing file (disk %s)",
+                             "overlay image '%s' is no longer valid, because VM '%s' writes to the overlay's "
+                             "backing file (the VM's disk %s)",
                              entry.path, vm->name, entry.target);
             return;
         }
@@ -123,10 +123,11 @@ void view_image_problems(const struct view *v, struct json_object *list)
         const struct vm *vm = v->s->vm[i];
 
         if (view_start_is_refused(vm)) {
-            (void)snprintf(hint, sizeof hint,
-                           "put the newest image back, or point the VM to it: clusterctl vm edit %s; to "
-                           "start from the current image anyway: clusterctl --yes vm start %s",
-                           vm->name, vm->name);
+            (void)snprintf(
+                hint, sizeof hint,
+                "restore the newest image to the disk's path, or change the path: clusterctl vm edit %s; to "
+                "start from the possibly outdated image anyway: clusterctl --yes vm start %s",
+                vm->name, vm->name);
             view_put_problem(list, PROBLEM_VM_IMAGE_OUTDATED, vm->name, hint,
                              "VM '%s' is not started automatically: %s", vm->name, vm->images.refusal);
         } else if (json_object_array_length(list) < most) {

@@ -42,7 +42,7 @@ static void unclean_problem(const struct view *v, const struct node *n, struct j
                        "wait for the result; to follow it: clusterctl events --follow --node %s", n->name);
     } else if (!fence_is_possible(v->s, n->id) && n->armed_ms != 0) {
         (void)snprintf(wait, sizeof wait,
-                       "the node's watchdog will reset the host within %s of the node being lost",
+                       "the node's watchdog will reset the host within %s after the node became unreachable",
                        duration_text(core_takeover_ms(v->s, n)).text);
     } else if (!has_fence_device(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait,
@@ -52,11 +52,11 @@ static void unclean_problem(const struct view *v, const struct node *n, struct j
                        "it has no verified fence device, so an operator must confirm that it is powered off");
     } else if (node_is_cut_off(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait,
-                       "%.300s; a VM restarts on another node only if the lost node was fenced from all of "
-                       "that VM's disks%s",
+                       "%.300s; a VM restarts on another node only if the lost node is blocked from writing "
+                       "to all of that VM's disks%s",
                        n->error, n->ended ? "" : ", and has had time to stop the VM");
     } else if (v->s->disarm.index != 0 && !n->fence_wanted) {
-        (void)snprintf(wait, sizeof wait, "it is not fenced while high availability is paused");
+        (void)snprintf(wait, sizeof wait, "the node will not be fenced while high availability is paused");
     } else if (n->patience == PATIENCE_RUNS) {
         (void)snprintf(wait, sizeof wait,
                        "at least half of the nodes were lost together, which suggests a network failure; "
@@ -85,8 +85,8 @@ static void unsteady_problem(const struct view *v, const struct node *n, struct 
         "find and fix the cause (clusterctl events --node %s), then run: clusterctl node resume %s", n->name,
         n->name);
     view_put_problem(list, PROBLEM_NODE_UNSTABLE, n->name, hint,
-                     "node '%s' was lost repeatedly; for %s after the last loss, VMs are placed on it only "
-                     "if no other node can run them",
+                     "node '%s' became unreachable repeatedly; for %s after the last failure, VMs are placed "
+                     "on it only if no other node can run them",
                      n->name, duration_text(v->s->opt.unsteady_window_ms).text);
 }
 
@@ -107,9 +107,10 @@ static void ailing_problem(const struct view *v, const struct node *n, struct js
                "clusterd";
     } else if ((v->world.unstored & bit) != 0) {
         problem = PROBLEM_JOURNAL_UNWRITABLE;
-        hint = "on that host, free space in /var/lib/clusterd or repair its disk (journalctl -u clusterd "
-               "shows the error). Its VMs cannot be migrated until then. Do not reboot other nodes "
-               "meanwhile: on a read-only file system, corosync exits when the membership changes";
+        hint = "on that host, free some space in /var/lib/clusterd or repair the disk (journalctl -u "
+               "clusterd shows the error). Until you do, the host's VMs cannot be migrated. Do not reboot "
+               "other nodes meanwhile: if the host's file system is read-only, its corosync exits when a "
+               "node leaves or joins";
     } else if ((v->world.blind & bit) != 0) {
         problem = PROBLEM_LIBVIRT_UNRESPONSIVE;
         hint = "check libvirt on that host: systemctl status libvirtd";
@@ -131,10 +132,11 @@ static void gone_down_problem(const struct view *v, const struct node *n, struct
         (void)snprintf(then, sizeof then, "; %u VM%s on other nodes once the node is confirmed to be off",
                        vms, vms == 1 ? " restarts" : "s restart");
     }
-    view_put_problem(list, PROBLEM_NODE_SHUT_DOWN, n->name,
-                     "boot the host; if it is already up, run on it: systemctl start clusterd",
-                     "node '%s' has shut down; unless it rejoins, it will be declared lost %s%s%s", n->name,
-                     gone != 0 ? "at " : "", when, then);
+    view_put_problem(
+        list, PROBLEM_NODE_SHUT_DOWN, n->name,
+        "boot the host; if it is already up, run on it: systemctl start clusterd",
+        "node '%s' has shut down; unless it rejoins, it will be treated as failed (declared lost) %s%s%s",
+        n->name, gone != 0 ? "at " : "", when, then);
 }
 
 /* A16: it is back with the boot in which it was evicted. */
@@ -143,8 +145,8 @@ static void evicted_problem(const struct node *n, struct json_object *list)
     view_put_problem(
         list, PROBLEM_NODE_EVICTED, n->name,
         "reboot the host, unless the cluster is already fencing it; run on that host: systemctl reboot",
-        "node '%s' was evicted by a forced quorum: it has no vote and gets no VMs until it has "
-        "rebooted (A16)",
+        "node '%s' was evicted by a forced quorum (clusterctl quorum force); until it reboots, it has no "
+        "vote and gets no VMs (A16)",
         n->name);
 }
 
@@ -200,7 +202,7 @@ static void awaited(const struct view *v, const struct node *n, char until[64], 
         (void)snprintf(until, 64, "within %s", duration_text(v->s->opt.startup_grace_ms).text);
     }
     (void)snprintf(hint, 200,
-                   fenced ? "if the host is not booting: clusterctl node fence %s"
+                   fenced ? "unless the host is still booting, fence it: clusterctl node fence %s"
                           : "if you are sure that the host is powered off: clusterctl node confirm-down %s",
                    n->name);
 }
@@ -211,7 +213,8 @@ static void absent_problem(const struct view *v, const struct node *n, struct js
 
     awaited(v, n, until, hint);
     view_put_problem(list, PROBLEM_NODE_AWAITED, n->name, hint,
-                     "node '%s' has not joined since the cluster started and will be declared lost %s; %s",
+                     "node '%s' has not joined since the cluster started and will be treated as failed "
+                     "(declared lost) %s; %s",
                      n->name, until, who_waits(view_vms_on(v->s, n->id), vms));
 }
 
@@ -250,8 +253,8 @@ static void unlisted_problem(const struct view *v, const struct node *n, struct 
 
         if (added != NULL && o->state < OPS_DONE) {
             (void)snprintf(hint, sizeof hint,
-                           "bring that node back, or remove it: clusterctl node remove %s; to cancel adding "
-                           "the new node: clusterctl ops cancel %llu",
+                           "bring the existing node back online, or remove it: clusterctl node remove %s; to "
+                           "cancel adding the new node: clusterctl ops cancel %llu",
                            n->name, (unsigned long long)o->id);
             view_put_problem(list, PROBLEM_NODE_ADD_BLOCKED, n->name, hint,
                              "node '%s' cannot be added until node '%s' has updated its corosync.conf",
@@ -300,10 +303,10 @@ static void disk_problems(const struct view *v, struct json_object *list)
     }
     if (open != NULL) {
         view_put_problem(list, PROBLEM_NO_POWER_FENCE_DEVICE, open->name,
-                         "add a power fence device at another level: clusterctl fence add NAME --agent AGENT "
-                         "--nodes NODE --level LEVEL",
-                         "the fence devices of %s only block disk access and do not cover volume '%s'; if "
-                         "such a node is lost, its VMs on that volume are not restarted",
+                         "add a power fence device at a fencing level that the node does not use yet: "
+                         "clusterctl fence add NAME --agent AGENT --nodes NODE --level LEVEL",
+                         "the fence devices of %s only block disk access, and cannot block access to volume "
+                         "'%s'; if a node named here is lost, its VMs on that volume are not restarted",
                          view_names_text(v, nodes, names, sizeof names), open->name);
     }
 }
@@ -367,12 +370,13 @@ void view_node_problems(const struct view *v, struct json_object *list)
         } else if (core_ailment(&v->world, id) != NULL) {
             ailing_problem(v, n, list);
         } else if (is_awaited_back(v, n)) {
-            view_put_problem(list, PROBLEM_NODE_AWAITED, n->name,
-                             "check that the host is up, and on it: systemctl status corosync clusterd",
-                             "quorum is restored, but node '%s' has not rejoined; it will be declared lost "
-                             "after a grace period of %s; %s",
-                             n->name, duration_text(v->s->opt.restart_grace_ms).text,
-                             who_waits(view_vms_on(v->s, id), vms));
+            view_put_problem(
+                list, PROBLEM_NODE_AWAITED, n->name,
+                "check that the host is up, then run on that host: systemctl status corosync clusterd",
+                "quorum is restored, but node '%s' has not rejoined; the node will be treated as failed "
+                "(declared lost) after a grace period of %s; %s",
+                n->name, duration_text(v->s->opt.restart_grace_ms).text,
+                who_waits(view_vms_on(v->s, id), vms));
         } else if (n->state == NODE_GRACE) {
             view_put_problem(list, PROBLEM_DAEMON_LOST, n->name,
                              "check clusterd on that host: systemctl status clusterd",

@@ -29,8 +29,8 @@ static void low_problem(const struct view *v, const struct volume *vol, struct j
     }
     if (vms != 0) {
         view_put_problem(list, PROBLEM_VOLUME_NEARLY_FULL, vol->name,
-                         "VMs pause when the volume is full; free space, enlarge the volume, or move disks "
-                         "off it: clusterctl vm migrate VM --storage VOLUME",
+                         "VMs pause when the volume is full; free up space, enlarge the volume, or move "
+                         "disks off it: clusterctl vm migrate VM --storage VOLUME",
                          "volume '%s' is nearly full: %s of %s free; VMs on it: %s", vol->name,
                          size_text(vol->free_bytes).text, size_text(vol->size_bytes).text, names);
     }
@@ -106,35 +106,35 @@ static void different_problem(const struct view *v, const struct volume *vol, st
     (void)view_names_text(v, different, names, sizeof names);
     if (vol->id.owner[0] != '\0') {
         text_format(hint, sizeof hint,
-                    "if that cluster no longer uses it: clusterctl volume accept %s; otherwise: clusterctl "
-                    "volume remove %s",
+                    "if the other cluster no longer uses this storage: clusterctl volume accept %s; "
+                    "otherwise: clusterctl volume remove %s",
                     vol->name, vol->name);
         view_put_problem(list, PROBLEM_VOLUME_IN_OTHER_CLUSTER, vol->name, hint,
                          "volume '%s' is offline: its storage belongs to cluster '%s'", vol->name,
                          vol->id.owner);
     } else if (vol->id.disputed) {
         text_format(hint, sizeof hint,
-                    "mount the same storage on all nodes, or choose the node that sees the right storage: "
-                    "clusterctl volume accept %s --node NODE",
+                    "mount the same storage on all nodes, or tell the cluster which node sees the right "
+                    "storage: clusterctl volume accept %s --node NODE",
                     vol->name);
         view_put_problem(list, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
                          "volume '%s' is offline: the nodes see different storage at '%s', and the cluster "
-                         "cannot determine which is current; no VM starts from it",
+                         "cannot determine which is the right one; no VM starts from this volume",
                          vol->name, vol->source);
     } else if (volume_verified(vol) != 0) {
         text_format(hint, sizeof hint,
-                    "mount the same storage as on %s (compare /etc/fstab and the array's mappings); the "
-                    "volume then comes online automatically",
+                    "mount the same storage as on %s (compare /etc/fstab and the storage array's LUN "
+                    "mappings); the volume then comes online automatically",
                     view_names_text(v, volume_verified(vol), others, sizeof others));
         view_put_problem(list, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
                          "volume '%s' is offline on %s, which %s different storage at '%s' (a snapshot, an "
                          "old mirror or an empty mount point); no VM starts on or migrates to such a node",
                          vol->name, names, verb, vol->source);
     } else {
-        text_format(
-            hint, sizeof hint,
-            "mount the current storage; if you restored the volume on purpose: clusterctl volume accept %s",
-            vol->name);
+        text_format(hint, sizeof hint,
+                    "mount the storage that the cluster last used; if you restored the volume on purpose: "
+                    "clusterctl volume accept %s",
+                    vol->name);
         view_put_problem(list, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
                          "volume '%s' is offline: %s %s different storage at '%s' than the cluster last used "
                          "(a snapshot, an old mirror or an empty mount point); no VM starts from it",
@@ -164,7 +164,7 @@ static void identity_problems(const struct view *v, const struct volume *vol, st
     }
     if (vol->id.unknown != 0) {
         view_put_problem(list, PROBLEM_VOLUME_UNVERIFIED, vol->name,
-                         "check the connection to the storage; the check is repeated every 5 s",
+                         "check the connection to the storage; the cluster retries every 5 s",
                          "cannot check whether volume '%s' is the expected storage on %s, so its VMs cannot "
                          "start or migrate there for now: %s",
                          vol->name, view_names_text(v, vol->id.unknown, names, sizeof names), vol->id.error);
@@ -184,8 +184,9 @@ void view_volume_problems(const struct view *v, struct json_object *list)
             char names[400], hint[TEXT_SIZE];
 
             text_format(hint, sizeof hint,
-                        "fix the storage on those nodes; the volume then comes online automatically. If its "
-                        "source is wrong, remove the volume and add it again: clusterctl volume remove %s",
+                        "fix the storage on those nodes; the volume then comes online automatically. If the "
+                        "volume was added with the wrong share or device, remove it and add it again: "
+                        "clusterctl volume remove %s",
                         vol->name);
             view_put_problem(list, PROBLEM_VOLUME_MISSING, vol->name, hint,
                              "volume '%s' is not available on %s%s%s", vol->name,

@@ -146,7 +146,7 @@ static void put_next_loss(struct json_object *o, const struct view *v, const str
 
     n = voters_here(v, j, names, sizeof names);
     if (v->quorate && n == 1) {
-        (void)snprintf(text, sizeof text, "only %s has a vote: the cluster stops if it fails", names);
+        (void)snprintf(text, sizeof text, "only %s has a vote: if that node fails, the cluster stops", names);
     } else if (v->quorate && spare == 0 && view_half_goes_on(v)) {
         (void)snprintf(text, sizeof text,
                        "the cluster survives the loss of any one of %s: corosync-qnetd gives the remaining "

@@ -64,7 +64,8 @@ void view_put_spare(const struct view *v, const struct journal_status *j, struct
                            without[0] ? ": " : "", without);
         } else if (sp.nodes > borne) {
             (void)snprintf(text, sizeof text,
-                           "enough for the loss of any %u node%s, but losing %u node%s breaks quorum%s%s",
+                           "enough to restart all VMs after the loss of any %u node%s; however, the cluster "
+                           "loses quorum if it loses %u node%s%s%s",
                            sp.nodes, sp.nodes == 1 ? "" : "s", borne + 1, borne == 0 ? "" : "s",
                            without[0] ? "; " : "", without);
         } else {
@@ -85,9 +86,10 @@ void view_spare_problem(const struct view *v, struct json_object *list)
         return;
     }
     say_without(v, &sp, without, sizeof without);
-    view_put_problem(list, PROBLEM_LOW_FAILOVER_CAPACITY, v->cluster,
-                     "bring a node back, add a node, or stop VMs; to exclude a VM from failover: clusterctl "
-                     "vm set VM priority=none",
-                     "failover capacity covers the loss of %u node%s, but spare_nodes is %u%s%s", sp.nodes,
-                     sp.nodes == 1 ? "" : "s", v->s->opt.spare_nodes, without[0] ? ": " : "", without);
+    view_put_problem(
+        list, PROBLEM_LOW_FAILOVER_CAPACITY, v->cluster,
+        "bring a node back, add a node, or stop VMs; to exclude a VM from failover: clusterctl "
+        "vm set VM priority=none",
+        "the cluster has enough capacity to lose %u node%s, but the option spare_nodes requires %u%s%s",
+        sp.nodes, sp.nodes == 1 ? "" : "s", v->s->opt.spare_nodes, without[0] ? ": " : "", without);
 }

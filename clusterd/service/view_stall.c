@@ -229,7 +229,7 @@ static void stall_problem(const struct view *v, const struct op *op, int64_t sin
     if (j != NULL) {
         (void)snprintf(check, sizeof check, "check libvirtd and the storage on node '%s'", node_of(v->s, j));
     } else {
-        (void)snprintf(check, sizeof check, "check its last steps: clusterctl events");
+        (void)snprintf(check, sizeof check, "check the operation's last steps: clusterctl events");
     }
     if (!op->cancel && op->kind != OP_NODE_REMOVE && (j == NULL || why_awaited(v, op, j) == NULL)) {
         (void)snprintf(cancel, sizeof cancel, "; to cancel the operation: clusterctl ops cancel %" PRIu64,

@@ -54,8 +54,10 @@ void base_clock(struct base *b)
 
 void base_refuse_newer(const struct base *b, unsigned level, struct err *err)
 {
-    (void)refuse_newer(err, "it requires feature level %u, but this clusterd supports only level %u", level,
-                       b->cfg.feature_level);
+    (void)refuse_newer(err,
+                       "it was written by a newer clusterd and requires feature level %u, but this clusterd "
+                       "supports only level %u",
+                       level, b->cfg.feature_level);
 }
 
 void base_put(struct base *b, struct event *e, const char *key, const char *fmt, ...)

@@ -90,7 +90,8 @@ static void certificates_done(void *module, struct run *r, const struct run_resu
     if (!res->started || res->timed_out || res->code != 0) {
         base_log(c->base, LOG_L_WARNING, "cannot check this host's certificates: %s",
                  res->timed_out ? "timed out" : res->reason);
-        snprintf(trouble, sizeof trouble, "the certificate check failed; see the clusterd log on that node");
+        snprintf(trouble, sizeof trouble,
+                 "the node could not check its certificates; run on that node: journalctl -u clusterd");
     } else if (trouble[0] == '\0') {
         judge_tls(c, serials, trouble);
         c->look_ms = c->base->now + (trouble[0] == '\0' ? DAY_MS : WANT_MS);

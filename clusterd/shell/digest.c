@@ -117,16 +117,16 @@ static void differs(struct digest *d, const struct digest_report *own, uint32_t 
         say(d, own->index, text);
     } else if (is_most(mine, all)) {
         d->disputed = false;
-        snprintf(
-            text, sizeof text,
-            "the cluster state of node %u differs from the majority's; that node must resynchronize (A14)",
-            node);
+        snprintf(text, sizeof text,
+                 "the cluster state of node %u differs from the majority's; that node will copy the "
+                 "majority's state automatically (A14)",
+                 node);
         say(d, own->index, text);
     } else if (!is_most(sum(mine, silent), all) && !is_most(sum(theirs, silent), all)) {
         d->disputed = true;
         snprintf(text, sizeof text,
-                 "the cluster state differs between this node and node %u, and neither has a majority; the "
-                 "cluster makes no decisions, and VMs keep running (A14)",
+                 "this node and node %u have different versions of the cluster state, and no majority agrees "
+                 "with either; the cluster makes no decisions, and VMs keep running (A14)",
                  node);
         say(d, own->index, text);
     }

@@ -25,7 +25,8 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
     if (wrong != NULL && d->broken == NULL) {
         d->broken = wrong;
         base_log(d->base, LOG_L_ERROR,
-                 "alarm: the cluster state is inconsistent after journal entry %llu: %s",
+                 "alarm: the cluster state is inconsistent after applying entry %llu of the cluster database "
+                 "(journal): %s",
                  (unsigned long long)entry->index, wrong);
     }
     d->replica->listener.applied(d->replica->listener.ctx, e, &a);
@@ -50,7 +51,8 @@ static void apply_open(struct driver *d, const struct journal_entry *entry)
     node = rd_u32(&r);
     session = rd_u64(&r);
     if (event_decode(&e, r.p, rd_left(&r), &err) == 0 && e.kind != EV_OPEN) {
-        err_set(&err, RC_CORRUPT, "the entry should open term %llu, but contains a different event",
+        err_set(&err, RC_CORRUPT,
+                "the entry should record the start of election term %llu, but contains a different event",
                 (unsigned long long)entry->term);
         event_fini(&e);
     }
@@ -94,8 +96,10 @@ static void apply_upto(struct driver *d, uint64_t index)
         const struct journal_entry *entry = journal_entry_at(d->replica->j, d->replica->applied + 1);
 
         if (entry == NULL) {
-            base_fail(d->base, "committed entry %llu is missing from the journal",
-                      (unsigned long long)d->replica->applied + 1);
+            base_fail(
+                d->base,
+                "committed entry %llu is missing from this node's copy of the cluster database (journal)",
+                (unsigned long long)d->replica->applied + 1);
             return;
         }
         if (entry->kind == JOURNAL_OPEN) {
@@ -147,8 +151,8 @@ static void created(struct driver *d, const struct journal_action *a)
     } else if (journal_members(d->replica->j)->forced > d->persist->line && d->replica->job_mark > 0) {
         /* A16, C2: what had been committed is lost, and other jobs have its numbers: which of them this
          * daemon has begun already nobody can tell. Another one has begun none. */
-        base_fail(d->base,
-                  "quorum was forced without this node; clusterd must restart to rejoin the cluster");
+        base_fail(d->base, "quorum was forced on other nodes while this node was absent; clusterd is "
+                           "exiting, because it must restart to rejoin the cluster");
     }
     free(status);
     base_log(d->base, LOG_L_NOTICE, "this node is now a member of the cluster%s%s", a->text[0] ? ": " : "",

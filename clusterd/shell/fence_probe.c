@@ -185,10 +185,10 @@ static void refute(struct jobs *js, const struct fence_device *f)
     e.index = js->replica->applied;
     text_copy(e.subject, sizeof e.subject, f->name);
     if (propose(js->proposals, &e, 0) != 0) {
-        base_fail(
-            js->base,
-            "cannot report to the cluster that fence device '%s' gives a wrong power state for this node",
-            f->name);
+        base_fail(js->base,
+                  "fence device '%s' shows a wrong power state for this node, but the cluster could not be "
+                  "notified",
+                  f->name);
     }
     event_fini(&e);
 }

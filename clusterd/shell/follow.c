@@ -290,8 +290,10 @@ void follow_done(struct follow *d, struct run *r, const struct run_result *res)
     bool done = hear_of_snapshots(d, r, res->output);
 
     if (!ended && (!res->started || res->timed_out || res->code != 0)) {
-        base_log(d->base, LOG_L_WARNING, "cannot check whether VM '%s' still matches its definition: %s",
-                 vm->name, res->reason);
+        base_log(
+            d->base, LOG_L_WARNING,
+            "cannot check whether the running VM '%s' still matches the domain XML stored in the cluster: %s",
+            vm->name, res->reason);
     } else if (!ended && is_outdated(r, vm)) {
         ask(d, vm, r->rev);
     } else if (!ended && follow_told(d, r, res->output) == 0 && done) {

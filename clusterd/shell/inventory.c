@@ -436,7 +436,8 @@ void inventory_report(struct inventory *inv, const struct listing *found)
 void inventory_adopted(struct inventory *inv, struct run *r, const struct run_result *res)
 {
     if (!res->started || res->code != 0) {
-        base_log(inv->base, LOG_L_WARNING, "cannot take over VM %s from libvirt: %s", r->uuid, res->reason);
+        base_log(inv->base, LOG_L_WARNING, "cannot bring libvirt VM %s under the cluster's control: %s",
+                 r->uuid, res->reason);
     }
     run_free(inv->runs, r);
 }

@@ -20,7 +20,8 @@ enum obs_state job_untouched(const struct job *j)
 
 const char *job_why_not_started(int rc)
 {
-    return rc == RC_NOT_FOUND ? "the VM, volume or fence device no longer exists in the cluster"
+    return rc == RC_NOT_FOUND
+               ? "the VM, volume or fence device that this action needs no longer exists in the cluster"
            : rc == RC_REFUSED ? "the fence device serves several nodes, but has no parameter that selects "
                                 "the node to fence (S1)"
            : rc == RC_USAGE   ? FENCE_MESSAGE_WHY " (N5)"
@@ -58,7 +59,7 @@ void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs
         obs = r->purpose == RUN_LAST_SYNC ? OBS_UNKNOWN : obs; /* it could not be begun */
     }
 
-    base_log(js->base, LOG_L_INFO, "job %llu (%s '%s') finished on this node with result code %llu",
+    base_log(js->base, LOG_L_INFO, "action %llu (%s '%s') finished on this node with result code %llu",
              (unsigned long long)r->job.id, job_row(r->job.kind)->word, r->job.subject,
              (unsigned long long)num);
     e->id = r->job.id;
@@ -77,7 +78,7 @@ void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs
         base_put(js->base, e, "definition", "%s", hash);
     }
     if (event_set_text(e, reason) != 0 || propose(js->proposals, e, 0) != 0) {
-        base_fail(js->base, "cannot report the result of job %llu to the cluster",
+        base_fail(js->base, "cannot report the result of action %llu to the cluster",
                   (unsigned long long)r->job.id);
     }
     run_free(js->runs, r);

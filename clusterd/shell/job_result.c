@@ -48,7 +48,7 @@ static bool save_again(struct jobs *js, struct run *r, const struct run_result *
     }
     r->save_taken_over = true;
     base_log(js->base, LOG_L_WARNING,
-             "the agent saving VM '%s' was killed (%s); starting another agent to finish the save",
+             "the process that was saving VM '%s' was killed (%s); starting a new process to finish the save",
              r->job.subject, res->reason);
     return job_run_vm(js, r) == 0;
 }
@@ -67,8 +67,10 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
     snprintf(r->reason, sizeof r->reason, "%s", res->reason);
     if (r->code == 0 && (r->job.flags & EVF_WARM) != 0 &&
         output_value(res->output, RESULT_cold, cold, sizeof cold)) {
-        snprintf(r->reason, sizeof r->reason,
-                 "the downtime was longer because the VM's memory could not be copied in advance: %s", cold);
+        snprintf(
+            r->reason, sizeof r->reason,
+            "the downtime was longer than usual because the VM's memory could not be copied in advance: %s",
+            cold);
     }
     if (r->code == 0 && r->job.kind == JOB_SAVE && r->save_taken_over) {
         snprintf(r->reason, sizeof r->reason,
@@ -150,9 +152,9 @@ void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     if (r->cancelled && r->job.kind == JOB_FENCE) { /* nothing more of it is begun */
         fencing_failed(js, r,
-                       js->base->leaving
-                           ? "clusterd is stopping on the node that runs the job"
-                           : "fencing was cancelled because the node has rejoined or is known to be down");
+                       js->base->leaving ? "clusterd is stopping on the node that was to perform this action"
+                                         : "fencing was cancelled because it is no longer needed: the node "
+                                           "has rejoined or is known to be down");
     } else if (r->job.kind == JOB_ALERT) {
         alerting_done(js, r, res);
     } else if (r->purpose == RUN_LAST_SYNC) {

@@ -41,8 +41,8 @@ static void start_job(struct jobs *js, const struct job *job)
     }
     r->job = *job;
     r->clears_up = o != NULL && o->cancel;
-    base_log(js->base, LOG_L_INFO, "job %llu (%s '%s') started on this node", (unsigned long long)job->id,
-             job_row(job->kind)->word, job->subject);
+    base_log(js->base, LOG_L_INFO, "job %llu (%s '%s'), one step of an operation, started on this node",
+             (unsigned long long)job->id, job_row(job->kind)->word, job->subject);
     /* Where libvirt hangs, so would the agent. */
     if (job_is_launch(job->kind) && js->inventory->failed) {
         job_finish(js, r, CODE_NOT_STARTED, job_untouched(job), "libvirt is not responding");
@@ -105,12 +105,13 @@ void jobs_start(struct jobs *js)
         }
         if (j->orphan) { /* N1: no fence for a loss that was before this one */
             refuse_job(js, j,
-                       "the action was not started because its node had lost contact with the cluster");
+                       "the action was not started because the node that was to run it had lost contact with "
+                       "the cluster");
         } else if (!js->base->leaving) {
             start_job(js, j);
         } else if (job_row(j->kind)->subject != OF_VM || job_is_launch(j->kind)) {
             /* N2: it would keep it from being "empty, leaving" */
-            refuse_job(js, j, "clusterd is stopping on the node that runs the job");
+            refuse_job(js, j, "clusterd is stopping on the node that was to perform this action");
         }
     }
     js->replica->job_mark =
@@ -128,7 +129,7 @@ static bool cancel_unawaited(struct jobs *js, struct run *r)
     }
     if (!r->cancelled) {
         base_log(js->base, LOG_L_NOTICE,
-                 "aborting job %s '%s': the cluster is no longer waiting for its result",
+                 "aborting the %s action for '%s': the cluster is no longer waiting for its result",
                  job_row(r->job.kind)->word, r->job.subject);
         run_cancel(js->runs, r);
     }
@@ -188,8 +189,8 @@ void jobs_cancel(struct jobs *js)
         }
         if (vm != NULL && vm_storage_differs(js->replica->st, vm, to->id)) { /* D9 */
             base_log(js->base, LOG_L_NOTICE,
-                     "aborting job %s '%s': the VM's volume on node '%s' is not the same storage as on the "
-                     "other nodes",
+                     "aborting action %s '%s': node '%s' and the other nodes use different storage for the "
+                     "VM's volume",
                      job_row(r->job.kind)->word, r->job.subject, to->name);
             run_cancel(js->runs, r);
         } else if (((r->job.kind == JOB_MIGRATE || copies || warm) && to != NULL &&

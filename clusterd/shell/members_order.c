@@ -19,7 +19,7 @@ static int create_refused(const struct members *ms, int rc, struct err *err)
     }
     journal_status(ms->replica->j, status);
     if (status->role == JOURNAL_WAITING) {
-        rc = err_set(err, RC_BUSY, "this node cannot access its journal on disk yet");
+        rc = err_set(err, RC_BUSY, "this node cannot access its cluster database (journal) on disk yet");
     } else if (status->role != JOURNAL_EMPTY) {
         rc = err_set(err, RC_REFUSED, "this node already belongs to a cluster");
         err_hint(err, "to see that cluster, run: clusterctl status");
@@ -28,18 +28,18 @@ static int create_refused(const struct members *ms, int rc, struct err *err)
                      ms->base->cfg.odd_quorum.msg);
         err_hint(err, "%s", ms->base->cfg.odd_quorum.hint);
     } else if (rc == RC_NO_QUORUM) {
-        (void)err_set(
-            err, rc,
-            "corosync has no quorum, so the unreachable nodes could create a second cluster (split brain)");
+        (void)err_set(err, rc,
+                      "cannot create the cluster while corosync has no quorum: the unreachable nodes could "
+                      "create a second cluster (split brain)");
         err_hint(err, "start corosync on a majority of the nodes in its nodelist, or remove nodes that do "
                       "not exist from corosync.conf");
     } else if (rc == RC_BUSY) {
         (void)err_set(err, rc, "another node has not yet reported whether it belongs to a cluster");
         err_hint(err, "try again in a second");
     } else {
-        (void)err_set(
-            err, rc,
-            "another node already belongs to a cluster; this node must be added to that cluster instead");
+        (void)err_set(err, rc,
+                      "another node in corosync.conf already belongs to a cluster; add this node to that "
+                      "cluster instead of creating a new one");
         err_hint(err, "on a member of that cluster, run: clusterctl node add NODE --address ADDRESS");
     }
     free(status);
@@ -83,8 +83,8 @@ static int force_level(const struct members *ms, uint32_t id, struct err *err)
     (void)err_set(err, RC_REFUSED,
                   "%s supports only feature level %u, but forcing quorum requires level %u (A13)",
                   status_node_name(ms->status, id, name), known, needed);
-    err_hint(err, "upgrade clusterd on that node, or power the node off so that it is evicted too; then run: "
-                  "clusterctl quorum force");
+    err_hint(err, "upgrade clusterd on that node, or power the node off so that it is evicted with the other "
+                  "absent nodes; then run: clusterctl quorum force");
     return RC_REFUSED;
 }
 
@@ -98,15 +98,18 @@ static int force_uncounted(const struct members *ms, const struct journal_peer_s
 
     presence_world(ms->presence, &w);
     if (p->anew) {
-        rc = err_set(err, RC_REFUSED, "%s has lost its journal, so it cannot vote", name);
+        rc = err_set(err, RC_REFUSED,
+                     "%s has lost its copy of the cluster state (the journal), so it cannot vote", name);
         err_hint(err, "power that node off, force quorum without it (clusterctl quorum force), then power it "
                       "on; it rejoins automatically");
     } else if ((w.observing & NODE_BIT(p->member.node)) != 0) {
-        rc = err_set(err, RC_REFUSED, "clusterd on %s is in observer mode, so it cannot vote", name);
+        rc = err_set(err, RC_REFUSED,
+                     "clusterd on %s cannot vote, because it is idle after a failure (observer mode)", name);
         err_hint(err, "check the log on that node and restart clusterd there (systemctl restart clusterd), "
                       "or power the node off so that it is evicted too");
     } else {
-        rc = err_set(err, RC_BUSY, "%s has not yet reported how up to date its journal is", name);
+        rc = err_set(err, RC_BUSY, "%s has not yet reported how recent its copy of the cluster state is",
+                     name);
         err_hint(err, "try again; if this persists, check the log on that node, or power the node off so "
                       "that it is evicted too");
     }
@@ -120,7 +123,9 @@ static int force_check(const struct members *ms, const struct journal_status *s,
     char name[NAME_SIZE];
 
     if (s->open || s->role == JOURNAL_LEADER || s->role == JOURNAL_FOLLOWER) {
-        return err_set(err, RC_REFUSED, "the cluster has a coordinator, so there is no need to force quorum");
+        return err_set(
+            err, RC_REFUSED,
+            "there is no need to force quorum: the cluster has already elected a coordinator node");
     }
     if (s->role == JOURNAL_EMPTY || !s->member || (!s->voter && s->present_votes > 0)) {
         (void)err_set(err, RC_REFUSED, "this node has no vote, so quorum cannot be forced from this node");
@@ -150,7 +155,8 @@ static int force_check(const struct members *ms, const struct journal_status *s,
                 /* One without a vote as well: the others may have given it one since, and be gone (A9). */
                 (void)err_set(err, RC_REFUSED, "%s is absent, but you did not confirm that it is powered off",
                               status_node_name(ms->status, id, name));
-                err_hint(err, "confirm every absent node by name when you run: clusterctl quorum force");
+                err_hint(err, "run clusterctl quorum force, and type the name of each absent node to confirm "
+                              "that it is powered off");
                 return RC_REFUSED;
             }
             *given |= bit;
@@ -160,10 +166,10 @@ static int force_check(const struct members *ms, const struct journal_status *s,
         } else if (!p->counted) {
             return force_uncounted(ms, p, err);
         } else if (p->ahead) {
-            (void)err_set(
-                err, RC_REFUSED,
-                "%s has a newer journal than this node, so forcing quorum here would lose cluster changes",
-                status_node_name(ms->status, id, name));
+            (void)err_set(err, RC_REFUSED,
+                          "%s has a newer copy of the cluster state than this node, so forcing quorum here "
+                          "would lose changes",
+                          status_node_name(ms->status, id, name));
             err_hint(err, "on that node, run: clusterctl quorum force");
             return RC_REFUSED;
         } else if (force_level(ms, id, err) != 0) {
@@ -198,7 +204,7 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
                    "%s; the cluster continues from this node's journal, which ends at entry %llu and was "
                    "last changed %s earlier (%s)",
                    off ? "this partition has half of the votes, and the other nodes are powered off"
-                       : "the majority of the votes is permanently lost",
+                       : "the nodes that hold most of the votes are permanently gone",
                    (unsigned long long)s->last, duration_text(age_ms > 0 ? age_ms : 0).text,
                    off ? "A11" : "A16");
     if (off) {
@@ -225,12 +231,12 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
     rc = b.failed ? RC_NO_MEMORY : driver_feed(ms->driver, &ev, NULL);
     buf_fini(&b);
     if (rc != 0) {
-        return err_set(
-            err, rc,
-            rc == RC_BUSY
-                ? "a surviving node has not yet reported how up to date its journal is; try again"
-                : "quorum cannot be forced from this node now; check the votes (clusterctl quorum). If "
-                  "another surviving node has a newer journal than this node, force quorum on that node");
+        return err_set(err, rc,
+                       rc == RC_BUSY ? "a surviving node has not yet reported how recent its copy of the "
+                                       "cluster state is; try again"
+                                     : "quorum cannot be forced from this node now; check the votes "
+                                       "(clusterctl quorum). If another surviving node has a newer copy of "
+                                       "the cluster database, force quorum on that node");
     }
     ms->expect_ms = ms->base->now; /* corosync need not be given time to say that it is not quorate */
     base_log(ms->base, LOG_L_WARNING, "alarm: quorum was forced by %s", by);
@@ -244,8 +250,8 @@ static int force_alive(const struct members *ms, node_set alive, struct err *err
         return 0;
     }
     (void)err_set(err, RC_REFUSED,
-                  "evicting nodes that may still be running requires feature level %u, but the cluster is at "
-                  "level %u (A16)",
+                  "forcing quorum without nodes that may still be running requires cluster feature level %u, "
+                  "but the cluster is at level %u (A16)",
                   ALIVE_LEVEL, ms->replica->st->level);
     err_hint(err, "power those nodes off, wait until the storage has released their locks, then run: "
                   "clusterctl quorum force");

@@ -136,8 +136,8 @@ int persist_copy_snapshot(struct persist *ps, uint64_t index, uint64_t offset, v
         /* Nobody can be brought up to date with it. This node is still whole in memory, and may be needed for
          * a majority: a new one takes its place; what else the disk has lost shows at the next start. */
         base_log(ps->base, LOG_L_ERROR,
-                 "alarm: the journal snapshot at entry %llu is corrupt on disk; taking a new snapshot; check "
-                 "this host's disk",
+                 "alarm: the snapshot of the cluster state (at change %llu) is corrupt on disk; taking a new "
+                 "snapshot; check this host's disk",
                  (unsigned long long)index);
         persist_take_snapshot(ps);
     }
@@ -197,10 +197,10 @@ int persist_start(struct persist *ps, const struct journal_load *load, struct er
 
     ps->replica->replayed = load->commit;
     if (rc == RC_REFUSED) {
-        (void)refuse_newer(
-            err, "the journal on disk was written by a newer version of clusterd and was left unchanged");
+        (void)refuse_newer(err, "the stored log of cluster changes (journal) was written by a newer version "
+                                "of clusterd; this version has not modified it");
     } else if (rc != 0) {
-        err_set(err, rc, "cannot use the journal on disk: %s", rc_key(rc));
+        err_set(err, rc, "cannot use this node's copy of the cluster database (journal): %s", rc_key(rc));
     }
     return rc;
 }
@@ -236,7 +236,8 @@ bool persist_set_aside(struct persist *ps, const char *why)
 
     note_line(ps);
     base_log(ps->base, LOG_L_ERROR,
-             "alarm: moving this node's journal aside and starting with an empty one: %s", why);
+             "alarm: moving this node's cluster database (journal) aside and starting with an empty one: %s",
+             why);
     if (ps->base->p.store.set_aside(ps->base->p.store.ctx, why, &err) != 0) {
         if (why != ps->aside_why) {
             snprintf(ps->aside_why, sizeof ps->aside_why, "%s", why);

@@ -246,7 +246,7 @@ static void begin(struct remote *rm, uint32_t from, uint64_t id, const char *act
             run_free(rm->runs, r);
         }
         free(e);
-        tell_failed(rm, from, id, "that node is running too many agents; try again later");
+        tell_failed(rm, from, id, "that node is running too many helper programs (agents); try again later");
         return;
     }
     *e = (struct errand){.next = rm->errands,
@@ -286,7 +286,8 @@ bool remote_asked(struct remote *rm, uint32_t from, struct rd *r)
         /* another one's */
     } else if (strcmp(action, "inspect") != 0 && strcmp(action, "probe") != 0 &&
                strcmp(action, "life") != 0) {
-        tell_failed(rm, from, id, "clusterd on that node does not accept this request from other nodes");
+        tell_failed(rm, from, id,
+                    "clusterd on that node does not accept this type of request from another node");
     } else if (rm->base->leaving) {
         tell_failed(rm, from, id, "clusterd is stopping on that node");
     } else if (running(rm) >= REMOTE_RUNS_MAX) {
@@ -315,7 +316,8 @@ void remote_done(struct remote *rm, struct run *r, const struct run_result *res)
     }
     if (e->answer.len == 0 || e->answer.failed) {
         tell_failed(rm, e->from, e->id,
-                    res->reason[0] != '\0' ? res->reason : "the agent on that node returned no output");
+                    res->reason[0] != '\0' ? res->reason
+                                           : "the resource agent on that node returned no output");
         drop_errand(rm, e);
     } else {
         send_piece(rm, e);

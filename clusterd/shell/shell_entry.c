@@ -396,8 +396,8 @@ static int command(struct shell *sh, uint64_t request, struct event *e, struct e
     }
     if (sh->digest.disputed) {
         err_set(err, RC_REFUSED, "%s", sh->digest.why);
-        err_hint(err, "restart clusterd on the node whose copy of the cluster state is wrong: systemctl "
-                      "restart clusterd");
+        err_hint(err, "decide which of the two nodes has the wrong cluster state, then run on that node: "
+                      "systemctl restart clusterd");
         return RC_REFUSED;
     }
     if (event_level(e->kind) > sh->replica.st->level) {

@@ -145,7 +145,9 @@ static void report(struct volume_checks *vc, const struct volume *v, struct even
     e->node = vc->base->cfg.self;
     (void)snprintf(e->subject, sizeof e->subject, "%s", v->name);
     if (propose(vc->proposals, e, 0) != 0) {
-        base_fail(vc->base, "cannot report the verification result of volume '%s' to the cluster", v->name);
+        base_fail(vc->base,
+                  "cannot report to the cluster whether this node sees the expected storage for volume '%s'",
+                  v->name);
     }
 }
 

@@ -262,8 +262,7 @@ int apply_alert_job(struct apply *a)
     const struct notice *n = al != NULL ? alert_next(a->s, al) : NULL;
 
     if (n == NULL || n->index != a->e->index || al->wait || alert_job(a->s, al) != NULL) {
-        return reject(a, RC_REFUSED,
-                      "alert '%s' has already sent this notification, or is not ready to send it yet",
+        return reject(a, RC_REFUSED, "this notification is not currently due to be sent by alert '%s'",
                       a->e->subject);
     }
     return state_add_job(a->s, a->index, JOB_ALERT) ? 0 : reject(a, RC_NO_MEMORY, "out of memory");
@@ -304,5 +303,5 @@ int deadline_alert(struct apply *a)
     }
     return reject(
         a, RC_REFUSED,
-        "the retry timer is obsolete, because the alert is no longer waiting to resend a notification");
+        "the scheduled retry is not needed, because the alert is no longer waiting to resend a notification");
 }

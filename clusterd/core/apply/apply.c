@@ -157,8 +157,8 @@ static int apply_level(struct apply *a)
 {
     if (a->e->num <= a->s->level || a->e->num > FEATURE_LEVEL) {
         return reject(a, RC_REFUSED,
-                      "invalid feature level change: the cluster is at level %u, and this clusterd supports "
-                      "up to level %u",
+                      "the new feature level must be higher than the current level (%u), and no higher than "
+                      "this clusterd supports (%u)",
                       a->s->level, FEATURE_LEVEL);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {

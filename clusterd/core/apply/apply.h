@@ -156,7 +156,7 @@ int apply_job_result(struct apply *a);
 void pace_learn(struct apply *a, struct vm *vm, const struct job *j);
 int apply_job_overdue(struct apply *a);
 #define JOB_SILENT(s)                                                                                        \
-    WORDING(s, "timed out waiting for the node to report the agent's result",                                \
+    WORDING(s, "timed out waiting for the node to report the result of the action",                          \
             "the node did not report the end of the agent in time")
 #define NO_REASON(s)                                                                                         \
     WORDING(s, "the agent failed without an error message", "the agent failed without saying why")

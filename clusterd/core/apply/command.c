@@ -47,7 +47,7 @@ static int cmd_disarm(struct apply *a)
     if (p->index != 0 && ms != 0 && (p->ms == 0 || p->since_ms + p->ms > a->e->time_ms + (int64_t)ms)) {
         (void)reject(a, RC_REFUSED, "user '%s' has already paused high availability for a longer time (N4)",
                      p->by);
-        advise(a, "see when the pause expires (clusterctl status), or re-enable high availability now: "
+        advise(a, "to see when the pause expires: clusterctl status; to re-enable high availability now: "
                   "clusterctl arm");
         return RC_REFUSED;
     }
@@ -57,8 +57,9 @@ static int cmd_disarm(struct apply *a)
         if (n != NULL && n->state == NODE_UNCLEAN &&
             a->s->disarm.index == 0 /* else it only lasts longer */) {
             (void)reject(a, RC_REFUSED,
-                         "node '%s' is %s, and its VMs would stay down while fencing is paused (N4)", n->name,
-                         node_state_text(a->s, n));
+                         "node '%s' is %s; pausing high availability now would stop fencing and keep its VMs "
+                         "down (N4)",
+                         n->name, node_state_text(a->s, n));
             advise(a,
                    "wait until the node is fenced or rejoins; if you are sure that it is powered off: "
                    "clusterctl node confirm-down %s",

@@ -264,9 +264,9 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
 
         c->unsettled = vm->claims != 0 && !untouched && !is_settled(a, vm);
         if (why == NULL && c->unsettled && j->kind == JOB_SETTLE) {
-            why = WORDING(a->s,
-                          "the disk paths that the running VM uses could not be recorded in its definition",
-                          "the definition that it has there could not be committed");
+            why = WORDING(
+                a->s, "the VM's definition could not be updated with the disk paths that the running VM uses",
+                "the definition that it has there could not be committed");
         }
     }
     if (j->kind == JOB_DELETE || ((j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS) && !may_go_on(a))) {

@@ -47,8 +47,8 @@ bool disk_fence_result(struct apply *a, struct node *n, const struct job *j)
         n->fence_wait = true;
         text_format(n->error, sizeof n->error,
                     WORDING(a->s,
-                            "the node was lost while registering its key for fence device '%s', so it may "
-                            "regain access to its disks (D7)",
+                            "the node was lost while registering its key for fence device '%s'; the "
+                            "registration may still complete and give the node disk access again (D7)",
                             "D7: it was lost while it registered its key for '%s', and may do so yet"),
                     k->name);
         return true;
@@ -59,12 +59,12 @@ bool disk_fence_result(struct apply *a, struct node *n, const struct job *j)
     }
     n->fence_tries = 0; /* those that are left begin anew */
     n->fence_wait = false;
-    text_format(
-        n->error, sizeof n->error,
-        WORDING(a->s,
-                "fence device '%s' has blocked the node's access to its disks; the node was not powered off",
-                "its disks were cut off by '%s', and its power is on"),
-        f->name);
+    text_format(n->error, sizeof n->error,
+                WORDING(a->s,
+                        "fence device '%s' has blocked the node's access to the shared disks; the node was "
+                        "not powered off",
+                        "its disks were cut off by '%s', and its power is on"),
+                f->name);
     free_vms(a, n);
     if (fences_of_power(a->s, n->id) == 0) {
         op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
@@ -176,8 +176,8 @@ int deadline_unkeyed(struct apply *a)
         }
     }
     return reject(a, RC_REFUSED,
-                  "the retry timer is obsolete, because the node is no longer waiting to register its disk "
-                  "reservation key");
+                  "the scheduled retry is not needed, because the node is no longer waiting to register its "
+                  "disk reservation key");
 }
 
 void disk_fence_keys_lost(struct apply *a, const char *device)
@@ -200,7 +200,7 @@ static int check_gone(struct apply *a, const struct fence_device *old)
             (void)reject(a, RC_REFUSED,
                          "fence device '%s' is currently blocking disk access for node '%s' (D7)", old->name,
                          n->name);
-            advise(a, "reboot that host, or power it off and then run: clusterctl node confirm-down %s",
+            advise(a, "reboot the node, or power it off and then run: clusterctl node confirm-down %s",
                    n->name);
             return RC_REFUSED;
         }

@@ -68,10 +68,10 @@ int check_exclusive_job(struct apply *a, const struct volume *v)
     case JOB_VOLUME_LOOK:
         return 0;
     default:
-        return reject(
-            a, RC_REFUSED,
-            "image locks are not tested on volume '%s', because only one node mounts it at a time (D5)",
-            v->name);
+        return reject(a, RC_REFUSED,
+                      "locking of disk images between nodes is not tested on volume '%s', because only one "
+                      "node mounts it at a time (D5)",
+                      v->name);
     }
 }
 

@@ -30,19 +30,19 @@ int apply_vm_guest(struct apply *a)
         return a->out->rc;
     }
     if (e->node != e->origin || e->num >= GUESTS) {
-        return reject(
-            a, RC_BAD_INPUT,
-            "the report of node %u on the guest of VM '%s' is ignored, because another node sent it", e->node,
-            vm->name);
+        return reject(a, RC_BAD_INPUT,
+                      "a report in the name of node %u about the guest of VM '%s' is ignored, because it "
+                      "came from another node",
+                      e->node, vm->name);
     }
     if (c == NULL || c->obs != OBS_RUNNING || e->index < c->index) {
         return reject(a, RC_REFUSED, "VM '%s' is no longer running on the reporting node", vm->name);
     }
     if (e->num == GUEST_HANGS && (vm->op != 0 || vm->job != 0 || e->index < vm->changed)) {
-        return reject(
-            a, RC_REFUSED,
-            "the hang report for VM '%s' is outdated: the VM is busy or has changed since the check",
-            vm->name);
+        return reject(a, RC_REFUSED,
+                      "the report that VM '%s' is hung is ignored, because the VM is busy or its state has "
+                      "changed since the check",
+                      vm->name);
     }
     a->s->room += vm->guest != e->num; /* VMs that start after it are placed anew, with their groups */
     vm->guest_ms = vm->guest == e->num ? vm->guest_ms : e->time_ms;
@@ -67,10 +67,10 @@ bool guest_is_reset(const struct vm *vm)
 int guest_reset(struct apply *a, struct vm *vm)
 {
     if (!guest_is_reset(vm) || a->s->disarm.index != 0) {
-        return reject(
-            a, RC_REFUSED,
-            "VM '%s' is not reset: its guest is no longer hung, or an automatic reset is not allowed",
-            vm->name);
+        return reject(a, RC_REFUSED,
+                      "the automatic reset of VM '%s' is skipped, because the conditions for resetting a "
+                      "hung guest are no longer met",
+                      vm->name);
     }
     vm_count_restart(a, vm);
     return 0;

@@ -122,8 +122,8 @@ static void alarm_surprise(struct apply *a, const struct node *n, const struct v
     }
     if (is_halted(how) && vm->owner != 0) {
         alarm_raise(a,
-                    "VM '%s' was found paused on node '%s', which was considered powered off; this stale "
-                    "copy will be stopped",
+                    "VM '%s' was found paused on node '%s', although the cluster believed that the node had "
+                    "been powered off; this stale copy will be stopped",
                     vm->name, n->name);
     } else {
         alarm_raise(a, "VM '%s' was found %s on node '%s', where the cluster did not start it", vm->name,
@@ -140,8 +140,8 @@ static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, c
 
     if (vm->claims == CLAIMS_MAX) {
         alarm_raise(a,
-                    "VM '%s' was found on node '%s', but already exists on so many nodes that the cluster "
-                    "cannot record another copy",
+                    "another copy of VM '%s' was found on node '%s'; the cluster cannot track it, because it "
+                    "already tracks the maximum number of copies of this VM",
                     vm->name, n->name);
         return;
     }
@@ -230,7 +230,9 @@ int apply_vm_ended(struct apply *a)
     }
     if (n == NULL || e->origin != n->id || (n->state != NODE_JOINING && n->state != NODE_ONLINE) ||
         c == NULL || cause == NULL || vm->job != 0 || e->index < vm->changed) {
-        return reject(a, RC_REFUSED, "the report that VM '%s' stopped on node %u is outdated or invalid",
+        return reject(a, RC_REFUSED,
+                      "the report that VM '%s' stopped on node %u is ignored, because it does not match the "
+                      "current cluster state",
                       vm->name, e->node);
     }
     /* Its owner has shut it down, or saved it to a file of his own, which a start would make worthless. */

@@ -66,7 +66,7 @@ static int check_executor(struct apply *a, uint32_t id)
     const struct node *n = state_node(a->s, id);
 
     if (n == NULL || n->state != NODE_ONLINE || n->inventory_term != a->s->term) {
-        return reject(a, RC_REFUSED, "node %u is not ready to run jobs", id);
+        return reject(a, RC_REFUSED, "node %u is not online, or has not yet reported which VMs it runs", id);
     }
     if (node_is_leaving(a->s, n)) {
         return reject(a, RC_REFUSED, "node '%s' is being removed", n->name);
@@ -128,10 +128,10 @@ static int check_only_here(struct apply *a, const struct vm *vm, const struct jo
     const struct claim *c = &vm->claim[0];
 
     if (vm->claims != 1 || c->node != a->e->node) {
-        return reject(
-            a, RC_REFUSED,
-            "VM '%s' cannot be %s, because it is not on node %u or may also exist on another node (S1)",
-            vm->name, row->past, a->e->node);
+        return reject(a, RC_REFUSED,
+                      "VM '%s' cannot be %s, because the cluster cannot confirm that it is on node %u and on "
+                      "no other node (S1)",
+                      vm->name, row->past, a->e->node);
     }
     if (row->needs == NEEDS_PAUSED_HERE && c->obs != OBS_PAUSED) {
         return reject(a, RC_REFUSED,
@@ -266,7 +266,7 @@ static int check_migrate(struct apply *a, const struct vm *vm)
     if ((e->flags & EVF_PAUSED) == 0 && !vm_locks_proven(a->s, vm, e->node, e->to)) {
         return reject(a, RC_REFUSED,
                       "VM '%s' must stay paused on the target node until the source has stopped, because "
-                      "image locking is not verified between nodes %u and %u (C5)",
+                      "disk image locks have not been shown to work between nodes %u and %u (C5)",
                       vm->name, e->node, e->to);
     }
     return check_place(a, vm, e->to);
@@ -279,8 +279,8 @@ static int check_resume(struct apply *a, const struct vm *vm)
     }
     if (saved_usable(vm)) {
         return reject(a, RC_REFUSED,
-                      "VM '%s' cannot be resumed until the cluster has recorded that its saved state must "
-                      "not be restored again (S7)",
+                      "VM '%s' cannot be resumed yet: its saved state must first be marked as used, so that "
+                      "it is never restored twice (S7)",
                       vm->name);
     }
     return 0;
@@ -332,8 +332,8 @@ static int check_abroad(struct apply *a, const struct vm *vm, const struct job_r
         return reject(a, RC_REFUSED, "VM '%s' may be running at site '%s' (H2)", vm->name, vm->replica->site);
     }
     return vm->abroad != ABROAD_NO && row->brings_up && a->e->num != JOB_TAKE_OVER
-               ? reject(a, RC_REFUSED, "VM '%s' may be running on external host '%s' (H1)", vm->name,
-                        vm->abroad_uri)
+               ? reject(a, RC_REFUSED, "VM '%s' may be running on host '%s' outside the cluster (H1)",
+                        vm->name, vm->abroad_uri)
                : 0;
 }
 
@@ -362,19 +362,19 @@ static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm
     bool launch = row->needs == NEEDS_NOWHERE;
 
     if (row->subject != OF_VM) {
-        return reject(a, RC_BAD_INPUT, "this kind of job does not apply to a VM");
+        return reject(a, RC_BAD_INPUT, "this kind of action does not apply to a VM");
     }
     if (vm->job != 0) {
-        return reject(a, RC_REFUSED, "VM '%s' already has a job in progress", vm->name);
+        return reject(a, RC_REFUSED, "another action on VM '%s' is already in progress", vm->name);
     }
     if ((vm->op != a->e->id || (launch && (o == NULL || o->kind == OP_STOP || o->kind == OP_SAVE))) &&
         !(launch && binds_to_recovery(a->e, o))) {
-        return reject(a, RC_REFUSED, "the operation that this job belongs to has finished or was replaced");
+        return reject(a, RC_REFUSED, "the operation that requested this task has finished or was replaced");
     }
     if (launch && o->recovery && a->s->disarm.index != 0 &&
         !saved_usable(vm)) { /* decided before the pause was known */
         return reject(a, RC_REFUSED,
-                      "VM '%s' is not started automatically, because high availability is paused (N4)",
+                      "VM '%s' will not be started automatically while high availability is paused (N4)",
                       vm->name);
     }
     if (launch && check_claims(a, vm, row) != 0) { /* of several reasons this is the one to tell */
@@ -506,7 +506,8 @@ static int apply_fence_job(struct apply *a, enum job_kind kind)
         return reject(a, RC_REFUSED, "node '%s' no longer needs to be fenced", n->name); /* N1 */
     }
     if (kind == JOB_FENCE && a->s->disarm.index != 0 && !n->fence_wanted) {
-        return reject(a, RC_REFUSED, "node '%s' is not fenced, because high availability is paused (N4)",
+        return reject(a, RC_REFUSED,
+                      "node '%s' will not be fenced automatically while high availability is paused (N4)",
                       n->name);
     }
     for (unsigned i = 0; i < a->s->jobs; i++) {
@@ -533,21 +534,25 @@ static int apply_volume_job(struct apply *a)
     struct volume *v = state_volume(a->s, a->e->subject);
 
     if (v == NULL || (v->busy & NODE_BIT(a->e->node)) != 0) {
-        return reject(a, RC_REFUSED, "volume '%s' is busy or no longer exists", a->e->subject);
+        return reject(a, RC_REFUSED,
+                      "volume '%s' has another action in progress on this node, or was removed",
+                      a->e->subject);
     }
     if (volume_is_exclusive(v) ? check_exclusive_job(a, v) != 0 : a->e->num == JOB_VOLUME_LOOK) {
-        return a->out->rc != 0
-                   ? a->out->rc
-                   : reject(
-                         a, RC_REFUSED,
-                         "this job applies only to exclusive volumes, but volume '%s' is shared by all nodes",
-                         v->name);
+        return a->out->rc != 0 ? a->out->rc
+                               : reject(a, RC_REFUSED,
+                                        "this action applies only to exclusive volumes (mounted on one node "
+                                        "at a time), but volume '%s' is shared by all nodes",
+                                        v->name);
     }
     if (a->e->num == JOB_LOCK_HOLD && v->holding) {
-        return reject(a, RC_REFUSED, "another node already holds the lock for the image locking test (C5)");
+        return reject(a, RC_REFUSED,
+                      "another node is already holding a lock to test whether disk image locks work on the "
+                      "volume (C5)");
     }
     if (a->e->num == JOB_LOCK_HOLD && volume_is_tried(a->s, v)) {
-        return reject(a, RC_REFUSED, "the previous round of the image locking test has not finished (C5)");
+        return reject(a, RC_REFUSED,
+                      "the previous test of disk image locks between the nodes has not finished (C5)");
     }
     if (state_add_job(a->s, a->index, (enum job_kind)a->e->num) == NULL) {
         return reject(a, RC_NO_MEMORY, "out of memory");

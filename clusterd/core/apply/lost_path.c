@@ -306,10 +306,12 @@ static bool is_spared(const struct state *s, const struct vm *vm, const struct n
     if (vm_claim(vm, n->id) == NULL || vm_leaves_loss(s, vm, n->id) || (v == NULL && !fence)) {
         return false;
     }
-    text_format(why, TEXT_SIZE,
-                v == NULL ? "VM '%s' is still on the node"
-                          : "VM '%s' is also on the node and is waiting for its volume to return",
-                vm->name);
+    text_format(
+        why, TEXT_SIZE,
+        v == NULL
+            ? "VM '%s' is still on the node"
+            : "fencing the node would also stop VM '%s', which is waiting there for its volume to return",
+        vm->name);
     return true;
 }
 
@@ -326,12 +328,13 @@ bool loss_allows(const struct state *s, const struct node *n, bool fence, char w
     } else if (!fence_is_possible(s, n->id)) {
         (void)fence_node_unverified(s, n->id, why);
     } else if (other != NULL) {
-        text_format(why, TEXT_SIZE, "only one node is recovered at a time, and node '%s' is %s", other->name,
+        text_format(why, TEXT_SIZE, "VMs are moved off only one failing node at a time, and node '%s' is %s",
+                    other->name,
                     other->state == NODE_ONLINE    ? "being drained"
                     : other->state == NODE_OFFLINE ? "still offline after fencing"
                                                    : node_state_text(s, other));
     } else if (!keeps_quorum(s, n)) {
-        text_format(why, TEXT_SIZE, "the other nodes would lose quorum (S2)");
+        text_format(why, TEXT_SIZE, "the other nodes would lose quorum if the node were fenced (S2)");
     } else if (fence && node_holds_mounts(s, n->id)) {
         text_format(why, TEXT_SIZE, "an exclusive volume may be mounted on the node (D5)");
     } else {

@@ -60,8 +60,8 @@ int apply_node_forgotten(struct apply *a)
 
     if (a->e->node == 0 || a->e->node > NODES_MAX || (a->s->lingering & NODE_BIT(a->e->node)) == 0) {
         return reject(a, RC_REFUSED,
-                      "node %u cannot be dropped from corosync.conf: it was not removed from the cluster, or "
-                      "was already dropped",
+                      "node %u cannot be dropped from corosync.conf, because it is not among the removed "
+                      "nodes that are still listed there",
                       a->e->node);
     }
     if (n != NULL) {
@@ -107,7 +107,8 @@ int apply_quorum_forced(struct apply *a)
         }
         if ((a->e->id & alive & NODE_BIT(id)) != 0) {
             n->given_up = 0;
-            op_end_of_node(a, id, OP_CONFIRM, OPS_FAILED, "the node still appears to be running (A16)");
+            op_end_of_node(a, id, OP_CONFIRM, OPS_FAILED,
+                           "the node is not confirmed down, because it still appears to be running (A16)");
         }
         may_have |= n->state != NODE_OFFLINE ? NODE_BIT(id) : 0;
     }
@@ -132,7 +133,7 @@ int apply_node_given_up(struct apply *a)
     struct op *o;
 
     if (n == NULL || n->state != NODE_UNCLEAN || n->given_up == 0 || n->given_up != n->loss) {
-        return reject(a, RC_REFUSED, "node %u has not been evicted by forced quorum since it was last lost",
+        return reject(a, RC_REFUSED, "node %u is not a lost node that was evicted by forced quorum",
                       a->e->node);
     }
     o = op_begin_node(a, n, OP_CONFIRM);

@@ -161,9 +161,10 @@ int apply_node_networks(struct apply *a)
     const struct event *e = a->e;
 
     if (e->node != e->origin || state_node(a->s, e->node) == NULL) {
-        return reject(a, RC_REFUSED,
-                      "the address report for node %u is ignored, because that node did not send it",
-                      e->node);
+        return reject(
+            a, RC_REFUSED,
+            "a report about the addresses of node %u is ignored, because it did not come from that node",
+            e->node);
     }
     for (unsigned i = 0; i < e->kvs; i++) {
         struct network *n = state_network(a->s, e->kv[i].key);

@@ -154,10 +154,10 @@ bool node_has_others(const struct state *s, uint32_t node)
 static void outcast_is_back(struct apply *a, struct node *n)
 {
     if (n->state != NODE_UNCLEAN) {
-        alarm_raise(
-            a,
-            "node '%s' was evicted and confirmed down, but it has reappeared without having rebooted (A16)",
-            n->name);
+        alarm_raise(a,
+                    "node '%s' was evicted and confirmed down when quorum was forced, but it has reappeared "
+                    "without having rebooted (A16)",
+                    n->name);
         node_lose_again(a, n);
     }
 }
@@ -388,7 +388,8 @@ int apply_node_left(struct apply *a)
         }
         /* D3: an agent of an earlier daemon may yet write files that nobody would delete any more. */
         if (a->s->level >= 6 && a->s->vm[i]->copy != NULL && a->s->vm[i]->copy->agent_on == n->id) {
-            return reject(a, RC_REFUSED, "node '%s' still has jobs in progress", n->name);
+            return reject(a, RC_REFUSED, "node '%s' may still be carrying out tasks for the cluster",
+                          n->name);
         }
         if ((a->s->vm[i]->unseen & NODE_BIT(n->id)) != 0) {
             return reject(a, RC_REFUSED, "node '%s' has not yet reported whether it is running VM '%s' (C1)",
@@ -400,7 +401,8 @@ int apply_node_left(struct apply *a)
     }
     for (unsigned i = 0; i < a->s->jobs; i++) {
         if (a->s->job[i].node == n->id) {
-            return reject(a, RC_REFUSED, "node '%s' still has jobs in progress", n->name);
+            return reject(a, RC_REFUSED, "node '%s' may still be carrying out tasks for the cluster",
+                          n->name);
         }
     }
     node_down(a, n, false);

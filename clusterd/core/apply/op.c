@@ -210,7 +210,7 @@ int apply_op_end(struct apply *a)
     parent = state_op(a->s, o->parent);
     if (vm != NULL && vm->op == o->id) {
         if (vm->job != 0) {
-            return reject(a, RC_REFUSED, "the operation still has a job in progress");
+            return reject(a, RC_REFUSED, "a step of the operation is still running on a node");
         }
         if (a->e->num != OPS_DONE) {
             /* that somebody cancelled it is no error of the VM */

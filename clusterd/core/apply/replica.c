@@ -86,18 +86,19 @@ static int check_add(struct apply *a, const struct vm *vm)
         return RC_NOT_FOUND;
     }
     if (site->addresses[0] == '\0') {
-        (void)reject(
-            a, RC_REFUSED,
-            "site '%s' has no address configured; it is only set up to send replicas to this cluster",
-            site->name);
+        (void)reject(a, RC_REFUSED,
+                     "no address is configured for site '%s', so this cluster can receive replicas from that "
+                     "site but cannot send any to it",
+                     site->name);
         advise(a,
-               "once that site has accepted this cluster, add its address: clusterctl site add %s --address "
-               "ADDRESS",
+               "run 'clusterctl site accept' at that site, then add its address here: clusterctl site add %s "
+               "--address ADDRESS",
                site->name);
         return RC_REFUSED;
     }
     if (vm->abroad != ABROAD_NO) {
-        return reject(a, RC_REFUSED, "VM '%s' may be on external host '%s' (H1)", vm->name, vm->abroad_uri);
+        return reject(a, RC_REFUSED, "VM '%s' may be on host '%s' outside the cluster (H1)", vm->name,
+                      vm->abroad_uri);
     }
     if (vm_exclusive(a->s, vm) != NULL) {
         return reject(
@@ -193,7 +194,9 @@ static int take_word(struct apply *a, struct vm *vm, bool taken_over)
     struct vm_replica *r = vm->replica;
 
     if (!taken_over && (r->asked == 0 || a->e->id != r->asked)) {
-        return reject(a, RC_REFUSED, "this failover status report for VM '%s' is outdated (H2)", vm->name);
+        return reject(a, RC_REFUSED,
+                      "the replica site's report that it has not taken over VM '%s' is outdated (H2)",
+                      vm->name);
     }
     if (!taken_over && vm_goes_to_site(vm) && replica_take_back(a, vm) != 0) {
         return a->out->rc;

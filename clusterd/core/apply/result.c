@@ -138,21 +138,25 @@ static const char *vm_failure(const struct apply *a, const struct vm *vm, const 
     if (j->kind == JOB_RESUME && (j->flags & EVF_PAUSED) != 0) {
         return obs == OBS_PAUSED || obs == OBS_RUNNING
                    ? NULL
-                   : WORDING(a->s, "the VM could not be confirmed as paused or running on the node",
+                   : WORDING(a->s,
+                             "the cluster could not confirm that the VM is paused or running on the node",
                              "whether the VM is there cannot be seen");
     }
     if ((j->kind == JOB_RESUME && obs != OBS_RUNNING) || (j->kind == JOB_START && obs == OBS_ABSENT)) {
-        return WORDING(a->s, "the agent reported success, but the VM is not running",
+        return WORDING(a->s, "the resource agent reported success, but the VM is not running",
                        "the agent did its work, yet the VM does not run");
     }
     if (j->kind == JOB_TAKE_OVER && vm->abroad == ABROAD_COMES) {
-        return WORDING(
-            a->s, "the agent reported success, but did not confirm that the VM has left the external host",
-            "the agent did its work, yet has not said whether the VM has left its host");
+        return WORDING(a->s,
+                       "the migration was reported as successful, but without confirmation that the VM has "
+                       "left the host outside the cluster",
+                       "the agent did its work, yet has not said whether the VM has left its host");
     }
     if (j->kind == JOB_STOP && obs == OBS_UNKNOWN && vm->unclear_looks != 0) {
-        return WORDING(a->s, "the agent reported success, but the VM could not be confirmed as stopped",
-                       "the agent did its work, yet whether the VM is gone cannot be seen");
+        return WORDING(
+            a->s,
+            "the resource agent reported success, but the cluster could not confirm that the VM has stopped",
+            "the agent did its work, yet whether the VM is gone cannot be seen");
     }
     return NULL;
 }
@@ -371,7 +375,8 @@ int apply_job_result(struct apply *a)
         return 0;
     }
     if (j == NULL || j->node != e->node || e->origin != e->node || j->session != e->session) {
-        return reject(a, RC_REFUSED, "job %llu is no longer in progress on node %u",
+        return reject(a, RC_REFUSED,
+                      "the result is ignored, because task %llu is no longer in progress on node %u",
                       (unsigned long long)e->id, e->node);
     }
     done = *j;

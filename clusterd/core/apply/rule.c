@@ -87,7 +87,7 @@ static int check_group(struct apply *a, struct vm **vm, unsigned n, const struct
         first = first ? first : o;
         if (possible == 0) {
             return bad_rule(a, o,
-                            n > 2 ? "leaves no common possible owner for the 'together' group of"
+                            n > 2 ? "leaves no node that may run the whole 'together' group containing"
                                   : "leaves no common possible owner for",
                             vm[i], mine ? mine : first->vm[0]);
         }
@@ -211,10 +211,11 @@ static int rule_vms(struct apply *a, struct rule *r)
         }
     }
     if (r->kind == RULE_OWNERS ? r->vms != 1 || (r->possible | r->preferred) == 0 : r->vms < 2) {
-        return reject(a, RC_USAGE, "%s",
-                      r->kind == RULE_OWNERS
-                          ? "an 'owners' rule needs exactly one VM, and --possible or --preferred"
-                          : "an 'apart' or 'together' rule needs at least two different VMs");
+        return reject(
+            a, RC_USAGE, "%s",
+            r->kind == RULE_OWNERS
+                ? "an 'owners' rule needs exactly one VM and at least one of --possible and --preferred"
+                : "an 'apart' or 'together' rule needs at least two different VMs");
     }
     return 0;
 }

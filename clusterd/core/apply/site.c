@@ -163,7 +163,8 @@ int cmd_site_add(struct apply *a)
     }
     if ((peer == NULL && !is_known(site)) || (secret != NULL && strlen(secret) >= SITE_TEXT)) {
         (void)reject(a, RC_USAGE,
-                     "site '%s' requires the pairing key that it generated for this cluster (--key)",
+                     "the pairing key (--key) is missing or invalid; use the key that site '%s' generated "
+                     "for this cluster",
                      a->e->subject);
         advise(a, "to get the key, run this at that site: clusterctl site accept NAME --volume VOLUME");
         return RC_USAGE;

@@ -198,8 +198,8 @@ int apply_consume(struct apply *a)
     if (vm == NULL || !vm_is_saved(vm) || vm->claims != 1 || vm->job != 0 || vm->claim[0].obs != OBS_PAUSED ||
         vm->claim[0].half || (o != NULL && o->kind == OP_STOP)) {
         return reject(a, RC_REFUSED,
-                      "the saved state of VM '%s' cannot be marked as used, because the VM is not waiting to "
-                      "resume after a restore",
+                      "the saved state of VM '%s' can be marked as used only after the VM has been restored "
+                      "and while it is waiting to resume",
                       a->e->subject);
     }
     vm->saved.consumed = true;
@@ -218,8 +218,8 @@ int apply_void(struct apply *a)
     if (vm == NULL || vm->saved.tag == 0 || vm->claims != 0 || vm->job != 0 ||
         (!vm->saved.consumed && !word)) {
         return reject(a, RC_REFUSED,
-                      "the saved state of VM '%s' cannot be discarded: the VM is active or busy, has no "
-                      "saved state, or still needs it",
+                      "the saved state of VM '%s' can be discarded only if it exists, the VM is stopped and "
+                      "idle, and the state was already used or the stop is forced",
                       a->e->subject);
     }
     vm->saved.tag = 0;
@@ -237,10 +237,9 @@ int apply_assign(struct apply *a)
     struct op *o, *parent = state_op(a->s, a->e->id);
 
     if (vm == NULL || vm->claims != 0 || vm->job != 0 || state_node(a->s, a->e->to) == NULL) {
-        return reject(
-            a, RC_REFUSED,
-            "the owner node of VM '%s' is not changed, because the VM is not stopped or no longer exists",
-            a->e->subject);
+        return reject(a, RC_REFUSED,
+                      "cannot change the owner node of VM '%s': the VM must exist and be stopped",
+                      a->e->subject);
     }
     if (parent != NULL && (parent->kind == OP_DRAIN || parent->kind == OP_RESUME)) {
         vm->home = parent->kind == OP_DRAIN ? home_of(a->s, vm, parent->node) : 0;

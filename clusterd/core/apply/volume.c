@@ -38,8 +38,8 @@ int cmd_volume_set(struct apply *a)
     }
     if (limit == NULL || event_get_u64(a->e, "limit", UINT64_MAX) == UINT64_MAX) {
         return reject(a, RC_USAGE,
-                      "limit must be the maximum rate for copies to the volume, in bytes per second, or 0 "
-                      "for the cluster default");
+                      "'limit' must be a number: the maximum rate for copies to the volume in bytes per "
+                      "second, or 0 for the cluster default");
     }
     v->limit = event_get_u64(a->e, "limit", 0);
     return 0;

@@ -43,8 +43,8 @@ static int check_devices(struct apply *a, const char *source, char out[PATH_SIZE
     }
     if (strncmp(source, "/dev/", 5) != 0) {
         (void)reject(a, RC_USAGE, "'%.200s' is not a block device path", source);
-        advise(a, "use a path under /dev: an LVM volume group such as /dev/vg_san, or /dev/mapper, or "
-                  "/dev/disk/by-id");
+        advise(a, "use a directory under /dev: /dev/mapper, /dev/disk/by-id, or an LVM volume group such as "
+                  "/dev/vg_san");
         return RC_USAGE;
     }
     text_copy(out, PATH_SIZE, source);
@@ -133,7 +133,7 @@ static int check_new(struct apply *a, const char *source)
     }
     for (unsigned i = 0; i < a->s->volumes; i++) {
         if (strcmp(a->s->volume[i]->source, source) == 0) {
-            return reject(a, RC_REFUSED, "'%.200s' is already the source of volume '%s'", source,
+            return reject(a, RC_REFUSED, "the storage at '%.200s' already belongs to volume '%s'", source,
                           a->s->volume[i]->name);
         }
     }

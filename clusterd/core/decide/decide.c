@@ -197,10 +197,10 @@ struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_ki
      */
     if (o != NULL && op_row(o->kind)->moves && (kind == JOB_MIGRATE || kind == JOB_SAVE) &&
         vm->abroad == ABROAD_GOES) {
-        text_format(
-            text, sizeof text,
-            "the VM cannot be migrated until external host '%s' confirms that it does not have the VM (H1)",
-            vm->abroad_uri);
+        text_format(text, sizeof text,
+                    "the VM cannot be migrated until external host '%s' confirms that the VM did not arrive "
+                    "there (H1)",
+                    vm->abroad_uri);
         decide_op_failed(d, o, text);
         return NULL;
     }

@@ -127,8 +127,8 @@ static void note_watchdog(struct decide *d, const struct node *n)
 
     core_takeover_parts(d->s, n, parts, sizeof parts);
     decide_note(d,
-                "the node is lost and its watchdog will reset it; its VMs restart on other nodes %s after it "
-                "was lost (%s)",
+                "the node is lost and its watchdog will reset it; its VMs will restart on other nodes once "
+                "it has been lost for %s (%s)",
                 duration_text(core_takeover_ms(d->s, n)).text, parts);
 }
 
@@ -136,12 +136,11 @@ static void note_watchdog(struct decide *d, const struct node *n)
 static bool may_return(struct decide *d, const struct node *n)
 {
     if (d->s->startup && n->loss < d->s->cold.index && d->s->level >= 2) {
-        decide_note(d, "the node was lost before the cluster was restarted; it is fenced unless it joins "
-                       "within startup_grace_ms");
+        decide_note(d, "the node was already lost before the cluster restarted; it will be fenced unless it "
+                       "joins within startup_grace_ms");
     } else if ((d->w->coming & NODE_BIT(n->id)) != 0) {
-        decide_note(
-            d,
-            "the node was lost when quorum was lost; it is fenced unless it rejoins within restart_grace_ms");
+        decide_note(d, "the node has been absent since the cluster lost quorum; it will be fenced unless it "
+                       "rejoins within restart_grace_ms");
     } else {
         return false;
     }
@@ -159,9 +158,9 @@ static void note_unfenced(struct decide *d, const struct node *n)
         decide_note(d, "%.250s; power off the host, then run: clusterctl node confirm-down %s", why, n->name);
     } else if (node_is_cut_off(d->s, n->id)) {
         decide_note(d,
-                    "the node is fenced off from the shared disks, but no fence device can power it off "
-                    "(D7); VMs that also use other storage wait until it reboots, or until you power it off "
-                    "and run: clusterctl node confirm-down %s",
+                    "fencing blocked the node's access to the shared disks, but no fence device can power it "
+                    "off (D7); VMs that also use other storage cannot restart until the node reboots, or you "
+                    "power it off and run: clusterctl node confirm-down %s",
                     n->name);
     } else {
         decide_note(d,
@@ -193,7 +192,7 @@ static void fence_by(struct decide *d, const struct node *n, const struct fence_
     char names[TEXT_SIZE];
     struct event *e = decide_emit(d, EV_JOB,
                                   "node '%s' is lost, and its VMs cannot start elsewhere until it is fenced; "
-                                  "attempt %u, using device %s from node '%s' (S3)",
+                                  "fencing attempt %u uses device %s from node '%s' (S3)",
                                   n->name, n->fence_tries + 1, fence_names(d->s, n->id, f, names),
                                   decide_node_name(d, executor));
 
@@ -252,11 +251,13 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
         return "the node is lost and has no fence device";
     }
     if (!fence_is_possible(d->s, node)) {
-        return "the node is lost and has no verified fence device";
+        return "the node is lost, and its fence devices are not known to work for it";
     }
     if (node_is_cut_off(d->s, node) &&
         (fences_of_power(d->s, node) == 0 || verified_from(d->s, node, 0) == NULL)) {
-        return n->ended ? "the node is fenced off from the shared disks but may still be running" : NULL;
+        return n->ended ? "fencing has blocked the node's access to the shared disks, but the node may still "
+                          "be running"
+                        : NULL;
     }
     if (d->s->disarm.index != 0 && !n->fence_wanted) {
         return fencing_paused;

@@ -64,8 +64,8 @@ static void note_waits(struct decide *d, const struct vm *vm, const struct volum
                     name, v->name);
     } else if ((v->lost_long & NODE_BIT(node)) == 0) {
         decide_note(d,
-                    "node '%s' has lost access to volume '%s'; the VM is moved to another node if this lasts "
-                    "for %s (storage_loss_ms, D8)",
+                    "node '%s' has lost access to volume '%s'; if this lasts for %s, the VM will be moved to "
+                    "another node (storage_loss_ms, D8)",
                     name, v->name, duration_text(d->s->opt.storage_loss_ms).text);
     } else {
         decide_note(d,
@@ -155,7 +155,7 @@ bool decide_dead_mount(struct decide *d, const struct vm *vm)
         }
         text_format(why, sizeof why,
                     "the mount of volume '%s' on node '%s' is stale, so the VM's open files are unusable; "
-                    "the VM is stopped and restarted (D8)",
+                    "the cluster stops and restarts the VM (D8)",
                     v->name, decide_node_name(d, node));
         e = decide_emit_begin(d, vm, OP_STOP, 0, node, 0, why);
         if (e != NULL) {
@@ -186,8 +186,8 @@ bool decide_stale_files(struct decide *d, const struct vm *vm)
             return false; /* the resume is tried again */
         }
         decide_note(d,
-                    "the VM gets I/O errors on node '%s' although the storage works, and %s prevents an "
-                    "automatic restart; run: clusterctl vm stop --force %s && clusterctl vm start %s",
+                    "the VM gets I/O errors on node '%s' although the storage works; its %s setting prevents "
+                    "an automatic restart, so run: clusterctl vm stop --force %s && clusterctl vm start %s",
                     decide_node_name(d, c->node),
                     vm->set.priority == PRIO_NONE ? "priority=none" : "restart_limit", vm->name, vm->name);
         return true;
@@ -355,8 +355,8 @@ static const struct vm *empties(struct decide *d, const struct node *n)
     }
     if (n->op != 0) {
         decide_note(d,
-                    "VM '%s' cannot be live-migrated off the node, so the node will be fenced after all "
-                    "other VMs have left (D8)",
+                    "VM '%s' has lost its storage and cannot be live-migrated; to restart it elsewhere, its "
+                    "node will be fenced after all other VMs have left (D8)",
                     stuck->name);
     } else if (!is_possible(d, stuck, &would, &rest, why)) {
         decide_note(
@@ -373,7 +373,8 @@ void decide_loss_of_node(struct decide *d, const struct node *n)
     const struct vm *stuck = empties(d, n);
 
     if (stuck != NULL) {
-        (void)emit(d, OP_DRAIN, n->id, stuck->name, "the other VMs are moved off, then the node is fenced");
+        (void)emit(d, OP_DRAIN, n->id, stuck->name,
+                   "the node's other VMs will be moved off, and then the node will be fenced");
     }
 }
 
@@ -392,9 +393,9 @@ void loss_drain_next(struct decide *d, const struct op *drain)
     } else if (!is_possible(d, stuck, drain, &rest, why)) {
         decide_op_end(d, drain, OPS_FAILED, why);
     } else if (!rest && loss_allows(d->s, n, true, why)) {
-        (void)emit(
-            d, OP_FENCE, n->id, stuck->name,
-            "only VMs that have lost their storage remain on the node, so it is fenced to recover them");
+        (void)emit(d, OP_FENCE, n->id, stuck->name,
+                   "all VMs left on the node have lost their storage, so the node is fenced to restart them "
+                   "elsewhere");
     }
 }
 

@@ -11,14 +11,16 @@ const char *core_ailment(const struct world *w, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
 
-    return (w->stopped & bit) != 0     ? "clusterd was stopped on the node"
-           : (w->observing & bit) != 0 ? "clusterd on the node is in observer mode (its log gives the reason)"
-           : (w->unstored & bit) != 0  ? "the node cannot write its journal"
-           : (w->blind & bit) != 0     ? "libvirt on the node is not responding"
+    return (w->stopped & bit) != 0 ? "clusterd was stopped on the node"
+           : (w->observing & bit) != 0
+               ? "clusterd on the node is in observer mode and manages no VMs (its log gives the reason)"
+           : (w->unstored & bit) != 0 ? "the node cannot write its journal"
+           : (w->blind & bit) != 0    ? "libvirt on the node is not responding"
            : (w->late & bit) != 0
                ? "the node has not reported which VMs it runs, and that report is long overdue"
-           : (w->barred & bit) != 0 ? "a fence agent running on another node may still fence this node (N1)"
-                                    : NULL;
+           : (w->barred & bit) != 0
+               ? "the node cannot join yet, because a fence agent on another node may still fence it (N1)"
+               : NULL;
 }
 
 /* ---- nodes that are gone (N1, N2) ---- */
@@ -35,10 +37,10 @@ static void decide_lost(struct decide *d, const struct node *n)
     struct event *e;
 
     if (n->outcast && n->state == NODE_OFFLINE && ring) {
-        e = decide_emit(
-            d, EV_NODE_LOST,
-            "evicted node '%s' has reappeared; it is fenced unless it joins within restart_grace_ms (A16)",
-            n->name);
+        e = decide_emit(d, EV_NODE_LOST,
+                        "node '%s' was evicted when quorum was forced, but has reappeared; it will be fenced "
+                        "unless it joins within restart_grace_ms (A16)",
+                        n->name);
         if (e != NULL) {
             e->node = n->id;
             e->id = n->session;
@@ -59,17 +61,19 @@ static void decide_lost(struct decide *d, const struct node *n)
         return;
     }
     if (n->stopped && (d->w->stopped & NODE_BIT(n->id)) != 0) {
-        decide_note(d, ring && n->loss < d->s->cold.index
-                           ? "clusterd on the node was stopped cleanly before the cluster restarted; if the "
-                             "host has rebooted since, its VMs stay down until you start clusterd on it (N2)"
-                       : ring ? "clusterd on the node was stopped cleanly; its VMs keep running unmanaged as "
-                                "long as corosync is running on the node (N2)"
-                              : "clusterd on the node was stopped cleanly, and its corosync is now down too; "
-                                "waiting up to restart_grace_ms for the node to rejoin (N2)");
+        decide_note(
+            d, ring && n->loss < d->s->cold.index
+                   ? "clusterd on the node was stopped cleanly before the cluster restarted; if the node has "
+                     "rebooted since then, its VMs stay down until you start clusterd there (N2)"
+               : ring ? "clusterd on the node was stopped cleanly; its VMs keep running unmanaged as "
+                        "long as corosync is running on the node (N2)"
+                      : "clusterd on the node was stopped cleanly, and its corosync is now down too; "
+                        "waiting up to restart_grace_ms for the node to rejoin (N2)");
         return;
     }
     if (n->state == NODE_GRACE && (d->w->observing & NODE_BIT(n->id)) != 0) {
-        decide_note(d, "clusterd on the node is in observer mode; its VMs keep running unmanaged (A15)");
+        decide_note(d, "clusterd on the node is idle in observer mode (see its log for why); the node's VMs "
+                       "keep running unmanaged (A15)");
         return;
     }
     if (n->state == NODE_GRACE && ring) {

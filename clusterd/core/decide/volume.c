@@ -119,20 +119,20 @@ void decide_locks(struct decide *d, const struct volume *v)
         }
         under_way = under_way || (v->busy & bit) != 0 || !v->holding;
         if (turn && (v->busy & bit) == 0 && ((v->holding ? v->refused : v->granted) & bit) == 0) {
-            (void)emit_lock_job(
-                d, v, JOB_LOCK_TRY, b,
-                v->holding
-                    ? "image lock test: another node holds the lock, so this node must fail to take it (C5)"
-                    : "image lock test: the lock was released, so this node must be able to take it (C5)");
+            (void)emit_lock_job(d, v, JOB_LOCK_TRY, b,
+                                v->holding ? "testing disk image locks: another node holds the test lock, so "
+                                             "this node should be refused the lock (C5)"
+                                           : "testing disk image locks: the other node released the test "
+                                             "lock, so this node should now get it (C5)");
             turn = false;
         }
     }
     for (uint32_t a = 1; a <= NODES_MAX && !under_way; a++) {
         if ((set & NODE_BIT(a)) != 0 && (set & ~v->proven[a] & ~NODE_BIT(a)) != 0 &&
             (v->busy & NODE_BIT(a)) == 0) {
-            (void)emit_lock_job(
-                d, v, JOB_LOCK_HOLD, a,
-                "image lock test: checking that a lock held by this node blocks the other nodes (C5)");
+            (void)emit_lock_job(d, v, JOB_LOCK_HOLD, a,
+                                "testing disk image locks: checking that a lock held by this node blocks the "
+                                "other nodes (C5)");
             return;
         }
     }

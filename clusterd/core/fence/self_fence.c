@@ -59,7 +59,7 @@ void core_deadline_why(const struct state *s, enum deadline_kind kind, uint64_t 
     } else if (kind == DL_LOSS) {
         text_format(why, TEXT_SIZE,
                     "a node has had no access to a volume for %s (storage_loss_ms), so VMs with "
-                    "storage_loss=move are moved off the node (D8)",
+                    "storage_loss=move are moved off that node (D8)",
                     duration_text(s->opt.storage_loss_ms).text);
     }
 }
@@ -98,7 +98,8 @@ int deadline_self_fence(struct apply *a)
     char parts[TEXT_SIZE / 2];
 
     if (n == NULL || n->state != NODE_UNCLEAN || n->loss != a->e->index || n->armed_ms == 0) {
-        return reject(a, RC_REFUSED, "the timer belongs to an earlier failure of the node");
+        return reject(a, RC_REFUSED,
+                      "the watchdog timer that expired was started for an earlier failure of the node");
     }
     if (a->s->level >= 7) {
         core_takeover_parts(a->s, n, parts, sizeof parts);

@@ -52,12 +52,12 @@ bool fence_is_possible(const struct state *s, uint32_t node)
 const char *fence_why_unverified(const struct fence_device *f, bool refuted, const char *names,
                                  char out[TEXT_SIZE])
 {
-    text_format(out, TEXT_SIZE, "fence device '%s' is not verified for %.150s: %s", f->name, names,
+    text_format(out, TEXT_SIZE, "fence device '%s' is not confirmed to work for %.150s: %s", f->name, names,
                 fence_is_message(f->agent) ? FENCE_MESSAGE_WHY
                 : refuted                  ? "the device reported OFF while the node was running"
                 : fence_kind(f->agent) == FENCE_KEYS
-                    ? "the node has not registered its key yet"
-                    : "the device has not yet reported ON while the node was up");
+                    ? "the node has not yet registered its reservation key on the disks"
+                    : "the device has not yet reported power ON for the node while the node was running");
     return out;
 }
 

@@ -47,7 +47,8 @@ int check_take_over(struct apply *a, const struct vm *vm)
 {
     return vm->abroad == ABROAD_COMES
                ? 0
-               : reject(a, RC_REFUSED, "VM '%s' is not being migrated from an external host", vm->name);
+               : reject(a, RC_REFUSED, "VM '%s' is not being migrated into the cluster from an outside host",
+                        vm->name);
 }
 
 void result_take_over(struct apply *a, struct vm *vm)
@@ -82,10 +83,10 @@ static int cancel(struct apply *a, struct op *o)
     if (vm == NULL || vm->op != o->id || vm->abroad != ABROAD_COMES || vm->job != 0 || is_untouched(vm)) {
         return 0;
     }
-    (void)reject(
-        a, RC_REFUSED,
-        "it is not yet known whether VM '%s' is still on external host '%s'; the cluster keeps checking (H1)",
-        vm->name, vm->abroad_uri);
+    (void)reject(a, RC_REFUSED,
+                 "it is not yet known whether VM '%s' is still on host '%s' outside the cluster; the cluster "
+                 "keeps checking (H1)",
+                 vm->name, vm->abroad_uri);
     advise(a, "to leave the VM on that host: clusterctl vm remove %s", vm->name);
     return RC_REFUSED;
 }
@@ -111,11 +112,12 @@ static bool only_look(struct decide *d, const struct vm *vm)
     char why[TEXT_SIZE];
     bool soon = false;
     uint32_t node = place_choose(d, vm, &p, &soon, why);
-    struct event *e = node != 0
-                          ? decide_emit_job(d, vm, JOB_TAKE_OVER, node,
-                                            "no node has capacity for the VM any more, so the cluster only "
-                                            "checks whether the VM has already left the external host (H1)")
-                          : NULL;
+    struct event *e =
+        node != 0
+            ? decide_emit_job(d, vm, JOB_TAKE_OVER, node,
+                              "no node has capacity for the VM any more, so the cluster only checks whether "
+                              "the VM has already left its source host outside the cluster (H1)")
+            : NULL;
 
     if (e != NULL) {
         e->flags = EVF_STAYS;
@@ -135,7 +137,7 @@ static void ask(struct decide *d, const struct vm *vm, const struct op *o)
     if (vm->claims != 0) {
         text_format(
             why, sizeof why,
-            "the VM may have arrived on the node, but is not confirmed to have left the external host (H1)");
+            "the VM may have arrived on the node, but it may also still be on the external host (H1)");
     }
     if (node != 0) {
         place_take(d, vm, node);
@@ -160,7 +162,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
             e->flags = EVF_FORCE;
         }
     } else if (vm->abroad == ABROAD_STAYS) {
-        decide_op_failed(d, o, "the VM remains on the external host");
+        decide_op_failed(d, o, "the VM remains on its source host outside the cluster");
     } else if (vm->abroad == ABROAD_COMES && vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING) {
         decide_op_end(d, o, OPS_FAILED, "the VM is already running on a node of this cluster");
     } else if (vm->abroad == ABROAD_COMES && vm->unseen != 0) {

@@ -36,8 +36,8 @@ static int decided(struct apply *a)
 
     if (n == NULL || !is_awaited(a->s, n) || fences_of_power(a->s, n->id) == 0) {
         return reject(a, RC_REFUSED,
-                      "the power status of node %u is not checked: the cluster is not waiting for the node, "
-                      "or it has no power fence device",
+                      "the power status of node %u is checked only if the cluster is waiting for the node to "
+                      "join and the node has a power fence device",
                       a->e->node);
     }
     o = op_begin_node(a, n, OP_CONFIRM);
@@ -57,7 +57,9 @@ int apply_node_confirmed(struct apply *a)
     /* N1, S3: the operator's word counts for the loss for which it was given. */
     if (n == NULL || o == NULL || o->kind != OP_CONFIRM || o->node != n->id || o->state >= OPS_DONE ||
         (n->state != NODE_UNCLEAN && !node_may_come(a->s, n)) || n->loss >= o->id || op_is_refuted(o)) {
-        return reject(a, RC_REFUSED, "this power-off confirmation no longer applies to node %u", a->e->node);
+        return reject(a, RC_REFUSED,
+                      "the confirmation that node %u is powered off is out of date, and is ignored",
+                      a->e->node);
     }
     n->loss = n->loss > o->id ? n->loss : o->id; /* what a migration had brought there by then is gone */
     node_down(a, n, o->recovery);
@@ -122,8 +124,9 @@ static void power(struct apply *a, struct op *o, const struct job *j, enum power
     } else if (a->s->level >= FENCE_VERIFY_LEVEL &&
                (f == NULL || j->id < f->added || !fence_is_verified(a->s, f, j->to))) {
         text_format(text, sizeof text,
-                    "fence device '%s' reports OFF, but is not verified for node '%s' (N5)", j->subject,
-                    a->s->node[j->to].name);
+                    "fence device '%s' reports OFF, but is not trusted: it has not reported ON for node '%s' "
+                    "while the node was up (N5)",
+                    j->subject, a->s->node[j->to].name);
         note_answer(a, o, j, 0, text);
     } else {
         note_answer(a, o, j, CONFIRM_OFF, "");
@@ -143,9 +146,9 @@ static void next(struct decide *d, const struct op *o)
         return;
     }
     if (n->loss >= o->id) {
-        decide_op_end(
-            d, o, OPS_FAILED,
-            "the node rejoined and was lost again; check that it is powered off, then confirm it again (N1)");
+        decide_op_end(d, o, OPS_FAILED,
+                      "the node rejoined and was lost again; check that it is powered off, then repeat "
+                      "clusterctl node confirm-down (N1)");
         return;
     }
     if (((d->w->present | d->w->ring) & NODE_BIT(n->id)) != 0) {

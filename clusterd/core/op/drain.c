@@ -97,7 +97,8 @@ static int decided(struct apply *a)
     }
     if ((a->e->flags & EVF_LOSS) == 0 || n->op != 0 || !loss_allows(a->s, n, false, why)) {
         return reject(
-            a, RC_REFUSED, "node '%s' cannot be drained after losing its storage: %s (D8)", n->name,
+            a, RC_REFUSED, "node '%s' has lost access to its storage, but cannot be drained: %s (D8)",
+            n->name,
             n->op != 0 || (a->e->flags & EVF_LOSS) == 0
                 ? "the node is busy with another operation, or the drain was not caused by a storage loss"
                 : why);

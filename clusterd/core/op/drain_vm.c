@@ -197,10 +197,10 @@ static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
     }
     if (off && !failed) {
         return d->s->opt.migration_transport == MEMORY_BY_TLS
-                   ? "the VM cannot be saved or live-migrated: its node, or every other node, has live "
-                     "migration disabled or lacks TLS certificates"
-                   : "the VM cannot be saved, and live migration is disabled on its node or on all other "
-                     "nodes";
+                   ? "the VM can be neither saved nor live-migrated; live migration must be enabled, with "
+                     "TLS certificates, on its node and on at least one other node"
+                   : "the VM can be neither saved nor live-migrated; live migration is disabled on its node "
+                     "or on all other nodes";
     }
     if (vm->unclear_looks != 0) {
         return "status checks cannot determine whether the VM is running on the node";
@@ -429,10 +429,9 @@ void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain)
         return;
     }
     if (kind == OP_STOP && drain->phase == DRAIN_HOST_DOWN && order_stops_first(d, vm, drain) != NULL) {
-        decide_note(d,
-                    "the host is shutting down, and VM '%s' must stop first because it depends on this VM "
-                    "(start_after)",
-                    order_stops_first(d, vm, drain)->name);
+        decide_note(
+            d, "the host is shutting down; this VM stops after VM '%s', which depends on it (start_after)",
+            order_stops_first(d, vm, drain)->name);
         return;
     }
     if (kind == OP_STOP) {
@@ -450,7 +449,7 @@ void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain)
                       "migrated"));
         return;
     }
-    text_format(text, sizeof text, "the node is being drained: using %s %s; %s",
+    text_format(text, sizeof text, "the node is being drained, and the VM is moved by %s %s; %s",
                 kind == OP_LIVE ? "live migration" : "quick migration", way_ground(d, vm, drain, kind), why);
     drain_say_when(d, vm, drain, decide_emit_begin(d, vm, kind, drain->id, drain->node, to, text));
 }

@@ -65,13 +65,14 @@ static int decided(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     const struct op *drain = n != NULL ? state_op(a->s, n->op) : NULL;
-    char why[TEXT_SIZE] = "its other VMs have not been moved away yet";
+    char why[TEXT_SIZE] = "the VMs that can still be moved have not left the node yet";
 
     if (n == NULL) {
         return a->out->rc;
     }
     if (drain == NULL || (drain->flags & a->e->flags & EVF_LOSS) == 0 || !loss_allows(a->s, n, true, why)) {
-        return reject(a, RC_REFUSED, "node '%s' cannot be fenced after losing its storage: %s (D8)", n->name,
+        return reject(a, RC_REFUSED,
+                      "node '%s' has lost access to its storage, but cannot be fenced now: %s (D8)", n->name,
                       why);
     }
     if (order(a, n) == 0) {

@@ -32,8 +32,8 @@ static bool start_slot(struct decide *d, const struct vm *vm, uint32_t node)
             vm->error, decide_node_name(d, node));
     } else if ((d->alone & NODE_BIT(node)) != 0) {
         decide_note(d,
-                    "node '%s' is starting another VM in isolation, because a node went down the last time "
-                    "that VM was started",
+                    "node '%s' is starting another VM and allows no other starts meanwhile, because a node "
+                    "went down the last time that VM was started",
                     decide_node_name(d, node));
     } else {
         decide_note(d, "start limit reached: %u in progress on node '%s' (starts_per_node)", d->starts[node],
@@ -62,8 +62,9 @@ static bool conflict_waits(struct decide *d, const struct vm *vm)
     if (!vm->wait || vm->conflicts == 0) {
         return false;
     }
-    decide_note(d, "a disk image is still locked; attempt %u follows automatically: %s (C7)",
-                vm->conflicts + 1, vm->error);
+    decide_note(
+        d, "a disk image is still locked, so the start will be retried (attempt %u); last error: %s (C7)",
+        vm->conflicts + 1, vm->error);
     return true;
 }
 
@@ -164,11 +165,12 @@ void bring_up(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (o->tries >= DRAIN_TRIES) {
         decide_op_failed(d, o, "");
     } else if (vm->suspended && vm->saved.tag == 0) {
-        decide_op_end(d, o, OPS_DONE, "the VM remains suspended, as it was before");
+        decide_op_end(d, o, OPS_DONE,
+                      "the VM remains suspended, because it was suspended before this operation");
     } else if (vm->suspended) {
-        struct event *e = decide_emit_job(
-            d, vm, JOB_RESUME, c->node,
-            "the VM was suspended manually and stays suspended; its saved state is no longer needed");
+        struct event *e = decide_emit_job(d, vm, JOB_RESUME, c->node,
+                                          "the VM was restored and stays paused, because it had been "
+                                          "suspended manually; its saved state is no longer needed");
 
         if (e != NULL) {
             e->flags = EVF_PAUSED;

@@ -70,7 +70,7 @@ static int check(struct apply *a, const struct vm *vm)
     const char *stuck = vm_stuck_live(vm);
 
     if (vm->abroad != ABROAD_NO) {
-        (void)reject(a, RC_REFUSED, "VM '%s' may already be on external host '%s' (H1)", vm->name,
+        (void)reject(a, RC_REFUSED, "VM '%s' may already be on host '%s', outside the cluster (H1)", vm->name,
                      vm->abroad_uri);
         advise(a, "for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
@@ -87,7 +87,7 @@ static int check(struct apply *a, const struct vm *vm)
     if (vm_device(a->s, vm) != NULL) {
         (void)reject(a, RC_REFUSED,
                      "disk '%.200s' of VM '%s' is not an image file, and only image files can be migrated to "
-                     "an external host",
+                     "a host outside the cluster",
                      vm_device(a->s, vm), vm->name);
         advise(a, "transfer the VM as a backup instead: clusterctl vm backup %s --to DIR", vm->name);
         return RC_REFUSED;
@@ -131,20 +131,22 @@ int check_away(struct apply *a, const struct vm *vm)
 
     if (vm->away == NULL || vm->abroad != needs) {
         return reject(a, RC_REFUSED,
-                      "the job does not match the current step of migrating VM '%s' to an external host (H1)",
+                      "the requested task does not match the current step of migrating VM '%s' to a host "
+                      "outside the cluster (H1)",
                       vm->name);
     }
     for (unsigned i = 0; i < vm->claims && kind == JOB_ASK; i++) {
         if (vm->claim[i].obs == OBS_UNKNOWN) {
-            return reject(
-                a, RC_REFUSED,
-                "VM '%s' may still be migrating, because its node cannot determine the VM's state (H1)",
-                vm->name);
+            return reject(a, RC_REFUSED,
+                          "VM '%s' may still be migrating: its node cannot determine the VM's state (H1)",
+                          vm->name);
         }
     }
-    return kind == JOB_RELEASE && vm->claims != 0
-               ? reject(a, RC_REFUSED, "VM '%s' may still exist on a cluster node (H1)", vm->name)
-               : 0;
+    return kind == JOB_RELEASE && vm->claims != 0 ? reject(a, RC_REFUSED,
+                                                           "VM '%s' may still exist on a cluster node, so it "
+                                                           "must not run outside the cluster yet (H1)",
+                                                           vm->name)
+                                                  : 0;
 }
 
 void away_begins(struct apply *a, struct vm *vm, enum job_kind kind)
@@ -154,7 +156,8 @@ void away_begins(struct apply *a, struct vm *vm, enum job_kind kind)
         vm->away->tag = a->index;
         text_copy(vm->away->host, sizeof vm->away->host, "");
         text_copy(vm->abroad_text, sizeof vm->abroad_text,
-                  WORDING(a->s, "the VM is being migrated to the external host", "it is being moved there"));
+                  WORDING(a->s, "the VM is being migrated to a host outside the cluster",
+                          "it is being moved there"));
     }
 }
 
@@ -229,16 +232,19 @@ void away_result(struct apply *a, struct vm *vm, const struct job *j)
                 (j->kind == JOB_ASK && a->e->num == 0 &&
                  (strcmp(there, "running") == 0 || strcmp(there, "off") == 0)))) {
         vm->abroad = ABROAD_GONE;
-        text_copy(vm->abroad_text, sizeof vm->abroad_text,
-                  WORDING(a->s, "the VM now belongs to the external host and is waiting to be resumed there",
-                          "it is that host's, and is to run there"));
+        text_copy(
+            vm->abroad_text, sizeof vm->abroad_text,
+            WORDING(a->s,
+                    "the VM now belongs to a host outside the cluster and is waiting to be resumed there",
+                    "it is that host's, and is to run there"));
         leave_behind(a, vm);
     } else if (vm->abroad == ABROAD_GOES) {
         text_copy(
             vm->abroad_text, sizeof vm->abroad_text,
             WORDING(
                 a->s,
-                "the migration result is unknown, so the VM is not restarted until the external host answers",
+                "the migration result is unknown, so the VM will not be restarted until the target host "
+                "outside the cluster answers",
                 "whether it is there is not known, and nothing starts it anew before that host has said so"));
     } else if (j->kind == JOB_RELEASE && a->e->num == 0 && o != NULL) {
         o->phase |= RELEASED;
@@ -277,11 +283,11 @@ static void emit(struct decide *d, const struct vm *vm, const struct op *o, enum
     if (vm->wait) {
         decide_note(d, "%s: %s; the cluster retries automatically (H1)", vm->abroad_text, vm->error);
     } else if (o->tries >= (o->recovery ? 1 : ASKS) || (o->cancel && o->tries > 0)) {
-        text_format(text, sizeof text, "%.150s; the cluster keeps trying to contact that host: %.250s",
+        text_format(text, sizeof text, "%.150s; the cluster keeps trying to contact the target host: %.250s",
                     vm->abroad_text, vm->error);
         decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, text);
     } else if (node == 0) {
-        decide_note(d, "no node is ready to contact external host '%s' (H1)", vm->abroad_uri);
+        decide_note(d, "no node is ready to contact host '%s' outside the cluster (H1)", vm->abroad_uri);
     } else {
         e = decide_emit_job(d, vm, kind, node, why);
         if (e != NULL && kind == JOB_ASK) {
@@ -314,8 +320,8 @@ static void finish(struct decide *d, const struct vm *vm, const struct op *o)
     }
     if ((o->phase & DELETED) == 0 && node != 0) {
         (void)decide_emit_job(d, vm, JOB_DELETE, node,
-                              "the VM now uses its own disk files on the external host, so the old files in "
-                              "this cluster can be deleted (D3)");
+                              "the VM now uses its own disk files on the host outside the cluster, so the "
+                              "old files in this cluster can be deleted (D3)");
         return;
     }
     if ((o->phase & DELETED) == 0 && soon) {
@@ -336,21 +342,25 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (vm->abroad == ABROAD_GONE && (o->phase & RELEASED) != 0) {
         finish(d, vm, o);
     } else if (vm->abroad == ABROAD_GONE) {
-        emit(d, vm, o, JOB_RELEASE, "the handover is recorded, so the external host may now run the VM (H1)");
+        emit(d, vm, o, JOB_RELEASE,
+             "the cluster has recorded that the VM now belongs to a host outside the cluster, so that host "
+             "may now run it (H1)");
     } else if (vm->abroad == ABROAD_GOES) {
-        emit(d, vm, o, JOB_ASK, "the result of the migration to the external host is unknown (H1)");
+        emit(d, vm, o, JOB_ASK,
+             "the result of the migration to the host outside the cluster is unknown (H1)");
     } else if (vm->claims == 0 && !o->recovery) {
         decide_op_failed(d, o, "the VM stopped before the migration was complete");
     } else if (o->recovery) {
-        decide_op_end(d, o, OPS_DONE,
-                      "the VM is not on the external host, so it belongs to this cluster again");
+        decide_op_end(
+            d, o, OPS_DONE,
+            "the VM is not on the target host outside the cluster, so this cluster manages it again");
     } else if (op_is_spent(o)) {
         decide_op_failed(d, o, "the VM did not reach the external host, so it stays in this cluster");
     } else if (vm->away != NULL && vm->away->check && o->state != OPS_QUEUED) {
         decide_op_end(d, o, OPS_DONE, "the check found nothing that prevents the migration");
     } else {
         (void)decide_emit_job(d, vm, JOB_HAND_OVER, vm->claim[0].node,
-                              "an operator requested migration to an external host");
+                              "an operator requested migration to a host outside the cluster");
     }
 }
 
@@ -376,12 +386,14 @@ bool decide_away(struct decide *d, const struct vm *vm)
         return false;
     }
     if (vm->wait) {
-        decide_note(d, "the VM may be on external host '%s': %s (H1)", vm->abroad_uri, vm->abroad_text);
+        decide_note(d, "the VM may be on host '%s' outside the cluster: %s (H1)", vm->abroad_uri,
+                    vm->abroad_text);
     } else {
-        (void)decide_emit_begin(d, vm, OP_LEAVE, 0, vm->owner, 0,
-                                vm->abroad == ABROAD_GOES
-                                    ? "it is not known whether the VM is on the external host (H1)"
-                                    : "the VM is on the external host and must still be resumed there (H1)");
+        (void)decide_emit_begin(
+            d, vm, OP_LEAVE, 0, vm->owner, 0,
+            vm->abroad == ABROAD_GOES
+                ? "it is not known whether the VM has reached the target host outside the cluster (H1)"
+                : "the VM is on the target host outside the cluster and has yet to be resumed there (H1)");
     }
     return true;
 }
@@ -393,7 +405,9 @@ void away_is_theirs(struct apply *a, struct vm *vm)
     if ((vm->abroad == ABROAD_GOES || vm->abroad == ABROAD_GONE) && vm->claims == 0 && vm->job == 0 &&
         vm->op != 0) {
         op_finish(a, state_op(a->s, vm->op), OPS_CANCELLED,
-                  WORDING(a->s, "an operator removed the VM, leaving it to the external host",
+                  WORDING(a->s,
+                          "an operator removed the VM from the cluster, leaving it to the host that it was "
+                          "being migrated to",
                           "an operator has said that it is that host's"));
     }
 }
@@ -407,22 +421,24 @@ int cmd_vm_reclaim(struct apply *a)
         return a->out->rc;
     }
     if (vm->abroad != ABROAD_GOES && vm->abroad != ABROAD_GONE) {
-        return reject(a, RC_REFUSED, "VM '%s' has not been migrated to an external host", vm->name);
+        return reject(a, RC_REFUSED, "VM '%s' has not been migrated to a host outside the cluster", vm->name);
     }
     if (vm->job != 0) {
         (void)reject(a, RC_REFUSED,
-                     "VM '%s' is being migrated, or the cluster is currently contacting the external host",
+                     "the cluster is still working on the migration of VM '%s' to a host outside the cluster",
                      vm->name);
         advise(a, "try again in a moment; for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
     o = state_op(a->s, vm->op);
     if (o != NULL && (o->phase & RELEASED) != 0) {
-        return reject(a, RC_REFUSED, "VM '%s' is running on external host '%s'", vm->name, vm->abroad_uri);
+        return reject(a, RC_REFUSED, "VM '%s' is running on host '%s' outside the cluster", vm->name,
+                      vm->abroad_uri);
     }
     if (o != NULL) {
         op_finish(a, o, OPS_CANCELLED,
-                  WORDING(a->s, "an operator confirmed that the VM is not on the external host",
+                  WORDING(a->s,
+                          "an operator confirmed that the VM is not on the target host outside the cluster",
                           "an operator has said that the VM is not there"));
     }
     forget(vm);

@@ -87,7 +87,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
         to = move_target(d, vm, o, c->node, why);
         if (to != 0 && !follows && d->s->opt.live_arrival == ARRIVE_DIRECT &&
             locks_coming(d, vm, c->node, to)) {
-            decide_note(d, "image locking between nodes '%s' and '%s' is still being verified (C5)",
+            decide_note(d, "still testing whether disk image locks work between nodes '%s' and '%s' (C5)",
                         decide_node_name(d, c->node), decide_node_name(d, to));
             return;
         }

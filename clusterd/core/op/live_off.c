@@ -16,7 +16,7 @@ int cmd_node_set(struct apply *a)
         return a->out->rc;
     }
     if (a->e->kvs != 1 || value == NULL || (strcmp(value, "auto") != 0 && strcmp(value, "off") != 0)) {
-        return reject(a, RC_USAGE, "the only node setting is migration=auto or migration=off");
+        return reject(a, RC_USAGE, "specify exactly one setting: migration=auto or migration=off");
     }
     n->no_live = strcmp(value, "off") == 0;
     return 0;

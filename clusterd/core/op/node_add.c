@@ -15,7 +15,7 @@ static int check_all_there(struct apply *a)
     }
     if (node_is_awaited(n)) {
         (void)reject(a, RC_REFUSED,
-                     "node '%s' was added but has not joined yet, so node '%s' cannot be added to its "
+                     "node '%s' was added but has not joined yet, so it cannot add node '%s' to its "
                      "corosync.conf (A9)",
                      n->name, a->e->subject);
     } else {
@@ -23,9 +23,9 @@ static int check_all_there(struct apply *a)
                      n->name, node_state_text(a->s, n), a->e->subject);
     }
     if (n->stopped) {
-        advise(a, "first start clusterd on that node: systemctl start clusterd");
+        advise(a, "first start clusterd on the node where it is stopped: systemctl start clusterd");
     } else {
-        advise(a, "first bring that node online, or remove it: clusterctl node remove %s", n->name);
+        advise(a, "first bring the absent node online, or remove it: clusterctl node remove %s", n->name);
     }
     return RC_REFUSED;
 }

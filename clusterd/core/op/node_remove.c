@@ -37,9 +37,9 @@ static int check_empty(struct apply *a, const struct node *n)
 
         /* D3: a VM that is off, and whose files it copies, is not there; its volumes are let go with it. */
         if (j->to == n->id || (j->node == n->id && about != OF_VOLUME)) {
-            (void)reject(a, RC_REFUSED, "node '%s' still has a job in progress: %s '%s'", n->name,
+            (void)reject(a, RC_REFUSED, "node '%s' is still busy with an action: %s '%s'", n->name,
                          job_noun(j->kind), j->subject);
-            advise(a, "try again when the job has finished");
+            advise(a, "try again when that work has finished");
             return RC_REFUSED;
         }
     }

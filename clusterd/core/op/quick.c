@@ -9,8 +9,8 @@ static int check(struct apply *a, const struct vm *vm)
     return vm_moves_saved(a->s, vm)
                ? 0
                : reject(a, RC_REFUSED,
-                        "node '%s' has not yet reported whether it is running VM '%s', so the VM could not "
-                        "be restored after saving (C1)",
+                        "node '%s' has not yet reported whether it is running VM '%s'; if the VM were saved "
+                        "now, it could not be restored (C1)",
                         a->s->node[(uint32_t)__builtin_ctzll(vm->unseen) + 1].name, vm->name);
 }
 
@@ -34,8 +34,8 @@ static const char *why_cold(const struct decide *d, const struct vm *vm, uint32_
            : vm->claim[0].obs != OBS_RUNNING ? "the VM was already paused"
            : vm_stuck_live(vm) != NULL       ? vm_stuck_live(vm) /* C4: its last writes come late */
            : vm_device(d->s, vm) != NULL     ? "the VM has a block device or network disk"
-           : may_be_late(d->s, vm, to) ? "image locking is not verified between the two nodes, so the target "
-                                         "node might read outdated disk data"
+           : may_be_late(d->s, vm, to) ? "disk image locks are not known to work between the two nodes, so "
+                                         "the target node might read outdated disk data"
                                        : NULL;
 }
 

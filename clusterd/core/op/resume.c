@@ -199,7 +199,8 @@ static void next(struct decide *d, const struct op *o)
     }
     if (o->phase == RESUME_QUIET && !d->w->quiet) {
         decide_op_end(d, o, OPS_CANCELLED,
-                      "the quiet hours have ended; the remaining VMs fail back in the next quiet hours");
+                      "the time window for failback (quiet_hours) has ended; the remaining VMs fail back in "
+                      "the next window");
         return;
     }
     for (unsigned i = 0; i < d->s->vms; i++) {

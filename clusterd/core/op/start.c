@@ -53,7 +53,9 @@ static int begin(struct apply *a)
                       a->s->node[vm->claim[0].node].name);
     }
     if (vm->abroad != ABROAD_NO) {
-        (void)reject(a, RC_REFUSED, "VM '%s' may be on external host '%s'; the cluster keeps checking (H1)",
+        (void)reject(a, RC_REFUSED,
+                     "VM '%s' may be on host '%s' outside the cluster; the cluster keeps checking whether it "
+                     "is there (H1)",
                      vm->name, vm->abroad_uri);
         advise(a, "for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;

@@ -101,8 +101,9 @@ static const char *why_stop(const struct state *s, const struct op *o)
     if (o->tries != 0) {
         return "the previous stop attempt failed; forcing the VM off";
     }
-    return parent != NULL && parent->kind == OP_DRAIN ? "the VM is shut down to drain its node"
-                                                      : "a stop of the VM was requested";
+    return parent != NULL && parent->kind == OP_DRAIN
+               ? "shutting down the VM, because its node is being drained"
+               : "a stop of the VM was requested";
 }
 
 static void next(struct decide *d, const struct vm *vm, const struct op *o)

@@ -60,10 +60,10 @@ static int check_volume(struct apply *a, const struct vm *vm, const char *name)
                      WORDING(a->s, "volume '%s' is not online on node '%s', which hosts VM '%s'%s%.300s",
                              "volume '%s' is not online on node '%s', where VM '%s' is%s%.300s"),
                      name, a->s->node[node].name, vm->name, v->error[0] ? ": " : "", v->error);
-        advise(
-            a,
-            "migrate the VM first (clusterctl vm migrate %s), or check the volume: clusterctl volume show %s",
-            vm->name, name);
+        advise(a,
+               "migrate the VM to a node where the volume is online (clusterctl vm migrate %s), or check the "
+               "volume: clusterctl volume show %s",
+               vm->name, name);
         return RC_REFUSED;
     }
     if (a->e->to != 0 && a->e->to <= NODES_MAX && (v->online & NODE_BIT(a->e->to)) == 0) {
@@ -131,7 +131,7 @@ static int check_vm(struct apply *a, const struct vm *vm)
     if (vm->job != 0) {
         (void)reject(
             a, RC_REFUSED,
-            WORDING(a->s, "VM '%s' is busy: a '%s' job is in progress", "VM '%s' is busy: %s is in flight"),
+            WORDING(a->s, "VM '%s' is busy: action '%s' is in progress", "VM '%s' is busy: %s is in flight"),
             vm->name, job_row(state_job(a->s, vm->job)->kind)->word);
         advise(a, "try again in a moment");
         return RC_REFUSED;
@@ -169,7 +169,7 @@ static int check_devices(struct apply *a, const struct vm *vm)
     (void)reject(
         a, RC_REFUSED,
         WORDING(a->s,
-                "no node has%s confirmed which device (WWID or UUID) is disk '%.200s' of VM '%s'%s%.250s",
+                "no node has%s confirmed the identity (WWID or UUID) of disk '%.200s' of VM '%s'%s%.250s",
                 "it is not known%s which disk '%.200s' of VM '%s' is%s%.250s"),
         why[0] != '\0' ? "" : " yet", vm_device(a->s, vm), vm->name, why[0] != '\0' ? ": " : "", why);
     advise(a, "see what each node reports: clusterctl explain vm %s", vm->name);
@@ -188,7 +188,7 @@ static int check_move(struct apply *a, const struct vm *vm)
                      : vm_stuck_live(vm) != NULL ? vm_stuck_live(vm)
                      : vm->suspended             ? "the VM was suspended manually"
                                                  : "migration=none");
-        advise(a, "repeat the command without --to to move only the disks");
+        advise(a, "to move only the disks, repeat the command without --to");
         return RC_REFUSED;
     }
     return check_target(a, vm, a->e->to);

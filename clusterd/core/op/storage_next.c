@@ -135,10 +135,11 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
             d, o, "the VM stopped while its disks were being copied; it will start from the old disks");
     } else if (vm->copy->begun && (o->phase & STORAGE_MADE) == 0) { /* D3: a new copy needs new names */
         decide_op_failed(d, o,
-                         "the storage migration was interrupted, because the node or its clusterd was lost; "
-                         "start the migration again");
+                         "the storage migration was interrupted, because contact with clusterd on the "
+                         "copying node was lost; start the migration again");
     } else if (node == 0) {
-        decide_note(d, "no ready node has access to all the volumes that this storage migration needs");
+        decide_note(d,
+                    "no healthy, online node can access all the volumes that this storage migration needs");
     } else if (unverified != NULL) {
         await_volume(d, o, unverified, node);
     } else if (vm->claims == 0 && vm->unseen != 0) {

@@ -146,7 +146,8 @@ int together_begin(struct apply *a, struct vm *vm)
         if (bad != vm) {
             err_wrap(&a->out->err, "a rule keeps VM '%s' together with VM '%s'", vm->name, bad->name);
         } else {
-            err_wrap(&a->out->err, "VM '%s' must migrate with all VMs in its 'together' rules", vm->name);
+            err_wrap(&a->out->err,
+                     "VM '%s' can migrate only with all VMs that share a 'together' rule with it", vm->name);
         }
         return a->out->rc;
     }

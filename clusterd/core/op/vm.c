@@ -131,8 +131,8 @@ int check_target(struct apply *a, const struct vm *vm, uint32_t id)
         (void)reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name, n->name, why);
         advise(a, "%s",
                bar == BAR_ROOM ? "choose another node, or migrate other VMs off this node to free capacity"
-                               : "find the rule (clusterctl rule list), and remove it if it is not needed: "
-                                 "clusterctl rule remove RULE");
+                               : "find the rule that blocks the VM (clusterctl rule list), and remove it if "
+                                 "it is not needed: clusterctl rule remove RULE");
         return RC_REFUSED;
     }
     for (unsigned i = 0; i < vm->disks; i++) {

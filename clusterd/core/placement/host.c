@@ -107,7 +107,8 @@ bool vm_host_lacks(const struct state *s, const struct vm *vm, uint32_t node, ch
                     "shared volume (D1)",
                     vm->tied);
     } else if (vm->files != NULL && vm->files[node] != 0) {
-        text_format(why, TEXT_SIZE, "%s has different contents on the node (D1)", vm->tied);
+        text_format(why, TEXT_SIZE, "the node's copy of %s differs from the copy that the VM uses (D1)",
+                    vm->tied);
     } else {
         text_format(why, TEXT_SIZE, "%s is not on a shared volume and does not exist on the node", vm->tied);
     }
@@ -217,8 +218,8 @@ int apply_vm_host(struct apply *a)
     }
     if (e->node != e->origin || state_node(a->s, e->node) == NULL) {
         return reject(a, RC_REFUSED,
-                      "the report of node %u on the host resources for VM '%s' is ignored, because another "
-                      "node sent it",
+                      "a report about the host resources that node %u has for VM '%s' is ignored, because it "
+                      "did not come from that node",
                       e->node, vm->name);
     }
     ran = ran_after(vm, e);

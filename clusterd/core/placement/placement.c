@@ -229,7 +229,7 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
         return false;
     }
     if ((p->tried & NODE_BIT(node)) != 0) {
-        text_format(why, TEXT_SIZE, "this operation already failed on the node");
+        text_format(why, TEXT_SIZE, "an earlier attempt to start or move the VM failed on this node");
         return false;
     }
     if (!volumes_fit(d, vm, node, soon, why) ||
@@ -243,10 +243,10 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
     ended = p->alone ? ended_for_it(d, vm, node) : NULL;
     if (ended != NULL) {
         *soon = true;
-        text_format(
-            why, TEXT_SIZE,
-            "the node's free capacity is reserved for VM '%s', which is shutting down to restart on it",
-            ended->name);
+        text_format(why, TEXT_SIZE,
+                    "the node's free capacity is reserved for VM '%s', which is shutting down and will "
+                    "restart on this node",
+                    ended->name);
         return false;
     }
     text_format(why, TEXT_SIZE, "eligible: %s of %s memory is free",
@@ -366,12 +366,14 @@ static void say_choice(const struct decide *d, const struct choice *c, char why[
     case GROUND_HOST:
     case GROUND_ELSEWHERE:
         text_format(why, TEXT_SIZE, "%s; node '%s' has the most free memory (%s) of %u other eligible node%s",
-                    c->ground == GROUND_HOST ? "the VM's previous host terminated it"
-                                             : "the VM stopped repeatedly on its previous node",
+                    c->ground == GROUND_HOST
+                        ? "the VM's previous node terminated the VM (for example, on running out of memory)"
+                        : "the VM stopped repeatedly on its previous node",
                     name, mib_text(c->free_mib).text, c->possible - 1, c->possible == 2 ? "" : "s");
         return;
     case GROUND_ASIDE:
-        text_format(why, TEXT_SIZE, "node '%s' was chosen so that the other VMs waiting for a node also fit",
+        text_format(why, TEXT_SIZE,
+                    "node '%s' was chosen to leave capacity for the other VMs that are waiting to be placed",
                     name);
         return;
     }
@@ -383,10 +385,10 @@ static void say_parted(const struct decide *d, const struct vm *vm, uint32_t nod
     const struct vm *other = place_may_go_alone(vm) ? place_held_elsewhere(d->s, vm, node) : NULL;
 
     if (other != NULL) {
-        text_format(
-            why, TEXT_SIZE,
-            "node '%s' can take the VM, although a together rule groups it with VM '%s' on another node",
-            decide_node_name(d, node), other->name);
+        text_format(why, TEXT_SIZE,
+                    "node '%s' was chosen despite a 'together' rule: it separates the VM from VM '%s', which "
+                    "is on another node",
+                    decide_node_name(d, node), other->name);
     }
 }
 
