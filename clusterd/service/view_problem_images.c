@@ -113,7 +113,7 @@ static void overlay_problem(const struct view *v, const struct vm *vm, struct js
 void view_image_problems(const struct view *v, struct json_object *list)
 {
     size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
-    char hint[2 * NAME_SIZE + 160];
+    char hint[2 * NAME_SIZE + 192];
 
     for (unsigned i = 0; i < v->s->vms; i++) {
         last_copy_problem(v, v->s->vm[i], list);

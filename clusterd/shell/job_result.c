@@ -67,10 +67,8 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
     snprintf(r->reason, sizeof r->reason, "%s", res->reason);
     if (r->code == 0 && (r->job.flags & EVF_WARM) != 0 &&
         output_value(res->output, RESULT_cold, cold, sizeof cold)) {
-        snprintf(
-            r->reason, sizeof r->reason,
-            "the downtime was longer than usual because the VM's memory could not be copied in advance: %s",
-            cold);
+        snprintf(r->reason, sizeof r->reason,
+                 "the downtime was longer because the VM's memory could not be copied in advance: %s", cold);
     }
     if (r->code == 0 && r->job.kind == JOB_SAVE && r->save_taken_over) {
         snprintf(r->reason, sizeof r->reason,
