@@ -152,7 +152,7 @@ static void describe_result(const struct state *s, const struct event *e, char *
     bool power = j && j->kind == JOB_FENCE_STATUS && (e->num == 0 || e->num == 2); /* off is no failure */
     bool absent = j && j->kind == JOB_VOLUME_LOOK && e->num == VOLUME_ABSENT;      /* nor is that */
     const char *text = power || absent ? NULL : e->text;
-    char what[NAME_SIZE + 48], end[64] = "done";
+    char what[NAME_SIZE + 80], end[64] = "done";
 
     if (j) {
         text_format(what, sizeof what, "%s '%s'", job_phrase(j->kind), j->subject);
