@@ -26,7 +26,7 @@ static void a_log_tells_the_cause(void **unused)
         enum cause_kind kind;
         const char *text; /* a part of it */
     } table[] = {
-        {UP LIBVIRT DOWN "shutdown\n", CAUSE_SHUTDOWN, "the guest shut down"},
+        {UP LIBVIRT DOWN "shutdown\n", CAUSE_SHUTDOWN, "the guest OS shut down"},
         {DOWN "shutdown\n", CAUSE_SHUTDOWN, "virsh"},
         {UP TERM("1 (/sbin/init)") DOWN "shutdown\n", CAUSE_HOST, "systemd"},
         {UP TERM("162 (bash)") DOWN "shutdown\n", CAUSE_KILLED, "process 162 (bash)"},
@@ -34,7 +34,8 @@ static void a_log_tells_the_cause(void **unused)
         {UP LIBVIRT DOWN "destroyed\n", CAUSE_DESTROYED, "virsh destroy"},
         {UP DOWN "crashed\n", CAUSE_CRASHED, "neither"},
         {UP DOWN "crashed\n" LIBVIRT, CAUSE_PANICKED, "kernel panic"},
-        {UP DOWN "failed\n" LIBVIRT, CAUSE_NO_LIFE, "never ran"}, /* a migration to here was called off */
+        {UP DOWN "failed\n" LIBVIRT, CAUSE_NO_LIFE,
+         "before the guest began to run"}, /* a migration to here was called off */
         {UP DOWN "saved\n" LIBVIRT, CAUSE_SAVED, "saved"},
         {UP "2026-12-21 09:24:58.738+0000: initiating migration\n" DOWN "migrated\n" LIBVIRT, CAUSE_MOVED,
          "migrated"},

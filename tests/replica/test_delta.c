@@ -167,7 +167,7 @@ static void test_half_a_file(void **state)
     }
     delta_abandon(w);
     assert_int_equal(delta_check(fd, &head, &e), RC_BAD_INPUT);
-    assert_non_null(strstr(e.msg, "not a delta file, or is incomplete"));
+    assert_non_null(strstr(e.msg, "is incomplete or has an unknown format"));
     (void)close(fd);
 }
 

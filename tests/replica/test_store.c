@@ -301,7 +301,7 @@ static void a_replica_goes_to_another_volume(void **unused)
     assert_int_equal(files("qcow2"), 0);
     step(5, 1);
     model_check(&m, &s, 3);
-    refused(store_move(&s, volume, home, &e), RC_REFUSED, "is already on that volume");
+    refused(store_move(&s, volume, home, &e), RC_REFUSED, "is already on the target volume");
     (void)snprintf(remove, sizeof remove, "rm -r %s/replicas", volume);
     assert_int_equal(system(remove), 0); /* NOLINT(cert-env33-c): a fixed command of the test */
 }
@@ -317,7 +317,7 @@ static void who_works_there_is_named(void **unused)
     assert_int_equal(other.newest, 1);
     assert_string_equal(other.name, "web1");
     assert_string_equal(other.site, "paris");
-    refused(store_apply(&other, &e), RC_REFUSED, "open read-only");
+    refused(store_apply(&other, &e), RC_REFUSED, "opened read-only");
     store_close(&other);
 }
 
@@ -334,7 +334,7 @@ static void a_vm_is_given_for_the_wish_that_stands(void **unused)
     first = s.wish;
     ok(store_wish(&s, &e)); /* another command goes on with it */
     assert_int_equal(s.wish, first);
-    refused(store_check_given(&s, first, &e), RC_REFUSED, "has not released");
+    refused(store_check_given(&s, first, &e), RC_REFUSED, "until the primary site confirms");
     ok(store_call_off(&s, &e));
     refused(store_give(&s, first, &(struct store_gift){.ran = true}, &e), RC_REFUSED, "was cancelled");
 

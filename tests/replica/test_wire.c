@@ -192,7 +192,7 @@ static void another_cluster_is_refused(void **state)
     begin_site(&s);
     assert_int_equal(open_line(&w, paris, s.port, paris_ca, &e), RC_DENIED);
     assert_null(w);
-    assert_non_null(strstr(e.msg, "does not match the site's key"));
+    assert_non_null(strstr(e.msg, "does not match the key used for pairing"));
     end_site(&s);
 }
 
@@ -208,14 +208,14 @@ static void a_borrowed_authority_is_refused(void **state)
     begin_site(&s);
     assert_int_equal(open_line(&w, paris, s.port, berlin_ca, &e), RC_DENIED);
     end_site(&s);
-    assert_non_null(strstr(e.msg, "not issued by the certificate authority"));
+    assert_non_null(strstr(e.msg, "not signed by the certificate authority"));
 
     /* As a client it hears so. */
     begin_site(&t);
     assert_int_equal(open_line(&w, liar, t.port, berlin_ca, &e), RC_OK);
     assert_int_equal(wire_receive(w, &m, NULL, NULL, DEADLINE_MS, &e), RC_OK);
     assert_int_equal(message_error(m, &e), RC_DENIED);
-    assert_non_null(strstr(e.msg, "not issued by the certificate authority"));
+    assert_non_null(strstr(e.msg, "not signed by the certificate authority"));
     json_object_put(m);
     wire_close(w);
     end_site(&t);

@@ -186,13 +186,13 @@ static void a_servers_disk_is_on_its_volume(void **unused)
         "volume add NAME --type network --source nbd:other:10810). Otherwise stop the VM and convert the "
         "disk to a file: qemu-img convert -p -O raw nbd://other:10810/web1 ");
     refused_served(HEAD SERVED(NONE NBD("<host name='localhost'/>")) "</domain>",
-                   "a different server on each host", "that all hosts can reach");
+                   "each node would connect to a different server", "that all hosts can reach");
     refused_served(
         HEAD SERVED(NONE
                     "<source protocol='rbd' name='vms/web1'><host name='127.0.0.1'/></source>") "</domain>",
-        "network disk 'rbd:vms/web1' uses a local server address", "that all hosts can reach");
+        "network disk 'rbd:vms/web1' names its server by a local address", "that all hosts can reach");
     refused_served(HEAD SERVED(NONE NBD("<host transport='unix' socket='/run/nbd'/>")) "</domain>",
-                   "a different server on each host", "that all hosts can reach");
+                   "each node would connect to a different server", "that all hosts can reach");
     refused_served(
         HEAD SERVED(NONE
                     "<source protocol='gluster' name='vol/a/../web1'><host name='g1'/></source>") "</domain>",
@@ -228,7 +228,7 @@ static void what_firmware_keeps_goes_with_the_vm(void **unused)
     stays(HEAD "<os firmware='efi'><nvram>" VOLUMES
                "/v/mine.fd</nvram></os>" DISK(NONE, VOLUMES "/v/a") "</domain>");
     stays(HEAD "<os><loader type='pflash' stateless='yes'/></os>" DISK(NONE, VOLUMES "/v/a") "</domain>");
-    refused(HEAD "<os firmware='efi'/></domain>", "no location for its UEFI variables");
+    refused(HEAD "<os firmware='efi'/></domain>", "no file in which to store its UEFI variables");
     assert_int_not_equal(take(HEAD "<os firmware='efi'/>" DISK(NONE, VOLUMES "/v/a") "</domain>",
                               (struct admission){.has_old_nodes = true}),
                          0);
@@ -295,7 +295,7 @@ static void an_installation_is_over(void **unused)
     stays(HEAD "<on_reboot>preserve</on_reboot></domain>");
     becomes(HEAD "<!-- > --><title a='>'><![CDATA[<domain>]]></title></domain>\n<?xml version='1.0'?>\n" HEAD
                  "<title>second</title></domain>\n",
-            "<title a", "second", "the last XML document in the file");
+            "<title a", "second", "several definitions of the VM; using the last");
     stays(HEAD "</domain><!-- <domain/> --><?x <domain/> ?>\n");
     refused(HEAD "</domain><domain type='kvm'><name>web2</name></domain>", "of several VMs");
     refused(HEAD "</domain>\n" HEAD "\n<x></domain>", "line 3");

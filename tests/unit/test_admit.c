@@ -242,16 +242,17 @@ static void no_device_is_lost_or_taken_on_the_next_host(void **unused)
 {
     (void)unused;
     is_unfit("<tpm><backend type='emulator' version='2.0'/></tpm>", "line 6 of the domain XML: the VM's TPM",
-             "on a volume");
-    is_unfit("<tpm><backend type='emulator' persistent_state='no'/></tpm>", "deleted", "on a volume");
+             "on a cluster volume");
+    is_unfit("<tpm><backend type='emulator' persistent_state='no'/></tpm>", "deleted", "on a cluster volume");
     is_unfit("<tpm><backend type='emulator' persistent_state='yes'><encryption secret='x'/></backend></tpm>",
              "encrypted", "<encryption>");
-    is_unfit("<tpm><backend type='passthrough'><device path='/dev/tpm0'/></backend></tpm>", "one host",
-             "emulate");
+    is_unfit("<tpm><backend type='passthrough'><device path='/dev/tpm0'/></backend></tpm>",
+             "a TPM device of its host", "emulate");
     is_unfit("<tpm><backend type='emulator' persistent_state='yes'/></tpm>", NULL, NULL);
-    is_unfit("<hostdev mode='subsystem' type='pci' managed='yes'/>", "managed PCI passthrough",
+    is_unfit("<hostdev mode='subsystem' type='pci' managed='yes'/>", "PCI passthrough with managed='yes'",
              "managed='no'");
-    is_unfit("<interface type='hostdev' managed='yes'/>", "managed PCI passthrough", "managed='no'");
+    is_unfit("<interface type='hostdev' managed='yes'/>", "PCI passthrough with managed='yes'",
+             "managed='no'");
     is_unfit("<hostdev mode='subsystem' type='usb' managed='yes'/>", NULL, NULL);
     is_unfit("<hostdev mode='subsystem' type='pci' managed='no'/><interface type='hostdev'/>", NULL, NULL);
 }

@@ -254,7 +254,7 @@ static void a_damaged_trail_is_begun_anew(void **state)
     spill(HISTORY_DB, junk, sizeof junk);
     spill(HISTORY_DB "-wal", junk, 0);
     st = start_store(&port);
-    assert_non_null(strstr(said, "moved the audit trail aside"));
+    assert_non_null(strstr(said, "moved the unusable audit trail"));
     assert_int_equal(port.history_add(port.ctx, &r), 0);
     assert_int_equal(look(&port, &(struct history_filter){.limit = 10}).n, 1);
     store_free(st);
@@ -285,7 +285,7 @@ static void another_cluster_begins_another_trail(void **state)
     assert_int_equal(look(&port, &(struct history_filter){.limit = 10}).n, 1);
     said[0] = '\0';
     assert_int_equal(persist_as(&port, 6), 0);
-    assert_non_null(strstr(said, "moved the audit trail aside"));
+    assert_non_null(strstr(said, "moved the unusable audit trail"));
     assert_int_equal(look(&port, &(struct history_filter){.limit = 10}).n, 0);
     assert_int_equal(port.history_add(port.ctx, &r), 0);
     assert_int_equal(look(&port, &(struct history_filter){.limit = 10}).n, 1);

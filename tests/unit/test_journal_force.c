@@ -402,7 +402,7 @@ static void contradicted(uint64_t line, uint64_t term, enum journal_role role, c
 static void a16_a_history_given_up_is_set_aside(void **unused)
 {
     (void)unused;
-    contradicted(JOURNAL_FORCE_STEP + 1, JOURNAL_FORCE_STEP + 1, JOURNAL_WAITING, "entries 2 to 2");
+    contradicted(JOURNAL_FORCE_STEP + 1, JOURNAL_FORCE_STEP + 1, JOURNAL_WAITING, "changes 2 to 2");
     contradicted(0, 2, JOURNAL_STOPPED, "A7");
 }
 

@@ -69,25 +69,26 @@ static const struct {
     {"<interface type='hostdev'>" MAC "<source><address type='pci' domain='0' bus='0x3b' slot='0x10' "
      "function='2'/></source></interface>",
      TIED("the VM's PCI device '0000:3b:10.2'")},
-    {"<interface type='hostdev' managed='yes'>" MAC "</interface>", REFUSED("managed PCI passthrough")},
+    {"<interface type='hostdev' managed='yes'>" MAC "</interface>",
+     REFUSED("PCI passthrough with managed='yes'")},
     {"<interface type='vdpa'>" MAC "<source dev='/dev/vhost-vdpa-0'/></interface>",
      TIED("the VM's vDPA device")},
     /* devices of the host */
     {"<hostdev mode='subsystem' type='pci' managed='no'><source><address domain='0' bus='1' slot='0' "
      "function='0'/></source></hostdev>",
      TIED("cannot be live-migrated or saved")},
-    {"<hostdev mode='subsystem' type='pci' managed='yes'/>", REFUSED("managed PCI passthrough")},
+    {"<hostdev mode='subsystem' type='pci' managed='yes'/>", REFUSED("PCI passthrough with managed='yes'")},
     {"<hostdev mode='subsystem' type='usb'><source><vendor id='0x1050'/><product "
      "id='0x407'/></source></hostdev>",
      TIED("the VM's USB device '1050:0407'")},
     {"<hostdev mode='subsystem' type='usb'><source startupPolicy='optional'><vendor id='0x1050'/>"
      "<product id='0x407'/></source></hostdev>",
-     TIED("also starts on hosts that do not have it")},
+     TIED("can also start on hosts that do not have it")},
     {"<hostdev mode='subsystem' type='usb'><source><address bus='1' device='4'/></source></hostdev>",
      TIED("USB device with the bus address")},
     {"<hostdev mode='subsystem' type='scsi'><source><adapter name='scsi_host0'/><address bus='0' target='0' "
      "unit='0'/></source></hostdev>",
-     REFUSED("a different disk on each host")},
+     REFUSED("a different disk on another host")},
     {"<hostdev mode='subsystem' type='scsi'><source protocol='iscsi' name='iqn.2026-01.a:b/1'/></hostdev>",
      FINE},
     {"<hostdev mode='subsystem' type='mdev' model='vfio-pci'><source><address "
@@ -146,7 +147,7 @@ static const struct {
      "<target dir='share'/></filesystem>",
      TIED("the VM's shared directory '/srv/share'")},
     {"<filesystem type='mount'><source dir='" VOLUMES "/vol1/share'/><target dir='share'/></filesystem>",
-     TIED("cannot be live-migrated or saved because it uses a shared directory of its host")},
+     TIED("cannot be live-migrated or saved because it shares a directory with its host")},
 };
 
 static void check(const char *device, const char *outcome)

@@ -46,13 +46,13 @@ static void a_disk_has_one_text(void **unused)
 static void what_is_no_source_is_refused(void **unused)
 {
     static const char *const wrong[][2] = {
-        {"", "server is missing"},
-        {"vms", "server is missing"},
-        {"/srv/vms", "server is missing"},
-        {"http:web/iso", "server is missing"},
-        {"nbd:", "server is missing"},
-        {"nbd:host:port", "server is missing"},
-        {"nbd:[::9]9", "server is missing"},
+        {"", "followed by a valid server"},
+        {"vms", "followed by a valid server"},
+        {"/srv/vms", "followed by a valid server"},
+        {"http:web/iso", "followed by a valid server"},
+        {"nbd:", "followed by a valid server"},
+        {"nbd:host:port", "followed by a valid server"},
+        {"nbd:[::9]9", "followed by a valid server"},
         {"rbd:", "volume name is missing"},
         {"iscsi:san1", "volume name is missing"},
         {"nbd:host/web1", "names a single disk"},

@@ -90,7 +90,7 @@ static void a_fence_agent_without_a_target_is_not_begun(void **state)
     assert_null(kit_find(&k, "status"));
     o = state_op(shell_state(k.sh), k.answer_op);
     assert_int_equal(o->state, OPS_FAILED);
-    assert_non_null(strstr(o->error, "which of its nodes to fence"));
+    assert_non_null(strstr(o->error, "selects the node to fence"));
     kit_close(&k);
 }
 

@@ -654,7 +654,7 @@ static void a_living_node_is_not_evicted_at_an_older_level(void **state)
     shell_view(k.sh, 1, 1, false, 2);
     kit_pass(&k, 1000);
     assert_int_equal(shell_force(k.sh, NODE_BIT(2), NODE_BIT(2), "root", &err), RC_REFUSED);
-    assert_non_null(strstr(err.msg, "requires feature level 7"));
+    assert_non_null(strstr(err.msg, "requires cluster feature level 7"));
     assert_int_equal(shell_force(k.sh, NODE_BIT(2), 0, "root", &err), 0);
     kit_close(&k);
 }

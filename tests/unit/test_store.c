@@ -72,7 +72,7 @@ static void gaps_are_refused(void **state)
     m->p.first = 5;
     m->p.last = 6;
     assert_int_equal(port.persist(port.ctx, &m->j, &m->p, &fsync_failed, &err), RC_IO);
-    assert_non_null(strstr(err.msg, "do not follow"));
+    assert_non_null(strstr(err.msg, "out of sequence"));
     m->p.first = 4;
     persist_well(&port, m);
     store_free(st);

@@ -151,7 +151,7 @@ static void a_file_that_is_no_device_is_refused(void **state)
     struct test *t = *state;
 
     assert_int_equal(open_path(t, t->dir, true), RC_REFUSED);
-    assert_non_null(strstr(t->err.msg, "no block device"));
+    assert_non_null(strstr(t->err.msg, "is not a block device"));
     assert_int_equal(open_path(t, t->path, true), RC_NOT_FOUND);
 }
 
@@ -208,7 +208,7 @@ static void a_device_is_taken_only_if_it_is_empty(void **state)
     assert_int_equal(pwrite(fd, "XFSB", 4, 0), 4);
     assert_int_equal(fsync(fd), 0);
     assert_int_equal(open_path(t, device, true), RC_REFUSED);
-    assert_non_null(strstr(t->err.msg, "an XFS file system, and is left as it is"));
+    assert_non_null(strstr(t->err.msg, "an XFS file system, so clusterd does not overwrite it"));
     t->port.close(t->port.ctx);
     assert_true(g_spawn_command_line_sync(end, NULL, NULL, &status, NULL));
     (void)close(fd);
