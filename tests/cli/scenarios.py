@@ -45,7 +45,7 @@ NORMAL = [
     (re.compile(r"\bterm [1-9]\d{0,3}\b"), "term N"),  # a busy machine has more of them; a forced one is far higher
     (re.compile(r"^\d+ {2,}", re.M), "N  "),
     (re.compile(r"^(TIME +)\d+ ", re.M), r"\1N "),
-    (re.compile(r"(up to entry) \d+"), r"\1 N"),
+    (re.compile(r"(ends at entry) \d+"), r"\1 N"),
     (re.compile(r"\.m[0-9-]+\b"), ".mN"),  # names of disks that have moved
 ]
 

@@ -239,9 +239,8 @@ static void domains_that_people_have_are_adapted(void **unused)
         const char *xml, *says, *has;
     } cases[] = {
         {CASE("<devices>" IMAGE("<driver name='qemu' type='qcow2'/>", "/srv/vol1/web9.qcow2") "</devices>"),
-         "disk 'vda' now uses the path '/var/lib/clusterd/volumes/vol1/web9.qcow2', which is where every "
-         "node finds "
-         "'/srv/vol1/web9.qcow2'",
+         "disk 'vda' now uses the path '/var/lib/clusterd/volumes/vol1/web9.qcow2' instead of "
+         "'/srv/vol1/web9.qcow2', because the new path is valid on every node",
          "type=\"qcow2\" cache=\"none\""},
         {CASE("<devices>" RIGHT
               "<disk type='file' device='cdrom'><driver name='qemu'/><source startupPolicy='optional'/>"
@@ -260,7 +259,7 @@ static void domains_that_people_have_are_adapted(void **unused)
          "changed on_reboot from 'destroy' (used for installation) to 'restart'", "<on_reboot>restart<"},
         {CASE("<on_reboot>destroy</on_reboot><devices>" RIGHT "</devices>") "\\n" CASE("<devices>" RIGHT
                                                                                        "</devices>"),
-         "using the last XML document in the file", "<devices>"},
+         "several definitions of the VM; using the last", "<devices>"},
     };
     char args[2048];
 
@@ -621,8 +620,8 @@ static void a_status_says_whom_a_joining_node_waits_for(void **unused)
     state_node(s, 3)->inventory_term = s->term;
     assert_int_equal(command("status", ""), 0);
     assert_string_equal(at("result/problems/1/text"),
-                        "node 'node3' cannot finish joining yet, because a fence agent on node 'node1', "
-                        "which is lost, may still fence it");
+                        "node 'node3' cannot finish joining yet, because an earlier attempt to fence it may "
+                        "still be running on node 'node1', which is lost");
     assert_string_equal(at("result/problems/1/hint"),
                         "if you are sure that node 'node1' is powered off: clusterctl node "
                         "confirm-down node1");

@@ -53,7 +53,7 @@ static void test_a_good_cluster(void **state)
                 judge_cluster);
     assert_int_equal(findings_verdict(&j.f), PASSED);
     assert_string_equal(judged_seen(&j, PASSED, NULL, "fence device"),
-                        "'bmc' reports the status of node1, node2");
+                        "'bmc' reports the power state of node1, node2");
     judged_fini(&j);
 }
 

@@ -93,7 +93,7 @@ static void test_an_unknown_name_matters_to_a_node_without_certificate(void **st
     judged_fini(&j);
     judged_init(&j, KNOWS_NOBODY, "{'nodes': []}", judge_names);
     assert_string_equal(judged_seen(&j, FAILED, "node2", "known"),
-                        "node1 cannot resolve this host's name, which migrations to this host need");
+                        "node1 cannot resolve this host's name, and so cannot migrate VMs to this host");
     assert_string_equal(judged_remedy(&j, FAILED, "node2", "known"),
                         "add this entry to DNS, or to /etc/hosts on those hosts: 10.0.0.2 node2");
     judged_fini(&j);
@@ -131,8 +131,8 @@ static void test_a_network_that_is_good(void **state)
     assert_int_equal(findings_verdict(&j.f), PASSED);
     assert_string_equal(
         judged_seen(&j, PASSED, NULL, "10.0.0.0/24"),
-        "2 hosts reach each other with a latency of 0.2 ms (at worst 0.9 ms), also with packets of 1500 "
-        "bytes");
+        "2 hosts reach each other with a latency of 0.2 ms (at worst 0.9 ms), and can exchange packets of "
+        "1500 bytes");
     judged_fini(&j);
 }
 

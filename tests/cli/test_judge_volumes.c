@@ -50,7 +50,8 @@ static void test_other_storage_at_the_same_place_is_found(void **state)
         "{'node1': " HOST(MOUNT(VOL1, GOOD ", 'stamps': {'node1': 5000, 'node2': 10}")) ", 'node2': " HOST(
             MOUNT(VOL1, GOOD ", 'stamps': {'node1': 12, 'node2': 5000}")) "}",
         NULL, judge_volumes);
-    assert_non_null(strstr(judged_seen(&j, FAILED, "node2", "vol1"), "not the same storage as on node1"));
+    assert_non_null(
+        strstr(judged_seen(&j, FAILED, "node2", "vol1"), "different storage on this host than on node1"));
     assert_null(judged_seen(&j, PASSED, NULL, "vol1"));
     judged_fini(&j);
 }
@@ -100,7 +101,7 @@ static void test_all_that_is_wrong_is_named_at_once(void **state)
     assert_string_equal(judged_seen(&j, FAILED, "hangs", "vol1"), "it does not answer");
     assert_non_null(judged_seen(&j, FAILED, "without", "vol1"));
     assert_null(judged_seen(&j, FAILED, "silent", "vol1"));
-    assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "vol1"), "image locks"));
+    assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "vol1"), "file locks on disk images"));
     assert_string_equal(judged_seen(&j, FAILED, NULL, "vol2"),
                         "the volume is not mounted on any host: no such folder");
     judged_fini(&j);
@@ -151,7 +152,8 @@ static void test_block_devices_are_judged_by_the_clusters_looks(void **state)
                 "'size_bytes': 1073741824}, {'name': 'luns', 'type': 'device', 'path': '/dev/mapper', "
                 "'state': 'partial', 'error': 'it does not answer'}]}",
                 judge_volumes);
-    assert_string_equal(judged_seen(&j, PASSED, NULL, "san"), "1 GiB of block devices, visible on all hosts");
+    assert_string_equal(judged_seen(&j, PASSED, NULL, "san"),
+                        "the block devices (1 GiB in total) are visible on all hosts");
     assert_string_equal(judged_seen(&j, FAILED, NULL, "luns"),
                         "some hosts cannot reach the volume's block devices: it does not answer");
     assert_int_equal(j.f.count[WARNING], 0);
@@ -168,7 +170,8 @@ static void test_block_devices_without_verified_locks_are_named(void **state)
                 "{'volumes': [{'name': 'san', 'type': 'device', 'path': '/dev/vg_san', 'state': 'online', "
                 "'nodes': ['node1', 'node2'], 'disk_locks_proven': false}]}",
                 judge_volumes);
-    assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "san"), "no directory volume has verified locks"));
+    assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "san"),
+                           "no directory volume has passed the test of file locking"));
     judged_fini(&j);
 }
 

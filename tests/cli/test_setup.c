@@ -133,7 +133,8 @@ static void a_host_of_another_cluster_is_refused(void **unused)
     assert_int_equal(all.n, 2); /* all at once */
     assert_non_null(strstr(all.v[0].msg, "node2 already belongs to cluster 'other'"));
     assert_non_null(strstr(all.v[0].hint, "node remove"));
-    assert_non_null(strstr(all.v[1].msg, "node3 still holds the journal of another cluster"));
+    assert_non_null(
+        strstr(all.v[1].msg, "node3 still holds the journal (stored cluster state) of another cluster"));
     is(1, CONF("other", TWO) ", \"key\": \"aa\"");
     assert_int_equal(decide(2, NULL), RC_REFUSED);
     assert_non_null(strstr(all.v[0].hint, "unfinished setup"));
