@@ -14,13 +14,13 @@
 static int refuse_unknown(struct cli *c, const char *name)
 {
     struct json_object *vm = arrival_show(c, name), *sent = out_get(vm, "replica");
-    char hint[400] =
-        "to list the replicas, run on a node where the replicas' volume is mounted: clusterctl replica list";
+    char hint[400] = "to list the replicas, run this command on a node that has their volume mounted: "
+                     "clusterctl replica list";
 
     if (strcmp(out_text(sent, "state"), "taken-over") == 0) { /* it is to come home */
         (void)snprintf(hint, sizeof hint,
-                       "site '%s' has taken over the VM and must replicate it back first; at that site, run: "
-                       "clusterctl replica add %s --to SITE",
+                       "the VM was failed over to site '%s', which must first replicate it back here; at "
+                       "that site, run: clusterctl replica add %s --to THIS_SITE",
                        out_text(sent, "site"), name);
     }
     json_object_put(vm);

@@ -66,10 +66,10 @@ static bool is_at_hand(const char *path, char *why, size_t size)
     if (*path == '\0' || access(path, R_OK) == 0) {
         return true;
     }
-    (void)snprintf(
-        why, size,
-        "the installation file '%s' was not found on this host (virt-install deletes its temporary files)",
-        path);
+    (void)snprintf(why, size,
+                   "the installation file '%s' was not found on this host; it may be a temporary file that "
+                   "virt-install has already deleted",
+                   path);
     return false;
 }
 

@@ -43,8 +43,8 @@ static int refuse_late(struct asking *a, const char *why)
 {
     return cli_refuse(
         a->c, RC_TIMED_OUT,
-        "the failover is cancelled; the VM continues at the primary site once the cancellation arrives "
-        "there. If the primary site is down and the VM is off there, repeat the command with --unplanned",
+        "the failover is cancelled; the VM continues at the primary site when that site learns of this. If "
+        "the primary site is down and the VM is off there, run the failover again with --unplanned",
         "%s: site '%s' %s", a->name, a->site, why);
 }
 

@@ -339,8 +339,8 @@ static int look(const char *path, struct state_disk *d, struct err *e)
                (size_t)snprintf(d->path, sizeof d->path, "%s", path) >= sizeof d->path ||
                strchr(path, '\n') || *path != '/') {
         rc = err_set(e, RC_REFUSED,
-                     "disk '%.200s' is not a regular file or block device, so changes made after the save "
-                     "cannot be detected",
+                     "disk '%.200s' is not a regular file or block device, so clusterd cannot detect whether "
+                     "the disk changes while the VM is saved",
                      path);
     } else if (S_ISBLK(st.st_mode)) {
         d->mtime_ns = (int64_t)(mark >> 1); /* its number is another one on each host */

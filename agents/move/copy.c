@@ -733,8 +733,8 @@ static int unmet_make_disks(struct action *a, enum action_unmet what)
 const struct action_row action_make_disks = {
     .name = "make_disks",
     .timeout_s = 120,
-    .description =
-        "creates an inactive logical volume for each disk that `paths` moves to an LVM volume group.",
+    .description = "creates an inactive logical volume for each disk whose destination in `paths` is in an "
+                   "LVM volume group.",
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK | NEEDS_LIVE_XML,
     .failure = "cannot create logical volumes for the VM's disks",
     .unmet = unmet_make_disks,

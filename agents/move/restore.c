@@ -367,8 +367,8 @@ static int nothing_here(void)
     return found == 0 && qemu_find(vm.uuid) == 0
                ? vm_refuse_other_starters(r.conn)
                : ocf_fail(OCF_ERR_GENERIC,
-                          "cannot preload the memory of VM '%s' for quick migration: cannot confirm that the "
-                          "VM does not already exist on this host",
+                          "cannot preload the memory of VM '%s' for quick migration: the VM may already "
+                          "exist on this host",
                           vm.name);
 }
 
@@ -389,8 +389,7 @@ static int run_receive(struct action *a)
         undo();
         (void)leave_note(&st, e.msg, NULL);
         rc = ocf_fail(OCF_ERR_GENERIC,
-                      "cannot copy the memory of VM '%s' to this node in advance, while the VM still runs on "
-                      "the source node: %s",
+                      "cannot pre-copy the memory of running VM '%s' from the source node to this node: %s",
                       vm.name, e.msg);
     }
     (void)unlink(r.pipe);

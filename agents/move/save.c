@@ -411,7 +411,7 @@ static int take_up_ended(void)
 
     if (was_published()) { /* the target may have all of it, so this cannot be called off any more */
         tell_target(true);
-        ocf_say("saved: an earlier run of the agent saved the VM, and that run was then killed");
+        ocf_say("saved: an earlier attempt had already saved the VM before the agent was killed");
         return OCF_SUCCESS;
     }
     if (read_saved_xml(&e) != RC_OK) {

@@ -637,8 +637,8 @@ static int run(struct cycle *c, struct err *e)
     still = stands_still(c);
     if (still != 0 && still == c->figures.still) {
         return err_set(e, RC_BUSY,
-                       "nothing to replicate: the other site already has all of the VM's disk writes, and "
-                       "the VM is still paused for saving its memory");
+                       "nothing to replicate: the VM is still paused so that its memory can be saved, and "
+                       "the other site already has all of its disk writes");
     }
     rc = told == RC_OK ? cycle_turn(c, e) : told;
     c->figures.still = rc == RC_OK && still != 0 ? still : c->figures.still;

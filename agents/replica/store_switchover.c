@@ -251,8 +251,8 @@ int store_check_given(const struct store *s, uint64_t wish, struct err *e)
 
     if (rc == RC_OK && s->state != STORE_TAKEN_OVER && s->wanted != WANTED_GIVEN) {
         rc = err_set(e, RC_REFUSED,
-                     "VM '%s' cannot start at the replica site until the primary site confirms that it has "
-                     "stopped and released the VM (H1)",
+                     "VM '%s' cannot start at the replica site yet: the primary site must first confirm that "
+                     "the VM is stopped and handed over (H1)",
                      s->name);
     }
     return rc;

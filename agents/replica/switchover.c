@@ -488,7 +488,7 @@ static int begin_copy(struct store *s, struct json_object *vm, struct err *e)
                              "the VM's old disks")
                    : err_set(e, RC_BUSY,
                              "the former primary site is still building a replica from its old copy of the "
-                             "VM's disks; once it is done, only the differences will be sent to it");
+                             "VM's disks; afterwards, only the differences will be sent to that site");
 }
 
 int switchover_prepare_failback(const struct daemon *d, const struct work_site *site, const struct request *q,

@@ -399,7 +399,7 @@ static int greet(struct wire **out, const char *pki, int fd, const char *peer, i
     if (rc == RC_OK && strcmp(authority, peer) != 0) {
         rc = err_set(e, RC_DENIED,
                      "the cluster at this address is not the paired site: its certificate authority (CA) "
-                     "does not match the key used for pairing");
+                     "differs from the one recorded when the sites were paired");
     }
     if (rc != RC_OK) {
         wire_close(*out);

@@ -307,8 +307,8 @@ static int check_libvirts(const struct domain *d, struct err *e)
     }
     (void)err_set(e, RC_REFUSED, "cannot start the VM because its TPM keys are not on this host (in '%s')",
                   SWTPM_DIR);
-    err_hint(e, "start the VM on the host that has its TPM keys; to store the keys on a volume, stop the VM, "
-                "remove it from the cluster and add it again");
+    err_hint(e, "start the VM on the host that has its TPM keys. To move the keys to a volume: stop the VM, "
+                "remove the VM from the cluster, then add it again");
     return RC_REFUSED;
 }
 

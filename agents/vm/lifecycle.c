@@ -584,8 +584,9 @@ static int resume(struct action *a)
 const struct action_row action_resume = {
     .name = "resume",
     .timeout_s = 30,
-    .description = "resumes a paused VM. Refuses an incomplete copy of the VM that an unfinished migration "
-                   "left on the target node. If state_file is set, deletes that file afterwards (S7).",
+    .description =
+        "resumes a paused VM. Refuses to resume an incomplete copy of the VM, left on the target node by an "
+        "unfinished migration. If state_file is set, deletes that file after the VM resumes (S7).",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
     .run = resume,
 };

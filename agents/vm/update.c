@@ -162,8 +162,8 @@ static int read_next(struct action *a)
 const struct action_row action_update = {
     .name = "update",
     .timeout_s = 30,
-    .description = "applies to a running VM the differences between its old domain XML ('config') and its "
-                   "new one ('next'): disks, media, network interfaces, and memory and vCPUs up to their "
+    .description = "updates a running VM from its old domain XML ('config') to its new one ('next'). Can "
+                   "change disks, media and network interfaces, and also memory and vCPUs up to their "
                    "maximum. Reports the changes that must wait for the next cold start.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING,
     .params = {"next"},

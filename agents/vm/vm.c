@@ -228,8 +228,8 @@ int vm_fail_locked(const char *image)
     }
     ocf_say("conflict: image-lock %s", image);
     return ocf_fail(OCF_ERR_GENERIC,
-                    "VM '%s': cannot open %s (%s), because the image is locked by %s; the lock of a fenced "
-                    "host is released automatically (C7)",
+                    "VM '%s': cannot open %s (%s), because the image is locked by %s; if a fenced host holds "
+                    "the lock, it will be released automatically (C7)",
                     vm.name, disk, image, holder);
 }
 

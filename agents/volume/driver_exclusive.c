@@ -59,12 +59,11 @@ static int read_links(const struct volume *v, struct links *l)
             l->link[l->n - 1].to = l->words;
         }
     }
-    return *at == '\0'
-               ? OCF_SUCCESS
-               : ocf_fail(
-                     OCF_ERR_CONFIGURED,
-                     "volume '%s': too many parameters are set for the OCF resource agents that mount it",
-                     v->name);
+    return *at == '\0' ? OCF_SUCCESS
+                       : ocf_fail(OCF_ERR_CONFIGURED,
+                                  "volume '%s': the OCF agents that mount it have too many parameters; the "
+                                  "limit is 128 agent names and parameters in total",
+                                  v->name);
 }
 
 static int validate(const struct volume *v)

@@ -78,7 +78,7 @@ static void advise_mode(const struct cli *c)
 
     if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & 077) != 0) {
         cli_note(c, "hint: other users can read the output file, which may contain passwords; run chmod 600 "
-                    "on it, or use --output");
+                    "on it, or use --output FILE, which creates a private file");
     }
 }
 

@@ -410,8 +410,8 @@ static int run_failover(struct cli *c)
 
     if (cli_flag(c, "dry-run") && !cli_flag(c, "live")) {
         return cli_refuse(c, RC_USAGE, NULL,
-                          "--dry-run requires --live, because a dry run checks whether this site can restore "
-                          "the VM's memory");
+                          "--dry-run works only with --live: it checks whether the running VM could be "
+                          "resumed on this host");
     }
     if (f.all == (c->args > 0)) {
         return cli_refuse(c, RC_USAGE, NULL,

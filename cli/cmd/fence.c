@@ -104,18 +104,18 @@ static void tell_reach(struct cli *c, struct json_object *pairs)
                  c->arg[0]);
     } else if (kind == FENCE_FABRIC) {
         cli_note(c,
-                 "%s does not power off a failed node, and clusterd cannot verify which disks the device "
-                 "blocks. With only this device, VMs never restart elsewhere. Add a power fence device with "
-                 "a different --level",
+                 "%s only blocks a failed node's disk access, and clusterd cannot check for which disks. "
+                 "With only this device, VMs never restart elsewhere. Add a power fence device with a "
+                 "different --level",
                  c->arg[0]);
     }
     for (size_t len; kind == FENCE_KEYS && *devices != '\0'; devices += len + (devices[len] == ',')) {
         len = strcspn(devices, ",");
         if (fence_disk_name(devices, len, &name_len) == NULL) {
             cli_note(c,
-                     "the path '%.*s' may refer to a different disk on each host. The cluster therefore "
-                     "restarts no VM after fencing a node from this disk alone. Use the disk's "
-                     "/dev/disk/by-id/wwn-0x… path instead (ls -l /dev/disk/by-id)",
+                     "the path '%.*s' may refer to a different disk on each host. VMs on this disk are "
+                     "therefore not restarted elsewhere if a failed node only loses its disk access. Use the "
+                     "disk's /dev/disk/by-id/wwn-0x… path instead (ls -l /dev/disk/by-id)",
                      (int)len, devices);
         }
     }

@@ -226,8 +226,8 @@ static int check_life(struct cli *c, const struct life *l)
     }
     if (!cli_flag(c, "force")) {
         return cli_refuse(c, RC_REFUSED,
-                          "repair the network, or power these nodes off and repeat the command; to continue "
-                          "without them although they may be running: clusterctl quorum force --force",
+                          "repair the network, or power these nodes off and try again; to force quorum even "
+                          "though they may still be running: clusterctl quorum force --force",
                           "cannot force the quorum: %s may still be running: %s (A16)", out_join(l->alive),
                           l->said);
     }
@@ -270,7 +270,8 @@ static void say_what(struct cli *c, struct json_object *q, struct json_object *n
     cli_note(
         c,
         "evicting %s. If these nodes boot while they cannot reach this cluster, they could form a separate "
-        "quorum (split brain). Delete their journals (their copies of the cluster state) before such a boot",
+        "quorum (split brain). Keep them powered off, or first delete their journals (their copies of the "
+        "cluster state)",
         out_join(names));
 }
 

@@ -77,14 +77,14 @@ static void print_volume(struct json_object *v)
            out_length(out_get(v, "nodes")) < 2 ? "not tested: the volume is online on fewer than two nodes"
            : out_bool(v, "locks_proven")
                ? "verified between the nodes"
-               : "not shown to work between the nodes, so only fencing prevents two nodes from writing to "
-                 "one disk, and live migration downtime is slightly longer");
+               : "not verified between the nodes, so only fencing prevents two nodes from writing to one "
+                 "disk; live migration downtime is also slightly longer");
     if (!out_is_null(v, "disk_locks_proven") && out_length(out_get(v, "nodes")) >= 2) {
         printf("  disk locks   %s\n",
                out_bool(v, "disk_locks_proven")
                    ? "verified: a VM that runs on one node cannot also be started on another node"
-                   : "not verified: they need a directory volume whose file locks were shown to work between "
-                     "nodes; virsh could start a second copy of a running VM on another node");
+                   : "not verified: virsh could start a second copy of a running VM on another node. Disk "
+                     "locks need a directory volume whose file locks were shown to work between nodes");
     }
     print_copies(v);
     print_last(v);

@@ -37,8 +37,8 @@ static void diff_way(struct changes *d, const char *name, struct json_object *no
     if (out_is_null(wanted, member)) {
         (void)snprintf(
             c->refusal, sizeof c->refusal,
-            "the file removes one direction of replication with this site, but only both can be removed "
-            "together; remove the site (clusterctl site remove %s), then apply the file again",
+            "the file removes one direction of replication with this site, but one direction cannot be "
+            "removed alone; remove the site (clusterctl site remove %s), then apply the file again",
             name);
     } else if (out_is_null(wanted, "authority")) {
         (void)snprintf(c->refusal, sizeof c->refusal,

@@ -105,8 +105,8 @@ static void say_properties(struct import *im)
 
     if (!import_true(p, enabled_key, true)) {
         import_say(im, REMARK_TO_DO, enabled_key, "add a fence device for each host; see docs/fencing.md",
-                   "FENCING IS DISABLED in Pacemaker, but clusterd needs it: a lost host's VMs restart "
-                   "elsewhere only when that host is known to be off");
+                   "FENCING IS DISABLED in Pacemaker, but clusterd needs fencing: it restarts a lost host's "
+                   "VMs elsewhere only when that host is known to be off");
     } else if (json_object_object_length(out_get(im->model, "fences")) == 0) {
         import_say(
             im, REMARK_TO_DO, "fencing", "add a fence device for each host; see docs/fencing.md",

@@ -151,9 +151,9 @@ int import_check_released(struct cli *c, struct json_object *model)
                        "Pacemaker still manages these VMs on %s, so they could run twice", out_join(managed));
     } else if (rc == 0 && out_length(unknown) > 0) {
         rc = cli_confirm(c,
-                         "Cannot check whether Pacemaker or any of these VMs still runs on %s. If so, a VM "
-                         "could run on two hosts at the same time. Confirm that Pacemaker is stopped and "
-                         "disabled there, and that no VM runs there.",
+                         "Cannot check whether Pacemaker or any of these VMs still runs on %s. If either "
+                         "does, a VM could run on two hosts at the same time. Confirm that Pacemaker is "
+                         "stopped and disabled there, and that no VM runs there.",
                          out_join(unknown));
     }
     return rc;

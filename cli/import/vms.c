@@ -319,8 +319,8 @@ static void take(struct import *im, const struct guest *g, const struct domain_v
     say_parameters(im, d->name, out_get(g->resource, "parameters"));
     if (d->uuid[0] == '\0') {
         import_say(im, REMARK_TO_DO, d->name,
-                   "add the running VM's UUID to the imported configuration; to print it, run on its host: "
-                   "virsh domuuid VM",
+                   "add a <uuid> to the VM's domain XML in the imported configuration; to get the UUID, run "
+                   "on the VM's host: virsh domuuid VM",
                    "the domain XML has no <uuid>, which the cluster needs to recognize a VM that is already "
                    "running");
     }

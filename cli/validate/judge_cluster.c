@@ -179,8 +179,8 @@ static void judge_membership(const struct inspection *in, struct findings *f)
                 f, WARNING, in->host[i].host, "membership",
                 "start clusterd on this host (systemctl start clusterd), or repeat the validation on a node "
                 "of that cluster: clusterctl validate",
-                "the host is configured as a node of cluster '%s', but this validation runs on a host that "
-                "cannot read that cluster's status",
+                "the host is configured as a node of cluster '%s', but that cluster was not checked: its "
+                "status cannot be read from the host where you ran this command",
                 judge_text(corosync, "cluster"));
         }
     }

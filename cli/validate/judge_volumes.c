@@ -231,11 +231,12 @@ static bool judge_locks(const struct inspection *in, const char *path, struct fi
         out_bool(volume, "locks_proven")) {
         return true;
     }
-    findings_add(f, WARNING, NULL, name_of(path),
-                 "use NFS 4.1 or later, whose locks work between nodes; clusterd does not trust the locks of "
-                 "GlusterFS or other FUSE file systems",
-                 "file locks on disk images are not known to work between the nodes: only fencing prevents "
-                 "two nodes from writing to one disk, and live migration downtime is slightly longer");
+    findings_add(
+        f, WARNING, NULL, name_of(path),
+        "use NFS 4.1 or later, whose locks work between nodes; clusterd does not trust the locks of "
+        "GlusterFS or other FUSE file systems",
+        "the cluster has not confirmed that file locks work between the nodes. Only fencing keeps two nodes "
+        "from writing to the same disk image. Live migration downtime is also slightly longer");
     return false;
 }
 
@@ -304,9 +305,9 @@ static void judge_bare(struct json_object *v, struct findings *f)
         findings_add(f, WARNING, NULL, judge_text(v, "name"),
                      "add a directory volume on NFS 4.1 or later, CephFS or GFS2: "
                      "clusterctl volume add NAME --source DIRECTORY",
-                     "this volume's disks are protected by lock files, but no directory volume has passed "
-                     "the test of file locking between all nodes. A VM started with virsh could open a disk "
-                     "that another node uses (C7)");
+                     "this volume's disks need lock files on a directory volume, but no directory volume has "
+                     "passed the test of file locking between all nodes. A VM started with virsh could open "
+                     "a disk that another node uses (C7)");
     } else if (online && served) {
         findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL, "all hosts can reach the storage server");
     } else if (online) {

@@ -57,8 +57,8 @@ static const struct conf_row {
            "milliseconds between the coordinator's heartbeats (default: 100, or a quarter of election_ms if "
            "that is less)"),
     NUMBER(commit_ms, 500, 600000,
-           "milliseconds that the coordinator (leader node) may fail to commit changes to the cluster state "
-           "before it resigns (default: 5 times election_ms, at least 2000)"),
+           "the coordinator (leader node) resigns if it cannot commit changes to the cluster state for this "
+           "many milliseconds (default: 5 times election_ms, at least 2000)"),
     WORD(watchdog, CONF_DEVICE, "",
          "hardware watchdog for self-fencing, such as /dev/watchdog; lets the other nodes recover this "
          "host's VMs without a fence device"),

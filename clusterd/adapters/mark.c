@@ -86,7 +86,9 @@ static int read_slots(struct mark *m, struct err *err)
         }
     }
     return good ? 0
-                : err_set(err, RC_CORRUPT, "'%s' is corrupt: both copies of its record are unreadable",
+                : err_set(err, RC_CORRUPT,
+                          "'%s' (the file used to detect lost cluster state changes) is corrupt: it has no "
+                          "readable copy of its data",
                           m->path);
 }
 

@@ -262,8 +262,8 @@ static void on_expect(void *ctx, unsigned votes)
     if (code != CS_OK) {
         log_error("cannot set corosync's expected votes to %u: %s (A9)", votes, cs_strerror(code));
     } else if (votes != 0) {
-        log_notice("corosync's expected votes were set to %u, because some nodes in its nodelist currently "
-                   "have no vote in the cluster (A9)",
+        log_notice("set corosync's expected votes to %u to match clusterd's own vote count, which currently "
+                   "excludes some nodes in corosync's nodelist (A9)",
                    votes);
     }
 }

@@ -89,7 +89,7 @@ static const struct command cluster[] = {
                       "addresses in the subnets of the other nodes)"},
              {.option = "force", .help = "continue even if validation fails"}}},
     {.name = "cluster create",
-     .summary = "create the cluster even though some configured nodes are offline",
+     .summary = "create the cluster even though some nodes in corosync.conf are offline",
      .details = "Normally an empty cluster is created automatically, once all nodes in corosync's node list "
                 "are online and none has belonged to a cluster before. This command creates it with only the "
                 "nodes that are online; corosync must have quorum. The other nodes get their votes when they "
@@ -355,8 +355,8 @@ static const struct command vm[] = {
               .help = "how a live migration transfers the VM's memory (default: cluster option "
                       "migration_method)"},
              {.option = "quick",
-              .help = "save the VM and restore it on the target node (quick migration). With --storage or "
-                      "--disk, this option pauses the VM for the last part of the disk copy"},
+              .help = "save the VM and restore it on the target node (quick migration). When moving disks "
+                      "(--storage or --disk): pause the VM for the last part of the disk copy"},
              {.option = "keep", .key = "keep", .help = "keep the old files of moved disks"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
               .help = "bandwidth limit for copying memory or disks, such as 100M (100 MiB/s), 1G or "
@@ -583,8 +583,8 @@ static const struct command alert[] = {
      .arg = {{.key = "secrets", .secret = true}}},
     {.name = "alert add",
      .summary = "add an alert that reports events by email or through a program",
-     .details = "One node delivers each event once. A failed delivery is retried for two hours, also from "
-                "the other nodes.\n\n"
+     .details = "Each event is delivered by one node, not by every node. If the delivery fails, the cluster "
+                "retries it from different nodes for up to two hours.\n\n"
                 "clusterctl alert add oncall --mail admin@example.org\n\n"
                 "A program must exist at the same path on every node. It receives the event as a JSON object "
                 "on standard input, and in environment variables. KEY=VALUE adds an environment variable. "
@@ -648,8 +648,8 @@ static const struct command site[] = {
     {.name = "site add",
      .summary = "add another cluster as a replica site",
      .details = "First run `clusterctl site accept` on the other cluster; it prints the command to run here, "
-                "with the key. No key is needed if that cluster already sends replicas here and has accepted "
-                "this cluster.",
+                "with a pairing key. No key is needed if the clusters are already paired in the opposite "
+                "direction.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "site", .needed = ALWAYS},
              {.fields = &site_type},
              {.option = "key", .value = "KEY", .type = ARG_TEXT,
@@ -709,7 +709,8 @@ static const struct command replica[] = {
                       "'none' removes the limit"},
              {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, .key = "address",
               .help = "the guest's IP address at the replica site, such as "
-                      "10.2.0.15/24,gateway=10.2.0.1,dns=10.2.0.53; none: keep its address"},
+                      "10.2.0.15/24,gateway=10.2.0.1,dns=10.2.0.53; use 'none' to let the guest keep its "
+                      "usual address"},
              {.key = "hours", .type = ARG_TEXT}}}, /* from --limit */
     {.name = "replica sync",
      .summary = "update a replica now",
@@ -755,9 +756,9 @@ static const struct command replica[] = {
              {.option = "no-start", .help = "add the VM to this cluster, but do not start it"}}},
     {.name = "replica failback",
      .summary = "move VMs back to their original site after a failover",
-     .details = "Run this on a node of the original site, once the VM is being replicated back to it. The "
-                "command works like `clusterctl replica failover`. It replaces this site's old definition of "
-                "the VM. The old disk files are kept, and their paths are printed.",
+     .details = "Run this at the site that the VM returns to. The other site must already be replicating the "
+                "VM to this site. The command works like `clusterctl replica failover`. It replaces this "
+                "site's old definition of the VM. The old disk files are kept, and their paths are printed.",
      .local = true,
      .arg = {{.word = "VM|--all", .type = ARG_VM},
              {.option = "all",
@@ -809,9 +810,9 @@ static const struct command replica[] = {
               .help = "the VM's primary site; needed only if several sites replicate a VM with this name"}}},
     {.name = "replica receive",
      .summary = "make this site receive a VM's replica again after the VM has returned to its original site",
-     .details = "After a failback, run this on a node of the replica site. The VM must be running at its "
-                "original site again, and must have been removed from this cluster. The disks at both sites "
-                "are compared, and only the differences are sent.",
+     .details = "After a failback, run this at the site that the VM has just left. The VM must be running at "
+                "its original site again, and must have been removed from this cluster. The disks at both "
+                "sites are compared, and only the differences are sent.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
@@ -988,7 +989,7 @@ static const struct command config[] = {
      .arg = {{.word = "pacemaker", .type = ARG_WORD, .choices = "pacemaker", .needed = ALWAYS},
              {.word = "FILE", .type = ARG_FILE, .needed = ALWAYS},
              {.option = "root", .value = "DIR", .type = ARG_PATH,
-              .help = "read the domain XML files relative to DIR"},
+              .help = "look for the VMs' domain XML files under DIR, as if DIR were the root directory"},
              {.option = "output", .value = "FILE", .type = ARG_PATH,
               .help = "write to FILE, with mode 0600"}}},
     {.name = "config check",

@@ -36,7 +36,7 @@
       "UUID of the cluster. The agent uses it to find a counter file that this cluster keeps on each "        \
       "volume. The counter shows whether the storage is an outdated copy.")                                   \
     X(nonces, OCF_STRING, "", false, false,                                                                   \
-      "counter values (nonces) that this host must find on the VM's volumes",                                 \
+      "counter values used to detect an outdated copy of the VM's volumes",                                   \
       "VOLUME=NONCE VOLUME=NONCE …: NONCE is the last value of a counter that the cluster writes to the "   \
       "volume. If this host reads a lower value, it sees an outdated copy of the volume, and the action "     \
       "does nothing.")                                                                                        \
@@ -57,16 +57,16 @@
       "name.")                                                                                                \
     X(node_addresses, OCF_STRING, "", false, false, "comma-separated IP addresses of another node",           \
       "If this host has a cluster certificate, the 'migrate_to' and 'reach' actions first try to connect "    \
-      "to the other node at these addresses with TLS. A node without a certificate is contacted through "     \
-      "the URI in the 'migration_uri' or 'hypervisor' parameter.")                                            \
+      "to the other node at these addresses with TLS. If this host has no certificate or the connection "     \
+      "fails, they use the URI in the 'migration_uri' or 'hypervisor' parameter.")                            \
     X(migration_data_uri, OCF_STRING, NULL, false, false, "URI for the migration data",                       \
       "URI to which a live migration sends the VM's memory, such as tcp://%s or "                             \
       "tcp://%s.migration.example; %s is replaced by the target's name. If unset, the target's libvirt "      \
       "chooses the address.")                                                                                 \
     X(migration_networks, OCF_STRING, "", false, false, "networks for the migration data",                    \
-      "NAME=ADDRESS/MIB NAME=ADDRESS/MIB …, in order of preference: the target's address in each network, " \
-      "and the bandwidth limit in MiB/s (0: no limit). If a network fails, the next is tried, and finally "   \
-      "the address of the libvirt connection. Ignored if migration_data_uri is set.")                         \
+      "Space-separated list of NAME=ADDRESS/MIB, preferred network first. ADDRESS is the target's address "   \
+      "in network NAME. MIB is the bandwidth limit in MiB/s (0: no limit). If a network fails, the next is "  \
+      "tried, and finally the address of the libvirt connection. Ignored if migration_data_uri is set.")      \
     X(told, OCF_STRING, "", false, false,                                                                     \
       "path of a file with the running migration's current bandwidth limits",                                 \
       "Path of a file with updated bandwidth limits, in the format of migration_networks. It is rewritten "   \
@@ -74,8 +74,8 @@
     X(migrate_paused, OCF_BOOLEAN, "0", false, false, "leave the VM paused on the target",                    \
       "The VM arrives paused and is resumed by a separate action.")                                           \
     X(migrate_unsafe, OCF_BOOLEAN, "0", false, false, "assume that the disks are shared",                     \
-      "Set this only if the disks are known to be shared and coherent, but libvirt does not recognize "       \
-      "their file system.")                                                                                   \
+      "Skips libvirt's check that live migration is safe. Set this only if the disks are shared and "         \
+      "cache-coherent, but libvirt does not recognize their file system.")                                    \
     X(migrate_auto_converge, OCF_BOOLEAN, "1", false, false,                                                  \
       "throttle a guest that dirties memory too fast",                                                        \
       "If a live migration does not converge, throttle the guest's CPUs as much as necessary.")               \
@@ -87,8 +87,8 @@
     X(migrate_method, OCF_STRING, "auto", false, false, "how the memory is transferred",                      \
       "auto, single (one stream), parallel (several streams), compressed or rdma.")                           \
     X(migrate_line_kib_s, OCF_INTEGER, "0", false, false, "bandwidth of the network link, KiB/s",             \
-      "Bandwidth measured in earlier migrations, in KiB/s, or 0 if unknown. On a slow link, the VM's "        \
-      "memory is compressed from the start of the migration.")                                                \
+      "Bandwidth measured in earlier migrations, in KiB/s, or 0 if unknown. If this value shows that the "    \
+      "link is slow, the VM's memory is compressed from the start of the migration.")                         \
     X(migrate_transport, OCF_STRING, "auto", false, false, "encryption of the migration data",                \
       "auto: encrypted if both hosts have a cluster certificate; tls: encrypted, or the migration fails; "    \
       "plain: never encrypted; ssh: tunnelled through SSH.")                                                  \
@@ -118,9 +118,10 @@
       "or save: 'guard' refuses the action if only the running VM still has the data of a deleted image. "    \
       "For the 'images' action, use 'running', 'stopped', 'watch' or 'add'. If unset, nothing is checked.")   \
     X(images_sealed, OCF_BOOLEAN, "0", false, false,                                                          \
-      "the VM has not run since its list of disk images (parameter 'images') was written",                    \
-      "If set, the agent compares each disk image's modification time with the time in the file named by "    \
-      "the images parameter. Any difference means that the image was modified.")                              \
+      "whether the disk images should be unchanged, because the VM has not run since the file in parameter "  \
+      "'images' was written",                                                                                 \
+      "If set, a disk image counts as modified when its modification time differs from the time recorded "    \
+      "in the 'images' file. If not set, the agent checks only whether the image is older.")                  \
     X(paths, OCF_STRING, NULL, false, false, "path of a list of files",                                       \
       "Path of a file with one path on each line. For the 'mirror', 'settle' and 'copy' actions, each "       \
       "source file is followed by its destination. For the 'delete' action, the lines are the files to "      \
@@ -237,8 +238,8 @@
       "If the process with this PID has exited by the time the action begins, the agent does not mount or "  \
       "unmount a volume of type exclusive. 0 disables this check.")                                          \
     X(known, OCF_BOOLEAN, "0", false, false, "whether any node has started the volume before",               \
-      "If set, the agent refuses a source directory that has no '.clusterd' subdirectory. It is created "    \
-      "when the volume is first started, so its absence means that the storage is not mounted.")             \
+      "If set, the agent refuses a source directory that has no '.clusterd' subdirectory. The volume's "     \
+      "first start creates that subdirectory, so its absence means that the storage is not mounted.")        \
     X(cluster_id, OCF_STRING, "", false, false, "UUID of the cluster",                                       \
       "UUID of the cluster, as 32 hexadecimal digits. If empty, the agent does not verify that all nodes "   \
       "see the same storage.")                                                                               \
@@ -258,22 +259,22 @@
       "The value that the 'verify' action writes to the volume to test that the nodes share the same "       \
       "storage. With 0, the action only reads the stored value.")                                            \
     X(await_nonce, OCF_STRING, "0", false, false,                                                            \
-      "value (nonce) to wait for in the volume's verification counter",                                      \
+      "counter value (nonce) that the 'verify' action waits to see on the volume",                           \
       "If the counter on the volume is lower than this parameter, the 'verify' action rereads it for up to " \
       "3 seconds.")                                                                                          \
     X(hold_arrivals, OCF_BOOLEAN, "0", false, false,                                                         \
       "refuse incoming live migrations until a test shows that this node sees the shared storage",           \
-      "If set, once this node brings a volume online, VMs on it cannot migrate here until the node has "     \
-      "read a freshly written test value (nonce). That shows that it sees the shared storage, not a copy.")  \
+      "If set, VMs on a volume that just came online here cannot migrate here yet. This node must first "    \
+      "read a newly written test value (nonce) to show that it sees the shared storage, not a copy.")        \
     X(node_id, OCF_INTEGER, "0", false, false, "ID of this node",                                            \
-      "ID of this node. It determines which blocks this node writes in the file that is used to check that " \
-      "all nodes see the same storage.")                                                                     \
+      "ID of this node. To check that they all see the same storage, the nodes write to a shared test "      \
+      "file. The ID selects this node's blocks in that file.")                                               \
     X(storage_id, OCF_STRING, "", false, false, "ID of the LVM volume group or Ceph cluster",                \
       "ID of the LVM volume group or Ceph cluster, as printed by an earlier start action. Storage with a "   \
       "different ID is refused.")                                                                            \
     X(proof, OCF_STRING, "proof", false, false, "name of the file used to test file locking",                \
-      "NAME in .clusterd/NAME.lock, the file on the volume that the lock-hold and lock-try actions use to "  \
-      "test file locking between nodes.")                                                                    \
+      "The lock-hold and lock-try actions test file locking between nodes. They use the file "               \
+      ".clusterd/NAME.lock on the volume, where NAME is this value.")                                        \
     X(hold_ms, OCF_INTEGER, "0", false, false, "how long the file locking test holds its lock, in ms",       \
       "Maximum time that the lock-hold action holds the lock on the test file; 0: as long as the action's "  \
       "timeout allows.")                                                                                     \

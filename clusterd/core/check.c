@@ -33,7 +33,8 @@ static const char *check_vm(const struct state *s, const struct vm *vm)
         return "a VM was seen running on two nodes (S1)";
     }
     if (vm->copy != NULL && vm->copy->unsettled && vm->claims == 0) {
-        return "a VM is not active on any node, but is still marked as switching to new disk files (D2)";
+        return "a VM is not active on any node, but the cluster is still waiting to learn whether it runs on "
+               "its old or its new disk files (D2)";
     }
     if (vm->job != 0 && (j == NULL || strcmp(j->subject, vm->name) != 0)) {
         return "the cluster state links a VM to a task that is not in progress";
@@ -53,8 +54,7 @@ static const char *check_node(const struct state *s, const struct node *n)
     bool lost = n->state == NODE_GRACE || n->state == NODE_UNCLEAN;
 
     if (lost != (n->loss != 0)) {
-        return "a node is in a lost state with no loss recorded, or has a loss recorded without being in a "
-               "lost state (N1)";
+        return "a node's state and its failure record disagree about whether the node is lost (N1)";
     }
     if (n->inventory_term != 0 && n->state != NODE_ONLINE && n->state != NODE_JOINING) {
         return "a node's list of VMs is marked as current, although the node is neither online nor joining "

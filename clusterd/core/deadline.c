@@ -248,7 +248,8 @@ int apply_deadline(struct apply *a)
     case DL_GRACE:
         if (n == NULL || n->state != NODE_GRACE || n->loss != a->e->index) {
             return reject(a, RC_REFUSED,
-                          "the timer is obsolete, because clusterd on the node is running again");
+                          "the timer for the node's grace period is obsolete, because clusterd on the node "
+                          "is running again");
         }
         node_become(a, n, NODE_UNCLEAN); /* N2 */
         losses_count(a, n);

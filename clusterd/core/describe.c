@@ -158,7 +158,7 @@ static void describe_result(const struct state *s, const struct event *e, char *
         text_format(what, sizeof what, "%s '%s'", job_phrase(j->kind), j->subject);
         if (power) {
             text_format(end, sizeof end,
-                        is_of_disks(s, j) ? "done, the node that was checked can%s write to the disks"
+                        is_of_disks(s, j) ? "done: the node being checked can%s write to the shared disks"
                                           : "done, the power is %s",
                         is_of_disks(s, j) ? (e->num == 0 ? "" : "not")
                         : e->num == 0     ? "on"

@@ -235,8 +235,8 @@ static void explain_away(const struct explanation *e, const struct vm *vm)
     text_format(reason, sizeof reason, "the VM may be on external host '%s': %s", vm->abroad_uri,
                 vm->abroad_text);
     text_format(hint, sizeof hint,
-                "if the external host stays unreachable, log in to it and look for the VM. If it is not "
-                "running there: clusterctl vm reclaim %s. To leave it there: clusterctl vm remove %s",
+                "if that host outside the cluster stays unreachable, log in to it and look for the VM. If it "
+                "is not running there: clusterctl vm reclaim %s. To leave it there: clusterctl vm remove %s",
                 vm->name, vm->name);
     explain_blocker(e, "", reason, hint);
 }

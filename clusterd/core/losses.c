@@ -45,8 +45,8 @@ int apply_node_awaited(struct apply *a)
 
     if (n == NULL || n->state != NODE_UNCLEAN || n->loss != a->e->id || n->patience != PATIENCE_NONE) {
         return reject(a, RC_REFUSED,
-                      "node %u gets no grace period to rejoin, because it is no longer lost or has already "
-                      "had that period",
+                      "node %u does not need a grace period to rejoin: it is no longer lost, or it has "
+                      "already been given one",
                       a->e->node);
     }
     n->patience = PATIENCE_RUNS;

@@ -256,7 +256,7 @@ static bool is_clear(struct decide *d, const struct vm *vm)
         stop_half(d, vm, c,
                   c->halted ? GIVEN_UP
                             : "the result of the migration is unknown; the VM may have run on another node, "
-                              "so this paused copy may be older than the disks (C5, S6)");
+                              "so the memory of this paused copy may no longer match the disks (C5, S6)");
         return false;
     }
     return !vm_is_found_paused(d->s, vm) || !is_unseen(d, vm);

@@ -91,8 +91,8 @@
 /* X(field, level, help) for hours of the day; the field holds HOURS(), 0 for none. By default none. */
 #define OPTION_HOURS(X)                                                                                      \
     X(quiet_hours, 6,                                                                                        \
-      "daily time range for the failback that `node resume --failback later` requests, such as "             \
-      "22:00-04:00, or none")
+      "daily time range in which VMs fail back after `node resume --failback later`, such as 22:00-04:00, "  \
+      "or none")
 #define HOURS(from, to) ((from)*1441 + (to)) /* minutes of the day */
 
 #define VM_NUMBERS(X)                                                                                        \
@@ -126,8 +126,8 @@
     X(storage_loss, 0, "default|wait|move", 6,                                                               \
       "action when the VM's node loses access to its volume; default: use the cluster option")               \
     X(on_busy, 0, "default|quick|stay", 6,                                                                   \
-      "action when the VM changes its memory too fast for live migration; the value 'default' uses the "     \
-      "cluster option")                                                                                      \
+      "action when the guest writes to memory too fast for live migration; quick: save and restore; stay: "  \
+      "do not migrate; default: use the cluster option")                                                     \
     X(post_copy, 0, "no|yes", 6,                                                                             \
       "allow the VM to resume on the target node before all its memory is copied; if either node fails "     \
       "during that phase, the VM crashes")

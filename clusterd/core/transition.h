@@ -10,10 +10,11 @@
 /* X(from, to, why) */
 #define NODE_TRANSITIONS(X)                                                                                  \
     X(NODE_OFFLINE, NODE_JOINING, "clusterd on the node connects")                                           \
-    X(NODE_OFFLINE, NODE_GRACE, "a node reappears after an operator evicted it by forcing quorum (A16)")     \
+    X(NODE_OFFLINE, NODE_GRACE,                                                                              \
+      "a node that was evicted when an operator forced quorum has reappeared (A16)")                         \
     X(NODE_OFFLINE, NODE_UNCLEAN,                                                                            \
-      "the node may be running a VM: either one migrated to it after fencing (C5), or it was evicted and "   \
-      "came back without a reboot (A16)")                                                                    \
+      "the node may be running a VM, because a VM migrated to it after it was fenced (C5), or because the "  \
+      "node was evicted and came back without a reboot (A16)")                                               \
     X(NODE_JOINING, NODE_ONLINE,                                                                             \
       "the node has reported which VMs it runs (C3) and no fence agent is acting on it (N1)")                \
     X(NODE_JOINING, NODE_OFFLINE, "the node leaves the cluster cleanly with no VMs (N2)")                    \

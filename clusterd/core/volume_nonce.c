@@ -158,7 +158,7 @@ static int on_announce(struct apply *a, struct volume *v)
     if (a->e->node != nonce_writer(v)) {
         return reject(
             a, RC_REFUSED,
-            "the check that all nodes see the same storage for volume '%s' must be started by another node",
+            "the node was not chosen to start the check that all nodes see the same storage for volume '%s'",
             v->name);
     }
     close_round(v);

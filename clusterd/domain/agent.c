@@ -69,8 +69,10 @@ static int check(const struct domain *d, const char *what, struct err *e)
                        what);
     }
     if (d->n_disks > DOMAIN_DISKS_MAX || nics > DOMAIN_NICS_MAX) {
-        return err_set(e, RC_BAD_INPUT, "%s has more than %d disks or %d interfaces", what, DOMAIN_DISKS_MAX,
-                       DOMAIN_NICS_MAX);
+        return err_set(
+            e, RC_BAD_INPUT,
+            "%s has too many disks or network interfaces: the limits are %d disks and %d interfaces", what,
+            DOMAIN_DISKS_MAX, DOMAIN_NICS_MAX);
     }
     return RC_OK;
 }

@@ -377,8 +377,8 @@ void domain_tell_needs(const struct domain_needs *n, const struct admission *in,
         char line[200];
 
         (void)snprintf(line, sizeof line,
-                       "the VM cannot be live-migrated or saved because %s; 'node drain' skips it by "
-                       "default, but restarts it elsewhere with --blocked shutdown\n",
+                       "the VM cannot be live-migrated or saved because %s; 'node drain' leaves the VM on "
+                       "its node unless you add --blocked shutdown, which restarts it elsewhere\n",
                        n->fixed);
         buf_raw(said, line, strlen(line));
     }

@@ -70,7 +70,8 @@ static const char *check_mark(const struct journal_load *s, const struct journal
         return NULL;
     }
     if (m->incarnation != s->incarnation) {
-        return "the file clusterd.mark is missing, or was written for another copy of the cluster state";
+        return "cannot check that this node's cluster database (journal) is complete: its check file "
+               "clusterd.mark is missing or does not match";
     }
     if (!journal_uuid_none(m->cluster) && !journal_uuid_eq(m->cluster, s->cluster)) {
         return "this node's cluster database (journal) and the file clusterd.mark belong to different "

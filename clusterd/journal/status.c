@@ -216,8 +216,8 @@ static void status_why(const struct journal *j, struct journal_status *s)
         return;
     } else if (j->role == JOURNAL_SEARCH && waits_with(j, j->config.election_ms) != 0) {
         (void)snprintf(s->why, sizeof s->why,
-                       "node %u has a newer cluster database (journal) than this node, but cannot vote until "
-                       "missing nodes return; to list them, run on that node: clusterctl quorum",
+                       "waiting for node %u: it has a newer cluster database (journal), but cannot vote "
+                       "until missing nodes return; to list those, run on that node: clusterctl quorum",
                        (unsigned)waits_with(j, j->config.election_ms));
         return;
     } else if (!j->quorate && jwitness_decides(j)) { /* its disk is reached from both sides */

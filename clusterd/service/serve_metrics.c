@@ -235,8 +235,9 @@ static void add_nodes(struct families *f)
                    "state unclean or fencing, and its VMs are not restarted until it is confirmed to be off.",
                    states, node_state_key);
     each_node_word(f, "clusterd_node_mode", "mode",
-                   "1 for the node's current mode, otherwise 0. Only an active node accepts VMs.", modes,
-                   mode_of);
+                   "1 if the node is in the mode named by the 'mode' label, otherwise 0. Only an active node "
+                   "accepts VMs.",
+                   modes, mode_of);
     each_node(f, "clusterd_node_memory_bytes", "Memory available for VMs on the node.", memory);
     each_node(f, "clusterd_node_memory_used_bytes", "Memory allocated to VMs on the node.", memory_used);
     each_node(f, "clusterd_node_cpus", "Number of CPUs of the node.", cpus);
@@ -365,8 +366,8 @@ static void add_volumes(struct families *f)
 static void add_fences(struct families *f)
 {
     family(f, "clusterd_fence_device_up", "gauge",
-           "1 if the fence device has reported each of its nodes as ON while that node ran, and its last "
-           "action succeeded; 0 otherwise or if untested.");
+           "1 if the fence device works, 0 if it does not or is untested. It works if its last action "
+           "succeeded and it has reported ON for each of its nodes while that node was running.");
     for (unsigned i = 0; i < f->v->s->fences; i++) {
         const struct fence_device *d = f->v->s->fence[i];
 

@@ -100,10 +100,10 @@ static int check_daemons(struct call *c)
         if (n == NULL && id != c->event.node &&
             (c->view.world.ring & ~c->view.world.members & NODE_BIT(id)) != 0) {
             (void)err_set(c->err, RC_REFUSED,
-                          "node %u was removed from the cluster but still runs corosync; the cluster cannot "
-                          "add the new node to that host's corosync.conf",
+                          "cannot add a node while removed node %u still runs corosync, because the cluster "
+                          "can no longer update corosync.conf on that host",
                           id);
-            err_hint(c->err, "run on that host: systemctl disable --now corosync");
+            err_hint(c->err, "run on the removed node: systemctl disable --now corosync");
             return RC_REFUSED;
         }
         if (n == NULL && (c->view.world.members & NODE_BIT(id)) != 0) {

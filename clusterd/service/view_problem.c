@@ -231,11 +231,11 @@ static bool is_bound(const struct view *v, const struct vm *vm)
 static void tied_hint(const struct view *v, const struct vm *vm, char hint[TEXT_SIZE])
 {
     if (vm->disk_only_on != 0) {
-        text_format(
-            hint, TEXT_SIZE,
-            "move the disk back to a cluster volume while the VM runs: virsh blockcopy %s DISK NEW_FILE "
-            "--wait --pivot; or merge a snapshot: virsh blockcommit %s DISK --active --pivot",
-            vm->name, vm->name);
+        text_format(hint, TEXT_SIZE,
+                    "move the disk back to a cluster volume while the VM runs: virsh blockcopy %s DISK "
+                    "NEW_FILE --wait --pivot. If it is a snapshot overlay, merge it instead: virsh "
+                    "blockcommit %s DISK --active --pivot",
+                    vm->name, vm->name);
     } else if (vm_device(v->s, vm) != NULL) {
         text_format(hint, TEXT_SIZE,
                     "connect the same storage to every host; to start the VM on a node that you know has the "

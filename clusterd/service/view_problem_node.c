@@ -42,7 +42,7 @@ static void unclean_problem(const struct view *v, const struct node *n, struct j
                        "wait for the result; to follow it: clusterctl events --follow --node %s", n->name);
     } else if (!fence_is_possible(v->s, n->id) && n->armed_ms != 0) {
         (void)snprintf(wait, sizeof wait,
-                       "the node's watchdog will reset the host within %s after the node became unreachable",
+                       "the node's watchdog resets the host at most %s after the node becomes unreachable",
                        duration_text(core_takeover_ms(v->s, n)).text);
     } else if (!has_fence_device(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait,
@@ -302,12 +302,13 @@ static void disk_problems(const struct view *v, struct json_object *list)
         }
     }
     if (open != NULL) {
-        view_put_problem(list, PROBLEM_NO_POWER_FENCE_DEVICE, open->name,
-                         "add a power fence device at a fencing level that the node does not use yet: "
-                         "clusterctl fence add NAME --agent AGENT --nodes NODE --level LEVEL",
-                         "the fence devices of %s only block disk access, and cannot block access to volume "
-                         "'%s'; if a node named here is lost, its VMs on that volume are not restarted",
-                         view_names_text(v, nodes, names, sizeof names), open->name);
+        view_put_problem(
+            list, PROBLEM_NO_POWER_FENCE_DEVICE, open->name,
+            "add a power fence device at a fencing level that the node does not use yet: "
+            "clusterctl fence add NAME --agent AGENT --nodes NODE --level LEVEL",
+            "the fence devices of %s block disk access instead of cutting power, and do not cover volume "
+            "'%s'; if a node named here is lost, its VMs on that volume are not restarted",
+            view_names_text(v, nodes, names, sizeof names), open->name);
     }
 }
 

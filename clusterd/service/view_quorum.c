@@ -149,8 +149,8 @@ static void put_next_loss(struct json_object *o, const struct view *v, const str
         (void)snprintf(text, sizeof text, "only %s has a vote: if that node fails, the cluster stops", names);
     } else if (v->quorate && spare == 0 && view_half_goes_on(v)) {
         (void)snprintf(text, sizeof text,
-                       "the cluster survives the loss of any one of %s: corosync-qnetd gives the remaining "
-                       "nodes quorum once the lost node is powered off",
+                       "the cluster survives the loss of one node (any of %s): the remaining nodes get "
+                       "quorum through corosync-qnetd, but only after the lost node is powered off",
                        names);
     } else if (v->quorate && spare == 0) {
         (void)snprintf(text, sizeof text, "the cluster loses quorum if any one of %s is lost", names);

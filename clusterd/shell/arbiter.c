@@ -38,8 +38,8 @@ static bool is_half(const struct arbiter *ar)
 static const char *why_not(const struct arbiter *ar)
 {
     if (!journal_halves_count(ar->replica->j)) {
-        return "the quorum device cannot break the tie: the set of voting nodes was being changed, so the "
-               "unreachable nodes may have a separate quorum";
+        return "the quorum device cannot break the tie: a change of the voting nodes was in progress, so the "
+               "unreachable nodes may have quorum without this node";
     }
     /* A11: the coordinator has heard of this very daemon, and committed that, so nobody went on without it.
      */
@@ -52,8 +52,8 @@ static const char *why_not(const struct arbiter *ar)
                "another node's, or could not be written to disk";
     }
     if ((ar->absent & ar->presence->ring) != 0) {
-        return "a node without a running clusterd is still a corosync member, so it is not down; waiting for "
-               "its clusterd to start";
+        return "an absent node is not down: it is still a corosync member, but its clusterd is not running; "
+               "waiting for that clusterd to start";
     }
     return ar->replica->st->disarm.index != 0
                ? "the absent nodes cannot be fenced because high availability is paused (N4)"
@@ -154,7 +154,8 @@ static void switch_off(struct arbiter *ar, uint32_t node)
     unverified = fence_level_unverified(ar->replica->st, node, f->level);
     if (unverified != NULL) {
         level_failed(ar, node, unverified->name,
-                     "the device is unverified: it must first report ON while that node is running (N5)");
+                     "the device is not used for fencing until it has reported power ON for that node while "
+                     "the node was running (N5)");
         return;
     }
     r = run_new(ar->runs, RUN_ARBITER);

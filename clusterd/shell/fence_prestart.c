@@ -90,7 +90,8 @@ void doubt_consider(struct doubt *d)
     }
     if ((now & ~d->about) != 0) {
         base_log(d->base, LOG_L_INFO, "%s: preloading fence agents in case fencing is needed",
-                 d->quiet_ms != 0 ? "this node is receiving no heartbeats" : "a node may have failed");
+                 d->quiet_ms != 0 ? "this node is receiving no heartbeats from any node"
+                                  : "a node may have failed");
     }
     prepare(d, now & ~d->about);
     d->about = now;

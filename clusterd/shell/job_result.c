@@ -172,10 +172,10 @@ void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
 void jobs_received(struct jobs *js, struct run *r, const struct run_result *res)
 {
     if (!res->started || res->timed_out || res->code != 0) {
-        base_log(
-            js->base, LOG_L_NOTICE,
-            "cannot preload the memory of VM '%s' on this node while the source node is still saving it: %s",
-            r->job.subject, res->reason);
+        base_log(js->base, LOG_L_NOTICE,
+                 "failed to preload the memory of VM '%s' on this node (preloading reads it while the source "
+                 "node is still saving it): %s",
+                 r->job.subject, res->reason);
     }
     run_free(js->runs, r);
     inventory_ask(js->inventory, true);

@@ -41,7 +41,7 @@ static void start_job(struct jobs *js, const struct job *job)
     }
     r->job = *job;
     r->clears_up = o != NULL && o->cancel;
-    base_log(js->base, LOG_L_INFO, "job %llu (%s '%s'), one step of an operation, started on this node",
+    base_log(js->base, LOG_L_INFO, "started job %llu (%s '%s') on this node as one step of an operation",
              (unsigned long long)job->id, job_row(job->kind)->word, job->subject);
     /* Where libvirt hangs, so would the agent. */
     if (job_is_launch(job->kind) && js->inventory->failed) {

@@ -110,8 +110,8 @@ static int force_uncounted(const struct members *ms, const struct journal_peer_s
     } else {
         rc = err_set(err, RC_BUSY, "%s has not yet reported how recent its copy of the cluster state is",
                      name);
-        err_hint(err, "try again; if this persists, check the log on that node, or power the node off so "
-                      "that it is evicted too");
+        err_hint(err, "try again. If this persists, check the log on that node, or power that node off and "
+                      "force quorum without it");
     }
     return rc;
 }
@@ -232,8 +232,8 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
     buf_fini(&b);
     if (rc != 0) {
         return err_set(err, rc,
-                       rc == RC_BUSY ? "a surviving node has not yet reported how recent its copy of the "
-                                       "cluster state is; try again"
+                       rc == RC_BUSY ? "one of the nodes that are still running has not yet reported how "
+                                       "recent its copy of the cluster state is; try again"
                                      : "quorum cannot be forced from this node now; check the votes "
                                        "(clusterctl quorum). If another surviving node has a newer copy of "
                                        "the cluster database, force quorum on that node");

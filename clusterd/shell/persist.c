@@ -235,8 +235,7 @@ bool persist_set_aside(struct persist *ps, const char *why)
     struct err err = ERR_INIT;
 
     note_line(ps);
-    base_log(ps->base, LOG_L_ERROR,
-             "alarm: moving this node's cluster database (journal) aside and starting with an empty one: %s",
+    base_log(ps->base, LOG_L_ERROR, "alarm: moving the journal aside and starting with an empty one: %s",
              why);
     if (ps->base->p.store.set_aside(ps->base->p.store.ctx, why, &err) != 0) {
         if (why != ps->aside_why) {

@@ -113,7 +113,7 @@ def a_link_that_dies_leaves_the_guest_at_home():
             answer = vm.finish(process)
             took = time.monotonic() - began
         expect(answer.rc == 1 and "the external host is not responding" in answer.reason
-               and "state on this node: running" in answer.reason, answer)
+               and "state is 'running' on this node" in answer.reason, answer)
         expect("there: unknown" in answer.out, "nobody knows what is there:", answer)
         expect(took < 40, "libvirt hung for", took)
     vm.is_at(1)

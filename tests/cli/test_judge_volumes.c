@@ -101,7 +101,7 @@ static void test_all_that_is_wrong_is_named_at_once(void **state)
     assert_string_equal(judged_seen(&j, FAILED, "hangs", "vol1"), "it does not answer");
     assert_non_null(judged_seen(&j, FAILED, "without", "vol1"));
     assert_null(judged_seen(&j, FAILED, "silent", "vol1"));
-    assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "vol1"), "file locks on disk images"));
+    assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "vol1"), "that file locks work"));
     assert_string_equal(judged_seen(&j, FAILED, NULL, "vol2"),
                         "the volume is not mounted on any host: no such folder");
     judged_fini(&j);

@@ -334,7 +334,7 @@ static void a_vm_is_given_for_the_wish_that_stands(void **unused)
     first = s.wish;
     ok(store_wish(&s, &e)); /* another command goes on with it */
     assert_int_equal(s.wish, first);
-    refused(store_check_given(&s, first, &e), RC_REFUSED, "until the primary site confirms");
+    refused(store_check_given(&s, first, &e), RC_REFUSED, "the primary site must first confirm");
     ok(store_call_off(&s, &e));
     refused(store_give(&s, first, &(struct store_gift){.ran = true}, &e), RC_REFUSED, "was cancelled");
 

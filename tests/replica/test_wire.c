@@ -192,7 +192,7 @@ static void another_cluster_is_refused(void **state)
     begin_site(&s);
     assert_int_equal(open_line(&w, paris, s.port, paris_ca, &e), RC_DENIED);
     assert_null(w);
-    assert_non_null(strstr(e.msg, "does not match the key used for pairing"));
+    assert_non_null(strstr(e.msg, "differs from the one recorded when"));
     end_site(&s);
 }
 

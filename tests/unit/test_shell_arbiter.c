@@ -131,7 +131,7 @@ static void an_unverified_device_is_not_used(void **state)
     kit_pass(&k, 2000);
     assert_null(kit_find(&k, "off"));
     assert_false(shell_quorate(k.sh, why, sizeof why));
-    assert_non_null(strstr(why, "'bmc2' cannot power off node 'two': the device is unverified"));
+    assert_non_null(strstr(why, "'bmc2' cannot power off node 'two': the device is not used for"));
     kit_close(&k);
 }
 

@@ -262,7 +262,9 @@ int apply_alert_job(struct apply *a)
     const struct notice *n = al != NULL ? alert_next(a->s, al) : NULL;
 
     if (n == NULL || n->index != a->e->index || al->wait || alert_job(a->s, al) != NULL) {
-        return reject(a, RC_REFUSED, "this notification is not currently due to be sent by alert '%s'",
+        return reject(a, RC_REFUSED,
+                      "alert '%s' cannot send this notification now: the alert is busy, or the notification "
+                      "is not next in its queue",
                       a->e->subject);
     }
     return state_add_job(a->s, a->index, JOB_ALERT) ? 0 : reject(a, RC_NO_MEMORY, "out of memory");

@@ -77,7 +77,9 @@ int deadline_ended(struct apply *a)
     struct node *n = state_node(a->s, (uint32_t)a->e->id);
 
     if (n == NULL || n->state != NODE_UNCLEAN || n->loss != a->e->index || n->ended) {
-        return reject(a, RC_REFUSED, "this timer is for a node failure that has already been handled");
+        return reject(
+            a, RC_REFUSED,
+            "the timer is ignored, because the node failure that started it has already been handled");
     }
     n->ended = true;
     free_vms(a, n);

@@ -68,8 +68,8 @@ int guest_reset(struct apply *a, struct vm *vm)
 {
     if (!guest_is_reset(vm) || a->s->disarm.index != 0) {
         return reject(a, RC_REFUSED,
-                      "the automatic reset of VM '%s' is skipped, because the conditions for resetting a "
-                      "hung guest are no longer met",
+                      "VM '%s' is not reset automatically: its guest is no longer hung, its settings no "
+                      "longer allow a reset, or high availability is paused",
                       vm->name);
     }
     vm_count_restart(a, vm);

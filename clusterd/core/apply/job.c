@@ -279,8 +279,8 @@ static int check_resume(struct apply *a, const struct vm *vm)
     }
     if (saved_usable(vm)) {
         return reject(a, RC_REFUSED,
-                      "VM '%s' cannot be resumed yet: its saved state must first be marked as used, so that "
-                      "it is never restored twice (S7)",
+                      "VM '%s' cannot be resumed yet: the cluster must first record that the saved state was "
+                      "restored, so that it is never restored twice (S7)",
                       vm->name);
     }
     return 0;
@@ -534,9 +534,10 @@ static int apply_volume_job(struct apply *a)
     struct volume *v = state_volume(a->s, a->e->subject);
 
     if (v == NULL || (v->busy & NODE_BIT(a->e->node)) != 0) {
-        return reject(a, RC_REFUSED,
-                      "volume '%s' has another action in progress on this node, or was removed",
-                      a->e->subject);
+        return reject(
+            a, RC_REFUSED,
+            "volume '%s' is not available for this action: it is busy on this node or has been removed",
+            a->e->subject);
     }
     if (volume_is_exclusive(v) ? check_exclusive_job(a, v) != 0 : a->e->num == JOB_VOLUME_LOOK) {
         return a->out->rc != 0 ? a->out->rc
@@ -547,8 +548,7 @@ static int apply_volume_job(struct apply *a)
     }
     if (a->e->num == JOB_LOCK_HOLD && v->holding) {
         return reject(a, RC_REFUSED,
-                      "another node is already holding a lock to test whether disk image locks work on the "
-                      "volume (C5)");
+                      "another node is already testing whether disk image locks work on the volume (C5)");
     }
     if (a->e->num == JOB_LOCK_HOLD && volume_is_tried(a->s, v)) {
         return reject(a, RC_REFUSED,

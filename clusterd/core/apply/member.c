@@ -59,10 +59,7 @@ int apply_node_forgotten(struct apply *a)
     const struct node *n = state_absent(a->s);
 
     if (a->e->node == 0 || a->e->node > NODES_MAX || (a->s->lingering & NODE_BIT(a->e->node)) == 0) {
-        return reject(a, RC_REFUSED,
-                      "node %u cannot be dropped from corosync.conf, because it is not among the removed "
-                      "nodes that are still listed there",
-                      a->e->node);
+        return reject(a, RC_REFUSED, "node %u is not waiting to be removed from corosync.conf", a->e->node);
     }
     if (n != NULL) {
         return reject(a, RC_REFUSED, "node '%s' is %s, so its corosync.conf still lists removed node %u (A9)",

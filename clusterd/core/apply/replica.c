@@ -195,7 +195,8 @@ static int take_word(struct apply *a, struct vm *vm, bool taken_over)
 
     if (!taken_over && (r->asked == 0 || a->e->id != r->asked)) {
         return reject(a, RC_REFUSED,
-                      "the replica site's report that it has not taken over VM '%s' is outdated (H2)",
+                      "the replica site reported that it has not taken over VM '%s', but the report is "
+                      "outdated and is ignored (H2)",
                       vm->name);
     }
     if (!taken_over && vm_goes_to_site(vm) && replica_take_back(a, vm) != 0) {

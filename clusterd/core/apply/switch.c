@@ -14,11 +14,13 @@ static int check(struct apply *a, const struct vm *vm, const struct vm_replica *
     const char *site = event_get(a->e, "site");
 
     if (site == NULL || strcmp(site, r->site) != 0 || a->e->id == 0) {
-        return reject(a, RC_REFUSED, "VM '%s' can only fail over to its replica site '%s'", vm->name,
+        return reject(a, RC_REFUSED, "VM '%s' can fail over only to its replica site '%s'", vm->name,
                       r->site);
     }
     if (r->taken_over || vm->abroad != ABROAD_NO) {
-        return reject(a, RC_REFUSED, "VM '%s' has already left this site, or may be on an external host",
+        return reject(a, RC_REFUSED,
+                      "VM '%s' may no longer be here: its replica site has taken it over, or it is being "
+                      "moved into or out of the cluster",
                       vm->name);
     }
     if (r->paused) {

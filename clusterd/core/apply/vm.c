@@ -198,8 +198,8 @@ int apply_consume(struct apply *a)
     if (vm == NULL || !vm_is_saved(vm) || vm->claims != 1 || vm->job != 0 || vm->claim[0].obs != OBS_PAUSED ||
         vm->claim[0].half || (o != NULL && o->kind == OP_STOP)) {
         return reject(a, RC_REFUSED,
-                      "the saved state of VM '%s' can be marked as used only after the VM has been restored "
-                      "and while it is waiting to resume",
+                      "the saved state of VM '%s' cannot be marked as used, because the VM is not waiting to "
+                      "resume after a restore",
                       a->e->subject);
     }
     vm->saved.consumed = true;
@@ -218,8 +218,8 @@ int apply_void(struct apply *a)
     if (vm == NULL || vm->saved.tag == 0 || vm->claims != 0 || vm->job != 0 ||
         (!vm->saved.consumed && !word)) {
         return reject(a, RC_REFUSED,
-                      "the saved state of VM '%s' can be discarded only if it exists, the VM is stopped and "
-                      "idle, and the state was already used or the stop is forced",
+                      "the saved state of VM '%s' cannot be discarded: there is none, the VM is not stopped "
+                      "and idle, or it has not been restored yet and --force was not given",
                       a->e->subject);
     }
     vm->saved.tag = 0;

@@ -185,11 +185,12 @@ bool decide_stale_files(struct decide *d, const struct vm *vm)
         if (!vm->wait || decide_node_op(d, c->node, OP_DRAIN) != NULL) {
             return false; /* the resume is tried again */
         }
-        decide_note(d,
-                    "the VM gets I/O errors on node '%s' although the storage works; its %s setting prevents "
-                    "an automatic restart, so run: clusterctl vm stop --force %s && clusterctl vm start %s",
-                    decide_node_name(d, c->node),
-                    vm->set.priority == PRIO_NONE ? "priority=none" : "restart_limit", vm->name, vm->name);
+        decide_note(
+            d,
+            "the VM gets I/O errors on node '%s' although the storage works; the VM's %s setting prevents an "
+            "automatic restart; restart it manually: clusterctl vm stop --force %s && clusterctl vm start %s",
+            decide_node_name(d, c->node), vm->set.priority == PRIO_NONE ? "priority=none" : "restart_limit",
+            vm->name, vm->name);
         return true;
     }
     if (!vm_has_stale_files(vm) || vm->wait || decide_paused(d)) {
@@ -386,10 +387,11 @@ void loss_drain_next(struct decide *d, const struct op *drain)
     bool rest;
 
     if (stuck == NULL) {
-        decide_op_end(d, drain, OPS_FAILED,
-                      n == NULL || n->state != NODE_ONLINE
-                          ? "the node was lost during the drain; its VMs are handled by failover instead"
-                          : "the node no longer needs to be fenced to recover a VM (D8)");
+        decide_op_end(
+            d, drain, OPS_FAILED,
+            n == NULL || n->state != NODE_ONLINE
+                ? "the node was lost during the drain; its VMs are handled by failover instead"
+                : "fencing is no longer needed to move a VM that lost its storage off the node (D8)");
     } else if (!is_possible(d, stuck, drain, &rest, why)) {
         decide_op_end(d, drain, OPS_FAILED, why);
     } else if (!rest && loss_allows(d->s, n, true, why)) {

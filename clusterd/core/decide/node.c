@@ -18,9 +18,9 @@ const char *core_ailment(const struct world *w, uint32_t node)
            : (w->blind & bit) != 0    ? "libvirt on the node is not responding"
            : (w->late & bit) != 0
                ? "the node has not reported which VMs it runs, and that report is long overdue"
-           : (w->barred & bit) != 0
-               ? "the node cannot join yet, because a fence agent on another node may still fence it (N1)"
-               : NULL;
+           : (w->barred & bit) != 0 ? "the node cannot join yet, because it may still be fenced by a fence "
+                                      "agent that was started on another node (N1)"
+                                    : NULL;
 }
 
 /* ---- nodes that are gone (N1, N2) ---- */
@@ -173,11 +173,11 @@ static void note_barred(struct decide *d, const struct node *n)
     const struct node *by = node_barred_by(d->s, n);
 
     if (by != NULL && by->state == NODE_UNCLEAN) {
-        decide_note(
-            d,
-            "a fence agent on lost node '%s' may still fence this node (N1); this node can join once the "
-            "lost node is fenced, rejoins, or is confirmed as powered off (clusterctl node confirm-down %s)",
-            by->name, by->name);
+        decide_note(d,
+                    "this node cannot join, because a fence agent on lost node '%s' may still fence it (N1); "
+                    "wait until the lost node rejoins or is fenced, or confirm it is powered off: clusterctl "
+                    "node confirm-down %s",
+                    by->name, by->name);
     } else if (by != NULL) {
         decide_note(d,
                     "a fence agent on node '%s' may still fence this node; this node joins when that agent "

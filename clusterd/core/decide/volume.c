@@ -122,8 +122,8 @@ void decide_locks(struct decide *d, const struct volume *v)
             (void)emit_lock_job(d, v, JOB_LOCK_TRY, b,
                                 v->holding ? "testing disk image locks: another node holds the test lock, so "
                                              "this node should be refused the lock (C5)"
-                                           : "testing disk image locks: the other node released the test "
-                                             "lock, so this node should now get it (C5)");
+                                           : "testing disk image locks: the other node has unlocked the test "
+                                             "file, so this node should now be able to lock it (C5)");
             turn = false;
         }
     }

@@ -99,7 +99,8 @@ int deadline_self_fence(struct apply *a)
 
     if (n == NULL || n->state != NODE_UNCLEAN || n->loss != a->e->index || n->armed_ms == 0) {
         return reject(a, RC_REFUSED,
-                      "the watchdog timer that expired was started for an earlier failure of the node");
+                      "the expired watchdog timer is ignored, because it was started for an earlier failure "
+                      "of the node");
     }
     if (a->s->level >= 7) {
         core_takeover_parts(a->s, n, parts, sizeof parts);

@@ -57,7 +57,7 @@ const char *fence_why_unverified(const struct fence_device *f, bool refuted, con
                 : refuted                  ? "the device reported OFF while the node was running"
                 : fence_kind(f->agent) == FENCE_KEYS
                     ? "the node has not yet registered its reservation key on the disks"
-                    : "the device has not yet reported power ON for the node while the node was running");
+                    : "the device has not yet reported this running node as powered ON");
     return out;
 }
 
@@ -158,8 +158,8 @@ int apply_fence_refuted(struct apply *a)
     if (f == NULL || e->node != e->origin || (f->said_off & NODE_BIT(e->node)) == 0 ||
         e->index < f->said_off_at) {
         return reject(a, RC_REFUSED,
-                      "an outdated report is ignored: it says that node %u is running although fence device "
-                      "'%s' reported OFF",
+                      "node %u reported that it is running although fence device '%s' reported it as OFF; "
+                      "the node's report is outdated and is ignored",
                       e->node, e->subject);
     }
     f->verified &= ~NODE_BIT(e->node);

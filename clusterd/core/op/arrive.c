@@ -113,11 +113,10 @@ static bool only_look(struct decide *d, const struct vm *vm)
     bool soon = false;
     uint32_t node = place_choose(d, vm, &p, &soon, why);
     struct event *e =
-        node != 0
-            ? decide_emit_job(d, vm, JOB_TAKE_OVER, node,
-                              "no node has capacity for the VM any more, so the cluster only checks whether "
-                              "the VM has already left its source host outside the cluster (H1)")
-            : NULL;
+        node != 0 ? decide_emit_job(d, vm, JOB_TAKE_OVER, node,
+                                    "no node has capacity for the incoming VM any more; if the VM is still "
+                                    "on its source host outside the cluster, it stays there (H1)")
+                  : NULL;
 
     if (e != NULL) {
         e->flags = EVF_STAYS;
@@ -135,9 +134,9 @@ static void ask(struct decide *d, const struct vm *vm, const struct op *o)
     uint32_t node = vm->claims != 0 ? vm->claim[0].node : place_choose(d, vm, &p, &soon, why);
 
     if (vm->claims != 0) {
-        text_format(
-            why, sizeof why,
-            "the VM may have arrived on the node, but it may also still be on the external host (H1)");
+        text_format(why, sizeof why,
+                    "the VM may have arrived on the node, but it may also still be on the source host "
+                    "outside the cluster (H1)");
     }
     if (node != 0) {
         place_take(d, vm, node);

@@ -36,8 +36,8 @@ static int decided(struct apply *a)
 
     if (n == NULL || !is_awaited(a->s, n) || fences_of_power(a->s, n->id) == 0) {
         return reject(a, RC_REFUSED,
-                      "the power status of node %u is checked only if the cluster is waiting for the node to "
-                      "join and the node has a power fence device",
+                      "the power status of node %u is not checked: either the cluster is not waiting for the "
+                      "node to join, or the node has no power fence device",
                       a->e->node);
     }
     o = op_begin_node(a, n, OP_CONFIRM);

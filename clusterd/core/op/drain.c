@@ -96,12 +96,12 @@ static int decided(struct apply *a)
         return a->out->rc;
     }
     if ((a->e->flags & EVF_LOSS) == 0 || n->op != 0 || !loss_allows(a->s, n, false, why)) {
-        return reject(
-            a, RC_REFUSED, "node '%s' has lost access to its storage, but cannot be drained: %s (D8)",
-            n->name,
-            n->op != 0 || (a->e->flags & EVF_LOSS) == 0
-                ? "the node is busy with another operation, or the drain was not caused by a storage loss"
-                : why);
+        return reject(a, RC_REFUSED,
+                      "node '%s' has lost access to its storage, but cannot be drained: %s (D8)", n->name,
+                      n->op != 0 || (a->e->flags & EVF_LOSS) == 0
+                          ? "another operation is in progress on the node, or the drain request does not "
+                            "give storage loss as its reason"
+                          : why);
     }
     o = op_begin_node(a, n, OP_DRAIN);
     if (o == NULL) {

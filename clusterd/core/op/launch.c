@@ -32,8 +32,8 @@ static bool start_slot(struct decide *d, const struct vm *vm, uint32_t node)
             vm->error, decide_node_name(d, node));
     } else if ((d->alone & NODE_BIT(node)) != 0) {
         decide_note(d,
-                    "node '%s' is starting another VM and allows no other starts meanwhile, because a node "
-                    "went down the last time that VM was started",
+                    "waiting for node '%s' to finish starting another VM; that VM is started alone, because "
+                    "a node went down during its last start",
                     decide_node_name(d, node));
     } else {
         decide_note(d, "start limit reached: %u in progress on node '%s' (starts_per_node)", d->starts[node],

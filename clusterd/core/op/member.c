@@ -39,9 +39,10 @@ int member_check_rules(struct apply *a, const struct node *n)
         const struct rule *r = a->s->rule[i];
 
         if ((r->possible & NODE_BIT(n->id)) != 0 && (r->possible & ~leaving) == 0) {
-            (void)reject(a, RC_REFUSED,
-                         "'owners' rule %llu allows its VM to run on no remaining node other than '%s'",
-                         (unsigned long long)r->id, n->name);
+            (void)reject(
+                a, RC_REFUSED,
+                "'owners' rule %llu would leave its VM with no node to run on if node '%s' were removed",
+                (unsigned long long)r->id, n->name);
             advise(a, "remove the rule first: clusterctl rule remove %llu", (unsigned long long)r->id);
             return RC_REFUSED;
         }

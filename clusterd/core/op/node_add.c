@@ -15,11 +15,11 @@ static int check_all_there(struct apply *a)
     }
     if (node_is_awaited(n)) {
         (void)reject(a, RC_REFUSED,
-                     "node '%s' was added but has not joined yet, so it cannot add node '%s' to its "
-                     "corosync.conf (A9)",
+                     "node '%s' was added earlier and must join first, so that its corosync.conf can be "
+                     "updated with new node '%s' (A9)",
                      n->name, a->e->subject);
     } else {
-        (void)reject(a, RC_REFUSED, "node '%s' is %s, so node '%s' cannot be added to its corosync.conf (A9)",
+        (void)reject(a, RC_REFUSED, "node '%s' is %s, so it cannot add node '%s' to its corosync.conf (A9)",
                      n->name, node_state_text(a->s, n), a->e->subject);
     }
     if (n->stopped) {

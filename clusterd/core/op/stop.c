@@ -112,11 +112,10 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
 
     if (vm->claims == 0) {
         if (vm->saved.tag != 0 && (vm->saved.consumed || (o->flags & EVF_FORCE) != 0)) {
-            decide_emit_vm(
-                d, vm, EV_VOID,
-                vm->saved.consumed
-                    ? "the saved state was already used for a restore, and the VM has stopped since (C6)"
-                    : "an operator requested that the saved state be discarded");
+            decide_emit_vm(d, vm, EV_VOID,
+                           vm->saved.consumed ? "the saved state is outdated: the VM was already restored "
+                                                "from it and has since stopped (C6)"
+                                              : "an operator requested that the saved state be discarded");
         } else {
             decide_op_end(d, o, OPS_DONE, "the VM is stopped");
         }

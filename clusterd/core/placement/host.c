@@ -218,8 +218,8 @@ int apply_vm_host(struct apply *a)
     }
     if (e->node != e->origin || state_node(a->s, e->node) == NULL) {
         return reject(a, RC_REFUSED,
-                      "a report about the host resources that node %u has for VM '%s' is ignored, because it "
-                      "did not come from that node",
+                      "node %u is not the sender of a report about its host resources for VM '%s', so the "
+                      "report is ignored",
                       e->node, vm->name);
     }
     ran = ran_after(vm, e);

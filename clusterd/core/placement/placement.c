@@ -386,8 +386,8 @@ static void say_parted(const struct decide *d, const struct vm *vm, uint32_t nod
 
     if (other != NULL) {
         text_format(why, TEXT_SIZE,
-                    "node '%s' was chosen despite a 'together' rule: it separates the VM from VM '%s', which "
-                    "is on another node",
+                    "node '%s' was chosen although this breaks a 'together' rule with VM '%s', which is on "
+                    "another node",
                     decide_node_name(d, node), other->name);
     }
 }

@@ -450,13 +450,13 @@ static void clear_way(struct decide *d, const struct unit *u, uint32_t node)
                               : vm->queued != 0 && order_priority(vm) == pass - 2)) {
                 continue;
             }
-            text_format(why, sizeof why,
-                        vm->queued != 0
-                            ? "VM '%s' has a higher priority and needs the capacity of the target node"
-                        : down->claims == 0
-                            ? "VM '%s' is down and needs to restart on the node that this VM was moving to"
-                            : "VM '%s' must leave a host that is shutting down, and needs the target node",
-                        vm->queued != 0 ? u->vm[0]->name : down->name);
+            text_format(
+                why, sizeof why,
+                vm->queued != 0 ? "VM '%s' has a higher priority and needs the capacity of the target node"
+                : down->claims == 0
+                    ? "the target node is needed to restart VM '%s', which is down and takes precedence"
+                    : "the target node is needed for VM '%s', which must leave a host that is shutting down",
+                vm->queued != 0 ? u->vm[0]->name : down->name);
             decide_op_end(d, o, OPS_CANCELLED, why);
             d->used.mib[node] -= vm->reserved_mib;
             d->used.cpus[node] -= vm->reserved_cpus;
