@@ -62,7 +62,7 @@ static int judge_device(struct cli *c, const struct place *p)
         if (!out_is_null(f, "missing")) {
             return cli_refuse(c, RC_REFUSED,
                               "use a path that is the same on all nodes, such as /dev/disk/by-id/…",
-                              "disk '%s' was not found on node '%s': %s", p->asked[i].host, p->where,
+                              "disk '%s' was not found on node '%s': %s", p->where, p->asked[i].host,
                               out_text(f, "missing"));
         }
         if (is_of_host(out_text(f, "kernel_name"))) {
