@@ -349,8 +349,8 @@ static void import_fence(struct import *im, struct json_object *r)
     } else if (out_length(nodes) == 0) {
         import_say(im, REMARK_LEFT_OUT, id,
                    "add the device manually: clusterctl fence add NAME --agent AGENT --nodes NODE KEY=VALUE…",
-                   "the device has no list of the nodes that it can fence; Pacemaker queries the device for "
-                   "that list, but clusterd does not");
+                   "the device's configuration has no pcmk_host_list; Pacemaker then asks the device which "
+                   "nodes it can fence, but clusterd needs the list");
     } else if (is_baseboard(agent) && out_length(nodes) > 1 && map == NULL &&
                !import_true(from, "port_as_ip", false)) {
         import_say(
