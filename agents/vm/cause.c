@@ -146,6 +146,20 @@ void cause_in_log(const char *log, struct cause *c)
     }
 }
 
+bool cause_last_line(const char *name, char *line, size_t size)
+{
+    char log[ENDING_TAIL];
+    struct life life;
+    time_t ended;
+
+    if (!ending_tail(name, log, sizeof log, &ended)) {
+        return false;
+    }
+    read_life(log, &life);
+    (void)snprintf(line, size, "%s", life.last);
+    return life.last[0] != '\0';
+}
+
 bool cause_is_guests(const char *list, time_t listed, const char *uuid, time_t began, time_t ended)
 {
     return strcasestr(list, uuid) != NULL && listed >= began && ended >= listed && ended - listed <= GUESTS_S;

@@ -42,6 +42,8 @@ struct cause {
 const char *cause_word(enum cause_kind kind);
 /* What the log of a domain (its last lines, a string) says of its last life's end. */
 void cause_in_log(const char *log, struct cause *c);
+/* The last line that QEMU wrote to the domain's log since it was last started. False: there is none. */
+bool cause_last_line(const char *name, char *line, size_t size);
 /* Whether libvirt-guests was shutting this VM down when it ended. list: what it has written into its file,
  * and when. */
 bool cause_is_guests(const char *list, time_t listed, const char *uuid, time_t began, time_t ended);

@@ -16,6 +16,7 @@
 #include "common/err.h"
 #include "common/rc.h"
 #include "common/units.h"
+#include "vm/cause.h"
 #include "volume/imagelock.h"
 #include "volume/mounts.h"
 
@@ -236,9 +237,14 @@ int vm_fail_locked(const char *image)
 int vm_fail_start(const char *what)
 {
     const char *why = virt_why(), *path = strstr(why, "using the image [");
-    char image[512] = "";
+    char image[512] = "", last[256];
 
     if (!strstr(why, "Failed to get ") || !strstr(why, "lock")) {
+        /* On a busy host libvirt reads the log before virtlogd has written QEMU's error to it. */
+        if (strstr(why, "closed the monitor") && cause_last_line(vm.name, last, sizeof last) &&
+            !strstr(why, last)) {
+            return ocf_fail(OCF_ERR_GENERIC, "cannot %s VM '%s': %s: %s", what, vm.name, why, last);
+        }
         return vm_fail(what);
     }
     if (path) {
