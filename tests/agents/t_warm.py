@@ -3,6 +3,7 @@
 import contextlib
 
 import re
+import time
 
 from hosts import QUICK_STOP, Vm, expect, host, test, until
 
@@ -90,10 +91,13 @@ def a_save_that_is_cancelled_ends_what_was_received():
 def killed_save(vm, warm, late):
     """Only libvirt knows of it, since its agent was killed with all its processes: at once, or when QEMU has ended."""
     with vm.background(1, "save", warm=warm, CRM_meta_timeout="60000") as (agent, pid):
-        until("it is being written", lambda: host(1).file(f"{vm.state}.tmp").exists())
         if late:
+            until("it is being written", lambda: host(1).file(f"{vm.state}.tmp").exists())
             end_agents(1, "save", "STOP", pid)  # nsenter would stop, too
             until("its QEMU has ended", lambda: vm.name not in host(1).run("virsh", "list", "--name").stdout, 60)
+        else:  # the save must not finish before the next agent has aborted it
+            host(1).run("sh", "-c", "until kill -STOP $(pidof libvirt_iohelper) 2>/dev/null; do :; done")
+            until("the save has begun", lambda: "Unbounded" in host(1).run("virsh", "domjobinfo", vm.name).stdout)
         end_agents(1, "save", "KILL")
         vm.finish(agent)
 
@@ -105,7 +109,11 @@ def a_save_whose_agent_is_killed_is_called_off():
     boots = vm.evidence()["boots"]
     for warm in "10":
         killed_save(vm, warm, False)
-        vm.fails(1, "save", "the agent was killed", "running, as before", warm=warm)
+        with vm.background(1, "save", warm=warm) as (agent, _):
+            time.sleep(3)  # QEMU confirms the abort only once it can write again
+            host(1).run("sh", "-c", "kill -CONT $(pidof libvirt_iohelper)", check=False)
+            answer = vm.finish(agent)
+        expect(answer.rc == 1 and re.search("the agent was killed.*running, as before", answer.reason), answer)
         vm.is_at(1)
         info = host(1).run("virsh", "dominfo", vm.name).stdout
         expect(re.search(r"Persistent: +no", info), "it is transient again (S1)", info)
