@@ -127,7 +127,7 @@ static void no_more_than_the_bounds_is_taken(void **unused)
         assert_true(disks > DOMAIN_DISKS_MAX || d.n_disks == DOMAIN_DISKS_MAX);
         domain_fini(&d);
     }
-    assert_non_null(strstr(e.msg, "more than 256 disks"));
+    assert_non_null(strstr(e.msg, "the limits are 256 disks"));
 }
 
 /* libvirt reads a UUID with dashes anywhere; the agents want it as everybody writes it. */
