@@ -136,7 +136,7 @@ def a_save_that_fails_leaves_the_guest_running():
     vm.is_at(1)
     expect(vm.evidence()["boots"] == boots)
     vm.ok(1, "stop", **QUICK_STOP)
-    vm.fails(1, "save", "is not running on this host")
+    vm.fails(1, "save", "has just shut down")
 
 
 @test
