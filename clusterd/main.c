@@ -286,14 +286,15 @@ static struct json_object *handle(struct daemon *d, const char *data, size_t len
 
 static void on_request(void *ctx, const char *data, size_t len, uint64_t request, bool looks)
 {
+    struct daemon *d = ctx;
     struct json_object *answer;
 
-    ((struct daemon *)ctx)->command.looks = looks;
+    d->command.looks = looks;
+    (void)g_snprintf(d->command.by, sizeof d->command.by, "%s@%s", ipc_user(d->ipc, request), d->info.name);
     answer = handle(ctx, data, len, request);
 
     if (answer) {
-        ipc_answer(((struct daemon *)ctx)->ipc, request,
-                   json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN));
+        ipc_answer(d->ipc, request, json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN));
         (void)json_object_put(answer);
     }
 }
@@ -449,7 +450,6 @@ static int take_part(struct daemon *d, struct err *err)
     d->command.vm_agent = d->vm_agent;
     d->command.hypervisor = d->conf.hypervisor;
     d->command.migration_uri = d->conf.migration_uri;
-    (void)snprintf(d->command.by, sizeof d->command.by, "root@%.50s", d->info.name);
     d->watch = watch_new(d->conf.libvirt_run_dir, on_look, d);
     watch_below(d->watch, LIBVIRT_STATE_DIR "/snapshot");
     watch_below(d->watch, LIBVIRT_STATE_DIR "/checkpoint");

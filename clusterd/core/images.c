@@ -401,7 +401,7 @@ bool images_job_ended(struct apply *a, struct vm *vm, const struct job *j)
         return false;
     }
     if (!o->recovery && o->parent == 0 && !op_row(o->kind)->moves) {
-        vm->wanted = WANT_RUNNING; /* as if the command had been refused */
+        vm_should_run(vm); /* as if the command had been refused */
     }
     op_finish(a, o, OPS_FAILED, why);
     return true;

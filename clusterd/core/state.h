@@ -174,6 +174,12 @@ struct vm_end {
     char text[TEXT_SIZE];
 };
 
+/* The command that stopped or saved a VM. Empty once the VM should run again. */
+struct vm_stop {
+    char by[NAME_SIZE];
+    int64_t time_ms; /* wall clock */
+};
+
 /* D2, D3: where a file of a VM that moves belongs now. */
 enum copied {
     COPIED_NOT,   /* from: what there is at `to` may be half a copy */
@@ -365,6 +371,7 @@ struct vm {
     uint64_t processor; /* the features that it uses since its cold start (processor.h); 0: not known */
     char cpu_model[NAME_SIZE]; /* … and the model that the cluster has given it; empty: its definition's */
     struct vm_images images;   /* level 7 */
+    struct vm_stop stop;
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */

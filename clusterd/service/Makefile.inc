@@ -5,6 +5,7 @@ libservice_a_SOURCES = \
 	clusterd/service/handlers.c \
 	clusterd/service/ipc.c clusterd/service/ipc.h \
 	clusterd/service/keep_times.c \
+	clusterd/service/login.c clusterd/service/login.h \
 	clusterd/service/plan.c clusterd/service/plan.h clusterd/service/plan_storage.c \
 	clusterd/service/problem.h \
 	clusterd/service/request.c clusterd/service/request.h clusterd/service/request_check.c \

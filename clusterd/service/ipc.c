@@ -3,6 +3,7 @@
 #include "adapters/log.h"
 #include "common/ipc.h"
 #include "common/rc.h"
+#include "service/login.h"
 
 #include <errno.h>
 #include <glib-unix.h>
@@ -25,6 +26,7 @@ struct client {
     int setup;     /* its socket that shows whether it is still there */
     bool answered; /* once */
     bool looks;    /* it is not root's */
+    char user[LOGIN_SIZE];
     unsigned flight;
     GQueue out; /* of GBytes: answers that did not fit yet */
     guint retry;
@@ -63,12 +65,21 @@ static gboolean on_poll(gint fd, GIOCondition cond, gpointer data)
     return p->fn(fd, (int32_t)cond, p->data) == 0 ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
 }
 
-static bool is_stranger(int fd)
+/* Its pid is 0 if the socket has no peer. */
+static struct ucred peer_of(int fd)
 {
-    struct ucred peer;
+    struct ucred peer = {.pid = 0};
     socklen_t len = sizeof peer;
 
-    return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 && peer.pid > 0 && peer.uid != 0;
+    (void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len);
+    return peer;
+}
+
+static bool is_stranger(int fd)
+{
+    const struct ucred peer = peer_of(fd);
+
+    return peer.pid > 0 && peer.uid != 0;
 }
 
 /* libqb asks on_accept() only when a client has said who it is, for which it waits without end: those who may
@@ -191,6 +202,9 @@ static void on_created(qb_ipcs_connection_t *c)
     cl->c = c;
     cl->setup = the_ipc->polled; /* libqb 2 adds it last */
     cl->looks = the_ipc->looks;  /* it was let in a moment ago */
+    if (!cl->looks) {
+        login_of(peer_of(cl->setup).pid, cl->user);
+    }
     g_queue_init(&cl->out);
     cl->ipc->clients++;
     qb_ipcs_context_set(c, cl);
@@ -340,6 +354,13 @@ void ipc_answer(struct ipc *ipc, uint64_t request, const char *text)
 }
 
 /* ---- requests ---- */
+
+const char *ipc_user(const struct ipc *ipc, uint64_t request)
+{
+    const struct client *cl = g_hash_table_lookup(ipc->pending, &request);
+
+    return cl != NULL ? cl->user : "";
+}
 
 static int32_t on_message(qb_ipcs_connection_t *c, void *data, size_t size)
 {

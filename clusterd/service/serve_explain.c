@@ -96,12 +96,23 @@ static int answer_end(struct call *c, struct answer *a, struct json_object *o, c
 static void say_end(const struct view *v, const struct vm *vm, const struct explanation *e)
 {
     const struct node *n = state_node(v->s, vm->end.node);
+    bool off = vm->claims == 0 && vm->stop.time_ms <= vm->end.time_ms;
     char when[32];
 
     if (view_local_time(vm->end.time_ms, when)) {
-        explain_line(e, "%s %s because %s (%s%s%s)", vm->claims == 0 ? "off since" : "last stopped at", when,
+        explain_line(e, "%s %s because %s (%s%s%s)", off ? "off since" : "last stopped at", when,
                      vm->end.text, n != NULL ? "node '" : "its node was removed", n != NULL ? n->name : "",
                      n != NULL ? "'" : "");
+    }
+}
+
+static void say_stop(const struct vm *vm, const struct explanation *e)
+{
+    char when[32];
+
+    if (vm->stop.by[0] != '\0' && view_local_time(vm->stop.time_ms, when)) {
+        explain_line(e, "%s requested by %s at %s", vm->wanted == WANT_SAVED ? "save" : "stop", vm->stop.by,
+                     when);
     }
 }
 
@@ -127,6 +138,7 @@ static int q_explain_vm(struct call *c, struct json_object **result)
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
     e = answer_begin(&a, v);
+    say_stop(vm, &e);
     say_end(v, vm, &e);
     explain_vm(v->s, &v->world, vm, &e);
     say_guest(vm, &e);
@@ -135,6 +147,8 @@ static int q_explain_vm(struct call *c, struct json_object **result)
     view_put_text(o, "vm", vm->name);
     view_put_text(o, "state", vm_state_key(v->s, vm));
     view_put_text(o, "wanted", vm_wanted_key(vm->wanted));
+    view_put_text(o, "stopped_by", vm->stop.by);
+    view_put_time(o, "stopped_at", vm->stop.time_ms);
     return answer_end(c, &a, o, "nodes", result);
 }
 

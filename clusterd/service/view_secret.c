@@ -50,23 +50,23 @@ static void mask_message(struct json_object *o, const char *key, const struct bu
     }
 }
 
-/* The text of `explain` can have any length, with one message in each line. */
-static void mask_explanation(struct json_object *o, const struct buf *list)
+/* A long text, such as that of `explain`, has one message in each line. */
+static void mask_lines(struct json_object *o, const char *key, const struct buf *list)
 {
     struct buf masked = BUF_INIT;
 
-    for (const char *line = member(o, "text"); *line != '\0';) {
+    for (const char *line = member(o, key); *line != '\0';) {
         size_t len = strcspn(line, "\n"), newline = line[len] == '\n';
         char text[MESSAGE_SIZE];
 
         (void)snprintf(text, sizeof text, "%.*s", (int)len, line);
-        mask_message(o, "text", list, text);
+        mask_message(o, key, list, text);
         buf_raw(&masked, text, strlen(text));
         buf_raw(&masked, "\n", newline);
         line += len + newline;
     }
     buf_u8(&masked, 0);
-    put_text(o, "text", masked.failed ? SECRET_MASK : (const char *)masked.data);
+    put_text(o, key, masked.failed ? SECRET_MASK : (const char *)masked.data);
     buf_fini(&masked);
 }
 
@@ -75,12 +75,9 @@ static bool mask_member(struct json_object *o, const char *key, const struct buf
 {
     char text[MESSAGE_SIZE];
 
-    if (strcmp(key, "text") == 0 && json_object_object_get(o, "blockers") != NULL) {
-        mask_explanation(o, list);
-        return true;
-    }
     if ((size_t)snprintf(text, sizeof text, "%s", member(o, key)) >= sizeof text) {
-        return false; /* a document: no recorded message is this long */
+        mask_lines(o, key, list);
+        return true;
     }
     mask_message(o, key, list, text);
     if (strcmp(text, member(o, key)) == 0) {

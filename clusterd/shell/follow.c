@@ -278,8 +278,9 @@ static bool hear_of_snapshots(struct follow *d, const struct run *r, const char 
 /* The VM's definition, or the edit that waits for its next start, changed while the agent compared them. */
 static bool is_outdated(const struct run *r, const struct vm *vm)
 {
-    return !hash_eq(r->xml_hash, vm->xml_hash) || (vm->next != NULL && vm->next->after == AFTER_NOTHING &&
-                                                   !hash_eq(r->next_hash, vm->next->xml_hash));
+    const struct vm_next *edit = run_pending_edit(vm);
+
+    return !hash_eq(r->xml_hash, vm->xml_hash) || (edit != NULL && !hash_eq(r->next_hash, edit->xml_hash));
 }
 
 void follow_done(struct follow *d, struct run *r, const struct run_result *res)

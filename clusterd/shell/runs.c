@@ -129,6 +129,11 @@ int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct para
     return run_program(rs, r, spec, param);
 }
 
+const struct vm_next *run_pending_edit(const struct vm *vm)
+{
+    return vm->next != NULL && vm->next->after == AFTER_NOTHING ? vm->next : NULL;
+}
+
 void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
                struct params *param)
 {
@@ -138,7 +143,7 @@ void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_s
     if (vm->set.host_cache != 0) {
         params_put(param, VM_PARAM(host_cache), "1");
     }
-    if (vm->next != NULL && vm->next->after == AFTER_NOTHING) { /* else it is being installed */
+    if (run_pending_edit(vm) != NULL) {
         spec->next_xml = vm->next->xml;
         r->next_hash = vm->next->xml_hash;
     }

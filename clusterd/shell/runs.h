@@ -90,6 +90,8 @@ bool runs_has(const struct runs *rs, enum run_purpose purpose);
 int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
 /* Runs the VirtualMachine agent as spec says. */
 int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
+/* The edit that waits for the VM's next start. NULL: there is none, or the VM is being installed. */
+const struct vm_next *run_pending_edit(const struct vm *vm);
 /* Has the agent compare all of the VM with its definition, and the next one follow as well (follow.h). */
 void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
                struct params *param);

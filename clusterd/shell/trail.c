@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/secret.h"
+#include "core/state_edit.h"
 
 #define TRIM_MS      (10 * 60 * 1000)
 #define TRIM_SOON_MS 1000 /* while there is more */
@@ -75,7 +76,11 @@ void trail_begin(const struct trail *t, const struct event *e, struct history_ro
 
     memset(row, 0, sizeof *row);
     snprintf(row->kind, sizeof row->kind, "%s", event_key(e->kind));
-    snprintf(row->why, sizeof row->why, "%s", e->why);
+    if (event_who(e->kind) == 'C' && e->by[0] != '\0') {
+        text_format(row->why, sizeof row->why, "requested by %s%s%s", e->by, e->why[0] ? ": " : "", e->why);
+    } else {
+        snprintf(row->why, sizeof row->why, "%s", e->why);
+    }
     core_describe(st, e, row->text, sizeof row->text);
     secret_mask_command(row->text, sizeof row->text);
     tidy(row->text);

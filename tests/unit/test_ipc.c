@@ -55,6 +55,10 @@ static void on_request(void *ctx, const char *data, size_t len, uint64_t request
         ipc_answer(ipc, request, looks ? "looks" : "root");
         return;
     }
+    if (len == 4 && memcmp(data, "user", 4) == 0) {
+        ipc_answer(ipc, request, ipc_user(ipc, request));
+        return;
+    }
     if (len == 5 && memcmp(data, "later", 5) == 0) {
         (void)g_timeout_add(50, answer_later, GSIZE_TO_POINTER(request));
         return;
@@ -170,13 +174,31 @@ static int not_root(void)
     return connect_here() == NULL && errno == EACCES ? 0 : 2;
 }
 
-static bool is(const char *who)
+static bool answers(const char *question, const char *expected)
 {
     qb_ipcc_connection_t *c = connect_here();
     size_t n = 0;
-    const char *a = c ? ask(c, "who", 3, &n) : NULL;
+    const char *a = c ? ask(c, question, strlen(question), &n) : NULL;
 
-    return a != NULL && n == strlen(who) && memcmp(a, who, n) == 0;
+    return a != NULL && n == strlen(expected) && memcmp(a, expected, n) == 0;
+}
+
+static bool is(const char *who)
+{
+    return answers("who", who);
+}
+
+static const char *login_uid, *login_name;
+
+/* Does what pam_loginuid does at a login, and stays root, as after sudo. */
+static int logs_in(void)
+{
+    FILE *f = fopen("/proc/self/loginuid", "w");
+
+    if (f == NULL || fputs(login_uid, f) < 0 || fclose(f) != 0) {
+        return 1;
+    }
+    return answers("user", login_name) ? 0 : 2;
 }
 
 /* Not his first group, as it is for a user of a system's group. */
@@ -400,6 +422,22 @@ static void who_is_gone_at_once_holds_up_nobody(void **state)
     (void)close(there[1]);
 }
 
+static void the_login_user_is_known(void **state)
+{
+    static const char *const cases[][2] = {
+        {"0", "root"}, {"4294967295", "root"}, {"1", "daemon"}, {"1999999", "uid-1999999"}};
+
+    (void)state;
+    if (geteuid() != 0 || access("/proc/self/loginuid", W_OK) != 0) {
+        skip();
+    }
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        login_uid = cases[i][0];
+        login_name = cases[i][1];
+        finish(begin(logs_in));
+    }
+}
+
 static void bounds_hold(void **state)
 {
     (void)state;
@@ -433,6 +471,7 @@ int main(void)
         T(only_root_and_members_may_connect),
         T(who_left_is_nobodys_concern),
         T(who_is_gone_at_once_holds_up_nobody),
+        T(the_login_user_is_known),
         T(bounds_hold),
         T(many_at_once),
     };

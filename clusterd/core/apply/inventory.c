@@ -150,7 +150,7 @@ static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, c
     if (taken) {
         vm->suspended = vm->claims == 0 && strcmp(how, "suspended") == 0;
         vm->owner = n->id; /* REQ-F7: it ran before it was added, maybe to a full disk: it is taken over */
-        vm->wanted = WANT_RUNNING;
+        vm_should_run(vm);
         vm->found = a->s->level >= 3;
     }
     if (a->s->level >= 3 && obs == OBS_RUNNING) {

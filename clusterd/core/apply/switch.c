@@ -74,7 +74,9 @@ int replica_take_back(struct apply *a, struct vm *vm)
     if (vm_not_busy(a, vm) != 0 || (r->ran && vm->claims == 0 && vm_start(a, vm, 0) != 0)) {
         return a->out->rc;
     }
-    vm->wanted = r->ran ? WANT_RUNNING : vm->wanted; /* also one whose stop has failed */
+    if (r->ran) {
+        vm_should_run(vm); /* also one whose stop has failed */
+    }
     r->wish = 0;
     r->ran = false;
     return 0;

@@ -285,6 +285,8 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, images.lost_on), .level = IMAGES_LEVEL, .range = NODES_MAX + 1},
     {MEMBER(vm, images.lost_claim), .level = IMAGES_LEVEL},
     {MEMBER(vm, images.refusal), .level = IMAGES_LEVEL},
+    {MEMBER(vm, stop.by), .level = 7},
+    {MEMBER(vm, stop.time_ms), .level = 7},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

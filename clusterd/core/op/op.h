@@ -63,6 +63,8 @@ int refuse_alone(struct apply *a, const struct vm *vm, const struct volume *v);
 struct op *vm_begin(struct apply *a, struct vm *vm, enum op_kind kind);
 /* What has failed before does not count for what an operator begins now. */
 void vm_begins_anew(struct vm *vm);
+/* Sets the desired state to running. */
+void vm_should_run(struct vm *vm);
 
 /* start.c: begins a start, on that node if it can be (0: any). */
 int vm_start(struct apply *a, struct vm *vm, uint32_t to);

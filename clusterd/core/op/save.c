@@ -16,7 +16,7 @@ static void undone(struct vm *vm, bool cancelled)
 {
     (void)cancelled;
     if (vm->claims != 0) {
-        vm->wanted = WANT_RUNNING;
+        vm_should_run(vm);
     }
 }
 

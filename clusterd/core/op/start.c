@@ -19,7 +19,7 @@ int vm_start(struct apply *a, struct vm *vm, uint32_t to)
         memset(vm->images.refusal, 0, sizeof vm->images.refusal);
     }
     vm_begins_anew(vm);
-    vm->wanted = WANT_RUNNING;
+    vm_should_run(vm);
     vm->suspended = false;
     vm->conflicts = 0;
     vm->restarts = vm->nodes_lost_in_start = 0;

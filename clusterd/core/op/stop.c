@@ -80,6 +80,10 @@ static int begin(struct apply *a)
         return a->out->rc;
     }
     o->from = vm->claims ? vm->claim[0].node : 0;
+    if (a->s->level >= 7 && (vm->claims != 0 || vm->wanted != WANT_STOPPED)) {
+        text_copy(vm->stop.by, sizeof vm->stop.by, a->e->by);
+        vm->stop.time_ms = a->e->time_ms;
+    }
     /* One that is saved, and cannot be restored, stays saved: only an explicit word discards the state (S7).
      */
     vm->wanted = save || (usable && !force) ? WANT_SAVED : WANT_STOPPED;
@@ -90,7 +94,7 @@ static int begin(struct apply *a)
 static void undone(struct vm *vm, bool cancelled)
 {
     if (cancelled && vm->claims != 0) {
-        vm->wanted = WANT_RUNNING;
+        vm_should_run(vm);
     }
 }
 

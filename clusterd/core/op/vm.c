@@ -163,6 +163,12 @@ struct op *vm_begin(struct apply *a, struct vm *vm, enum op_kind kind)
     return o;
 }
 
+void vm_should_run(struct vm *vm)
+{
+    vm->wanted = WANT_RUNNING;
+    memset(&vm->stop, 0, sizeof vm->stop);
+}
+
 void vm_begins_anew(struct vm *vm)
 {
     vm->wait = false;

@@ -1,0 +1,55 @@
+#include "service/login.h"
+
+#include <pwd.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NO_LOGIN UINT32_MAX
+
+static unsigned long login_uid(pid_t pid)
+{
+    char path[40], text[16] = "0";
+    FILE *f;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/loginuid", (int)pid);
+    f = fopen(path, "re");
+    if (f != NULL) {
+        if (fgets(text, sizeof text, f) == NULL) {
+            text[0] = '\0';
+        }
+        (void)fclose(f);
+    }
+    return strtoul(text, NULL, 10);
+}
+
+/* Not getpwuid(): it may wait for an LDAP server, and the daemon has only one thread. */
+static void find_local_user(unsigned long uid, char name[LOGIN_SIZE])
+{
+    FILE *f = fopen("/etc/passwd", "re");
+    const struct passwd *user;
+
+    if (f == NULL) {
+        return;
+    }
+    do {
+        user = fgetpwent(f);
+    } while (user != NULL && user->pw_uid != uid);
+    if (user != NULL && strlen(user->pw_name) < LOGIN_SIZE) {
+        (void)snprintf(name, LOGIN_SIZE, "%s", user->pw_name);
+    }
+    (void)fclose(f);
+}
+
+void login_of(pid_t pid, char name[LOGIN_SIZE])
+{
+    unsigned long uid = login_uid(pid);
+
+    if (uid == 0 || uid == NO_LOGIN) {
+        (void)snprintf(name, LOGIN_SIZE, "root");
+        return;
+    }
+    (void)snprintf(name, LOGIN_SIZE, "uid-%lu", uid);
+    find_local_user(uid, name);
+}
