@@ -14,7 +14,7 @@ function giveBack(was, menu) {
     const to = was?.isConnected ? was : same || (menu?.isConnected ? menu : document.querySelector("main"));
 
     if (to instanceof HTMLElement) {
-        to.focus();
+        to.focus({preventScroll: true});
     }
 }
 

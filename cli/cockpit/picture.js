@@ -177,7 +177,8 @@ function row(name) {
                 `${n.vms} ${n.vms === 1 ? "VM" : "VMs"}`;
             cpus.style.setProperty("--used", `${100 * n.cpus_used / widest.cpus}%`);
             cpus.style.setProperty("--all", `${100 * n.cpus / widest.cpus}%`);
-            cpusText.textContent = `${n.cpus_used} of ${n.cpus} CPUs`;
+            cpusText.textContent = `${n.cpus_used} of ${n.cpus} CPUs allocated`;
+            cpus.title = `${n.cpus_used} virtual CPUs are allocated to VMs. This is not the CPU load.`;
         },
     };
 }

@@ -113,6 +113,7 @@ export const overview = {
         root.append(wrong.element, element("section", {class: "summary"}, calm, quorum), todo,
             element("section", {class: "picture"}, element("h2", {}, "Nodes"), summary, nodes.element,
                 element("p", {class: "legend"}, ...LEGEND.map(([kind, text]) => element("span", {class: kind}, text))),
+                element("p", {class: "note"}, "The bars show the memory and CPUs allocated to VMs, not the load."),
                 room),
             element("div", {class: "columns"}, under_way, storage));
 

@@ -8,7 +8,7 @@ import {picture} from "./picture.js";
 import {problems} from "./problems.js";
 import {everything, live} from "./state.js";
 import {story} from "./story.js";
-import {vmTable} from "./vm_table.js";
+import {unfiltered, vmTable} from "./vm_table.js";
 
 /** @param {[string, Node|string|number|null|undefined|false][]} facts those that say nothing are left out */
 function list(facts) {
@@ -83,7 +83,7 @@ export const node = {
             root.append(element("p", {role: "alert"}, `Node '${name}' does not exist.`));
         }
         root.append(wrong.element, element("section", {}, row.element), vms, ...tale.elements);
-        const table = vmTable(vms, (one) => one.node === name || (!one.node && one.owner === name));
+        const table = vmTable(vms, unfiltered(), (one) => one.node === name || (!one.node && one.owner === name));
 
         /** @param {Change} change */
         function update(change) {

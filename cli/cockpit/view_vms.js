@@ -1,6 +1,9 @@
 /* view_vms.js - #/vms: all VMs; #/vms?state=STATE: those. */
 import {everything} from "./state.js";
-import {ask, vmTable} from "./vm_table.js";
+import {unfiltered, vmTable} from "./vm_table.js";
+
+/** Kept while the user is in another view. A node's table has its own, so that it hides none of the node's VMs. */
+const asked = unfiltered();
 
 /** @type {View} */
 export const vms = {
@@ -11,9 +14,9 @@ export const vms = {
         const {state} = cockpit.location.options;
 
         if (state) {
-            ask(state);
+            Object.assign(asked, {state, text: ""});
         }
-        const table = vmTable(root);
+        const table = vmTable(root, asked);
 
         table.update(everything());
         return table;

@@ -22,16 +22,8 @@ const COLUMNS = [
     {key: "cpus", title: "CPUs", by: (vm) => -vm.cpus},
 ];
 
-/** What the user has set, kept while he looks at something else. */
-const asked = {text: "", state: "", column: "name", down: false};
-
-/**
- * Shows the VMs of this state only, and of any name.
- * @param {string} state
- */
-export function ask(state) {
-    Object.assign(asked, {state, text: ""});
-}
+/** A table's filter and sort order, as they are at first. */
+export const unfiltered = () => ({text: "", state: "", column: "name", down: false});
 
 const order = new Intl.Collator("en", {numeric: true});
 
@@ -132,10 +124,11 @@ function choice(chosen, clear) {
 
 /**
  * @param {HTMLElement} root
+ * @param {ReturnType<typeof unfiltered>} asked changed as the user filters and sorts
  * @param {(vm: Vm) => boolean} [within] all
  * @returns {{update: (change: Change) => void, close: () => void}} update at first with everything()
  */
-export function vmTable(root, within = () => true) {
+export function vmTable(root, asked, within = () => true) {
     /** @type {Set<string>} names */
     const chosen = new Set();
     const body = element("tbody", {onchange: (event) => {

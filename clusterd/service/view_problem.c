@@ -198,6 +198,7 @@ static bool is_amiss(const struct view *v, const struct vm *vm)
     const char *state = vm_state_key(v->s, vm);
 
     return vm->op == 0 && vm->job == 0 && strcmp(state, "unknown") != 0 && !view_start_is_refused(vm) &&
+           !(vm->claims == 0 && view_image_is_deleted(vm)) &&
            (is_leaving(v, vm) ||
             (vm->wanted == WANT_RUNNING && !vm->suspended && strcmp(state, "running") != 0));
 }
@@ -249,14 +250,27 @@ static void tied_hint(const struct view *v, const struct vm *vm, char hint[TEXT_
     }
 }
 
+/* No node has what the VM needs. If it should be running, that and the cause are one problem. */
+static bool is_stranded(const struct view *v, const struct vm *vm)
+{
+    node_set to;
+
+    return vm->claims == 0 && vm->wanted == WANT_RUNNING && vm_is_tied(v->s, vm, &to, NULL) && to == 0;
+}
+
 static void bound_problem(const struct view *v, const struct vm *vm, struct json_object *list)
 {
     const struct node *owner = state_node(v->s, vm->owner);
     char why[TEXT_SIZE], hint[TEXT_SIZE], names[400];
     node_set to;
+    bool tied = vm_is_tied(v->s, vm, &to, why);
 
-    if (vm_is_tied(v->s, vm, &to, why)) {
-        tied_hint(v, vm, hint);
+    tied_hint(v, vm, hint);
+    if (is_stranded(v, vm)) {
+        view_put_problem(list, PROBLEM_VM_NOT_RUNNING, vm->name, hint,
+                         "VM '%s' should be running but is not, and cannot run on any node: %s", vm->name,
+                         why);
+    } else if (tied) {
         view_put_problem(list, PROBLEM_VM_TIED_TO_HOST, vm->name, hint, "VM '%s' %s%s: %s", vm->name,
                          to != 0 ? "can run only on " : "cannot run on any node",
                          view_names_text(v, to, names, sizeof names), why);
@@ -311,7 +325,7 @@ static void vm_problems(const struct view *v, struct json_object *list)
             more += amiss || bound || restart || hangs;
             continue;
         }
-        if (amiss) {
+        if (amiss && !is_stranded(v, vm)) {
             amiss_problem(v, waits, vm, list);
         }
         if (bound) {

@@ -125,6 +125,50 @@ def test_thousands_of_vms_by_keyboard(page):
     page.until("the same filter", lambda: page.text(".count") == left)
 
 
+def test_a_filter_hides_no_vms_of_a_node(page):
+    show(page, "three", "/node/node2")
+    unfiltered = page.until("the count", lambda: page.text(".count"))
+    page.go("/vms")
+    page.until("all VMs", lambda: page.text(".count") != unfiltered)
+    page.click("running")
+    page.all("[type=search]")[0].send_keys("nothing-matches")
+    page.see("0 of", ".count")
+    page.go("/node/node2")
+    page.see("Node node2")
+    assert page.text(".count") == unfiltered
+    assert page.all("[type=search]")[0].get_attribute("value") == ""
+
+
+def test_selecting_moves_no_row(page):
+    top = "return document.querySelector('tbody tr:not(.gap)').getBoundingClientRect().top"
+    for scene, place in (("three", "/vms"), ("big", "/vms"), ("three", "/node/node2")):
+        show(page, scene, place)
+        before = run(page, top)
+        page.all("tbody [type=checkbox]")[0].click()
+        page.see("1 selected")
+        assert run(page, top) == before, f"{scene}{place}"
+        assert run(page, "return document.querySelector('.choice').getBoundingClientRect().bottom <= innerHeight + 1")
+
+
+def test_bars_say_that_they_show_allocation(page):
+    show(page, "three", "/node/node2")
+    page.see("CPUs allocated", ".cpus")
+    show(page, "big")
+    page.see("allocated to VMs, not the load")
+
+
+def test_closing_a_dialog_does_not_scroll(page):
+    """The button that opened it is gone, so the focus goes to the whole view."""
+    show(page, "big", "/vms")
+    page.all("tbody [type=checkbox]")[0].click()
+    page.click("Migrate")
+    page.see("Migrate", "dialog h2")
+    run(page, "document.querySelector('.choice .actions').remove()")
+    page.key("ESCAPE")
+    page.until("the focus on the view", lambda: run(page, "return document.activeElement.localName === 'main'"))
+    assert run(page, "return scrollY") == 0
+
+
 def test_light_and_dark_as_cockpit(page):
     for style in "dark", "light":
         run(page, "localStorage.setItem('shell:style', arguments[0])", style)
