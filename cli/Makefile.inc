@@ -81,6 +81,7 @@ libcli_a_SOURCES = \
 	cli/read_file.c cli/read_file.h \
 	cli/received.c cli/received.h \
 	cli/recoveries/recoveries.c cli/recoveries/recoveries.h cli/recoveries/ask.c cli/recoveries/json.c cli/recoveries/text.c \
+	cli/setup/address.c cli/setup/address.h \
 	cli/setup/decide.c cli/setup/decide.h \
 	cli/setup/hosts.c \
 	cli/setup/join.c \

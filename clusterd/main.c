@@ -6,6 +6,7 @@
 #include "adapters/addresses.h"
 #include "adapters/conf.h"
 #include "adapters/corosync.h"
+#include "adapters/floating.h"
 #include "adapters/host.h"
 #include "service/ipc.h"
 #include "adapters/log.h"
@@ -60,6 +61,7 @@ struct daemon {
     struct corosync *corosync;
     struct members *members;
     struct witness_disk *witness;
+    struct floating *floating;
     struct runner *runner;
     struct watchdog_device *watchdog;
     struct ipc *ipc;
@@ -388,6 +390,8 @@ static int make_parts(struct daemon *d, struct err *err)
     members_port(d->members, &d->ports.member);
     d->witness = witness_disk_new(&witness);
     witness_disk_port(d->witness, &d->ports.witness);
+    d->floating = floating_new(d->info.name);
+    floating_port(d->floating, &d->ports.address);
     host_clock_port(&d->ports.clock);
     d->ports.client.ctx = d;
     d->ports.client.answer = on_answer;
@@ -593,6 +597,7 @@ static void finish(struct daemon *d)
     }
     store_free(d->store);
     watchdog_close(d->watchdog);
+    floating_free(d->floating);
     ipc_free(d->ipc);
     g_main_loop_unref(d->loop);
 }

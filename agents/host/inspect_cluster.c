@@ -17,6 +17,7 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "domain/xml_read.h"
+#include "common/netlink.h"
 #include "host/configure.h"
 #include "host/corosync_conf.h"
 #include "host/host.h"
@@ -72,7 +73,8 @@ static void put_addresses(struct json_object *facts)
         struct json_object *o;
 
         if ((a->ifa_flags & IFF_LOOPBACK) != 0 || (a->ifa_flags & IFF_UP) == 0 || a->ifa_netmask == NULL ||
-            (family != AF_INET && (family != AF_INET6 || IN6_IS_ADDR_LINKLOCAL(&six->sin6_addr)))) {
+            (family != AF_INET && (family != AF_INET6 || IN6_IS_ADDR_LINKLOCAL(&six->sin6_addr))) ||
+            netlink_is_floating(a)) {
             continue;
         }
         (void)inet_ntop(family, family == AF_INET ? (const void *)&four->sin_addr : &six->sin6_addr, text,

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/netlink.h"
 #include "host/corosync_conf.h"
 #include "host/host.h"
 #include "host/read.h"
@@ -81,7 +82,7 @@ static void put_address(struct json_object *list, const struct ifaddrs *i)
     unsigned prefix = 0;
 
     if (own == NULL || mask == NULL || mask_len != len || is_local(own, len) ||
-        (i->ifa_flags & IFF_UP) == 0) {
+        (i->ifa_flags & IFF_UP) == 0 || netlink_is_floating(i)) {
         return;
     }
     for (size_t k = 0; k < len; k++) {

@@ -28,6 +28,12 @@ static void print_cluster(struct json_object *cluster)
            colour(quorate ? COLOUR_GREEN : COLOUR_RED), quorate ? "quorate" : "NO QUORUM",
            colour(COLOUR_NONE), out_int(cluster, "votes"), out_int(cluster, "expected_votes"),
            out_int(cluster, "quorum"), out_text(cluster, "coordinator"));
+    if (!out_is_null(cluster, "address_node")) {
+        printf("address %s: on %s\n", out_text(cluster, "address"), out_text(cluster, "address_node"));
+    } else if (!out_is_null(cluster, "address")) {
+        printf("address %s: %s\n", out_text(cluster, "address"),
+               quorate ? "not assigned" : "not on this node, which has no quorum");
+    }
 }
 
 static void print_problems(struct json_object *problems)

@@ -1,5 +1,6 @@
 #include "setup.h"
 
+#include "address.h"
 #include "ask.h"
 #include "next.h"
 #include "output/output.h"
@@ -77,6 +78,9 @@ static int decide(struct cli *c, struct setup *s)
     struct errs all = {.n = 0};
     int rc = setup_decide(c->arg[0], cli_value(c, "networks"), &s->v.in, 0, &s->plan, &all);
 
+    if (rc == 0) {
+        rc = errs_keep(&all, setup_address_check(cli_value(c, "address"), &s->v.in, errs_next(&all)));
+    }
     if (rc == 0 && cli_flag(c, "new-authority") && !setup_renew(&s->plan)) {
         cli_note(
             c, "the certificate authority (CA) is not replaced yet, because some hosts first need a "
@@ -116,6 +120,7 @@ static int configure(struct cli *c, struct setup *s)
     }
     cli_note(c, "waiting for quorum");
     rc = setup_wait(c, &s->plan, &quorum);
+    rc = rc != 0 ? rc : setup_address_assign(c);
     if (rc == 0) {
         setup_end(c, &s->plan, &s->v.in, s->report, quorum);
     }

@@ -8,11 +8,14 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/corosync.c clusterd/adapters/corosync.h clusterd/adapters/corosync_info.c \
 	clusterd/adapters/db.c clusterd/adapters/db.h \
 	clusterd/adapters/device_section.c clusterd/adapters/device_section.h \
+	clusterd/adapters/floating.c clusterd/adapters/floating.h \
 	clusterd/adapters/history.c clusterd/adapters/history.h clusterd/adapters/history_read.c \
 	clusterd/adapters/host.c clusterd/adapters/host.h \
 	clusterd/adapters/log.c clusterd/adapters/log.h \
 	clusterd/adapters/mark.c clusterd/adapters/mark.h \
 	clusterd/adapters/members.c clusterd/adapters/members.h \
+	clusterd/adapters/neighbors.c clusterd/adapters/neighbors.h \
+	clusterd/common/netlink.c clusterd/common/netlink.h \
 	clusterd/adapters/nodelist.c clusterd/adapters/nodelist.h \
 	clusterd/adapters/program.c clusterd/adapters/program.h \
 	clusterd/adapters/quorum_device.c clusterd/adapters/quorum_device.h \

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/netlink.h"
+
 #define LIBVIRT_NETWORKS "/run/libvirt/network"
 
 /* The address of an interface as text, when it is in the subnet. */
@@ -44,7 +46,7 @@ static bool find(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bo
         bool runs = (i->ifa_flags & carries) == carries;
         int worth = 0;
 
-        if (is_in(&net, i->ifa_addr, one)) {
+        if (is_in(&net, i->ifa_addr, one) && !netlink_is_floating(i)) {
             worth = 1 + 2 * runs + (strcmp(one, known) == 0);
         }
         if (worth > best) {

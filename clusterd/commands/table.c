@@ -73,6 +73,9 @@ static const struct command cluster[] = {
              {.option = "networks", .value = "ADDRESS/BITS,…", .type = ARG_TEXT,
               .help = "subnets for the corosync links, primary link first (default: up to two subnets that "
                       "all hosts share)"},
+             {.option = "address", .value = "IP", .type = ARG_TEXT,
+              .help = "floating address for Cockpit, metrics and SSH: an unused address in a subnet that all "
+                      "hosts share"},
              {.option = "new-authority",
               .help = "replace the cluster's CA and the certificates of all hosts; VMs keep running and can "
                       "migrate"},

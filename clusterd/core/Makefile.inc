@@ -1,8 +1,10 @@
 # The decisions: pure.
 noinst_LIBRARIES += libcore.a
 libcore_a_SOURCES = \
+	clusterd/core/address.h \
 	clusterd/core/alert.c clusterd/core/alert.h \
 	clusterd/core/apply/apply.c clusterd/core/apply/apply.h \
+	clusterd/core/apply/address.c \
 	clusterd/core/apply/alert.c \
 	clusterd/core/apply/command.c \
 	clusterd/core/apply/copy.c \

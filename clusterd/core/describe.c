@@ -359,6 +359,18 @@ static void describe_networks(const char *name, const struct event *e, char *out
     }
 }
 
+static void describe_address(const char *name, const struct event *e, char *out, size_t size)
+{
+    const char *address = event_get(e, "address") != NULL ? event_get(e, "address") : "?";
+
+    if (e->text == NULL) {
+        text_format(out, size, "node '%s' holds the cluster address %s", name, address);
+    } else {
+        text_format(out, size, "cannot assign the cluster address %s to node '%s': %s", address, name,
+                    e->text);
+    }
+}
+
 static bool describe_node(const struct state *s, const struct event *e, char *out, size_t size)
 {
     const char *name = node_name(s, e->node);
@@ -385,6 +397,8 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
         }
     } else if (e->kind == EV_NODE_NETWORKS) {
         describe_networks(name, e, out, size);
+    } else if (e->kind == EV_CLUSTER_ADDRESS) {
+        describe_address(name, e, out, size);
     } else if (e->kind == EV_NODE_PROCESSOR) {
         text_format(out, size, "node '%s' reported its CPU features", name);
     } else if (e->kind == EV_NODE_CERTIFICATE) {

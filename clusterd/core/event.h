@@ -221,7 +221,9 @@
     X(EV_FENCE_REFUTED, "fence-refuted", 'F', 7)                                                             \
     /* D10, D11: the files that a VM has: node, subject, index; text = common/image_list.h; num = 1: it has  \
        stopped, and their times are final */                                                                 \
-    X(EV_VM_IMAGES, "vm-images", 'F', 7)
+    X(EV_VM_IMAGES, "vm-images", 'F', 7)                                                                     \
+    /* the coordinator holds the floating address: node; kv address; or text = why it cannot */              \
+    X(EV_CLUSTER_ADDRESS, "cluster-address", 'F', 7)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

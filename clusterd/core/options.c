@@ -11,30 +11,34 @@
 
 static const struct option_row option_table[] = {
 #define X(field, dflt, min, max, level, help)                                                                \
-    {#field, NULL, help, dflt, min, max, level, offsetof(struct options, field), false, false},
+    {#field, NULL, help, dflt, min, max, level, offsetof(struct options, field), false, false, false},
     OPTION_NUMBERS(X)
 #undef X
 #define X(field, dflt, choices, level, help)                                                                 \
-    {#field, choices, help, dflt, 0, 0, level, offsetof(struct options, field), false, false},
+    {#field, choices, help, dflt, 0, 0, level, offsetof(struct options, field), false, false, false},
         OPTION_WORDS(X)
 #undef X
 #define X(field, level, help)                                                                                \
-    {#field, NULL, help, 0, 0, 0, level, offsetof(struct options, field), false, true},
+    {#field, NULL, help, 0, 0, 0, level, offsetof(struct options, field), false, true, false},
             OPTION_HOURS(X)
+#undef X
+#define X(field, since, text)                                                                                \
+    {.key = #field, .help = text, .level = since, .offset = offsetof(struct options, field), .address = true},
+                OPTION_ADDRESSES(X)
 #undef X
 };
 
 static const struct option_row vm_table[] = {
 #define X(field, dflt, min, max, level, help)                                                                \
-    {#field, NULL, help, dflt, min, max, level, offsetof(struct vm_settings, field), false, false},
+    {#field, NULL, help, dflt, min, max, level, offsetof(struct vm_settings, field), false, false, false},
     VM_NUMBERS(X)
 #undef X
 #define X(field, dflt, choices, level, help)                                                                 \
-    {#field, choices, help, dflt, 0, 0, level, offsetof(struct vm_settings, field), false, false},
+    {#field, choices, help, dflt, 0, 0, level, offsetof(struct vm_settings, field), false, false, false},
         VM_WORDS(X)
 #undef X
 #define X(field, level, help)                                                                                \
-    {#field, NULL, help, 0, 0, 0, level, offsetof(struct vm_settings, field), true, false},
+    {#field, NULL, help, 0, 0, 0, level, offsetof(struct vm_settings, field), true, false, false},
             VM_LISTS(X)
 #undef X
 };
@@ -68,6 +72,8 @@ static void rows_init(const struct option_row *rows, unsigned n, void *base)
     for (unsigned i = 0; i < n; i++) {
         if (rows[i].list) {
             memset(list_of(&rows[i], base), 0, OPTION_TEXT_SIZE);
+        } else if (rows[i].address) {
+            memset(list_of(&rows[i], base), 0, SUBNET_ADDRESS);
         } else {
             *field_of(&rows[i], base) = rows[i].dflt;
         }
@@ -213,6 +219,9 @@ static int row_set(const struct option_row *row, void *base, const char *value, 
 {
     uint32_t v = 0;
 
+    if (row->address) {
+        return cluster_address_parse(value, list_of(row, base), err);
+    }
     if (row->list || row->hours) {
         return row->list ? list_set(row, base, value, err) : hours_set(row, base, value, err);
     }
@@ -289,8 +298,10 @@ void option_text(const struct option_row *row, const void *base, char *out, size
     uint32_t v;
     const char *c = row->choices;
 
-    if (row->list) {
-        (void)snprintf(out, size, "%s", (const char *)base + row->offset);
+    if (row->list || row->address) {
+        const char *text = (const char *)base + row->offset;
+
+        (void)snprintf(out, size, "%s", row->address && text[0] == '\0' ? "none" : text);
         return;
     }
     memcpy(&v, (const char *)base + row->offset, sizeof v);

@@ -6,6 +6,7 @@
 #define CLUSTERD_CORE_OPTIONS_H
 
 #include "common/buf.h"
+#include "common/cluster_address.h"
 #include "common/err.h"
 #include "common/name.h"
 
@@ -95,6 +96,11 @@
       "or none")
 #define HOURS(from, to) ((from)*1441 + (to)) /* minutes of the day */
 
+/* X(field, level, help) for IP addresses; the field holds the canonical text, empty for none */
+#define OPTION_ADDRESSES(X)                                                                                  \
+    X(address, CLUSTER_ADDRESS_LEVEL,                                                                        \
+      "floating IP address that the coordinator holds, for Cockpit, metrics and SSH, or none")
+
 #define VM_NUMBERS(X)                                                                                        \
     X(restart_limit, 5, 0, 1000, 1,                                                                          \
       "maximum automatic restarts within restart_window_ms; after that the VM stays failed")                 \
@@ -159,6 +165,9 @@ struct options {
 #define X(field, level, help) uint32_t field;
     OPTION_HOURS(X)
 #undef X
+#define X(field, level, help) char field[SUBNET_ADDRESS];
+    OPTION_ADDRESSES(X)
+#undef X
 };
 
 struct vm_settings {
@@ -180,6 +189,7 @@ struct option_row {
     size_t offset; /* in the struct: of the uint32_t, or of a list's text */
     bool list;     /* by default empty */
     bool hours;
+    bool address;
 };
 /* This minute of the day is among those hours. */
 bool hours_have(uint32_t hours, unsigned minute);

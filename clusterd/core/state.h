@@ -655,6 +655,12 @@ struct usage {
     uint32_t cpus[NODES_MAX + 1];
 };
 
+/* What the coordinator has reported about the floating address (core/address.h). Level 7. */
+struct address_report {
+    uint64_t term;         /* of the report; 0: there is none */
+    char error[TEXT_SIZE]; /* empty: the coordinator holds the address */
+};
+
 struct state {
     unsigned level;       /* the feature level (A13): only what all members can is proposed */
     uint64_t term, index; /* of the last applied entry */
@@ -669,6 +675,7 @@ struct state {
     node_set lingering;
     struct disarm disarm;
     struct options opt;
+    struct address_report address;
     struct node node[NODES_MAX + 1]; /* by id; [0] unused */
     struct vm **vm;                  /* sorted by name */
     struct vm **by_uuid;             /* the same, sorted by uuid */

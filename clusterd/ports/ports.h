@@ -11,6 +11,7 @@
 #include "common/err.h"
 #include "core/event.h"
 #include "journal/journal.h"
+#include "ports/address.h"
 
 /* The cpg group: ordered multicast, our own messages come back to us too. */
 struct message_port {
@@ -199,6 +200,7 @@ struct ports {
     struct member_port member;
     struct witness_port witness;
     struct watchdog_port watchdog;
+    struct address_port address;
 };
 
 #endif

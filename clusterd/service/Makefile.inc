@@ -1,6 +1,7 @@
 # What stands between a client's JSON and the shell.
 noinst_LIBRARIES += libservice.a
 libservice_a_SOURCES = \
+	clusterd/service/address.c clusterd/service/address.h \
 	clusterd/service/handler.c clusterd/service/handler.h \
 	clusterd/service/handlers.c \
 	clusterd/service/ipc.c clusterd/service/ipc.h \

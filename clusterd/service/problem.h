@@ -27,6 +27,7 @@
     X(HA_PAUSED, "ha-paused") /* by `clusterctl disarm` */ \
     X(LOW_FAILOVER_CAPACITY, "low-failover-capacity") /* less than spare_nodes asks for */ \
     X(MIXED_VERSIONS, "mixed-versions") /* an older clusterd holds the feature level back */ \
+    X(ADDRESS_UNASSIGNED, "address-unassigned") /* the coordinator cannot hold the floating address */ \
     /* Nodes. */ \
     X(NODE_LOST, "node-lost") /* its VMs wait until it is fenced or confirmed to be off */ \
     X(NODE_FENCED, "node-fenced") /* it is powered off */ \

@@ -1,5 +1,6 @@
 /* serve_cluster.c - the cluster as a whole: its status, votes, options, and the pause of high availability.
  */
+#include "service/address.h"
 #include "service/handler.h"
 
 #include <string.h>
@@ -149,7 +150,11 @@ static int c_option_set(struct call *c, struct json_object **result)
     int rc = fill_pairs(c, "set", "");
 
     (void)result;
-    return rc != 0 || arg_flag(c, "force") ? rc : keep_times_of_cluster(c);
+    if (rc != 0 || arg_flag(c, "force")) {
+        return rc;
+    }
+    rc = address_check_request(c);
+    return rc != 0 ? rc : keep_times_of_cluster(c);
 }
 
 static int c_disarm(struct call *c, struct json_object **result)

@@ -1,4 +1,5 @@
 /* view.c - the cluster as a whole as documents: its status, votes, options, events. */
+#include "service/address.h"
 #include "service/view_impl.h"
 #include "service/view_network.h"
 
@@ -86,6 +87,7 @@ struct json_object *view_cluster(const struct view *v)
     view_put_text(o, "name", v->cluster);
     view_put_bool(o, "quorate", v->quorate);
     view_put(o, "coordinator", v->quorate ? view_node_name(v, v->s->coordinator) : NULL);
+    view_put_address(v, o);
     view_put_int(o, "term", v->s->term);
     view_put_int(o, "index", v->s->index);
     put_disarmed(o, &v->s->disarm);

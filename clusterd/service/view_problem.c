@@ -1,5 +1,6 @@
 /* view_problem.c - what is wrong, and what to do about it. view_problem_node.c has that of nodes,
  * view_problem_volume.c that of volumes. */
+#include "service/address.h"
 #include "service/view_fence.h"
 #include "service/view_impl.h"
 #include "service/view_network.h"
@@ -440,6 +441,7 @@ struct json_object *view_problems(const struct view *v)
     view_alert_problems(v, list);
     view_replica_problems(v, list);
     view_network_problems(v, list);
+    view_address_problem(v, list);
     view_volume_problems(v, list);
     view_stall_problems(v, list);
     view_image_problems(v, list);

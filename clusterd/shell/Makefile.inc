@@ -1,6 +1,7 @@
 # Facts -> journal -> core -> effects.
 noinst_LIBRARIES += libshell.a
 libshell_a_SOURCES = \
+	clusterd/shell/address.c clusterd/shell/address.h \
 	clusterd/shell/agent_output.c clusterd/shell/agent_output.h \
 	clusterd/shell/alerting.c clusterd/shell/alerting.h \
 	clusterd/shell/arbiter.c clusterd/shell/arbiter.h \
@@ -59,4 +60,4 @@ libshell_a_SOURCES = \
 	clusterd/shell/watchdog.c clusterd/shell/watchdog.h \
 	clusterd/shell/witness.c clusterd/shell/witness.h \
 	clusterd/shell/writes.c clusterd/shell/writes.h \
-	clusterd/ports/network.h clusterd/ports/ports.h
+	clusterd/ports/address.h clusterd/ports/network.h clusterd/ports/ports.h

@@ -273,6 +273,7 @@ static void join_work(struct shell *sh)
                                    .jobs = &sh->jobs,
                                    .status = &sh->status,
                                    .members = &sh->members};
+    sh->address = (struct address){.base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals};
     sh->departure = (struct departure){.base = &sh->base,
                                        .replica = &sh->replica,
                                        .presence = &sh->presence,
@@ -393,6 +394,7 @@ void shell_settle(struct shell *sh)
         status_log_waits(&sh->status);
         members_consider(&sh->members);
         arbiter_consider(&sh->arbiter);
+        address_consider(&sh->address);
         more = proposals_flush(&sh->proposals);
         more = decider_consider(&sh->decider) || more;
         more = deadlines_consider(&sh->deadlines) || more;
@@ -427,6 +429,7 @@ uint64_t shell_next_ms(const struct shell *sh)
         status_next_ms(&sh->status),
         members_next_ms(&sh->members),
         arbiter_next_ms(&sh->arbiter),
+        address_next_ms(&sh->address),
         presence_next_ms(&sh->presence),
         doubt_next_ms(&sh->doubt),
         departure_next_ms(&sh->departure),

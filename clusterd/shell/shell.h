@@ -107,6 +107,8 @@ uint32_t shell_ring_ms(const struct shell *sh);
 const struct err *shell_odd_quorum(const struct shell *sh);
 /* A11: corosync has a quorum device of its own, corosync-qnetd. */
 bool shell_has_arbiter(const struct shell *sh);
+/* Returns 0 if this host could hold that floating address (canonical), or err says why not. */
+int shell_check_address(const struct shell *sh, const char *address, struct err *err);
 /* An operator has removed this node. */
 bool shell_is_removed(const struct shell *sh);
 /* Wall clock at which this node saw that node's corosync leave the ring; 0: it is in the ring. */

@@ -41,6 +41,7 @@
  *   bridges         which host bridges and libvirt networks are there
  *   places          what VMs take from this host (D1)
  *   networks        where this host is in the cluster's networks
+ *   address         the cluster's floating address, while this node is the coordinator
  *   processors      what its QEMU can offer to guests, and which features the VMs here use
  *   certificates    whether this host's are good, and whose are to be refused
  *   inventory       which VMs this node has (C3)
@@ -71,6 +72,7 @@
 #ifndef CLUSTERD_SHELL_SHELL_IMPL_H
 #define CLUSTERD_SHELL_SHELL_IMPL_H
 
+#include "shell/address.h"
 #include "shell/arbiter.h"
 #include "shell/certificates.h"
 #include "shell/counts.h"
@@ -120,6 +122,7 @@ struct shell {
     struct volumes volumes;
     struct places places;
     struct networks networks;
+    struct address address;
     struct inventory inventory;
     struct guests guests;
     struct certificates certificates;

@@ -7,6 +7,13 @@ bool shell_may_exit(const struct shell *sh)
     return sh->departure.may_exit || sh->base.failed;
 }
 
+int shell_check_address(const struct shell *sh, const char *address, struct err *err)
+{
+    const struct address_port *port = &sh->base.p.address;
+
+    return port->check != NULL ? port->check(port->ctx, address, err) : 0;
+}
+
 bool shell_outdated(const struct shell *sh)
 {
     return sh->base.outdated;

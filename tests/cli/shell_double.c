@@ -217,6 +217,12 @@ uint32_t shell_slow_ring_ms(const struct shell *sh)
     return double_slow_ring_ms;
 }
 
+int shell_check_address(const struct shell *sh, const char *address, struct err *err)
+{
+    (void)sh, (void)address, (void)err;
+    return 0;
+}
+
 uint32_t shell_ring_ms(const struct shell *sh)
 {
     (void)sh;

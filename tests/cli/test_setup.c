@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/setup/address.h"
 #include "cli/setup/decide.h"
 #include "common/rc.h"
 
@@ -252,9 +253,32 @@ static void clones_and_silent_hosts_are_named(void **unused)
     assert_int_equal(decide(2, NULL), RC_UNREACHABLE);
 }
 
+static const char *address_refusal(const char *address)
+{
+    const struct inspection in = {.host = host, .hosts = 2};
+    static struct err err;
+
+    return setup_address_check(address, &in, &err) == 0 ? "" : err.msg;
+}
+
+static void the_cluster_address_must_fit_every_host(void **unused)
+{
+    (void)unused;
+    is(0, "");
+    is(1, "");
+    assert_string_equal(address_refusal(NULL), "");
+    assert_string_equal(address_refusal("none"), "");
+    assert_string_equal(address_refusal("10.0.0.10"), "");
+    assert_string_equal(address_refusal("10.0.0.12"), "10.0.0.12 is already an address of host 'node2'");
+    assert_string_equal(address_refusal("10.0.1.10"), "10.0.1.10 is not in any subnet of host 'node1'");
+    assert_non_null(strstr(address_refusal("192.168.122.9"), "does not connect the hosts"));
+    assert_non_null(strstr(address_refusal("prod.example.org"), "expected one IPv4 or IPv6 address"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(the_cluster_address_must_fit_every_host, forget),
         cmocka_unit_test_teardown(bare_hosts_become_a_cluster, forget),
         cmocka_unit_test_teardown(an_interrupted_setup_goes_on, forget),
         cmocka_unit_test_teardown(an_authority_is_renewed_where_all_have_the_same, forget),

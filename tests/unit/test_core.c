@@ -543,9 +543,10 @@ static void the_digest_covers_every_field(void **unused)
          GAP(struct network, subnet, roles), GAP(struct network, order, limit),
          offsetof(struct network, address), 7 * sizeof net->address[0], END(struct network, address[7]),
          AFTER(struct network, address[7]), sizeof *net - AFTER(struct network, address[7]));
-    FILL(s->disarm.by);
+    FILL(s->disarm.by), FILL(s->opt.address), FILL(s->address.error);
     FLIP(s, s, struct state, GAP(struct state, level, term), GAP(struct state, startup, cold),
-         GAP(struct state, opt, node), GAP(struct state, disarm.ms, disarm.since_ms),
+         END(struct state, opt.address), GAP(struct state, opt.address, address),
+         END(struct state, address.error), GAP(struct state, disarm.ms, disarm.since_ms),
          END(struct state, disarm.by), FIELD(struct state, node), offsetof(struct state, vm),
          sizeof(struct state) - offsetof(struct state, vm));
     /* What is owned, apart. */

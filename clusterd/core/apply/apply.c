@@ -1,3 +1,4 @@
+#include "core/address.h"
 #include "core/alert.h"
 #include "core/certificate.h"
 #include "core/fence/verify.h"
@@ -276,6 +277,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_CMD_NETWORK_ADD] = REACH_NAMED,
     [EV_CMD_NETWORK_REMOVE] = REACH_NAMED,
     [EV_NODE_NETWORKS] = REACH_NAMED,
+    [EV_CLUSTER_ADDRESS] = REACH_NAMED,
 };
 
 static void touch_subjects(struct apply *a)
@@ -356,6 +358,7 @@ static int dispatch(struct apply *a)
         [EV_VM_PROCESSOR] = apply_vm_processor,
         [EV_NODE_CERTIFICATE] = apply_node_certificate,
         [EV_NODE_NETWORKS] = apply_node_networks,
+        [EV_CLUSTER_ADDRESS] = apply_cluster_address,
     };
     enum event_kind kind = a->e->kind;
 

@@ -1,4 +1,5 @@
 /* command.c - what an operator asked for: checked, refused with a reason, or begun. */
+#include "core/address.h"
 #include "core/alert.h"
 #include "core/op/op.h"
 #include "core/network.h"
@@ -28,6 +29,9 @@ static int cmd_option_set(struct apply *a)
         if (rc != 0) {
             return a->out->rc = rc;
         }
+    }
+    if (address_change(a, o.address) != 0) {
+        return a->out->rc;
     }
     a->s->opt = o;
     return 0;

@@ -127,6 +127,11 @@ void c_head(struct codec *c, struct state *s)
         C_STR(c, s->revoked);
     }
     c_options(c, &s->opt);
+    if (c->level >= CLUSTER_ADDRESS_LEVEL) {
+        C_STR(c, s->opt.address);
+        c_u64(c, &s->address.term);
+        C_STR(c, s->address.error);
+    }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool there = s->node[id].id != 0;
 

@@ -1,4 +1,5 @@
 /* node_add.c - a node is added to the members (A9). */
+#include "core/address.h"
 #include "core/op/op.h"
 
 /*
@@ -42,6 +43,11 @@ static int begin(struct apply *a)
     }
     if (state_node_by_name(a->s, a->e->subject) != NULL) {
         return reject(a, RC_REFUSED, "node '%s' already exists", a->e->subject);
+    }
+    if (address_is_listed(address, a->s->opt.address)) {
+        (void)reject(a, RC_REFUSED, "%s is the cluster's floating address", a->s->opt.address);
+        advise(a, "give the node another address, or change the cluster's: clusterctl option set address=IP");
+        return RC_REFUSED;
     }
     if (n->id != 0) {
         return reject(a, RC_REFUSED, "node ID %u already belongs to node '%s'", n->id, n->name);

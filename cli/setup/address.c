@@ -1,0 +1,128 @@
+#include "address.h"
+
+#include "client.h"
+#include "common/cluster_address.h"
+#include "output/output.h"
+#include "query.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WAIT_MS 30000
+#define POLL_MS 250
+
+/* Copies the host's own address in the subnet of `address`. */
+static int place(const char *address, const struct inspected *host, char own[SUBNET_ADDRESS], struct err *err)
+{
+    struct json_object *facts = out_get(judge_facts(host, "membership"), "addresses");
+    unsigned n = (unsigned)out_length(facts);
+    struct host_address *list = calloc(n + 1, sizeof *list);
+    const struct host_address *found;
+    int rc = RC_REFUSED;
+
+    if (list == NULL) {
+        return err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    for (unsigned i = 0; i < n; i++) {
+        struct json_object *o = json_object_array_get_idx(facts, i);
+
+        (void)snprintf(list[i].address, sizeof list[i].address, "%s", out_text(o, "address"));
+        list[i].prefix = (unsigned)out_int(o, "prefix");
+    }
+    found = cluster_address_place(address, host->host, list, n, err);
+    if (found != NULL) {
+        memcpy(own, found->address, SUBNET_ADDRESS);
+        rc = 0;
+    }
+    free(list);
+    return rc;
+}
+
+int setup_address_check(const char *given, const struct inspection *in, struct err *err)
+{
+    char address[SUBNET_ADDRESS] = "", first[SUBNET_ADDRESS] = "", own[SUBNET_ADDRESS] = "";
+    int rc = given != NULL ? cluster_address_parse(given, address, err) : 0;
+
+    for (unsigned i = 0; i < in->hosts && rc == 0 && address[0] != '\0'; i++) {
+        rc = place(address, &in->host[i], i == 0 ? first : own, err);
+        if (rc == 0 && strcmp(first, own) == 0) { /* such as libvirt's default network */
+            rc = err_set(err, RC_REFUSED,
+                         "%s is in a subnet that does not connect the hosts: '%s' and '%s' both have the "
+                         "address %s in it",
+                         address, in->host[0].host, in->host[i].host, own);
+        }
+        if (rc != 0) {
+            err_hint(err, CLUSTER_ADDRESS_HINT);
+        }
+    }
+    return rc;
+}
+
+static struct json_object *find_problem(struct json_object *status)
+{
+    struct json_object *problems = out_get(status, "problems");
+
+    for (size_t i = 0; i < out_length(problems); i++) {
+        struct json_object *p = json_object_array_get_idx(problems, i);
+
+        if (strcmp(out_text(p, "code"), "address-unassigned") == 0) {
+            return p;
+        }
+    }
+    return NULL;
+}
+
+/* A new cluster reaches its feature level shortly after it has quorum. */
+static int set_option(struct cli *c, const char *address, int64_t until)
+{
+    struct json_object *args = json_object_new_object();
+    AUTO_JSON struct json_object *result = NULL;
+
+    for (bool ready = false; !ready && client_now_ms() < until; client_pause(c, POLL_MS)) {
+        AUTO_JSON struct json_object *quorum = NULL;
+
+        ready = client_call(c, "quorum", NULL, &quorum, NULL) == 0 &&
+                out_int(quorum, "feature_level") >= CLUSTER_ADDRESS_LEVEL;
+    }
+    put_json(args, "set", client_args("address", address, NULL));
+    return query_get(c, "option set", args, &result, "set the address of the running cluster");
+}
+
+static int wait_for_holder(struct cli *c, int64_t until)
+{
+    do {
+        AUTO_JSON struct json_object *status = NULL;
+        struct json_object *cluster, *problem;
+
+        (void)client_call(c, "status", NULL, &status, NULL);
+        cluster = out_get(status, "cluster");
+        problem = find_problem(status);
+        if (problem != NULL) {
+            return cli_refuse(c, RC_FAILED, out_text(problem, "hint"),
+                              "the cluster is running, but clusterd %s", out_text(problem, "text"));
+        }
+        if (!out_is_null(cluster, "address_node")) {
+            cli_note(c, "node '%s' holds the cluster address %s", out_text(cluster, "address_node"),
+                     out_text(cluster, "address"));
+            return 0;
+        }
+        client_pause(c, POLL_MS);
+    } while (client_now_ms() < until);
+    return cli_refuse(c, RC_TIMED_OUT, "check the address: clusterctl status",
+                      "timed out: the cluster is running, but no node holds its address yet");
+}
+
+int setup_address_assign(struct cli *c)
+{
+    const char *given = cli_value(c, "address");
+    char address[SUBNET_ADDRESS] = "";
+    int rc;
+
+    if (given == NULL) {
+        return 0;
+    }
+    (void)cluster_address_parse(given, address, NULL);
+    rc = set_option(c, given, client_now_ms() + WAIT_MS);
+    return rc != 0 || address[0] == '\0' ? rc : wait_for_holder(c, client_now_ms() + WAIT_MS);
+}

@@ -1,0 +1,15 @@
+/*
+ * address.h - `cluster setup --address`: the cluster's floating address.
+ */
+#ifndef CLI_SETUP_ADDRESS_H
+#define CLI_SETUP_ADDRESS_H
+
+#include "cli.h"
+#include "validate/judge.h"
+
+/* Checks that every inspected host could hold the address. `given` may be NULL. */
+int setup_address_check(const char *given, const struct inspection *in, struct err *err);
+/* Sets the option if --address was given, and waits until a node holds the address. Prints its errors. */
+int setup_address_assign(struct cli *c);
+
+#endif

@@ -1,0 +1,238 @@
+#include "adapters/floating.h"
+
+#include <glib.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "adapters/neighbors.h"
+#include "common/netlink.h"
+#include "common/rc.h"
+
+/* Every renewal is announced until a previous holder's address has expired, in case the probe missed it. */
+#define ANNOUNCE_FIRST_S (CLUSTER_ADDRESS_LIFETIME_S + 4)
+/* Later announcements reach machines that were disconnected when the address moved. */
+#define ANNOUNCE_EVERY_S 30
+
+struct floating {
+    const char *host;
+    GThread *thread; /* started by the first request */
+
+    GMutex lock; /* for the following members */
+    GCond changed;
+    char wanted[SUBNET_ADDRESS]; /* empty: none */
+    bool requested, stopping;
+    enum address_state state; /* of `wanted` */
+    struct err err;
+
+    /* Only the thread uses these. */
+    char held[SUBNET_ADDRESS];
+    gint64 taken_s, announced_s;
+};
+
+static bool is_floating(const struct host_address *a, const char *address)
+{
+    return a->floating && strcmp(a->address, address) == 0;
+}
+
+/* If this fails, the address expires. */
+static void drop(struct floating *f)
+{
+    struct host_address *list = NULL;
+    unsigned n = 0;
+
+    if (f->held[0] != '\0') {
+        (void)netlink_addresses(&list, &n);
+    }
+    for (unsigned i = 0; i < n; i++) {
+        if (is_floating(&list[i], f->held)) {
+            (void)netlink_remove_floating(f->held, list[i].interface);
+        }
+    }
+    free(list);
+    f->held[0] = '\0';
+}
+
+/* Finds the interface for the address, and whether the address is assigned to it. */
+static int locate(const struct floating *f, const char *address, unsigned *interface, bool *assigned,
+                  struct err *err)
+{
+    const struct host_address *own = NULL;
+    struct host_address *list = NULL;
+    unsigned n = 0;
+    int error = netlink_addresses(&list, &n), rc;
+
+    if (error != 0) {
+        rc =
+            err_set(err, RC_FAILED, "cannot list the addresses of host '%s': %s", f->host, g_strerror(error));
+    } else {
+        own = cluster_address_place(address, f->host, list, n, err);
+        rc = own != NULL ? 0 : RC_REFUSED;
+    }
+    *interface = own != NULL ? own->interface : 0;
+    *assigned = false;
+    for (unsigned i = 0; i < n; i++) {
+        *assigned = *assigned || (list[i].interface == *interface && is_floating(&list[i], address));
+    }
+    free(list);
+    return rc;
+}
+
+static bool is_wanted(struct floating *f, const char *address)
+{
+    bool wanted;
+
+    g_mutex_lock(&f->lock);
+    wanted = strcmp(f->wanted, address) == 0;
+    g_mutex_unlock(&f->lock);
+    return wanted;
+}
+
+static int assign(struct floating *f, const char *address, struct err *err)
+{
+    gint64 now_s = g_get_monotonic_time() / G_USEC_PER_SEC;
+    unsigned interface;
+    struct link link;
+    bool assigned;
+    int error;
+
+    if (locate(f, address, &interface, &assigned, err) != 0 || neighbors_link(interface, &link, err) != 0) {
+        return err->rc;
+    }
+    if (!assigned) {
+        drop(f); /* from another interface */
+        if (neighbors_probe(&link, address, err) != 0) {
+            return err->rc;
+        }
+    }
+    if (!is_wanted(f, address)) {
+        return err_set(err, RC_FAILED, "the request was cancelled");
+    }
+    error = netlink_add_floating(address, interface, assigned);
+    if (error != 0) {
+        return err_set(err, RC_FAILED, "cannot add it to interface %s: %s", link.name, g_strerror(error));
+    }
+    if (f->held[0] == '\0') {
+        (void)g_strlcpy(f->held, address, sizeof f->held);
+        f->taken_s = now_s;
+    }
+    /* A failed announcement is repeated at the next renewal. */
+    if ((now_s <= f->taken_s + ANNOUNCE_FIRST_S || now_s >= f->announced_s + ANNOUNCE_EVERY_S) &&
+        neighbors_announce(&link, address, NULL) == 0) {
+        f->announced_s = now_s;
+    }
+    return 0;
+}
+
+/* Waits for a request, and copies its address. False: the daemon is stopping. */
+static bool next_request(struct floating *f, char address[SUBNET_ADDRESS])
+{
+    bool stopping;
+
+    g_mutex_lock(&f->lock);
+    while (!f->requested && !f->stopping) {
+        g_cond_wait(&f->changed, &f->lock);
+    }
+    f->requested = false;
+    memcpy(address, f->wanted, SUBNET_ADDRESS);
+    stopping = f->stopping;
+    g_mutex_unlock(&f->lock);
+    return !stopping;
+}
+
+static gpointer work(gpointer ctx)
+{
+    struct floating *f = ctx;
+    char address[SUBNET_ADDRESS];
+
+    while (next_request(f, address)) {
+        struct err err = ERR_INIT;
+
+        if (strcmp(f->held, address) != 0) {
+            drop(f);
+        }
+        if (address[0] != '\0' && assign(f, address, &err) != 0) {
+            drop(f);
+        }
+        g_mutex_lock(&f->lock);
+        if (strcmp(f->wanted, address) == 0) {
+            f->state = err.rc == 0 ? ADDRESS_HELD : ADDRESS_FAILED;
+            f->err = err;
+        }
+        g_mutex_unlock(&f->lock);
+    }
+    drop(f);
+    return NULL;
+}
+
+static enum address_state hold(void *ctx, const char *address, struct err *err)
+{
+    struct floating *f = ctx;
+    enum address_state state;
+
+    if (f->thread == NULL) {
+        f->thread = g_thread_try_new("address", work, f, NULL);
+    }
+    if (f->thread == NULL) {
+        (void)err_set(err, RC_FAILED, "clusterd cannot start a thread");
+        return ADDRESS_FAILED;
+    }
+    g_mutex_lock(&f->lock);
+    if (strcmp(f->wanted, address) != 0) {
+        (void)g_strlcpy(f->wanted, address, sizeof f->wanted);
+        f->state = ADDRESS_PENDING;
+    }
+    f->requested = true;
+    state = f->state;
+    *err = f->err;
+    g_cond_signal(&f->changed);
+    g_mutex_unlock(&f->lock);
+    return state;
+}
+
+static void release(void *ctx)
+{
+    struct err ignored;
+
+    (void)hold(ctx, "", &ignored);
+}
+
+static int check(void *ctx, const char *address, struct err *err)
+{
+    unsigned interface;
+    bool assigned;
+
+    return locate(ctx, address, &interface, &assigned, err);
+}
+
+struct floating *floating_new(const char *host)
+{
+    struct floating *f = g_new0(struct floating, 1);
+
+    f->host = host;
+    g_mutex_init(&f->lock);
+    g_cond_init(&f->changed);
+    return f;
+}
+
+void floating_port(struct floating *f, struct address_port *out)
+{
+    *out = (struct address_port){.ctx = f, .hold = hold, .release = release, .check = check};
+}
+
+void floating_free(struct floating *f)
+{
+    if (f == NULL) {
+        return;
+    }
+    if (f->thread != NULL) {
+        g_mutex_lock(&f->lock);
+        f->wanted[0] = '\0';
+        f->stopping = true;
+        g_cond_signal(&f->changed);
+        g_mutex_unlock(&f->lock);
+        (void)g_thread_join(f->thread);
+    }
+    g_cond_clear(&f->changed);
+    g_mutex_clear(&f->lock);
+    g_free(f);
+}

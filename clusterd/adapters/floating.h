@@ -1,0 +1,20 @@
+/*
+ * floating.h - holds the cluster's floating address on this host.
+ *
+ * A thread does the work, because probes take time and a network driver can block netlink requests. It renews
+ * the address only on request, so the address also expires if only the main loop hangs.
+ */
+#ifndef CLUSTERD_ADAPTERS_FLOATING_H
+#define CLUSTERD_ADAPTERS_FLOATING_H
+
+#include "ports/address.h"
+
+struct floating;
+
+/* host: this node's name, for messages; borrowed. */
+struct floating *floating_new(const char *host);
+void floating_port(struct floating *f, struct address_port *out);
+/* Removes the address. f may be NULL. */
+void floating_free(struct floating *f);
+
+#endif

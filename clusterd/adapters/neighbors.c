@@ -1,0 +1,188 @@
+#include "adapters/neighbors.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <glib.h>
+#include <netinet/icmp6.h>
+#include <netinet/if_ether.h>
+#include <netpacket/packet.h>
+#include <poll.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/rc.h"
+
+#define PROBES   3
+#define PROBE_MS 200
+
+/* A solicitation has the same layout as an advertisement. */
+struct discovery {
+    struct nd_neighbor_advert head;
+    struct nd_opt_hdr option;
+    struct ether_addr mac;
+};
+
+struct channel {
+    const struct link *link;
+    bool six;
+    struct in6_addr address; /* IPv4: the first 4 bytes */
+    int fd;
+};
+
+int neighbors_link(unsigned index, struct link *out, struct err *err)
+{
+    AUTO_CLOSE int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    struct ifreq r = {.ifr_ifindex = (int)index};
+    bool running = false;
+
+    if (fd >= 0 && ioctl(fd, SIOCGIFNAME, &r) == 0 && ioctl(fd, SIOCGIFFLAGS, &r) == 0) {
+        running = (r.ifr_flags & IFF_RUNNING) != 0;
+    }
+    if (fd < 0 || ioctl(fd, SIOCGIFHWADDR, &r) != 0) {
+        return err_set(err, RC_FAILED, "cannot query interface %u: %s", index, g_strerror(errno));
+    }
+    out->index = index;
+    memcpy(out->name, r.ifr_name, sizeof out->name);
+    memcpy(&out->mac, r.ifr_hwaddr.sa_data, sizeof out->mac);
+    if (r.ifr_hwaddr.sa_family != ARPHRD_ETHER) {
+        return err_set(err, RC_FAILED, "interface %s is not an Ethernet interface", out->name);
+    }
+    return running ? 0 : err_set(err, RC_FAILED, "interface %s is down", out->name);
+}
+
+static struct sockaddr_ll arp_broadcast(const struct link *link)
+{
+    return (struct sockaddr_ll){.sll_family = AF_PACKET,
+                                .sll_protocol = htons(ETH_P_ARP),
+                                .sll_ifindex = (int)link->index,
+                                .sll_halen = ETH_ALEN,
+                                .sll_addr = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
+}
+
+static bool channel_open(struct channel *c, const struct link *link, const char *address)
+{
+    const struct sockaddr_ll at = arp_broadcast(link);
+    const int hops = 255, off = 0; /* receivers ignore any other hop limit */
+
+    *c = (struct channel){.link = link, .six = strchr(address, ':') != NULL};
+    (void)inet_pton(c->six ? AF_INET6 : AF_INET, address, &c->address);
+    if (!c->six) {
+        c->fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+        return c->fd >= 0 && bind(c->fd, (const struct sockaddr *)&at, sizeof at) == 0;
+    }
+    c->fd = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMPV6);
+    return c->fd >= 0 && setsockopt(c->fd, SOL_SOCKET, SO_BINDTODEVICE, link->name, IF_NAMESIZE) == 0 &&
+           setsockopt(c->fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops, sizeof hops) == 0 &&
+           setsockopt(c->fd, IPPROTO_IPV6, IPV6_MULTICAST_LOOP, &off, sizeof off) == 0;
+}
+
+static void channel_close(struct channel *c)
+{
+    if (c->fd >= 0) {
+        (void)close(c->fd);
+    }
+}
+
+static bool send_arp(const struct channel *c, bool announce)
+{
+    const struct sockaddr_ll to = arp_broadcast(c->link);
+    struct ether_arp p = {
+        .ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4, htons(ARPOP_REQUEST)}};
+
+    memcpy(p.arp_sha, &c->link->mac, sizeof p.arp_sha);
+    memcpy(p.arp_tpa, &c->address, sizeof p.arp_tpa);
+    if (announce) { /* a probe comes from 0.0.0.0, so that it changes no cache */
+        memcpy(p.arp_spa, &c->address, sizeof p.arp_spa);
+    }
+    return sendto(c->fd, &p, sizeof p, 0, (const struct sockaddr *)&to, sizeof to) >= 0;
+}
+
+static bool send_discovery(const struct channel *c, bool announce)
+{
+    struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_scope_id = c->link->index};
+    struct discovery p = {.head.nd_na_target = c->address,
+                          .option = {announce ? ND_OPT_TARGET_LINKADDR : ND_OPT_SOURCE_LINKADDR, 1},
+                          .mac = c->link->mac};
+
+    p.head.nd_na_type = announce ? ND_NEIGHBOR_ADVERT : ND_NEIGHBOR_SOLICIT;
+    p.head.nd_na_flags_reserved = announce ? ND_NA_FLAG_OVERRIDE : 0;
+    (void)inet_pton(AF_INET6, announce ? "ff02::1" : "ff02::1:ff00:0", &to.sin6_addr);
+    if (!announce) { /* the solicited-node group */
+        memcpy(&to.sin6_addr.s6_addr[13], &c->address.s6_addr[13], 3);
+    }
+    return sendto(c->fd, &p, sizeof p, 0, (const struct sockaddr *)&to, sizeof to) >= 0;
+}
+
+static bool channel_send(const struct channel *c, bool announce)
+{
+    return c->six ? send_discovery(c, announce) : send_arp(c, announce);
+}
+
+/* Reads one packet. True if its sender has the address. */
+static bool read_claim(const struct channel *c, struct ether_addr *owner)
+{
+    union {
+        struct ether_arp arp;
+        struct discovery nd;
+    } p;
+    ssize_t len;
+
+    memset(&p, 0, sizeof p);
+    len = recv(c->fd, &p, sizeof p, 0);
+    if (c->six) {
+        *owner = p.nd.mac;
+        return len >= (ssize_t)sizeof p.nd.head && p.nd.head.nd_na_type == ND_NEIGHBOR_ADVERT &&
+               memcmp(&p.nd.head.nd_na_target, &c->address, sizeof c->address) == 0;
+    }
+    memcpy(owner, p.arp.arp_sha, sizeof *owner);
+    return len >= (ssize_t)sizeof p.arp && memcmp(p.arp.arp_spa, &c->address, sizeof p.arp.arp_spa) == 0;
+}
+
+static bool wait_for_claim(const struct channel *c, struct ether_addr *owner)
+{
+    gint64 until = g_get_monotonic_time() / 1000 + PROBE_MS;
+    struct pollfd p = {.fd = c->fd, .events = POLLIN};
+
+    for (gint64 left = PROBE_MS; left > 0; left = until - g_get_monotonic_time() / 1000) {
+        if (poll(&p, 1, (int)left) > 0 && read_claim(c, owner)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int cannot_send(const struct channel *c, struct err *err)
+{
+    return err_set(err, RC_FAILED, "cannot send %s packets on interface %s: %s",
+                   c->six ? "neighbor discovery" : "ARP", c->link->name, g_strerror(errno));
+}
+
+int neighbors_probe(const struct link *link, const char *address, struct err *err)
+{
+    CLEANUP(channel_close) struct channel c = {.fd = -1};
+    bool open = channel_open(&c, link, address);
+    struct ether_addr owner;
+    const uint8_t *m = owner.ether_addr_octet;
+
+    for (unsigned i = 0; i < PROBES; i++) {
+        if (!open || !channel_send(&c, false)) {
+            return cannot_send(&c, err);
+        }
+        if (wait_for_claim(&c, &owner)) {
+            return err_set(err, RC_REFUSED,
+                           "another machine uses it (MAC address %02x:%02x:%02x:%02x:%02x:%02x, seen on %s)",
+                           m[0], m[1], m[2], m[3], m[4], m[5], link->name);
+        }
+    }
+    return 0;
+}
+
+int neighbors_announce(const struct link *link, const char *address, struct err *err)
+{
+    CLEANUP(channel_close) struct channel c = {.fd = -1};
+
+    return channel_open(&c, link, address) && channel_send(&c, true) ? 0 : cannot_send(&c, err);
+}

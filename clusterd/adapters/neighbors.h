@@ -1,0 +1,28 @@
+/*
+ * neighbors.h - asks and informs the other machines on an Ethernet link about an IP address: by ARP for IPv4
+ * (RFC 5227), and by neighbor discovery for IPv6 (RFC 4861).
+ */
+#ifndef CLUSTERD_ADAPTERS_NEIGHBORS_H
+#define CLUSTERD_ADAPTERS_NEIGHBORS_H
+
+#include <net/ethernet.h>
+#include <net/if.h>
+
+#include "common/err.h"
+
+struct link {
+    unsigned index;
+    char name[IF_NAMESIZE];
+    struct ether_addr mac;
+};
+
+/* These return 0, or err says what failed. */
+
+/* Fails unless the interface is Ethernet and has a carrier. */
+int neighbors_link(unsigned index, struct link *out, struct err *err);
+/* Fails if another machine has the address. Blocks for up to 0.6 s. */
+int neighbors_probe(const struct link *link, const char *address, struct err *err);
+/* Makes the other machines update their caches to this link's MAC address. */
+int neighbors_announce(const struct link *link, const char *address, struct err *err);
+
+#endif

@@ -1,0 +1,32 @@
+/*
+ * cluster_address.h - which IP addresses can be the cluster's floating address (the option `address`).
+ */
+#ifndef CLUSTERD_COMMON_CLUSTER_ADDRESS_H
+#define CLUSTERD_COMMON_CLUSTER_ADDRESS_H
+
+#include "common/err.h"
+#include "common/subnet.h"
+
+#define CLUSTER_ADDRESS_LEVEL      7
+#define CLUSTER_ADDRESS_LIFETIME_S 6 /* the kernel removes the address this long after its last renewal */
+
+#define CLUSTER_ADDRESS_HINT                                                                                 \
+    "choose an unused address in a subnet that all hosts share; to list the subnets: ip -brief address"
+
+/* An address of one of a host's interfaces. */
+struct host_address {
+    char address[SUBNET_ADDRESS]; /* canonical, as inet_ntop() writes it */
+    unsigned prefix;
+    unsigned interface; /* the kernel's index */
+    bool floating;      /* clusterd assigned it, so it is not the host's own */
+};
+
+/* Writes the canonical form, which is empty for "none" and "". Returns 0 or RC_USAGE. */
+int cluster_address_parse(const char *text, char out[SUBNET_ADDRESS], struct err *err);
+/* Returns the host's own address in the smallest subnet that contains `address` (canonical). NULL: the host
+ * cannot hold the address, and err says why. */
+const struct host_address *cluster_address_place(const char *address, const char *host,
+                                                 const struct host_address *list, unsigned n,
+                                                 struct err *err);
+
+#endif

@@ -1,0 +1,179 @@
+#include "common/netlink.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <linux/rtnetlink.h>
+#include <netdb.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define REPLY_BYTES 32768 /* the largest message of a dump */
+
+struct request {
+    struct nlmsghdr head;
+    struct ifaddrmsg body;
+    char attributes[128];
+};
+
+struct listing {
+    struct host_address *list;
+    unsigned n;
+};
+
+static void put_attribute(struct request *r, unsigned short type, const void *data, size_t len)
+{
+    struct rtattr head = {.rta_len = (unsigned short)RTA_LENGTH(len), .rta_type = type};
+    char *at = (char *)r + r->head.nlmsg_len;
+
+    memcpy(at, &head, sizeof head);
+    memcpy(at + RTA_LENGTH(0), data, len);
+    r->head.nlmsg_len += (uint32_t)RTA_SPACE(len);
+}
+
+static int take_address(struct nlmsghdr *h, struct listing *out)
+{
+    struct ifaddrmsg *m = NLMSG_DATA(h);
+    struct host_address a = {.prefix = m->ifa_prefixlen, .interface = m->ifa_index}, *grown;
+    struct ifa_cacheinfo times = {.ifa_valid = UINT32_MAX};
+    int left = (int)IFA_PAYLOAD(h);
+
+    for (struct rtattr *t = IFA_RTA(m); RTA_OK(t, left); t = RTA_NEXT(t, left)) {
+        /* On a point-to-point link, IFA_ADDRESS is the peer. */
+        if (t->rta_type == IFA_LOCAL || (t->rta_type == IFA_ADDRESS && a.address[0] == '\0')) {
+            (void)inet_ntop(m->ifa_family, RTA_DATA(t), a.address, sizeof a.address);
+        } else if (t->rta_type == IFA_CACHEINFO) {
+            memcpy(&times, RTA_DATA(t), sizeof times);
+        }
+    }
+    if (a.address[0] == '\0') {
+        return 0;
+    }
+    a.floating = a.prefix == (m->ifa_family == AF_INET ? 32 : 128) && times.ifa_prefered == 0 &&
+                 times.ifa_valid <= CLUSTER_ADDRESS_LIFETIME_S;
+    grown = reallocarray(out->list, out->n + 1, sizeof *grown);
+    if (grown == NULL) {
+        return ENOMEM;
+    }
+    out->list = grown;
+    out->list[out->n++] = a;
+    return 0;
+}
+
+static int read_reply(int fd, struct listing *out)
+{
+    _Alignas(struct nlmsghdr) char reply[REPLY_BYTES];
+    int rc = 0;
+
+    while (rc == 0) {
+        ssize_t left = TEMP_FAILURE_RETRY(recv(fd, reply, sizeof reply, 0));
+
+        if (left <= 0) {
+            return left < 0 ? errno : EIO;
+        }
+        for (struct nlmsghdr *h = (void *)reply; rc == 0 && NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
+            if (h->nlmsg_type == NLMSG_DONE || h->nlmsg_type == NLMSG_ERROR) {
+                return -*(int *)NLMSG_DATA(h);
+            }
+            rc = h->nlmsg_type == RTM_NEWADDR && out != NULL ? take_address(h, out) : 0;
+        }
+    }
+    return rc;
+}
+
+static int ask(const struct request *r, struct listing *out)
+{
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), rc;
+
+    if (fd < 0) {
+        return errno;
+    }
+    rc = send(fd, r, r->head.nlmsg_len, 0) < 0 ? errno : read_reply(fd, out);
+    (void)close(fd);
+    return rc;
+}
+
+static struct request request_of(uint16_t type, uint16_t flags)
+{
+    return (struct request){.head = {.nlmsg_len = NLMSG_LENGTH(sizeof(struct ifaddrmsg)),
+                                     .nlmsg_type = type,
+                                     .nlmsg_flags = NLM_F_REQUEST | flags}};
+}
+
+int netlink_addresses(struct host_address **list, unsigned *n)
+{
+    struct request r = request_of(RTM_GETADDR, NLM_F_DUMP);
+    struct listing all = {NULL, 0};
+    int rc = ask(&r, &all);
+
+    *list = all.list;
+    *n = all.n;
+    return rc;
+}
+
+static int change(struct request *r, const char *address, unsigned interface)
+{
+    bool six = strchr(address, ':') != NULL;
+    unsigned char bytes[SUBNET_BYTES_MAX];
+
+    r->body = (struct ifaddrmsg){
+        .ifa_family = six ? AF_INET6 : AF_INET, .ifa_prefixlen = six ? 128 : 32, .ifa_index = interface};
+    if (inet_pton(r->body.ifa_family, address, bytes) != 1) {
+        return EINVAL;
+    }
+    put_attribute(r, IFA_LOCAL, bytes, six ? 16 : 4);
+    put_attribute(r, IFA_ADDRESS, bytes, six ? 16 : 4); /* makes an IPv4 removal match the prefix, too */
+    return ask(r, NULL);
+}
+
+int netlink_add_floating(const char *address, unsigned interface, bool renew)
+{
+    struct request r =
+        request_of(RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | (renew ? NLM_F_REPLACE : NLM_F_EXCL));
+    const struct ifa_cacheinfo times = {.ifa_valid = CLUSTER_ADDRESS_LIFETIME_S};
+    /* The caller has checked for duplicates. */
+    const uint32_t flags = IFA_F_NOPREFIXROUTE | (strchr(address, ':') != NULL ? IFA_F_NODAD : 0);
+
+    put_attribute(&r, IFA_CACHEINFO, &times, sizeof times);
+    put_attribute(&r, IFA_FLAGS, &flags, sizeof flags);
+    return change(&r, address, interface);
+}
+
+int netlink_remove_floating(const char *address, unsigned interface)
+{
+    struct request r = request_of(RTM_DELADDR, NLM_F_ACK);
+
+    return change(&r, address, interface);
+}
+
+static bool has_full_mask(const struct ifaddrs *entry, bool six)
+{
+    const void *mask = entry->ifa_netmask;
+
+    return six ? ((const struct sockaddr_in6 *)mask)->sin6_addr.s6_addr[15] == 0xff
+               : ((const struct sockaddr_in *)mask)->sin_addr.s_addr == UINT32_MAX;
+}
+
+bool netlink_is_floating(const struct ifaddrs *entry)
+{
+    int family = entry->ifa_addr != NULL && entry->ifa_netmask != NULL ? entry->ifa_addr->sa_family : 0;
+    struct host_address *list = NULL;
+    char text[SUBNET_ADDRESS];
+    unsigned n = 0;
+    bool floating;
+
+    if ((family != AF_INET && family != AF_INET6) || !has_full_mask(entry, family == AF_INET6) ||
+        getnameinfo(entry->ifa_addr,
+                    family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6), text,
+                    sizeof text, NULL, 0, NI_NUMERICHOST) != 0) {
+        return false;
+    }
+    /* An address that has disappeared since getifaddrs() is not the host's own either. */
+    floating = netlink_addresses(&list, &n) == 0;
+    for (unsigned i = 0; i < n; i++) {
+        floating = floating && (list[i].floating || strcmp(list[i].address, text) != 0);
+    }
+    free(list);
+    return floating;
+}

@@ -1,0 +1,25 @@
+/*
+ * netlink.h - reads and changes this host's IP addresses. It does I/O, so it is not part of libcommon.a.
+ *
+ * The cluster's floating address is a /32 or /128 that is deprecated and expires within seconds. The kernel
+ * does not choose such an address as a source, and these properties distinguish it from the host's own.
+ */
+#ifndef CLUSTERD_COMMON_NETLINK_H
+#define CLUSTERD_COMMON_NETLINK_H
+
+#include <ifaddrs.h>
+
+#include "common/cluster_address.h"
+
+/* These return 0 or an errno value. */
+
+/* The caller frees *list, also after a failure. */
+int netlink_addresses(struct host_address **list, unsigned *n);
+/* Adds the floating address, or restarts its lifetime. Without `renew`, it must not exist yet. */
+int netlink_add_floating(const char *address, unsigned interface, bool renew);
+int netlink_remove_floating(const char *address, unsigned interface);
+
+/* Whether an entry from getifaddrs(), which does not report lifetimes, is the floating address. */
+bool netlink_is_floating(const struct ifaddrs *entry);
+
+#endif

@@ -1,0 +1,47 @@
+#include "service/address.h"
+
+#include <string.h>
+
+#include "core/address.h"
+#include "service/view_impl.h"
+
+int address_check_request(struct call *c)
+{
+    const char *given = event_get(&c->event, "address");
+    char address[SUBNET_ADDRESS];
+    int rc;
+
+    /* The core rejects an invalid address, and a feature level that is too low. */
+    if (given == NULL || c->view.s->level < CLUSTER_ADDRESS_LEVEL ||
+        cluster_address_parse(given, address, NULL) != 0 || address[0] == '\0') {
+        return 0;
+    }
+    rc = shell_check_address(c->ctx->shell, address, c->err);
+    if (rc != 0) {
+        err_hint(c->err, CLUSTER_ADDRESS_HINT);
+    }
+    return rc;
+}
+
+void view_put_address(const struct view *v, struct json_object *cluster)
+{
+    const struct address_report *r = v->quorate ? address_report(v->s) : NULL;
+
+    view_put_text(cluster, "address", v->s->opt.address);
+    view_put(cluster, "address_node",
+             r != NULL && r->error[0] == '\0' ? view_node_name(v, v->s->coordinator) : NULL);
+}
+
+void view_address_problem(const struct view *v, struct json_object *list)
+{
+    const struct address_report *r = v->quorate ? address_report(v->s) : NULL;
+    const struct node *n = state_node(v->s, v->s->coordinator);
+
+    if (r != NULL && r->error[0] != '\0' && n != NULL) {
+        view_put_problem(list, PROBLEM_ADDRESS_UNASSIGNED, v->cluster,
+                         "clusterd retries automatically when the cause is fixed; to use another address: "
+                         "clusterctl option set address=IP",
+                         "cannot assign the cluster address %s to node '%s': %s", v->s->opt.address, n->name,
+                         r->error);
+    }
+}

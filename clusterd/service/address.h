@@ -1,0 +1,15 @@
+/*
+ * address.h - the cluster's floating address in requests and in the status.
+ */
+#ifndef CLUSTERD_SERVICE_ADDRESS_H
+#define CLUSTERD_SERVICE_ADDRESS_H
+
+#include "service/handler.h"
+
+/* Refuses an `option set` whose address does not fit this host's subnets, which the core does not know. */
+int address_check_request(struct call *c);
+/* Adds "address" and "address_node". */
+void view_put_address(const struct view *v, struct json_object *cluster);
+void view_address_problem(const struct view *v, struct json_object *list);
+
+#endif

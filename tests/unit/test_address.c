@@ -1,0 +1,232 @@
+/* The cluster's floating address: which addresses are accepted, and when a node holds one. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "core/address.h"
+#include "tests/unit/shell_kit.h"
+
+static const char *parsed(const char *text)
+{
+    static char address[SUBNET_ADDRESS];
+
+    return cluster_address_parse(text, address, NULL) == 0 ? address : "invalid";
+}
+
+static void only_unicast_addresses_are_valid(void **unused)
+{
+    static const char *const invalid[] = {
+        "10.0.0",      "10.0.0.256",  "10.0.0.5/24",     "10.0.0.5,10.0.0.6", "prod", "0.0.0.0", "127.0.0.2",
+        "169.254.1.1", "224.0.0.1",   "255.255.255.255", "::ffff:10.0.0.5",   "::",   "::1",     "fe80::1",
+        "ff02::1",     "fd00::5%eth0"};
+
+    (void)unused;
+    assert_string_equal(parsed("10.0.0.5"), "10.0.0.5");
+    assert_string_equal(parsed("FD00:0:0::05"), "fd00::5");
+    assert_string_equal(parsed("none"), "");
+    assert_string_equal(parsed(""), "");
+    for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) {
+        assert_string_equal(parsed(invalid[i]), "invalid");
+    }
+}
+
+static unsigned interface_for(const char *address)
+{
+    static const struct host_address list[] = {{"10.0.0.1", 16, 1, false}, {"10.0.5.1", 24, 2, false},
+                                               {"10.0.5.9", 32, 2, true},  {"10.0.5.7", 32, 2, false},
+                                               {"10.9.0.0", 31, 3, false}, {"fd00::1", 64, 4, false},
+                                               {"10.8.0.9", 32, 5, true}};
+    const struct host_address *own =
+        cluster_address_place(address, "node1", list, sizeof list / sizeof *list, NULL);
+
+    return own != NULL ? own->interface : 0;
+}
+
+static void the_smallest_subnet_decides_the_interface(void **unused)
+{
+    (void)unused;
+    assert_int_equal(interface_for("10.0.0.255"), 1);
+    assert_int_equal(interface_for("10.0.5.2"), 2);
+    assert_int_equal(interface_for("10.0.5.9"), 2); /* held already */
+    assert_int_equal(interface_for("10.9.0.1"), 3);
+    assert_int_equal(interface_for("fd00::ffff"), 4);
+    assert_int_equal(interface_for("10.0.5.1"), 0);
+    assert_int_equal(interface_for("10.0.5.7"), 0); /* an administrator's /32 */
+    assert_int_equal(interface_for("10.0.5.0"), 0);
+    assert_int_equal(interface_for("10.0.5.255"), 0);
+    assert_int_equal(interface_for("fd00::"), 0);
+    assert_int_equal(interface_for("fd01::5"), 0);
+    assert_int_equal(interface_for("10.8.0.9"), 0); /* the host's own address in that subnet is gone */
+}
+
+/* ---- the shell, with a port that records the requests ---- */
+
+static struct {
+    char address[SUBNET_ADDRESS];
+    unsigned renewals;
+    enum address_state state;
+} port;
+
+static enum address_state hold(void *ctx, const char *address, struct err *err)
+{
+    (void)ctx;
+    text_copy(port.address, sizeof port.address, address);
+    port.renewals++;
+    (void)err_set(err, RC_FAILED, "interface eth0 is down");
+    return port.state;
+}
+
+static void release(void *ctx)
+{
+    (void)ctx;
+    port.address[0] = '\0';
+}
+
+static int set(struct kit *k, const char *address)
+{
+    return kit_command(k, EV_CMD_OPTION_SET, "", NULL, "address", address, NULL);
+}
+
+static void open_with_address(struct kit *k, enum address_state state)
+{
+    memset(&port, 0, sizeof port);
+    port.state = state;
+    kit_open(k);
+    k->sh->base.p.address = (struct address_port){.hold = hold, .release = release};
+    assert_int_equal(set(k, "10.0.0.100"), 0);
+    assert_string_equal(port.address, "10.0.0.100");
+}
+
+static void pass_seconds(struct kit *k, unsigned seconds)
+{
+    for (unsigned i = 0; i < seconds * 10; i++) {
+        kit_pass(k, 100);
+    }
+}
+
+static const char *reported(const struct kit *k)
+{
+    const struct address_report *r = address_report(shell_state(k->sh));
+
+    return r != NULL ? r->error : "nothing";
+}
+
+static void the_coordinator_renews_changes_and_clears_it(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    open_with_address(&k, ADDRESS_HELD);
+    port.renewals = 0;
+    pass_seconds(&k, CLUSTER_ADDRESS_LIFETIME_S);
+    assert_in_range(port.renewals, 2, 3);
+    assert_string_equal(reported(&k), "");
+    port.state = ADDRESS_PENDING;
+    assert_int_equal(set(&k, "FD00::0:5"), 0);
+    assert_string_equal(port.address, "fd00::5");
+    assert_string_equal(reported(&k), "nothing");
+    assert_int_equal(set(&k, "none"), 0);
+    assert_string_equal(port.address, "");
+    kit_close(&k);
+}
+
+static void it_is_released_without_quorum(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    open_with_address(&k, ADDRESS_HELD);
+    shell_view(k.sh, 1, 1, false, 2);
+    assert_string_equal(port.address, "");
+    pass_seconds(&k, 3);
+    assert_string_equal(port.address, "");
+    kit_close(&k);
+}
+
+static void it_is_released_at_shutdown(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    open_with_address(&k, ADDRESS_HELD);
+    shell_leave(k.sh);
+    assert_string_equal(port.address, "");
+    kit_close(&k);
+}
+
+static void a_failure_is_reported_after_the_previous_holder_has_expired(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    open_with_address(&k, ADDRESS_FAILED);
+    pass_seconds(&k, CLUSTER_ADDRESS_LIFETIME_S + 1);
+    assert_string_equal(reported(&k), "nothing");
+    pass_seconds(&k, 8);
+    assert_string_equal(reported(&k), "interface eth0 is down");
+    port.state = ADDRESS_HELD;
+    pass_seconds(&k, 3);
+    assert_string_equal(reported(&k), "");
+    kit_close(&k);
+}
+
+static void a_report_is_stored_and_holds_for_one_term(void **unused)
+{
+    struct buf b = BUF_INIT;
+    struct state *copy;
+    struct kit k;
+
+    (void)unused;
+    open_with_address(&k, ADDRESS_HELD);
+    pass_seconds(&k, 1);
+    state_encode(shell_state(k.sh), &b);
+    copy = state_decode(b.data, b.len, NULL);
+    assert_string_equal(copy->opt.address, "10.0.0.100");
+    assert_non_null(address_report(copy));
+    copy->term++;
+    assert_null(address_report(copy));
+    state_free(copy);
+    buf_fini(&b);
+    kit_close(&k);
+}
+
+static void nodes_and_the_cluster_cannot_share_an_address(void **unused)
+{
+    struct options old;
+    struct event e;
+    struct kit k;
+
+    (void)unused;
+    open_with_address(&k, ADDRESS_HELD);
+    event_init(&e, EV_CMD_NODE_ADD);
+    text_copy(e.subject, sizeof e.subject, "other");
+    e.node = 2;
+    assert_int_equal(event_put(&e, "address", "other.example.org,10.0.0.100"), 0);
+    shell_command(k.sh, 1, &e);
+    kit_pass(&k, 100);
+    assert_string_equal(k.answer_err.msg, "10.0.0.100 is the cluster's floating address");
+    kit_add_node(&k);
+    assert_int_equal(set(&k, "10.0.0.2"), RC_REFUSED);
+    assert_string_equal(k.answer_err.msg, "10.0.0.2 is already an address of node 'other'");
+    assert_int_equal(options_set(&old, CLUSTER_ADDRESS_LEVEL - 1, "address", "10.0.0.9", NULL), RC_REFUSED);
+    kit_close(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_unicast_addresses_are_valid),
+        cmocka_unit_test(the_smallest_subnet_decides_the_interface),
+        cmocka_unit_test(the_coordinator_renews_changes_and_clears_it),
+        cmocka_unit_test(it_is_released_without_quorum),
+        cmocka_unit_test(it_is_released_at_shutdown),
+        cmocka_unit_test(a_failure_is_reported_after_the_previous_holder_has_expired),
+        cmocka_unit_test(a_report_is_stored_and_holds_for_one_term),
+        cmocka_unit_test(nodes_and_the_cluster_cannot_share_an_address),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
