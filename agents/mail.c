@@ -3,8 +3,8 @@
  *
  * What happened stands in the environment (clusterd/shell/alerting.h), and names and texts in it may come
  * from a guest, an agent or a volume. So nothing of it can begin another header: a header gets no control
- * characters, and is encoded where it is not plain ASCII. `sendmail` in the environment is another program
- * that takes a mail as that one does, such as msmtp.
+ * characters, and the subject is encoded where it is not plain ASCII. `sendmail` in the environment is
+ * another program that takes a mail as that one does, such as msmtp.
  */
 #include <errno.h>
 #include <spawn.h>
@@ -70,7 +70,8 @@ static void put_encoded(FILE *f, const char *text)
     }
 }
 
-static void put_header(FILE *f, const char *name, char *value)
+/* An address must not be encoded (RFC 2047, section 5); it stays UTF-8 (RFC 6532). */
+static void put_header(FILE *f, const char *name, char *value, bool address)
 {
     bool plain = strstr(value, "=?") == NULL && strlen(value) < 900;
 
@@ -79,7 +80,7 @@ static void put_header(FILE *f, const char *name, char *value)
         plain = plain && (unsigned char)*c < 127;
     }
     (void)fprintf(f, "%s: ", name);
-    if (plain) {
+    if (plain || address) {
         (void)fputs(value, f);
     } else {
         put_encoded(f, value);
@@ -100,8 +101,8 @@ static void write_mail(FILE *f)
 
     (void)snprintf(subject, sizeof subject, "[%s] %s", said("CLUSTERD_CLUSTER"), said("CLUSTERD_TEXT"));
     (void)snprintf(to, sizeof to, "%s", said("CLUSTERD_RECIPIENT"));
-    put_header(f, "To", to);
-    put_header(f, "Subject", subject);
+    put_header(f, "To", to, true);
+    put_header(f, "Subject", subject, false);
     (void)fputs("Auto-Submitted: auto-generated\nMIME-Version: 1.0\nContent-Type: text/plain; charset=utf-8\n"
                 "Content-Transfer-Encoding: 8bit\n\n",
                 f);

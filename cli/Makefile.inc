@@ -69,6 +69,7 @@ libcli_a_SOURCES = \
 	cli/manual.c \
 	cli/measure.c cli/measure.h \
 	cli/metrics.c cli/metrics.h \
+	cli/names.c cli/names.h \
 	cli/nearest.c \
 	cli/order.c cli/order.h \
 	cli/images.c cli/images.h \
@@ -119,6 +120,7 @@ libcli_a_SOURCES = \
 	cli/replica_storage.c cli/replica_storage.h \
 	cli/to_site.c cli/to_site.h \
 	cli/switch.c cli/switch.h \
+	cli/value.c cli/value.h \
 	cli/wait.c cli/wait.h \
 	cli/witness.h cli/witness_place.c
 nodist_libcli_a_SOURCES = cli/configuration_rng.h

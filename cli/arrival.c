@@ -55,11 +55,8 @@ int arrival_point(struct cli *c, struct json_object *of, const char *kind, const
 {
     struct json_object *points = out_get(of, "points");
     const char *when = cli_value(c, "point");
-    int64_t ms = INT64_MAX;
+    int64_t ms = when != NULL ? cli_number(c, "point") : INT64_MAX;
 
-    if (when != NULL && !query_time(when, &ms)) {
-        return cli_refuse(c, RC_USAGE, QUERY_TIME_HELP, "'%s' is not a valid time", when);
-    }
     for (size_t i = out_length(points); i-- > 0;) {
         *point = json_object_array_get_idx(points, i);
         if (out_int(*point, "time_ms") <= ms) {

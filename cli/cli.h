@@ -15,6 +15,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct client;
 
@@ -22,8 +23,8 @@ struct cli {
     const struct command *command;
     char **arg; /* the arguments after the command's name; borrowed */
     unsigned args;
-    const char *value[COMMAND_ARGS_MAX]; /* of the command's options; "" for a flag that was given */
-    char *joined[COMMAND_ARGS_MAX];      /* owned; values of those that were given several times */
+    char *value[COMMAND_ARGS_MAX];    /* owned; of the command's options; "" for a flag that was given */
+    int64_t number[COMMAND_ARGS_MAX]; /* of those that are durations, times, rates or sizes */
     bool json, xml, no_wait, yes;
     long timeout_ms; /* of waiting; -1: none */
     struct client *client;
@@ -47,6 +48,11 @@ const struct cli_handler *cli_handler_find(const char *name);
 
 /* The value of an option of the command ("" for a flag), its default, or NULL when it was not given. */
 const char *cli_value(const struct cli *c, const char *name);
+/* A duration or time in milliseconds, a size in bytes, or a rate in bytes per second; 0 if it was not given.
+ */
+int64_t cli_number(const struct cli *c, const char *name);
+/* NULL if the command has no such option. */
+const struct command_arg *cli_option(const struct cli *c, const char *name);
 static inline bool cli_flag(const struct cli *c, const char *name)
 {
     return cli_value(c, name) != NULL;
@@ -87,6 +93,8 @@ unsigned find_command(struct cli *c, char **word, unsigned n, bool help, int *rc
 const char *find_word_of(const struct command_group *g, const struct command *command);
 /* The known word nearest to `word`, or NULL when none is near (nearest.c). */
 const char *nearest(const char *word, const char *const *known, unsigned n);
+/* Whether two names differ at most in case, or in that only one has a domain. */
+bool nearest_is_same(const char *a, const char *b);
 
 /* What is left of the line once the words before are read. */
 struct line {
@@ -99,7 +107,7 @@ struct line {
 int line_begin(struct cli *c, struct line *l, char **word, unsigned n);
 /* Reads the rest, after the `from` words of the name: options anywhere, the others are arguments. */
 int line_rest(struct cli *c, struct line *l, unsigned from);
-/* Whether all is there, and nothing else. */
+/* Checks that all is there and nothing else, and reads the values by their types. */
 int line_check(struct cli *c);
 bool line_is_help(const char *word);
 void line_fini(struct cli *c);

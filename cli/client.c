@@ -5,13 +5,19 @@
 #include <time.h>
 
 #include "common/call.h"
+#include "names.h"
 
 #define KEEP_MS 100 /* to connect anew takes one or two */
 
 int client_call(struct cli *c, const char *command, struct json_object *args, struct json_object **result,
                 struct err *err)
 {
-    return call_clusterd(&c->client, command, args, result, err);
+    int rc = call_clusterd(&c->client, command, args, result, err);
+
+    if (rc != 0 && err != NULL) {
+        names_suggest(c, err);
+    }
+    return rc;
 }
 
 int64_t client_now_ms(void)

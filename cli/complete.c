@@ -1,8 +1,8 @@
 /* complete.c - what the shell offers for the last word of a line: words of the table, and the cluster's
  * names. */
 #include "cli.h"
-#include "client.h"
 #include "core/options.h"
+#include "names.h"
 #include "output/output.h"
 
 #include <stdio.h>
@@ -18,35 +18,10 @@ static void candidate(const char *word, const char *prefix, const char *dashes)
     }
 }
 
-/* Where the names of objects come from: a member of each element of a list that a query answers with. */
-static const struct names {
-    const char *query, *list, *member;
-} names_of[] = {
-    [ARG_VM] = {"vm list", "vms", "name"},           [ARG_VMS] = {"vm list", "vms", "name"},
-    [ARG_NODE] = {"node list", "nodes", "name"},     [ARG_NODES] = {"node list", "nodes", "name"},
-    [ARG_ANY_NODE] = {"node list", "nodes", "name"}, [ARG_VOLUME] = {"volume list", "volumes", "name"},
-    [ARG_FENCE] = {"fence list", "fences", "name"},  [ARG_OP] = {"ops list", "operations", "id"},
-    [ARG_RULE] = {"rule list", "rules", "id"},       [ARG_ALERT] = {"alert list", "alerts", "name"},
-    [ARG_SITE] = {"site list", "sites", "name"},     [ARG_NETWORK] = {"network list", "networks", "name"}};
-
-/* Silence when the daemon is not there. */
-static void complete_names(struct cli *c, const struct names *of, const char *prefix)
-{
-    struct json_object *result = NULL, *items;
-    struct err err = ERR_INIT;
-
-    if (client_call(c, of->query, NULL, &result, &err) != 0) {
-        return;
-    }
-    items = out_get(result, of->list);
-    for (size_t i = 0; i < out_length(items); i++) {
-        candidate(out_text(json_object_array_get_idx(items, i), of->member), prefix, "");
-    }
-    json_object_put(result);
-}
-
 static void complete_type(struct cli *c, enum arg_type type, const char *prefix)
 {
+    struct err err = ERR_INIT; /* not shown: there are just no candidates */
+    AUTO_JSON struct json_object *names = names_list(c, type, &err);
     unsigned n = 0;
     const struct option_row *rows = type == ARG_OPTIONS    ? option_rows(&n)
                                     : type == ARG_SETTINGS ? vm_setting_rows(&n)
@@ -55,8 +30,8 @@ static void complete_type(struct cli *c, enum arg_type type, const char *prefix)
     for (unsigned i = 0; i < n; i++) {
         candidate(rows[i].key, prefix, "");
     }
-    if (type < sizeof names_of / sizeof names_of[0] && names_of[type].query != NULL) {
-        complete_names(c, &names_of[type], prefix);
+    for (size_t i = 0; i < out_length(names); i++) {
+        candidate(text_at(names, i), prefix, "");
     }
 }
 

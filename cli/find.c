@@ -3,15 +3,43 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 const char *find_word_of(const struct command_group *g, const struct command *command)
 {
     return g->name ? command->name + strlen(g->name) + 1 : command->name;
 }
 
+/* The words of pcs, crm, virsh and qm. Their spelling misleads: "move" is two letters from "remove". */
+static const struct {
+    const char *theirs, *ours;
+} synonyms[] = {
+    {"move", "migrate"},    {"move", "drain"},        {"relocate", "migrate"}, {"evacuate", "drain"},
+    {"standby", "drain"},   {"maintenance", "drain"}, {"online", "resume"},    {"create", "add"},
+    {"define", "add"},      {"delete", "remove"},     {"del", "remove"},       {"rm", "remove"},
+    {"undefine", "remove"}, {"shutdown", "stop"},     {"destroy", "stop"},     {"ls", "list"},
+    {"status", "list"},     {"info", "show"},         {"resource", "vm"},      {"stonith", "fence"},
+    {"constraint", "rule"}, {"property", "option"},
+};
+
+static const char *meant(const char *word, const char *const *known, unsigned n)
+{
+    bool is_synonym = false;
+
+    for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
+        for (unsigned k = 0; k < n && strcasecmp(word, synonyms[i].theirs) == 0; k++) {
+            if (strcmp(known[k], synonyms[i].ours) == 0 || strcasecmp(known[k], word) == 0) {
+                return known[k];
+            }
+            is_synonym = true;
+        }
+    }
+    return is_synonym ? NULL : nearest(word, known, n);
+}
+
 static int unknown(struct cli *c, const char *group, const char *word, const char *const *known, unsigned n)
 {
-    const char *near = nearest(word, known, n);
+    const char *near = meant(word, known, n);
     char hint[160];
 
     if (near != NULL) {

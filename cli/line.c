@@ -6,6 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <libxml/xmlstring.h>
+
+#include "common/units.h"
+#include "value.h"
+
 bool line_is_help(const char *word)
 {
     return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0;
@@ -40,10 +45,22 @@ static int usage(struct cli *c, const char *fmt, ...)
 
 const char *cli_value(const struct cli *c, const char *name)
 {
-    const struct command_arg *a = find_option(c->command, name, strlen(name));
+    const struct command_arg *a = cli_option(c, name);
     const char *value = a != NULL ? c->value[command_arg_index(c->command, a)] : NULL;
 
     return value == NULL && a != NULL ? a->dflt : value;
+}
+
+const struct command_arg *cli_option(const struct cli *c, const char *name)
+{
+    return find_option(c->command, name, strlen(name));
+}
+
+int64_t cli_number(const struct cli *c, const char *name)
+{
+    const struct command_arg *a = cli_option(c, name);
+
+    return a != NULL ? c->number[command_arg_index(c->command, a)] : 0;
 }
 
 static int set_global(struct cli *c, struct line *l, const char *name, const char *value)
@@ -63,10 +80,13 @@ static int set_global(struct cli *c, struct line *l, const char *name, const cha
     } else if (strcmp(name, "version") == 0) {
         l->version = true;
     } else {
-        double s = strtod(value, &end);
+        int64_t ms = 0;
+        bool has_unit = duration_parse(value, &ms);
+        double s = has_unit ? (double)ms / 1000 : strtod(value, &end);
 
-        if (*end != '\0' || end == value || !(s >= 0) || s > 1e6) {
-            return usage(c, "option --%s needs a number of seconds, not '%s'", name, value);
+        if ((!has_unit && (*end != '\0' || end == value)) || !(s >= 0) || s > 1e6) {
+            return usage(c, "option --%s needs a number of seconds or a duration such as 5min, not '%s'",
+                         name, value);
         }
         c->timeout_ms = (long)(s * 1000);
     }
@@ -100,33 +120,62 @@ static int unknown_option(struct cli *c, const char *name)
     return cli_refuse(c, RC_USAGE, hint, "unknown option --%s", name);
 }
 
-/* The last one counts; those of an option that may be repeated are "a,b,c". */
-static int set_value(struct cli *c, const struct command_arg *o, const char *value)
+/* Stores an option's value, after its earlier ones if `append` is set. */
+static int set_value(struct cli *c, const struct command_arg *o, const char *value, bool append)
 {
-    size_t i = command_arg_index(c->command, o), size;
-    char *joined;
+    char **stored = &c->value[command_arg_index(c->command, o)], *text;
+    const char *before = append && *stored != NULL ? *stored : "";
+    bool comma = append && *stored != NULL && (*before == '\0' || before[strlen(before) - 1] != ',');
 
-    if (!o->many || c->value[i] == NULL) {
-        c->value[i] = value;
-        return 0;
-    }
-    size = strlen(c->value[i]) + strlen(value) + 2;
-    joined = malloc(size);
-    if (joined == NULL) {
+    if (asprintf(&text, "%s%s%s", before, comma ? "," : "", value) < 0) {
         return cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
     }
-    (void)snprintf(joined, size, "%s,%s", c->value[i], value);
-    free(c->joined[i]);
-    c->value[i] = c->joined[i] = joined;
+    free(*stored);
+    *stored = text;
     return 0;
 }
 
 void line_fini(struct cli *c)
 {
     for (unsigned i = 0; i < COMMAND_ARGS_MAX; i++) {
-        free(c->joined[i]);
-        c->joined[i] = NULL;
+        free(c->value[i]);
+        c->value[i] = NULL;
     }
+}
+
+static unsigned words_needed(const struct command *command)
+{
+    unsigned needed = 0;
+
+    EACH_ARG(command, a)
+    {
+        needed += a->word != NULL && (a->needed & ON_LINE) != 0;
+    }
+    return needed;
+}
+
+/* The shell splits `--nodes node2, node3` after the comma. */
+static bool continues_list(const struct cli *c, const struct command_arg *o, const char *last,
+                           const char *next)
+{
+    return value_is_list(o) && c->args >= words_needed(c->command) && *last != '\0' &&
+           last[strlen(last) - 1] == ',' && *next != '-' &&
+           (strchr(next, '=') != NULL) == (o->type == ARG_PAIRS);
+}
+
+static int read_value(struct cli *c, const struct command_arg *o, const char *value, char **word, unsigned n,
+                      unsigned *used)
+{
+    int rc = set_value(c, o, value, o->many);
+    char **stored = &c->value[command_arg_index(c->command, o)];
+
+    for (; rc == 0 && *used < n && continues_list(c, o, *stored, word[*used]); ++*used) {
+        rc = set_value(c, o, word[*used], true);
+    }
+    if (rc == 0 && !value_normalize(o, *stored)) {
+        return usage(c, "invalid value '%s' for --%s; valid values: %s", *stored, o->option, o->choices);
+    }
+    return rc;
 }
 
 /* One option at word[0]; *used says how many words it took. Options of the command are read only in the
@@ -161,13 +210,7 @@ static int read_option(struct cli *c, struct line *l, char **word, unsigned n, u
     } else {
         value = value ? value + 1 : "";
     }
-    if (o->choices != NULL && !command_choice(o, value)) {
-        return usage(c, "invalid value '%s' for --%s; valid values: %s", value, o->option, o->choices);
-    }
-    if (global) {
-        return set_global(c, l, o->option, value);
-    }
-    return set_value(c, o, value);
+    return global ? set_global(c, l, o->option, value) : read_value(c, o, value, word, n, used);
 }
 
 int line_begin(struct cli *c, struct line *l, char **word, unsigned n)
@@ -209,7 +252,7 @@ static char *among_words(const struct cli *c, char **word, unsigned used)
 
 int line_rest(struct cli *c, struct line *l, unsigned from)
 {
-    unsigned kept = 0, i = from;
+    unsigned i = from;
     bool only_arguments = false;
 
     while (i < l->n) {
@@ -226,12 +269,12 @@ int line_rest(struct cli *c, struct line *l, unsigned from)
             rc = read_option(c, l, l->v + i, l->n - i, &used);
             value = rc == 0 ? among_words(c, l->v + i, used) : NULL;
             if (value != NULL) {
-                l->v[kept++] = value;
+                l->v[c->args++] = value;
             }
         } else if (!only_arguments && l->v[i][0] == '-' && l->v[i][1] != '\0') {
             rc = usage(c, "unknown option %s", l->v[i]);
         } else {
-            l->v[kept++] = l->v[i];
+            l->v[c->args++] = l->v[i];
         }
         if (rc != 0) {
             return rc;
@@ -239,38 +282,66 @@ int line_rest(struct cli *c, struct line *l, unsigned from)
         i += used;
     }
     c->arg = l->v;
-    c->args = kept;
     return 0;
+}
+
+static int check_encoding(struct cli *c, const struct command_arg *a, const char *text)
+{
+    /* The text may be a password, so it is not quoted. */
+    if (a->key != NULL && a->type != ARG_FILE && !xmlCheckUTF8((const xmlChar *)text)) {
+        return cli_refuse(c, RC_USAGE, "set your terminal to UTF-8, or convert your script with iconv",
+                          "%s%s of '%s' is not valid UTF-8",
+                          a->option != NULL ? "the value of --" : "an argument",
+                          a->option != NULL ? a->option : "", c->command->name);
+    }
+    return 0;
+}
+
+static int check_word(struct cli *c, const struct command_arg *a, char *word)
+{
+    if (a == NULL) {
+        return usage(c, "unexpected argument '%s' for '%s'", word, c->command->name);
+    }
+    if (!value_normalize(a, word)) {
+        return usage(c, "invalid argument '%s' for '%s'; valid values: %s", word, c->command->name,
+                     a->choices);
+    }
+    return check_encoding(c, a, word);
+}
+
+static int check_option(struct cli *c, const struct command_arg *a)
+{
+    unsigned i = command_arg_index(c->command, a);
+    int rc;
+
+    if (c->value[i] == NULL) {
+        return (a->needed & ON_LINE) != 0
+                   ? usage(c, "missing option: '%s' needs --%s", c->command->name, a->option)
+                   : 0;
+    }
+    rc = check_encoding(c, a, c->value[i]);
+    return rc != 0 ? rc : value_number(c, a, c->value[i], &c->number[i]);
 }
 
 int line_check(struct cli *c)
 {
-    unsigned needed = 0;
+    int rc = 0;
 
     if (c->json && c->xml) {
         return usage(c, "--json and --xml cannot be used together");
     }
-    EACH_ARG(c->command, a)
-    {
-        needed += a->word != NULL && (a->needed & ON_LINE) != 0;
-    }
-    if (c->args < needed) {
+    if (c->args < words_needed(c->command)) {
         char words[COMMAND_LINE_SIZE];
 
         help_words(c->command, words, sizeof words);
         return usage(c, "missing argument: '%s' needs %s", c->command->name, words);
     }
-    for (unsigned i = 0; i < c->args; i++) {
-        if (command_word(c->command, i) == NULL) {
-            return usage(c, "unexpected argument '%s' for '%s'", c->arg[i], c->command->name);
-        }
+    for (unsigned i = 0; i < c->args && rc == 0; i++) {
+        rc = check_word(c, command_word(c->command, i), c->arg[i]);
     }
     EACH_ARG(c->command, a)
     {
-        if (a->option != NULL && (a->needed & ON_LINE) != 0 &&
-            c->value[command_arg_index(c->command, a)] == NULL) {
-            return usage(c, "missing option: '%s' needs --%s", c->command->name, a->option);
-        }
+        rc = rc == 0 && a->option != NULL ? check_option(c, a) : rc;
     }
-    return 0;
+    return rc;
 }

@@ -86,8 +86,8 @@ void list_volumes(struct json_object *document)
         table_cell(t, "%s", out_text(o, "name"));
         table_cell(t, "%s", out_text(o, "state"));
         table_cell(t, "%s", out_text(o, "type"));
-        table_cell(t, "%s", served ? "-" : out_bytes(out_int(o, "free_bytes")));
-        table_cell(t, "%s", served ? "-" : out_bytes(out_int(o, "size_bytes")));
+        table_cell(t, "%s", served ? "-" : size_text((uint64_t)out_int(o, "free_bytes")).text);
+        table_cell(t, "%s", served ? "-" : size_text((uint64_t)out_int(o, "size_bytes")).text);
         table_cell(t, "%s", out_join(out_get(o, "nodes")));
         table_cell(t, "%s", out_text(o, "path"));
     }

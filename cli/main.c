@@ -3,6 +3,7 @@
 
 #include "ask.h"
 #include "cli.h"
+#include "names.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -55,6 +56,7 @@ static int run(struct cli *c, char **word, unsigned n)
         return 0;
     }
     rc = rc != 0 ? rc : line_check(c);
+    rc = rc != 0 ? rc : names_check(c);
     handler = cli_handler_find(c->command->name);
     assert(handler != NULL); /* tests/cli/test_table */
     return rc != 0 ? rc : handler->run(c);

@@ -1,7 +1,9 @@
 /* nearest.c - what a typo may have meant. */
 #include "cli.h"
 
+#include <ctype.h>
 #include <string.h>
+#include <strings.h>
 
 /* Edits (insert, drop, change, swap neighbours) between two short words. */
 static unsigned distance(const char *a, const char *b)
@@ -20,7 +22,7 @@ static unsigned distance(const char *a, const char *b)
                 d[i][j] = i + j;
                 continue;
             }
-            best = d[i - 1][j - 1] + (a[i - 1] != b[j - 1]);
+            best = d[i - 1][j - 1] + (tolower((unsigned char)a[i - 1]) != tolower((unsigned char)b[j - 1]));
             best = d[i - 1][j] + 1 < best ? d[i - 1][j] + 1 : best;
             best = d[i][j - 1] + 1 < best ? d[i][j - 1] + 1 : best;
             if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] &&
@@ -33,14 +35,22 @@ static unsigned distance(const char *a, const char *b)
     return d[n][m];
 }
 
+bool nearest_is_same(const char *a, const char *b)
+{
+    size_t n = strlen(a) < strlen(b) ? strlen(a) : strlen(b);
+
+    return strncasecmp(a, b, n) == 0 && (a[n] == b[n] || a[n] == '.' || b[n] == '.');
+}
+
 const char *nearest(const char *word, const char *const *known, unsigned n)
 {
     const char *near = NULL;
     unsigned best = strlen(word) < 4 ? 2 : 3; /* fewer edits than this */
 
     for (unsigned i = 0; i < n; i++) {
-        unsigned d = strncmp(known[i], word, strlen(word)) == 0 && word[0] ? 1 : distance(word, known[i]);
+        unsigned d = strncasecmp(known[i], word, strlen(word)) == 0 && word[0] ? 1 : distance(word, known[i]);
 
+        d = nearest_is_same(word, known[i]) ? 0 : d;
         if (d < best) {
             best = d;
             near = known[i];

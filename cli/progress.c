@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "client.h"
+#include "common/units.h"
 #include "output/output.h"
 
 #define BAR_WIDTH 30
@@ -25,15 +26,16 @@ const char *progress_copied(struct json_object *op, char out[128])
     if (out_is_null(op, "total_bytes") || progress_ended(op)) {
         return out;
     }
-    n = (size_t)snprintf(out, 128, "%s of %s", out_bytes(out_int(op, "done_bytes")),
-                         out_bytes(out_int(op, "total_bytes")));
+    n = (size_t)snprintf(out, 128, "%s of %s", size_text((uint64_t)out_int(op, "done_bytes")).text,
+                         size_text((uint64_t)out_int(op, "total_bytes")).text);
     if (!out_is_null(op, "expected_end")) {
-        n += (size_t)snprintf(out + n, 128 - n, ", %s/s, ETA %s", out_bytes(out_int(op, "bytes_per_s")),
+        n += (size_t)snprintf(out + n, 128 - n, ", %s/s, ETA %s",
+                              size_text((uint64_t)out_int(op, "bytes_per_s")).text,
                               out_when(out_text(op, "expected_end")));
     }
     if (n < 128 && !out_is_null(op, "pass") && out_int(op, "pass") > 1) {
         (void)snprintf(out + n, 128 - n, "; pass %lld, dirty rate %s/s", (long long)out_int(op, "pass"),
-                       out_bytes(out_int(op, "dirty_bytes_per_s")));
+                       size_text((uint64_t)out_int(op, "dirty_bytes_per_s")).text);
     }
     return out;
 }

@@ -3,13 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "client.h"
-#include "common/rate.h"
 #include "output/output.h"
-
-#define MS_MAX (INT64_C(1) << 40)
+#include "value.h"
 
 int query_get(struct cli *c, const char *command, struct json_object *args, struct json_object **result,
               const char *what)
@@ -80,7 +77,11 @@ struct json_object *query_pairs(struct cli *c, unsigned from)
             return NULL;
         }
         (void)snprintf(key, sizeof key, "%.*s", (int)(value - c->arg[i]), c->arg[i]);
-        put_text(pairs, key, value + 1);
+        if (command_word(c->command, i)->type == ARG_PAIRS) {
+            put_text(pairs, key, value + 1);
+        } else {
+            value_put_setting(c->command, pairs, key, value + 1);
+        }
     }
     return pairs;
 }
@@ -117,127 +118,28 @@ int query_option_pairs(struct cli *c, const char *option, const char *key, const
     return rc;
 }
 
-int query_rate(struct cli *c, const char *option, const char *key, struct json_object *args)
+void query_option(const struct cli *c, const char *option, struct json_object *args)
 {
+    const struct command_arg *a = cli_option(c, option);
     const char *text = cli_value(c, option);
-    uint64_t rate;
 
-    if (text == NULL) {
-        return 0;
-    }
-    if (!rate_parse(text, &rate)) {
-        return cli_refuse(c, RC_USAGE, RATE_HELP, "'%.64s' is not a valid rate for --%s", text, option);
-    }
-    put_int(args, key, (int64_t)rate);
-    return 0;
-}
-
-/* "90s", "30m", "1h30m", "2d": milliseconds; 0 when it is no duration, or none. */
-static int64_t duration_ms(const char *text)
-{
-    static const struct {
-        char unit;
-        int64_t ms;
-    } units[] = {{'s', 1000}, {'m', 60000}, {'h', 3600000}, {'d', 86400000}};
-    int64_t sum = 0;
-
-    while (*text != '\0') {
-        int64_t n = 0, ms = 0;
-        const char *digits = text;
-
-        for (; *text >= '0' && *text <= '9' && n < MS_MAX; text++) {
-            n = n * 10 + (*text - '0');
-        }
-        for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-            ms = *text == units[i].unit ? units[i].ms : ms;
-        }
-        if (text == digits || ms == 0 || n >= MS_MAX / ms || sum + n * ms >= MS_MAX) {
-            return 0;
-        }
-        sum += n * ms;
-        text++;
-    }
-    return sum;
-}
-
-int query_duration(struct cli *c, const char *option, const char *key, struct json_object *args)
-{
-    const char *text = cli_value(c, option);
-    int64_t ms = text != NULL ? duration_ms(text) : 0;
-
-    if (text != NULL && ms == 0) {
-        return cli_refuse(c, RC_USAGE, "use a duration such as 90s, 30m, 1h30m or 2d",
-                          "'%.64s' is not a valid duration", text);
-    }
-    if (ms != 0) {
-        put_int(args, key, ms);
-    }
-    return 0;
-}
-
-static int query_option(struct cli *c, const struct command_arg *a, struct json_object *args)
-{
-    const char *text = cli_value(c, a->option);
-
-    if (a->type == ARG_RATE) {
-        return query_rate(c, a->option, a->key, args);
-    }
-    if (a->type == ARG_DURATION) {
-        return query_duration(c, a->option, a->key, args);
-    }
     if (text != NULL) {
         put_json(args, a->key,
-                 a->type == ARG_FLAG    ? json_object_new_boolean(true)
+                 value_is_number(a)     ? json_object_new_int64(cli_number(c, option))
+                 : a->type == ARG_FLAG  ? json_object_new_boolean(true)
                  : a->type == ARG_NODES ? query_split(text)
                                         : json_object_new_string(text));
     }
-    return 0;
 }
 
-int query_fields(struct cli *c, const struct object_type *type, struct json_object *args)
+void query_fields(const struct cli *c, const struct object_type *type, struct json_object *args)
 {
-    int rc = 0;
-
     EACH_FIELD(type, f)
     {
-        if (rc == 0 && f->arg.option != NULL && f->arg.key != NULL &&
-            field_is_argument(type, f, c->command->name)) {
-            rc = query_option(c, &f->arg, args);
+        if (f->arg.option != NULL && f->arg.key != NULL && field_is_argument(type, f, c->command->name)) {
+            query_option(c, f->arg.option, args);
         }
     }
-    return rc;
-}
-
-bool query_time(const char *text, int64_t *ms)
-{
-    static const struct {
-        char unit;
-        int64_t ms;
-    } units[] = {{'s', 1000}, {'m', 60000}, {'h', 3600000}, {'d', 86400000}};
-    static const char *const formats[] = {"%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M",
-                                          "%Y-%m-%d %H:%M", "%Y-%m-%d"};
-    char *end;
-    unsigned long n = strtoul(text, &end, 10);
-
-    for (size_t i = 0; i < 4; i++) {
-        if (end != text && end[0] == units[i].unit && end[1] == '\0' && n < 1000000 && text[0] != '-') {
-            *ms = (int64_t)time(NULL) * 1000 - (int64_t)n * units[i].ms;
-            return true;
-        }
-    }
-    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
-        struct tm tm = {.tm_isdst = -1};
-
-        end = strptime(text, formats[i], &tm);
-        if (end != NULL && *end == '.') {
-            end += 1 + strspn(end + 1, "0123456789");
-        }
-        if (end != NULL && (*end == '\0' || strcmp(end, "Z") == 0)) {
-            *ms = (int64_t)(*end == 'Z' ? timegm(&tm) : mktime(&tm)) * 1000;
-            return *ms >= 0;
-        }
-    }
-    return false;
 }
 
 struct json_object *query_split(const char *text)

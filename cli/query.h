@@ -26,18 +26,10 @@ struct json_object *query_pairs(struct cli *c, unsigned from);
  * has one value. 0, or the code of the printed error; form: how it is written, for that. */
 int query_option_pairs(struct cli *c, const char *option, const char *key, const char *form,
                        struct json_object *args);
-/* The rate of an option, where it was given, as member `key`: bytes a second. The same. */
-int query_rate(struct cli *c, const char *option, const char *key, struct json_object *args);
-/* The duration of an option, where it was given, as member `key`: milliseconds. The same. */
-int query_duration(struct cli *c, const char *option, const char *key, struct json_object *args);
-/* Adds the options that the command has from a field table to its request, where they were given. 0, or the
- * code of the printed error. */
-int query_fields(struct cli *c, const struct object_type *type, struct json_object *args);
-/* "10m", "2h", "3d", "90s": so long ago; "2026-01-31", "2026-01-31 14:00", "…T14:00:00Z": that time (local
- * without Z), in milliseconds since 1970. False: it is none. */
-bool query_time(const char *text, int64_t *ms);
-#define QUERY_TIME_HELP                                                                                      \
-    "use an age (10m, 2h, 3d) or a date (2026-01-31, '2026-01-31 14:00', 2026-01-31T14:00:00Z)"
+/* Adds an option to the request if it was given, with the key and type that the table has for it. */
+void query_option(const struct cli *c, const char *option, struct json_object *args);
+/* The same for all options that the command has from a field table. */
+void query_fields(const struct cli *c, const struct object_type *type, struct json_object *args);
 /* "a,b,c" as an array. */
 struct json_object *query_split(const char *text);
 

@@ -128,7 +128,9 @@ static void print_files(struct json_object *plan)
             table_cell(t, "%s", out_text(row, "vm"));
             table_cell(t, "%s", out_text(f, "from"));
             table_cell(t, "%s", out_text(f, "to"));
-            table_cell(t, "%s", out_is_null(f, "data_bytes") ? "?" : out_bytes(out_int(f, "data_bytes")));
+            table_cell(t, "%s",
+                       out_is_null(f, "data_bytes") ? "?"
+                                                    : size_text((uint64_t)out_int(f, "data_bytes")).text);
             table_cell(t, "%s", out_text(f, "path"));
         }
     }
@@ -138,7 +140,8 @@ static void print_files(struct json_object *plan)
 
 static void print_room(struct json_object *v)
 {
-    const char *name = out_text(v, "volume"), *left = out_bytes(out_int(v, "free_bytes"));
+    struct unit_text free_space = size_text((uint64_t)out_int(v, "free_bytes"));
+    const char *name = out_text(v, "volume"), *left = free_space.text;
 
     if (out_is_null(v, "needed_bytes")) {
         printf("volume %s: %s free; the required space is unknown, because this host cannot read the VM's "
@@ -146,8 +149,9 @@ static void print_room(struct json_object *v)
                name, left);
         return;
     }
-    printf("volume %s: %s required, %s%s free%s\n", name, out_bytes(out_int(v, "needed_bytes")),
-           is_short(v) ? "but only " : "", left, is_short(v) ? ": not enough space" : "");
+    printf("volume %s: %s required, %s%s free%s\n", name,
+           size_text((uint64_t)out_int(v, "needed_bytes")).text, is_short(v) ? "but only " : "", left,
+           is_short(v) ? ": not enough space" : "");
     if (out_is_null(v, "expected_s")) {
         printf("volume %s: no time estimate, because the copy speed has not been measured yet\n", name);
     } else {
@@ -283,7 +287,10 @@ static struct json_object *needs_of(struct cli *c, const char *vm, struct json_o
     struct err err = ERR_INIT;
 
     put_json(args, "vms", query_split(vm));
-    (void)client_call(c, "vm migrate plan", args, &result, &err);
+    if (client_call(c, "vm migrate plan", args, &result, &err) != 0) {
+        json_object_put(result);
+        return needs;
+    }
     room = out_get(result, "room");
     note_what_stays(out_get(result, "plan"), notes);
     add_data(out_get(result, "plan"));

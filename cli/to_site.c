@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client.h"
+#include "common/units.h"
 #include "output/output.h"
 #include "query.h"
 #include "received.h"
@@ -30,12 +31,9 @@ static struct json_object *show(const struct leaver *l)
 static int add_replica(const struct leaver *l)
 {
     struct json_object *args = client_args("vm", l->name, "site", l->site, NULL), *result = NULL;
-    int rc = query_rate(l->c, "limit", "limit", args);
+    int rc;
 
-    if (rc != 0) {
-        json_object_put(args);
-        return rc;
-    }
+    query_option(l->c, "limit", args);
     rc = query_get(l->c, "replica add", args, &result, "replicate the VM");
     json_object_put(result);
     if (rc == 0) {
@@ -65,8 +63,9 @@ static void tell(struct leaver *l, struct json_object *replica)
     char text[100] = "";
 
     if (all > 0) {
-        (void)snprintf(text, sizeof text, "%s of ", out_bytes(out_int(figures, "copied_bytes")));
-        (void)snprintf(text + strlen(text), sizeof text - strlen(text), "%s", out_bytes(all));
+        (void)snprintf(text, sizeof text, "%s of ",
+                       size_text((uint64_t)out_int(figures, "copied_bytes")).text);
+        (void)snprintf(text + strlen(text), sizeof text - strlen(text), "%s", size_text((uint64_t)all).text);
     }
     if (all > 0 && strcmp(text, l->said) != 0) {
         memcpy(l->said, text, sizeof text);
@@ -84,12 +83,12 @@ static void tell_time(const struct leaver *l, struct json_object *vm)
         cli_note(
             l->c,
             "%s: estimated downtime at most %.0f s, based on %s of memory and the last measured bandwidth",
-            l->name, (double)memory / (double)rate + 2, out_bytes(memory));
+            l->name, (double)memory / (double)rate + 2, size_text((uint64_t)memory).text);
     } else {
         cli_note(l->c,
                  "%s: cannot estimate the downtime, because the bandwidth has not been measured yet; a "
                  "migration pauses the VM while up to %s of memory is transferred",
-                 l->name, out_bytes(memory));
+                 l->name, size_text((uint64_t)memory).text);
     }
 }
 

@@ -44,10 +44,10 @@ static int run_add(struct cli *c)
     char text[160];
     int rc = parameters_read(c, &pairs);
 
-    rc = rc != 0 ? rc : query_fields(c, &alert_type, args);
     if (rc != 0) {
         return rc;
     }
+    query_fields(c, &alert_type, args);
     put_json(args, "set", STEAL(pairs));
     put_bool(args, "replace", cli_flag(c, "replace"));
     (void)snprintf(text, sizeof text, "added; to test it: clusterctl alert test %.64s", c->arg[0]);

@@ -13,12 +13,9 @@ static int run_disarm(struct cli *c)
 {
     const char *span = cli_value(c, "for");
     struct json_object *args = json_object_new_object(), *result = NULL;
-    int rc = query_duration(c, "for", "for_ms", args);
+    int rc;
 
-    if (rc != 0) {
-        json_object_put(args);
-        return rc;
-    }
+    query_option(c, "for", args);
     rc = query_get(c, "disarm", args, &result, "pause high availability");
     if (rc == 0 && !output_document(c, result, NULL)) {
         printf(

@@ -148,25 +148,49 @@ static int run_recoveries(struct cli *c, int64_t since)
     return rc;
 }
 
+/* A removed VM still has its events, and --follow may wait for a VM that is yet to be added. */
+static int check_vm(struct cli *c)
+{
+    const char *name = cli_value(c, "vm");
+    AUTO_JSON struct json_object *args = client_args("vm", name, NULL), *vm = NULL, *list = NULL;
+    struct err err = ERR_INIT;
+    int64_t more = 0;
+    int rc = 0;
+
+    if (name == NULL || client_call(c, "vm show", json_object_get(args), &vm, &err) != RC_NOT_FOUND) {
+        return 0;
+    }
+    do {
+        json_object_put(list);
+        list = ask(c, args, "before_index", more, &more, &rc);
+    } while (rc == 0 && more > 1 && out_length(list) == 0);
+    if (rc != 0 || out_length(list) > 0) {
+        return rc;
+    }
+    if (cli_flag(c, "follow")) {
+        cli_note(c, "warning: %s\nhint: %s", err.msg, err.hint);
+        return 0;
+    }
+    return cli_fail(c, &err, "cannot read the events");
+}
+
 static int run_events(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("vm", cli_value(c, "vm"), "node", cli_value(c, "node"),
                                                      "search", cli_value(c, "search"), NULL);
     const char *since = cli_value(c, "since");
     struct json_object *list = NULL;
-    int64_t ms = 0, after = 0;
+    int64_t ms = cli_number(c, "since"), after = 0;
     int rc = 0;
 
-    if (since != NULL && !query_time(since, &ms)) {
-        return cli_refuse(c, RC_USAGE, QUERY_TIME_HELP, "'%s' is not a valid time", since);
-    }
     if (c->xml && cli_flag(c, "follow")) {
         return cli_refuse(c, RC_USAGE, "use --json, which prints one object per line",
                           "--xml cannot be combined with --follow");
     }
     put_int(args, "since_ms", ms);
-    if (cli_flag(c, "recoveries")) {
-        return run_recoveries(c, ms);
+    rc = check_vm(c);
+    if (rc != 0 || cli_flag(c, "recoveries")) {
+        return rc != 0 ? rc : run_recoveries(c, ms);
     }
     rc = cli_flag(c, "follow") ? newest(c, &after) : 0;
     list = rc == 0 ? collect(c, args, since != NULL, &rc) : NULL;

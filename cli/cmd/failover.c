@@ -67,12 +67,14 @@ static void say_lost(struct json_object *replica, int64_t point_ms, int64_t newe
         return;
     }
     if (since == point_ms) {
-        (void)snprintf(out, size, " (%s unsent at the last contact, %s ago)", out_bytes(pending),
-                       duration_text(now_ms() - heard).text);
-    } else if (since > 0 && heard > since) { /* that has come since; it will have gone on so */
+        (void)snprintf(out, size, " (%s unsent at the last contact, %s ago)",
+                       size_text((uint64_t)pending).text, duration_text(now_ms() - heard).text);
+    } else if (since > 0 && heard > since &&
+               now_ms() > point_ms) { /* that has come since; it will have gone on so */
         (void)snprintf(
             out, size, " (about %s, estimated from the VM's earlier write rate)",
-            out_bytes((int64_t)((double)pending / (double)(heard - since) * (double)(now_ms() - point_ms))));
+            size_text((uint64_t)((double)pending / (double)(heard - since) * (double)(now_ms() - point_ms)))
+                .text);
     }
 }
 

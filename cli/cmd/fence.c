@@ -164,10 +164,10 @@ static int run_add(struct cli *c)
 
     rc = rc != 0 ? rc : check_agent(c);
     rc = rc != 0 || cli_flag(c, "force") ? rc : check(c, pairs);
-    rc = rc != 0 ? rc : query_fields(c, &fence_type, args);
     if (rc != 0) {
         return rc;
     }
+    query_fields(c, &fence_type, args);
     if (!c->json && !c->xml) {
         tell_reach(c, pairs);
     }

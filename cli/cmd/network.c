@@ -4,6 +4,7 @@
 
 #include "cli.h"
 #include "client.h"
+#include "common/units.h"
 #include "output/output.h"
 #include "query.h"
 
@@ -49,7 +50,7 @@ static void print_list(struct json_object *document)
         table_cell(t, "%s", out_join(out_get(o, "roles")));
         table_cell(t, "%lld", (long long)out_int(o, "order"));
         if (out_int(o, "limit") > 0) {
-            table_cell(t, "%s/s", out_bytes(out_int(o, "limit")));
+            table_cell(t, "%s/s", size_text((uint64_t)out_int(o, "limit")).text);
         } else {
             table_cell(t, "-");
         }
@@ -67,11 +68,10 @@ static int run_list(struct cli *c)
 static int run_add(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("network", c->arg[0], NULL);
-    int rc = query_fields(c, &network_type, args);
 
-    return rc != 0 ? rc
-                   : query_change(c, "network add", STEAL(args), "network", NULL,
-                                  "added; to see which nodes have this network: clusterctl network list");
+    query_fields(c, &network_type, args);
+    return query_change(c, "network add", STEAL(args), "network", NULL,
+                        "added; to see which nodes have this network: clusterctl network list");
 }
 
 static int run_remove(struct cli *c)

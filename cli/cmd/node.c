@@ -59,19 +59,17 @@ static const char *mode(const struct cli *c)
     return cli_flag(c, "live") ? "live" : cli_flag(c, "quick") ? "quick" : NULL;
 }
 
-static struct json_object *drain_args(struct cli *c, int64_t by_ms)
+static struct json_object *drain_args(struct cli *c)
 {
     struct json_object *args = client_args("mode", mode(c), "blocked", cli_value(c, "blocked"), NULL);
 
-    if (by_ms != 0) {
-        put_int(args, "by_ms", by_ms);
-    }
+    query_option(c, "by", args);
     return args;
 }
 
-static struct json_object *plan_args(struct cli *c, int64_t by_ms)
+static struct json_object *plan_args(struct cli *c)
 {
-    struct json_object *args = drain_args(c, by_ms);
+    struct json_object *args = drain_args(c);
 
     put_json(args, "nodes", plan_names(c));
     return args;
@@ -79,22 +77,18 @@ static struct json_object *plan_args(struct cli *c, int64_t by_ms)
 
 static int run_drain(struct cli *c)
 {
-    AUTO_JSON struct json_object *time = json_object_new_object();
     struct batch b;
     int rc = exclusive(c, "live", "quick");
-    int64_t by_ms;
 
-    rc = rc != 0 ? rc : query_duration(c, "by", "by_ms", time);
-    by_ms = out_int(time, "by_ms");
     if (rc != 0 || cli_flag(c, "dry-run")) {
-        return rc != 0 ? rc : plan_print(c, "node drain plan", plan_args(c, by_ms), "plan the drain");
+        return rc != 0 ? rc : plan_print(c, "node drain plan", plan_args(c), "plan the drain");
     }
-    if (by_ms != 0 && !c->json && !c->xml) {
-        plan_announce(c, plan_args(c, by_ms));
+    if (cli_flag(c, "by") && !c->json && !c->xml) {
+        plan_announce(c, plan_args(c));
     }
     batch_init(&b, c, "drain node");
     for (unsigned i = 0; i < c->args; i++) {
-        struct json_object *args = drain_args(c, by_ms);
+        struct json_object *args = drain_args(c);
 
         put_text(args, "node", c->arg[i]);
         if (cli_flag(c, "until-boot")) {

@@ -55,7 +55,7 @@ static void print_sent(struct json_object *list)
         table_cell(t, "%s", age(out_int(figures, "point_ms")).text);
         table_cell(t, "%s", age(out_time_ms(out_text(o, "proven"))).text);
         table_cell(t, "%s", duration_text(out_int(o, "every_ms")).text);
-        table_cell(t, "%s", sends ? out_bytes(out_int(figures, "pending_bytes")) : "-");
+        table_cell(t, "%s", sends ? size_text((uint64_t)out_int(figures, "pending_bytes")).text : "-");
         if (is_planned(o)) {
             table_cell(t, "initial copy starts at %s", out_when(out_text(o, "begins")));
         } else {
@@ -143,11 +143,11 @@ static void print_figures(struct json_object *f)
     printf("  newest point %s old\n", age(out_int(f, "point_ms")).text);
     printf("  updates      %lld done, %lld missed\n", (long long)out_int(f, "cycles_done"),
            (long long)out_int(f, "cycles_missed"));
-    printf("  last update  %s in %s\n", out_bytes(out_int(f, "last_bytes")),
+    printf("  last update  %s in %s\n", size_text((uint64_t)out_int(f, "last_bytes")).text,
            duration_text(out_int(f, "last_ms")).text);
-    printf("  avg update   %s in %s\n", out_bytes(out_int(f, "mean_bytes")),
+    printf("  avg update   %s in %s\n", size_text((uint64_t)out_int(f, "mean_bytes")).text,
            duration_text(out_int(f, "mean_ms")).text);
-    printf("  not yet sent %s\n", out_bytes(out_int(f, "pending_bytes")));
+    printf("  not yet sent %s\n", size_text((uint64_t)out_int(f, "pending_bytes")).text);
 }
 
 static void print_show(struct json_object *o)
@@ -251,24 +251,6 @@ static int change(struct cli *c, const char *command, struct json_object *args, 
     return query_change(c, command, args, "replica", what, text);
 }
 
-/* "10M,22:00-06:00=100M" */
-static int fill_limit(struct cli *c, struct json_object *args)
-{
-    const char *text = cli_value(c, "limit");
-    char hours[RATE_HOURS_SIZE];
-    uint64_t rate;
-
-    if (text == NULL) {
-        return 0;
-    }
-    if (!rate_hours_parse(text, &rate, hours)) {
-        return cli_refuse(c, RC_USAGE, RATE_HOURS_HELP, "'%.200s' is not a valid rate for --limit", text);
-    }
-    put_int(args, "limit", (int64_t)rate);
-    put_text(args, "hours", hours);
-    return 0;
-}
-
 static int fill_address(struct cli *c, struct json_object *args)
 {
     const char *text = cli_value(c, "address");
@@ -286,49 +268,17 @@ static int fill_address(struct cli *c, struct json_object *args)
 /* How it is kept, as far as the options say. 0, or the code of the printed error. */
 static int fill_how(struct cli *c, struct json_object *args)
 {
-    int rc = query_duration(c, "every", "every_ms", args);
+    char hours[RATE_HOURS_SIZE];
+    uint64_t rate;
 
-    if (cli_value(c, "points") != NULL) {
-        put_text(args, "points", cli_value(c, "points"));
+    query_option(c, "every", args);
+    query_option(c, "points", args);
+    query_option(c, "limit", args);
+    query_option(c, "at", args);
+    if (cli_flag(c, "limit") && rate_hours_parse(cli_value(c, "limit"), &rate, hours)) {
+        put_text(args, "hours", hours);
     }
-    rc = rc != 0 ? rc : fill_limit(c, args);
-    return rc != 0 ? rc : fill_address(c, args);
-}
-
-/* "22:00" is the next time that it is so late. */
-static bool read_moment(const char *text, int64_t *ms)
-{
-    time_t now = time(NULL);
-    struct tm tm;
-    const char *end = localtime_r(&now, &tm) != NULL ? strptime(text, "%H:%M", &tm) : NULL;
-
-    if (end == NULL || *end != '\0') {
-        return query_time(text, ms);
-    }
-    tm.tm_sec = 0;
-    tm.tm_isdst = -1;
-    if (mktime(&tm) <= now) {
-        tm.tm_mday++;
-        tm.tm_isdst = -1;
-    }
-    *ms = (int64_t)mktime(&tm) * 1000;
-    return true;
-}
-
-static int fill_begin(struct cli *c, struct json_object *args)
-{
-    const char *text = cli_value(c, "at");
-    int64_t ms;
-
-    if (text == NULL) {
-        return 0;
-    }
-    if (!read_moment(text, &ms) || ms <= (int64_t)time(NULL) * 1000) {
-        return cli_refuse(c, RC_USAGE, "use a time such as 22:00 or '2026-01-31 20:00'",
-                          "'%.64s' is not a valid time in the future", text);
-    }
-    put_int(args, "begin_ms", ms);
-    return 0;
+    return fill_address(c, args);
 }
 
 static int run_add(struct cli *c)
@@ -337,7 +287,6 @@ static int run_add(struct cli *c)
         client_args("vm", c->arg[0], "site", cli_value(c, "to"), "disks", cli_value(c, "disks"), NULL);
     int rc = fill_how(c, args);
 
-    rc = rc != 0 ? rc : fill_begin(c, args);
     if (rc != 0) {
         return rc;
     }

@@ -60,8 +60,8 @@ static int run_add(struct cli *c)
     int rc;
 
     put_json(args, "vms", query_words(c, 1));
-    rc = query_fields(c, &rule_type, args);
-    rc = rc != 0 ? rc : query_get(c, "rule add", STEAL(args), &result, "add the rule");
+    query_fields(c, &rule_type, args);
+    rc = query_get(c, "rule add", STEAL(args), &result, "add the rule");
     rule = rc == 0 ? newest(c, c->arg[0]) : NULL;
     if (rule != NULL) {
         AUTO_JSON struct json_object *document = json_object_new_object();

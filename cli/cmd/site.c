@@ -6,6 +6,7 @@
 #include "cli.h"
 #include "client.h"
 #include "common/rate.h"
+#include "common/units.h"
 #include "output/output.h"
 #include "query.h"
 
@@ -31,7 +32,7 @@ static void print_list(struct json_object *document)
         table_cell(t, "%s", out_bool(o, "paired") ? "paired" : "not connected yet");
         table_cell(t, "%s", out_text(o, "addresses"));
         table_cell(t, "%s", out_text(o, "volume"));
-        table_cell(t, "%s", out_int(o, "share") > 0 ? out_bytes(out_int(o, "share")) : "-");
+        table_cell(t, "%s", out_int(o, "share") > 0 ? size_text((uint64_t)out_int(o, "share")).text : "-");
         table_cell(t, "%s", out_bool(o, "prove") ? "yes" : "-");
     }
     table_print(t, 0);
@@ -127,9 +128,9 @@ static int run_accept(struct cli *c)
     AUTO_JSON struct json_object *list = NULL, *result = NULL, *request = json_object_new_object();
     struct asked key = {.host = "this host", .way = ASK_HERE, .request = request};
     bool known = false;
-    int rc = query_fields(c, &site_type, args);
+    int rc = query_get(c, "site list", NULL, &list, "list the sites");
 
-    rc = rc != 0 ? rc : query_get(c, "site list", NULL, &list, "list the sites");
+    query_fields(c, &site_type, args);
     if (rc == 0) {
         ask_hosts("site-key", &key, 1, KEY_MS);
         rc = key.result != NULL ? 0 : cli_fail(c, &key.err, "cannot generate a site key");
@@ -154,11 +155,8 @@ static int run_add(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("site", c->arg[0], NULL);
     const char *key = cli_value(c, "key");
-    int rc = query_fields(c, &site_type, args);
 
-    if (rc != 0) {
-        return rc;
-    }
+    query_fields(c, &site_type, args);
     if (key != NULL && (strlen(key) <= FINGERPRINT + 1 || key[FINGERPRINT] != '-')) {
         return cli_refuse(c, RC_USAGE,
                           "copy the whole key. To get it, run at the other site: clusterctl site accept NAME "

@@ -403,11 +403,6 @@ static int migrate_options(struct cli *c, struct json_object *options)
         return cli_refuse(c, RC_USAGE, "use --storage to move all disks, or --disk to move selected disks",
                           "--storage cannot be combined with --disk");
     }
-    for (unsigned i = 0; disks && i < c->args; i++) {
-        if (strchr(c->arg[i], '=') != NULL) { /* no VM is called so */
-            return cli_refuse(c, RC_USAGE, form, "'%.64s' is not a valid VM name", c->arg[i]);
-        }
-    }
     rc = query_option_pairs(c, "disk", "disks", form, options);
     rc = rc != 0 ? rc
                  : query_option_pairs(c, "network", "networks",
@@ -415,7 +410,8 @@ static int migrate_options(struct cli *c, struct json_object *options)
     if (cli_flag(c, "keep")) {
         put_bool(options, "keep", true);
     }
-    return rc != 0 ? rc : query_rate(c, "limit", "limit", options);
+    query_option(c, "limit", options);
+    return rc;
 }
 
 static int move_vms(struct cli *c)

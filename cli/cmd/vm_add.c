@@ -145,7 +145,8 @@ static int add_arrival(struct cli *c, struct json_object *args)
     }
     rc = query_option_pairs(c, "network", "networks", "use the form OLD=NEW, for example --network br0=lan",
                             args);
-    return rc != 0 ? rc : query_rate(c, "limit", "limit", args);
+    query_option(c, "limit", args);
+    return rc;
 }
 
 /*

@@ -3,6 +3,7 @@
 #include "client.h"
 #include "common/rate.h"
 #include "lists.h"
+#include "common/units.h"
 #include "output/output.h"
 #include "query.h"
 #include "volume_agents.h"
@@ -58,8 +59,8 @@ static void print_volume(struct json_object *v)
         printf("  secret       %s\n", out_text(v, "secret"));
     }
     if (strcmp(out_text(v, "type"), "network") != 0) { /* there only its server knows */
-        printf("  free         %s of %s\n", out_bytes(out_int(v, "free_bytes")),
-               out_bytes(out_int(v, "size_bytes")));
+        printf("  free         %s of %s\n", size_text((uint64_t)out_int(v, "free_bytes")).text,
+               size_text((uint64_t)out_int(v, "size_bytes")).text);
     }
     printf("  online on    %s\n", out_join(out_get(v, "nodes")));
     if (out_length(out_get(v, "agents")) > 0) {
@@ -206,10 +207,10 @@ static int run_add(struct cli *c)
     int rc = volume_agents_check(c, agents);
 
     (void)snprintf(what, sizeof what, "add volume '%.64s'", c->arg[0]);
-    rc = rc != 0 ? rc : query_fields(c, &volume_type, args);
     if (rc != 0) {
         return rc;
     }
+    query_fields(c, &volume_type, args);
     if (c->args > 1) { /* an older daemon knows no agents */
         put_json(args, "agents", STEAL(agents));
     }
@@ -315,12 +316,9 @@ static int run_drain(struct cli *c)
 {
     struct json_object *args = client_args("volume", c->arg[0], "to", cli_value(c, "to"), NULL);
     struct batch b;
-    int rc = query_rate(c, "limit", "limit", args);
+    int rc;
 
-    if (rc != 0) {
-        json_object_put(args);
-        return rc;
-    }
+    query_option(c, "limit", args);
     batch_init(&b, c, "drain volume");
     (void)batch_send(&b, "volume drain", c->arg[0], args);
     rc = batch_finish(&b, false, NULL);

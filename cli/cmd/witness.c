@@ -160,10 +160,6 @@ static int run_witness(struct cli *c)
     bool adds = c->args > 0 && strcmp(c->arg[0], "add") == 0;
     bool removes = c->args > 0 && strcmp(c->arg[0], "remove") == 0;
 
-    if (c->args > 0 && !adds && !removes) {
-        return cli_refuse(c, RC_USAGE, "use 'add' or 'remove'; for details: clusterctl quorum witness --help",
-                          "unknown witness action '%s'", c->arg[0]);
-    }
     if (adds != (c->args == 2)) {
         return cli_refuse(
             c, RC_USAGE,

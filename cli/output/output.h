@@ -32,8 +32,6 @@ size_t out_length(struct json_object *list);
 bool out_has(struct json_object *list, const char *text);
 /* "a, b, c" of an array of texts; "-" when it is empty. Valid until 32 later calls of this kind. */
 const char *out_join(struct json_object *list);
-/* "12.3 GiB" of bytes; "-" when they are negative. */
-const char *out_bytes(int64_t bytes);
 /* The value of an option or a VM setting; a duration, size or rate as "1 h (3600000)". */
 const char *out_setting(const char *key, const char *value);
 /* A text for a terminal: itself, or without its control characters and valid until 32 later calls. */

@@ -124,14 +124,6 @@ const char *out_join(struct json_object *list)
     return out_clean(out);
 }
 
-const char *out_bytes(int64_t bytes)
-{
-    char *out = ring(sizeof(struct unit_text));
-
-    (void)snprintf(out, sizeof(struct unit_text), "%s", bytes < 0 ? "-" : size_text((uint64_t)bytes).text);
-    return out;
-}
-
 static bool ends_with(const char *text, const char *end)
 {
     return strlen(text) >= strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "common/units.h"
 #include "output/output.h"
 
 #define MIB           ((int64_t)1 << 20)
@@ -24,7 +25,7 @@ static bool judge_swap(const char *host, struct json_object *facts, struct findi
     findings_add(
         f, WARNING, host, "swap",
         "find out which processes use the memory; once enough is free, empty the swap space: swapoff -a",
-        "%s of memory is swapped out, which slows down VMs", out_bytes(used));
+        "%s of memory is swapped out, which slows down VMs", size_text((uint64_t)used).text);
     return false;
 }
 
@@ -65,7 +66,7 @@ static bool judge_space(const char *host, struct json_object *facts, struct find
     findings_add(f, FAILED, host, "space", "free up space on the file system that holds /var/lib/clusterd",
                  "only %s is free for the cluster database (journal); if the disk fills up, this host cannot "
                  "take part in cluster decisions",
-                 out_bytes(space));
+                 size_text((uint64_t)space).text);
     return false;
 }
 
@@ -110,7 +111,7 @@ static bool judge_slice(const char *host, struct json_object *facts, struct find
                  "remove the limit (systemctl revert machine.slice); to reserve memory for the host, set "
                  "memory_mib in /etc/clusterd/clusterd.conf instead",
                  "VMs are killed if together they use more than %s (MemoryMax of machine.slice)",
-                 out_bytes(strtoll(most, NULL, 10)));
+                 size_text((uint64_t)strtoll(most, NULL, 10)).text);
     return false;
 }
 
@@ -124,8 +125,8 @@ static bool judge_share(const char *host, struct json_object *facts, struct find
     findings_add(
         f, FAILED, host, "memory_mib",
         "lower or remove memory_mib in /etc/clusterd/clusterd.conf, then run: systemctl restart clusterd",
-        "/etc/clusterd/clusterd.conf assigns %s to VMs, but the host has only %s", out_bytes(share),
-        out_bytes(out_int(facts, "total")));
+        "/etc/clusterd/clusterd.conf assigns %s to VMs, but the host has only %s",
+        size_text((uint64_t)share).text, size_text((uint64_t)out_int(facts, "total")).text);
     return false;
 }
 
@@ -170,7 +171,8 @@ void judge_memory(const struct inspection *in, struct findings *f)
         fine = judge_share(host, facts, f) && fine;
         if (fine) {
             findings_add(f, PASSED, host, "memory", NULL, "%s total, %s available",
-                         out_bytes(out_int(facts, "total")), out_bytes(out_int(facts, "available")));
+                         size_text((uint64_t)out_int(facts, "total")).text,
+                         size_text((uint64_t)out_int(facts, "available")).text);
         }
     }
     judge_hugepages(in, f);

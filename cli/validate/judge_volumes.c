@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/json.h"
+#include "common/units.h"
 #include "output/output.h"
 #include "cli.h"
 
@@ -109,9 +110,9 @@ static bool judge_room(const char *host, const char *name, struct json_object *m
     if (size == 0 || free >= size / 20 || free >= 10 * GIB) {
         return true;
     }
-    findings_add(f, WARNING, host, name,
-                 "free up space: a VM is paused when its write fails on a full volume",
-                 "nearly full: %s of %s free", out_bytes(free), out_bytes(size));
+    findings_add(
+        f, WARNING, host, name, "free up space: a VM is paused when its write fails on a full volume",
+        "nearly full: %s of %s free", size_text((uint64_t)free).text, size_text((uint64_t)size).text);
     return false;
 }
 
@@ -260,7 +261,7 @@ static void judge_path(const struct inspection *in, const char *path, struct fin
     if (fine) {
         findings_add(f, PASSED, NULL, name_of(path), NULL,
                      "mounted on all hosts; %s of %s free; a synchronous write takes %.1f ms",
-                     out_bytes(free), out_bytes(size), (double)slowest / 1000);
+                     size_text((uint64_t)free).text, size_text((uint64_t)size).text, (double)slowest / 1000);
     }
 }
 
@@ -313,7 +314,7 @@ static void judge_bare(struct json_object *v, struct findings *f)
     } else if (online) {
         findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL,
                      "the block devices (%s in total) are visible on all hosts",
-                     out_bytes(out_int(v, "size_bytes")));
+                     size_text((uint64_t)out_int(v, "size_bytes")).text);
     } else {
         findings_add(f, FAILED, NULL, judge_text(v, "name"),
                      "connect the storage to all hosts; the nodes then bring the volume online automatically",

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/json.h"
+#include "common/units.h"
 #include "common/watchdog_driver.h"
 #include "core/options.h"
 #include "core/timing.h"
@@ -35,7 +36,7 @@ static struct time_row *add(struct times *t, int64_t ms, const char *set, const 
     (void)vsnprintf(r->name, sizeof r->name, name, ap);
     va_end(ap);
     memcpy(r->title, r->name, sizeof r->name);
-    (void)snprintf(r->value, sizeof r->value, "%s", timing_span(ms).text);
+    (void)snprintf(r->value, sizeof r->value, "%s", duration_text(ms).text);
     (void)snprintf(r->set, sizeof r->set, "%s", set);
     return r;
 }
@@ -126,7 +127,7 @@ static int64_t look_at_ring(const struct inspection *in, struct times *t)
          "remove the consensus setting from corosync.conf",
          "the token timeout must expire well before the consensus timeout, or corosync may not agree on a "
          "new membership",
-         "at most 5/6 of consensus (%s)", timing_span(consensus).text);
+         "at most 5/6 of consensus (%s)", duration_text(consensus).text);
     /* released wording: the name is the test's id */
     must(titled(add(t, token + consensus, "token + consensus", "a dead host is out of the ring"),
                 "failure detection"),
@@ -154,7 +155,7 @@ static void look_at_links(const struct inspection *in, struct times *t)
     must(add(t, timeout, COROSYNC, "knet_ping_timeout"), 2 * timeout <= token, remedy,
          "if knet_ping_timeout is too long, the failure of one network can get a healthy node fenced even "
          "though another network still works",
-         "at most half of token (%s)", timing_span(token).text);
+         "at most half of token (%s)", duration_text(token).text);
 }
 
 static void look_at_journal(const struct inspection *in, struct times *t)
@@ -167,7 +168,7 @@ static void look_at_journal(const struct inspection *in, struct times *t)
              "remove election_ms and commit_ms from clusterd.conf",
              "the wait before the nodes replace an unresponsive coordinator (election_ms) must be shorter "
              "than the time that a coordinator has to store a change (commit_ms)",
-             "less than commit_ms (%s)", timing_span(commit).text);
+             "less than commit_ms (%s)", duration_text(commit).text);
     }
 }
 
@@ -203,7 +204,7 @@ static void look_at_stops(const struct inspection *in, struct times *t)
                  ms <= room, remedy,
                  "a node that loses quorum kills its VMs when this percentage of no_quorum_timeout_ms has "
                  "passed, even if a guest is still shutting down",
-                 "at most %s, %" PRId64 " %% of no_quorum_timeout_ms", timing_span(room).text, share);
+                 "at most %s, %" PRId64 " %% of no_quorum_timeout_ms", duration_text(room).text, share);
         }
     }
 }
@@ -267,7 +268,7 @@ static void look_at_watchdogs(const struct inspection *in, struct times *t)
                  "cluster",
                  "this is how long the cluster waits before it restarts a lost node's VMs elsewhere; by then "
                  "the node must have stopped them or been reset by its watchdog",
-                 "more than %s (no_quorum_timeout_ms plus the watchdog timeout)", timing_span(least).text);
+                 "more than %s (no_quorum_timeout_ms plus the watchdog timeout)", duration_text(least).text);
         }
     }
 }
@@ -303,7 +304,7 @@ static void look_at_fences(const struct inspection *in, struct times *t)
                  2 * needs <= all, remedy,
                  "a fence agent that exceeds fence_timeout_ms is killed, which delays the recovery of a lost "
                  "node's VMs",
-                 "at most half of fence_timeout_ms (%s)", timing_span(all).text);
+                 "at most half of fence_timeout_ms (%s)", duration_text(all).text);
         }
     }
 }
@@ -334,7 +335,7 @@ static void look_at_leases(struct json_object *mounts, struct times *t)
                  "/etc/nfs.conf, then restart the NFS service",
                  "the NFS server keeps a failed host's disk locks until the lease expires; with a lease this "
                  "long, clusterd may give up restarting that host's VMs before their disks are unlocked",
-                 "less than %s", timing_span(LOCKS_MS).text);
+                 "less than %s", duration_text(LOCKS_MS).text);
         }
     }
 }

@@ -12,7 +12,7 @@
 struct time_row {
     enum verdict verdict;
     char name[80]; /* the test's id */
-    char title[112], value[24];
+    char title[112], value[32];
     char set[96];    /* where */
     char bound[128]; /* "more than …" */
     char why[160], remedy[200];

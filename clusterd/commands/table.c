@@ -686,16 +686,15 @@ static const struct command replica[] = {
               .help = "replication interval, such as 30s or 15m (default: 5m)"},
              {.option = "points", .value = "N", .type = ARG_NUMBER, .key = "points",
               .help = "keep N hourly recovery points in addition to the latest state (default: none)"},
-             {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
+             {.option = "limit", .value = "RATE", .type = ARG_RATE_HOURS, .key = "limit",
               .help = "bandwidth limit, such as 10M, or by time of day: 10M,22:00-06:00=100M (default: no "
                       "limit)"},
-             {.option = "at", .value = "TIME", .type = ARG_TIME,
+             {.option = "at", .value = "TIME", .type = ARG_FUTURE, .key = "begin_ms",
               .help = "start the initial copy at TIME, such as 22:00 or '2026-01-31 20:00' (default: now)"},
              {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, .key = "address",
               .help = "the guest's IP address at the replica site (default: unchanged); see `clusterctl "
                       "replica set --help`"},
              {.key = "hours", .type = ARG_TEXT},      /* from --limit */
-             {.key = "begin_ms", .type = ARG_NUMBER}, /* from --at */
              {.option = "disks", .value = "TARGET,…", .type = ARG_TEXT, .many = true, .key = "disks",
               .help = "replicate only these disks, such as vda,vdb (default: all writable disks)"}}},
     {.name = "replica set",
@@ -707,7 +706,7 @@ static const struct command replica[] = {
               .help = "replication interval, such as 30s or 15m"},
              {.option = "points", .value = "N", .type = ARG_NUMBER, .key = "points",
               .help = "keep N hourly recovery points"},
-             {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
+             {.option = "limit", .value = "RATE", .type = ARG_RATE_HOURS, .key = "limit",
               .help = "bandwidth limit, such as 10M, or 10M,22:00-06:00=100M to vary it by time of day; "
                       "'none' removes the limit"},
              {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, .key = "address",
@@ -928,7 +927,7 @@ static const struct command events[] = {
                       "restarted"},
              {.option = "follow", .help = "keep printing new events until Ctrl-C"},
              {.option = "since", .value = "T", .type = ARG_TIME, .key = "since_ms",
-              .help = "only events after T: 10m, 2h or 3d (ago), 2026-01-31, or '2026-01-31 14:00'"},
+              .help = "only events after T: 10m, 2h or 3d (ago), 08:00, yesterday, or '2026-01-31 14:00'"},
              {.option = "vm", .value = "VM", .type = ARG_VM, .key = "vm",
               .help = "only events about this VM"},
              {.option = "node", .value = "NODE", .type = ARG_ANY_NODE, .key = "node",

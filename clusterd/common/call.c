@@ -35,7 +35,7 @@ static int unreachable(struct err *err, int error)
         return RC_DENIED;
     }
     if (error == EAGAIN) {
-        (void)err_set(err, RC_UNREACHABLE, "clusterd has too many client connections");
+        (void)err_set(err, RC_UNREACHABLE, "clusterd has too many clients");
         err_hint(err, "try again when fewer clusterctl processes are running");
         return RC_UNREACHABLE;
     }
@@ -88,16 +88,23 @@ static int try_connect(struct client *client)
     return -rc;
 }
 
+/* When users other than root hold too many connections, clusterd closes a new one without an answer. If it
+ * has exited instead, the next attempt is refused. */
+static bool is_busy(int error)
+{
+    return error == EAGAIN || error == ENOTCONN || error == ECONNRESET || error == EPIPE;
+}
+
 /* Nothing has been sent yet, so whoever is not let in may try again. */
 static int client_connect(struct client *client, struct err *err)
 {
     int error = try_connect(client);
 
-    for (int ms = 0; error == EAGAIN && ms < BUSY_TIMEOUT_MS; ms += BUSY_STEP_MS) {
+    for (int ms = 0; is_busy(error) && ms < BUSY_TIMEOUT_MS; ms += BUSY_STEP_MS) {
         (void)poll(NULL, 0, BUSY_STEP_MS);
         error = try_connect(client);
     }
-    return error == 0 ? 0 : unreachable(err, error);
+    return error == 0 ? 0 : unreachable(err, is_busy(error) ? EAGAIN : error);
 }
 
 static int make_client(struct client **client, struct err *err)

@@ -3,32 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define DIGITS_MAX 18
-
-/* "12.5" in thousandths, and what follows it; NULL: it is no such number. */
-static const char *read_number(const char *text, uint64_t *thousandths)
-{
-    const char *begin = text;
-    uint64_t n = 0, part = 100;
-
-    for (; *text >= '0' && *text <= '9' && text - begin < DIGITS_MAX - 3; text++) {
-        n = n * 10 + (uint64_t)(*text - '0');
-    }
-    if (text == begin || (*text >= '0' && *text <= '9')) {
-        return NULL;
-    }
-    n *= 1000;
-    if (*text == '.' || *text == ',') {
-        for (text++; *text >= '0' && *text <= '9'; text++, part /= 10) {
-            n += (uint64_t)(*text - '0') * part;
-        }
-        if (text[-1] == '.' || text[-1] == ',') {
-            return NULL;
-        }
-    }
-    *thousandths = n;
-    return text;
-}
+#include "common/units.h"
 
 static bool begins_with(const char **text, const char *word)
 {
@@ -77,7 +52,7 @@ bool rate_parse(const char *text, uint64_t *out)
         *out = 0;
         return true;
     }
-    text = read_number(text, &n);
+    text = decimal_parse(text, &n);
     if (text == NULL) {
         return false;
     }

@@ -17,6 +17,7 @@
 /*
  * "100M", "1.5 GiB/s", "250MB/s", "800Mbit/s"; "0" and "none" are 0, which is no limit. A number without a
  * unit is one of bytes. False: it is no rate, or not between RATE_MIN and RATE_MAX; *out is as it was then.
+ * core_apply() calls this, so all releases must accept the same texts.
  */
 bool rate_parse(const char *text, uint64_t *out);
 /* "100 MiB/s", "none" for 0. */

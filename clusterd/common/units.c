@@ -2,11 +2,14 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #define SECOND INT64_C(1000)
 #define MINUTE (60 * SECOND)
 #define HOUR   (60 * MINUTE)
-#define DAY    (24 * HOUR)
+
+#define DIGITS_MAX   18
+#define DURATION_MAX (INT64_C(1) << 50)
 
 /* A number of tenths, without ".0". */
 static struct unit_text tenths_text(uint64_t tenths, const char *unit)
@@ -39,8 +42,8 @@ struct unit_text duration_text(int64_t ms)
 {
     struct unit_text t;
 
-    if (ms >= 2 * DAY) {
-        return two_parts(ms, DAY, "d", HOUR, "h");
+    if (ms >= 2 * DAY_MS) {
+        return two_parts(ms, DAY_MS, "d", HOUR, "h");
     }
     if (ms >= HOUR) {
         return two_parts(ms, HOUR, "h", MINUTE, "min");
@@ -77,4 +80,132 @@ struct unit_text size_text(uint64_t bytes)
 struct unit_text mib_text(uint64_t mib)
 {
     return binary_text(mib, 2);
+}
+
+/* ---- reading ---- */
+
+const char *decimal_parse(const char *text, uint64_t *thousandths)
+{
+    const char *begin = text;
+    uint64_t n = 0, part = 100;
+
+    for (; *text >= '0' && *text <= '9' && text - begin < DIGITS_MAX - 3; text++) {
+        n = n * 10 + (uint64_t)(*text - '0');
+    }
+    if (text == begin || (*text >= '0' && *text <= '9')) {
+        return NULL;
+    }
+    n *= 1000;
+    if (*text == '.' || *text == ',') {
+        for (text++; *text >= '0' && *text <= '9'; text++, part /= 10) {
+            n += (uint64_t)(*text - '0') * part;
+        }
+        if (text[-1] == '.' || text[-1] == ',') {
+            return NULL;
+        }
+    }
+    *thousandths = n;
+    return text;
+}
+
+/* A number and the letters after it, in lower case. Returns the rest of the text, or NULL. */
+static const char *read_quantity(const char *text, uint64_t *thousandths, struct unit_text *unit)
+{
+    size_t n = 0;
+
+    /* "1,024" could be about one or about a thousand. */
+    text = strchr(text, ',') == NULL ? decimal_parse(text + strspn(text, " "), thousandths) : NULL;
+    if (text == NULL) {
+        return NULL;
+    }
+    for (text += strspn(text, " "); (*text | 0x20) >= 'a' && (*text | 0x20) <= 'z'; text++) {
+        if (n + 1 == sizeof unit->text) {
+            return NULL;
+        }
+        unit->text[n++] = (char)(*text | 0x20);
+    }
+    unit->text[n] = '\0';
+    return text;
+}
+
+/* False: the product is greater than max. */
+static bool scale(uint64_t thousandths, uint64_t unit, uint64_t max, uint64_t *out)
+{
+    if (unit == 0 || thousandths / 1000 > max / unit) {
+        return false;
+    }
+    *out = thousandths / 1000 * unit + thousandths % 1000 * unit / 1000;
+    return *out <= max;
+}
+
+static uint64_t duration_unit(const char *word)
+{
+    static const struct {
+        const char *name[5];
+        int64_t ms;
+    } units[] = {
+        {{"ms", "msec", "millisecond", "milliseconds"}, 1},
+        {{"s", "sec", "secs", "second", "seconds"}, SECOND},
+        {{"m", "min", "mins", "minute", "minutes"}, MINUTE},
+        {{"h", "hr", "hrs", "hour", "hours"}, HOUR},
+        {{"d", "day", "days"}, DAY_MS},
+        {{"w", "week", "weeks"}, 7 * DAY_MS},
+    };
+
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+        for (size_t k = 0; k < 5 && units[i].name[k] != NULL; k++) {
+            if (strcmp(units[i].name[k], word) == 0) {
+                return (uint64_t)units[i].ms;
+            }
+        }
+    }
+    return 0;
+}
+
+bool duration_parse(const char *text, int64_t *ms)
+{
+    uint64_t sum = 0, n = 0, part = 0;
+    struct unit_text unit;
+
+    do {
+        text = read_quantity(text, &n, &unit);
+        if (text == NULL || text[-1] == 'M' || /* a month for systemd */
+            !scale(n, duration_unit(unit.text), DURATION_MAX - sum, &part)) {
+            return false;
+        }
+        sum += part;
+    } while (text[strspn(text, " ")] != '\0');
+    *ms = (int64_t)sum;
+    return true;
+}
+
+static uint64_t size_unit_bytes(const char *word)
+{
+    static const char prefixes[] = "kmgtp";
+    const char *prefix = strchr(prefixes, word[0]);
+    uint64_t base = strcmp(word + 1, "b") == 0 ? 1000 : 1024, bytes = base;
+
+    if (prefix == NULL) {
+        return strcmp(word, "b") == 0 || strcmp(word, "bytes") == 0;
+    }
+    for (; prefix > prefixes; prefix--) {
+        bytes *= base;
+    }
+    word += 1 + (word[1] == 'i');
+    return *word == '\0' || strcmp(word, "b") == 0 ? bytes : 0;
+}
+
+bool size_parse(const char *text, uint64_t bare, uint64_t max, uint64_t *bytes)
+{
+    struct unit_text unit;
+    uint64_t n = 0;
+
+    text = read_quantity(text, &n, &unit);
+    if (text == NULL || *text != '\0') {
+        return false;
+    }
+    if (unit.text[0] == '\0') { /* "1.5" surely means another unit */
+        return n % 1000 == 0 && scale(n, bare, max, bytes);
+    }
+    return scale(n, size_unit_bytes(unit.text), max, bytes);
 }

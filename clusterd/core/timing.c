@@ -4,21 +4,10 @@
 #include <stdio.h>
 
 #include "common/rc.h"
+#include "common/units.h"
 
 #define NEW_RING_MS 2000 /* until a new ring's quorum and its first words are known */
 #define RESTART_MS  5000 /* of clusterd, in an update */
-
-struct time_text timing_span(int64_t ms)
-{
-    struct time_text t;
-
-    if (ms < 1000) {
-        (void)snprintf(t.text, sizeof t.text, "%" PRId64 " ms", ms);
-    } else {
-        (void)snprintf(t.text, sizeof t.text, "%.4g s", (double)ms / 1000);
-    }
-    return t;
-}
 
 void timing_quorum(struct time_order *o, int64_t ms, int64_t ring)
 {
@@ -30,7 +19,7 @@ void timing_quorum(struct time_order *o, int64_t ms, int64_t ring)
         .why =
             "if it is shorter, healthy nodes stop their VMs while corosync is still removing a failed node"};
     (void)snprintf(o->name, sizeof o->name, "no_quorum_timeout_ms");
-    (void)snprintf(o->bound, sizeof o->bound, "at least %s", timing_span(least).text);
+    (void)snprintf(o->bound, sizeof o->bound, "at least %s", duration_text(least).text);
     (void)snprintf(o->remedy, sizeof o->remedy, "clusterctl option set no_quorum_timeout_ms=%" PRId64, least);
 }
 
@@ -41,13 +30,13 @@ void timing_grace(struct time_order *o, int64_t ms)
                              .why =
                                  "otherwise a node is fenced while its clusterd restarts during an upgrade"};
     (void)snprintf(o->name, sizeof o->name, "restart_grace_ms");
-    (void)snprintf(o->bound, sizeof o->bound, "at least %s", timing_span(RESTART_MS).text);
+    (void)snprintf(o->bound, sizeof o->bound, "at least %s", duration_text(RESTART_MS).text);
     (void)snprintf(o->remedy, sizeof o->remedy, "clusterctl option set restart_grace_ms=15000");
 }
 
 void timing_err(const struct time_order *o, struct err *err)
 {
-    (void)err_set(err, RC_REFUSED, "%s would be %s but must be %s: %s", o->name, timing_span(o->ms).text,
+    (void)err_set(err, RC_REFUSED, "%s would be %s but must be %s: %s", o->name, duration_text(o->ms).text,
                   o->bound, o->why);
     err_hint(err, "%s; to skip this check, repeat your command with --force", o->remedy);
 }

@@ -23,13 +23,6 @@ struct time_order {
     char remedy[120]; /* for when it does not hold */
 };
 
-struct time_text {
-    char text[24];
-};
-
-/* "8.4 s", "300 ms". */
-struct time_text timing_span(int64_t ms);
-
 /* no_quorum_timeout_ms; ring: what corosync needs to take a dead host out of its ring. */
 void timing_quorum(struct time_order *o, int64_t ms, int64_t ring);
 /* restart_grace_ms. */

@@ -9,6 +9,7 @@
 #include <libxml/tree.h>
 
 #include "common/rc.h"
+#include "common/units.h"
 #include "domain/xml_read.h"
 
 #define X(text)     ((const xmlChar *)(text))
@@ -67,16 +68,12 @@ uint64_t size_unit(const char *unit)
 
 bool size_memory(const char *text, uint64_t *mib)
 {
-    size_t digits = strspn(text, "0123456789");
-    const char *unit = text + digits + strspn(text + digits, " ");
-    uint64_t scale = *unit != '\0' ? size_unit(unit) : MIB, v;
-    char number[NUMBER_SIZE];
+    uint64_t bytes;
 
-    if (scale == 0 || (size_t)snprintf(number, sizeof number, "%.*s", (int)digits, text) >= sizeof number ||
-        !size_number(number, (SIZE_MEMORY_MIB_MAX << 20) / scale, &v)) {
+    if (!size_parse(text, MIB, SIZE_MEMORY_MIB_MAX << 20, &bytes) || bytes == 0) {
         return false;
     }
-    *mib = (v * scale + MIB - 1) / MIB;
+    *mib = (bytes + MIB - 1) / MIB;
     return true;
 }
 

@@ -22,6 +22,13 @@ static int bad(struct call *c, const char *arg, const char *fmt, ...)
     return err_set(c->err, RC_USAGE, "argument '%s' of '%s' %s", arg, c->command->name, msg);
 }
 
+/* Control characters of ASCII and Latin-1, U+FFFE and U+FFFF: a configuration document cannot hold them. */
+static bool is_unprintable(const unsigned char *c)
+{
+    return c[0] < 0x20 || c[0] == 0x7f || (c[0] == 0xc2 && c[1] < 0xa0) ||
+           (c[0] == 0xef && c[1] == 0xbf && c[2] >= 0xbe);
+}
+
 bool arg_is_value(struct json_object *o)
 {
     const char *text;
@@ -36,7 +43,7 @@ bool arg_is_value(struct json_object *o)
         return false;
     }
     for (size_t i = 0; i < len; i++) {
-        if ((unsigned char)text[i] < 0x20 || text[i] == 0x7f) {
+        if (is_unprintable((const unsigned char *)text + i)) {
             return false;
         }
     }
@@ -190,6 +197,9 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_NUMBER:
     case ARG_DURATION:
     case ARG_RATE:
+    case ARG_RATE_HOURS:
+    case ARG_SIZE:
+    case ARG_FUTURE:
     case ARG_TIME:
     case ARG_OP:
     case ARG_RULE:

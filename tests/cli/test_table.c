@@ -120,7 +120,8 @@ static bool is_carried(const struct field *f)
                ((type == ARG_NUMBER || type == ARG_DURATION || type == ARG_RATE) &&
                 ((f->max != 0 && f->max <= UINT32_MAX) || strcmp(f->arg.key, "order") == 0));
     case STORED_64:
-        return type == ARG_NUMBER || type == ARG_DURATION || type == ARG_RATE || type == ARG_NODES;
+        return type == ARG_NUMBER || type == ARG_DURATION || type == ARG_RATE || type == ARG_SIZE ||
+               type == ARG_NODES;
     case STORED_NOT:
     case STORED_TEXT:
         break;

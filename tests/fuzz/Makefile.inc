@@ -86,7 +86,7 @@ tests_fuzz_fuzz_config_xml_CPPFLAGS = $(clusterctl_CPPFLAGS)
 cli/config/tests_fuzz_fuzz_config_xml-file.$(OBJEXT): cli/configuration_rng.h
 tests_fuzz_fuzz_config_xml_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_config_xml_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_config_xml_LDADD = libjson.a libdomain.a libcore.a libcommon.a $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
+tests_fuzz_fuzz_config_xml_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_cib
 tests_fuzz_fuzz_cib_SOURCES = tests/fuzz/fuzz_cib.c tests/fuzz/fuzz_file.h $(FUZZ_MAIN)
@@ -100,6 +100,12 @@ tests_fuzz_fuzz_conf_SOURCES = tests/fuzz/fuzz_conf.c tests/fuzz/fuzz_file.h $(F
 tests_fuzz_fuzz_conf_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_conf_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_conf_LDADD = libadapters.a libcommon.a
+
+noinst_PROGRAMS += tests/fuzz/fuzz_units
+tests_fuzz_fuzz_units_SOURCES = tests/fuzz/fuzz_units.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_units_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_units_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_units_LDADD = libcommon.a
 
 noinst_PROGRAMS += tests/fuzz/fuzz_secret
 tests_fuzz_fuzz_secret_SOURCES = tests/fuzz/fuzz_secret.c $(FUZZ_MAIN)

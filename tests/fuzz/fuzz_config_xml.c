@@ -11,14 +11,6 @@
 #include "cli/config/model.h"
 #include "tests/fuzz/fuzz_file.h"
 
-/* There is no command line, and so no option on it. */
-const char *cli_value(const struct cli *c, const char *name)
-{
-    (void)c;
-    (void)name;
-    return NULL;
-}
-
 /* What is refused is told to people; a sanitizer and libFuzzer write past stdio. */
 static void be_quiet(void)
 {

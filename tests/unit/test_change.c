@@ -161,7 +161,7 @@ static void what_the_owner_has_shared_out_is_refused(void **unused)
 
 static void people_write_memory_in_many_ways(void **unused)
 {
-    static const char *const wrong[] = {"", "G", "0", "-1", "4X", "1.5G", "99999999999999999999", "65T"};
+    static const char *const wrong[] = {"", "G", "0", "-1", "4X", "1.5", "99999999999999999999", "65T"};
     uint64_t mib = 0;
 
     (void)unused;
@@ -170,6 +170,7 @@ static void people_write_memory_in_many_ways(void **unused)
     }
     assert_true(size_memory("4G", &mib) && mib == 4096);
     assert_true(size_memory("4 GiB", &mib) && mib == 4096);
+    assert_true(size_memory("1.5G", &mib) && mib == 1536);
     assert_true(size_memory("4096", &mib) && mib == 4096);
     assert_true(size_memory("4096m", &mib) && mib == 4096);
     assert_true(size_memory("1GB", &mib) && mib == 954);

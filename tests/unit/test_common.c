@@ -12,6 +12,7 @@
 #include "common/ocf_agents.h"
 #include "common/rate.h"
 #include "common/rc.h"
+#include "common/timestamp.h"
 #include "common/units.h"
 
 static void codec_round_trip(void **unused)
@@ -223,10 +224,93 @@ static void durations_and_sizes_are_printed_as_people_write_them(void **unused)
     assert_string_equal(mib_text(21092).text, "20.6 GiB");
 }
 
+static int64_t duration_of(const char *text)
+{
+    int64_t ms;
+
+    return duration_parse(text, &ms) ? ms : -1;
+}
+
+static int64_t size_of(const char *text)
+{
+    uint64_t bytes;
+
+    return size_parse(text, 1024, UINT64_C(1) << 50, &bytes) ? (int64_t)bytes : -1;
+}
+
+static void durations_and_sizes_are_read_as_typed(void **state)
+{
+    static const char *const wrong[] = {"",   " ",      "h",    "-1h", "1h30",
+                                        "3M", "1month", "1,5h", "1.h", "99999999999999w"};
+
+    (void)state;
+    assert_int_equal(duration_of("30min"), 1800000);
+    assert_int_equal(duration_of("1hour"), 3600000);
+    assert_int_equal(duration_of("1h30m"), 5400000);
+    assert_int_equal(duration_of("1.5 Hours"), 5400000);
+    assert_int_equal(duration_of("1w"), 604800000);
+    assert_int_equal(duration_of(duration_text(150000).text), 150000);
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+        assert_int_equal(duration_of(wrong[i]), -1);
+    }
+    assert_int_equal(size_of("500"), 512000);
+    assert_int_equal(size_of("1.5 GiB"), INT64_C(3) << 29);
+    assert_int_equal(size_of("2Gi"), INT64_C(2) << 30);
+    assert_int_equal(size_of("500gb"), INT64_C(500000000000));
+    assert_int_equal(size_of("1,024M"), -1);
+    assert_int_equal(size_of("8Gbit"), -1);
+    assert_int_equal(size_of("2P"), -1);
+}
+
+/* The time in UTC, typed on 2026-03-29 at 12:00 in Berlin, where summer time began that night. */
+static const char *time_of(const char *text, enum tense tense)
+{
+    static char utc[32];
+    struct tm tm;
+    int64_t ms;
+
+    assert_int_equal(setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1), 0);
+    tzset();
+    if (!timestamp_parse(text, 1774778400, tense, &ms)) {
+        return "refused";
+    }
+    (void)strftime(utc, sizeof utc, "%m-%d %H:%M:%S", gmtime_r(&(time_t){ms / 1000}, &tm));
+    return utc;
+}
+
+static void times_are_read_as_typed(void **state)
+{
+    static const char *const wrong[] = {
+        "",       "10",         "2026-02-30",    "2026-04-31 08:00", "25:00",     "8:00pm",
+        "todays", "31.01.2026", "2026-01-31-08", "2026-01-31 14",    "1969-01-01"};
+
+    (void)state;
+    assert_string_equal(time_of("now", TENSE_PAST), "03-29 10:00:00");
+    assert_string_equal(time_of("1h30m", TENSE_PAST), "03-29 08:30:00");
+    assert_string_equal(time_of("2 hours ago", TENSE_FUTURE), "03-29 08:00:00");
+    assert_string_equal(time_of("-10min", TENSE_PAST), "03-29 09:50:00");
+    assert_string_equal(time_of("2h", TENSE_FUTURE), "03-29 12:00:00");
+    assert_string_equal(time_of("yesterday", TENSE_PAST), "03-27 23:00:00");
+    assert_string_equal(time_of("Yesterday 22:00", TENSE_PAST), "03-28 21:00:00");
+    assert_string_equal(time_of("08:00", TENSE_PAST), "03-29 06:00:00");
+    assert_string_equal(time_of("22:00", TENSE_PAST), "03-28 21:00:00");
+    assert_string_equal(time_of("08:00", TENSE_FUTURE), "03-30 06:00:00");
+    assert_string_equal(time_of("22:00", TENSE_FUTURE), "03-29 20:00:00");
+    assert_string_equal(time_of("2024-02-29", TENSE_PAST), "02-28 23:00:00");
+    assert_string_equal(time_of("2026-01-31T14:00:07.250Z", TENSE_PAST), "01-31 14:00:07");
+    assert_string_equal(time_of("2026-01-31 14:00:00-05:00", TENSE_PAST), "01-31 19:00:00");
+    assert_string_equal(time_of("2026-01-31 14:00 UTC", TENSE_PAST), "01-31 14:00:00");
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+        assert_string_equal(time_of(wrong[i], TENSE_PAST), "refused");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(codec_round_trip),
+        cmocka_unit_test(durations_and_sizes_are_read_as_typed),
+        cmocka_unit_test(times_are_read_as_typed),
         cmocka_unit_test(reader_never_runs_past_its_end),
         cmocka_unit_test(hash_depends_on_every_byte_and_on_the_seed),
         cmocka_unit_test(errors_carry_code_context_and_hint),

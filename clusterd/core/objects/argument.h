@@ -15,13 +15,16 @@ enum arg_type {
     ARG_NUMBER,   /* whole, up to 2^53; as a number or as digits */
     ARG_DURATION, /* "1h30m"; a number of ms in the request */
     ARG_RATE, /* "100M", "1.5GiB/s" (common/rate.h); a number of bytes a second in the request, 0: no limit */
-    ARG_TIME, /* "2026-01-31 14:00"; a number of ms since 1970 in the request */
-    ARG_TEXT, /* up to EVENT_VALUE_MAX bytes, without control characters */
-    ARG_TEXTS, /* a list of such texts, in the order given */
-    ARG_PATH,  /* such a text */
-    ARG_FILE,  /* a file; the request has what is in it, up to EVENT_TEXT_MAX bytes */
-    ARG_NAME,  /* for something new */
-    ARG_VM,    /* the name of one, as the next five */
+    ARG_RATE_HOURS, /* a rate that may depend on the time of day (common/rate_hours.h) */
+    ARG_SIZE,       /* "500G"; a number of bytes in the request, 0: no limit */
+    ARG_FUTURE,     /* like ARG_TIME, but "22:00" and "2h" point forward */
+    ARG_TIME,       /* "2026-01-31 14:00"; a number of ms since 1970 in the request */
+    ARG_TEXT,       /* up to EVENT_VALUE_MAX bytes, without control characters */
+    ARG_TEXTS,      /* a list of such texts, in the order given */
+    ARG_PATH,       /* such a text */
+    ARG_FILE,       /* a file; the request has what is in it, up to EVENT_TEXT_MAX bytes */
+    ARG_NAME,       /* for something new */
+    ARG_VM,         /* the name of one, as the next five */
     ARG_VOLUME,
     ARG_FENCE,
     ARG_ALERT,

@@ -255,7 +255,7 @@ static const struct field site_fields[] = {
      .arg = {.option = "volume", .value = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS,
              .help = "the volume that stores the replicas from this site"}},
     {MEMBER(site, share), .use = SETTING, .command = "site accept",
-     .arg = {.option = "share", .value = "SIZE", .type = ARG_RATE, .key = "share",
+     .arg = {.option = "share", .value = "SIZE", .type = ARG_SIZE, .key = "share",
              .help = "maximum space for the site's replicas, such as 500G (default: no limit)"}},
     {MEMBER(site, prove), .use = SETTING, .command = "site accept",
      .arg = {.option = "prove", .key = "prove",

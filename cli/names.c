@@ -1,0 +1,281 @@
+#include "names.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/call.h"
+#include "common/name.h"
+#include "core/options.h"
+#include "outcome.h"
+#include "output/output.h"
+#include "wait.h"
+
+#define DIGITS "0123456789"
+
+/* For each type: the query that lists its objects, the list in the answer, and the member with the name. */
+static const struct source {
+    const char *query, *list, *member, *noun;
+} sources[] = {
+    [ARG_VM] = {"vm list", "vms", "name", "VM"},
+    [ARG_VMS] = {"vm list", "vms", "name", "VM"},
+    [ARG_NODE] = {"node list", "nodes", "name", "node"},
+    [ARG_NODES] = {"node list", "nodes", "name", "node"},
+    [ARG_ANY_NODE] = {"node list", "nodes", "name", "node"},
+    [ARG_VOLUME] = {"volume list", "volumes", "name", "volume"},
+    [ARG_FENCE] = {"fence list", "fences", "name", "fence device"},
+    [ARG_ALERT] = {"alert list", "alerts", "name", "alert"},
+    [ARG_SITE] = {"site list", "sites", "name", "site"},
+    [ARG_NETWORK] = {"network list", "networks", "name", "network"},
+    [ARG_OP] = {"ops list", "operations", "id", NULL},
+    [ARG_RULE] = {"rule list", "rules", "id", NULL},
+};
+
+static const struct source *source_of(enum arg_type type)
+{
+    static const struct source none;
+
+    return type < sizeof sources / sizeof *sources ? &sources[type] : &none;
+}
+
+struct json_object *names_list(struct cli *c, enum arg_type type, struct err *err)
+{
+    const struct source *of = source_of(type);
+    AUTO_JSON struct json_object *result = NULL;
+    struct json_object *items, *names;
+
+    if (of->query == NULL || call_clusterd(&c->client, of->query, NULL, &result, err) != 0) {
+        return NULL;
+    }
+    items = out_get(result, of->list);
+    names = json_object_new_array();
+    for (size_t i = 0; i < out_length(items); i++) {
+        append_text(names, out_text(json_object_array_get_idx(items, i), of->member));
+    }
+    return names;
+}
+
+/* ---- suggestions ---- */
+
+static bool same_digits(const char *a, const char *b)
+{
+    for (;; a++, b++) {
+        a += strcspn(a, DIGITS);
+        b += strcspn(b, DIGITS);
+        if (*a != *b || *a == '\0') {
+            return *a == *b;
+        }
+    }
+}
+
+/* The existing name that the word probably means, or NULL. node4 is another host and not a typo of node1,
+ * and neither is b one of a: a wrong suggestion could make an operator fence or stop the wrong one. */
+static const char *similar(struct json_object *names, const char *word)
+{
+    const char **known = calloc(out_length(names) + 1, sizeof *known), *found;
+    unsigned n = 0;
+
+    for (size_t i = 0; known != NULL && i < out_length(names); i++) {
+        const char *name = text_at(names, i);
+
+        if (nearest_is_same(word, name) || (strlen(word) > 3 && same_digits(word, name))) {
+            known[n++] = name;
+        }
+    }
+    found = nearest(word, known, n);
+    free((void *)known);
+    return found;
+}
+
+/* The command line with `--option name` in place of the misplaced word. */
+static struct cli_text corrected(const struct cli *c, const char *word, const char *option, const char *name)
+{
+    struct cli_text t = cli_format("clusterctl %s", c->command->name);
+
+    for (unsigned i = 0; i < c->args; i++) {
+        t = strcmp(c->arg[i], word) == 0 ? t : cli_format("%s %s", t.text, c->arg[i]);
+    }
+    t = cli_format("%s --%s %s", t.text, option, name);
+    EACH_ARG(c->command, a)
+    {
+        const char *value = c->value[command_arg_index(c->command, a)];
+        const char *quote = value != NULL && strpbrk(value, " ?&;") != NULL ? "'" : "";
+
+        if (value != NULL) {
+            t = cli_format("%s --%s%s%s%s%s", t.text, a->option, *value ? " " : "", quote, value, quote);
+        }
+    }
+    return strlen(t.text) < 300 ? t : cli_format("--%s %s", option, name);
+}
+
+/* `vm migrate web1 node2`: the word names what one of the command's options takes. */
+static bool suggest_option(struct cli *c, const char *word, struct err *err)
+{
+    EACH_ARG(c->command, a)
+    {
+        bool unused = a->option != NULL && !cli_flag(c, a->option) && source_of(a->type)->noun != NULL;
+        AUTO_JSON struct json_object *names = unused ? names_list(c, a->type, &(struct err)ERR_INIT) : NULL;
+        const char *name = similar(names, word);
+
+        if (name != NULL && nearest_is_same(word, name)) {
+            err_hint(err, "'%s' is a %s; use: %s", name, source_of(a->type)->noun,
+                     corrected(c, word, a->option, name).text);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void suggest_name(struct cli *c, const struct command_arg *a, struct json_object *names,
+                         const char *word, struct err *err)
+{
+    const char *name = similar(names, word);
+
+    if ((a->word == NULL || c->args < 2 || !suggest_option(c, word, err)) && name != NULL &&
+        strcmp(name, word) != 0) {
+        err_hint(err, "did you mean '%s'?", name);
+    }
+}
+
+/* clusterd quotes the key as value_put_setting() has spelled it. */
+static void suggest_key(const struct cli *c, bool of_vm, struct err *err)
+{
+    unsigned n;
+    const struct option_row *rows = help_keys(c->command, &n);
+    const char **known = calloc(n + 2, sizeof *known), *near;
+
+    if (known == NULL) {
+        return;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        known[i] = rows[i].key;
+    }
+    known[n] = "memory"; /* these two are in the domain XML */
+    known[n + 1] = "cpus";
+    near = nearest(cli_format("%.*s", (int)strcspn(err->msg + 1, "'"), err->msg + 1).text, known,
+                   of_vm ? n + 2 : n);
+    if (near != NULL) {
+        err_hint(err, "did you mean '%s'?", near);
+    }
+    free((void *)known);
+}
+
+/* text: one name, or several with commas. */
+static void suggest_for(struct cli *c, const struct command_arg *a, const char *text, struct err *err)
+{
+    const char *noun = a != NULL ? source_of(a->type)->noun : NULL;
+    char word[NAME_SIZE];
+
+    while (noun != NULL && text != NULL && list_next(&text, word)) {
+        if (strstr(err->msg, cli_format("%s '%s' does not exist", noun, word).text) != NULL) {
+            AUTO_JSON struct json_object *names = names_list(c, a->type, &(struct err)ERR_INIT);
+
+            suggest_name(c, a, names, word, err);
+        }
+    }
+}
+
+void names_suggest(struct cli *c, struct err *err)
+{
+    bool of_vm = strstr(err->msg, "' is not a VM setting") != NULL;
+
+    if (c->command == NULL) {
+        return;
+    }
+    if (err->msg[0] == '\'' && (of_vm || strstr(err->msg, "' is not a cluster option") != NULL)) {
+        suggest_key(c, of_vm, err);
+    }
+    if (err->rc != RC_NOT_FOUND) {
+        return;
+    }
+    for (unsigned i = 0; i < c->args; i++) {
+        suggest_for(c, command_word(c->command, i), c->arg[i], err);
+    }
+    EACH_ARG(c->command, a)
+    {
+        suggest_for(c, a, c->value[command_arg_index(c->command, a)], err);
+    }
+}
+
+/* ---- commands for several objects ---- */
+
+static void describe_unknown(struct cli *c, const struct command_arg *a, struct json_object *names,
+                             const char *word, struct err *err)
+{
+    const struct source *of = source_of(a->type);
+
+    if (a->type == ARG_VM && !name_valid(word)) {
+        (void)err_set(err, RC_USAGE, "'%.64s' is not a valid VM name", word);
+    } else {
+        (void)err_set(err, RC_NOT_FOUND, "%s '%.64s' does not exist", of->noun, word);
+    }
+    if (strchr(word, ',') != NULL) {
+        err_hint(err, "separate the names with spaces, without commas");
+    } else if (strchr(word, '=') != NULL && cli_flag(c, "disk")) {
+        err_hint(err, "use the form DISK=VOLUME, for example --disk vda=fast,vdb=slow");
+    } else {
+        err_hint(err, "list the %ss: clusterctl %s", of->noun, of->query);
+        suggest_name(c, a, names, word, err);
+    }
+}
+
+/* Reports errors as the command itself does: one for each name. names NULL: *err says why there are none. */
+static int refuse_unknown(struct cli *c, const struct command_arg *a, struct json_object *names,
+                          struct err *err)
+{
+    struct cli_text verb = cli_format("%s %s", strchr(c->command->name, ' ') + 1, source_of(a->type)->noun);
+    struct batch b;
+    int rc;
+
+    batch_init(&b, c, verb.text);
+    for (unsigned i = 0; i < c->args; i++) {
+        if (!out_has(names, c->arg[i])) {
+            if (names != NULL) {
+                describe_unknown(c, a, names, c->arg[i], err);
+            }
+            outcome_error(&b, c->arg[i], err);
+        }
+    }
+    if (b.rc != 0 && c->args > 1) {
+        cli_note(c, "nothing was changed");
+    }
+    rc = b.rc != 0 ? batch_finish(&b, c->args > 1, NULL) : 0;
+    batch_fini(&b);
+    return rc;
+}
+
+/* A dry run still prints its plan, which has a row for each unknown VM. */
+static void warn_unknown(struct cli *c, const struct command_arg *a, struct json_object *names,
+                         struct err *err)
+{
+    for (unsigned i = 0; names != NULL && i < c->args; i++) {
+        if (!out_has(names, c->arg[i]) && name_valid(c->arg[i])) {
+            describe_unknown(c, a, names, c->arg[i], err);
+            cli_note(c, "warning: %s, so the command would change nothing\nhint: %s", err->msg,
+                     out_clean(err->hint));
+        }
+    }
+}
+
+int names_check(struct cli *c)
+{
+    const struct command_arg *a = command_word(c->command, 0);
+    AUTO_JSON struct json_object *names = NULL;
+    struct err err = ERR_INIT;
+
+    if (c->args == 0 || !a->many || source_of(a->type)->noun == NULL || cli_flag(c, "all")) {
+        return 0;
+    }
+    /* clusterd checks a single name, and all nodes of a dry run. */
+    if ((c->args == 1 && strchr(c->arg[0], ',') == NULL) || (a->type == ARG_NODE && cli_flag(c, "dry-run"))) {
+        return 0;
+    }
+    names = names_list(c, a->type, &err);
+    if (names == NULL && strcmp(c->command->name, "vm start") == 0) { /* one error, as in the releases */
+        return cli_fail(c, &err, "cannot list the VMs");
+    }
+    if (cli_flag(c, "dry-run")) {
+        warn_unknown(c, a, names, &err);
+        return 0;
+    }
+    return refuse_unknown(c, a, names, &err);
+}

@@ -1,0 +1,18 @@
+/*
+ * names.h - compares the names on the command line with the objects that the cluster has.
+ */
+#ifndef CLI_NAMES_H
+#define CLI_NAMES_H
+
+#include "cli.h"
+
+/* The names of all objects of an argument's type, owned by the caller. NULL: *err says why, or it is
+ * unchanged because the type names no objects. */
+struct json_object *names_list(struct cli *c, enum arg_type type, struct err *err);
+/* Refuses a command for several VMs or nodes unless all of them exist, so that it never runs in part because
+ * of a wrong word. 0, or the code of the printed error. */
+int names_check(struct cli *c);
+/* If the error is about an unknown name or key on the command line, suggests a similar one in its hint. */
+void names_suggest(struct cli *c, struct err *err);
+
+#endif

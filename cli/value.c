@@ -1,0 +1,178 @@
+#include "value.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/rate.h"
+#include "common/rate_hours.h"
+#include "common/timestamp.h"
+#include "common/units.h"
+#include "core/options.h"
+
+#define MIB            (UINT64_C(1) << 20)
+#define DURATION_LIMIT (INT64_C(1) << 40)
+
+/* ---- spelling ---- */
+
+static void lower(char *text)
+{
+    for (; *text != '\0'; text++) {
+        *text = (char)tolower((unsigned char)*text);
+    }
+}
+
+/* Removes the blanks next to commas. */
+static void tighten_list(char *text)
+{
+    char *out = text;
+
+    for (const char *in = text; *in != '\0'; in++) {
+        if (*in != ' ' || (in[strspn(in, " ")] != ',' && (out == text || out[-1] != ','))) {
+            *out++ = *in;
+        }
+    }
+    *out = '\0';
+}
+
+bool value_is_list(const struct command_arg *a)
+{
+    return a->value != NULL && (a->many || strstr(a->value, ",…") != NULL);
+}
+
+bool value_normalize(const struct command_arg *a, char *text)
+{
+    size_t len = strlen(text);
+
+    if (value_is_list(a) || a->type == ARG_RATE_HOURS) {
+        tighten_list(text);
+    }
+    /* The shell completes a directory with a slash, and clusterd compares paths as texts. */
+    while (a->type == ARG_PATH && a->key != NULL && len > 1 && text[0] == '/' && text[len - 1] == '/') {
+        text[--len] = '\0';
+    }
+    if (a->choices != NULL && !command_choice(a, text)) {
+        struct cli_text small = cli_format("%s", text);
+
+        lower(small.text);
+        if (len >= sizeof small.text || !command_choice(a, small.text)) {
+            return false;
+        }
+        lower(text);
+    }
+    return true;
+}
+
+/* ---- numbers with units ---- */
+
+static bool read_duration(const char *text, int64_t *ms)
+{
+    return duration_parse(text, ms) && *ms > 0 && *ms < DURATION_LIMIT;
+}
+
+static bool read_past(const char *text, int64_t *ms)
+{
+    return timestamp_parse(text, time(NULL), TENSE_PAST, ms);
+}
+
+static bool read_future(const char *text, int64_t *ms)
+{
+    time_t now = time(NULL);
+
+    return timestamp_parse(text, now, TENSE_FUTURE, ms) && *ms > (int64_t)now * 1000;
+}
+
+static bool read_rate(const char *text, int64_t *bytes_s)
+{
+    return rate_parse(text, (uint64_t *)bytes_s);
+}
+
+static bool read_rate_hours(const char *text, int64_t *bytes_s)
+{
+    char hours[RATE_HOURS_SIZE];
+
+    return rate_hours_parse(text, (uint64_t *)bytes_s, hours);
+}
+
+/* Releases read sizes as rates, so those spellings and bounds still apply. */
+static bool read_size(const char *text, int64_t *bytes)
+{
+    return read_rate(text, bytes) ||
+           (size_parse(text, 1, RATE_MAX, (uint64_t *)bytes) && (uint64_t)*bytes >= RATE_MIN);
+}
+
+static const struct {
+    bool (*read)(const char *text, int64_t *number);
+    const char *noun, *hint;
+} readers[] = {
+    [ARG_DURATION] = {read_duration, "duration",
+                      "use a duration with a unit, such as 90s, 30min, 1h30m or 2d"},
+    [ARG_TIME] = {read_past, "time",
+                  "use an age (10min, 2h, 3d), a time of day (08:00, 'yesterday 22:00') or an existing date "
+                  "(2026-01-31, "
+                  "'2026-01-31 14:00', 2026-01-31T14:00:00Z)"},
+    [ARG_FUTURE] = {read_future, "time in the future",
+                    "use a time such as 22:00, 'in 2h' or '2026-01-31 20:00'"},
+    [ARG_RATE] = {read_rate, "rate", RATE_HELP},
+    [ARG_RATE_HOURS] = {read_rate_hours, "rate", RATE_HOURS_HELP},
+    [ARG_SIZE] = {read_size, "size",
+                  "use a size with a unit, such as 500G or 1.5TiB (binary) or 500GB (decimal), or 'none' for "
+                  "no limit"},
+};
+
+bool value_is_number(const struct command_arg *a)
+{
+    return a->type < sizeof readers / sizeof *readers && readers[a->type].read != NULL;
+}
+
+int value_number(struct cli *c, const struct command_arg *a, const char *text, int64_t *number)
+{
+    if (!value_is_number(a) || readers[a->type].read(text, number)) {
+        return 0;
+    }
+    return cli_refuse(c, RC_USAGE, readers[a->type].hint, "'%.200s' is not a valid %s for --%s", text,
+                      readers[a->type].noun, a->option);
+}
+
+/* ---- cluster options and VM settings ---- */
+
+/* The key's last part names its unit. */
+static struct cli_text setting_value(const struct option_row *row, const char *value)
+{
+    const char *unit = strrchr(row->key, '_') != NULL ? strrchr(row->key, '_') + 1 : "";
+    struct cli_text t = cli_format("%s", value);
+    uint64_t bytes;
+    int64_t ms;
+
+    if (row->list) {
+        tighten_list(t.text);
+    } else if (row->choices != NULL) {
+        (void)value_normalize(&(struct command_arg){.choices = row->choices}, t.text);
+    } else if (strcmp(unit, "ms") == 0 && duration_parse(value, &ms)) {
+        t = cli_format("%" PRId64, ms);
+    } else if (strcmp(unit, "days") == 0 && duration_parse(value, &ms) && ms % DAY_MS == 0) {
+        t = cli_format("%" PRId64, ms / DAY_MS);
+    } else if (strcmp(unit, "mib") == 0 && size_parse(value, MIB, UINT32_MAX * MIB, &bytes)) {
+        t = cli_format("%" PRIu64, (bytes + MIB - 1) / MIB);
+    }
+    return t;
+}
+
+void value_put_setting(const struct command *command, struct json_object *pairs, char *key, const char *value)
+{
+    unsigned n;
+    const struct option_row *rows = help_keys(command, &n);
+
+    lower(key);
+    for (char *dash = strchr(key, '-'); dash != NULL; dash = strchr(dash, '-')) {
+        *dash = '_';
+    }
+    for (unsigned i = 0; i < n && strlen(value) < sizeof(struct cli_text); i++) {
+        if (strcmp(rows[i].key, key) == 0) {
+            put_text(pairs, key, setting_value(&rows[i], value).text);
+            return;
+        }
+    }
+    put_text(pairs, key, value);
+}

@@ -1,0 +1,114 @@
+#include "common/timestamp.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/units.h"
+
+/* "now", "2h", "-2h", "2 hours ago", "in 2 hours". */
+static bool read_relative(const char *text, time_t now, enum tense tense, int64_t *ms)
+{
+    size_t len = strlen(text);
+    char duration[64];
+    int64_t span = 0;
+
+    if (len > 4 && strcasecmp(text + len - 4, " ago") == 0) {
+        tense = TENSE_PAST;
+        len -= 4;
+    } else if (strncasecmp(text, "in ", 3) == 0) {
+        tense = TENSE_FUTURE;
+        text += 3;
+        len -= 3;
+    } else if (*text == '-' || *text == '+') {
+        tense = *text == '-' ? TENSE_PAST : tense; /* "--since +2h" has always meant two hours ago */
+        text++;
+        len--;
+    }
+    (void)snprintf(duration, sizeof duration, "%.*s", (int)(len % sizeof duration), text);
+    if (len >= sizeof duration || (strcasecmp(duration, "now") != 0 && !duration_parse(duration, &span))) {
+        return false;
+    }
+    *ms = (int64_t)now * 1000 + tense * span;
+    *ms = *ms < 0 ? 0 : *ms;
+    return true;
+}
+
+/* Changes the date of *tm, which is today. Returns the rest of the text, or NULL if it begins with no day. */
+static const char *read_day(const char *text, struct tm *tm)
+{
+    static const char *const days[] = {"yesterday", "today", "tomorrow"};
+    struct tm date = {0}, normalized;
+    const char *rest;
+
+    for (int i = 0; i < 3; i++) {
+        if (strncasecmp(text, days[i], strlen(days[i])) == 0) {
+            tm->tm_mday += i - 1;
+            return text + strlen(days[i]);
+        }
+    }
+    rest = strptime(text, "%Y-%m-%d", &date);
+    normalized = date;
+    (void)timegm(&normalized);
+    if (rest == NULL || normalized.tm_mday != date.tm_mday) { /* strptime() accepts February 30 */
+        return NULL;
+    }
+    *tm = date;
+    return rest;
+}
+
+/* "14:00", "14:00:30" or "14:00:30.250"; the fraction is ignored. Returns the rest of the text, or NULL. */
+static const char *read_clock(const char *text, struct tm *tm)
+{
+    text = strptime(text, "%H:%M", tm);
+    if (text != NULL && *text == ':') {
+        text = strptime(text, ":%S", tm);
+    }
+    return text != NULL && *text == '.' ? text + 1 + strspn(text + 1, "0123456789") : text;
+}
+
+/* zone: "", "Z", "UTC" or "+01:00". Negative: it is not a zone, or the time is before 1970. */
+static time_t in_zone(struct tm tm, const char *zone)
+{
+    struct tm offset = {0};
+    const char *rest;
+
+    zone += strspn(zone, " ");
+    if (*zone == '\0') {
+        tm.tm_isdst = -1;
+        return mktime(&tm);
+    }
+    rest = strcasecmp(zone, "UTC") == 0 ? "" : strptime(zone, "%z", &offset);
+    return rest != NULL && *rest == '\0' ? timegm(&tm) - offset.tm_gmtoff : -1;
+}
+
+bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms)
+{
+    const char *after_day, *zone;
+    struct tm tm;
+    time_t t;
+
+    if (read_relative(text, now, tense, ms)) {
+        return true;
+    }
+    if (localtime_r(&now, &tm) == NULL) {
+        return false;
+    }
+    tm.tm_hour = tm.tm_min = tm.tm_sec = 0;
+    after_day = read_day(text, &tm);
+    if (after_day == NULL) {
+        zone = read_clock(text, &tm);
+    } else if ((*after_day == 'T' || *after_day == ' ') && strchr(after_day, ':') != NULL) {
+        zone = read_clock(after_day + 1, &tm);
+    } else {
+        zone = *after_day == '-' ? NULL : after_day; /* "2026-01-31-08" is not an offset from UTC */
+    }
+    t = zone != NULL ? in_zone(tm, zone) : -1;
+    if (t >= 0 && after_day == NULL) { /* the nearest day that has this time on the right side of now */
+        for (tm.tm_mday -= tense; t = in_zone(tm, zone), tense == TENSE_PAST ? t > now : t <= now;) {
+            tm.tm_mday += tense;
+        }
+    }
+    *ms = (int64_t)t * 1000;
+    return t >= 0;
+}

@@ -1,0 +1,30 @@
+/* Any bytes as a duration, size, rate and time: what is accepted is within its bounds. */
+#include "tests/fuzz/fuzz.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "common/rate.h"
+#include "common/timestamp.h"
+#include "common/units.h"
+
+#define NOW 1774778400
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char text[128] = "";
+    uint64_t bytes = 0;
+    int64_t ms = 0;
+
+    if (size > 0) {
+        memcpy(text, data, size < sizeof text ? size : sizeof text - 1);
+    }
+    if (duration_parse(text, &ms) || timestamp_parse(text, NOW, TENSE_PAST, &ms) ||
+        timestamp_parse(text, NOW, TENSE_FUTURE, &ms)) {
+        assert(ms >= 0 && ms <= INT64_C(1) << 53); /* the limit of a request */
+    }
+    if (size_parse(text, 1, RATE_MAX, &bytes) || rate_parse(text, &bytes)) {
+        assert(bytes <= RATE_MAX);
+    }
+    return 0;
+}
