@@ -27,6 +27,7 @@
 #include "volume/mounts.h"
 #include "volume/server.h"
 #include "volume/volume.h"
+#include "domain/warn.h"
 
 #define CHAIN_MAX 64 /* images below one another */
 #define SUMS_MAX  (1u << 20)
@@ -184,6 +185,7 @@ static int look_below(struct look *l, const struct domain_need *need, const char
         rc = look_at_file(l, need, b.data, "raw", need->writable && depth == 0, depth + 1);
     }
     if (rc == RC_OK && b.backing[0] != '\0' && !need->ends) {
+        l->out->fixed = l->out->fixed != NULL ? l->out->fixed : format_blocks_migration(b.format);
         rc = look_at_file(l, need, b.backing, b.format, false, depth + 1);
     }
     return rc;

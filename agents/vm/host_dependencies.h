@@ -11,11 +11,12 @@
 #include "domain/needs.h"
 
 struct places {
-    uint64_t files;  /* checksum of all that it has here and on no volume; 0: nothing */
-    char own[512];   /* the first of that: "its kernel '/srv/vmlinuz'"; "" */
-    char lacks[512]; /* the first that is missing here; "" */
-    bool unnamed;    /* it runs on a file that its name does not lead to any more */
-    size_t looked;   /* at so many things */
+    uint64_t files;    /* checksum of all that it has here and on no volume; 0: nothing */
+    char own[512];     /* the first of that: "its kernel '/srv/vmlinuz'"; "" */
+    char lacks[512];   /* the first that is missing here; "" */
+    bool unnamed;      /* it runs on a file that its name does not lead to any more */
+    const char *fixed; /* why the format of a backing file prevents migration; NULL: none does */
+    size_t looked;     /* at so many things */
 };
 
 /*

@@ -195,8 +195,8 @@ static int report_needs(struct action *a)
         if (p.lacks[0] != '\0') {
             ocf_say("lacks: %s", p.lacks);
         }
-        if (needs.fixed != NULL) {
-            ocf_say("fixed: %s", needs.fixed);
+        if (needs.fixed != NULL || p.fixed != NULL) {
+            ocf_say("fixed: %s", needs.fixed != NULL ? needs.fixed : p.fixed);
         }
         ocf_say("needs: %zu", p.looked); /* that is all */
     }

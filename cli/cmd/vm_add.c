@@ -11,10 +11,15 @@
 #include "wait.h"
 
 #include "domain/admit.h"
+#include "domain/qemu_disks.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #define TAKE_OVER_MS 10000
 #define LOOK_MS      20
@@ -28,6 +33,7 @@ struct addition {
     bool install;            /* the first of its two documents is for the first start */
     char why_not[512];       /* … or why not; empty: there is one document */
     struct errs seen;        /* what is in the way, as far as this host knows */
+    struct errs qemu_disks;  /* refusals that the daemon does not make */
     struct buf old;          /* of one that comes from another host: its disks there, a path a line */
     char uuid[40], host[40]; /* … its own, and that host's */
 };
@@ -69,6 +75,9 @@ static bool look_at(struct cli *c, struct addition *a)
         (void)domain_check_devices(&d->domain, &a->seen);
     }
     is_xml = d->domain.tree != NULL;
+    if (is_xml) {
+        (void)qemu_disks_check(&d->domain, NULL, &a->qemu_disks);
+    }
     memcpy(a->name, d->name, NAME_SIZE);
     a->runs = d->runs;
     if (arrives(c)) { /* its paths and networks are that host's: the daemon judges what becomes of them */
@@ -276,6 +285,60 @@ static int finish_add(struct cli *c, const struct addition *a, struct json_objec
     return rc;
 }
 
+static bool is_disk_image(const char *path)
+{
+    static const struct {
+        size_t offset;
+        const char *bytes;
+    } signatures[] = {
+        {0, "QFI\xfb"},    {0, "QED"},      {0, "KDMV"},     {0, "# Disk DescriptorFile"},
+        {0, "conectix"},   {0, "vhdxfile"}, {0, "LUKS\xba"}, {64, "\x7f\x10\xda\xbe"}, /* VDI */
+        {510, "\x55\xaa"},                                                             /* a partition table */
+    };
+    static const char zeros[512]; /* an empty image, a file system or an ISO image */
+    char head[sizeof zeros] = "";
+    struct stat st;
+    int fd = stat(path, &st) == 0 && (S_ISREG(st.st_mode) || S_ISBLK(st.st_mode))
+                 ? open(path, O_RDONLY | O_CLOEXEC)
+                 : -1;
+    bool found;
+
+    if (fd < 0) {
+        return false;
+    }
+    found = read(fd, head, sizeof head) == sizeof head && memcmp(head, zeros, sizeof head) == 0;
+    (void)close(fd);
+    for (size_t i = 0; i < sizeof signatures / sizeof *signatures; i++) {
+        found |= memcmp(head + signatures[i].offset, signatures[i].bytes, strlen(signatures[i].bytes)) == 0;
+    }
+    return found;
+}
+
+/* Catches arguments that users give instead of a domain XML file. */
+static int check_file(struct cli *c, const char *path)
+{
+    char hint[512];
+
+    if (strcmp(path, "-") == 0 || strcasestr(path, ".xml") != NULL) {
+        return 0;
+    }
+    if (name_valid(path) && access(path, F_OK) != 0 && errno == ENOENT) {
+        (void)snprintf(
+            hint, sizeof hint,
+            "to add a VM that libvirt has on a node, name that node: clusterctl vm add %.64s --from NODE",
+            path);
+        return cli_refuse(c, RC_BAD_INPUT, hint, "cannot read '%s': %s", path, strerror(ENOENT));
+    }
+    if (!is_disk_image(path)) {
+        return 0;
+    }
+    (void)snprintf(hint, sizeof hint,
+                   "to define a VM with this disk: virt-install --import --name NAME --memory 2048 --disk "
+                   "%.255s --osinfo detect=on,require=off --print-xml | clusterctl vm add -",
+                   path);
+    return cli_refuse(c, RC_BAD_INPUT, hint, "'%s' is a disk image, not a domain XML file", path);
+}
+
 /* A file, or what libvirt has on a node. 0, or the error's code, which is printed. */
 static int read_domain(struct cli *c, struct addition *a)
 {
@@ -283,6 +346,9 @@ static int read_domain(struct cli *c, struct addition *a)
 
     if (node != NULL) {
         return libvirt_dump(c, node, c->arg[0], ADMIT_XML_MAX, &a->xml, &a->len);
+    }
+    if (check_file(c, c->arg[0]) != 0) {
+        return RC_BAD_INPUT;
     }
     a->xml = read_xml(c, c->arg[0], ADMIT_XML_MAX, "a domain XML", &a->len);
     return a->xml != NULL ? 0 : RC_BAD_INPUT;
@@ -318,6 +384,9 @@ static int run_add(struct cli *c)
         }
         args = add_args(c, a);
         rc = add_arrival(c, args);
+        if (rc == 0 && a->qemu_disks.n > 0) {
+            rc = cli_fail_errs(c, &a->qemu_disks, "cannot add the VM from '%.400s'", c->arg[0]);
+        }
         rc = rc != 0 || !is_xml ? rc : confirm_images(c, a, args);
         if (rc != 0) {
             json_object_put(args);

@@ -12,6 +12,7 @@
 #include "common/hash.h"
 #include "domain/admit.h"
 #include "domain/change.h"
+#include "domain/qemu_disks.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -207,6 +208,19 @@ static int confirm_images(struct cli *c, const char *was, const char *is)
     return rc;
 }
 
+static int check_qemu_disks(struct cli *c, const char *was, const char *is)
+{
+    CLEANUP(domain_fini) struct domain a = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain b = {.tree = NULL};
+    struct errs all = {.n = 0};
+
+    if (domain_load(was, strlen(was), "the definition", &a, NULL) != 0 ||
+        domain_load(is, strlen(is), "the definition", &b, NULL) != 0 || qemu_disks_check(&b, &a, &all) == 0) {
+        return 0;
+    }
+    return cli_fail_errs(c, &all, "cannot change VM '%.64s'", c->arg[0]);
+}
+
 /* *taken: the cluster has it, whatever becomes of the running VM. */
 static int send_edit(struct cli *c, struct json_object *vm, const char *xml, size_t len, bool *taken)
 {
@@ -214,9 +228,10 @@ static int send_edit(struct cli *c, struct json_object *vm, const char *xml, siz
     struct json_object *args, *answer = NULL;
     struct err err = ERR_INIT;
     char hash[33], what[128];
-    int rc = confirm_images(c, was, xml);
+    int rc = check_qemu_disks(c, was, xml);
 
     *taken = false;
+    rc = rc != 0 ? rc : confirm_images(c, was, xml);
     if (rc != 0) {
         return rc;
     }

@@ -349,7 +349,9 @@ static bool same_domain(struct json_object *now, struct json_object *wanted)
 
     return now != NULL &&
            (config_same_domain(xml, get_text(wanted, "xml")) ||
-            (out_get(wanted, "fitted") != NULL && config_same_domain(xml, get_text(wanted, "fitted"))));
+            (out_get(wanted, "fitted") != NULL && config_same_domain(xml, get_text(wanted, "fitted"))) ||
+            (out_get(wanted, "fitted_earlier") != NULL &&
+             config_same_domain(xml, get_text(wanted, "fitted_earlier"))));
 }
 
 /* Before any is added: a VM that only gets another name has the disks of one that is there. */

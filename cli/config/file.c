@@ -15,6 +15,8 @@
 #include "core/alert.h"
 #include "core/fence/fence.h"
 #include "core/options.h"
+#include "domain/mac.h"
+#include "domain/warn.h"
 #include "order.h"
 #include "output/output.h"
 #include "read_file.h"
@@ -28,6 +30,7 @@ struct loader {
     struct cli *c;
     const char *path;
     struct json_object *model, *uuids, *disks; /* of whom a UUID is, and an image that is written to */
+    struct json_object *macs;                  /* for each MAC address, the first VM that has it */
     struct err err;                            /* set: it failed */
     struct json_object *causes;                /* all of a domain's, as json_errors() lists them, or NULL */
 };
@@ -291,6 +294,54 @@ static void keep_fitted(const struct domain_vm *d, struct json_object *vm)
     }
 }
 
+/* The cluster may have stored the VM as an earlier release adapted it. */
+static void keep_fitted_earlier(struct admission in, const char *text, struct json_object *vm)
+{
+    struct domain_vm *d = calloc(1, sizeof *d);
+    struct errs all;
+
+    if (d == NULL) {
+        abort();
+    }
+    in.as_level_6 = true;
+    if (out_get(vm, "fitted") != NULL && domain_admit(d, text, strlen(text), &in, &all) == 0) {
+        put_text(vm, "fitted_earlier", d->domain.xml);
+    }
+    domain_vm_fini(d);
+    free(d);
+}
+
+static void add_mac_warning(struct json_object *vm, const char *mac, const char *other)
+{
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
+    AUTO_JSON struct json_object *lines = NULL;
+
+    domain_warn_mac(mac, other, &said);
+    lines = json_lines(&said);
+    if (out_get(vm, "adapted") == NULL) {
+        put_json(vm, "adapted", json_object_new_array());
+    }
+    append_text(out_get(vm, "adapted"), text_at(lines, 0));
+}
+
+/* Both VMs get the warning, because it is shown only for a VM that is added. */
+static void warn_macs(struct loader *l, const struct domain_vm *d, struct json_object *vm)
+{
+    char mac[MAC_SIZE];
+
+    for (size_t i = 0; i < d->domain.n_devices; i++) {
+        if (!mac_of_card(&d->domain.devices[i], mac)) {
+            continue;
+        }
+        if (out_get(l->macs, mac) == NULL) {
+            put_text(l->macs, mac, d->name);
+        } else if (strcmp(out_text(l->macs, mac), d->name) != 0) {
+            add_mac_warning(vm, mac, out_text(l->macs, mac));
+            add_mac_warning(out_get(out_get(l->model, "vms"), out_text(l->macs, mac)), mac, d->name);
+        }
+    }
+}
+
 static void fail_domain(struct loader *l, const xmlNode *n, const char *name, struct errs *all)
 {
     for (unsigned i = 0; i < all->n; i++) {
@@ -334,7 +385,10 @@ static void check_domain(struct loader *l, const xmlNode *n, const char *name, c
         check_place(l, &in, d, name, &all);
     }
     if (all.n == 0) {
+        domain_warn(d, &in);
         keep_fitted(d, vm);
+        keep_fitted_earlier(in, text, vm);
+        warn_macs(l, d, vm);
     } else {
         fail_domain(l, n, name, &all);
     }
@@ -575,12 +629,14 @@ struct json_object *config_from_file(struct cli *c, const char *path)
     l.model = config_new();
     l.uuids = json_object_new_object();
     l.disks = json_object_new_object();
+    l.macs = json_object_new_object();
     if (l.err.rc == 0) {
         load(&l, xmlDocGetRootElement(doc));
     }
     xmlFreeDoc(doc);
     json_object_put(l.uuids);
     json_object_put(l.disks);
+    json_object_put(l.macs);
     if (l.err.rc != 0) {
         (void)snprintf(what, sizeof what, "'%.400s' is not a valid configuration", path);
         (void)cli_fail_all(c, &l.err, l.causes, what);

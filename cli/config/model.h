@@ -11,7 +11,8 @@
  *    "vms":     {NAME: {"wanted", "settings": {KEY: VALUE}, "uuid", "xml"}}}
  *                                               in a file's only: "unfit", why `vm add` would refuse the xml;
  *                                               "fitted", what it would make of it, and "adapted", [TEXT…],
- *                                               what it would change
+ *                                               what it would change; "fitted_earlier", what earlier
+ *                                               releases made of it
  *
  * An OBJECT has the IN_CONFIG fields of its type (core/objects/field.h). An attribute of the document is a
  * text, and is left out at its default; a flag is "yes". Child elements are [NAME…] or {KEY: VALUE}.

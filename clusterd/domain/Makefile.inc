@@ -3,6 +3,7 @@ noinst_LIBRARIES += libdomain.a
 libdomain_a_SOURCES = \
 	clusterd/domain/arrival.c \
 	clusterd/domain/adapt.c clusterd/domain/adapt.h \
+	clusterd/domain/adapt_values.c \
 	clusterd/domain/admit.c clusterd/domain/admit.h clusterd/domain/admit_impl.h \
 	clusterd/domain/admit_devices.c \
 	clusterd/domain/admit_disks.c \
@@ -16,12 +17,15 @@ libdomain_a_SOURCES = \
 	clusterd/domain/follow_firmware.c \
 	clusterd/domain/follow_disks.c \
 	clusterd/domain/follow_size.c \
+	clusterd/domain/mac.c clusterd/domain/mac.h \
 	clusterd/domain/needs.c clusterd/domain/needs.h \
+	clusterd/domain/qemu_disks.c clusterd/domain/qemu_disks.h \
 	clusterd/domain/read.c \
 	clusterd/domain/rename.c clusterd/domain/rename.h \
 	clusterd/domain/rename_disks.c \
 	clusterd/domain/restart.c clusterd/domain/restart.h \
 	clusterd/domain/size.c clusterd/domain/size.h \
+	clusterd/domain/warn.c clusterd/domain/warn.h \
 	clusterd/domain/xml_edit.c clusterd/domain/xml_edit.h \
 	clusterd/domain/xml_read.c clusterd/domain/xml_read.h
 libdomain_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)

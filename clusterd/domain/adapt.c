@@ -3,10 +3,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include <libxml/tree.h>
 
+#include "domain/mac.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 
@@ -14,8 +14,7 @@
 #define PATH_SIZE 256
 #define LINE_SIZE 1024
 
-static void say(struct buf *said, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static void say(struct buf *said, const char *fmt, ...)
+void adapt_say(struct buf *said, const char *fmt, ...)
 {
     char line[LINE_SIZE];
     va_list ap;
@@ -103,8 +102,9 @@ void adapt_cache(struct domain *d, struct buf *said)
         }
         (void)xmlSetProp(driver, X("cache"), X("none"));
         name_disk(k, name);
-        say(said, "%s had no cache mode and now has cache='none', so that its writes survive a host crash",
-            name);
+        adapt_say(said,
+                  "%s had no cache mode and now has cache='none', so that its writes survive a host crash",
+                  name);
     }
 }
 
@@ -170,9 +170,8 @@ const struct domain_volume *adapt_served(const char *disk, const struct domain_v
     return NULL;
 }
 
-/* The path on a volume of what lies at `path`, when that is written differently. */
-static bool path_on_volume(const char *path, const char *volume_dir, const struct domain_volume *volume,
-                           unsigned volumes, char out[PATH_SIZE])
+bool adapt_path(const char *path, const char *volume_dir, const struct domain_volume *volume,
+                unsigned volumes, char out[PATH_SIZE])
 {
     const struct domain_volume *nearest = NULL;
     char clean[PATH_SIZE];
@@ -206,7 +205,7 @@ static void adapt_type(const struct domain_disk *k, struct buf *said)
     (void)xmlSetProp(k->node, X("type"), X("block"));
     (void)xmlUnsetProp(k->source_node, X("file"));
     (void)xmlSetProp(k->source_node, X("dev"), X(path));
-    say(said, "%s now has type='block' because '%s' is a block device", name, path);
+    adapt_say(said, "%s now has type='block' because '%s' is a block device", name, path);
 }
 
 void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
@@ -225,15 +224,15 @@ void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_v
             }
             continue;
         }
-        if (!path_on_volume(path, volume_dir, volume, volumes, to)) {
+        if (!adapt_path(path, volume_dir, volume, volumes, to)) {
             continue;
         }
         name_disk(k, name);
-        say(said, "%s now uses the path '%s' instead of '%s', because the new path is valid on every node",
-            k == &d->nvram ? "the UEFI variables file"
-            : k->below > 0 ? "a backing file"
-                           : name,
-            to, path);
+        adapt_say(said, ADAPT_NEW_PATH,
+                  k == &d->nvram ? "the UEFI variables file"
+                  : k->below > 0 ? "a backing file"
+                                 : name,
+                  to, path);
         if (is_text) {
             xmlNodeSetContent(k->node, NULL);
             xmlNodeAddContent(k->node, X(to));
@@ -253,7 +252,8 @@ void adapt_reboot(struct domain *d, struct buf *said)
 
     if (strncmp(word, "destroy", 7) == 0 && word[7 + strspn(word + 7, " \t\r\n")] == '\0') {
         xmlNodeSetContent(n, X("restart"));
-        say(said, "changed on_reboot from 'destroy' (used for installation) to 'restart'; otherwise a guest "
+        adapt_say(said,
+                  "changed on_reboot from 'destroy' (used for installation) to 'restart'; otherwise a guest "
                   "reboot would stop the VM");
     }
     xmlFree(text);
@@ -267,12 +267,9 @@ static bool is_taken(const char *mac, const struct domain *d, const char *const 
         }
     }
     for (size_t i = 0; i < d->n_devices; i++) {
-        xmlNode *mac_node = xml_child(d->devices[i].node, "mac", true);
-        xmlChar *own = mac_node ? xmlGetNoNsProp(mac_node, X("address")) : NULL;
-        bool same = own != NULL && strcasecmp((const char *)own, mac) == 0;
+        char own[MAC_SIZE];
 
-        xmlFree(own);
-        if (same) {
+        if (mac_of_card(&d->devices[i], own) && strcmp(own, mac) == 0) {
             return true;
         }
     }
@@ -308,7 +305,7 @@ void adapt_macs(struct domain *d, const char *const *other, unsigned n, const ui
             continue;
         }
         if (chance == NULL) {
-            say(said, "network card %u has no MAC address and will be assigned a permanent one", card);
+            adapt_say(said, "network card %u has no MAC address and will be assigned a permanent one", card);
             continue;
         }
         do { /* of 2^24: a cluster has fewer cards */
@@ -317,8 +314,8 @@ void adapt_macs(struct domain *d, const char *const *other, unsigned n, const ui
             next++;
         } while (is_taken(address, d, other, n));
         put_mac(d, nic, address);
-        say(said, "network card %u had no MAC address and was assigned the permanent address %s", card,
-            address);
+        adapt_say(said, "network card %u had no MAC address and was assigned the permanent address %s", card,
+                  address);
     }
 }
 
@@ -430,7 +427,8 @@ void adapt_running(struct domain *d, struct buf *said)
         dropped += n->type == XML_ELEMENT_NODE ? drop_of_device(n) : 0;
     }
     if (dropped > 0) {
-        say(said, "removed libvirt's runtime data from the domain XML, such as security labels and backing "
+        adapt_say(said,
+                  "removed libvirt's runtime data from the domain XML, such as security labels and backing "
                   "chains; libvirt detects these at each start");
     }
 }
@@ -462,7 +460,8 @@ void adapt_media(struct domain *d, const char *volume_dir, struct buf *said)
             continue;
         }
         (void)xmlSetProp(k->source_node, X("startupPolicy"), X("optional"));
-        say(said,
+        adapt_say(
+            said,
             "drive '%s' now has startupPolicy='optional' because '%s' is local to one host; on hosts without "
             "it, the VM starts with an empty drive",
             k->target, k->file);

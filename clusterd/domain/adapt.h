@@ -41,6 +41,20 @@ struct document {
  * there is none; where the text is malformed, the last one has the fault. */
 unsigned adapt_documents(const char *text, size_t len, struct document all[ADAPT_DOCUMENTS_MAX]);
 
+#define ADAPT_NEW_PATH                                                                                       \
+    "%s now uses the path '%s' instead of '%s', because the new path is valid on every node"
+
+/* Appends one line to `said`. */
+void adapt_say(struct buf *said, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Removes white space around names, numbers and paths, which XML formatters add and libvirt does not ignore.
+ */
+void adapt_blanks(struct domain *d, struct buf *said);
+/* Writes the path that a file has on its volume. Returns false if it is on none, or already has that path. */
+bool adapt_path(const char *path, const char *volume_dir, const struct domain_volume *volume,
+                unsigned volumes, char out[256]);
+/* Like adapt_paths(), for files other than disks: firmware, kernels, ROMs and shared directories. */
+void adapt_other_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
+                       unsigned volumes, struct buf *said);
 /* A writable disk that names no cache mode gets 'none' (C4). */
 void adapt_cache(struct domain *d, struct buf *said);
 /* The volume of block devices that has this path; NULL: none. */

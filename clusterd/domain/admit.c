@@ -8,6 +8,7 @@
 
 #include "common/rc.h"
 #include "domain/firmware.h"
+#include "domain/mac.h"
 #include "domain/size.h"
 #include "domain/xml_read.h"
 
@@ -309,30 +310,49 @@ static int read_domain(struct domain_vm *vm, const char *xml, size_t len, const 
     return rc != 0 ? rc : check_kind(&vm->domain, err);
 }
 
+/* Reads the tree again if a change was reported since *seen, so that the next step sees the new values. */
+static int refresh(struct domain_vm *vm, size_t *seen)
+{
+    bool changed = vm->adapted.len != *seen;
+
+    *seen = vm->adapted.len;
+    return changed ? domain_renew(&vm->domain) : 0;
+}
+
 /* What follows from the domain alone, and is the same each time. */
 static int adapt(struct domain_vm *vm, const struct admission *in, struct err *err)
 {
-    size_t before = vm->adapted.len;
-    bool ran = firmware_disconnect(&vm->domain); /* it is what libvirt has of a VM that the cluster runs */
+    struct domain *d = &vm->domain;
+    size_t seen = vm->adapted.len;
+    bool ran = firmware_disconnect(d); /* it is what libvirt has of a VM that the cluster runs */
+    int rc = 0;
 
-    if (in->arrival != NULL) { /* its paths are another host's, whatever they are called */
-        adapt_arrival(&vm->domain, in->name != NULL ? in->name : vm->domain.name, in->arrival, &vm->adapted);
-        if (domain_renew(&vm->domain) != 0) {
-            return err_set(err, RC_NO_MEMORY, "out of memory");
-        }
-    } else {
-        adapt_paths(&vm->domain, in->volume_dir, in->volume, in->volumes, &vm->adapted);
+    if (!in->as_level_6) { /* d already has the values without white space */
+        adapt_blanks(d, &vm->adapted);
+        mac_adapt(d, &vm->adapted);
     }
-    adapt_cache(&vm->domain, &vm->adapted);
+    if (in->arrival != NULL) { /* its paths are another host's, whatever they are called */
+        adapt_arrival(d, in->name != NULL ? in->name : d->name, in->arrival, &vm->adapted);
+        rc = domain_renew(d);
+    } else {
+        adapt_paths(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
+        if (!in->as_level_6) {
+            adapt_other_paths(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
+            rc = refresh(vm, &seen);
+        }
+    }
+    if (rc != 0) {
+        return err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    adapt_cache(d, &vm->adapted);
     if (!in->first && !in->has_old_nodes) {
-        adapt_media(&vm->domain, in->volume_dir, &vm->adapted);
+        adapt_media(d, in->volume_dir, &vm->adapted);
     }
     if (!in->first) { /* an installation needs its medium, and ends at the guest's reboot */
-        adapt_reboot(&vm->domain, &vm->adapted);
+        adapt_reboot(d, &vm->adapted);
     }
-    return (vm->adapted.len == before && !ran) || domain_renew(&vm->domain) == 0
-               ? 0
-               : err_set(err, RC_NO_MEMORY, "out of memory");
+    rc = ran ? domain_renew(d) : refresh(vm, &seen);
+    return rc == 0 ? 0 : err_set(err, RC_NO_MEMORY, "out of memory");
 }
 
 static bool has_devices(const struct admission *in, const struct domain *d)

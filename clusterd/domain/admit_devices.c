@@ -4,11 +4,12 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "domain/mac.h"
 #include "domain/xml_read.h"
 
 /* Guests seal their disks' keys in a TPM. libvirt deletes an emulated one with the domain, which here ends
  * with each stop; one that has a place on a volume stays, and so does one that libvirt is told to keep. */
-static int check_tpm(const struct domain_device *tpm, struct err *err)
+static int check_tpm(const struct domain_device *tpm, bool refused, struct err *err)
 {
     if (strcmp(tpm->type, "emulator") != 0) {
         (void)admit_refuse(err, RC_REFUSED, tpm->node,
@@ -24,7 +25,8 @@ static int check_tpm(const struct domain_device *tpm, struct err *err)
                       "without it");
         return RC_REFUSED;
     }
-    if (tpm->source[0] == '\0' && strcmp(tpm->kept, "yes") != 0) {
+    /* If the VM is already refused, the TPM state may lack a volume only because its disk does. */
+    if (!refused && tpm->source[0] == '\0' && strcmp(tpm->kept, "yes") != 0) {
         (void)admit_refuse(err, RC_REFUSED, tpm->node,
                            "the VM's TPM state is not stored on a volume, so the state and all its keys "
                            "would be deleted when the VM stops");
@@ -107,13 +109,15 @@ static int check_all_unfit(const struct domain *d, struct errs *all)
 
 int domain_check_devices(const struct domain *d, struct errs *all)
 {
+    bool refused = all->n > 0;
     int first = check_all_unfit(d, all);
 
     for (size_t i = 0; i < d->n_devices; i++) {
         const struct domain_device *dev = &d->devices[i];
-        int rc = errs_keep(all, strcmp(dev->kind, "tpm") == 0 ? check_tpm(dev, errs_next(all))
+        int rc = errs_keep(all, strcmp(dev->kind, "tpm") == 0 ? check_tpm(dev, refused, errs_next(all))
                                                               : check_managed(dev, errs_next(all)));
 
+        rc = rc != 0 ? rc : errs_keep(all, mac_check(dev, errs_next(all)));
         first = first != 0 ? first : rc;
     }
     return first;

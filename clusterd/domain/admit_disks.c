@@ -62,6 +62,23 @@ static int keep_path(struct domain_vm *vm, const xmlNode *where, const char *pat
     return 0;
 }
 
+/* The length of the directory to suggest as a volume's source; 0 if there is none. A directory that is named
+ * after the VM is skipped, because the volume should also hold other VMs. */
+static int source_length(const char *path, const char *vm, const char *volume_dir)
+{
+    const char *end = strrchr(path, '/');
+    size_t name = strlen(vm), len = end != NULL ? (size_t)(end - path) : 0;
+
+    if (path[0] != '/' || strstr(path, "/../") != NULL ||
+        strncmp(path, volume_dir, strlen(volume_dir)) == 0) {
+        return 0;
+    }
+    if (len > name + 1 && path[len - name - 1] == '/' && strncmp(path + len - name, vm, name) == 0) {
+        len -= name + 1;
+    }
+    return (int)len;
+}
+
 /* what names the image in a refusal: "disk". */
 static int add_path(struct domain_vm *vm, const struct admission *in, const xmlNode *where, const char *what,
                     const char *path, bool writable, struct err *err)
@@ -74,12 +91,21 @@ static int add_path(struct domain_vm *vm, const struct admission *in, const xmlN
     memcpy(shown, path, strlen(path) + 1);
     xml_printable(shown);
     if (!volume_of(path, in->volume_dir, volume) && !is_device(in, path)) {
+        int source = source_length(shown, vm->name, in->volume_dir);
+
         (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: %s '%s' is not on a shared volume",
                       xmlGetLineNo(where), what, shown);
-        err_hint(err,
-                 "move it under %s/VOLUME/ so that all nodes can access it; to list the volumes, run: "
-                 "clusterctl volume list",
-                 in->volume_dir);
+        if (source > 0) {
+            err_hint(err,
+                     "if all nodes mount this directory from shared storage, add it as a volume (clusterctl "
+                     "volume add NAME --source %.*s). Otherwise move the file under %s/VOLUME/",
+                     source, shown, in->volume_dir);
+        } else {
+            err_hint(err,
+                     "move it under %s/VOLUME/ so that all nodes can access it; to list the volumes, run: "
+                     "clusterctl volume list",
+                     in->volume_dir);
+        }
         return RC_REFUSED;
     }
     return keep_path(vm, where, path, writable, err);
@@ -303,11 +329,13 @@ static int take_nvram(struct domain_vm *vm, const struct admission *in, struct e
 void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *all)
 {
     const struct domain_device *tpm = firmware_tpm(&vm->domain);
+    struct err firmware[2] = {ERR_INIT, ERR_INIT};
+    unsigned causes = all->n;
     bool empty = false; /* the drive that is at hand */
 
-    (void)errs_keep(all, take_nvram(vm, in, errs_next(all)));
+    (void)take_nvram(vm, in, &firmware[0]);
     if (tpm != NULL && tpm->source[0] != '\0') {
-        (void)errs_keep(all, add_path(vm, in, tpm->node, "TPM state", tpm->source, true, errs_next(all)));
+        (void)add_path(vm, in, tpm->node, "TPM state", tpm->source, true, &firmware[1]);
     }
     for (size_t i = 0; i < vm->domain.n_disks; i++) {
         const struct domain_disk *k = &vm->domain.disks[i];
@@ -320,6 +348,12 @@ void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *
         } else if (!empty) {
             (void)errs_keep(all, take_backing(vm, in, k, errs_next(all)));
         }
+    }
+    /* The firmware's files follow the first disk to its volume, so fixing a refused disk also fixes them. */
+    causes = all->n - causes;
+    for (size_t i = 0; i < 2 && (causes == 0 || in->has_old_nodes); i++) {
+        *errs_next(all) = firmware[i];
+        (void)errs_keep(all, firmware[i].rc);
     }
 }
 

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "domain/qemu_disks.h"
+#include "domain/warn.h"
 #include "domain/xml_read.h"
 
 #include <libxml/dict.h>
@@ -106,6 +108,19 @@ static void take_disks(struct taker *t)
             need->ends = xml_child(k->node, "backingStore", t->d->tidy) != NULL;
             need->optional = optional;
             need->writable = k->writable;
+        }
+    }
+}
+
+static void take_qemu_disks(struct taker *t)
+{
+    for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(t->d, &k);) {
+        struct domain_need *need =
+            add(t, k.node, NEED_IMAGE, "the VM's disk", k.path[0] == '/' ? keep(t, k.path) : "");
+
+        if (need != NULL) {
+            need->format = strcmp(k.format, "raw") == 0 ? "raw" : "";
+            need->writable = k.writable;
         }
     }
 }
@@ -299,7 +314,9 @@ int domain_needs(const struct domain *d, struct domain_needs *out)
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", d->tidy);
 
     *out = (struct domain_needs){.n = 0};
+    out->fixed = domain_format_blocks_migration(d);
     take_disks(&t);
+    take_qemu_disks(&t);
     take_os(&t);
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && !(d->tidy && n->ns != NULL)) {
@@ -357,6 +374,7 @@ void domain_tell_needs(const struct domain_needs *n, const struct admission *in,
         char line[1024];
 
         if (is_below(need->name, in->volume_dir) ||
+            adapt_path(need->name, in->volume_dir, in->volume, in->volumes, line) ||
             adapt_device(need->name, in->volume, in->volumes) != NULL || need_is_packaged(need->name) ||
             need->kind == NEED_SERVED || need->kind == NEED_PARENT || need->kind == NEED_NETDEV ||
             need->kind == NEED_NETWORK || (need->kind == NEED_IMAGE && need->optional)) {

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include <libxml/parser.h>
 
@@ -161,15 +162,24 @@ char *xml_to_utf8(const char *text, size_t *len)
     size_t mark, n;
     const char *from = is_utf16(text, *len, &mark);
 
-    if (from == NULL && (memchr(text, '\0', *len) != NULL || xmlCheckUTF8((const unsigned char *)text) != 0 ||
-                         declared((char *)(uintptr_t)text, &n, name) == NULL)) {
+    if (from == NULL) {
+        mark = strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+        if (memchr(text, '\0', *len) != NULL || declared((char *)(uintptr_t)text + mark, &n, name) == NULL ||
+            strcasecmp(name, "UTF-8") == 0) {
+            return NULL;
+        }
+        /* Editors save a file as UTF-8 without updating its declaration, which libvirt would believe. */
+        from = xmlCheckUTF8((const unsigned char *)text) != 0 ? "UTF-8" : name;
+    }
+    n = *len - mark;
+    out = convert(from, text + mark, &n);
+    if (out == NULL) {
         return NULL;
     }
-    *len -= mark;
-    out = convert(from != NULL ? from : name, text + mark, len);
-    at = out ? declared(out, &n, name) : NULL;
+    *len = n;
+    at = declared(out, &n, name);
     if (at != NULL) {
-        memmove(at, at + n, strlen(at + n) + 1);
+        memmove(at, at + n, *len - (size_t)(at + n - out) + 1);
         *len -= n;
     }
     return out;

@@ -33,8 +33,8 @@ xmlDoc *xml_tree(const char *text, size_t len, const char *encoding, struct xml_
 xmlDoc *xml_read(const char *text, size_t len, const char *what, struct err *err);
 
 /* The same text in UTF-8 (owned by the caller, with a NUL behind it) where it is in another encoding, which a
- * byte order mark or its XML declaration says; the declaration then names none. NULL: it is in UTF-8, or
- * nothing says what it is in. */
+ * byte order mark or its XML declaration says; the declaration then names none. NULL: it is in UTF-8 and
+ * declares nothing else, or nothing says what it is in. */
 char *xml_to_utf8(const char *text, size_t *len);
 
 /* The first child element of that name; NULL: there is none, or no parent. plain: only one that is in no

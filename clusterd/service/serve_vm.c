@@ -11,6 +11,7 @@
 #include "domain/admit.h"
 #include "domain/firmware.h"
 #include "domain/needs.h"
+#include "domain/warn.h"
 
 static int q_vm_list(struct call *c, struct json_object **result)
 {
@@ -144,7 +145,7 @@ static int admission_init(struct admission *in, const struct call *c)
 {
     const struct state *s = c->view.s;
     struct domain_volume *volume = calloc(s->volumes + 1, sizeof *volume);
-    const char **other = calloc(s->vms + 1, sizeof *other);
+    const char **other = calloc(2 * (size_t)s->vms + 1, sizeof *other);
 
     *in = (struct admission){.name = arg_text(c, "name"),
                              .host_cache = accepts_host_cache(c),
@@ -163,6 +164,9 @@ static int admission_init(struct admission *in, const struct call *c)
     }
     for (unsigned i = 0; i < s->vms; i++) {
         other[i] = s->vm[i]->xml;
+        if (s->vm[i]->next != NULL) {
+            other[in->others++] = s->vm[i]->next->xml;
+        }
     }
     return 0;
 }
@@ -216,6 +220,9 @@ static int admit(struct call *c, struct domain_vm *d, const struct admission *in
             }
         }
         rc = c->all->n > 0 ? c->all->v[0].rc : 0;
+    }
+    if (rc == 0) {
+        domain_warn(d, in);
     }
     return rc;
 }

@@ -289,16 +289,15 @@ static void all_that_keeps_a_domain_out_is_told(void **unused)
         RC_REFUSED);
     assert_string_equal(at("error/code"), "refused");
     assert_non_null(
-        strstr(at("error/message"), "disk '/home/web9.raw' is not on a shared volume (move it under"));
-    assert_non_null(strstr(at("error/message"), "; line 1 of the domain XML: the VM's TPM"));
+        strstr(at("error/message"), "disk '/home/web9.raw' is not on a shared volume (if all nodes"));
+    assert_non_null(strstr(at("error/message"), "; line 1 of the domain XML: disk"));
     assert_string_equal(at("error/hint"), "null");
     assert_non_null(strstr(at("error/causes/1/message"), "has cache mode 'writeback'"));
     assert_non_null(strstr(at("error/causes/1/hint"), "cache='none'"));
-    assert_non_null(strstr(at("error/causes/2/message"), "the VM's TPM"));
-    assert_string_equal(at("error/causes/3"), "null");
+    assert_string_equal(at("error/causes/2"), "null"); /* the TPM state follows the disk */
     assert_int_equal(command("vm add", "\"xml\":\"" CASE("<devices>" IMAGE("", "/home/a") "</devices>") "\""),
                      RC_REFUSED);
-    assert_non_null(strstr(at("error/hint"), "move it under"));
+    assert_non_null(strstr(at("error/hint"), "--source /home)"));
     assert_string_equal(at("error/causes"), "null");
     assert_int_equal(double_event.kind, EV_NONE);
 }

@@ -4,6 +4,8 @@
 
 #include "domain/admit.h"
 #include "domain/follow.h"
+#include "domain/qemu_disks.h"
+#include "domain/warn.h"
 
 #include <assert.h>
 #include <libxml/tree.h>
@@ -50,6 +52,7 @@ static void check(const struct domain_vm *d, struct admission *in)
     }
     (void)domain_check_volumes(d, in, &all);
     (void)domain_check_devices(&d->domain, &all);
+    (void)qemu_disks_check(&d->domain, NULL, &all);
     assert(strlen(d->domain.xml) <= ADMIT_XML_MAX);
     in->name = NULL;
     rc = domain_admit(&again, d->domain.xml, strlen(d->domain.xml), in, &all);
@@ -58,6 +61,12 @@ static void check(const struct domain_vm *d, struct admission *in)
     assert(again.adapted.len == 0 && strcmp(again.domain.xml, d->domain.xml) == 0);
     assert(strcmp(again.name, d->name) == 0 && strcmp(again.uuid, d->uuid) == 0);
     assert(again.memory_mib == d->memory_mib && again.disks == d->disks && again.networks == d->networks);
+    in->other = (const char *const *)&d->domain.xml;
+    in->others = 1;
+    again.name[0] = '?'; /* so that it shares everything with another VM */
+    domain_warn(&again, in);
+    in->other = NULL;
+    in->others = 0;
     domain_vm_fini(&again);
 }
 

@@ -9,6 +9,9 @@
 
 #include "common/rc.h"
 #include "domain/admit.h"
+#include "domain/needs.h"
+#include "domain/qemu_disks.h"
+#include "domain/warn.h"
 #include "domain/xml_read.h"
 
 #define VOLUMES "/var/lib/clusterd/volumes"
@@ -418,13 +421,165 @@ static void other_encodings_are_read(void **unused)
     CONVERTS("<\0a\0>\0\xe4\0", "<a>\xc3\xa4");
     CONVERTS("<?xml version='1.0' encoding='ISO-8859-1'?><a>\xe4</a>",
              "<?xml version='1.0'?><a>\xc3\xa4</a>");
-    CONVERTS("<?xml version='1.0' encoding='ISO-8859-1'?><a/>", NULL); /* as it is */
+    CONVERTS("<?xml version='1.0' encoding='ISO-8859-1'?><a/>", "<?xml version='1.0'?><a/>");
+    CONVERTS("\xef\xbb\xbf<?xml version='1.0' encoding='utf-16'?><a>\xc3\xa4</a>",
+             "<?xml version='1.0'?><a>\xc3\xa4</a>");
+    CONVERTS("<?xml version='1.0' encoding='utf-8'?><a/>", NULL);
     CONVERTS("<?xml version='1.0' encoding='nothing'?><a>\xe4</a>", NULL);
     CONVERTS("<?xml version='1.0'?><a encoding='ISO-8859-1'>\xe4</a>", NULL);
     CONVERTS("\xef\xbb\xbf<a/>", NULL);
     CONVERTS("<a>\0</a>", NULL);
     CONVERTS("\xff\xfe<\0a", NULL);
     CONVERTS("", NULL);
+}
+
+#define IMAGES     "/var/lib/libvirt/images"
+#define CARD(mac)  "<devices><interface type='user'><mac address='" mac "'/></interface></devices></domain>"
+#define ARG(value) "<q:arg value='" value "'/>"
+#define ARGS(args) HEAD "<q:commandline xmlns:q='urn:q'>" args "</q:commandline></domain>"
+
+static void disks_in_qemu_arguments_are_found(void **unused)
+{
+    static const struct {
+        const char *xml, *found; /* for each disk: access, format and path */
+    } cases[] = {
+        {ARGS(ARG("-drive") ARG("file=/a,if=ide,format=raw")), "w raw /a;"},
+        {ARGS(ARG("--drive") ARG("if=none,file=/a,,b,readonly=on")), "r  /a,b;"},
+        {ARGS(ARG("-drive") ARG("readonly,file=/a") ARG("-drive") ARG("file=/b,readonly=off")),
+         "r  /a;w  /b;"},
+        {ARGS(ARG("-drive") ARG("file=/a,media=cdrom") ARG("-drive") ARG("file=/b,snapshot=on")),
+         "r  /a;r  /b;"},
+        {ARGS(ARG("-drive") ARG("driver=qcow2,file.filename=/a,backing.read-only=on")), "w qcow2 /a;"},
+        {ARGS(ARG("-drive") ARG("file=nbd:host:10809")), "w  nbd:host:10809;"},
+        {ARGS(ARG("-blockdev") ARG("driver=file,filename=/a") ARG("-blockdev") ARG("driver=vdi,file=n")),
+         "w file /a;w vdi ;"},
+        {ARGS(ARG("-blockdev") ARG("driver=raw,file.driver=rbd,file.pool=p")), "w raw rbd;"},
+        {ARGS(ARG("-blockdev") ARG("{\"driver\":\"raw\", \"file\": {\"filename\" : \"\\/a,b\"}}")),
+         "w raw /a,b;"},
+        {ARGS(ARG("-blockdev") ARG("{\"file\":{\"filename\":\"/a\"},\"read-only\":true}")), "r  /a;"},
+        {ARGS(ARG("-hdb") "<!-- x -->" ARG("/a,b") ARG("-cdrom") ARG("/c")), "w  /a,b;r  /c;"},
+        {ARGS(ARG("-drive") ARG("if=none,id=empty") ARG("-drive") ARG("file=null-co://") ARG("-hda")), ""},
+        {ARGS(ARG("-fw_cfg") ARG("name=opt/a,file=/a")), ""},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char found[256] = "";
+
+        assert_int_equal(take(cases[i].xml, (struct admission){.name = NULL}), 0);
+        for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(&d.domain, &k);) {
+            (void)snprintf(found + strlen(found), 128, "%c %s %.64s;", k.writable ? 'w' : 'r', k.format,
+                           k.path);
+        }
+        assert_string_equal(found, cases[i].found);
+        assert_int_equal(qemu_disks_check(&d.domain, NULL, &all),
+                         strstr(found, "w ") != NULL ? RC_REFUSED : 0);
+        assert_int_equal(qemu_disks_check(&d.domain, &d.domain, &all), 0);
+        domain_vm_fini(&d);
+    }
+}
+
+static void a_disk_in_qemu_arguments_is_needed_on_the_host(void **unused)
+{
+    struct domain_needs needs;
+
+    (void)unused;
+    assert_int_equal(take(ARGS(ARG("-hdb") ARG("/srv/b")), (struct admission){.name = NULL}), 0);
+    assert_int_equal(domain_needs(&d.domain, &needs), 0);
+    assert_true(needs.n == 1 && needs.v[0].kind == NEED_IMAGE && needs.v[0].writable);
+    assert_string_equal(needs.v[0].name, "/srv/b");
+    domain_needs_fini(&needs);
+    domain_vm_fini(&d);
+}
+
+static void some_formats_block_migration(void **unused)
+{
+    static const char *const cases[][2] = {
+        {HEAD DISK("<driver type='vmdk'/>", IMAGES "/a") "</domain>", "VMDK"},
+        {HEAD DISK("<driver type='vdi'/><readonly/>", IMAGES "/a") "</domain>", "VDI"},
+        {HEAD DISK("<driver type='vpc'/>", IMAGES "/a") "</domain>", "VHD "},
+        {HEAD DISK(
+             "<driver type='qcow2'/><backingStore><format type='vhdx'/><source file='/b'/></backingStore>",
+             IMAGES "/a") "</domain>",
+         "VHDX"},
+        {ARGS(ARG("-drive") ARG("file=/a,format=parallels")), "Parallels"},
+        {HEAD DISK("<driver type='qcow2'/>", IMAGES "/a.vmdk") "</domain>", NULL},
+        {HEAD "<devices><disk device='cdrom'><driver type='vmdk'/></disk></devices></domain>", NULL},
+    };
+    struct domain_needs needs;
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(take(cases[i][0], (struct admission){.name = NULL}), 0);
+        assert_int_equal(domain_needs(&d.domain, &needs), 0);
+        assert_true(cases[i][1] == NULL ? needs.fixed == NULL
+                                        : needs.fixed != NULL && strstr(needs.fixed, cases[i][1]) != NULL);
+        domain_needs_fini(&needs);
+        domain_vm_fini(&d);
+    }
+}
+
+static void mac_addresses_are_corrected_or_refused(void **unused)
+{
+    static const char *const bad[] = {HEAD CARD("52:54:00:aa:bb"), HEAD CARD("52:54:00:aa:bb:01:02"),
+                                      HEAD CARD("52:54:00:aa:bb:0g"), HEAD CARD(""),
+                                      HEAD CARD("53:54:00:aa:bb:01")};
+
+    (void)unused;
+    becomes(HEAD CARD("52-54-00-AA-BB-01"), "52-54", "52:54:00:aa:bb:01", "is now written as");
+    becomes(HEAD CARD("5254.00aa.bb01"), "5254", "52:54:00:aa:bb:01", "is now written as");
+    stays(HEAD CARD("52:54:0:AA:bb:1"));
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        assert_int_equal(take(bad[i], (struct admission){.name = NULL}), 0);
+        assert_int_equal(domain_check_devices(&d.domain, &all), RC_REFUSED);
+        assert_non_null(strstr(all.v[0].hint, "remove the <mac> element"));
+        domain_vm_fini(&d);
+    }
+}
+
+static void a_shared_mac_address_is_found_in_any_spelling(void **unused)
+{
+    static const char *const other[] = {
+        HEAD CARD("52:54:00:0a:bb:01"), /* its own definition */
+        "<domain><name>old</name><!-- <mac address='52:54:00:0a:bb:01'/> --></domain>",
+        "<domain><name>db1</name>" CARD("52:54:0:A:BB:1"),
+    };
+
+    (void)unused;
+    assert_int_equal(take(other[0], (struct admission){.name = NULL}), 0);
+    domain_warn(&d, &(struct admission){.other = other, .others = 2});
+    assert_int_equal(d.adapted.len, 0);
+    domain_warn(&d, &(struct admission){.other = other, .others = 3});
+    buf_u8(&d.adapted, 0);
+    assert_non_null(
+        strstr((const char *)d.adapted.data, "VM 'db1' also has the MAC address 52:54:00:0a:bb:01"));
+    domain_vm_fini(&d);
+}
+
+static void white_space_around_values_is_removed(void **unused)
+{
+    (void)unused;
+    becomes("<domain type='kvm'><name> web1 </name><memory>9</memory></domain>", "> web1", ">web1<",
+            "<name>");
+    becomes("<domain type='kvm'><name>a</name><uuid>\n6695eb01-f6a4-8304-79aa-97f2502e193f\n</uuid>"
+            "<memory>9</memory></domain>",
+            "f\n", "f</uuid>", "<uuid>");
+    becomes(HEAD "<os><type>\r\n hvm\r\n</type></os></domain>", " hvm", ">hvm<", "<type>");
+    becomes(HEAD DISK(NONE, VOLUMES "/v/a ") "</domain>", "/a ", "/a\"", "<source>");
+    stays(HEAD "<description> a </description><metadata><name> a </name></metadata>" DISK(
+        NONE "<serial> 1</serial>", VOLUMES "/v/a") "</domain>");
+}
+
+static void other_files_get_their_path_on_the_volume(void **unused)
+{
+    (void)unused;
+    becomes(HEAD "<os><loader>" IMAGES "/bios</loader></os></domain>", IMAGES, VOLUMES "/images/bios",
+            "the firmware now uses");
+    becomes(HEAD "<os><kernel>" IMAGES "/fast/k</kernel></os></domain>", IMAGES, VOLUMES "/fast/k",
+            "the kernel now uses");
+    becomes(HEAD "<devices><filesystem><source dir='" IMAGES "/d'/></filesystem></devices></domain>", IMAGES,
+            VOLUMES "/images/d", "a shared directory now uses");
+    stays(HEAD "<os><loader>/usr/share/seabios/bios.bin</loader></os></domain>");
 }
 
 int main(void)
@@ -442,6 +597,13 @@ int main(void)
         cmocka_unit_test(all_that_is_in_the_way_is_said),
         cmocka_unit_test(of_very_many_causes_some_are_counted),
         cmocka_unit_test(other_encodings_are_read),
+        cmocka_unit_test(disks_in_qemu_arguments_are_found),
+        cmocka_unit_test(a_disk_in_qemu_arguments_is_needed_on_the_host),
+        cmocka_unit_test(some_formats_block_migration),
+        cmocka_unit_test(mac_addresses_are_corrected_or_refused),
+        cmocka_unit_test(a_shared_mac_address_is_found_in_any_spelling),
+        cmocka_unit_test(white_space_around_values_is_removed),
+        cmocka_unit_test(other_files_get_their_path_on_the_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -116,6 +116,16 @@ int cmd_vm_add(struct apply *a)
     return 0;
 }
 
+/* Operations name their VM, so a new VM of the same name would inherit these failures. */
+static void clear_failures(struct state *s, const struct vm *vm)
+{
+    for (unsigned i = 0; i < s->ops && s->level >= 7; i++) {
+        if (op_row(s->op[i].kind)->subject == OF_VM && strcmp(s->op[i].subject, vm->name) == 0) {
+            s->op[i].tried = 0;
+        }
+    }
+}
+
 int cmd_vm_remove(struct apply *a)
 {
     struct vm *vm = the_vm(a);
@@ -150,6 +160,7 @@ int cmd_vm_remove(struct apply *a)
         advise(a, "start the VM, or discard its saved state: clusterctl vm stop --force %s", vm->name);
         return RC_REFUSED;
     }
+    clear_failures(a->s, vm);
     images_removed(a->s, vm);
     state_remove_vm(a->s, vm);
     return 0;

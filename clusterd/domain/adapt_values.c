@@ -1,0 +1,126 @@
+/* adapt_values.c - adaptations that apply to single values anywhere in a domain XML. See adapt.h. */
+#include "domain/adapt.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "domain/admit.h"
+#include "domain/xml_read.h"
+
+#define BLANKS " \t\r\n"
+
+/* The next element in document order. Skips <metadata> and other namespaces, which libvirt does not read. */
+static xmlNode *next_element(xmlNode *n)
+{
+    xmlNode *next =
+        xmlStrEqual(n->name, (const xmlChar *)"metadata") || n->ns != NULL ? NULL : xmlFirstElementChild(n);
+
+    for (; next == NULL && n != NULL && n->type == XML_ELEMENT_NODE; n = n->parent) {
+        next = xmlNextElementSibling(n);
+    }
+    return next;
+}
+
+/* names: separated and surrounded by spaces. */
+static bool is_listed(const xmlChar *name, const char *names)
+{
+    char padded[32];
+
+    return snprintf(padded, sizeof padded, " %s ", (const char *)name) < (int)sizeof padded &&
+           strstr(names, padded) != NULL;
+}
+
+/* attribute: NULL for the element's text. Returns NULL if the element has no such value. */
+static xmlChar *get_value(xmlNode *n, const xmlChar *attribute)
+{
+    if (n->ns != NULL) {
+        return NULL;
+    }
+    if (attribute != NULL) {
+        return xmlGetNoNsProp(n, attribute);
+    }
+    return xmlFirstElementChild(n) == NULL ? xmlNodeGetContent(n) : NULL;
+}
+
+static void set_value(xmlNode *n, const xmlChar *attribute, const char *value)
+{
+    if (attribute != NULL) {
+        (void)xmlSetProp(n, attribute, (const xmlChar *)value);
+    } else {
+        xmlNodeSetContent(n, NULL);
+        xmlNodeAddContent(n, (const xmlChar *)value);
+    }
+}
+
+static void trim(xmlNode *n, const xmlChar *attribute, struct buf *said)
+{
+    AUTO_XML_TEXT xmlChar *value = get_value(n, attribute);
+    char *text = value != NULL ? (char *)value + strspn((char *)value, BLANKS) : NULL;
+    size_t len = text != NULL ? strlen(text) : 0;
+
+    while (len > 0 && strchr(BLANKS, text[len - 1]) != NULL) {
+        len--;
+    }
+    if (len > 0 && len < strlen((char *)value)) {
+        text[len] = '\0';
+        set_value(n, attribute, text);
+        adapt_say(said, "removed the white space around '%.255s' in <%s>, because libvirt would keep it",
+                  text, (const char *)n->name);
+    }
+}
+
+/* Values that the guest sees, such as serial numbers and passwords, are not listed. */
+void adapt_blanks(struct domain *d, struct buf *said)
+{
+    static const char elements[] =
+        " name uuid genid title memory currentMemory maxMemory vcpu iothreads type "
+        "loader nvram kernel initrd dtb table emulator model backend partition "
+        "on_poweroff on_reboot on_crash ";
+    static const char attributes[] = " type device file dev dir path template cache bus unit bridge network "
+                                     "address arch machine ";
+
+    for (xmlNode *n = xmlDocGetRootElement(d->tree); n != NULL; n = next_element(n)) {
+        if (is_listed(n->name, elements)) {
+            trim(n, NULL, said);
+        }
+        for (const xmlAttr *a = n->properties; a != NULL; a = a->next) {
+            if (is_listed(a->name, attributes)) {
+                trim(n, a->name, said);
+            }
+        }
+    }
+}
+
+void adapt_other_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
+                       unsigned volumes, struct buf *said)
+{
+    static const struct {
+        const char *parent, *element, *attribute, *what;
+    } places[] = {
+        {"os", "loader", NULL, "the firmware"},
+        {"os", "nvram", "template", "the UEFI variables template"},
+        {"os", "kernel", NULL, "the kernel"},
+        {"os", "initrd", NULL, "the initrd"},
+        {"os", "dtb", NULL, "the device tree"},
+        {"acpi", "table", NULL, "an ACPI table"},
+        {"sysinfo", "entry", "file", "a firmware configuration file"},
+        {"interface", "rom", "file", "a device ROM"},
+        {"hostdev", "rom", "file", "a device ROM"},
+        {"filesystem", "source", "dir", "a shared directory"},
+    };
+
+    for (xmlNode *n = xmlDocGetRootElement(d->tree); (n = next_element(n)) != NULL;) {
+        for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+            const xmlChar *attribute = (const xmlChar *)places[i].attribute;
+            bool here = xmlStrEqual(n->name, (const xmlChar *)places[i].element) &&
+                        xmlStrEqual(n->parent->name, (const xmlChar *)places[i].parent);
+            AUTO_XML_TEXT xmlChar *path = here ? get_value(n, attribute) : NULL;
+            char to[ADMIT_PATH_SIZE];
+
+            if (path != NULL && adapt_path((const char *)path, volume_dir, volume, volumes, to)) {
+                set_value(n, attribute, to);
+                adapt_say(said, ADAPT_NEW_PATH, places[i].what, to, (const char *)path);
+            }
+        }
+    }
+}

@@ -1,0 +1,104 @@
+#include "domain/mac.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/rc.h"
+#include "domain/adapt.h"
+#include "domain/xml_read.h"
+
+#define DIGITS "0123456789abcdefABCDEF"
+
+static xmlChar *address_text(const struct domain_device *card)
+{
+    return xmlGetNoNsProp(xml_child(card->node, "mac", true), (const xmlChar *)"address");
+}
+
+/* libvirt reads six groups of one or two digits. Returns the end of the address, or NULL. */
+static const char *parse(const char *at, char out[MAC_SIZE])
+{
+    for (size_t i = 0; i < 6; i++) {
+        size_t n = strspn(at, DIGITS);
+
+        if (n < 1 || n > 2 || (i < 5 && at[n] != ':')) {
+            return NULL;
+        }
+        out[3 * i] = (char)(n == 2 ? at[0] | 0x20 : '0'); /* lower case */
+        out[3 * i + 1] = (char)(at[n - 1] | 0x20);
+        out[3 * i + 2] = i < 5 ? ':' : '\0';
+        at += n + (i < 5);
+    }
+    return at;
+}
+
+bool mac_of_card(const struct domain_device *card, char out[MAC_SIZE])
+{
+    AUTO_XML_TEXT xmlChar *text = address_text(card);
+    const char *end = text != NULL ? parse((const char *)text, out) : NULL;
+
+    return end != NULL && *end == '\0';
+}
+
+bool mac_in_text(const char *xml, const char *mac)
+{
+    char found[MAC_SIZE];
+
+    while ((xml = strstr(xml, "<mac")) != NULL) {
+        while (*(xml += strcspn(xml, "'\">")) != '\0' && *xml != '>') {
+            if (parse(++xml, found) != NULL && strcmp(found, mac) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* 52-54-00-AA-BB-01, 5254.00aa.bb01 or 525400aabb01. */
+static bool parse_other(const char *at, char out[MAC_SIZE])
+{
+    for (size_t i = 0; i < 6; i++) {
+        if (strspn(at, DIGITS) < 2) {
+            return false;
+        }
+        out[3 * i] = (char)(at[0] | 0x20);
+        out[3 * i + 1] = (char)(at[1] | 0x20);
+        out[3 * i + 2] = i < 5 ? ':' : '\0';
+        at += 2 + strspn(at + 2, "-.: ");
+    }
+    return *at == '\0';
+}
+
+void mac_adapt(struct domain *d, struct buf *said)
+{
+    for (size_t i = 0; i < d->n_devices; i++) {
+        const struct domain_device *card = &d->devices[i];
+        AUTO_XML_TEXT xmlChar *text = address_text(card);
+        char mac[MAC_SIZE];
+
+        if (text != NULL && !mac_of_card(card, mac) && parse_other((const char *)text, mac)) {
+            (void)xmlSetProp(xml_child(card->node, "mac", true), (const xmlChar *)"address",
+                             (const xmlChar *)mac);
+            adapt_say(said, "MAC address '%s' is now written as %s, the form that libvirt accepts",
+                      (const char *)text, mac);
+        }
+    }
+}
+
+int mac_check(const struct domain_device *card, struct err *err)
+{
+    AUTO_XML_TEXT xmlChar *text = address_text(card);
+    char mac[MAC_SIZE];
+    bool readable = mac_of_card(card, mac);
+
+    if (text == NULL || (readable && (strtoul(mac, NULL, 16) & 1) == 0)) {
+        return 0;
+    }
+    xml_printable((char *)text);
+    (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: MAC address '%.40s' is %s",
+                  xmlGetLineNo(xml_child(card->node, "mac", true)), (const char *)text,
+                  readable ? "a multicast address (its first byte is odd), which a network card cannot have"
+                           : "not six pairs of hexadecimal digits");
+    err_hint(err, "correct the address, or remove the <mac> element to have a new address generated");
+    return RC_REFUSED;
+}

@@ -1,0 +1,201 @@
+#include "domain/qemu_disks.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/rc.h"
+#include "domain/xml_read.h"
+
+#define BLANKS " \t\r\n"
+
+/* words: separated and surrounded by spaces. */
+static bool is_one_of(const char *word, const char *words)
+{
+    char padded[32];
+
+    return snprintf(padded, sizeof padded, " %s ", word) < (int)sizeof padded &&
+           strstr(words, padded) != NULL;
+}
+
+/* ---- the value of -drive and -blockdev ---- */
+
+struct property {
+    char key[64], value[QEMU_DISK_PATH_SIZE];
+    bool nested; /* it describes a layer below the disk, such as file.filename */
+};
+
+static void take_property(struct qemu_disk *k, const struct property *p, bool drive)
+{
+    bool driver = strcmp(p->key, "driver") == 0;
+
+    /* In -blockdev, file= refers to another -blockdev argument. */
+    if (strcmp(p->key, "filename") == 0 || (drive && !p->nested && strcmp(p->key, "file") == 0) ||
+        (driver && is_one_of(p->value, " nbd rbd iscsi iser gluster ssh nfs nvme vvfat "))) {
+        if (k->path[0] == '\0') {
+            memcpy(k->path, p->value, sizeof k->path);
+        }
+    } else if (p->nested) {
+        return;
+    } else if (driver || strcmp(p->key, "format") == 0) {
+        (void)snprintf(k->format, sizeof k->format, "%.15s", p->value);
+    } else if ((is_one_of(p->key, " readonly read-only snapshot ") &&
+                is_one_of(p->value, " on yes true y ")) ||
+               (strcmp(p->key, "media") == 0 && strcmp(p->value, "cdrom") == 0)) {
+        k->writable = false;
+    }
+}
+
+/* Copies text up to one of the `stop` characters, and returns where it stopped. Inside the text, `escape`
+ * followed by one of the `escaped` characters stands for that character. */
+static const char *copy_word(const char *at, const char *stop, char escape, const char *escaped, char *out,
+                             size_t size)
+{
+    size_t n = 0;
+
+    for (; *at != '\0'; at++) {
+        if (*at == escape && at[1] != '\0' && strchr(escaped, at[1]) != NULL) {
+            at++;
+        } else if (strchr(stop, *at) != NULL) {
+            break;
+        }
+        if (n + 1 < size) {
+            out[n++] = *at;
+        }
+    }
+    out[n] = '\0';
+    return at;
+}
+
+/* KEY=VALUE,... with ",," for a comma in a value. A key without a value is switched on. */
+static void read_pairs(struct qemu_disk *k, const char *at, bool drive)
+{
+    while (*at != '\0') {
+        struct property p = {.value = "on"};
+        const char *dot;
+
+        at = copy_word(at, "=,", '\0', "", p.key, sizeof p.key);
+        if (*at == '=') {
+            at = copy_word(at + 1, ",", ',', ",", p.value, sizeof p.value);
+        }
+        at += *at != '\0';
+        dot = strrchr(p.key, '.');
+        if (dot != NULL) {
+            p.nested = true;
+            memmove(p.key, dot + 1, strlen(dot));
+        }
+        take_property(k, &p, drive);
+    }
+}
+
+/* QEMU's JSON also has strings in single quotes, which JSON libraries reject. */
+static const char *copy_scalar(const char *at, char *out, size_t size)
+{
+    const char quote[] = {*at, '\0'};
+
+    if (*at != '"' && *at != '\'') {
+        return copy_word(at, ",{}[]" BLANKS, '\0', "", out, size);
+    }
+    at = copy_word(at + 1, quote, '\\', "\\/\"'", out, size);
+    return at + (*at != '\0');
+}
+
+static void read_json(struct qemu_disk *k, const char *at)
+{
+    int depth = 0;
+
+    while (*at != '\0') {
+        struct property p;
+
+        if (*at != '"' && *at != '\'') {
+            depth += (*at == '{') - (*at == '}');
+            at++;
+            continue;
+        }
+        at = copy_scalar(at, p.key, sizeof p.key);
+        at += strspn(at, BLANKS);
+        if (*at == ':') {
+            at = copy_scalar(at + 1 + strspn(at + 1, BLANKS), p.value, sizeof p.value);
+            p.nested = depth > 1;
+            take_property(k, &p, false);
+        }
+    }
+}
+
+/* ---- arguments ---- */
+
+/* Returns false if the option adds no disk. QEMU accepts one or two dashes. */
+static bool read_option(struct qemu_disk *k, const char *option, const char *value)
+{
+    option += strncmp(option, "--", 2) == 0;
+    *k = (struct qemu_disk){.writable = strcmp(option, "-cdrom") != 0};
+    if (is_one_of(option, " -hda -hdb -hdc -hdd -fda -fdb -cdrom -sd -mtdblock -pflash ")) {
+        (void)snprintf(k->path, sizeof k->path, "%s", value);
+    } else if (strcmp(option, "-blockdev") == 0 && value[0] == '{') {
+        read_json(k, value);
+    } else if (is_one_of(option, " -drive -blockdev ")) {
+        read_pairs(k, value, strcmp(option, "-drive") == 0);
+    }
+    if (strcmp(k->path, "/dev/null") == 0 || strncmp(k->path, "null-", 5) == 0) {
+        return false;
+    }
+    return k->path[0] != '\0' || k->format[0] != '\0';
+}
+
+static xmlNode *first_argument(xmlNode *n)
+{
+    while (n != NULL && (n->type != XML_ELEMENT_NODE || !xmlStrEqual(n->name, (const xmlChar *)"arg"))) {
+        n = n->next;
+    }
+    return n;
+}
+
+bool qemu_disk_next(const struct domain *d, struct qemu_disk *k)
+{
+    const xmlNode *all = xml_child(xmlDocGetRootElement(d->tree), "commandline", false);
+    xmlNode *n = first_argument(k->node != NULL ? k->node->next : all != NULL ? all->children : NULL), *next;
+
+    for (; n != NULL && (next = first_argument(n->next)) != NULL; n = next) {
+        AUTO_XML_TEXT xmlChar *option = xmlGetNoNsProp(n, (const xmlChar *)"value");
+        AUTO_XML_TEXT xmlChar *value = xmlGetNoNsProp(next, (const xmlChar *)"value");
+
+        if (option != NULL && value != NULL && read_option(k, (const char *)option, (const char *)value)) {
+            k->node = next;
+            xml_printable(k->path);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool writes_to(const struct domain *d, const char *path)
+{
+    for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(d, &k);) {
+        if (k.writable && strcmp(k.path, path) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int qemu_disks_check(const struct domain *d, const struct domain *old, struct errs *all)
+{
+    int rc = 0;
+
+    for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(d, &k);) {
+        struct err *e = errs_next(all);
+
+        if (!k.writable || k.path[0] == '\0' || (old != NULL && writes_to(old, k.path))) {
+            continue;
+        }
+        rc = err_set(e, RC_REFUSED,
+                     "line %ld of the domain XML: disk '%.255s' is in <qemu:commandline>, where the cluster "
+                     "cannot check its cache mode, move it or back it up",
+                     xmlGetLineNo(k.node), k.path);
+        err_hint(e,
+                 "replace the QEMU arguments with a <disk> element, such as <disk type='file'><driver "
+                 "type='FORMAT'/><source file='%.255s'/><target dev='vdb'/></disk>",
+                 k.path[0] == '/' ? k.path : "PATH");
+        (void)errs_keep(all, rc);
+    }
+    return rc;
+}

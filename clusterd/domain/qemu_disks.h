@@ -1,0 +1,30 @@
+/*
+ * qemu_disks.h - disks that a domain passes to QEMU in <qemu:commandline>.
+ *
+ * libvirt does not know these disks, so it cannot copy, back up or replicate them.
+ */
+#ifndef CLUSTERD_DOMAIN_QEMU_DISKS_H
+#define CLUSTERD_DOMAIN_QEMU_DISKS_H
+
+#include "domain/domain.h"
+
+#define QEMU_DISK_PATH_SIZE 1024
+
+struct qemu_disk {
+    struct _xmlNode *node;          /* the <qemu:arg> with the option's value */
+    char path[QEMU_DISK_PATH_SIZE]; /* a file, a URL or a network protocol; "" if another argument names it */
+    char format[16];                /* "" if not given */
+    bool writable;
+};
+
+/* Advances k, which starts as zeros, to the next disk. Returns false after the last one. */
+bool qemu_disk_next(const struct domain *d, struct qemu_disk *k);
+
+/*
+ * Adds an error for each writable disk that `old`, the VM's previous definition or NULL, does not have.
+ * Returns 0 or RC_REFUSED. The daemon does not call this, because configuration documents and replicas of
+ * existing VMs must still be accepted.
+ */
+int qemu_disks_check(const struct domain *d, const struct domain *old, struct errs *all);
+
+#endif

@@ -1,0 +1,183 @@
+#include "domain/warn.h"
+
+#include <string.h>
+
+#include "domain/mac.h"
+#include "domain/qemu_disks.h"
+#include "domain/xml_read.h"
+
+/* ---- image formats ---- */
+
+const char *format_blocks_migration(const char *format)
+{
+    /* QEMU's drivers for these formats block migration, even if the image is read-only. */
+    static const char *const formats[][2] = {
+        {"vmdk", "it has a VMDK disk (convert it to qcow2)"},
+        {"vdi", "it has a VDI disk (convert it to qcow2)"},
+        {"vpc", "it has a VHD disk (convert it to qcow2)"},
+        {"vhdx", "it has a VHDX disk (convert it to qcow2)"},
+        {"qcow", "it has a qcow 1 disk (convert it to qcow2)"},
+        {"parallels", "it has a Parallels disk (convert it to qcow2)"},
+    };
+
+    for (size_t i = 0; i < sizeof formats / sizeof *formats; i++) {
+        if (strcmp(format, formats[i][0]) == 0) {
+            return formats[i][1];
+        }
+    }
+    return NULL;
+}
+
+static const char *image_blocks_migration(const struct domain_disk *k)
+{
+    AUTO_XML_TEXT xmlChar *backing =
+        xmlGetNoNsProp(xml_child(k->node, "format", true), (const xmlChar *)"type");
+
+    return k->source[0] == '\0'
+               ? NULL
+               : format_blocks_migration(backing != NULL ? (const char *)backing : k->format);
+}
+
+const char *domain_format_blocks_migration(const struct domain *d)
+{
+    const char *why = NULL;
+
+    for (size_t i = 0; i < d->n_disks && why == NULL; i++) {
+        why = image_blocks_migration(&d->disks[i]);
+    }
+    for (struct qemu_disk k = {.node = NULL}; why == NULL && qemu_disk_next(d, &k);) {
+        why = format_blocks_migration(k.format);
+    }
+    return why;
+}
+
+static void warn_formats(struct domain_vm *vm)
+{
+    const struct domain_disk *top = vm->domain.disks;
+
+    for (size_t i = 0; i < vm->domain.n_disks; i++) {
+        const struct domain_disk *k = &vm->domain.disks[i];
+
+        top = k->below == 0 ? k : top;
+        if (image_blocks_migration(k) != NULL) {
+            adapt_say(
+                &vm->adapted,
+                "warning: QEMU cannot migrate or save a VM with the image format of disk '%s'. Stop the "
+                "VM and convert the disk (qemu-img convert -p -O qcow2 %s %s.qcow2), then enter the "
+                "new path and type='qcow2': clusterctl vm edit %s",
+                k->target, top->source, top->source, vm->name);
+        }
+    }
+}
+
+/* ---- what two VMs must not share ---- */
+
+/* Returns false for the VM's own stored definition. */
+static bool load_other(const struct domain_vm *vm, const char *xml, struct domain *other)
+{
+    return domain_load(xml, strlen(xml), "the domain XML", other, NULL) == 0 &&
+           strcmp(other->name, vm->name) != 0;
+}
+
+/* Whether one of the first n devices has the address. */
+static bool has_mac(const struct domain *d, size_t n, const char *mac)
+{
+    char own[MAC_SIZE];
+
+    for (size_t i = 0; i < n; i++) {
+        if (mac_of_card(&d->devices[i], own) && strcmp(own, mac) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void domain_warn_mac(const char *mac, const char *other, struct buf *said)
+{
+    adapt_say(
+        said,
+        "warning: VM '%s' also has the MAC address %s, so both VMs lose traffic if they run on the same "
+        "network. To get a new address, remove the <mac> element from the domain XML of the newer VM "
+        "(clusterctl vm edit VM)",
+        other, mac);
+}
+
+static void warn_mac(struct domain_vm *vm, const struct admission *in, const char *mac)
+{
+    for (unsigned i = 0; i < in->others; i++) {
+        CLEANUP(domain_fini) struct domain other = {.tree = NULL};
+
+        if (mac_in_text(in->other[i], mac) && load_other(vm, in->other[i], &other) &&
+            has_mac(&other, other.n_devices, mac)) {
+            domain_warn_mac(mac, other.name, &vm->adapted);
+            return;
+        }
+    }
+}
+
+static void warn_macs(struct domain_vm *vm, const struct admission *in)
+{
+    char mac[MAC_SIZE];
+
+    for (size_t i = 0; i < vm->domain.n_devices; i++) {
+        if (!mac_of_card(&vm->domain.devices[i], mac)) {
+            continue;
+        }
+        if (has_mac(&vm->domain, i, mac)) {
+            adapt_say(&vm->adapted,
+                      "warning: two network cards of the VM have the MAC address %s. To get a new address, "
+                      "remove one <mac> element: clusterctl vm edit %s",
+                      mac, vm->name);
+        } else {
+            warn_mac(vm, in, mac);
+        }
+    }
+}
+
+/* The cluster state does not list the disks that other VMs have in <qemu:commandline>. */
+static void warn_shared_disks(struct domain_vm *vm, const struct admission *in, const struct domain *other)
+{
+    for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(other, &k);) {
+        char on_volume[ADMIT_PATH_SIZE];
+        const char *path =
+            adapt_path(k.path, in->volume_dir, in->volume, in->volumes, on_volume) ? on_volume : k.path;
+
+        for (unsigned i = 0; i < vm->disks; i++) {
+            if ((k.writable || vm->disk[i].writable) && strcmp(vm->disk[i].path, path) == 0) {
+                adapt_say(
+                    &vm->adapted,
+                    "warning: VM '%s' also uses disk '%s', in <qemu:commandline>. Two VMs must not share "
+                    "a writable image; give this VM its own copy",
+                    other->name, path);
+            }
+        }
+    }
+}
+
+static void warn_qemu_disks(struct domain_vm *vm, const struct admission *in)
+{
+    for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(&vm->domain, &k);) {
+        if (k.writable && k.path[0] != '\0') {
+            adapt_say(
+                &vm->adapted,
+                "warning: disk '%.255s' is in <qemu:commandline>, so the cluster does not check its cache "
+                "mode, and storage migrations, backups and replicas omit it. Replace the QEMU arguments "
+                "with a <disk> element: clusterctl vm edit %s",
+                k.path, vm->name);
+        }
+    }
+    for (unsigned i = 0; i < in->others; i++) {
+        CLEANUP(domain_fini) struct domain other = {.tree = NULL};
+
+        if (strstr(in->other[i], "commandline") != NULL && load_other(vm, in->other[i], &other)) {
+            warn_shared_disks(vm, in, &other);
+        }
+    }
+}
+
+void domain_warn(struct domain_vm *vm, const struct admission *in)
+{
+    warn_formats(vm);
+    warn_qemu_disks(vm, in);
+    warn_macs(vm, in);
+}

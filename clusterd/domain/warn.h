@@ -1,0 +1,22 @@
+/*
+ * warn.h - problems in a domain that the cluster accepts, because the VM can still run.
+ *
+ * Each warning is a line that is appended to `said`, and includes the remedy.
+ */
+#ifndef CLUSTERD_DOMAIN_WARN_H
+#define CLUSTERD_DOMAIN_WARN_H
+
+#include "domain/admit.h"
+
+/* Why QEMU can neither migrate nor save a VM with an image in this format; NULL if it can. */
+const char *format_blocks_migration(const char *format);
+/* The same for the first such image that the domain XML names. */
+const char *domain_format_blocks_migration(const struct domain *d);
+
+/* Warns about image formats, disks in <qemu:commandline>, and MAC addresses or disks that the VM shares with
+ * one of in->other. */
+void domain_warn(struct domain_vm *vm, const struct admission *in);
+/* The warning about a MAC address that the VM named `other` also has. */
+void domain_warn_mac(const char *mac, const char *other, struct buf *said);
+
+#endif
