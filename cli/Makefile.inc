@@ -2,7 +2,7 @@ sbin_PROGRAMS += clusterctl
 clusterctl_SOURCES = cli/main.c
 clusterctl_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' -DCLUSTERD_REPLICAS_PROGRAM='"$(pkglibexecdir)/replicas"' -DCLUSTERD_REPLICA_PROGRAM='"$(pkglibexecdir)/replica"' -DCLUSTERD_PAGE_PROGRAM='"$(pkglibexecdir)/page"' -I$(top_srcdir)/cli -I$(top_builddir) -I$(top_builddir)/cli
 clusterctl_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS) $(XML_CFLAGS)
-clusterctl_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a \
+clusterctl_LDADD = libcli.a libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a \
 	$(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
 
 noinst_LIBRARIES += libcli.a
@@ -43,10 +43,13 @@ libcli_a_SOURCES = \
 	cli/complete.c \
 	cli/config/cluster.c \
 	cli/config/diff.c cli/config/diff.h cli/config/diff_site.c \
-	cli/config/domain.c \
+	cli/config/domain.c cli/config/domain_text.c \
 	cli/config/export.c \
+	cli/config/faults.c \
 	cli/config/file.c \
 	cli/config/model.c cli/config/model.h \
+	cli/config/schema.c \
+	cli/config/try.c \
 	cli/editor.c cli/editor.h \
 	cli/fence_agent.c cli/fence_agent.h \
 	cli/volume_agents.c cli/volume_agents.h \
@@ -153,7 +156,7 @@ cli/configuration_rng.h: $(top_srcdir)/xml/configuration.rng
 	$(AM_V_GEN)$(EMBED)
 cli/report_xsl.h: $(top_srcdir)/xml/report.xsl
 	$(AM_V_GEN)$(EMBED)
-cli/config/libcli_a-file.$(OBJEXT): cli/configuration_rng.h
+cli/config/libcli_a-schema.$(OBJEXT): cli/configuration_rng.h
 cli/validate/page-page.$(OBJEXT): cli/report_xsl.h
 dist_man_MANS += cli/clusterctl.8
 bashcompletiondir = $(datadir)/bash-completion/completions

@@ -19,6 +19,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define WITNESS_WAIT_MS 30000
+#define WITNESS_POLL_MS 50
+
 /* ---- export ---- */
 
 static bool write_text(int fd, const char *text)
@@ -186,13 +189,29 @@ static void print_count(struct json_object *members, const char *noun, const cha
     printf("%d %s%s%s", n, noun, n == 1 ? "" : "s", after);
 }
 
+/* Prints all that is wrong with the file and needs no cluster to find. */
+static int check_alone(struct cli *c, struct config_file *f)
+{
+    if (f->model != NULL) {
+        config_try_alone(f);
+    }
+    return config_print_faults(c, f);
+}
+
 static int run_check(struct cli *c)
 {
-    struct json_object *model = config_from_file(c, c->arg[0]), *document;
+    CLEANUP(config_file_fini) struct config_file f;
+    struct json_object *model, *document;
+    int rc = config_read(c, c->arg[0], &f);
 
-    if (model == NULL) {
-        return RC_BAD_INPUT;
+    rc = rc != 0 ? rc : check_alone(c, &f);
+    if (rc != 0) {
+        return rc;
     }
+    for (size_t i = 0; i < out_length(f.warnings); i++) {
+        cli_note(c, "warning: %s", out_clean(text_at(f.warnings, i)));
+    }
+    model = f.model;
     document = client_args("valid", c->arg[0], NULL);
     if (!output_document(c, document, NULL)) {
         printf("%s: valid configuration: ", c->arg[0]);
@@ -202,7 +221,6 @@ static int run_check(struct cli *c)
         print_count(out_get(model, "rules"), "rule", "\n");
     }
     json_object_put(document);
-    json_object_put(model);
     return 0;
 }
 
@@ -211,19 +229,26 @@ static int run_check(struct cli *c)
 /* 0 and the difference (diff_fini), or a code with the error printed. apply: it is to be made. */
 static int make_diff(struct cli *c, struct changes *d, bool apply)
 {
-    AUTO_JSON struct json_object *wanted = config_from_file(c, c->arg[0]), *states = json_object_new_object(),
-                                 *now = NULL;
-    int rc = wanted ? 0 : RC_BAD_INPUT;
+    AUTO_JSON struct json_object *states = json_object_new_object(), *now = NULL;
+    CLEANUP(config_file_fini) struct config_file f;
+    int rc = config_read(c, c->arg[0], &f);
 
     memset(d, 0, sizeof *d);
-    if (rc == 0) {
+    if (rc == 0 && config_faults_need_cluster(&f)) {
         rc = config_from_cluster(c, states, &now);
     }
+    if (now != NULL) {
+        config_excuse_existing(&f, now);
+    }
+    if (rc == 0 && out_length(f.faults) > 0) {
+        rc = check_alone(c, &f);
+    }
     if (rc == 0 && apply) {
-        rc = import_check_released(c, wanted);
+        rc = import_check_released(c, f.model);
     }
     if (rc == 0) {
-        diff_make(d, now, wanted, states);
+        diff_make(d, now, f.model, states);
+        rc = d->n > 0 ? config_try(c, now, d) : 0;
     }
     for (unsigned i = 0; i < d->n; i++) {
         if (d->v[i].command != NULL && strcmp(d->v[i].command, "vm add") == 0) {
@@ -250,7 +275,10 @@ static void print_change(const struct change *x)
         printf("    warning: %s\n", text_at(x->stale, i));
     }
     if (x->refusal[0] != '\0') {
-        printf("    cannot be applied: %s\n", x->refusal);
+        printf("    cannot be applied: %s\n", out_clean(x->refusal));
+    }
+    if (x->hint[0] != '\0') {
+        printf("    hint: %s\n", out_clean(x->hint));
     }
 }
 
@@ -306,15 +334,29 @@ static int run_diff(struct cli *c)
 /* Before the first change: nothing in it is known to be impossible. */
 static int check_possible(struct cli *c, const struct changes *d)
 {
+    AUTO_JSON struct json_object *causes = json_object_new_array();
+    const struct change *last = NULL;
+    struct err err = ERR_INIT;
+
     for (unsigned i = 0; i < d->n; i++) {
         const struct change *x = &d->v[i];
 
         if (x->refusal[0] != '\0') {
-            return cli_refuse(c, RC_REFUSED, "nothing was changed", "cannot %s %s '%s': %s",
-                              x->anew ? "change" : sign_word(x->sign), x->object, x->name, x->refusal);
+            (void)err_set(&err, RC_REFUSED, "cannot %s %s: %s", x->anew ? "change" : sign_word(x->sign),
+                          diff_subject(x).text, x->refusal);
+            config_add_cause(causes, RC_REFUSED, err.msg, x->hint);
+            last = x;
         }
     }
-    return 0;
+    if (out_length(causes) > 1) {
+        return cli_fail_all(c, &err, causes,
+                            cli_format("nothing was changed: '%.400s' cannot be applied", c->arg[0]).text);
+    }
+    return last == NULL
+               ? 0
+               : cli_refuse(c, RC_REFUSED,
+                            cli_format("nothing was changed%s%s", last->hint[0] ? "; " : "", last->hint).text,
+                            "%s", err.msg);
 }
 
 /* Appends what is removed of that kind (NULL: of any), for good or only to be added anew. */
@@ -360,10 +402,25 @@ static int confirm_images(struct cli *c, const struct changes *d)
     return rc;
 }
 
+/* Until the removal of a witness is complete, the cluster takes no other one and keeps its volume. */
+static void await_witness_removal(struct cli *c)
+{
+    for (int64_t end = client_now_ms() + WITNESS_WAIT_MS; client_now_ms() < end;
+         client_pause(c, WITNESS_POLL_MS)) {
+        AUTO_JSON struct json_object *quorum = NULL;
+        struct err err = ERR_INIT;
+
+        if (client_call(c, "quorum", NULL, &quorum, &err) != 0 || out_is_null(quorum, "witness")) {
+            return;
+        }
+    }
+}
+
 static int apply(struct cli *c, struct changes *d)
 {
     struct batch b;
     unsigned done = 0;
+    bool witness_goes = false;
     int rc = 0;
 
     batch_init(&b, c, "apply");
@@ -371,6 +428,11 @@ static int apply(struct cli *c, struct changes *d)
         struct change *x = &d->v[done];
         char what[128];
 
+        if (witness_goes && (strcmp(x->object, "witness") == 0 || strcmp(x->command, "volume remove") == 0)) {
+            await_witness_removal(c);
+            witness_goes = false;
+        }
+        witness_goes = witness_goes || strcmp(x->command, "quorum witness remove") == 0;
         (void)snprintf(what, sizeof what, "%s %s %s", sign_word(x->sign), x->object, x->name);
         rc = batch_send(&b, x->command, what, json_object_get(x->args));
         if (rc == 0 && !c->json && !c->xml) {

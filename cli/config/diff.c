@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client.h"
+#include "core/alert.h"
 #include "core/options.h"
 #include "order.h"
 #include "output/output.h"
@@ -38,9 +39,17 @@ void diff_fini(struct changes *d)
         json_object_put(d->v[i].args);
         json_object_put(d->v[i].adapted);
         json_object_put(d->v[i].stale);
+        free(d->v[i].key);
     }
     free(d->v);
     memset(d, 0, sizeof *d);
+}
+
+struct cli_text diff_subject(const struct change *x)
+{
+    const char *name = x->key != NULL ? x->key : x->name;
+
+    return cli_format("%s '%.80s%s'", x->object, name, strlen(name) > 80 ? "..." : "");
 }
 
 static void say(struct change *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -276,6 +285,24 @@ static void alert_add(struct changes *d, const char *name, struct json_object *a
         out_is_null(al, "mail") ? out_text(al, "program") : out_text(al, "mail"), out_text(args, "kinds"));
 }
 
+/* New alerts come before the old ones go, so that no event is missed, unless they need their places. */
+static void diff_alerts(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    int together = json_object_object_length(out_get(now, "alerts"));
+
+    JSON_EACH(out_get(wanted, "alerts"), it)
+    {
+        together += out_get(out_get(now, "alerts"), json_object_iter_peek_name(&it)) == NULL;
+    }
+    if (together <= ALERTS_MAX) {
+        diff_added(d, now, wanted, "alerts", alert_add);
+    }
+    diff_removed(d, now, wanted, &config_alerts, "alert", "alert remove");
+    if (together > ALERTS_MAX) {
+        diff_added(d, now, wanted, "alerts", alert_add);
+    }
+}
+
 /* ---- VMs ---- */
 
 static bool is_off(struct json_object *states, const char *name)
@@ -314,6 +341,7 @@ static void vm_add(struct changes *d, const char *name, struct json_object *vm)
     say(c, "should be %s", out_text(vm, "wanted"));
     if (out_get(vm, "unfit") != NULL) {
         (void)snprintf(c->refusal, sizeof c->refusal, "%s", out_text(vm, "unfit"));
+        c->tolerated = true;
     }
 }
 
@@ -482,6 +510,7 @@ static void diff_rules_removed(struct changes *d, struct json_object *now, struc
                                            client_args("rule", out_text(r, "id"), NULL));
 
             say(c, "%s", text);
+            c->key = strdup(text);
             c->anew = stays;
         }
     }
@@ -494,13 +523,15 @@ static void diff_rules_added(struct changes *d, struct json_object *now, struct 
     {
         const char *text = json_object_iter_peek_name(&it);
         struct json_object *r = json_object_iter_peek_value(&it), *args;
+        struct change *c;
 
         if (out_get(out_get(now, "rules"), text) != NULL && !rule_leaves(r, now, wanted)) {
             continue;
         }
         args = diff_with_fields(json_object_new_object(), &rule_type, "rule add", r);
-        say(diff_change(d, '+', "rule", out_text(r, "kind"), "rule add", args), "%s",
-            text + strlen(out_text(r, "kind")) + 1);
+        c = diff_change(d, '+', "rule", out_text(r, "kind"), "rule add", args);
+        c->key = strdup(text);
+        say(c, "%s", text + strlen(out_text(r, "kind")) + 1);
     }
 }
 
@@ -523,8 +554,7 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
     diff_added(d, now, wanted, "networks", network_add);
     diff_sites(d, now, wanted);
     diff_added(d, now, wanted, "fences", fence_add);
-    diff_added(d, now, wanted, "alerts", alert_add);
-    diff_removed(d, now, wanted, &config_alerts, "alert", "alert remove");
+    diff_alerts(d, now, wanted);
     diff_rules_removed(d, now, wanted);
     diff_replicas_removed(d, now, wanted);
     diff_vms_removed(d, out_get(now, "vms"), out_get(wanted, "vms"), states);

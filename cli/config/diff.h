@@ -16,6 +16,9 @@ struct change {
     struct json_object *args;    /* owned */
     struct json_object *adapted; /* owned; what a domain XML is changed in when it is added; NULL: nothing */
     char refusal[512];
+    char hint[512]; /* for the refusal; may be empty */
+    bool tolerated; /* a cluster may have such an object, so an export may, although no command can add it */
+    char *key;      /* owned; of a rule: its name in the model */
     struct json_object *stale; /* owned; why the disks of a VM are not its newest state (D10); may be NULL */
 };
 
@@ -28,6 +31,15 @@ struct changes {
 void diff_make(struct changes *d, struct json_object *now, struct json_object *wanted,
                struct json_object *states);
 void diff_fini(struct changes *d);
+/* For messages: "VM 'web1'", "rule 'apart web1 web2'". */
+struct cli_text diff_subject(const struct change *x);
+
+/* ---- try.c ---- */
+
+/* Gives each change that the cluster would refuse its refusal. 0, or the code of a printed error. */
+int config_try(struct cli *c, struct json_object *now, struct changes *d);
+/* Adds a fault for each object that an empty cluster with the file's nodes would refuse. */
+void config_try_alone(struct config_file *f);
 
 /* ---- shared by diff.c and diff_site.c ---- */
 

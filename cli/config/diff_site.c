@@ -41,6 +41,7 @@ static void diff_way(struct changes *d, const char *name, struct json_object *no
             "removed alone; remove the site (clusterctl site remove %s), then apply the file again",
             name);
     } else if (out_is_null(wanted, "authority")) {
+        c->tolerated = true;
         (void)snprintf(c->refusal, sizeof c->refusal,
                        "the file has no CA fingerprint ('authority') for this site; pair the sites with a "
                        "key first: clusterctl site accept NAME --volume VOLUME");

@@ -5,6 +5,7 @@
 
 #include <libxml/c14n.h>
 #include <libxml/tree.h>
+#include <libxml/uri.h>
 
 #include "domain/domain.h"
 #include "domain/firmware.h"
@@ -12,7 +13,21 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* White space between elements goes, so that the whole document can be indented anew. */
+/* Canonical XML refuses a namespace name that is not an absolute URI, but libvirt accepts any. */
+static void make_absolute(xmlNs *ns)
+{
+    for (; ns != NULL; ns = ns->next) {
+        if (xmlStrlen(ns->href) > 0) {
+            xmlChar *escaped = xmlURIEscapeStr(ns->href, X(""));
+
+            xmlFree((void *)(uintptr_t)ns->href);
+            ns->href = xmlStrncatNew(X("urn:"), escaped, -1);
+            xmlFree(escaped);
+        }
+    }
+}
+
+/* Earlier releases exported no blank text beside other nodes, so it must not count as a difference. */
 /* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
 static void strip_blanks(xmlNode *n)
 {
@@ -29,12 +44,29 @@ static void strip_blanks(xmlNode *n)
     }
 }
 
-xmlDoc *config_parse_domain(const char *text)
+/* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
+static void make_all_absolute(xmlNode *element)
+{
+    make_absolute(element->nsDef);
+    for (xmlNode *n = xmlFirstElementChild(element); n != NULL; n = xmlNextElementSibling(n)) {
+        make_all_absolute(n);
+    }
+}
+
+/* Only the root element: libvirt begins each file in /etc/libvirt/qemu with a comment. */
+static xmlDoc *parse_root(const char *text)
 {
     xmlDoc *doc = xml_read(text, strlen(text), "domain XML", NULL);
 
-    if (doc != NULL) {
-        strip_blanks(xmlDocGetRootElement(doc));
+    for (xmlNode *n = doc != NULL ? doc->children : NULL, *next; n != NULL; n = next) {
+        next = n->next;
+        if (n->type == XML_ELEMENT_NODE) {
+            xmlSetNs(n, NULL); /* as in an export */
+            strip_blanks(n);
+        } else {
+            xmlUnlinkNode(n);
+            xmlFreeNode(n);
+        }
     }
     return doc;
 }
@@ -103,9 +135,31 @@ static void drop_drawn_macs(xmlDoc *x, xmlDoc *y)
     }
 }
 
+static xmlNode *os_type(xmlDoc *doc)
+{
+    return xml_child(xml_child(xmlDocGetRootElement(doc), "os", true), "type", true);
+}
+
+/* `vm add` replaces an alias, or no machine type, with a version of it. */
+static void resolve_machine(xmlDoc *cluster, xmlDoc *file)
+{
+    static const char *const aliases[][2] = {{"pc", "pc-i440fx-"}, {"q35", "pc-q35-"}, {"virt", "virt-"}};
+    xmlChar *has = xmlGetNoNsProp(os_type(cluster), X("machine"));
+    xmlChar *wanted = xmlGetNoNsProp(os_type(file), X("machine"));
+
+    for (size_t i = 0; has != NULL && os_type(file) != NULL && i < sizeof aliases / sizeof *aliases; i++) {
+        if (xmlStrEqual(wanted != NULL ? wanted : X("pc"), X(aliases[i][0])) &&
+            xmlStrncmp(has, X(aliases[i][1]), (int)strlen(aliases[i][1])) == 0) {
+            (void)xmlSetProp(os_type(file), X("machine"), has);
+        }
+    }
+    xmlFree(has);
+    xmlFree(wanted);
+}
+
 bool config_same_domain(const char *a, const char *b)
 {
-    xmlDoc *x = config_parse_domain(a), *y = config_parse_domain(b);
+    xmlDoc *x = parse_root(a), *y = parse_root(b);
     xmlChar *text_x = NULL, *text_y = NULL;
     bool same = false;
 
@@ -119,6 +173,9 @@ bool config_same_domain(const char *a, const char *b)
         drop_drawn_macs(x, y);
         firmware_strip(x);
         firmware_strip(y);
+        resolve_machine(x, y);
+        make_all_absolute(xmlDocGetRootElement(x));
+        make_all_absolute(xmlDocGetRootElement(y));
         same = xmlC14NDocDumpMemory(x, NULL, XML_C14N_1_0, NULL, 1, &text_x) >= 0 &&
                xmlC14NDocDumpMemory(y, NULL, XML_C14N_1_0, NULL, 1, &text_y) >= 0 &&
                xmlStrEqual(text_x, text_y);

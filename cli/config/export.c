@@ -9,6 +9,7 @@
 
 #include "common/ocf_agents.h"
 #include "core/options.h"
+#include "domain/xml_read.h"
 #include "output/output.h"
 
 #define X(text) ((const xmlChar *)(text))
@@ -122,12 +123,12 @@ static void add_vms(xmlNode *root, struct json_object *vms)
     {
         struct json_object *o = json_object_iter_peek_value(&it);
         xmlNode *n = add(list, "vm", json_object_iter_peek_name(&it), NULL);
-        xmlDoc *domain = config_parse_domain(get_text(o, "xml"));
+        xmlDoc *domain = xml_read(get_text(o, "xml"), strlen(get_text(o, "xml")), "domain XML", NULL);
 
         (void)xmlNewProp(n, X("wanted"), X(out_text(o, "wanted")));
         add_pairs(n, "setting", out_get(o, "settings"));
         if (domain != NULL) {
-            (void)xmlAddChild(n, xmlDocCopyNode(xmlDocGetRootElement(domain), root->doc, 1));
+            (void)xmlAddChild(n, config_copy_domain(xmlDocGetRootElement(domain), root->doc));
             xmlFreeDoc(domain);
         }
     }

@@ -5,13 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <libxml/relaxng.h>
 #include <libxml/tree.h>
 
 #include "domain/admit.h"
 #include "domain/xml_read.h"
+#include "common/net_disk.h"
 #include "common/ocf_agents.h"
-#include "configuration_rng.h"
 #include "core/alert.h"
 #include "core/fence/fence.h"
 #include "core/options.h"
@@ -27,12 +26,9 @@ DEFINE_CLEANUP(cleanup_attribute, char *, xmlFree)
 #define AUTO_ATTRIBUTE CLEANUP(cleanup_attribute)
 
 struct loader {
-    struct cli *c;
-    const char *path;
+    struct config_file *file;
     struct json_object *model, *uuids, *disks; /* of whom a UUID is, and an image that is written to */
     struct json_object *macs;                  /* for each MAC address, the first VM that has it */
-    struct err err;                            /* set: it failed */
-    struct json_object *causes;                /* all of a domain's, as json_errors() lists them, or NULL */
 };
 
 static xmlNode *next_element(xmlNode *n)
@@ -54,17 +50,22 @@ static char *attribute(const xmlNode *n, const char *name)
     return (char *)xmlGetNoNsProp(n, X(name));
 }
 
-static void fail_at(struct loader *l, const xmlNode *n, const char *fmt, ...)
-    __attribute__((format(printf, 3, 4)));
-static void fail_at(struct loader *l, const xmlNode *n, const char *fmt, ...)
-{
-    char msg[400];
-    va_list ap;
+#define fail_at(l, n, ...) ((void)config_fault((l)->file, xmlGetLineNo(n), "", __VA_ARGS__))
 
-    va_start(ap, fmt);
-    (void)vsnprintf(msg, sizeof msg, fmt, ap);
-    va_end(ap);
-    (void)err_set(&l->err, RC_BAD_INPUT, "line %ld: %s", xmlGetLineNo(n), msg);
+static void fail_with(struct loader *l, const xmlNode *n, const struct err *err)
+{
+    (void)config_fault(l->file, xmlGetLineNo(n), err->hint, "%s", err->msg);
+}
+
+/* Records where an object is, unless faults were added since there were `before` of them. */
+static void keep_line(struct loader *l, const xmlNode *n, const char *object, const char *name, size_t before)
+{
+    if (out_get(l->file->lines, object) == NULL) {
+        put_json(l->file->lines, object, json_object_new_object());
+    }
+    if (out_length(l->file->faults) == before) {
+        put_int(out_get(l->file->lines, object), name, xmlGetLineNo(n));
+    }
 }
 
 /* A new member of one part of the model, under the element's name. NULL: it is there already. */
@@ -105,8 +106,7 @@ static void load_option(struct loader *l, const xmlNode *n, struct json_object *
     }
     if ((of_vm ? vm_settings_set(&settings, FEATURE_LEVEL, key, value, &err)
                : options_set(&options, FEATURE_LEVEL, key, value, &err)) != 0) {
-        fail_at(l, n, "%s", err.msg);
-        err_hint(&l->err, "%s", err.hint);
+        fail_with(l, n, &err);
     } else if (out_get(pairs, key) != NULL) {
         fail_at(l, n, "'%s' is set more than once", key);
     } else {
@@ -205,8 +205,7 @@ static void check_fence(struct loader *l, const xmlNode *n, const char *agent, s
                         json_object_get_string(json_object_iter_peek_value(&it)));
     }
     if (fence_check(agent, node, (unsigned)out_length(nodes), e.kv, e.kvs, &err) != 0) {
-        fail_at(l, n, "%s", err.msg);
-        err_hint(&l->err, "%s", err.hint);
+        fail_with(l, n, &err);
     }
     event_fini(&e);
     free(node);
@@ -221,27 +220,6 @@ static void finish_fence(struct loader *l, xmlNode *fence, struct json_object *o
     }
     put_text(o, "level", level);
     check_fence(l, fence, out_text(o, "agent"), out_get(o, "nodes"), out_get(o, "parameters"));
-}
-
-/* The text of one element, as a document of its own (owned by the caller). */
-static char *element_text(xmlNode *n)
-{
-    xmlDoc *doc = xmlNewDoc(X("1.0"));
-    xmlChar *mem = NULL;
-    int size = 0;
-    char *text = NULL;
-
-    if (doc == NULL) {
-        abort();
-    }
-    (void)xmlDocSetRootElement(doc, xmlDocCopyNode(n, doc, 1));
-    xmlDocDumpMemoryEnc(doc, &mem, &size, "UTF-8");
-    if (mem != NULL) {
-        text = strdup((const char *)mem);
-    }
-    xmlFree(mem);
-    xmlFreeDoc(doc);
-    return text;
 }
 
 /* S8: `vm add` would refuse it, when `config apply` has taken others out to add them anew. */
@@ -263,11 +241,9 @@ static int check_disks(struct loader *l, const struct domain_vm *d, struct err *
     return rc;
 }
 
-/* What `vm add` would look at in the cluster; the rest is of the file. */
-static void check_place(struct loader *l, const struct admission *in, const struct domain_vm *d,
-                        const char *name, struct errs *all)
+/* Conflicts with the rest of the file. */
+static void check_place(struct loader *l, const struct domain_vm *d, const char *name, struct errs *all)
 {
-    (void)domain_check_volumes(d, in, all);
     if (d->name[0] != '\0' && strcmp(d->name, name) != 0) {
         (void)errs_keep(all, err_set(errs_next(all), RC_BAD_INPUT,
                                      "the domain XML gives the VM a different name, '%s'", d->name));
@@ -288,8 +264,10 @@ static void keep_fitted(const struct domain_vm *d, struct json_object *vm)
     if (domain_check_devices(&d->domain, &unfit) != 0) {
         put_text(vm, "unfit", unfit.v[0].msg);
     }
-    if (d->adapted.len > 0) {
+    if (strcmp(d->domain.xml, get_text(vm, "xml")) != 0) {
         put_text(vm, "fitted", d->domain.xml);
+    }
+    if (d->adapted.len > 0) {
         put_json(vm, "adapted", json_lines(&d->adapted));
     }
 }
@@ -342,17 +320,14 @@ static void warn_macs(struct loader *l, const struct domain_vm *d, struct json_o
     }
 }
 
-static void fail_domain(struct loader *l, const xmlNode *n, const char *name, struct errs *all)
+/* own: the faults are in the domain itself. */
+static void fail_domain(struct loader *l, const xmlNode *n, const char *name, const struct errs *all,
+                        bool own)
 {
     for (unsigned i = 0; i < all->n; i++) {
-        struct err *e = &all->v[i];
-
-        fail_at(l, n, "VM '%s': %s", name, e->msg);
-        err_hint(&l->err, "%s", e->hint);
-        *e = l->err;
+        put_text(config_fault(l->file, xmlGetLineNo(n), all->v[i].hint, "VM '%s': %s", name, all->v[i].msg),
+                 "vm", own ? name : NULL);
     }
-    l->causes = json_errors(all);
-    l->err = all->v[0];
 }
 
 /* The domain as `vm add` would take it; its text is kept as the file has it (without a uuid, if it has none).
@@ -368,7 +343,7 @@ static void check_domain(struct loader *l, const xmlNode *n, const char *name, c
                            .volume = volume,
                            .host_cache = strcmp(cache, "accept") == 0,
                            .draft = true};
-    struct errs all;
+    struct errs all, conflicts = {.n = 0};
 
     if (volume == NULL || d == NULL) {
         abort();
@@ -382,16 +357,17 @@ static void check_domain(struct loader *l, const xmlNode *n, const char *name, c
     }
     (void)domain_admit(d, text, strlen(text), &in, &all);
     if (d->domain.tree != NULL) {
-        check_place(l, &in, d, name, &all);
+        (void)domain_check_volumes(d, &in, &all);
+        check_place(l, d, name, &conflicts);
     }
     if (all.n == 0) {
         domain_warn(d, &in);
         keep_fitted(d, vm);
         keep_fitted_earlier(in, text, vm);
         warn_macs(l, d, vm);
-    } else {
-        fail_domain(l, n, name, &all);
     }
+    fail_domain(l, n, name, &all, true);
+    fail_domain(l, n, name, &conflicts, false);
     domain_vm_fini(d);
     free(volume);
     free(d);
@@ -401,6 +377,7 @@ static void load_vm(struct loader *l, xmlNode *vm)
 {
     struct json_object *o = new_object(l, vm, "vms"), *settings = json_object_new_object();
     AUTO_ATTRIBUTE char *name = attribute(vm, "name");
+    size_t before = out_length(l->file->faults);
 
     if (o == NULL) {
         json_object_put(settings);
@@ -408,37 +385,41 @@ static void load_vm(struct loader *l, xmlNode *vm)
     }
     copy_attribute(o, vm, "wanted", "stopped");
     put_json(o, "settings", settings);
-    for (xmlNode *n = next_element(vm->children); n != NULL && l->err.rc == 0; n = next_element(n->next)) {
+    for (xmlNode *n = next_element(vm->children); n != NULL; n = next_element(n->next)) {
         if (is_element(n, "setting")) {
             load_option(l, n, settings, true);
         } else {
-            char *text = element_text(n);
+            char *text = config_domain_text(n);
 
-            if (text == NULL) {
-                abort();
-            }
-            check_domain(l, n, name, text, o);
             put_text(o, "xml", text);
+            check_domain(l, n, name, text, o);
             free(text);
         }
     }
+    keep_line(l, vm, "VM", name, before);
 }
 
 static void load_rule(struct loader *l, xmlNode *rule)
 {
     struct json_object *o = json_object_new_object();
+    size_t before = out_length(l->file->faults);
+    char *key;
 
     load_fields(o, &rule_type, rule);
     for (xmlNode *n = next_element(rule->children); n != NULL; n = next_element(n->next)) {
         AUTO_ATTRIBUTE char *name = attribute(n, "name");
 
-        if (is_element(n, "vm") && out_get(out_get(l->model, "vms"), name) == NULL && l->err.rc == 0) {
-            fail_at(l, n, "VM '%s' is not defined in <vms>, which must come before <rules>", name);
+        if (is_element(n, "vm") && out_get(out_get(l->model, "vms"), name) == NULL) {
+            fail_at(l, n, "VM '%s' is not defined in <vms>", name);
         }
     }
-    if (!config_put_rule(out_get(l->model, "rules"), o) && l->err.rc == 0) {
+    key = config_rule_name(o);
+    if (config_put_rule(out_get(l->model, "rules"), o)) {
+        keep_line(l, rule, "rule", key, before);
+    } else {
         fail_at(l, rule, "duplicate rule");
     }
+    free(key);
 }
 
 static void load_origin(struct loader *l, xmlNode *origin)
@@ -458,12 +439,30 @@ static void finish_alert(struct loader *l, xmlNode *alert, struct json_object *o
         uint32_t class = 0;
 
         if (is_element(n, "kind") && alert_kind(name, &class) == 0 && class == 0) {
-            fail_at(l, n, "'%s' is not a valid event kind", name);
-            err_hint(&l->err, "%s", ALERT_KINDS_HINT);
+            (void)config_fault(l->file, xmlGetLineNo(n), ALERT_KINDS_HINT, "'%s' is not a valid event kind",
+                               name);
         }
     }
     if (out_length(out_get(o, "kinds")) == 0) {
         append_text(out_get(o, "kinds"), "problem");
+    }
+}
+
+/* Writes the source as the cluster stores it; else it would seem to have changed. */
+static void finish_volume(struct loader *l, xmlNode *n, struct json_object *o)
+{
+    const char *given = get_text(o, "source");
+    size_t len = strlen(given);
+    char served[NET_DISK_SIZE];
+
+    (void)l, (void)n;
+    if (given[0] == '/') {
+        while (len > 1 && given[len - 1] == '/') {
+            len--;
+        }
+        put_json(o, "source", json_object_new_string_len(given, (int)len));
+    } else if (net_source(given, served) == NULL) {
+        put_text(o, "source", served);
     }
 }
 
@@ -492,21 +491,27 @@ static void load_object(struct loader *l, xmlNode *n)
     static const struct {
         const struct config_part *part;
         void (*finish)(struct loader *l, xmlNode *n, struct json_object *o); /* its own defaults and checks */
+        const char *object;                                                  /* as a change calls it */
     } kinds[] = {
-        {&config_volumes, NULL},      {&config_fences, finish_fence},     {&config_alerts, finish_alert},
-        {&config_sites, finish_site}, {&config_replicas, finish_replica}, {&config_networks, NULL},
+        {&config_volumes, finish_volume, "volume"},    {&config_fences, finish_fence, "fence device"},
+        {&config_alerts, finish_alert, "alert"},       {&config_sites, finish_site, "site"},
+        {&config_replicas, finish_replica, "replica"}, {&config_networks, NULL, "network"},
     };
+    AUTO_ATTRIBUTE char *name = attribute(n, "name");
+    size_t before = out_length(l->file->faults);
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         const struct config_part *part = kinds[i].part;
         struct json_object *o = is_element(n, part->element) ? new_object(l, n, part->list) : NULL;
 
-        if (o != NULL) {
-            load_fields(o, part->type, n);
+        if (o == NULL) {
+            continue;
         }
-        if (o != NULL && kinds[i].finish != NULL) {
+        load_fields(o, part->type, n);
+        if (kinds[i].finish != NULL) {
             kinds[i].finish(l, n, o);
         }
+        keep_line(l, n, kinds[i].object, name, before);
     }
 }
 
@@ -514,19 +519,22 @@ static void check_order(struct loader *l, const xmlNode *vms)
 {
     char why[256];
 
-    if (l->err.rc == 0 && order_is_wrong(out_get(l->model, "vms"), why, sizeof why)) {
+    if (order_is_wrong(out_get(l->model, "vms"), why, sizeof why)) {
         fail_at(l, vms, "start_after: %s", why);
+        json_object_object_del(l->file->lines, "VM"); /* a trial would report the same again */
     }
 }
 
 static void load_witness(struct loader *l, xmlNode *witness)
 {
     AUTO_ATTRIBUTE char *volume = attribute(witness, "volume"), *device = attribute(witness, "device");
+    size_t before = out_length(l->file->faults);
 
     if (volume != NULL && out_get(out_get(l->model, "volumes"), volume) == NULL) {
         fail_at(l, witness, "the witness is on volume '%s', which is not defined in this file", volume);
     }
     put_text(l->model, "witness", volume != NULL ? volume : device);
+    keep_line(l, witness, "witness", volume != NULL ? volume : device, before);
 }
 
 static void load(struct loader *l, xmlNode *root)
@@ -540,8 +548,7 @@ static void load(struct loader *l, xmlNode *root)
             load_witness(l, part);
             continue;
         }
-        for (xmlNode *n = next_element(part->children); n != NULL && l->err.rc == 0;
-             n = next_element(n->next)) {
+        for (xmlNode *n = next_element(part->children); n != NULL; n = next_element(n->next)) {
             if (is_element(n, "option")) {
                 load_option(l, n, out_get(l->model, "options"), false);
             } else if (is_element(n, "rule")) {
@@ -558,91 +565,45 @@ static void load(struct loader *l, xmlNode *root)
     }
 }
 
-/* libxml2 goes on after the first error; the first is the one that tells most. */
-static void first_error(void *ctx, const xmlError *e)
+int config_read(struct cli *c, const char *path, struct config_file *f)
 {
-    struct err *err = ctx;
-    char msg[300];
+    AUTO_JSON struct json_object *uuids = json_object_new_object(), *disks = json_object_new_object(),
+                                 *macs = json_object_new_object();
+    struct err err = ERR_INIT;
+    size_t len;
+    char *text = read_xml(c, path, CONFIG_FILE_MAX, "a configuration file", &len);
+    xmlDoc *doc;
 
-    if (err->rc != 0 || e->message == NULL) {
-        return;
+    *f = (struct config_file){.path = path,
+                              .faults = json_object_new_array(),
+                              .warnings = json_object_new_array(),
+                              .lines = json_object_new_object()};
+    if (text == NULL) {
+        return RC_BAD_INPUT;
     }
-    (void)snprintf(msg, sizeof msg, "%s", e->message);
-    msg[strcspn(msg, "\n")] = '\0';
-    (void)err_set(err, RC_BAD_INPUT, "line %ld: %s", e->node ? xmlGetLineNo(e->node) : (long)e->line, msg);
-    err_hint(err, "the schema is configuration.rng; to see a valid example: clusterctl config export");
+    doc = xml_read(text, len, "configuration", &err);
+    free(text);
+    if (doc == NULL) {
+        (void)config_fault(f, 0, err.hint, "%s", err.msg);
+    } else if (config_fits_schema(f, doc)) {
+        f->model = config_new();
+        load(&(struct loader){f, f->model, uuids, disks, macs}, xmlDocGetRootElement(doc));
+    }
+    xmlFreeDoc(doc);
+    return 0;
 }
 
-static void on_error(void *ctx, xmlErrorPtr e)
+void config_file_fini(struct config_file *f)
 {
-    first_error(ctx, e);
-}
-
-/* The schema, compiled at its first use and kept; NULL: it cannot be. */
-static xmlRelaxNG *schema(void)
-{
-    static xmlRelaxNG *compiled;
-    xmlRelaxNGParserCtxt *parser;
-
-    if (compiled == NULL) {
-        parser = xmlRelaxNGNewMemParserCtxt((const char *)configuration_rng, sizeof configuration_rng);
-        compiled = parser ? xmlRelaxNGParse(parser) : NULL;
-        xmlRelaxNGFreeParserCtxt(parser);
-    }
-    return compiled;
-}
-
-static void check_schema(xmlDoc *doc, struct err *err)
-{
-    xmlRelaxNG *rules = schema();
-    xmlRelaxNGValidCtxt *valid = rules ? xmlRelaxNGNewValidCtxt(rules) : NULL;
-    int rc;
-
-    if (valid == NULL) {
-        (void)err_set(err, RC_FAILED, "cannot load the configuration schema");
-    } else {
-        xmlRelaxNGSetValidStructuredErrors(valid, on_error, err);
-        rc = xmlRelaxNGValidateDoc(valid, doc);
-        if (rc != 0 && err->rc == 0) {
-            (void)err_set(err, RC_BAD_INPUT, "the file does not match the schema configuration.rng");
-        }
-    }
-    xmlRelaxNGFreeValidCtxt(valid);
+    json_object_put(f->model);
+    json_object_put(f->faults);
+    json_object_put(f->warnings);
+    json_object_put(f->lines);
 }
 
 struct json_object *config_from_file(struct cli *c, const char *path)
 {
-    struct loader l = {.c = c, .path = path};
-    size_t len;
-    char *text = read_xml(c, path, CONFIG_FILE_MAX, "a configuration file", &len);
-    char what[512];
-    xmlDoc *doc;
+    CLEANUP(config_file_fini) struct config_file f;
 
-    if (text == NULL) {
-        return NULL;
-    }
-    doc = xml_read(text, len, "configuration", &l.err);
-    free(text);
-    if (doc != NULL) {
-        check_schema(doc, &l.err);
-    }
-    l.model = config_new();
-    l.uuids = json_object_new_object();
-    l.disks = json_object_new_object();
-    l.macs = json_object_new_object();
-    if (l.err.rc == 0) {
-        load(&l, xmlDocGetRootElement(doc));
-    }
-    xmlFreeDoc(doc);
-    json_object_put(l.uuids);
-    json_object_put(l.disks);
-    json_object_put(l.macs);
-    if (l.err.rc != 0) {
-        (void)snprintf(what, sizeof what, "'%.400s' is not a valid configuration", path);
-        (void)cli_fail_all(c, &l.err, l.causes, what);
-        json_object_put(l.causes);
-        json_object_put(l.model);
-        return NULL;
-    }
-    return l.model;
+    return config_read(c, path, &f) == 0 && config_print_faults(c, &f) == 0 ? json_object_get(f.model) : NULL;
 }

@@ -58,11 +58,10 @@ static void sort_names(struct json_object *names)
 }
 
 /* A rule has no name: what it says is its name, whatever the order of what it names. */
-bool config_put_rule(struct json_object *rules, struct json_object *rule)
+char *config_rule_name(struct json_object *rule)
 {
     static const char *const lists[] = {"vms", "possible", "preferred"};
     char *name = malloc(RULE_TEXT_MAX);
-    bool is_new;
 
     if (name == NULL) {
         abort();
@@ -76,7 +75,14 @@ bool config_put_rule(struct json_object *rules, struct json_object *rule)
                               : ", preferably on ",
                      out_get(rule, lists[i]));
     }
-    is_new = out_get(rules, name) == NULL;
+    return name;
+}
+
+bool config_put_rule(struct json_object *rules, struct json_object *rule)
+{
+    char *name = config_rule_name(rule);
+    bool is_new = out_get(rules, name) == NULL;
+
     if (is_new) {
         put_json(rules, name, rule);
     } else {

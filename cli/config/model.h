@@ -25,6 +25,9 @@
 #include "cli.h"
 #include "core/objects/field.h"
 
+struct _xmlDoc;
+struct _xmlNode;
+
 #define CONFIG_FILE_MAX (64u << 20)
 #define VOLUME_DIR      "/var/lib/clusterd/volumes" /* the same on every node */
 
@@ -40,6 +43,8 @@ struct config_part {
 extern const struct config_part config_volumes, config_fences, config_rules, config_alerts, config_sites,
     config_replicas, config_networks;
 
+/* The key of a rule in a model; owned by the caller. */
+char *config_rule_name(struct json_object *rule);
 /* Puts a rule (taken over) into a model's rules; false: it is there already. */
 bool config_put_rule(struct json_object *rules, struct json_object *rule);
 /* An empty model. */
@@ -51,18 +56,52 @@ void config_put_list(struct json_object *o, const struct field *f, struct json_o
 /* "a,b" of an array of texts; owned by the caller. */
 struct json_object *config_join(struct json_object *words);
 
-/* What a file says (config/file.c); NULL with the error printed: it cannot be read, fails its schema, or
- * makes no sense. */
+/* A configuration file that was read. */
+struct config_file {
+    const char *path;
+    struct json_object *model; /* NULL: the file is malformed or fails its schema */
+    /* [{"message", "hint", "line"}]; with "vm" if the fault is that `vm add` would refuse this VM's domain.
+     */
+    struct json_object *faults;
+    struct json_object *warnings; /* [TEXT…] */
+    struct json_object
+        *lines; /* {OBJECT: {NAME: line}} of the objects without a fault: {"VM": {"web1": 20}} */
+};
+
+/* Reads a file (file.c); config_file_fini() in any case. Returns 0, also if the file has faults, or the code
+ * of a printed error. */
+int config_read(struct cli *c, const char *path, struct config_file *f);
+void config_file_fini(struct config_file *f);
+/* The model of a file without faults (owned by the caller); NULL with the errors printed. */
 struct json_object *config_from_file(struct cli *c, const char *path);
+/* schema.c: adds a fault for each deviation from configuration.rng. */
+bool config_fits_schema(struct config_file *f, struct _xmlDoc *doc);
+
+/* faults.c: adds a fault and returns it (borrowed). line 0: it concerns the whole file; hint may be empty. */
+struct json_object *config_fault(struct config_file *f, long line, const char *hint, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+/* True unless the file has a fault that config_excuse_existing() could never remove. */
+bool config_faults_need_cluster(const struct config_file *f);
+/* Removes the faults of domains that the cluster has already, so that it always accepts its own export. */
+void config_excuse_existing(struct config_file *f, struct json_object *now);
+/* 0 if there are none; else RC_BAD_INPUT. */
+int config_print_faults(struct cli *c, struct config_file *f);
+/* Appends to a list for cli_fail_all(). */
+void config_add_cause(struct json_object *causes, int rc, const char *message, const char *hint);
+
 /* What the cluster has: 0 and *model (owned by the caller), or a code with the error printed. states: {VM:
  * state}, for what may be changed (may be NULL). */
 int config_from_cluster(struct cli *c, struct json_object *states, struct json_object **model);
 /* The document that `config apply` reads, as text (owned by the caller). */
 char *config_to_xml(struct json_object *model, const char *cluster);
-/* A domain XML without the white space between its elements (owned by the caller); NULL if it is invalid. */
-struct _xmlDoc *config_parse_domain(const char *text);
-/* True when two domain XMLs say the same: white space, the way a uuid is written, and what only one of them
- * has of the uuid and the MAC addresses, aside. */
+/* domain_text.c: a copy of a <domain> for another document, which may indent it again. */
+struct _xmlNode *config_copy_domain(struct _xmlNode *domain, struct _xmlDoc *to);
+/* The text of a <domain> for `vm add` (owned by the caller). One near the size limit loses its indentation.
+ */
+char *config_domain_text(struct _xmlNode *domain);
+/* True if a file's domain XML (b) says the same as the cluster's (a). Only the root elements count. Ignored
+ * are white space, the spelling of the UUID, and what `vm add` fills in: the UUID, MAC addresses and the
+ * version of the machine type. */
 bool config_same_domain(const char *a, const char *b);
 
 #endif

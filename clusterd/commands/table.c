@@ -996,9 +996,9 @@ static const struct command config[] = {
               .help = "write to FILE, with mode 0600"}}},
     {.name = "config check",
      .summary = "check a configuration file; no cluster is needed",
-     .details = "Validates FILE against the schema configuration.rng. It also checks that all options exist, "
-                "all disks are on volumes defined in FILE, and all names are unique. Examples are in "
-                "xml/examples in the source tree.",
+     .details = "Validates FILE against the schema configuration.rng, and tries it on an empty cluster with "
+                "the checks and limits of the individual commands. Node names are checked only by `clusterctl "
+                "config diff` and `clusterctl config apply`. Examples are in xml/examples in the source tree.",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS}}},
     {.name = "config diff",
@@ -1009,7 +1009,9 @@ static const struct command config[] = {
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS}}},
     {.name = "config apply",
      .summary = "change the cluster to match a configuration file",
-     .details = "The differences are applied as individual commands, each recorded in the audit trail. This "
+     .details = "All changes are first tried on a copy of the cluster state. If any is refused, nothing is "
+                "changed.\n\n"
+                "The differences are applied as individual commands, each recorded in the audit trail. This "
                 "is not atomic: after an interruption, run the command again to continue. Objects that are "
                 "not in FILE are removed, after confirmation.\n\n"
                 "If a VM's domain XML differs from that in FILE, stop the VM first, because it will be "
@@ -1064,6 +1066,7 @@ const struct command command_requests[] = {
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
     {.name = "vm images",
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}}}, /* cli/images.h */
+    {.name = "state copy"}, /* service/trial.h */
     {.name = "node drain plan", .look = true,
      .arg = {{.key = "nodes", .type = ARG_NODES, .needed = IN_REQUEST},
              {.key = "by_ms", .type = ARG_DURATION},

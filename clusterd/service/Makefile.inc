@@ -26,6 +26,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_vm.c clusterd/service/serve_vm_edit.c \
 	clusterd/service/serve_volume.c \
 	clusterd/service/serve_witness.c \
+	clusterd/service/trial.c clusterd/service/trial.h \
 	clusterd/service/view.c clusterd/service/view.h clusterd/service/view_impl.h \
 	clusterd/service/view_news.c \
 	clusterd/service/view_alert.c \

@@ -185,3 +185,18 @@ int fill_subject(struct call *c, struct json_object **result)
     (void)snprintf(c->event.subject, sizeof c->event.subject, "%s", arg_text(c, c->command->arg[0].key));
     return 0;
 }
+
+int check_event_size(struct call *c)
+{
+    struct buf b = BUF_INIT;
+    size_t len;
+
+    event_encode(&c->event, &b);
+    len = b.failed ? SIZE_MAX : b.len;
+    buf_fini(&b);
+    if (len > JOURNAL_PAYLOAD_MAX) {
+        return err_set(c->err, RC_BAD_INPUT, "the '%s' request is too large: the limit is %d bytes",
+                       c->command->name, JOURNAL_PAYLOAD_MAX);
+    }
+    return 0;
+}

@@ -89,6 +89,9 @@ int fill_arrival(struct call *c, const struct domain_vm *d);
 /* Each pair of an argument, as PREFIXkey. */
 int fill_pairs(struct call *c, const char *arg, const char *prefix);
 
+/* Refuses a filled event that does not fit into one journal entry. */
+int check_event_size(struct call *c);
+
 /* ---- keep_times.c: once the event is filled; 0, or c->all has each order of times that it would break ----
  */
 

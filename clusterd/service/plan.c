@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "core/exclusive.h"
+#include "core/volume_identity.h"
 
 #define ROUNDS_MAX 8 /* a drain begins its moves in one round and places them in the next */
 
@@ -36,6 +38,24 @@ void plan_fini(struct plan *p)
 {
     state_free(p->s);
     json_object_put(p->rows);
+}
+
+void plan_mount_volumes(struct plan *p)
+{
+    char why[TEXT_SIZE];
+
+    for (unsigned i = 0; i < p->s->volumes; i++) {
+        struct volume *v = p->s->volume[i];
+        node_set coming = 0;
+
+        for (uint32_t id = 1; id <= NODES_MAX && !volume_is_exclusive(v) && !v->removing; id++) {
+            if (state_node(p->s, id) != NULL && volume_is_missing_briefly(v, id, why)) {
+                coming |= NODE_BIT(id);
+            }
+        }
+        v->online |= coming;
+        v->id.unverified &= ~coming;
+    }
 }
 
 static struct json_object *name_or_null(const struct state *s, uint32_t id)

@@ -17,6 +17,8 @@ struct plan {
 /* RC_NO_MEMORY, with err. */
 int plan_init(struct plan *p, const struct view *v, struct err *err);
 void plan_fini(struct plan *p);
+/* Completes, in the copy, each mount and verification of a volume that is in progress and has not failed. */
+void plan_mount_volumes(struct plan *p);
 /* Applies a command to the copy; its rc, and err when it is refused. */
 int plan_command(struct plan *p, struct event *e, struct err *err);
 /* A row for a VM that will not move. */

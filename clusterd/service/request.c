@@ -180,16 +180,9 @@ static int check_right(struct call *c)
 /* The event leaves for the shell, which takes it over. */
 static int send_event(struct call *c, uint64_t request_id)
 {
-    struct buf b = BUF_INIT;
-    size_t len;
-
     (void)snprintf(c->event.by, sizeof c->event.by, "%s", c->ctx->by);
-    event_encode(&c->event, &b);
-    len = b.failed ? SIZE_MAX : b.len;
-    buf_fini(&b);
-    if (len > JOURNAL_PAYLOAD_MAX) {
-        return err_set(c->err, RC_BAD_INPUT, "the '%s' request is too large: the limit is %d bytes",
-                       c->command->name, JOURNAL_PAYLOAD_MAX);
+    if (check_event_size(c) != 0) {
+        return c->err->rc;
     }
     keep_adapted(c->ctx, request_id, c->adapted);
     shell_command(c->ctx->shell, request_id, &c->event);

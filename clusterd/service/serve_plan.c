@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "common/ipc.h"
 #include "service/plan.h"
 
 static int plan_one(struct call *c, struct plan *p)
@@ -105,7 +106,31 @@ static int q_plan_drain(struct call *c, struct json_object **result)
     return rc;
 }
 
+/* The encoded state in hexadecimal digits, for trial.h. It contains secrets, so only root may ask. */
+static int q_state_copy(struct call *c, struct json_object **result)
+{
+    struct buf state = BUF_INIT, hex = BUF_INIT;
+    int rc = 0;
+
+    state_encode(c->view.s, &state);
+    for (size_t i = 0; i < state.len && state.len < IPC_ANSWER_MAX / 2; i++) {
+        const char digits[] = {"0123456789abcdef"[state.data[i] >> 4],
+                               "0123456789abcdef"[state.data[i] & 0xf]};
+
+        buf_raw(&hex, digits, sizeof digits);
+    }
+    if (state.failed || hex.failed || hex.len == 0) {
+        rc = err_set(c->err, RC_FAILED, "the cluster state is too large to copy");
+    } else {
+        *result = answer_wrap("state", json_object_new_string_len((const char *)hex.data, (int)hex.len));
+    }
+    buf_fini(&state);
+    buf_fini(&hex);
+    return rc;
+}
+
 const struct handler plan_handlers[] = {
+    {"state copy", EV_NONE, q_state_copy},
     {"node drain plan", EV_NONE, q_plan_drain},
     {"vm migrate plan", EV_NONE, q_plan_migrate},
     {.name = NULL},

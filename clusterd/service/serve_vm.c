@@ -12,6 +12,7 @@
 #include "domain/firmware.h"
 #include "domain/needs.h"
 #include "domain/warn.h"
+#include "service/plan.h"
 
 static int q_vm_list(struct call *c, struct json_object **result)
 {
@@ -328,24 +329,43 @@ static int c_vm_add(struct call *c, struct json_object **result)
 
 /* Room is kept for nodes that may be lost. Where it is gone already, say because one is lost, a start is not
  * refused: status names that. */
-static int check_spare(struct call *c)
+static bool takes_spare(const struct call *c, const struct state *s)
 {
-    const struct state *s = c->view.s;
     const struct vm *vm = state_vm(s, c->event.subject);
     struct spare before, after;
     uint32_t wanted = s->opt.spare_nodes;
 
-    if (wanted == 0 || vm == NULL || vm->claims != 0 || vm->op != 0 || arg_flag(c, "use_spare") ||
-        core_spare(s, &c->view.world, NULL, 0, &before) != 0 || (before.vms > 0 && before.nodes < wanted) ||
-        core_spare(s, &c->view.world, vm, c->event.to, &after) != 0 || after.nodes >= wanted) {
+    return wanted != 0 && vm != NULL && vm->claims == 0 && vm->op == 0 &&
+           core_spare(s, &c->view.world, NULL, 0, &before) == 0 &&
+           (before.vms == 0 || before.nodes >= wanted) &&
+           core_spare(s, &c->view.world, vm, c->event.to, &after) == 0 && after.nodes < wanted;
+}
+
+static int check_spare(struct call *c)
+{
+    const char *name = c->event.subject;
+    uint32_t wanted = c->view.s->opt.spare_nodes;
+    struct plan p;
+    bool takes;
+
+    if (arg_flag(c, "use_spare") || !takes_spare(c, c->view.s)) {
+        return 0;
+    }
+    if (plan_init(&p, &c->view, c->err) != 0) {
+        return c->err->rc;
+    }
+    plan_mount_volumes(&p); /* a node that is still mounting a volume does not lack capacity */
+    takes = takes_spare(c, p.s);
+    plan_fini(&p);
+    if (!takes) {
         return 0;
     }
     (void)err_set(c->err, RC_REFUSED,
                   "starting VM '%s' would leave too little capacity to restart all VMs after the loss of %u "
                   "node%s (cluster option spare_nodes)",
-                  vm->name, wanted, wanted == 1 ? "" : "s");
+                  name, wanted, wanted == 1 ? "" : "s");
     err_hint(c->err, "free some capacity first, or start the VM anyway: clusterctl vm start --use-spare %s",
-             vm->name);
+             name);
     return RC_REFUSED;
 }
 
@@ -357,7 +377,7 @@ static int c_vm_move(struct call *c, struct json_object **result)
     c->event.to = to ? to->id : 0;
     c->event.flags = arg_flag(c, "force") ? EVF_FORCE : 0; /* H2 */
     if (c->event.kind == EV_CMD_VM_START && check_spare(c) != 0) {
-        return RC_REFUSED;
+        return c->err->rc;
     }
     if (arg_flag(c, "confirm_images") && event_put(&c->event, "confirm_images", "yes") != 0) {
         return err_set(c->err, RC_NO_MEMORY, "out of memory");

@@ -10,7 +10,7 @@ static int c_witness_add(struct call *c, struct json_object **result)
         (void)err_set(c->err, RC_USAGE, "a witness needs either a volume or a device, but not both");
         return RC_USAGE;
     }
-    if (shell_has_arbiter(c->ctx->shell)) {
+    if (c->ctx->shell != NULL && shell_has_arbiter(c->ctx->shell)) {
         (void)err_set(c->err, RC_REFUSED,
                       "corosync already uses a quorum device (corosync-qnetd) as its tie-breaker");
         err_hint(c->err, "to switch to a witness, remove the 'device' section from corosync.conf on every "

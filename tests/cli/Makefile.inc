@@ -22,7 +22,7 @@ tests_cli_clusterctl_here_CPPFLAGS = $(clusterctl_CPPFLAGS) -UCLUSTERD_CIB_PROGR
 tests_cli_clusterctl_here_CFLAGS = $(clusterctl_CFLAGS)
 tests_cli_clusterctl_here_LDADD = $(clusterctl_LDADD)
 endif
-EXTRA_DIST += tests/cli/import
+EXTRA_DIST += tests/cli/config tests/cli/import
 
 # Audit trails of scenarios, read as recoveries.
 noinst_PROGRAMS += tests/cli/tell

@@ -21,6 +21,8 @@
  *   room BYTES  so much is free on each volume, of 1000000000
  *   needs N WORDS  what VMs take from host N from now on, as the agent says it; '|' ends a line
  *   lacks N     host N finds no new volume's storage; 0: all do
+ *   late N      host N's volume agents do not finish; 0: they do again
+ *   unknown REQUEST…   the daemon does not know this request, like an older one
  *   die  at the next request, before it is answered
  *   quit
  *
@@ -39,6 +41,7 @@
 #include "service/ipc.h"
 #include "adapters/store.h"
 #include "common/ipc.h"
+#include "common/json_access.h"
 #include "common/rc.h"
 #include "shell/shell.h"
 
@@ -90,8 +93,10 @@ static char vm_agent[4096]; /* what a transcript puts there */
 static unsigned slow_ms = 50;
 static unsigned room = 400000000; /* bytes free on each volume */
 static uint32_t lacks;            /* no storage for new volumes */
+static uint32_t late;             /* its volume agents do not finish */
 static char fail_action[32], fail_reason[256], left[256];
 static char stays[NAME_SIZE]; /* the VM whose migrations fail */
+static char unknown[64];      /* the request that is refused */
 static char needs[HOSTS_MAX + 1][400];
 static bool garbage, ready, fresh, dies;
 static uint32_t mounts;           /* the node that has mounted what only one may (D5) */
@@ -379,6 +384,9 @@ static gboolean agent_step(gpointer data)
     struct run_result r = {0};
     GString *out;
 
+    if (late == a->host->id && strcmp(a->name, "SharedVolume") == 0) {
+        return G_SOURCE_CONTINUE;
+    }
     if ((strcmp(a->action, "migrate_to") == 0 || moves_disks(a)) && ++a->step < MIGRATION_STEPS &&
         !a->host->off) {
         char line[100];
@@ -537,6 +545,8 @@ static void handle(void *unused, const char *data, size_t len, uint64_t request,
     }
     if (o == NULL) {
         reply = request_error(err.rc, &err);
+    } else if (unknown[0] != '\0' && g_strcmp0(get_text(o, "command"), unknown) == 0) {
+        reply = request_error(RC_USAGE, NULL);
     } else {
         (void)request_handle(&ctx, o, request, &reply);
     }
@@ -727,6 +737,10 @@ static void command(char *line)
         garbage = true;
     } else if (strcmp(word, "die") == 0) {
         dies = true;
+    } else if (strcmp(word, "unknown") == 0 && rest != NULL) {
+        (void)snprintf(unknown, sizeof unknown, "%s", rest);
+    } else if (strcmp(word, "late") == 0 && rest != NULL) {
+        late = (uint32_t)strtoul(rest, NULL, 10);
     } else if (strcmp(word, "lacks") == 0 && rest != NULL) {
         lacks = (uint32_t)strtoul(rest, NULL, 10);
     } else if (strcmp(word, "fail") == 0 && rest != NULL) {

@@ -78,15 +78,15 @@ tests_fuzz_fuzz_domain_xml_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_domain_xml_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_domain_xml_LDADD = libdomain.a libcommon.a $(XML_LIBS)
 
-fuzz_cli = cli/config/file.c cli/config/model.c cli/config/cluster.c cli/config/domain.c cli/config/export.c cli/config/diff.c cli/config/diff_site.c cli/order.c cli/client.c cli/output/output.c cli/output/text.c cli/output/xml.c cli/query.c cli/read_file.c
+fuzz_cli = cli/config/file.c cli/config/model.c cli/config/cluster.c cli/config/domain.c cli/config/domain_text.c cli/config/faults.c cli/config/schema.c cli/config/try.c cli/config/export.c cli/config/diff.c cli/config/diff_site.c cli/order.c cli/client.c cli/output/output.c cli/output/text.c cli/output/xml.c cli/query.c cli/read_file.c
 noinst_PROGRAMS += tests/fuzz/fuzz_config_xml
 tests_fuzz_fuzz_config_xml_SOURCES = tests/fuzz/fuzz_config_xml.c tests/fuzz/fuzz_file.h $(fuzz_cli) $(FUZZ_MAIN)
 nodist_tests_fuzz_fuzz_config_xml_SOURCES = cli/configuration_rng.h
 tests_fuzz_fuzz_config_xml_CPPFLAGS = $(clusterctl_CPPFLAGS)
-cli/config/tests_fuzz_fuzz_config_xml-file.$(OBJEXT): cli/configuration_rng.h
+cli/config/tests_fuzz_fuzz_config_xml-schema.$(OBJEXT): cli/configuration_rng.h
 tests_fuzz_fuzz_config_xml_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_config_xml_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_config_xml_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
+tests_fuzz_fuzz_config_xml_LDADD = libcli.a libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_cib
 tests_fuzz_fuzz_cib_SOURCES = tests/fuzz/fuzz_cib.c tests/fuzz/fuzz_file.h $(FUZZ_MAIN)

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "cli/cli.h"
-#include "cli/config/model.h"
+#include "cli/config/diff.h"
 #include "tests/fuzz/fuzz_file.h"
 
 /* What is refused is told to people; a sanitizer and libFuzzer write past stdio. */
@@ -27,8 +27,15 @@ static struct json_object *load(struct cli *c, const void *data, size_t size)
 {
     char path[64];
     int fd = fuzz_file(data, size, path);
-    struct json_object *model = config_from_file(c, path);
+    CLEANUP(config_file_fini) struct config_file f;
+    struct json_object *model = NULL;
 
+    if (config_read(c, path, &f) == 0 && config_print_faults(c, &f) == 0) {
+        model = json_object_get(f.model);
+    }
+    if (f.model != NULL) {
+        config_try_alone(&f);
+    }
     (void)close(fd);
     return model;
 }

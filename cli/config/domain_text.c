@@ -1,0 +1,175 @@
+/* domain_text.c - moves a domain XML into and out of a configuration file without changing its meaning. */
+#include "config/model.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include <libxml/tree.h>
+
+#include "domain/admit.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+#define ADDED_MAX 4096 /* bytes that `vm add` may need for a UUID, MAC addresses and the like */
+
+/* Blanks between elements are only layout. In another program's namespace, those within a line may be text.
+ */
+static bool has_only_layout(const xmlNode *element, bool foreign)
+{
+    bool elements = false;
+
+    for (const xmlNode *n = element->children; n != NULL; n = n->next) {
+        if (n->type == XML_CDATA_SECTION_NODE ||
+            (n->type == XML_TEXT_NODE &&
+             (!xmlIsBlankNode(n) || (foreign && xmlStrchr(n->content, '\n') == NULL)))) {
+            return false;
+        }
+        elements = elements || n->type == XML_ELEMENT_NODE;
+    }
+    return elements && xmlNodeGetSpacePreserve(element) != 1;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
+static void strip_layout(xmlNode *element, bool foreign)
+{
+    foreign = foreign || element->ns != NULL;
+    if (!has_only_layout(element, foreign)) {
+        if (element->children != NULL) { /* libxml2 does not indent within an element that has text */
+            (void)xmlAddChild(element, xmlNewDocText(element->doc, X("")));
+        }
+        return;
+    }
+    for (xmlNode *n = element->children, *next; n != NULL; n = next) {
+        next = n->next;
+        if (n->type == XML_TEXT_NODE) {
+            xmlUnlinkNode(n);
+            xmlFreeNode(n);
+        } else if (n->type == XML_ELEMENT_NODE) {
+            strip_layout(n, foreign);
+        }
+    }
+}
+
+xmlNode *config_copy_domain(xmlNode *domain, xmlDoc *to)
+{
+    xmlNode *copy = xmlDocCopyNode(domain, to, 1);
+
+    if (copy == NULL) {
+        abort();
+    }
+    xmlSetNs(copy, NULL); /* `vm add` accepts <x:domain>, but the schema cannot */
+    strip_layout(copy, false);
+    return copy;
+}
+
+/* ---- the shortest text; libxml2 escapes more than it must, so its text can be longer than the original ----
+ */
+
+static void put(struct buf *b, const void *text)
+{
+    if (text != NULL) {
+        buf_raw(b, text, strlen(text));
+    }
+}
+
+/* quote: the character around an attribute's value; 0 for an element's text. */
+static void put_escaped(struct buf *b, const xmlChar *text, char quote)
+{
+    for (const xmlChar *at = text; at != NULL && *at != '\0'; at++) {
+        bool ends_cdata = *at == '>' && b->len >= 2 && memcmp(b->data + b->len - 2, "]]", 2) == 0;
+
+        if (*at == '&' || *at == '<') {
+            put(b, *at == '&' ? "&amp;" : "&lt;");
+        } else if (quote == 0 && ends_cdata) {
+            put(b, "&gt;");
+        } else if (*at == '\r' || (quote != 0 && (*at == (xmlChar)quote || *at == '\n' || *at == '\t'))) {
+            put(b, cli_format("&#%d;", *at).text);
+        } else {
+            buf_u8(b, *at);
+        }
+    }
+}
+
+static void put_name(struct buf *b, const char *before, const xmlChar *prefix, const xmlChar *name)
+{
+    put(b, before);
+    put(b, prefix);
+    put(b, prefix != NULL && name != NULL ? ":" : "");
+    put(b, name);
+}
+
+static void put_value(struct buf *b, const xmlChar *value)
+{
+    int surplus = 0; /* of double quotes over single quotes */
+    char quote;
+
+    for (const xmlChar *at = value; at != NULL && *at != '\0'; at++) {
+        surplus += (*at == '"') - (*at == '\'');
+    }
+    quote = surplus > 0 ? '\'' : '"';
+    buf_u8(b, '=');
+    buf_u8(b, (uint8_t)quote);
+    put_escaped(b, value, quote);
+    buf_u8(b, (uint8_t)quote);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
+static void put_node(struct buf *b, const xmlNode *n)
+{
+    if (n->type == XML_TEXT_NODE) {
+        put_escaped(b, n->content, 0);
+    } else if (n->type == XML_PI_NODE) {
+        put_name(b, "<?", NULL, n->name);
+        put_name(b, n->content != NULL ? " " : "", NULL, n->content);
+        put(b, "?>");
+    } else if (n->type != XML_ELEMENT_NODE) {
+        put_name(b, n->type == XML_COMMENT_NODE ? "<!--" : "<![CDATA[", NULL, n->content);
+        put(b, n->type == XML_COMMENT_NODE ? "-->" : "]]>");
+    } else {
+        put_name(b, "<", n->ns != NULL ? n->ns->prefix : NULL, n->name);
+        for (const xmlNs *ns = n->nsDef; ns != NULL; ns = ns->next) {
+            put_name(b, " ", X("xmlns"), ns->prefix);
+            put_value(b, ns->href);
+        }
+        for (const xmlAttr *a = n->properties; a != NULL; a = a->next) {
+            put_name(b, " ", a->ns != NULL ? a->ns->prefix : NULL, a->name);
+            put_value(b, a->children != NULL ? a->children->content : NULL);
+        }
+        put(b, n->children != NULL ? ">" : "/");
+        for (const xmlNode *child = n->children; child != NULL; child = child->next) {
+            put_node(b, child);
+        }
+        if (n->children != NULL) {
+            put_name(b, "</", n->ns != NULL ? n->ns->prefix : NULL, n->name);
+        }
+        put(b, ">");
+    }
+}
+
+char *config_domain_text(xmlNode *domain)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    xmlDoc *doc = xmlNewDoc(X("1.0"));
+    xmlChar *laid_out = NULL;
+    char *text;
+    int size = 0;
+
+    if (doc == NULL) {
+        abort();
+    }
+    (void)xmlDocSetRootElement(doc, xmlDocCopyNode(domain, doc, 1));
+    xmlDocDumpMemoryEnc(doc, &laid_out, &size, "UTF-8");
+    if (size > ADMIT_XML_MAX - ADDED_MAX) {
+        strip_layout(xmlDocGetRootElement(doc), false);
+        put_node(&b, xmlDocGetRootElement(doc));
+    } else {
+        put(&b, laid_out);
+    }
+    text = b.len > 0 && !b.failed ? strndup((const char *)b.data, b.len) : NULL;
+    xmlFree(laid_out);
+    xmlFreeDoc(doc);
+    if (text == NULL) {
+        abort();
+    }
+    return text;
+}

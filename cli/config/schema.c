@@ -1,0 +1,374 @@
+/*
+ * schema.c - validates a configuration file against configuration.rng.
+ *
+ * libxml2 decides whether the file is valid, but its messages name neither the attribute nor the allowed
+ * values. So after a failure this code reads the schema itself, to describe each mistake.
+ */
+#include "config/model.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <libxml/relaxng.h>
+#include <libxml/xmlregexp.h>
+#include <libxml/xmlschemastypes.h>
+
+#include "configuration_rng.h"
+#include "domain/xml_read.h"
+#include "output/output.h"
+
+#define X(text) ((const xmlChar *)(text))
+/* NOLINTBEGIN(bugprone-macro-parentheses): n is a declarator */
+#define EACH_CHILD(parent, n)                                                                                \
+    for (xmlNode *n = xmlFirstElementChild(parent); n != NULL; n = xmlNextElementSibling(n))
+/* NOLINTEND(bugprone-macro-parentheses) */
+
+#define HINT      "the schema is configuration.rng; to see a valid example: clusterctl config export"
+#define PARTS_MAX 32
+
+/* What the schema allows in one element of the file. */
+struct shape {
+    struct config_file *file;
+    xmlNode *element;
+    struct part {
+        xmlNode *pattern; /* <attribute> or <element> */
+        unsigned min, max;
+    } part[PARTS_MAX];
+    unsigned n;
+};
+
+static bool is(const xmlNode *n, const char *name)
+{
+    return xmlStrEqual(n->name, X(name));
+}
+
+/* The text of an element or attribute; borrowed. */
+static const char *text_of(const xmlNode *children)
+{
+    return children != NULL && children->content != NULL ? (const char *)children->content : "";
+}
+
+static const char *property(const xmlNode *n, const char *name)
+{
+    const xmlAttr *a = xmlHasProp(n, X(name));
+
+    return a != NULL ? text_of(a->children) : NULL;
+}
+
+static const char *name_of(const xmlNode *pattern)
+{
+    const char *name = property(pattern, "name");
+
+    return name != NULL ? name : "";
+}
+
+/* Follows a <ref> to its <define>. */
+static xmlNode *resolve(xmlNode *pattern)
+{
+    if (is(pattern, "ref")) {
+        EACH_CHILD(xmlDocGetRootElement(pattern->doc), n)
+        {
+            if (is(n, "define") && xmlStrEqual(X(name_of(n)), X(name_of(pattern)))) {
+                return n;
+            }
+        }
+    }
+    return pattern;
+}
+
+/* ---- values ---- */
+
+static bool fits_data(xmlNode *data, const char *value)
+{
+    xmlSchemaType *type =
+        xmlSchemaGetPredefinedType(X(property(data, "type")), X("http://www.w3.org/2001/XMLSchema"));
+    bool fits = xmlSchemaValidatePredefinedType(type, X(value), NULL) == 0;
+
+    EACH_CHILD(data, param)
+    {
+        const char *bound = text_of(param->children);
+
+        if (xmlStrEqual(X(name_of(param)), X("pattern"))) {
+            xmlRegexp *regexp = xmlRegexpCompile(X(bound));
+
+            fits = fits && xmlRegexpExec(regexp, X(value)) == 1;
+            xmlRegFreeRegexp(regexp);
+        } else if (xmlStrEqual(X(name_of(param)), X("minInclusive"))) {
+            fits = fits && strtoll(value, NULL, 10) >= strtoll(bound, NULL, 10);
+        } else {
+            fits = fits && strtoll(value, NULL, 10) <= strtoll(bound, NULL, 10);
+        }
+    }
+    return fits;
+}
+
+/* Appends what the pattern allows to `allowed`, unless that is NULL. */
+/* NOLINTNEXTLINE(misc-no-recursion): the depth is that of the built-in schema */
+static bool fits(xmlNode *pattern, const char *value, struct json_object *allowed)
+{
+    bool found = is(pattern, "text");
+
+    if (is(pattern, "value") || is(pattern, "data")) {
+        const char *text = is(pattern, "value") ? text_of(pattern->children) : property(pattern, "expected");
+
+        if (allowed != NULL && text != NULL && !out_has(allowed, text)) {
+            append_text(allowed, text);
+        }
+        return is(pattern, "value") ? xmlStrEqual(X(value), X(text)) : fits_data(pattern, value);
+    }
+    EACH_CHILD(resolve(pattern), n)
+    {
+        found = fits(n, value, allowed) || found;
+    }
+    return found;
+}
+
+/* "a, b or c" */
+static struct cli_text either(struct json_object *words)
+{
+    struct cli_text list = {""};
+
+    for (size_t i = 0, n = out_length(words); i < n; i++) {
+        list = cli_format("%s%s%s", list.text, i == 0 ? "" : i + 1 < n ? ", " : " or ", text_at(words, i));
+    }
+    return list;
+}
+
+/* ---- the shape of an element ---- */
+
+static struct part *find_part(struct shape *s, const char *kind, const xmlChar *name)
+{
+    for (unsigned i = 0; i < s->n; i++) {
+        if (is(s->part[i].pattern, kind) && xmlStrEqual(X(name_of(s->part[i].pattern)), name)) {
+            return &s->part[i];
+        }
+    }
+    return NULL;
+}
+
+/* Each alternative of a <choice> begins with the attribute that selects it. NULL: none is selected. */
+static xmlNode *choose(struct shape *s, xmlNode *choice)
+{
+    AUTO_JSON struct json_object *names = json_object_new_array();
+    bool present = false;
+
+    EACH_CHILD(choice, alternative)
+    {
+        xmlNode *first = is(alternative, "group") ? xmlFirstElementChild(alternative) : alternative;
+        const char *value = property(s->element, name_of(first));
+        struct cli_text name = cli_format("'%s'", name_of(first));
+
+        if (value != NULL && fits(first, value, NULL)) {
+            return alternative;
+        }
+        present = present || value != NULL;
+        if (!out_has(names, name.text)) {
+            append_text(names, name.text);
+        }
+    }
+    if (!present) {
+        config_fault(s->file, xmlGetLineNo(s->element), "", "<%s> needs the attribute %s", s->element->name,
+                     either(names).text);
+    }
+    return NULL;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the depth is that of the built-in schema */
+static void collect(struct shape *s, xmlNode *pattern, unsigned min, unsigned max)
+{
+    xmlNode *chosen = is(pattern, "choice") ? choose(s, pattern) : NULL;
+
+    if (is(pattern, "attribute") || is(pattern, "element")) {
+        struct part *same = is(pattern, "element") ? find_part(s, "element", X(name_of(pattern))) : NULL;
+
+        if (same != NULL) {
+            *same = (struct part){same->pattern, same->min + min, UINT_MAX};
+        } else if (s->n < PARTS_MAX) {
+            s->part[s->n++] = (struct part){pattern, min, max};
+        }
+    } else if (chosen != NULL) {
+        collect(s, chosen, min, max);
+    } else {
+        min = is(pattern, "optional") || is(pattern, "zeroOrMore") || is(pattern, "choice") ? 0 : min;
+        max = is(pattern, "zeroOrMore") || is(pattern, "oneOrMore") ? UINT_MAX : max;
+        EACH_CHILD(resolve(pattern), n)
+        {
+            collect(s, n, min, max);
+        }
+    }
+}
+
+static void say_unknown(struct shape *s, const xmlNode *at, const char *kind, const xmlChar *name)
+{
+    AUTO_JSON struct json_object *names = json_object_new_array();
+
+    for (unsigned i = 0; i < s->n; i++) {
+        if (is(s->part[i].pattern, kind) && !out_has(names, name_of(s->part[i].pattern))) {
+            append_text(names, name_of(s->part[i].pattern));
+        }
+    }
+    config_fault(s->file, xmlGetLineNo(at), "", "%s '%s' is not allowed in this <%s>%s%s", kind, name,
+                 s->element->name, out_length(names) > 0 ? ": expected " : "", either(names).text);
+}
+
+/* ---- mistakes ---- */
+
+static void explain_attribute(struct shape *s, const xmlAttr *a)
+{
+    AUTO_JSON struct json_object *allowed = json_object_new_array();
+    const char *value = text_of(a->children);
+    bool good = false, secret = is(s->element, "parameter") && xmlStrEqual(a->name, X("value"));
+
+    if (a->ns != NULL || find_part(s, "attribute", a->name) == NULL) {
+        say_unknown(s, s->element, "attribute", a->name);
+        return;
+    }
+    for (unsigned i = 0; i < s->n; i++) {
+        xmlNode *pattern = s->part[i].pattern;
+
+        if (is(pattern, "attribute") && xmlStrEqual(X(name_of(pattern)), a->name)) {
+            good = fits(pattern, value, allowed) || good;
+        }
+    }
+    if (!good) {
+        config_fault(s->file, xmlGetLineNo(s->element), "",
+                     "invalid value%s for attribute '%s' of <%s>: expected %s",
+                     secret ? "" : cli_format(" '%.100s'", out_clean(value)).text, a->name, s->element->name,
+                     either(allowed).text);
+    }
+}
+
+static void explain_count(struct shape *s, const struct part *p)
+{
+    const char *name = name_of(p->pattern);
+    long line = xmlGetLineNo(s->element);
+    unsigned count = 0;
+
+    if (is(p->pattern, "attribute")) {
+        if (p->min > 0 && property(s->element, name) == NULL) {
+            AUTO_JSON struct json_object *allowed = json_object_new_array();
+
+            (void)fits(p->pattern, "", allowed);
+            config_fault(s->file, line, "", "<%s> needs the attribute '%s'%s%s", s->element->name, name,
+                         out_length(allowed) > 0 ? ": " : "", either(allowed).text);
+        }
+        return;
+    }
+    EACH_CHILD(s->element, n)
+    {
+        if (is(n, name) && count++ == p->max) {
+            config_fault(s->file, xmlGetLineNo(n), "", "<%s> may contain only one <%s>", s->element->name,
+                         name);
+        }
+    }
+    if (count < p->min) {
+        config_fault(s->file, line, "", "this <%s> needs %s%u <%s> element%s", s->element->name,
+                     p->max > p->min ? "at least " : "", p->min, name, p->min == 1 ? "" : "s");
+    }
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the depth is that of the built-in schema */
+static void explain(struct config_file *f, xmlNode *element, xmlNode *pattern)
+{
+    struct shape s = {.file = f, .element = element};
+    const struct part *last = NULL;
+
+    EACH_CHILD(pattern, n)
+    {
+        collect(&s, n, 1, 1);
+    }
+    for (const xmlAttr *a = element->properties; a != NULL; a = a->next) {
+        explain_attribute(&s, a);
+    }
+    for (unsigned i = 0; i < s.n; i++) {
+        explain_count(&s, &s.part[i]);
+    }
+    for (xmlNode *n = element->children; n != NULL; n = n->next) {
+        const struct part *p = n->type == XML_ELEMENT_NODE ? find_part(&s, "element", n->name) : NULL;
+
+        if (n->type == XML_TEXT_NODE && !xmlIsBlankNode(n)) {
+            config_fault(f, xmlGetLineNo(element), "", "<%s> must not contain text", element->name);
+        } else if (n->type == XML_ELEMENT_NODE && p == NULL) {
+            say_unknown(&s, n, "element", n->name);
+        } else if (p != NULL && last != NULL && p < last) {
+            config_fault(f, xmlGetLineNo(n), "", "<%s> must come before <%s>", n->name,
+                         name_of(last->pattern));
+        }
+        if (p != NULL && !is(n, "domain")) { /* a domain may contain anything */
+            explain(f, n, p->pattern);
+        }
+        last = p != NULL ? p : last;
+    }
+}
+
+static void explain_document(struct config_file *f, xmlNode *root)
+{
+    xmlDoc *grammar = xml_read((const char *)configuration_rng, sizeof configuration_rng, "schema", NULL);
+
+    if (!is(root, "configuration")) {
+        config_fault(f, xmlGetLineNo(root), HINT, "the root element is <%s>, but must be <configuration>",
+                     root->name);
+    } else if (root->ns != NULL) {
+        config_fault(f, xmlGetLineNo(root), "remove its xmlns attribute",
+                     "<configuration> must not be in an XML namespace");
+    } else if (grammar != NULL) {
+        explain(f, root, xmlFirstElementChild(xml_child(xmlDocGetRootElement(grammar), "start", false)));
+    }
+    xmlFreeDoc(grammar);
+}
+
+/* ---- libxml2's verdict ---- */
+
+struct first_error {
+    long line;
+    char text[300];
+};
+
+static void keep_first(void *ctx, xmlErrorPtr e)
+{
+    struct first_error *first = ctx;
+    const xmlNode *n = e->node;
+
+    if (first->text[0] == '\0' && e->message != NULL) {
+        first->line = n != NULL ? xmlGetLineNo(n->type == XML_ATTRIBUTE_NODE ? n->parent : n) : e->line;
+        (void)snprintf(first->text, sizeof first->text, "%.*s", (int)strcspn(e->message, "\n"), e->message);
+    }
+}
+
+/* Compiled at its first use, and kept. */
+static xmlRelaxNG *schema(void)
+{
+    static xmlRelaxNG *compiled;
+    xmlRelaxNGParserCtxt *parser;
+
+    if (compiled == NULL) {
+        parser = xmlRelaxNGNewMemParserCtxt((const char *)configuration_rng, sizeof configuration_rng);
+        compiled = parser ? xmlRelaxNGParse(parser) : NULL;
+        xmlRelaxNGFreeParserCtxt(parser);
+    }
+    return compiled;
+}
+
+bool config_fits_schema(struct config_file *f, xmlDoc *doc)
+{
+    xmlRelaxNGValidCtxt *valid = schema() != NULL ? xmlRelaxNGNewValidCtxt(schema()) : NULL;
+    struct first_error first = {0, ""};
+    bool good;
+
+    if (valid == NULL) {
+        abort();
+    }
+    xmlRelaxNGSetValidStructuredErrors(valid, keep_first, &first);
+    good = xmlRelaxNGValidateDoc(valid, doc) == 0;
+    xmlRelaxNGFreeValidCtxt(valid);
+    if (!good) {
+        explain_document(f, xmlDocGetRootElement(doc));
+    }
+    if (!good && out_length(f->faults) == 0) {
+        config_fault(f, first.line, HINT, "%s",
+                     first.text[0] != '\0' ? first.text : "the file does not match the schema");
+    }
+    return good;
+}

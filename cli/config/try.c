@@ -1,0 +1,199 @@
+/* try.c - finds the changes that the cluster would refuse, by running them on a private state. */
+#include "config/diff.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client.h"
+#include "core/state.h"
+#include "output/output.h"
+#include "query.h"
+#include "service/trial.h"
+
+struct attempt {
+    struct trial *trial;
+    bool real;                  /* the state is a copy of the cluster's, and not built from a configuration */
+    struct json_object *failed; /* its keys are the objects that a change has failed for: "VM 'web1'" */
+};
+
+/* True if the error only says that an object is missing whose own change has failed already. */
+static bool is_consequence(const struct attempt *a, const struct err *err)
+{
+    JSON_EACH(a->failed, it)
+    {
+        if (strstr(err->msg, cli_format("%s does not exist", json_object_iter_peek_name(&it)).text) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* False: the change was refused. */
+static bool run(struct attempt *a, struct change *x)
+{
+    struct errs all;
+
+    if (trial_run(a->trial, x->command, x->args, &all) == 0) {
+        return true;
+    }
+    for (unsigned i = 0; i < all.n; i++) {
+        size_t len = strlen(x->refusal);
+
+        if (is_consequence(a, &all.v[i])) {
+            continue;
+        }
+        (void)snprintf(x->refusal + len, sizeof x->refusal - len, "%s%s", len > 0 ? "; " : "", all.v[i].msg);
+        /* The hint for a conflict of rules names an ID that only the private state has. */
+        if (len == 0 && (strcmp(x->object, "rule") != 0 || all.v[i].rc != RC_REFUSED)) {
+            (void)snprintf(x->hint, sizeof x->hint, "%s", all.v[i].hint);
+        }
+    }
+    return false;
+}
+
+static void run_all(struct attempt *a, struct changes *d)
+{
+    for (unsigned i = 0; i < d->n; i++) {
+        struct change *x = &d->v[i];
+        struct cli_text object = cli_format("%s '%s'", x->object, x->name);
+        bool rule = strcmp(x->object, "rule") == 0;
+
+        /* A state that was built here has no running VMs, and its rules have other IDs. */
+        if (out_get(a->failed, object.text) != NULL ||
+            (!a->real && (x->sign == '>' || (rule && x->sign == '-')))) {
+            continue;
+        }
+        if ((x->refusal[0] != '\0' || !run(a, x)) && !rule && x->sign != '~') {
+            put_bool(a->failed, object.text, true);
+        }
+    }
+}
+
+/* Runs the changes that lead from an empty cluster to the model, and returns them in d. */
+static void build(struct attempt *a, struct json_object *model, struct changes *d)
+{
+    AUTO_JSON struct json_object *empty = config_new();
+
+    if (a->trial == NULL) {
+        abort();
+    }
+    diff_make(d, empty, model, NULL);
+    run_all(a, d);
+}
+
+/* ---- without a cluster ---- */
+
+static void add_nodes(struct json_object *names, struct json_object *objects, const char *key)
+{
+    JSON_EACH(objects, it)
+    {
+        struct json_object *nodes = out_get(json_object_iter_peek_value(&it), key);
+
+        for (size_t i = 0; i < out_length(nodes) && out_length(names) <= NODES_MAX; i++) {
+            if (!out_has(names, text_at(nodes, i))) {
+                append_text(names, text_at(nodes, i));
+            }
+        }
+    }
+}
+
+void config_try_alone(struct config_file *f)
+{
+    AUTO_JSON struct json_object *names = json_object_new_array(), *failed = json_object_new_object();
+    struct attempt a = {.failed = failed};
+    struct changes d;
+
+    add_nodes(names, out_get(f->model, "fences"), "nodes");
+    add_nodes(names, out_get(f->model, "rules"), "possible");
+    add_nodes(names, out_get(f->model, "rules"), "preferred");
+    if (out_length(names) > NODES_MAX) {
+        config_fault(f, 0, "", "the file names more than %d nodes, which is the limit", NODES_MAX);
+        return;
+    }
+    a.trial = trial_from_nodes(names, FEATURE_LEVEL, VOLUME_DIR);
+    build(&a, f->model, &d);
+    for (unsigned i = 0; i < d.n; i++) {
+        const struct change *x = &d.v[i];
+        long line = (long)out_int(out_get(f->lines, x->object), x->key != NULL ? x->key : x->name);
+
+        if (x->refusal[0] == '\0' || line == 0) { /* no line: the object's fault is known already */
+            continue;
+        }
+        if (x->tolerated) {
+            append_text(f->warnings, cli_format("line %ld: %s cannot be added to a cluster: %s", line,
+                                                diff_subject(x).text, x->refusal)
+                                         .text);
+        } else {
+            config_fault(f, line, x->hint, "%s: %s", diff_subject(x).text, x->refusal);
+        }
+    }
+    diff_fini(&d);
+    trial_free(a.trial);
+}
+
+/* ---- with a cluster ---- */
+
+/* A shallow copy of the model without the rules that d removes. */
+static struct json_object *without_removed_rules(struct json_object *now, const struct changes *d)
+{
+    struct json_object *model = json_object_new_object(), *rules = json_object_new_object();
+
+    JSON_EACH(now, it)
+    {
+        put_json(model, json_object_iter_peek_name(&it), json_object_get(json_object_iter_peek_value(&it)));
+    }
+    JSON_EACH(out_get(now, "rules"), it)
+    {
+        put_json(rules, json_object_iter_peek_name(&it), json_object_get(json_object_iter_peek_value(&it)));
+    }
+    for (unsigned i = 0; i < d->n; i++) {
+        if (d->v[i].key != NULL && d->v[i].sign == '-') {
+            json_object_object_del(rules, d->v[i].key);
+        }
+    }
+    put_json(model, "rules", rules);
+    return model;
+}
+
+/* An older daemon gives no copy of its state, so one is built from its nodes and its configuration. */
+static int rebuild(struct cli *c, struct attempt *a, struct json_object *now, const struct changes *d)
+{
+    AUTO_JSON struct json_object *quorum = NULL, *list = NULL, *names = json_object_new_array();
+    AUTO_JSON struct json_object *model = without_removed_rules(now, d);
+    struct changes existing;
+    int rc = query_get(c, "quorum", NULL, &quorum, "read the cluster's feature level");
+
+    rc = rc != 0 ? rc : query_get(c, "node list", NULL, &list, "list the nodes");
+    if (rc != 0) {
+        return rc;
+    }
+    for (size_t i = 0; i < out_length(out_get(list, "nodes")); i++) {
+        append_text(names, out_text(json_object_array_get_idx(out_get(list, "nodes"), i), "name"));
+    }
+    a->trial = trial_from_nodes(names, (unsigned)out_int(quorum, "feature_level"), VOLUME_DIR);
+    build(a, model, &existing);
+    diff_fini(&existing);
+    return 0;
+}
+
+int config_try(struct cli *c, struct json_object *now, struct changes *d)
+{
+    AUTO_JSON struct json_object *copy = NULL, *failed = json_object_new_object();
+    struct attempt a = {.failed = failed};
+    struct err err = ERR_INIT;
+    int rc = 0;
+
+    if (client_call(c, "state copy", NULL, &copy, &err) == 0) {
+        a.trial = trial_from_copy(copy, VOLUME_DIR);
+    }
+    a.real = a.trial != NULL;
+    if (!a.real) {
+        rc = rebuild(c, &a, now, d);
+    }
+    if (rc == 0) {
+        run_all(&a, d);
+    }
+    trial_free(a.trial);
+    return rc;
+}

@@ -1,0 +1,126 @@
+#include "service/trial.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "service/handler.h"
+#include "service/plan.h"
+
+struct trial {
+    struct plan plan;
+    struct request_ctx ctx;
+};
+
+/* Takes the state over. Commands come from its first node, because the core accepts them only from members.
+ */
+static struct trial *trial_new(struct state *s, const char *volume_dir)
+{
+    struct trial *t = s != NULL ? calloc(1, sizeof *t) : NULL;
+
+    for (uint32_t id = 1; t != NULL && id <= NODES_MAX; id++) {
+        if (state_node(s, id) != NULL) {
+            t->plan = (struct plan){.s = s, .world = {.self = id, .level = FEATURE_LEVEL}};
+            t->ctx.volume_dir = volume_dir;
+            return t;
+        }
+    }
+    state_free(s);
+    free(t);
+    return NULL;
+}
+
+static unsigned hex_digit(char c)
+{
+    return (unsigned)(c <= '9' ? c - '0' : c - 'a' + 10) & 0xf;
+}
+
+struct trial *trial_from_copy(struct json_object *copy, const char *volume_dir)
+{
+    const char *hex = get_text(copy, "state");
+    size_t len = hex != NULL ? strlen(hex) / 2 : 0;
+    uint8_t *data = len > 0 ? malloc(len) : NULL;
+    struct state *s;
+
+    if (data == NULL) {
+        return NULL;
+    }
+    for (size_t i = 0; i < len; i++) {
+        data[i] = (uint8_t)(hex_digit(hex[2 * i]) << 4 | hex_digit(hex[2 * i + 1]));
+    }
+    s = state_decode(data, len, NULL);
+    free(data);
+    return trial_new(s, volume_dir);
+}
+
+struct trial *trial_from_nodes(struct json_object *names, unsigned level, const char *volume_dir)
+{
+    struct state *s = state_new();
+    size_t n = json_object_array_length(names);
+
+    if (s == NULL) {
+        return NULL;
+    }
+    s->level = level < FEATURE_LEVEL ? level : FEATURE_LEVEL;
+    for (uint32_t id = 1; id == 1 || (id <= n && id <= NODES_MAX); id++) {
+        s->node[id].id = id;
+        s->node[id].state = NODE_ONLINE;
+        (void)snprintf(s->node[id].name, sizeof s->node[id].name, "%s",
+                       id <= n ? text_at(names, id - 1) : "");
+    }
+    return trial_new(s, volume_dir);
+}
+
+void trial_free(struct trial *t)
+{
+    if (t != NULL) {
+        plan_fini(&t->plan);
+        free(t);
+    }
+}
+
+/* The cluster completes the removal of a witness within moments, unless it has to wait for a node. */
+static void settle_witness(struct state *s)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (state_node(s, id) != NULL && s->node[id].state != NODE_ONLINE) {
+            return;
+        }
+    }
+    if (s->witness.removing) {
+        memset(&s->witness, 0, sizeof s->witness);
+    }
+}
+
+int trial_run(struct trial *t, const char *command, struct json_object *args, struct errs *all)
+{
+    const struct handler *handler = handler_find(command);
+    struct json_object *result = NULL;
+    struct err err = ERR_INIT;
+    struct call c = {.ctx = &t->ctx,
+                     .command = command_find(command),
+                     .args = args != NULL ? json_object_get(args) : json_object_new_object(),
+                     .view = {.s = t->plan.s, .cluster = "", .world = t->plan.world, .quorate = true},
+                     .err = &err,
+                     .all = all};
+    int rc;
+
+    all->n = all->more = 0;
+    event_init(&c.event, handler->kind);
+    rc = request_check(&c);
+    rc = rc != 0 ? rc : handler->run(&c, &result);
+    rc = rc != 0 ? rc : check_event_size(&c);
+    rc = rc != 0 ? rc : plan_command(&t->plan, &c.event, &err);
+    if (rc == 0 && c.event.kind == EV_CMD_WITNESS_REMOVE) {
+        settle_witness(t->plan.s);
+    }
+    if (rc != 0 && all->n == 0) {
+        *errs_next(all) = err;
+        (void)errs_keep(all, err.rc != 0 ? rc : err_set(errs_next(all), rc, "the request is too large"));
+    }
+    event_fini(&c.event);
+    json_object_put(c.args);
+    json_object_put(c.adapted);
+    json_object_put(result);
+    return rc;
+}

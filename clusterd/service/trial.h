@@ -1,0 +1,23 @@
+/*
+ * trial.h - runs commands on a private cluster state, with the daemon's own checks.
+ *
+ * clusterctl links this code, so it can try a whole configuration before the first real change, and without a
+ * cluster. Nothing is proposed and no agent runs.
+ */
+#ifndef CLUSTERD_SERVICE_TRIAL_H
+#define CLUSTERD_SERVICE_TRIAL_H
+
+#include "common/err.h"
+#include "common/json_access.h"
+
+struct trial;
+
+/* Begins with the answer to the request "state copy". NULL: this version cannot read it. */
+struct trial *trial_from_copy(struct json_object *copy, const char *volume_dir);
+/* Begins with a cluster that has only nodes. Names beyond the limit of nodes are left out. */
+struct trial *trial_from_nodes(struct json_object *names, unsigned level, const char *volume_dir);
+void trial_free(struct trial *t);
+/* Applies one request (args may be NULL). Returns 0, or the code of the first of the causes in `all`. */
+int trial_run(struct trial *t, const char *command, struct json_object *args, struct errs *all);
+
+#endif
