@@ -166,7 +166,7 @@ struct op *vm_begin(struct apply *a, struct vm *vm, enum op_kind kind)
 void vm_should_run(struct vm *vm)
 {
     vm->wanted = WANT_RUNNING;
-    memset(&vm->stop, 0, sizeof vm->stop);
+    vm->stop = (struct vm_stop){.time_ms = 0};
 }
 
 void vm_begins_anew(struct vm *vm)
