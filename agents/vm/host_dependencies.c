@@ -59,6 +59,10 @@ static void lack_file(struct look *l, const struct domain_need *need, const char
         (void)snprintf(why, sizeof why, "is a symbolic link to '%.*s', which does not exist",
                        n < 300 ? (int)n : 300, to);
     }
+    if (need->any_copy) {
+        (void)snprintf(why + strlen(why), sizeof why - strlen(why),
+                       "; copy it to this host, or move it to a volume");
+    }
     lack(l, need, path, why);
 }
 
@@ -239,7 +243,8 @@ static int look_at_file(struct look *l, const struct domain_need *need, const ch
         }
         return RC_OK;
     }
-    if (!shared_has(&l->mounts, real, NULL) && !need->optional && !need_is_packaged(real)) {
+    if (!shared_has(&l->mounts, real, NULL) && !need->optional && !need->any_copy &&
+        !need_is_packaged(real)) {
         if (writable || !S_ISREG(st.st_mode)) {
             sum = sum_place(&st);
         } else {
@@ -368,6 +373,10 @@ static const char *device_missing(const struct domain_need *need)
     }
     if (need->kind == NEED_OTHER || need->kind == NEED_NETWORK || has_path(need)) {
         return NULL; /* libvirt's networks: preflight.c */
+    }
+    if (need->kind == NEED_EMULATOR) {
+        return "does not exist; install it, or remove <emulator> from the domain XML to use each host's own "
+               "QEMU";
     }
     return need->kind == NEED_PARENT ? "has no parent directory" : "does not exist";
 }

@@ -14,6 +14,7 @@
 
 #include "common/err.h"
 #include "domain/domain.h"
+#include "domain/features.h"
 #include "domain/needs.h"
 #include "vm/action.h"
 #include "vm/host_dependencies.h"
@@ -191,6 +192,11 @@ static int report_needs(struct action *a)
         }
         if (p.unnamed) {
             ocf_say("unnamed: yes");
+        }
+        /* Only for placement: at a start libvirt decides. A VM that runs here has what it needs. */
+        if (p.lacks[0] == '\0' && pid <= 0 &&
+            features_missing(&vm.domain, ocf_get("offers"), p.lacks, sizeof p.lacks)) {
+            ocf_say("feature: yes");
         }
         if (p.lacks[0] != '\0') {
             ocf_say("lacks: %s", p.lacks);

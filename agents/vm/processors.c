@@ -1,13 +1,17 @@
 /*
  * processors.c - which features this host's QEMU can offer to guests, which CPU models it has for them, and
  * which features the VMs in `vms` use. It prints lists of words, a few at a time, and then whose they are.
+ * It also prints the host's offers (domain/features.h), and each VM's machine type.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/agent_protocol.h"
+#include "domain/machine.h"
 #include "vm/action.h"
 #include "vm/cpu.h"
+#include "vm/offers.h"
 
 #define WORDS_MAX 1024
 #define LINE_SIZE 800 /* clusterd cuts longer lines */
@@ -113,7 +117,41 @@ static void print_host(virConnectPtr conn, const char *capabilities)
     clear(&features);
 }
 
+/* offers: gets the same words as one string. */
+static void print_offers(virConnectPtr conn, struct buf *offers)
+{
+    static struct words words;
+    AUTO_FREE char *capabilities = virConnectGetCapabilities(conn);
+    char *copy, *rest = NULL;
+
+    if (capabilities != NULL) {
+        offers_collect(capabilities, "", offers);
+    }
+    buf_u8(offers, 0);
+    copy = offers->failed ? NULL : strdup((const char *)offers->data);
+    for (char *word = copy != NULL ? strtok_r(copy, " ", &rest) : NULL; word != NULL;
+         word = strtok_r(NULL, " ", &rest)) {
+        add(word, &words);
+    }
+    free(copy);
+    print("offers", &words);
+    (void)puts("end: yes");
+    clear(&words);
+}
+
 /* ---- VMs ---- */
+
+static void print_machine(const char *uuid, const char *xml, const char *offers)
+{
+    CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
+    char type[OFFER_SIZE];
+
+    if (domain_load(xml, strlen(xml), "the running VM's XML", &d, NULL) == RC_OK) {
+        machine_of(d.tree, type);
+        printf("machine: %s %s\n", uuid,
+               type[0] != '\0' && offers_list_machines_of(offers, &d) ? type : MACHINE_UNCHECKED);
+    }
+}
 
 static char *part_of(const char *xml, const char *begin, const char *end)
 {
@@ -123,7 +161,7 @@ static char *part_of(const char *xml, const char *begin, const char *end)
 }
 
 /* One that runs otherwise than this host's VMs do, as without KVM, has nothing to compare. */
-static void print_vm(virConnectPtr conn, const char *uuid, const char *capabilities)
+static void print_vm(virConnectPtr conn, const char *uuid, const char *capabilities, const char *offers)
 {
     static struct words features;
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, uuid);
@@ -132,6 +170,7 @@ static void print_vm(virConnectPtr conn, const char *uuid, const char *capabilit
     char *cpu = NULL;
 
     if (xml != NULL) {
+        print_machine(uuid, xml, offers);
         cpu_find(capabilities, "/domainCapabilities/domain", take, type);
         cpu_find(xml, "/domain/@type", take, own);
         cpu_find(xml, "/domain/cpu/@mode", take, mode);
@@ -154,12 +193,14 @@ static int ask(void)
 {
     const char *at = ocf_get("vms");
     char word[QEMU_UUID_SIZE], uuid[QEMU_UUID_SIZE], *capabilities;
+    CLEANUP(buf_fini) struct buf offers = BUF_INIT;
     virConnectPtr conn;
     struct err e = ERR_INIT;
 
     if (virt_open(ocf_get("hypervisor"), false, &conn, &e) != RC_OK) {
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
+    print_offers(conn, &offers);
     capabilities = virConnectGetDomainCapabilities(conn, NULL, NULL, NULL, NULL, 0);
     if (capabilities == NULL) { /* closing the connection resets libvirt's last error */
         int rc =
@@ -171,7 +212,7 @@ static int ask(void)
     print_host(conn, capabilities);
     for (int n = 0; sscanf(at, " %36s%n", word, &n) == 1; at += n) {
         if (qemu_uuid(word, uuid)) {
-            print_vm(conn, uuid, capabilities);
+            print_vm(conn, uuid, capabilities, offers.failed ? "" : (const char *)offers.data);
         }
     }
     (void)virConnectClose(conn);
@@ -196,7 +237,7 @@ static int run_processors(struct action *a)
 const struct action_row action_processors = {
     .name = "processors",
     .timeout_s = 60,
-    .description = "lists the CPU features and models that this host can offer to guests, and the features "
-                   "that each VM in `vms` uses.",
+    .description = "lists the CPU features and models that this host can offer to guests, its machine types "
+                   "and other features, and the CPU features and machine type of each VM in `vms`.",
     .run = run_processors,
 };

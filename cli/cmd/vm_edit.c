@@ -154,8 +154,9 @@ static int finish(struct cli *c, struct json_object *was, struct json_object *an
 static int run_set(struct cli *c)
 {
     struct json_object *pairs = query_pairs(c, 1), *args, *was = NULL, *answer = NULL;
-    bool resized =
-        json_object_object_get_ex(pairs, "memory", NULL) || json_object_object_get_ex(pairs, "cpus", NULL);
+    bool resized = json_object_object_get_ex(pairs, "memory", NULL) ||
+                   json_object_object_get_ex(pairs, "cpus", NULL) ||
+                   json_object_object_get_ex(pairs, "machine", NULL);
     char what[128];
     int rc = pairs == NULL ? RC_USAGE : resized ? get_vm(c, &was) : 0;
 
@@ -168,7 +169,8 @@ static int run_set(struct cli *c)
     (void)snprintf(what, sizeof what, "change VM '%.64s'", c->arg[0]);
     rc = query_get(c, "vm set", args, &answer, what);
     for (unsigned i = 1; rc == 0 && !c->json && !c->xml && i < c->args; i++) {
-        if (strncmp(c->arg[i], "memory=", 7) != 0 && strncmp(c->arg[i], "cpus=", 5) != 0) {
+        if (strncmp(c->arg[i], "memory=", 7) != 0 && strncmp(c->arg[i], "cpus=", 5) != 0 &&
+            strncmp(c->arg[i], "machine=", 8) != 0) {
             printf("%s: %s\n", c->arg[0], c->arg[i]);
         }
     }

@@ -9,6 +9,7 @@
 
 #include "domain/domain.h"
 #include "domain/firmware.h"
+#include "domain/machine.h"
 #include "domain/xml_read.h"
 
 #define X(text) ((const xmlChar *)(text))
@@ -171,6 +172,7 @@ bool config_same_domain(const char *a, const char *b)
             drop_uuid(y);
         }
         drop_drawn_macs(x, y);
+        machine_resolve_as(y, x);
         firmware_strip(x);
         firmware_strip(y);
         resolve_machine(x, y);

@@ -261,7 +261,8 @@ static const struct command vm[] = {
      .details = "If one change is refused, none is applied. `clusterctl vm show VM` shows the current "
                 "values.\n\n"
                 "Besides the keys below, memory=4G (or 4096M, or a number of MiB) and cpus=4 are accepted. "
-                "They change the domain XML, like `clusterctl vm edit`.",
+                "So is machine=cluster, which selects the newest version of the VM's machine type that all "
+                "nodes have. They change the domain XML, like `clusterctl vm edit`.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.word = "KEY=VALUE…", .type = ARG_SETTINGS, .many = true, .key = "set", .needed = ON_LINE}}},
     {.name = "vm edit",

@@ -171,6 +171,8 @@
       "not begin a new one.")                                                                                 \
     X(cpu_model, OCF_STRING, "", false, false, "CPU model that the VM starts with",                           \
       "A CPU model that all hosts support. It replaces the CPU model in the domain XML.")                     \
+    X(offers, OCF_STRING, "", false, false, "features that this host has reported",                           \
+      "The 'needs' action compares the VM with these words, which the 'processors' action has printed.")      \
     X(detail, OCF_BOOLEAN, "0", false, false, "report why VMs are stopped or paused",                         \
       "If set, the 'inventory' action (which lists this host's VMs) reports why each VM in the 'ended' "      \
       "parameter has stopped, and which paused VMs were suspended manually.")                                 \
@@ -308,6 +310,9 @@ enum { META_PARAMS(X) };
 
 /* ---- results: lines "key: value" on standard output ---- */
 
+/* The result `machine` of a VM whose emulator the host's offers do not describe. */
+#define MACHINE_UNCHECKED "unchecked"
+
 /* Where a result goes. The last three copy it into a journal entry. */
 enum result_route {
     TO_LOG = 0,        /* clusterd does not interpret it */
@@ -362,12 +367,13 @@ struct result_row {
     X(progress, .to = TO_SHELL)                  /* read while the action runs */                            \
     X(note, .to = TO_SHELL)                      /* logged as a warning */                                   \
     /* `needs`: what a VM takes from its host (D1). */                                                       \
-    X(files, .to = TO_HOST)   /* checksum of its files that are on no volume */                              \
-    X(own, .to = TO_HOST)     /* the first of those files */                                                 \
-    X(fixed, .to = TO_HOST)   /* why it can neither migrate live nor be saved */                             \
-    X(unnamed, .to = TO_HOST) /* it runs on a deleted file */                                                \
-    X(lacks, .to = TO_SHELL)  /* what is missing */                                                          \
-    X(needs, .to = TO_SHELL)  /* marks the output as complete */                                             \
+    X(files, .to = TO_HOST)               /* checksum of its files that are on no volume */                  \
+    X(own, .to = TO_HOST)                 /* the first of those files */                                     \
+    X(fixed, .to = TO_HOST)               /* why it can neither migrate live nor be saved */                 \
+    X(unnamed, .to = TO_HOST)             /* it runs on a deleted file */                                    \
+    X(lacks, .to = TO_SHELL)              /* what is missing */                                              \
+    X(feature, .to = TO_HOST, .level = 7) /* it is one of domain/features.h */                               \
+    X(needs, .to = TO_SHELL)              /* marks the output as complete */                                 \
     /* `disks`, and each action that may change the definition. */                                           \
     X(image, .to = TO_DEFINITION, .stored_as = "disk")                                                       \
     X(below, .to = TO_DEFINITION) /* a backing file */                                                       \
@@ -389,8 +395,10 @@ struct result_row {
     /* `processors`. */                                                                                      \
     X(features, .to = TO_SHELL)                                                                              \
     X(models, .to = TO_SHELL)                                                                                \
-    X(vm, .to = TO_SHELL)  /* the lists are this VM's */                                                     \
-    X(end, .to = TO_SHELL) /* new lists follow */                                                            \
+    X(offers, .to = TO_SHELL)  /* words of domain/features.h */                                              \
+    X(machine, .to = TO_SHELL) /* "UUID TYPE" of a running VM */                                             \
+    X(vm, .to = TO_SHELL)      /* the lists are this VM's */                                                 \
+    X(end, .to = TO_SHELL)     /* new lists follow */                                                        \
     /* `verify` of SharedVolume (D9). */                                                                     \
     X(nonce, .to = TO_SHELL)                                                                                 \
     X(full, .to = TO_SHELL)      /* there is no space for the next nonce */                                  \

@@ -183,6 +183,7 @@ static void settle(const struct state *s, struct vm *vm)
     if (vm_next_counts(vm)) {
         definition_take(vm, vm->next);
         vm->next = NULL;
+        vm_host_doubt(vm, vm->lacks); /* they were about the old definition */
         if (is_on_volumes(s, vm->disk, vm->disks)) {
             vm->disk_only_on = 0;
             memset(vm->tied, 0, sizeof vm->tied);

@@ -334,6 +334,9 @@ static bool describe_vm(const struct state *s, const struct event *e, char *out,
     } else if (e->kind == EV_VM_PROCESSOR) {
         text_format(out, size, "node '%s' reported the CPU features that VM '%s' uses", node_name(s, e->node),
                     e->subject);
+    } else if (e->kind == EV_VM_MACHINE) {
+        text_format(out, size, "node '%s' reported the machine type of VM '%s'%s%s", node_name(s, e->node),
+                    e->subject, colon, text);
     } else if (e->kind == EV_VM_STEP) {
         text_format(out, size, "live migration of VM '%s' on node '%s': %s", e->subject,
                     node_name(s, e->node), e->text ? e->text : "?");
@@ -401,6 +404,8 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
         describe_address(name, e, out, size);
     } else if (e->kind == EV_NODE_PROCESSOR) {
         text_format(out, size, "node '%s' reported its CPU features", name);
+    } else if (e->kind == EV_NODE_OFFERS) {
+        text_format(out, size, "node '%s' reported its machine types and other host features", name);
     } else if (e->kind == EV_NODE_CERTIFICATE) {
         text_format(out, size, "certificates of node '%s': %s", name, e->text != NULL ? e->text : "valid");
     } else if (e->kind == EV_FENCE_SEEN) {

@@ -223,7 +223,11 @@
        stopped, and their times are final */                                                                 \
     X(EV_VM_IMAGES, "vm-images", 'F', 7)                                                                     \
     /* the coordinator holds the floating address: node; kv address; or text = why it cannot */              \
-    X(EV_CLUSTER_ADDRESS, "cluster-address", 'F', 7)
+    X(EV_CLUSTER_ADDRESS, "cluster-address", 'F', 7)                                                         \
+    /* its hardware and QEMU features: node, text = the words of domain/features.h */                        \
+    X(EV_NODE_OFFERS, "node-offers", 'F', 7)                                                                 \
+    /* the machine type that a VM runs with: node, subject, index; text = the type */                        \
+    X(EV_VM_MACHINE, "vm-machine", 'F', 7)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/agent_protocol.h"
 #include "core/op/op.h"
 
 #define NAMED_MAX 8 /* missing features in one message; the others are counted */
@@ -90,7 +91,7 @@ void processors_free(struct state *s)
 static bool is_used(const struct state *s, uint64_t id)
 {
     for (uint32_t node = 1; node <= NODES_MAX; node++) {
-        if (s->node[node].id != 0 && s->node[node].processor == id) {
+        if (s->node[node].id != 0 && (s->node[node].processor == id || s->node[node].offers == id)) {
             return true;
         }
     }
@@ -239,17 +240,61 @@ int apply_node_processor(struct apply *a)
     return 0;
 }
 
+int apply_node_offers(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct node *n = state_node(a->s, e->node);
+    const struct processor *p;
+
+    if (n == NULL || e->node != e->origin) {
+        return reject(a, RC_REFUSED,
+                      "a report about the host features of node %u is ignored, because it did not come from "
+                      "that node",
+                      e->node);
+    }
+    /* If the list cannot be kept, no report is better than the outdated one. */
+    p = e->text != NULL ? processor_keep(a->s, e->text, "") : NULL;
+    if (p == NULL && e->text != NULL && a->s->processors < PROCESSORS_MAX) {
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    n->offers = p != NULL ? p->id : 0;
+    return 0;
+}
+
+/* The VM has not moved or restarted since the node began its check. */
+static bool is_current(const struct event *e, const struct vm *vm)
+{
+    const struct claim *c = vm_claim(vm, e->node);
+
+    return e->node == e->origin && c != NULL && vm->claims == 1 && e->index >= c->index;
+}
+
+int apply_vm_machine(struct apply *a)
+{
+    struct vm *vm = the_vm(a);
+
+    if (vm == NULL) {
+        return a->out->rc;
+    }
+    if (!is_current(a->e, vm)) {
+        return reject(a, RC_REFUSED,
+                      "the machine type report is out of date: VM '%s' is no longer running on node %u",
+                      vm->name, a->e->node);
+    }
+    text_copy(vm->machine, sizeof vm->machine, a->e->text);
+    return 0;
+}
+
 int apply_vm_processor(struct apply *a)
 {
     const struct event *e = a->e;
     struct vm *vm = the_vm(a);
-    const struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
     const struct processor *p;
 
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (e->node != e->origin || c == NULL || vm->claims != 1 || e->index < c->index) {
+    if (!is_current(e, vm)) {
         return reject(a, RC_REFUSED, "the CPU report is out of date: VM '%s' is no longer running on node %u",
                       vm->name, e->node);
     }
@@ -264,10 +309,71 @@ int apply_vm_processor(struct apply *a)
 void processor_starts(const struct state *s, struct vm *vm)
 {
     vm->processor = 0;
+    memset(vm->machine, 0, sizeof vm->machine);
     text_copy(vm->cpu_model, sizeof vm->cpu_model, vm->set.cpu == CPU_CLUSTER ? s->cpu_model : "");
 }
 
 /* ---- what follows ---- */
+
+const char *node_offers(const struct state *s, uint32_t node)
+{
+    const struct processor *p = s->node[node].id != 0 ? processor_find(s, s->node[node].offers) : NULL;
+
+    return p != NULL ? p->features : "";
+}
+
+/* False also if the node has listed no machine types. */
+static bool omits_machine(const char *offers, const char *type)
+{
+    static const char key[] = "machine=";
+    bool listed = false;
+    size_t n;
+
+    for (const char *word; (word = next_word(&offers, &n)) != NULL;) {
+        if (strncmp(word, key, sizeof key - 1) == 0) {
+            if (compare(word + sizeof key - 1, n - (sizeof key - 1), type, strlen(type)) == 0) {
+                return false;
+            }
+            listed = true;
+        }
+    }
+    return listed;
+}
+
+node_set vm_machine_nodes(const struct state *s, const struct vm *vm)
+{
+    node_set nodes = ~(node_set)0;
+    uint64_t last = 0; /* most nodes have the same list */
+    bool omits = false;
+
+    if (vm->machine[0] == '\0' || strcmp(vm->machine, MACHINE_UNCHECKED) == 0 ||
+        (vm->claims == 0 && !vm_is_saved(vm))) {
+        return nodes;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (s->node[id].id != 0 && s->node[id].offers != 0) {
+            omits = s->node[id].offers == last ? omits : omits_machine(node_offers(s, id), vm->machine);
+            last = s->node[id].offers;
+            nodes &= omits ? ~NODE_BIT(id) : ~(node_set)0;
+        }
+    }
+    return nodes | vm_claim_set(vm);
+}
+
+bool vm_machine_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    if ((vm_machine_nodes(s, vm) & NODE_BIT(node)) != 0) {
+        return false;
+    }
+    if (why != NULL) {
+        text_format(
+            why, TEXT_SIZE,
+            "the VM %s with machine type '%s', which the node's QEMU lacks; choose the newest type that "
+            "all nodes have, which takes effect at the next cold start: clusterctl vm set %s machine=cluster",
+            vm->claims > 0 ? "runs" : "was saved", vm->machine, vm->name);
+    }
+    return true;
+}
 
 static const struct processor *in_use(const struct state *s, const struct vm *vm)
 {
@@ -279,12 +385,12 @@ node_set vm_processor_nodes(const struct state *s, const struct vm *vm)
 {
     const struct processor *p = in_use(s, vm);
 
-    return p != NULL ? p->on : ~(node_set)0;
+    return vm_machine_nodes(s, vm) & (p != NULL ? p->on : ~(node_set)0);
 }
 
 bool vm_processor_binds(const struct state *s, const struct vm *vm, node_set nodes)
 {
-    nodes &= ~vm_claim_set(vm);
+    nodes &= ~vm_claim_set(vm) & ~vm->lacks_feature; /* a restart there would not help */
     return nodes != 0 && (nodes & vm_processor_nodes(s, vm)) == 0;
 }
 
@@ -294,6 +400,9 @@ bool vm_processor_lacks(const struct state *s, const struct vm *vm, uint32_t nod
     char names[TEXT_SIZE / 2] = "";
     unsigned missing;
 
+    if (vm_machine_lacks(s, vm, node, why)) {
+        return true;
+    }
     if (p == NULL || (p->on & NODE_BIT(node)) != 0) {
         return false;
     }

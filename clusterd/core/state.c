@@ -47,6 +47,10 @@ void vm_free(struct vm *vm)
         free(vm->away);
         free(vm->replica);
         free(vm->files);
+        for (uint32_t id = 1; id <= NODES_MAX && vm->lacks_why != NULL; id++) {
+            free(vm->lacks_why[id]);
+        }
+        free(vm->lacks_why);
         free(vm->images.record);
         free(vm->xml);
         free(vm->disk);

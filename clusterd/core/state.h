@@ -98,6 +98,7 @@ struct node {
     bool home_later;    /* VMs that a drain took from it come home in the quiet hours */
     bool no_live;       /* live migration is switched off there: none leaves it live, and none comes so */
     uint64_t processor; /* what guests can have there (processor.h); 0: not known */
+    uint64_t offers;    /* its other host features, kept like a CPU's; 0: not known; level 7 */
     char serials[70];   /* of its certificates (certificate.h) … */
     char certificate[TEXT_SIZE]; /* … and what is wrong with them */
     bool no_tls;                 /* … which is that VMs can neither leave it nor come by TLS */
@@ -372,6 +373,9 @@ struct vm {
     char cpu_model[NAME_SIZE]; /* … and the model that the cluster has given it; empty: its definition's */
     struct vm_images images;   /* level 7 */
     struct vm_stop stop;
+    char machine[NAME_SIZE]; /* the machine type of its last cold start; empty: not known */
+    char **lacks_why;        /* owned; by node, for those in `lacks`; NULL, or NULL for one: lacks_what */
+    node_set lacks_feature;  /* those in `lacks` that lack only a feature of domain/features.h */
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */
@@ -797,7 +801,7 @@ node_set vm_hosts_silent(const struct state *s, const struct vm *vm);
 /* Whether not every node has it: *to gets those that do, and why (may be NULL) what it is. */
 bool vm_is_tied(const struct state *s, const struct vm *vm, node_set *to, char why[TEXT_SIZE]);
 /* Whether an EV_VM_HOST says something new. */
-bool vm_host_differs(const struct vm *vm, const struct event *e);
+bool vm_host_differs(const struct state *s, const struct vm *vm, const struct event *e);
 
 /* The disk that keeps it off this node: it lies on no shared volume, so at most another node has it; NULL:
  * none. */

@@ -10,6 +10,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/agent.c \
 	clusterd/domain/change.c clusterd/domain/change.h \
 	clusterd/domain/domain.h \
+	clusterd/domain/features.c clusterd/domain/features.h \
 	clusterd/domain/firmware.c clusterd/domain/firmware.h \
 	clusterd/domain/follow.c clusterd/domain/follow.h clusterd/domain/follow_impl.h \
 	clusterd/domain/follow_cards.c \
@@ -18,6 +19,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/follow_disks.c \
 	clusterd/domain/follow_size.c \
 	clusterd/domain/mac.c clusterd/domain/mac.h \
+	clusterd/domain/machine.c clusterd/domain/machine.h \
 	clusterd/domain/needs.c clusterd/domain/needs.h \
 	clusterd/domain/qemu_disks.c clusterd/domain/qemu_disks.h \
 	clusterd/domain/read.c \

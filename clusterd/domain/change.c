@@ -8,6 +8,7 @@
 
 #include <libxml/tree.h>
 
+#include "domain/machine.h"
 #include "domain/size.h"
 #include "domain/xml_read.h"
 
@@ -226,6 +227,16 @@ static void say(struct domain_changes *all, xmlNode *was, xmlNode *is)
     char key[KEY_SIZE];
 
     key_of(n, key);
+    if (is_named(n, "os") && was != NULL && is != NULL) {
+        char from[OFFER_SIZE], to[OFFER_SIZE];
+
+        machine_of(was->doc, from);
+        machine_of(is->doc, to);
+        if (strcmp(from, to) != 0) {
+            add(all, CHANGE_REST, was, is, "<os> changed, machine type %.64s -> %.64s", from, to);
+            return;
+        }
+    }
     if (is_named(n, "disk") && was != NULL && is != NULL && is_drive(was) && is_drive(is)) {
         add(all, CHANGE_MEDIUM, was, is, "medium in %s changed", key);
     } else if (is_named(n, "disk")) {

@@ -1,5 +1,6 @@
 #include "domain/needs.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -137,7 +138,81 @@ static void take_os(struct taker *t)
     (void)add(t, os, NEED_FILE, "the VM's initrd", value(t, os, "initrd"));
     (void)add(t, os, NEED_FILE, "the VM's device tree", value(t, os, "dtb"));
     (void)add(t, os, NEED_FILE, "the VM's ACPI table", value(t, os, "acpi/table"));
-    (void)add(t, root, NEED_PATH, "the VM's emulator", t->d->emulator);
+    (void)add(t, root, NEED_EMULATOR, "the VM's emulator", t->d->emulator);
+}
+
+/* Older nodes report no checksum of these files, so comparing contents would rule those nodes out. */
+static void add_data_file(struct taker *t, xmlNode *n, const char *what, const char *path)
+{
+    struct domain_need *need = path[0] == '/' ? add(t, n, NEED_FILE, what, path) : NULL;
+
+    if (need != NULL) {
+        need->any_copy = true;
+    }
+}
+
+/* The file= in a QEMU option's list of values, where ",," stands for a comma. */
+static const char *file_in(struct taker *t, const char *list)
+{
+    char part[PATH_MAX];
+
+    while (*list != '\0') {
+        size_t len = 0;
+
+        for (; *list != '\0' && (list[0] != ',' || list[1] == ','); list += 1 + (*list == ',')) {
+            part[len] = *list;
+            len += len < sizeof part - 1;
+        }
+        part[len] = '\0';
+        list += *list == ',';
+        if (strncmp(part, "file=", 5) == 0) {
+            return keep(t, part + 5);
+        }
+    }
+    return "";
+}
+
+static void take_qemu_files(struct taker *t, xmlNode *commandline)
+{
+    static const struct {
+        const char *option, *what;
+    } options[] = {
+        {"-fw_cfg", "the VM's fw_cfg file"},
+        {"-acpitable", "the VM's ACPI table"},
+        {"-smbios", "the VM's SMBIOS table"},
+    };
+    const char *option = "";
+
+    for (xmlNode *n = xmlFirstElementChild(commandline); n != NULL; n = xmlNextElementSibling(n)) {
+        const char *argument = value(t, n, "@value");
+
+        if (!xmlStrEqual(n->name, X("arg"))) {
+            continue;
+        }
+        for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+            if (strcmp(option, options[i].option) == 0) {
+                add_data_file(t, n, options[i].what, file_in(t, argument));
+            }
+        }
+        option = argument + (strncmp(argument, "--", 2) == 0);
+    }
+}
+
+/* What the firmware passes to the guest, such as an Ignition configuration. */
+static void take_data_files(struct taker *t)
+{
+    xmlNode *root = xmlDocGetRootElement(t->d->tree);
+
+    for (xmlNode *n = xmlFirstElementChild(root); n != NULL; n = xmlNextElementSibling(n)) {
+        if (xmlStrEqual(n->name, X("commandline"))) {
+            take_qemu_files(t, n);
+        } else if (xmlStrEqual(n->name, X("sysinfo"))) {
+            for (xmlNode *entry = xmlFirstElementChild(n); entry != NULL;
+                 entry = xmlNextElementSibling(entry)) {
+                add_data_file(t, entry, "the VM's fw_cfg file", value(t, entry, "@file"));
+            }
+        }
+    }
 }
 
 /* ---- devices ---- */
@@ -318,6 +393,7 @@ int domain_needs(const struct domain *d, struct domain_needs *out)
     take_disks(&t);
     take_qemu_disks(&t);
     take_os(&t);
+    take_data_files(&t);
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && !(d->tidy && n->ns != NULL)) {
             take_device(&t, n);

@@ -10,19 +10,20 @@
 #include "domain/admit.h"
 
 enum need_kind {
-    NEED_IMAGE,   /* of a disk; others may lie below it */
-    NEED_SERVED,  /* a disk at a server: a text of net_disk.h */
-    NEED_FILE,    /* that QEMU reads: a kernel, a ROM */
-    NEED_FOLDER,  /* that the guest sees */
-    NEED_PATH,    /* a device node, or a socket that somebody else serves */
-    NEED_PARENT,  /* QEMU makes that file itself: the folder has to be there */
-    NEED_NETDEV,  /* a network device's name */
-    NEED_NETWORK, /* one of libvirt's networks */
-    NEED_ADDRESS, /* to listen on */
-    NEED_PCI,     /* 0000:3b:00.0, bound to vfio-pci */
-    NEED_USB,     /* 1050:0407: vendor and product */
-    NEED_MDEV,    /* a mediated device's UUID */
-    NEED_OTHER,   /* nobody can look whether a host has it */
+    NEED_IMAGE,    /* of a disk; others may lie below it */
+    NEED_SERVED,   /* a disk at a server: a text of net_disk.h */
+    NEED_FILE,     /* that QEMU reads: a kernel, a ROM */
+    NEED_FOLDER,   /* that the guest sees */
+    NEED_PATH,     /* a device node, or a socket that somebody else serves */
+    NEED_EMULATOR, /* the QEMU program */
+    NEED_PARENT,   /* QEMU makes that file itself: the folder has to be there */
+    NEED_NETDEV,   /* a network device's name */
+    NEED_NETWORK,  /* one of libvirt's networks */
+    NEED_ADDRESS,  /* to listen on */
+    NEED_PCI,      /* 0000:3b:00.0, bound to vfio-pci */
+    NEED_USB,      /* 1050:0407: vendor and product */
+    NEED_MDEV,     /* a mediated device's UUID */
+    NEED_OTHER,    /* nobody can look whether a host has it */
 };
 
 struct domain_need {
@@ -34,6 +35,7 @@ struct domain_need {
     bool ends;          /* the XML itself says what lies below the image */
     bool optional;      /* the VM starts without it */
     bool writable;      /* the guest writes to it */
+    bool any_copy;      /* the hosts' files need not be identical */
     bool bare;          /* the XML does not say where the server is */
 };
 

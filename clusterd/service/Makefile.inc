@@ -23,6 +23,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_rule.c \
 	clusterd/service/serve_site.c \
 	clusterd/service/serve_storage.c \
+	clusterd/service/serve_features.c clusterd/service/serve_features.h \
 	clusterd/service/serve_vm.c clusterd/service/serve_vm_edit.c \
 	clusterd/service/serve_volume.c \
 	clusterd/service/serve_witness.c \

@@ -147,7 +147,9 @@ void plan_refused(struct plan *p, const char *vm, const char *why)
 /* A decision as a row, when it moves a VM. */
 static void note(struct plan *p, const struct event *e)
 {
-    const struct vm *vm = state_vm(p->s, e->subject);
+    const struct op *ended = e->kind == EV_OP_END ? state_op(p->s, e->id) : NULL;
+    const struct vm *vm =
+        state_vm(p->s, ended != NULL && op_row(ended->kind)->moves ? ended->subject : e->subject);
 
     if (vm == NULL || has_row(p, vm->name)) {
         return;
@@ -160,12 +162,8 @@ static void note(struct plan *p, const struct event *e)
         add_row(p, vm->name, e->node, 0, "stop", e->why);
     } else if (e->kind == EV_ASSIGN) {
         add_row(p, vm->name, vm->owner, e->to, "move", e->why);
-    } else if (e->kind == EV_OP_END) {
-        const struct op *o = state_op(p->s, e->id);
-
-        if (o != NULL && e->num != OPS_DONE) {
-            add_row(p, o->subject, o->from, 0, NULL, e->text ? e->text : e->why);
-        }
+    } else if (ended != NULL && e->num != OPS_DONE) {
+        add_row(p, ended->subject, ended->from, 0, NULL, e->text ? e->text : e->why);
     }
 }
 

@@ -13,6 +13,7 @@
 #include "domain/needs.h"
 #include "domain/warn.h"
 #include "service/plan.h"
+#include "service/serve_features.h"
 
 static int q_vm_list(struct call *c, struct json_object **result)
 {
@@ -88,6 +89,7 @@ static int fill_domain(struct call *c, const struct domain_vm *d)
     if (rc == 0 && arg_flag(c, "start")) {
         rc = event_put(e, "start", "1");
     }
+    rc = rc != 0 || e->kind != EV_CMD_VM_ADD ? rc : features_fill(c, &d->domain);
     return rc != 0 ? err_set(c->err, rc, "the domain XML of VM '%s' is too large", d->name)
                    : fill_pairs(c, "set", "");
 }
@@ -222,8 +224,12 @@ static int admit(struct call *c, struct domain_vm *d, const struct admission *in
         }
         rc = c->all->n > 0 ? c->all->v[0].rc : 0;
     }
+    if (rc == 0 && of == NULL && arg_number(c, "saved", 0) == 0) {
+        rc = features_resolve_machine(c, d);
+    }
     if (rc == 0) {
         domain_warn(d, in);
+        features_tell(c, d);
     }
     return rc;
 }

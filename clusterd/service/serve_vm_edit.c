@@ -7,6 +7,7 @@
 #include "common/json.h"
 #include "domain/change.h"
 #include "domain/size.h"
+#include "service/serve_features.h"
 
 /* ---- another definition ---- */
 
@@ -60,11 +61,14 @@ static int c_vm_edit(struct call *c, struct json_object **result)
 /* ---- settings ---- */
 
 /* A setting that is the definition's. */
-static int resize(struct call *c, struct domain *d, const char *key, const char *value)
+static int set_in_domain(struct call *c, struct domain *d, const char *key, const char *value)
 {
     bool memory = strcmp(key, "memory") == 0;
     uint64_t n;
 
+    if (strcmp(key, "machine") == 0) {
+        return features_set_machine(c, d, value);
+    }
     if (memory && !size_memory(value, &n)) {
         return err_set(
             c->err, RC_USAGE,
@@ -78,10 +82,10 @@ static int resize(struct call *c, struct domain *d, const char *key, const char 
     return memory ? domain_set_memory(d, n, c->err) : domain_set_cpus(d, (uint32_t)n, c->err);
 }
 
-/* Memory and processors stand in the definition. What is left in `set` are settings of the cluster. */
-static int set_size(struct call *c, const struct vm *vm, struct json_object *set)
+/* Takes the keys that are part of the domain XML out of `set`. The others are settings of the cluster. */
+static int set_definition(struct call *c, const struct vm *vm, struct json_object *set)
 {
-    static const char *const keys[] = {"memory", "cpus"};
+    static const char *const keys[] = {"memory", "cpus", "machine"};
     const char *xml = vm->next != NULL ? vm->next->xml : vm->xml;
     struct domain d;
     char was[33];
@@ -94,7 +98,7 @@ static int set_size(struct call *c, const struct vm *vm, struct json_object *set
         struct json_object *value;
 
         if (json_object_object_get_ex(set, keys[i], &value)) {
-            rc = resize(c, &d, keys[i], json_object_get_string(value));
+            rc = set_in_domain(c, &d, keys[i], json_object_get_string(value));
             json_object_object_del(set, keys[i]);
         }
     }
@@ -113,9 +117,10 @@ static int c_vm_set(struct call *c, struct json_object **result)
     struct json_object *set = arg_get(c, "set");
 
     if (vm != NULL && set != NULL &&
-        (json_object_object_get_ex(set, "memory", NULL) || json_object_object_get_ex(set, "cpus", NULL))) {
+        (json_object_object_get_ex(set, "memory", NULL) || json_object_object_get_ex(set, "cpus", NULL) ||
+         json_object_object_get_ex(set, "machine", NULL))) {
         c->event.kind = EV_CMD_VM_EDIT;
-        return set_size(c, vm, set);
+        return set_definition(c, vm, set);
     }
     (void)fill_subject(c, result);
     return fill_pairs(c, "set", "");

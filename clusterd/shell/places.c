@@ -4,12 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/processor.h"
 #include "shell/agent_output.h"
 
 #define LOOK_MS       60000
 #define HASH_MS       600000 /* the checksum of a large file takes its time */
 #define LOOKS_AT_ONE  2      /* they are in nobody's way */
 #define DEVICE_ROUNDS 10
+#define FORGOTTEN     2 /* in `known`, whose keys are odd */
 
 static void places_fini(void *module)
 {
@@ -74,6 +76,16 @@ static void know(struct places *p, const struct vm *vm)
     }
 }
 
+/* The VM may get a definition that it had before, and what the nodes said about that one is gone. */
+static void forget(struct places *p, struct hash definition)
+{
+    uint64_t *known = p->known_cap > 0 ? slot(p, definition.lo | 1) : NULL;
+
+    if (known != NULL && *known != 0) {
+        *known = FORGOTTEN;
+    }
+}
+
 /* ---- looking ---- */
 
 static void add_due(struct places *p, const struct vm *vm)
@@ -102,6 +114,7 @@ static void add_due(struct places *p, const struct vm *vm)
 static void look(struct places *p, const struct vm *vm)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "needs", .timeout_ms = HASH_MS};
+    const char *offers = node_offers(p->replica->st, p->base->cfg.self);
     struct run *r = run_new(p->runs, RUN_PLACES);
     struct params param = {0};
 
@@ -109,6 +122,9 @@ static void look(struct places *p, const struct vm *vm)
         return;
     }
     know(p, vm);
+    if (offers[0] != '\0') {
+        params_put(&param, VM_PARAM(offers), "%s", offers);
+    }
     run_vm_look(p->runs, r, vm, &spec, &param);
 }
 
@@ -190,11 +206,18 @@ static void places_applied(void *module, const struct event *e)
 {
     struct places *p = module;
     const struct state *st = p->replica->st;
+    bool all = e->kind == EV_LEVEL || (e->kind == EV_NODE_OFFERS && e->node == p->base->cfg.self);
 
     for (unsigned i = 0; p->began && i < (st->touched_all ? st->vms : st->touches); i++) {
         const struct vm *vm = st->touched_all ? st->vm[i] : st->touched[i];
 
-        if (e->kind == EV_LEVEL || !is_known(p, vm)) {
+        if (vm->next != NULL) {
+            forget(p, vm->next->xml_hash);
+        }
+        if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_CMD_VM_EDIT) && strcmp(e->subject, vm->name) == 0) {
+            forget(p, vm->xml_hash);
+        }
+        if (all || !is_known(p, vm)) {
             add_due(p, vm);
         }
     }
@@ -276,7 +299,7 @@ static void places_done(void *module, struct run *r, const struct run_result *re
                  "cannot check whether this host has the files, devices and networks that VM '%s' needs: %s",
                  vm->name, res->reason);
         tell_unknown(p, vm, res->reason);
-    } else if (vm_host_differs(vm, &e) && propose(p->proposals, &e, 0) != 0) {
+    } else if (vm_host_differs(p->replica->st, vm, &e) && propose(p->proposals, &e, 0) != 0) {
         base_fail(p->base,
                   "cannot report to the cluster whether this host has the files, devices and networks that "
                   "VM '%s' needs",

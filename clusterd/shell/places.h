@@ -3,8 +3,8 @@
  * the names of a definition lead, and it may change.
  *
  * Each node looks at a VM when it is added, and when its definition has changed; at those that do take
- * something from a host once a minute; and when a bridge or a network that it names comes or goes here. What
- * is new becomes a fact.
+ * something from a host once a minute; when a bridge or a network that it names comes or goes here; and when
+ * this host's offers change (processors.h). What is new becomes a fact.
  */
 #ifndef CLUSTERD_SHELL_PLACES_H
 #define CLUSTERD_SHELL_PLACES_H

@@ -17,6 +17,7 @@ struct processors {
     uint64_t whole_ms; /* the next look at the host, and at all VMs that are not known yet */
     uint64_t look_ms;  /* … and at VMs that have come since the last one */
     uint64_t index;    /* applied when that began */
+    bool more;         /* that look could not ask about all VMs */
 };
 
 extern const struct probe processors_probe;

@@ -14,6 +14,7 @@
 #include "common/rc.h"
 #include "agents/disk/image.h"
 #include "agents/vm/host_dependencies.h"
+#include "agents/vm/offers.h"
 #include "agents/volume/volume.h"
 #include "shell.h"
 
@@ -207,10 +208,63 @@ static void a_volume_has_many_names(void **unused)
     shared_fini(&s);
 }
 
+#define QEMU_ARGS(option, value)                                                                             \
+    "<domain xmlns:q='http://libvirt.org/schemas/domain/qemu/1.0'><q:commandline><q:arg value='" option      \
+    "'/>"                                                                                                    \
+    "<q:arg value='" value "'/></q:commandline></domain>"
+
+static void firmware_data_files_must_exist(void **unused)
+{
+    (void)unused;
+    look("<domain><sysinfo type='smbios'/><sysinfo type='fwcfg'><entry name='opt/a'>text</entry>"
+         "<entry name='opt/com.coreos/config' file='$H/worker.ign'/></sysinfo></domain>");
+    says(found.lacks, "the VM's fw_cfg file '$H/worker.ign' does not exist; copy it to this host");
+    look(QEMU_ARGS("-fw_cfg", "name=opt/org.flatcar-linux/config,file=$H/a,,b.ign"));
+    says(found.lacks, "the VM's fw_cfg file '$H/a,b.ign' does not exist");
+    look(QEMU_ARGS("--acpitable", "file=$H/slic.bin"));
+    says(found.lacks, "the VM's ACPI table '$H/slic.bin' does not exist");
+    look(QEMU_ARGS("-fw_cfg", "name=opt/x,string=a,,file=/none"));
+    says(found.lacks, "");
+    make("echo {} >$H/worker.ign");
+    look(QEMU_ARGS("-fw_cfg", "opt/x,file=$H/worker.ign"));
+    says(found.lacks, "");
+    assert_int_equal(found.files, 0); /* as an older node reports it */
+}
+
+static void a_host_lists_its_offers(void **unused)
+{
+    static const char capabilities[] =
+        "<capabilities><host><cpu><arch>x86_64</arch></cpu></host>"
+        "<guest><os_type>hvm</os_type><arch name='aarch64'><machine>virt</machine><domain "
+        "type='qemu'/></arch></guest>"
+        "<guest><os_type>hvm</os_type><arch name='x86_64'><machine>pc-q35-7.2</machine>"
+        "<machine canonical='pc-q35-7.2'>q35</machine><domain type='qemu'/><domain "
+        "type='kvm'/></arch></guest>"
+        "</capabilities>";
+    struct buf words = BUF_INIT;
+
+    (void)unused;
+    make("cd $H && mkdir -p usr/bin sys/fs/cgroup sys/devices/system/cpu sys/devices/system/node "
+         "sys/kernel/mm/hugepages/hugepages-2048kB && cp /bin/true usr/bin/kvm");
+    make("cd $H/sys && echo cpuset cpu >fs/cgroup/cgroup.controllers && cd devices/system && "
+         "echo 0-2,4 >cpu/online && echo 0-7 >cpu/possible && echo 0-1 >node/online");
+    make("cd $H/sys/kernel/mm/hugepages/* && echo 12 >nr_hugepages && echo 2 >surplus_hugepages && "
+         "echo 5 >nr_overcommit_hugepages");
+    offers_collect(capabilities, host, &words);
+    buf_u8(&words, 0);
+    assert_string_equal(
+        (const char *)words.data,
+        "arch=x86_64 guest=x86_64/kvm guest=aarch64/qemu guest=x86_64/qemu machine=pc-q35-7.2 "
+        "machine=q35 emulator=/usr/bin/kvm cpus=0-2,4 cpuset=0-7 numa=0-1 hugepages=2048/15 ");
+    buf_fini(&words);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_link_leads_where_it_leads),
+        cmocka_unit_test(firmware_data_files_must_exist),
+        cmocka_unit_test(a_host_lists_its_offers),
         cmocka_unit_test(a_chain_is_followed_to_its_end),
         cmocka_unit_test(two_files_of_one_name_are_told_apart),
         cmocka_unit_test(a_drive_may_be_empty),

@@ -20,6 +20,7 @@
  *   suspend VM  somebody suspends it with virsh
  *   room BYTES  so much is free on each volume, of 1000000000
  *   needs N WORDS  what VMs take from host N from now on, as the agent says it; '|' ends a line
+ *   offers N WORDS  host N's features (domain/features.h) from now on; it reports them immediately
  *   lacks N     host N finds no new volume's storage; 0: all do
  *   late N      host N's volume agents do not finish; 0: they do again
  *   unknown REQUEST…   the daemon does not know this request, like an older one
@@ -43,7 +44,8 @@
 #include "common/ipc.h"
 #include "common/json_access.h"
 #include "common/rc.h"
-#include "shell/shell.h"
+#include "domain/machine.h"
+#include "shell/shell_impl.h"
 
 #define HOSTS           3 /* configured */
 #define HOSTS_MAX       4
@@ -66,6 +68,7 @@ struct guest {
     bool paused, suspended;
     uint32_t ended_on; /* 0: by an agent's order */
     char cause[32], why[256];
+    char machine[OFFER_SIZE]; /* of its last start */
 };
 
 struct message {
@@ -98,6 +101,7 @@ static char fail_action[32], fail_reason[256], left[256];
 static char stays[NAME_SIZE]; /* the VM whose migrations fail */
 static char unknown[64];      /* the request that is refused */
 static char needs[HOSTS_MAX + 1][400];
+static char offers[HOSTS_MAX + 1][400];
 static bool garbage, ready, fresh, dies;
 static uint32_t mounts;           /* the node that has mounted what only one may (D5) */
 static uint32_t talks = 1;        /* clusterctl reaches it */
@@ -281,10 +285,51 @@ static void disk_action(const struct agent *a, GString *out)
                                                   : "running");
 }
 
+/* `start` resolves a machine type alias as libvirt does; `needs` compares the VM with the host's offers. */
+static void feature_action(const struct agent *a, GString *out)
+{
+    const char *offered = offers[a->host->id];
+    struct guest *g;
+    char text[TEXT_SIZE];
+    struct domain d;
+
+    if (offered[0] == '\0' || domain_load(a->xml, strlen(a->xml), "the VM", &d, NULL) != 0) {
+        return;
+    }
+    g = guest_of(a->uuid);
+    if (strcmp(a->action, "start") == 0) {
+        machine_of(d.tree, g->machine);
+        if (machine_is_alias(g->machine)) {
+            (void)machine_newest(&d, machine_alias(g->machine), &offered, 1, g->machine);
+        }
+    } else if (strcmp(a->action, "needs") == 0 && g->node != a->host->id &&
+               features_missing(&d, offered, text, sizeof text)) {
+        g_string_append_printf(out, "feature: yes\nlacks: %s\n", text);
+    }
+    domain_fini(&d);
+}
+
+static void say_offers(const struct agent *a, GString *out)
+{
+    GHashTableIter it;
+    gpointer uuid, value;
+
+    g_string_append_printf(out, "offers: %s\nend: yes\n", offers[a->host->id]);
+    g_hash_table_iter_init(&it, guests);
+    while (g_hash_table_iter_next(&it, &uuid, &value)) {
+        const struct guest *g = value;
+
+        if (g->node == a->host->id) {
+            g_string_append_printf(out, "machine: %s %s\n", (const char *)uuid, g->machine);
+        }
+    }
+}
+
 static void vm_action(const struct agent *a, GString *out)
 {
     struct guest *g = guest_of(a->uuid);
 
+    feature_action(a, out);
     g->suspended = false;
     g->ended_on = 0;
     if (strcmp(a->action, "stop") == 0 || strcmp(a->action, "save") == 0) {
@@ -349,6 +394,8 @@ static void act(struct agent *a, struct run_result *r, GString *out)
                strcmp(a->action, "start") == 0) {
         r->code = 5;
         (void)snprintf(r->reason, sizeof r->reason, "its storage is not there");
+    } else if (strcmp(a->action, "processors") == 0 && offers[a->host->id][0] != '\0') {
+        say_offers(a, out);
     } else if (strcmp(a->action, "certificates") == 0 || strcmp(a->action, "processors") == 0 ||
                strcmp(a->action, "images") == 0) {
         g_string_append(out, "trouble: \n"); /* nothing new */
@@ -369,6 +416,7 @@ static void act(struct agent *a, struct run_result *r, GString *out)
     } else if (strcmp(a->action, "inventory") == 0) {
         inventory(a, out);
     } else if (strcmp(a->action, "needs") == 0) {
+        feature_action(a, out);
         g_string_append_printf(out, "%s\nneeds: 1\n", needs[a->host->id]);
     } else if (moves_disks(a) || strcmp(a->action, "settle") == 0 || strcmp(a->action, "delete") == 0) {
         disk_action(a, out);
@@ -420,7 +468,7 @@ static uint32_t node_of(const char *name)
                : 0;
 }
 
-static int run_agent(void *self, const struct run_spec *spec)
+static int begin_agent(void *self, const struct run_spec *spec)
 {
     struct agent *a = g_new0(struct agent, 1);
     bool quick = strcmp(spec->action, "inventory") == 0 || strcmp(spec->action, "needs") == 0;
@@ -628,7 +676,7 @@ static bool host_start(struct host *h, uint32_t id, uint32_t name, bool alone)
     p = (struct ports){.msg = {h, send_message, ring_ms},
                        .store = h->port,
                        .run = {.ctx = h,
-                               .run = run_agent,
+                               .run = begin_agent,
                                .cancel = cancel_agent,
                                .fence_orphans = no_orphans,
                                .prepare = no_one_waits},
@@ -733,6 +781,10 @@ static void command(char *line)
     } else if (strcmp(word, "needs") == 0 && rest != NULL && rest[0] >= '1' && rest[0] <= '0' + HOSTS_MAX) {
         (void)snprintf(needs[rest[0] - '0'], sizeof needs[0], "%s",
                        g_strdelimit(rest + 1 + (rest[1] == ' '), "|", '\n'));
+    } else if (strcmp(word, "offers") == 0 && rest != NULL && rest[0] >= '1' && rest[0] <= '0' + HOSTS_MAX) {
+        (void)snprintf(offers[rest[0] - '0'], sizeof offers[0], "%s", rest + 1 + (rest[1] == ' '));
+        hosts[rest[0] - '0'].sh->processors.whole_ms = 0;
+        rearm(&hosts[rest[0] - '0']);
     } else if (strcmp(word, "garbage") == 0) {
         garbage = true;
     } else if (strcmp(word, "die") == 0) {

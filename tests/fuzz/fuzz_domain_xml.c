@@ -6,6 +6,8 @@
 #include "domain/follow.h"
 #include "domain/qemu_disks.h"
 #include "domain/warn.h"
+#include "domain/machine.h"
+#include "domain/needs.h"
 
 #include <assert.h>
 #include <libxml/tree.h>
@@ -150,6 +152,26 @@ static void follow(struct domain *d)
     free(live);
 }
 
+/* The input also serves as a host's offers. */
+static void compare_with_hosts(const struct domain *d)
+{
+    const char *const offers[] = {"arch=x86_64 guest=x86_64/qemu machine=pc machine=pc-i440fx-7.2 cpus=0-3 "
+                                  "cpuset=0-7 numa=0 hugepages=2048/16",
+                                  d->xml};
+    struct missing_feature missing;
+    struct domain_needs needs;
+    char type[OFFER_SIZE];
+
+    for (enum feature f = 0; f < FEATURES; f++) {
+        (void)feature_is_missing(d, f, offers[0], &missing);
+        (void)feature_is_missing(d, f, offers[1], &missing);
+        assert(!feature_is_missing(d, f, "", &missing));
+    }
+    (void)machine_newest(d, "pc", offers, 2, type);
+    (void)domain_needs(d, &needs);
+    domain_needs_fini(&needs);
+}
+
 static void as_the_agents(const char *text, size_t size)
 {
     struct err err = ERR_INIT;
@@ -158,6 +180,7 @@ static void as_the_agents(const char *text, size_t size)
     if (domain_parse(text, size, "it", &d, &err) == 0) {
         assert(strlen(d.uuid) == 36 && *d.name && d.n_disks <= DOMAIN_DISKS_MAX);
         (void)domain_safe(&d, &err);
+        compare_with_hosts(&d);
         follow(&d);
         domain_fini(&d);
     } else {

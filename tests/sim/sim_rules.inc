@@ -38,6 +38,8 @@
 {"vm-processor rejected: *", true},
 {"vm-images rejected: *", true},
 {"node-processor rejected: *", true},
+{"node-offers rejected: *", true},
+{"vm-machine rejected: *", true},
 {"node-certificate rejected: *", true},
 {"node-awaited node: # of # nodes were lost simultaneously*", false},
 {"node-awaited rejected: node # does not need a grace period to rejoin: it is no longer lost, or it has already been given one", true},

@@ -509,10 +509,11 @@ static void images(struct agent *a)
 /* All hosts are alike. */
 static void processors(struct agent *a)
 {
+    agent_say(a, "offers: machine=pc-q35-7.2\nend: yes\n");
     agent_say(a, "features: aes sse\nmodels: new=2\nhost: yes\nend: yes\nfeatures: sse\n");
     for (int i = 0; i < sim.vms; i++) {
         if (sim.vm[i].q[a->host] == Q_RUNNING) {
-            agent_say(a, "vm: %s\n", sim.vm[i].uuid);
+            agent_say(a, "machine: %s pc-q35-7.2\nvm: %s\n", sim.vm[i].uuid, sim.vm[i].uuid);
         }
     }
 }

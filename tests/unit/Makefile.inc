@@ -60,6 +60,11 @@ tests_unit_test_needs_SOURCES = tests/unit/test_needs.c
 tests_unit_test_needs_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_needs_LDADD = libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS)
 
+check_PROGRAMS += tests/unit/test_features
+tests_unit_test_features_SOURCES = tests/unit/test_features.c
+tests_unit_test_features_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_features_LDADD = libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS)
+
 check_PROGRAMS += tests/unit/test_core
 tests_unit_test_core_SOURCES = tests/unit/test_core.c
 tests_unit_test_core_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

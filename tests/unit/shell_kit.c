@@ -330,6 +330,10 @@ static void tell_needs(struct kit *k)
         if (!k->run[i].over && strcmp(k->run[i].action, "needs") == 0) {
             k->run[i].over = true;
             shell_run_done(k->sh, k->run[i].id, &res);
+        } else if (!k->run[i].over && strcmp(k->run[i].action, "processors") == 0 && k->processors != NULL) {
+            k->run[i].over = true;
+            shell_run_done(k->sh, k->run[i].id,
+                           &(struct run_result){.started = true, .output = k->processors});
         } else if (!k->run[i].over &&
                    (strcmp(k->run[i].action, "processors") == 0 || strcmp(k->run[i].action, "images") == 0 ||
                     strcmp(k->run[i].action, "certificates") == 0)) {

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "core/processor.h"
 #include "core/state_edit.h"
 #include "tests/unit/shell_kit.h"
 
@@ -442,6 +443,30 @@ static void a_bridge_that_goes_is_seen(void **state)
     kit_close(&k);
 }
 
+/* A host's report is hourly, but not while it keeps a VM off the host. */
+static void a_repaired_host_is_soon_reported(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    k.processors = "offers: cpus=0-3\noffers: hugepages=2048/0\nend: yes\n";
+    kit_pass(&k, 10000);
+    assert_string_equal(node_offers(k.sh->replica.st, 1), "cpus=0-3 hugepages=2048/0");
+    k.needs = "feature: yes\nlacks: huge pages\nneeds: 1\n";
+    assert_int_equal(
+        kit_command(&k, EV_CMD_VM_ADD, "web", "<domain/>", "uuid", UUID, "memory_mib", "64", NULL), 0);
+    kit_pass(&k, 200000);
+    assert_int_equal(web(&k)->lacks_feature, NODE_BIT(1));
+    k.processors = "offers: cpus=0-3 hugepages=2048/64\nend: yes\n";
+    kit_pass(&k, 61000);
+    assert_string_equal(node_offers(k.sh->replica.st, 1), "cpus=0-3 hugepages=2048/64");
+    k.needs = NULL;
+    kit_pass(&k, 61000);
+    assert_int_equal(web(&k)->lacks | web(&k)->lacks_feature, 0);
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -462,6 +487,7 @@ int main(void)
         cmocka_unit_test(storage_that_is_away_is_tried_seldom),
         cmocka_unit_test(storage_that_was_never_away_is_no_news),
         cmocka_unit_test(a_bridge_that_goes_is_seen),
+        cmocka_unit_test(a_repaired_host_is_soon_reported),
     };
 
     return cmocka_run_group_tests_name("shell looks", tests, NULL, NULL);

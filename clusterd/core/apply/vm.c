@@ -14,6 +14,7 @@ int settings_take(struct apply *a, struct vm_settings *set)
     for (unsigned i = 0; i < e->kvs; i++) {
         if (!definition_has_key(e->kv[i].key) && strcmp(e->kv[i].key, "start") != 0 &&
             (a->s->level < IMAGES_LEVEL || strcmp(e->kv[i].key, "images") != 0) &&
+            (a->s->level < 7 || e->kind != EV_CMD_VM_ADD || strcmp(e->kv[i].key, "lacks") != 0) &&
             strcmp(e->kv[i].key, "wanted") != 0) {
             int rc = vm_settings_set(set, a->s->level, e->kv[i].key, e->kv[i].value, &a->out->err);
 
@@ -45,7 +46,7 @@ static struct vm *vm_read(struct apply *a)
     text_copy(vm->name, sizeof vm->name, a->e->subject);
     text_copy(vm->uuid, sizeof vm->uuid, event_get(a->e, "uuid"));
     definition_take(vm, d);
-    if (given_later(a, vm) != 0 || images_added(a, vm) != 0) {
+    if (given_later(a, vm) != 0 || images_added(a, vm) != 0 || vm_host_added(a, vm) != 0) {
         vm_free(vm);
         return NULL;
     }

@@ -319,6 +319,7 @@ static const struct field node_fields[] = {
     {MEMBER(node, serials), .level = 6},
     {MEMBER(node, certificate), .level = 6},
     {MEMBER(node, no_tls), .level = 6},
+    {MEMBER(node, offers), .level = 7},
 };
 const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
 

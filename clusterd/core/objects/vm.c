@@ -147,6 +147,24 @@ static void c_files(struct codec *c, void *object)
     }
 }
 
+static void c_lacks_why(struct codec *c, void *object)
+{
+    struct vm *vm = object;
+
+    if (vm->lacks != 0 && c->r != NULL) {
+        vm->lacks_why = c_alloc(c, NODES_MAX + 1, sizeof *vm->lacks_why);
+    }
+    for (node_set left = vm->lacks; left != 0; left &= left - 1) {
+        char **why = vm->lacks_why != NULL ? &vm->lacks_why[__builtin_ctzll(left) + 1] : NULL;
+
+        if (c->w != NULL) {
+            buf_str(c->w, why != NULL && *why != NULL ? *why : "");
+        } else if (why != NULL) {
+            c_dup(c, why, TEXT_SIZE);
+        }
+    }
+}
+
 static void c_copy(struct codec *c, void *object)
 {
     struct vm *vm = object;
@@ -287,6 +305,9 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, images.refusal), .level = IMAGES_LEVEL},
     {MEMBER(vm, stop.by), .level = 7},
     {MEMBER(vm, stop.time_ms), .level = 7},
+    {MEMBER(vm, machine), .level = 7},
+    {.codec = c_lacks_why, .level = 7},
+    {MEMBER(vm, lacks_feature), .level = 7},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

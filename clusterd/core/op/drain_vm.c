@@ -187,7 +187,9 @@ static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
         return vm->fixed;
     }
     if (vm_processor_binds(d->s, vm, d->open)) {
-        return "no other node's CPU has all the features that the VM uses";
+        return (d->open & ~vm_claim_set(vm) & ~vm->lacks_feature & vm_machine_nodes(d->s, vm)) == 0
+                   ? "no other node has the machine type that the VM runs with"
+                   : "no other node's CPU has all the features that the VM uses";
     }
     if (vm->set.migration == MIG_NONE && (vm->tries == 0 || !failed)) {
         return "migration=none";

@@ -30,13 +30,19 @@ int vm_start(struct apply *a, struct vm *vm, uint32_t to)
 static int check_wish(struct apply *a, struct vm *vm, uint32_t to)
 {
     uint64_t ran = vm->files_ran;
+    node_set lacks = vm->lacks, lacks_feature = vm->lacks_feature;
 
+    if (vm_host_nowhere(a->s, vm)) { /* the reports may be wrong: let libvirt decide */
+        vm_host_doubt(vm, NODE_BIT(to));
+    }
     if (ran == 0 && vm->claims == 0 && vm_device(a->s, vm) != NULL && vm->files != NULL &&
         vm->files[to] != 0) {
         vm_host_starts(vm, to);
     }
     if (check_target(a, vm, to) != 0) {
         vm->files_ran = ran;
+        vm->lacks = lacks;
+        vm->lacks_feature = lacks_feature;
     }
     return a->out->rc;
 }

@@ -59,6 +59,10 @@ int check_has_disks(struct apply *a, const struct vm *vm, uint32_t node)
         advise(a, "see which nodes can run the VM: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
+    if (vm_machine_lacks(a->s, vm, node, why)) {
+        return reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name,
+                      a->s->node[node].name, why);
+    }
     if (vm_processor_lacks(a->s, vm, node, why)) { /* REQ-L9 */
         (void)reject(a, RC_REFUSED, "VM '%s' is not compatible with the CPU of node '%s': %s", vm->name,
                      a->s->node[node].name, why);

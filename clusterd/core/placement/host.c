@@ -87,10 +87,28 @@ static bool device_differs(const struct state *s, const struct vm *vm, uint32_t 
     return true;
 }
 
+/* Below level 7 the cluster keeps only the last reason that any node gave. */
+static const char *lacks_why(const struct vm *vm, uint32_t node)
+{
+    const char *why = vm->lacks_why != NULL ? vm->lacks_why[node] : NULL;
+
+    return why != NULL && why[0] != '\0' ? why : vm->lacks_what;
+}
+
+bool vm_host_nowhere(const struct state *s, const struct vm *vm)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (s->node[id].id != 0 && s->node[id].state == NODE_ONLINE && (vm->lacks & NODE_BIT(id)) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool vm_host_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
     if ((vm->lacks & NODE_BIT(node)) != 0) {
-        text_format(why, TEXT_SIZE, "%s", vm->lacks_what);
+        text_format(why, TEXT_SIZE, "%s", lacks_why(vm, node));
         return true;
     }
     if (vm_device(s, vm) != NULL && vm->files_ran != NOT_NAMED) {
@@ -127,7 +145,8 @@ bool vm_is_tied(const struct state *s, const struct vm *vm, node_set *to, char w
     if (why != NULL && disk != NULL) {
         text_format(why, TEXT_SIZE, "disk '%s' is not on a shared volume", disk);
     } else if (why != NULL && vm->lacks != 0) {
-        text_format(why, TEXT_SIZE, *to != 0 ? "on the other nodes, %s" : "%s", vm->lacks_what);
+        text_format(why, TEXT_SIZE, *to != 0 ? "on the other nodes, %s" : "%s",
+                    lacks_why(vm, NODES_MAX - (uint32_t)__builtin_clzll(vm->lacks)));
     } else if (why != NULL) {
         text_format(why, TEXT_SIZE,
                     vm->files_ran == NOT_NAMED ? "%s"
@@ -175,11 +194,15 @@ static uint64_t ran_after(const struct vm *vm, const struct event *e)
                : vm->files_ran;
 }
 
-bool vm_host_differs(const struct vm *vm, const struct event *e)
+bool vm_host_differs(const struct state *s, const struct vm *vm, const struct event *e)
 {
     uint64_t files = vm->files != NULL ? vm->files[e->node] : 0;
     bool lacks = (vm->lacks & NODE_BIT(e->node)) != 0;
 
+    if (s->level >= 7 && lacks && e->text != NULL &&
+        strncmp(lacks_why(vm, e->node), e->text, TEXT_SIZE - 1) != 0) {
+        return true;
+    }
     return files != files_of(e) || lacks != (e->num != 0) || ran_after(vm, e) != vm->files_ran ||
            strncmp(vm->fixed, text_of(e, "fixed"), sizeof vm->fixed - 1) != 0;
 }
@@ -207,6 +230,47 @@ static int put_files(struct vm *vm, uint32_t node, uint64_t files)
     return 0;
 }
 
+/* Level 7: the node lacks something, for its own reason. False: out of memory. */
+static bool put_lack(struct vm *vm, uint32_t node, const char *text, bool feature)
+{
+    char why[TEXT_SIZE], *copy;
+
+    if (vm->lacks_why == NULL) {
+        vm->lacks_why = calloc(NODES_MAX + 1, sizeof *vm->lacks_why);
+    }
+    text_copy(why, sizeof why, text);
+    copy = vm->lacks_why != NULL ? strdup(why) : NULL;
+    if (copy == NULL) {
+        return false;
+    }
+    free(vm->lacks_why[node]);
+    vm->lacks_why[node] = copy;
+    vm->lacks |= NODE_BIT(node);
+    vm->lacks_feature |= feature ? NODE_BIT(node) : 0;
+    return true;
+}
+
+int vm_host_added(struct apply *a, struct vm *vm)
+{
+    for (unsigned i = 0; i < a->e->kvs; i++) {
+        const struct kv *kv = &a->e->kv[i];
+        char *why = NULL;
+        unsigned long node = strcmp(kv->key, "lacks") == 0 ? strtoul(kv->value, &why, 10) : 0;
+
+        if (node != 0 && node <= NODES_MAX && *why == ' ' && state_node(a->s, (uint32_t)node) != NULL &&
+            !put_lack(vm, (uint32_t)node, why + 1, true)) {
+            return reject(a, RC_NO_MEMORY, "out of memory");
+        }
+    }
+    return 0;
+}
+
+void vm_host_doubt(struct vm *vm, node_set nodes)
+{
+    vm->lacks &= ~(nodes & vm->lacks_feature);
+    vm->lacks_feature &= ~nodes;
+}
+
 int apply_vm_host(struct apply *a)
 {
     const struct event *e = a->e;
@@ -229,6 +293,10 @@ int apply_vm_host(struct apply *a)
     vm->files_ran = ran == NOTHING && vm->files == NULL ? 0 : ran;
     vm->lacks &= ~NODE_BIT(e->node);
     vm->lacks |= e->num != 0 ? NODE_BIT(e->node) : 0;
+    vm->lacks_feature &= ~NODE_BIT(e->node);
+    if (a->s->level >= 7 && e->num != 0 && !put_lack(vm, e->node, e->text, event_get(e, "feature") != NULL)) {
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
     if (e->num != 0 || vm->lacks == 0) {
         text_copy(vm->lacks_what, sizeof vm->lacks_what, e->text);
     }
@@ -260,5 +328,6 @@ void vm_host_unknown(struct vm *vm)
 void vm_host_forget(struct vm *vm, uint32_t node)
 {
     vm->lacks &= ~NODE_BIT(node);
+    vm->lacks_feature &= ~NODE_BIT(node);
     (void)put_files(vm, node, 0);
 }

@@ -1,0 +1,302 @@
+#include "domain/features.h"
+
+#include <inttypes.h>
+#include <libxml/xpath.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "domain/size.h"
+#include "domain/xml_read.h"
+
+#define X(text) ((const xmlChar *)(text))
+#define SET_MAX 16384 /* libvirt's limit for CPU numbers */
+
+DEFINE_CLEANUP(cleanup_xpath_context, xmlXPathContext *, xmlXPathFreeContext)
+DEFINE_CLEANUP(cleanup_xpath_object, xmlXPathObject *, xmlXPathFreeObject)
+
+/* ---- a host's offers ---- */
+
+bool offers_next(const char **at, const char *key, char value[OFFER_SIZE])
+{
+    size_t key_len = strlen(key);
+
+    while (**at != '\0') {
+        const char *word = *at;
+        size_t len = strcspn(word, " ");
+
+        *at += len + (word[len] == ' ');
+        if (len > key_len && len - key_len <= OFFER_SIZE && word[key_len] == '=' &&
+            memcmp(word, key, key_len) == 0) {
+            memcpy(value, word + key_len + 1, len - key_len - 1);
+            value[len - key_len - 1] = '\0';
+            return true;
+        }
+    }
+    return false;
+}
+
+bool offers_have(const char *offers, const char *key, const char *value)
+{
+    char offered[OFFER_SIZE];
+
+    while (offers_next(&offers, key, offered)) {
+        if (value == NULL || strcmp(offered, value) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_emulator_link(const char *path)
+{
+    static const char *const links[] = {EMULATOR_LINKS};
+
+    for (size_t i = 0; i < sizeof links / sizeof *links; i++) {
+        if (strcmp(links[i], path) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* libvirt's capabilities say nothing about a wrapper script or a locally built QEMU. */
+static bool has_packaged_emulator(const struct domain *d)
+{
+    static const char packaged[] = "/usr/bin/qemu-system-";
+
+    return d->emulator[0] == '\0' || is_emulator_link(d->emulator) ||
+           strncmp(d->emulator, packaged, sizeof packaged - 1) == 0;
+}
+
+bool offers_list_machines_of(const char *offers, const struct domain *d)
+{
+    return has_packaged_emulator(d) && offers_have(offers, "machine", NULL) &&
+           (d->arch[0] == '\0' ||
+            offers_have(offers, "arch", strcmp(d->arch, "i686") == 0 ? "x86_64" : d->arch));
+}
+
+/* ---- sets of numbers, such as "0-7,^3,12" ---- */
+
+struct set {
+    bool has[SET_MAX];
+};
+
+static bool read_number(const char **at, unsigned long *n)
+{
+    char *end;
+
+    *at += strspn(*at, " ");
+    if (**at < '0' || **at > '9') {
+        return false;
+    }
+    *n = strtoul(*at, &end, 10);
+    *at = end + strspn(end, " ");
+    return *n < SET_MAX;
+}
+
+static bool read_set(const char *text, struct set *set)
+{
+    memset(set, 0, sizeof *set);
+    do {
+        unsigned long first, last;
+        bool excluded;
+
+        text += strspn(text, " ");
+        excluded = *text == '^';
+        text += excluded;
+        if (!read_number(&text, &first)) {
+            return false;
+        }
+        last = first;
+        if (*text == '-') {
+            text++;
+            if (!read_number(&text, &last) || last < first) {
+                return false;
+            }
+        }
+        memset(&set->has[first], !excluded, last - first + 1);
+    } while (*text++ == ',');
+    return text[-1] == '\0';
+}
+
+/* Whether the host's set lacks all of the wanted numbers, or any of them. libvirt reports a malformed set. */
+static bool set_lacks(const char *offers, const char *key, const char *wanted, bool all)
+{
+    struct set want, have;
+    char offered[OFFER_SIZE];
+    unsigned present = 0, absent = 0;
+
+    if (!offers_next(&offers, key, offered) || !read_set(offered, &have) || !read_set(wanted, &want)) {
+        return false;
+    }
+    for (unsigned i = 0; i < SET_MAX; i++) {
+        present += want.has[i] && have.has[i];
+        absent += want.has[i] && !have.has[i];
+    }
+    return absent > 0 && (!all || present == 0);
+}
+
+/* ---- the features ---- */
+
+/* One place in a domain that asks for a feature. */
+struct request {
+    const struct domain *d;
+    const char *offers;
+    const xmlNode *node;
+    char value[OFFER_SIZE]; /* the node's text; a check may replace it with a better one for the message */
+};
+
+static bool runs_guest(const struct request *r, const char *type)
+{
+    const char *at = r->offers;
+    char arch[OFFER_SIZE] = "", guest[OFFER_SIZE + 8];
+
+    (void)offers_next(&at, "arch", arch);
+    (void)snprintf(guest, sizeof guest, "%.200s/%.8s", r->d->arch[0] != '\0' ? r->d->arch : arch, type);
+    return offers_have(r->offers, "guest", guest);
+}
+
+static bool lacks_arch(struct request *r)
+{
+    return has_packaged_emulator(r->d) && offers_have(r->offers, "guest", NULL) && !runs_guest(r, "qemu") &&
+           !runs_guest(r, "kvm");
+}
+
+static bool lacks_kvm(struct request *r)
+{
+    return runs_guest(r, "qemu") && !runs_guest(r, "kvm");
+}
+
+static bool lacks_emulator(struct request *r)
+{
+    return is_emulator_link(r->value) && offers_have(r->offers, "guest", NULL) &&
+           !offers_have(r->offers, "emulator", r->value);
+}
+
+static bool lacks_machine(struct request *r)
+{
+    return offers_list_machines_of(r->offers, r->d) && !offers_have(r->offers, "machine", r->value);
+}
+
+/* An affinity needs one CPU that is online. A cgroup also refuses numbers that the host can never have. */
+static bool lacks_cpus(struct request *r)
+{
+    return set_lacks(r->offers, "cpus", r->value, true) || set_lacks(r->offers, "cpuset", r->value, false);
+}
+
+static bool lacks_numa(struct request *r)
+{
+    return set_lacks(r->offers, "numa", r->value, false);
+}
+
+/* 0: the element names no valid size. */
+static uint64_t page_kib(const xmlNode *page)
+{
+    AUTO_XML_TEXT xmlChar *size = xmlGetNoNsProp(page, X("size"));
+    AUTO_XML_TEXT xmlChar *unit = xmlGetNoNsProp(page, X("unit"));
+    uint64_t scale = size_unit(unit != NULL ? (const char *)unit : ""), n;
+
+    return size != NULL && scale != 0 && size_number((const char *)size, UINT64_MAX / scale, &n)
+               ? n * scale / 1024
+               : 0;
+}
+
+/* The pool's size counts, not its free pages: they change with every start and stop. */
+static bool lacks_hugepages(struct request *r)
+{
+    uint64_t kib = page_kib(r->node), mib = domain_size(r->d).memory_mib, pool_kib = 0;
+    bool all_memory =
+        xmlStrEqual(r->node->name, X("hugepages")) ||
+        (xmlHasProp(r->node, X("nodeset")) == NULL && xmlChildElementCount(r->node->parent) == 1);
+    char offered[OFFER_SIZE], amount[32] = "", of_size[32] = "";
+
+    for (const char *at = r->offers; offers_next(&at, "hugepages", offered);) {
+        char *slash;
+        uint64_t size = strtoull(offered, &slash, 10);
+
+        pool_kib += *slash == '/' && (kib == 0 || kib == size) ? size * strtoull(slash + 1, NULL, 10) : 0;
+    }
+    if (all_memory) {
+        (void)snprintf(amount, sizeof amount, "%" PRIu64 " MiB of ", mib);
+    }
+    if (kib != 0) {
+        (void)snprintf(of_size, sizeof of_size, " of %" PRIu64 " KiB", kib);
+    }
+    (void)snprintf(r->value, sizeof r->value, "a pool of %shuge pages%s", amount, of_size);
+    return offers_have(r->offers, "hugepages", NULL) && pool_kib < (all_memory ? mib * 1024 : 1);
+}
+
+static const struct row {
+    const char *path; /* XPath of what asks for the feature */
+    bool (*lacks)(struct request *r);
+    const char *what; /* followed by the value in quotes; NULL: the value says it all */
+    const char *advice;
+    const char *setting; /* for `vm set`; NULL: the remedy is `vm edit` */
+} rows[FEATURES] = {
+    [FEATURE_ARCH] =
+        {"/domain/os/type/@arch", lacks_arch, "architecture",
+         "install QEMU for this architecture (Debian: apt install qemu-system), or correct <type arch=...>"},
+    [FEATURE_KVM] = {"/domain/@type[.='kvm']", lacks_kvm, "domain type",
+                     "enable virtualization in the host's firmware, or use the slower type 'qemu'"},
+    [FEATURE_EMULATOR] = {"/domain/devices/emulator", lacks_emulator, "emulator",
+                          "remove <emulator> to use each host's own QEMU"},
+    [FEATURE_MACHINE] = {"/domain/os/type/@machine", lacks_machine, "machine type",
+                         "choose the newest type that all nodes have", " machine=cluster"},
+    [FEATURE_CPUS] = {"/domain/vcpu[not(@placement='auto')]/@cpuset | /domain/cputune/*/@cpuset", lacks_cpus,
+                      "host CPU set", "correct or remove the cpuset in <vcpu> or <cputune>"},
+    [FEATURE_NUMA] = {"/domain/numatune/*[not(@placement='auto')]/@nodeset | "
+                      "/domain/devices/memory/source/nodemask",
+                      lacks_numa, "host NUMA node set", "correct or remove <numatune> or <nodemask>"},
+    [FEATURE_HUGEPAGES] = {"/domain/memoryBacking/hugepages[not(page)] | "
+                           "/domain/memoryBacking/hugepages/page",
+                           lacks_hugepages, NULL,
+                           "reserve them on the host (see /sys/kernel/mm/hugepages), or remove <hugepages>"},
+};
+
+static void describe(const struct row *row, const struct request *r, struct missing_feature *out)
+{
+    if (row->what != NULL) {
+        (void)snprintf(out->what, sizeof out->what, "%s '%.64s'", row->what, r->value);
+    } else {
+        (void)snprintf(out->what, sizeof out->what, "%.100s", r->value);
+    }
+    (void)snprintf(out->remedy, sizeof out->remedy, "%s: clusterctl vm %s %.64s%s", row->advice,
+                   row->setting != NULL ? "set" : "edit", r->d->name,
+                   row->setting != NULL ? row->setting : "");
+    xml_printable(out->what);
+    xml_printable(out->remedy);
+}
+
+bool feature_is_missing(const struct domain *d, enum feature f, const char *offers,
+                        struct missing_feature *out)
+{
+    CLEANUP(cleanup_xpath_context) xmlXPathContext *context = xmlXPathNewContext(d->tree);
+    CLEANUP(cleanup_xpath_object)
+    xmlXPathObject *found = context != NULL ? xmlXPathEval(X(rows[f].path), context) : NULL;
+
+    for (int i = 0; found != NULL && i < xmlXPathNodeSetGetLength(found->nodesetval); i++) {
+        struct request r = {.d = d, .offers = offers, .node = found->nodesetval->nodeTab[i]};
+        AUTO_XML_TEXT xmlChar *text = xmlNodeGetContent(r.node);
+
+        if (text != NULL && snprintf(r.value, sizeof r.value, "%s", (const char *)text) < OFFER_SIZE &&
+            rows[f].lacks(&r)) {
+            describe(&rows[f], &r, out);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool features_missing(const struct domain *d, const char *offers, char *why, size_t size)
+{
+    struct missing_feature m;
+
+    for (enum feature f = 0; f < FEATURES; f++) {
+        if (feature_is_missing(d, f, offers, &m)) {
+            (void)snprintf(why, size, "%s is not available; %s", m.what, m.remedy);
+            return true;
+        }
+    }
+    return false;
+}

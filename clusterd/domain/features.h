@@ -1,0 +1,56 @@
+/*
+ * features.h - the hardware and QEMU features that a domain needs, and whether a host offers them.
+ *
+ * A host's offers are words KEY=VALUE, separated by spaces. The agent action `processors` prints them.
+ *
+ *   arch=x86_64             the host's own architecture
+ *   guest=x86_64/kvm        an architecture and a domain type that it can run
+ *   emulator=/usr/bin/kvm   one of EMULATOR_LINKS that exists
+ *   machine=pc-q35-7.2      a machine type or alias of its own architecture
+ *   cpus=0-7                the CPUs that are online
+ *   cpuset=0-15             the CPU numbers that its cgroups accept
+ *   numa=0-1                its NUMA nodes
+ *   hugepages=2048/512      a page size in KiB, and how many such pages it can provide
+ *
+ * A feature whose key is absent is unknown, and never counts as missing.
+ */
+#ifndef CLUSTERD_DOMAIN_FEATURES_H
+#define CLUSTERD_DOMAIN_FEATURES_H
+
+#include "domain/domain.h"
+
+/* Names of the host's QEMU that only some distributions have. */
+#define EMULATOR_LINKS "/usr/bin/kvm", "/usr/bin/qemu-kvm", "/usr/libexec/qemu-kvm"
+
+#define OFFER_SIZE 256 /* of one value */
+
+enum feature {
+    FEATURE_ARCH,
+    FEATURE_KVM,
+    FEATURE_EMULATOR,
+    FEATURE_MACHINE,
+    FEATURE_CPUS,
+    FEATURE_NUMA,
+    FEATURE_HUGEPAGES,
+    FEATURES
+};
+
+struct missing_feature {
+    char what[128];   /* "machine type 'pc-q35-10.0'" */
+    char remedy[224]; /* complete advice, with the VM's name */
+};
+
+/* Whether the domain needs this feature and the host is known not to offer it. Fills out if so. */
+bool feature_is_missing(const struct domain *d, enum feature f, const char *offers,
+                        struct missing_feature *out);
+/* Writes the first missing feature and its remedy to why. False: nothing is missing. */
+bool features_missing(const struct domain *d, const char *offers, char *why, size_t size);
+
+/* Whether the host's list of machine types is that of the QEMU that would run the domain. */
+bool offers_list_machines_of(const char *offers, const struct domain *d);
+/* value: NULL for any. */
+bool offers_have(const char *offers, const char *key, const char *value);
+/* Copies the next value of the key, and advances *at. False: there are no more. */
+bool offers_next(const char **at, const char *key, char value[OFFER_SIZE]);
+
+#endif

@@ -1,0 +1,118 @@
+#include "domain/machine.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "domain/xml_read.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+/* The first match counts: "pc-" is for types from before QEMU 1.4. */
+static const struct family {
+    const char *alias, *prefix;
+} families[] = {
+    {"q35", "pc-q35-"}, {"pc", "pc-i440fx-"},    {"pc", "pc-"},
+    {"virt", "virt-"},  {"pseries", "pseries-"}, {"s390-ccw-virtio", "s390-ccw-virtio-"},
+};
+
+static const struct family *family_of(const char *type)
+{
+    for (size_t i = 0; i < sizeof families / sizeof *families; i++) {
+        if (strcmp(type, families[i].alias) == 0 ||
+            strncmp(type, families[i].prefix, strlen(families[i].prefix)) == 0) {
+            return &families[i];
+        }
+    }
+    return NULL;
+}
+
+const char *machine_alias(const char *type)
+{
+    const struct family *f = family_of(type);
+
+    return f != NULL ? f->alias : NULL;
+}
+
+bool machine_is_alias(const char *type)
+{
+    const char *alias = machine_alias(type);
+
+    return alias != NULL && strcmp(alias, type) == 0;
+}
+
+static xmlNode *type_element(const xmlDoc *domain)
+{
+    return xml_child(xml_child(xmlDocGetRootElement(domain), "os", true), "type", true);
+}
+
+void machine_of(const xmlDoc *domain, char type[OFFER_SIZE])
+{
+    const xmlNode *n = type_element(domain);
+    AUTO_XML_TEXT xmlChar *machine = n != NULL ? xmlGetNoNsProp(n, X("machine")) : NULL;
+    AUTO_XML_TEXT xmlChar *arch = n != NULL ? xmlGetNoNsProp(n, X("arch")) : NULL;
+    bool x86 = n != NULL && (arch == NULL || xmlStrEqual(arch, X("x86_64")) || xmlStrEqual(arch, X("i686")));
+
+    (void)snprintf(type, OFFER_SIZE, "%s", machine != NULL ? (const char *)machine : x86 ? "pc" : "");
+}
+
+bool machine_set(xmlDoc *domain, const char *type)
+{
+    xmlNode *n = type_element(domain);
+
+    return n != NULL && xmlSetProp(n, X("machine"), X(type)) != NULL;
+}
+
+void machine_resolve_as(xmlDoc *given, const xmlDoc *stored)
+{
+    char alias[OFFER_SIZE], type[OFFER_SIZE];
+
+    machine_of(given, alias);
+    machine_of(stored, type);
+    if (machine_alias(type) != NULL && !machine_is_alias(type) && strcmp(machine_alias(type), alias) == 0) {
+        (void)machine_set(given, type);
+    }
+}
+
+/* "pc-q35-7.2" or "pc-q35-rhel9.4.0", but no variant such as "pc-q35-jammy" or "pseries-2.12-sxxm". */
+static bool is_version_of(const char *type, const char *alias)
+{
+    const struct family *f = family_of(type);
+    const char *version;
+
+    if (f == NULL || strcmp(f->alias, alias) != 0 || strcmp(type, alias) == 0) {
+        return false;
+    }
+    version = type + strlen(f->prefix);
+    version += strncmp(version, "rhel", 4) == 0 ? 4 : 0;
+    return strcmp(f->prefix, "pc-") != 0 && *version != '\0' &&
+           version[strspn(version, "0123456789.")] == '\0';
+}
+
+static bool all_offer(const struct domain *d, const char *type, const char *const *offers, unsigned hosts)
+{
+    for (unsigned i = 0; i < hosts; i++) {
+        if (offers_list_machines_of(offers[i], d) && !offers_have(offers[i], "machine", type)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool machine_newest(const struct domain *d, const char *alias, const char *const *offers, unsigned hosts,
+                    char type[OFFER_SIZE])
+{
+    char candidate[OFFER_SIZE];
+    unsigned first = 0;
+
+    while (first < hosts && !offers_list_machines_of(offers[first], d)) {
+        first++;
+    }
+    type[0] = '\0';
+    for (const char *at = first < hosts ? offers[first] : ""; offers_next(&at, "machine", candidate);) {
+        if (is_version_of(candidate, alias) && strverscmp(candidate, type) > 0 &&
+            all_offer(d, candidate, offers, hosts)) {
+            memcpy(type, candidate, strlen(candidate) + 1);
+        }
+    }
+    return type[0] != '\0';
+}

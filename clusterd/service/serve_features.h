@@ -1,0 +1,17 @@
+/* serve_features.h - compares a VM's definition with the host features that the nodes have reported. */
+#ifndef CLUSTERD_SERVICE_SERVE_FEATURES_H
+#define CLUSTERD_SERVICE_SERVE_FEATURES_H
+
+#include "domain/admit.h"
+#include "service/handler.h"
+
+/* Replaces a new VM's machine type alias with the newest type that all nodes have. */
+int features_resolve_machine(struct call *c, struct domain_vm *d);
+/* `vm set VM machine=VALUE`. Changes the tree; the caller calls domain_renew(). */
+int features_set_machine(struct call *c, struct domain *d, const char *value);
+/* Adds a line to d->adapted for each feature that some nodes lack. */
+void features_tell(struct call *c, struct domain_vm *d);
+/* Puts the same into the vm-add event, so that the first start need not wait for the nodes' own checks. */
+int features_fill(struct call *c, const struct domain *d);
+
+#endif
