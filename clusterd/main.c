@@ -50,7 +50,7 @@
 struct daemon {
     /* the command line */
     const char *conf_path;
-    bool conf_given, foreground;
+    bool conf_given, foreground, check;
     uint64_t session; /* random, of this start */
     /* the parts */
     struct conf conf;
@@ -90,10 +90,11 @@ struct daemon {
 static void usage(FILE *out)
 {
     (void)fprintf(out,
-                  "usage: clusterd [-f] [-c FILE]\n"
+                  "usage: clusterd [-f | --check] [-c FILE]\n"
                   "\n"
                   "  -f, --foreground   stay in the foreground; log to standard error\n"
                   "  -c, --config FILE  local settings (default: %s)\n"
+                  "      --check        check the local settings, print them and exit\n"
                   "      --version\n"
                   "      --help\n"
                   "\n"
@@ -105,11 +106,10 @@ static void usage(FILE *out)
 /* -1: go on; else the exit status. */
 static int parse_args(struct daemon *d, int argc, char **argv)
 {
-    static const struct option options[] = {{"foreground", no_argument, NULL, 'f'},
-                                            {"config", required_argument, NULL, 'c'},
-                                            {"version", no_argument, NULL, 'V'},
-                                            {"help", no_argument, NULL, 'h'},
-                                            {NULL, 0, NULL, 0}};
+    static const struct option options[] = {
+        {"foreground", no_argument, NULL, 'f'}, {"config", required_argument, NULL, 'c'},
+        {"check", no_argument, NULL, 'k'},      {"version", no_argument, NULL, 'V'},
+        {"help", no_argument, NULL, 'h'},       {NULL, 0, NULL, 0}};
     int c;
 
     while ((c = getopt_long(argc, argv, "fc:h", options, NULL)) != -1) {
@@ -120,6 +120,9 @@ static int parse_args(struct daemon *d, int argc, char **argv)
         case 'c':
             d->conf_path = optarg;
             d->conf_given = true;
+            break;
+        case 'k':
+            d->check = true;
             break;
         case 'V':
             (void)printf("clusterd %s\n", PACKAGE_VERSION);
@@ -623,10 +626,25 @@ static int prepare(struct daemon *d, struct err *err)
     }
     if (rc == 0) {
         log_open(d->conf.log_file, d->foreground, conf_log_priority(&d->conf));
+        for (unsigned i = 0; i < d->conf.warnings; i++) {
+            log_warning("%s", d->conf.warning[i]);
+        }
         d->ipc = ipc_new(&ipc, err);
         rc = d->ipc ? 0 : err->rc;
     }
     return rc;
+}
+
+/* Valid settings are printed despite errors, because a shutdown needs run_dir even after a bad edit. */
+static int check_conf(struct daemon *d, struct err *err)
+{
+    int rc = conf_load(&d->conf, d->conf_path, !d->conf_given, err);
+
+    conf_print(&d->conf, stdout);
+    for (unsigned i = 0; i < d->conf.warnings; i++) {
+        (void)fprintf(stderr, "clusterd: warning: %s\n", d->conf.warning[i]);
+    }
+    return rc != 0 ? complain(err) : 0;
 }
 
 int main(int argc, char **argv)
@@ -637,6 +655,9 @@ int main(int argc, char **argv)
 
     if (status >= 0) {
         return status;
+    }
+    if (d.check) {
+        return check_conf(&d, &err);
     }
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGCHLD, SIG_DFL); /* ignored by our parent, it would hide how agents end */

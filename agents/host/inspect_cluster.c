@@ -301,8 +301,6 @@ void inspect_pacemaker(struct json_object *request, struct json_object *facts)
  * file sets them.
  */
 
-#define CONF "/etc/clusterd/clusterd.conf"
-
 static void put_running(struct json_object *facts, cmap_handle_t h, const char *key, const char *name)
 {
     uint32_t ms;
@@ -347,7 +345,7 @@ void inspect_timing(struct json_object *request, struct json_object *facts)
     cmap_handle_t h;
 
     (void)request;
-    read_settings(CONF, own, facts);
+    read_clusterd_settings(own, facts);
     if (cmap_initialize(&h) == CS_OK) {
         put_running(facts, h, "token_ms", "runtime.config.totem.token");
         put_running(facts, h, "consensus_ms", "runtime.config.totem.consensus");

@@ -377,7 +377,7 @@ void inspect_memory(struct json_object *request, struct json_object *facts)
 
     (void)request;
     put_meminfo(facts);
-    read_settings("/etc/clusterd/clusterd.conf", keys, facts);
+    read_clusterd_settings(keys, facts);
     put_hugepages(facts);
     put_disk(facts);
     put_errors(facts);

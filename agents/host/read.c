@@ -163,21 +163,36 @@ static char *value_of(char *line, const char *key)
     return line;
 }
 
+static void take_settings(char *text, const char *const *keys, struct json_object *o)
+{
+    char *rest = NULL;
+
+    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+        const char *value = NULL;
+
+        for (size_t i = 0; keys[i] != NULL && value == NULL; i++) {
+            value = value_of(line, keys[i]);
+            put_text(o, keys[i], value);
+        }
+    }
+}
+
 void read_settings(const char *path, const char *const *keys, struct json_object *o)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    char *rest = NULL;
 
     if (files_read(path, SETTINGS_MAX, &b, NULL) == RC_OK) {
-        for (char *line = strtok_r((char *)b.data, "\n", &rest); line != NULL;
-             line = strtok_r(NULL, "\n", &rest)) {
-            const char *value = NULL;
+        take_settings((char *)b.data, keys, o);
+    }
+}
 
-            for (size_t i = 0; keys[i] != NULL && value == NULL; i++) {
-                value = value_of(line, keys[i]);
-                put_text(o, keys[i], value);
-            }
-        }
+void read_clusterd_settings(const char *const *keys, struct json_object *o)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+
+    (void)read_program((const char *const[]){"clusterd", "--check", NULL}, &b);
+    if (!b.failed) {
+        take_settings((char *)b.data, keys, o);
     }
 }
 

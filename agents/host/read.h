@@ -29,6 +29,8 @@ void read_units(const char *const *units, struct json_object *o);
  * quotes; the last one counts. keys ends with NULL: a file may hold passwords, so nothing else is taken.
  */
 void read_settings(const char *path, const char *const *keys, struct json_object *o);
+/* The same for clusterd.conf, as the daemon reads it. */
+void read_clusterd_settings(const char *const *keys, struct json_object *o);
 
 /* Microseconds of CLOCK_MONOTONIC. */
 int64_t monotonic_us(void);

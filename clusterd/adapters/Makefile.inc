@@ -4,6 +4,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/addresses.c clusterd/adapters/addresses.h \
 	clusterd/adapters/child.c clusterd/adapters/child.h \
 	clusterd/adapters/conf.c clusterd/adapters/conf.h \
+	clusterd/adapters/conf_text.c clusterd/adapters/conf_text.h \
 	clusterd/adapters/crashes.c clusterd/adapters/crashes.h \
 	clusterd/adapters/corosync.c clusterd/adapters/corosync.h clusterd/adapters/corosync_info.c \
 	clusterd/adapters/db.c clusterd/adapters/db.h \

@@ -1,18 +1,21 @@
 #include "adapters/conf.h"
 
+#include "adapters/conf_text.h"
 #include "common/rc.h"
 #include "config.h"
 #include "journal/journal.h"
 
 #include <ctype.h>
 #include <errno.h>
+#include <glib.h>
+#include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
 #include <sys/sysinfo.h>
 #include <syslog.h>
-
-#define CONF_LINES_MAX 10000
 
 enum conf_kind { CONF_TEXT, CONF_PATH, CONF_DEVICE, CONF_LEVEL, CONF_NUMBER };
 
@@ -78,6 +81,7 @@ static const struct conf_row {
 #undef NUMBER
 };
 #define CONF_ROWS (sizeof conf_rows / sizeof conf_rows[0])
+_Static_assert(CONF_ROWS <= 32, "conf.given needs a bit for each key");
 
 static const struct {
     const char *key;
@@ -91,7 +95,7 @@ static const struct {
 static int level_priority(const char *key)
 {
     for (size_t i = 0; i < sizeof conf_levels / sizeof conf_levels[0]; i++) {
-        if (strcmp(conf_levels[i].key, key) == 0) {
+        if (strcasecmp(conf_levels[i].key, key) == 0) {
             return conf_levels[i].priority;
         }
     }
@@ -169,48 +173,89 @@ static int set_row(struct conf *c, const struct conf_row *row, const char *value
     return row->kind == CONF_NUMBER ? set_number(c, row, value, err) : set_word(c, row, value, err);
 }
 
-static int set_key(struct conf *c, const char *key, const char *value, struct err *err)
+static void row_text(const struct conf *c, const struct conf_row *row, char out[CONF_TEXT_SIZE])
 {
-    char known[500];
+    const char *at = (const char *)c + row->offset;
+    uint32_t number;
+
+    if (row->kind == CONF_NUMBER) {
+        memcpy(&number, at, sizeof number);
+        (void)snprintf(out, CONF_TEXT_SIZE, "%u", number);
+    } else {
+        (void)g_strlcpy(out, at, CONF_TEXT_SIZE);
+    }
+}
+
+void conf_print(const struct conf *c, FILE *out)
+{
+    char value[CONF_TEXT_SIZE];
 
     for (size_t i = 0; i < CONF_ROWS; i++) {
-        if (strcmp(conf_rows[i].key, key) == 0) {
-            return set_row(c, &conf_rows[i], value, err);
+        if ((c->given >> i & 1) != 0) {
+            row_text(c, &conf_rows[i], value);
+            (void)fprintf(out, "%s=%s\n", conf_rows[i].key, value);
         }
     }
-    known_keys(known, sizeof known);
-    return err_set(err, RC_BAD_INPUT, "unknown key '%s'; valid keys are %s", key, known);
 }
 
-static char *trim(char *s)
-{
-    char *end;
+struct reader {
+    struct conf *conf;
+    const char *path;
+    unsigned line_of[CONF_ROWS]; /* where each key was last set; 0: not yet */
+};
 
-    while (isspace((unsigned char)*s)) {
-        s++;
-    }
-    end = s + strlen(s);
-    while (end > s && isspace((unsigned char)end[-1])) {
-        *--end = '\0';
-    }
-    return s;
+__attribute__((format(printf, 3, 4))) static void warn(struct reader *r, unsigned line, const char *fmt, ...)
+{
+    struct conf *c = r->conf;
+    char text[sizeof c->warning[0]];
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)g_vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    c->warnings = MIN(c->warnings + 1, CONF_WARNINGS);
+    (void)g_snprintf(c->warning[c->warnings - 1], sizeof text, "%s, line %u: %s", r->path, line,
+                     c->warnings < CONF_WARNINGS
+                         ? text
+                         : "this line is also ambiguous, and earlier lines may be; fix those above first");
 }
 
-static int set_line(struct conf *c, char *line, struct err *err)
+static int set_key(void *ctx, const struct conf_line *line, struct err *err)
 {
-    char *text, *eq;
+    struct reader *r = ctx;
+    char known[500], before[CONF_TEXT_SIZE], after[CONF_TEXT_SIZE];
+    const struct conf_row *row;
+    size_t i = 0;
 
-    line[strcspn(line, "#")] = '\0';
-    text = trim(line);
-    if (!*text) {
-        return 0;
+    while (i < CONF_ROWS && strcmp(conf_rows[i].key, line->key) != 0) {
+        i++;
     }
-    eq = strchr(text, '=');
-    if (!eq) {
-        return err_set(err, RC_BAD_INPUT, "cannot parse '%.100s': expected key = value", text);
+    if (i == CONF_ROWS) {
+        known_keys(known, sizeof known);
+        return err_set(err, RC_BAD_INPUT, "unknown key '%.100s'; valid keys are %s", line->key, known);
     }
-    *eq = '\0';
-    return set_key(c, trim(text), trim(eq + 1), err);
+    row = &conf_rows[i];
+    row_text(r->conf, row, before);
+    if (set_row(r->conf, row, line->value, err) != 0) {
+        return err->rc;
+    }
+    row_text(r->conf, row, after);
+    if (r->line_of[i] != 0 && strcmp(before, after) != 0) {
+        warn(r, line->number,
+             "'%s' is set again, so its value in line %u is ignored; remove one of the lines", row->key,
+             r->line_of[i]);
+    }
+    if (line->cut && row->kind != CONF_NUMBER && row->kind != CONF_LEVEL) {
+        warn(r, line->number,
+             "'#' begins a comment, so '%s' is '%.100s'; put a space before a comment, or put the value in "
+             "quotes",
+             row->key, after);
+    }
+    r->line_of[i] = line->number;
+    r->conf->given &= ~(1u << i);
+    r->conf->given |= (uint32_t)(row->kind != CONF_NUMBER || strcmp(after, "0") != 0)
+                      << i; /* 0: the default */
+    return 0;
 }
 
 /* What the host has, less 2 GiB or an eighth, whichever is more; at least half of a small host. */
@@ -228,30 +273,6 @@ static uint32_t default_memory_mib(void)
     return mib > UINT32_MAX ? UINT32_MAX : (uint32_t)(mib ? mib : 1);
 }
 
-static int read_lines(struct conf *c, FILE *f, const char *path, struct err *err)
-{
-    char line[1024];
-    unsigned number = 0;
-    int rc = 0;
-
-    while (rc == 0 && fgets(line, sizeof line, f)) {
-        number++;
-        if (!strchr(line, '\n') && !feof(f)) {
-            rc = err_set(err, RC_BAD_INPUT, "the line is longer than %zu bytes", sizeof line - 2);
-        } else if (number > CONF_LINES_MAX) {
-            rc = err_set(err, RC_BAD_INPUT, "the file has more than %d lines", CONF_LINES_MAX);
-        } else {
-            rc = set_line(c, line, err);
-        }
-    }
-    if (rc) {
-        err_wrap(err, "%s, line %u", path, number);
-    } else if (ferror(f)) {
-        rc = err_set(err, RC_IO, "cannot read '%s': %s", path, strerror(errno));
-    }
-    return rc;
-}
-
 /* One heartbeat that is late must not cost a coordinator its role. */
 static int check_timings(const struct conf *c, const char *path, struct err *err)
 {
@@ -266,20 +287,17 @@ static int check_timings(const struct conf *c, const char *path, struct err *err
 
 int conf_load(struct conf *c, const char *path, int missing_ok, struct err *err)
 {
-    FILE *f;
+    struct reader reader = {.conf = c, .path = path};
+    struct stat st;
     int rc = 0;
 
     *c = (struct conf){0};
     for (size_t i = 0; i < CONF_ROWS; i++) {
         (void)set_row(c, &conf_rows[i], conf_rows[i].dflt, NULL);
     }
-    f = fopen(path, "re");
-    if (!f && !(errno == ENOENT && missing_ok)) {
-        return err_set(err, RC_BAD_INPUT, "cannot read '%s': %s", path, strerror(errno));
-    }
-    if (f) {
-        rc = read_lines(c, f, path, err);
-        (void)fclose(f);
+    /* A dangling symbolic link is not a missing file: its settings would be lost silently. */
+    if (!missing_ok || lstat(path, &st) == 0 || errno != ENOENT) {
+        rc = conf_text_read(path, set_key, &reader, err);
     }
     rc = rc ? rc : check_timings(c, path, err);
     if (rc == 0 && !c->memory_mib) {

@@ -1,8 +1,7 @@
 /*
  * conf.h - the settings that belong to one node only: /etc/clusterd/clusterd.conf.
  *
- * Lines of `key = value`; '#' begins a comment; a missing file means the defaults. What concerns the whole
- * cluster is replicated and not here.
+ * conf_text.h describes the syntax. A missing file means the defaults. Cluster-wide options are not here.
  */
 #ifndef CLUSTERD_ADAPTERS_CONF_H
 #define CLUSTERD_ADAPTERS_CONF_H
@@ -13,6 +12,7 @@
 #include <stdio.h>
 
 #define CONF_TEXT_SIZE 256
+#define CONF_WARNINGS  8
 
 struct conf {
     char state_dir[CONF_TEXT_SIZE];       /* clusterd.db, history.db, volumes/ */
@@ -33,11 +33,17 @@ struct conf {
     uint32_t watchdog_trusted;                     /* 1: whatever it is, the others rely on it */
     uint32_t replica_port;                         /* 0: REPLICA_PORT */
     uint32_t crash_limit, crash_window_ms;         /* A15; 0: the defaults of crashes.h */
+    uint32_t given;                                /* a bit for each key that the file sets */
+    char warning[CONF_WARNINGS][400]; /* ambiguous lines, which are accepted because releases accept them */
+    unsigned warnings;
 };
 
 /* Reads the file (missing_ok: as if it were empty when it does not exist). RC_BAD_INPUT names the file, the
  * line and the known keys. */
 int conf_load(struct conf *c, const char *path, int missing_ok, struct err *err);
+/* Writes `key=value` for each setting in the file, without quotes. Other programs read this instead of the
+ * file. */
+void conf_print(const struct conf *c, FILE *out);
 /* The log level as syslog's priority. */
 int conf_log_priority(const struct conf *c);
 /* Writes each key with its default and meaning (clusterd --help). */

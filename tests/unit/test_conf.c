@@ -87,9 +87,169 @@ static void mistakes_are_named(void **state)
     memset(text, 'x', sizeof text);
     text[0] = '\n';
     text[sizeof text - 1] = '\0';
-    refused(text, "line 2", "longer than");
+    refused(text, "line 2", "key = value");
     (void)snprintf(text, sizeof text, "hypervisor = %0300d\n", 1);
     refused(text, "line 1", "longer than");
+}
+
+#define FORM(text)                                                                                           \
+    {                                                                                                        \
+        text, sizeof text - 1                                                                                \
+    }
+
+static void editor_forms_are_read(void **state)
+{
+    static const struct {
+        const char *text;
+        size_t len;
+    } forms[] = {
+        FORM("\xef\xbb\xbf# settings\r\nlog_level = debug\r\nlog_file = /a b\r\n"),
+        FORM("\xef\xbb\xbflog_level = debug\n\xef\xbb\xbflog_file = /a b"),
+        FORM("# settings\rlog_level = debug\rlog_file = /a b\r"),
+        FORM("# settings\xe2\x80\xa8log_level = debug\xc2\x85log_file = /a b"),
+        FORM("log_level = \"debug\" ; why\nlog_file = '/a b'# it's here\n"),
+        FORM("; why\n\tLog-Level\t=\tDEBUG#why\nLOG_FILE=/a b# why = \"x\n"),
+        FORM("log_level\xc2\xa0=\xc2\xa0"
+             "debug\nlog_file = /a b\xc2\xa0\xe2\x80\x8b\n"),
+        FORM("log_level = \xe2\x80\x98"
+             "debug\xe2\x80\x99\nlog_file = \xe2\x80\x9e/a b\xe2\x80\x9c\n"),
+        FORM("# B\xfcro\x85\nlog_level =\xa0"
+             "debug\nlog_file = \x93/a b\x94\n"),
+        FORM("log_level = debug\nlog_file = /a b\nlog_level = debug\n"),
+    };
+    struct conf c;
+    struct err err;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        if (load(forms[i].text, forms[i].len, &c, &err) != 0) {
+            fail_msg("form %zu: %s", i, err.msg);
+        }
+        assert_int_equal(conf_log_priority(&c), LOG_DEBUG);
+        assert_string_equal(c.log_file, "/a b");
+        assert_int_equal(c.warnings, 0);
+    }
+}
+
+/* UTF-16 and UTF-32, in both byte orders, with and without a byte order mark. */
+static void wide_encodings_are_read(void **state)
+{
+    static const char text[] = "# a\r\nmemory_mib = 4096\r\n# b\r\n", appended[] = "log_level = info \n";
+    struct conf c;
+    struct err err;
+
+    (void)state;
+    for (unsigned form = 0; form < 8; form++) {
+        size_t width = form & 1 ? 4 : 2, len = 0;
+        char wide[256];
+
+        for (int i = form & 2 ? -1 : 0; i < (int)strlen(text); i++) {
+            uint32_t code = i < 0 ? 0xfeff : (uint32_t)text[i];
+
+            for (size_t byte = 0; byte < width; byte++) {
+                wide[len++] = (char)(code >> 8 * (form & 4 ? width - 1 - byte : byte));
+            }
+        }
+        assert_int_equal(load(wide, len, &c, &err), 0);
+        assert_int_equal(c.memory_mib, 4096);
+        assert_int_equal(load(wide, len - 1, &c, &err), RC_BAD_INPUT);
+        /* ASCII that is appended to the last comment must not disappear in it. */
+        memcpy(wide + len - 2 * width, appended, sizeof appended);
+        assert_int_equal(load(wide, len - 2 * width + strlen(appended), &c, &err), RC_BAD_INPUT);
+        assert_non_null(strstr(err.msg, "line 3"));
+    }
+}
+
+static void values_are_kept(void **state)
+{
+    char text[4000];
+    struct conf c;
+    struct err err;
+
+    (void)state;
+    (void)snprintf(
+        text, sizeof text,
+        "#%03000d\nmigration_uri = \"qemu+tcp://%%s/system\"\nlog_file = '/a#b'\nwatchdog = \"\"\n"
+        "hypervisor = qemu:///system?a=1;b=2\nstate_dir = /Bob's/voil\xc3\xa0\nrun_dir = /b\xfcro\n",
+        0);
+    assert_int_equal(load(text, strlen(text), &c, &err), 0);
+    assert_string_equal(c.migration_uri, "qemu+tcp://%s/system");
+    assert_string_equal(c.log_file, "/a#b");
+    assert_string_equal(c.watchdog, "");
+    assert_string_equal(c.hypervisor, "qemu:///system?a=1;b=2");
+    assert_string_equal(c.state_dir, "/Bob's/voil\xc3\xa0");
+    assert_string_equal(c.run_dir, "/b\xfcro");
+}
+
+/* Released versions accept both forms, so an upgrade must not stop the daemon or move its journal. */
+static void ambiguous_lines_are_reported(void **state)
+{
+    static const char text[] = "state_dir = /srv/a#1\nmemory_mib = 100\nmemory_mib = 200\n";
+    struct conf c;
+    struct err err;
+
+    (void)state;
+    assert_int_equal(load(text, sizeof text - 1, &c, &err), 0);
+    assert_string_equal(c.state_dir, "/srv/a");
+    assert_int_equal(c.memory_mib, 200);
+    assert_int_equal(c.warnings, 2);
+    assert_non_null(strstr(c.warning[0], "line 1: '#' begins a comment"));
+    assert_non_null(strstr(c.warning[1], "line 3: 'memory_mib' is set again, so its value in line 2"));
+}
+
+static void foreign_syntax_is_refused(void **state)
+{
+    static const char nul[] = "# a\r\nwatchdog = /dev/watch\0dog";
+    struct conf c;
+    struct err err;
+
+    (void)state;
+    refused("\r[node2]\rmemory_mib = 100\r", "line 2", "section header");
+    refused("log_file = \"/a\n", "line 1", "no closing quote");
+    refused("log_file = /a\"\n", "line 1", "no opening quote");
+    refused("log_file = \"/a\" b\n", "line 1", "after the closing quote");
+    refused("log_file = /a ; why\n", "line 1", "comment");
+    refused("log_file = /a // why\n", "line 1", "comment");
+    refused("watchdog = /dev/watchdog;\n", "line 1", "trailing");
+    refused("watchdog = /dev/watchdog crash_limit = 3\n", "line 1", "own line");
+    refused("log_file == /a\n", "line 1", "another '='");
+    refused("log_file = /a\xc2\xa0"
+            "b\n",
+            "line 1", "U+00A0 after '/a'");
+    refused("log\xe2\x80\x8b_file = /a\n", "line 1", "U+200B after 'log'");
+    assert_int_equal(load(nul, sizeof nul - 1, &c, &err), RC_BAD_INPUT);
+    assert_non_null(strstr(err.msg, "line 2: the line contains a NUL byte"));
+}
+
+static void a_dangling_link_is_an_error(void **state)
+{
+    char path[64];
+    struct conf c;
+    struct err err = ERR_INIT;
+    int rc;
+
+    (void)state;
+    (void)snprintf(path, sizeof path, "/tmp/test_conf.link.%d", (int)getpid());
+    assert_int_equal(symlink("no-such-file", path), 0);
+    rc = conf_load(&c, path, 1, &err);
+    (void)unlink(path);
+    assert_int_equal(rc, RC_BAD_INPUT);
+}
+
+/* What the shutdown script and `clusterctl validate` read. */
+static void valid_settings_are_printed(void **state)
+{
+    static const char text[] = "typo\r\nRun-Dir = '/run/c' # why\r\nmemory_mib = 0100\r\n";
+    char out[100] = "";
+    FILE *f = fmemopen(out, sizeof out, "w");
+    struct conf c;
+    struct err err;
+
+    (void)state;
+    assert_int_equal(load(text, sizeof text - 1, &c, &err), RC_BAD_INPUT);
+    conf_print(&c, f);
+    (void)fclose(f);
+    assert_string_equal(out, "run_dir=/run/c\nmemory_mib=100\n");
 }
 
 static void garbage_is_no_setting(void **state)
@@ -114,6 +274,13 @@ int main(void)
         cmocka_unit_test(defaults_hold),
         cmocka_unit_test(settings_are_taken),
         cmocka_unit_test(mistakes_are_named),
+        cmocka_unit_test(editor_forms_are_read),
+        cmocka_unit_test(wide_encodings_are_read),
+        cmocka_unit_test(values_are_kept),
+        cmocka_unit_test(ambiguous_lines_are_reported),
+        cmocka_unit_test(foreign_syntax_is_refused),
+        cmocka_unit_test(a_dangling_link_is_an_error),
+        cmocka_unit_test(valid_settings_are_printed),
         cmocka_unit_test(garbage_is_no_setting),
     };
 

@@ -1,0 +1,25 @@
+/*
+ * conf_text.h - the syntax of clusterd.conf: lines of `key = value`, in the forms that editors produce.
+ *
+ * clusterd(8) lists the accepted forms. Bytes that are not UTF-8 are kept, because paths may contain them.
+ */
+#ifndef CLUSTERD_ADAPTERS_CONF_TEXT_H
+#define CLUSTERD_ADAPTERS_CONF_TEXT_H
+
+#include "common/err.h"
+
+#include <stdbool.h>
+
+struct conf_line {
+    unsigned number;
+    const char *key;   /* in lower case, with underscores instead of dashes */
+    const char *value; /* without quotes and comment */
+    bool cut;          /* the value stops at a '#' that may have been meant as part of it */
+};
+
+typedef int conf_line_fn(void *ctx, const struct conf_line *line, struct err *err);
+
+/* Calls take() for each setting, also after an error. Returns the first error, with the file and line. */
+int conf_text_read(const char *path, conf_line_fn *take, void *ctx, struct err *err);
+
+#endif
