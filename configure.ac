@@ -34,16 +34,11 @@ CLUSTERD_NEED([NBD], [libnbd >= 1.6], [libnbd-dev])
 CLUSTERD_NEED([XSLT], [libxslt], [libxslt1-dev])
 CLUSTERD_NEED([GNUTLS], [gnutls], [libgnutls28-dev])
 CLUSTERD_NEED([FENCING], [pacemaker-fencing pacemaker-lrmd], [pacemaker-dev])
-dnl Pacemaker 3 hides what `config import pacemaker` has to know of a resource.
-PKG_CHECK_MODULES([PE_STATUS], [pacemaker-pe_status pacemaker-pe_rules], [have_pe_status=yes], [have_pe_status=no])
-AS_IF([test "$have_pe_status" = yes],
-  [save_CPPFLAGS=$CPPFLAGS
-   CPPFLAGS="$CPPFLAGS $PE_STATUS_CFLAGS $GLIB_CFLAGS $XML_CFLAGS"
-   AC_CHECK_MEMBER([struct pe_resource_s.ops_xml], [], [have_pe_status=no], [[#include <crm/pengine/status.h>]])
-   AC_CHECK_HEADER([bzlib.h], [], [have_pe_status=no])
-   CPPFLAGS=$save_CPPFLAGS])
+dnl `config import pacemaker` evaluates the rules of a CIB with Pacemaker's library.
+PKG_CHECK_MODULES([PE_STATUS], [pacemaker-pe_rules >= 2.1], [have_pe_status=yes], [have_pe_status=no])
+AC_CHECK_HEADER([bzlib.h], [], [have_pe_status=no])
 AS_IF([test "$have_pe_status" = no],
-  [AC_MSG_NOTICE([Pacemaker 2 or bzip2 development files were not found: clusterctl config import will not support Pacemaker configurations])])
+  [AC_MSG_NOTICE([Pacemaker or bzip2 development files were not found: clusterctl config import will not support Pacemaker configurations])])
 dnl Its headers are not free of warnings.
 PE_STATUS_CFLAGS=$(echo "$PE_STATUS_CFLAGS" | sed 's|-I\([[^ ]]*pacemaker\)|-isystem \1|g')
 AM_CONDITIONAL([PE_STATUS], [test "$have_pe_status" = yes])

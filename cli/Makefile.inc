@@ -62,7 +62,7 @@ libcli_a_SOURCES = \
 	cli/import/options.c \
 	cli/import/released.c \
 	cli/import/remarks.c \
-	cli/import/rules.c \
+	cli/import/orders.c cli/import/rules.c cli/import/stack.c cli/import/stack.h \
 	cli/import/vms.c \
 	cli/import/volumes.c \
 	cli/install.c cli/install.h \

@@ -27,18 +27,88 @@ const char *cib_attribute(const xmlNode *n, const char *name)
     return n != NULL ? crm_element_value(n, name) : NULL;
 }
 
+xmlNode *cib_child(const xmlNode *parent, const char *name)
+{
+    return xml_child(parent, name, false);
+}
+
+xmlNode *cib_next(const xmlNode *n)
+{
+    xmlNode *next = n->next;
+
+    while (next != NULL && (next->type != XML_ELEMENT_NODE || !xmlStrEqual(next->name, n->name))) {
+        next = next->next;
+    }
+    return next;
+}
+
+GHashTable *cib_table(void)
+{
+    return g_hash_table_new_full(g_str_hash, g_str_equal, free, free);
+}
+
+void cib_read_sets(struct cib *c, const xmlNode *parent, const char *name, const pe_rule_eval_data_t *with,
+                   GHashTable *table)
+{
+    pe_rule_eval_data_t data = with != NULL ? *with : (pe_rule_eval_data_t){.now = NULL};
+
+    data.now = c->now;
+    if (parent != NULL) {
+        pe_eval_nvpairs(c->root, parent, name, &data, table, "cib-bootstrap-options", FALSE, NULL);
+    }
+}
+
+/* Pacemaker 2.1.8 added this header and replaced both functions. Pacemaker 3 removed the old ones. */
+#if __has_include(<crm/common/rules.h>)
+#include <crm/common/rules.h>
+
+bool cib_rule_holds(struct cib *c, xmlNode *rule, GHashTable *attributes, struct cib_match *match)
+{
+    pcmk_rule_input_t input = {.now = c->now, .node_attrs = attributes};
+
+    if (match != NULL) {
+        input.rsc_id = match->id;
+        input.rsc_id_submatches = match->part;
+        input.rsc_id_nmatches = CIB_MATCH_PARTS;
+    }
+    return pcmk_evaluate_rule(rule, &input, NULL) == pcmk_rc_ok;
+}
+
+unsigned cib_interval_ms(const char *text)
+{
+    guint ms = 0;
+
+    (void)pcmk_parse_interval_spec(text, &ms);
+    return ms;
+}
+#else
+bool cib_rule_holds(struct cib *c, xmlNode *rule, GHashTable *attributes, struct cib_match *match)
+{
+    pe_re_match_data_t re = {.nregs = CIB_MATCH_PARTS};
+    pe_match_data_t data = {.re = match != NULL ? &re : NULL};
+
+    if (match != NULL) {
+        re.string = match->id;
+        re.pmatch = match->part;
+    }
+    return pe_test_rule(rule, attributes, RSC_ROLE_UNKNOWN, c->now, NULL, &data);
+}
+
+unsigned cib_interval_ms(const char *text)
+{
+    return crm_parse_interval_spec(text);
+}
+#endif
+
 struct json_object *cib_pairs(GHashTable *table)
 {
     struct json_object *o = json_object_new_object();
-    GHashTableIter i;
-    gpointer key, value;
+    GList *keys = g_list_sort(g_hash_table_get_keys(table), (GCompareFunc)strcmp);
 
-    if (table != NULL) {
-        g_hash_table_iter_init(&i, table);
-        while (g_hash_table_iter_next(&i, &key, &value)) {
-            cib_put(o, key, value);
-        }
+    for (GList *i = keys; i != NULL; i = i->next) {
+        cib_put(o, i->data, g_hash_table_lookup(table, i->data));
     }
+    g_list_free(keys);
     return o;
 }
 
@@ -158,7 +228,7 @@ static int renew(xmlNode **cib, struct err *err)
     if (generation(was) >= 3 || strcmp(was, "none") == 0) {
         return RC_OK;
     }
-    if (access(SCHEMAS "/upgrade-1.3.xsl", R_OK) != 0 && getenv("PCMK_schema_directory") == NULL) {
+    if (access(SCHEMAS "/pacemaker-3.0.rng", R_OK) != 0 && getenv("PCMK_schema_directory") == NULL) {
         (void)err_set(err, RC_FAILED,
                       "the CIB uses the old schema '%s', and the files needed to upgrade it are not "
                       "installed on this host",
@@ -177,41 +247,40 @@ static int renew(xmlNode **cib, struct err *err)
 
 static void read_properties(struct cib *c)
 {
-    xmlNode *config = first_named_child(first_named_child(c->set->input, "configuration"), "crm_config");
-    GHashTable *set = g_hash_table_new_full(g_str_hash, g_str_equal, free, free);
-    pe_rule_eval_data_t with = {.now = c->set->now};
+    GHashTable *set = cib_table();
 
-    if (config != NULL) {
-        pe_eval_nvpairs(c->set->input, config, "cluster_property_set", &with, set, "cib-bootstrap-options",
-                        FALSE, NULL);
-    }
+    cib_read_sets(c, cib_child(c->configuration, "crm_config"), "cluster_property_set", NULL, set);
     cib_put(c->facts, "name", g_hash_table_lookup(set, "cluster-name"));
     put_json(c->facts, "properties", cib_pairs(set));
     g_hash_table_destroy(set);
 }
 
+static void free_node(gpointer data)
+{
+    struct cib_node *node = data;
+
+    g_hash_table_destroy(node->attributes);
+    g_free(node);
+}
+
 static struct json_object *read_cib(xmlNode *cib)
 {
-    struct cib c = {.set = pe_new_working_set(),
+    struct cib c = {.root = cib,
+                    .configuration = cib_child(cib, "configuration"),
+                    .now = crm_time_new(NULL),
                     .by_id = g_hash_table_new(g_str_hash, g_str_equal),
                     .facts = json_object_new_object()};
 
-    if (c.set == NULL) {
-        return NULL;
-    }
-    c.set->flags |= pe_flag_no_counts | pe_flag_no_compat;
-    c.set->input = cib;
-    c.set->now = crm_time_new(NULL);
-    if (!cluster_status(c.set)) {
-        return NULL;
-    }
     read_properties(&c);
-    cib_nodes(&c);
     cib_resources(&c);
+    cib_nodes(&c);
     cib_constraints(&c);
     cib_levels(&c);
     cib_alerts(&c);
-    return c.facts; /* the rest ends with the process */
+    g_list_free_full(c.nodes, free_node);
+    g_hash_table_destroy(c.by_id);
+    crm_time_free(c.now);
+    return c.facts;
 }
 
 static struct json_object *read_text(char *text, size_t len, struct err *err)
@@ -236,13 +305,10 @@ static struct json_object *read_text(char *text, size_t len, struct err *err)
         return NULL;
     }
     drop_history(cib);
-    if (renew(&cib, err) != RC_OK) {
-        return NULL;
-    }
-    facts = read_cib(cib);
-    if (facts == NULL) {
-        (void)err_set(err, RC_FAILED, "Pacemaker's library cannot parse the CIB");
-    }
+    cib = copy_xml(cib); /* Pacemaker 3 can upgrade only a document that it has created */
+    xmlFreeDoc(doc);
+    facts = renew(&cib, err) == RC_OK ? read_cib(cib) : NULL;
+    free_xml(cib);
     return facts;
 }
 

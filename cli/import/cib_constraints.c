@@ -1,11 +1,10 @@
 /* cib_constraints.c - where resources may run, with whom, and after whom; fencing levels, alerts. */
 #include "cib.h"
 
-#include <regex.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define PATTERN_GROUPS 10
+#define SCORE_INFINITY 1000000
 
 static struct json_object *members(struct cib *c, const char *id)
 {
@@ -35,41 +34,55 @@ static void add_score(struct json_object *scores, const char *node, int score)
     int before = old != NULL ? json_object_get_int(old) : 0;
     long sum = (long)before + score;
 
-    if (before <= -CRM_SCORE_INFINITY || score <= -CRM_SCORE_INFINITY) {
-        sum = -CRM_SCORE_INFINITY;
-    } else if (before >= CRM_SCORE_INFINITY || score >= CRM_SCORE_INFINITY || sum > CRM_SCORE_INFINITY) {
-        sum = CRM_SCORE_INFINITY;
+    if (before <= -SCORE_INFINITY || score <= -SCORE_INFINITY) {
+        sum = -SCORE_INFINITY;
+    } else if (before >= SCORE_INFINITY || score >= SCORE_INFINITY || sum > SCORE_INFINITY) {
+        sum = SCORE_INFINITY;
     }
     put_json(scores, node, json_object_new_int((int)sum));
 }
 
+/* The text with %0 to %9 replaced by the parts of the match, which may be NULL. Free it with g_free(). */
+static char *expand_match(const char *text, const struct cib_match *re)
+{
+    GString *out = g_string_new("");
+
+    for (; *text != '\0'; text++) {
+        if (re != NULL && text[0] == '%' && g_ascii_isdigit(text[1])) {
+            const regmatch_t *part = &re->part[*++text - '0'];
+
+            (void)g_string_append_len(out, re->id + MAX(part->rm_so, 0), part->rm_eo - part->rm_so);
+        } else {
+            (void)g_string_append_c(out, *text);
+        }
+    }
+    return g_string_free(out, FALSE);
+}
+
 /* One rule gives each node that fits it a score, its own or that of a node's attribute. */
-static void score_rule(struct cib *c, xmlNode *rule, pe_re_match_data_t *re, struct json_object *scores)
+static void score_rule(struct cib *c, xmlNode *rule, struct cib_match *re, struct json_object *scores)
 {
     const char *score = cib_attribute(rule, "score"), *attribute = cib_attribute(rule, "score-attribute");
-    pe_match_data_t match = {.re = re};
-    char *expanded =
-        re != NULL && score == NULL && attribute != NULL ? pe_expand_re_matches(attribute, re) : NULL;
+    char *expanded = attribute != NULL ? expand_match(attribute, re) : NULL;
 
-    attribute = expanded != NULL ? expanded : attribute;
-    for (GList *i = c->set->nodes; i != NULL; i = i->next) {
-        const pe_node_t *n = i->data;
+    for (GList *i = c->nodes; i != NULL; i = i->next) {
+        const struct cib_node *n = i->data;
         const char *value = score;
 
-        if (!pe_test_rule(rule, n->details->attrs, RSC_ROLE_UNKNOWN, c->set->now, NULL, &match)) {
+        if (!cib_rule_holds(c, rule, n->attributes, re)) {
             continue;
         }
-        if (value == NULL && attribute != NULL) {
-            value = g_hash_table_lookup(n->details->attrs, attribute);
+        if (value == NULL && expanded != NULL) {
+            value = g_hash_table_lookup(n->attributes, expanded);
             value = value != NULL ? value : "-INFINITY";
         }
-        add_score(scores, n->details->uname, value != NULL ? char2score(value) : 0);
+        add_score(scores, n->name, value != NULL ? char2score(value) : 0);
     }
-    free(expanded);
+    g_free(expanded);
 }
 
 static void put_location(struct cib *c, xmlNode *n, struct json_object *resources, const char *score,
-                         pe_re_match_data_t *re)
+                         struct cib_match *re)
 {
     struct json_object *o = json_object_new_object(), *scores = json_object_new_object();
     const char *node = cib_attribute(n, "node"), *role = cib_attribute(n, "role");
@@ -78,9 +91,8 @@ static void put_location(struct cib *c, xmlNode *n, struct json_object *resource
     if (node != NULL && score != NULL) {
         add_score(scores, node, char2score(score));
     }
-    for (xmlNode *i = node == NULL ? first_named_child(n, "rule") : NULL; i != NULL;
-         i = crm_next_same_xml(i)) {
-        xmlNode *rule = expand_idref(i, c->set->input);
+    for (xmlNode *i = node == NULL ? cib_child(n, "rule") : NULL; i != NULL; i = cib_next(i)) {
+        xmlNode *rule = expand_idref(i, c->root);
 
         if (rule != NULL) {
             role = role != NULL ? role : cib_attribute(rule, "role");
@@ -99,20 +111,20 @@ static void put_location(struct cib *c, xmlNode *n, struct json_object *resource
 static void locate_pattern(struct cib *c, xmlNode *n, const char *pattern)
 {
     bool invert = pattern[0] == '!';
-    regmatch_t match[PATTERN_GROUPS];
     regex_t compiled;
 
     if (regcomp(&compiled, pattern + invert, REG_EXTENDED) != 0) {
         return;
     }
-    for (GList *i = c->set->resources; i != NULL; i = i->next) {
-        const pe_resource_t *r = i->data;
-        bool fits = regexec(&compiled, r->id, PATTERN_GROUPS, match, 0) == 0;
-        pe_re_match_data_t re = {.string = r->id, .nregs = PATTERN_GROUPS, .pmatch = match};
+    for (xmlNode *r = xmlFirstElementChild(cib_child(c->configuration, "resources")); r != NULL;
+         r = xmlNextElementSibling(r)) {
+        struct cib_match re = {.id = g_strdup(cib_attribute(r, "id"))};
 
-        if (fits != invert) {
-            put_location(c, n, members(c, r->id), NULL, fits ? &re : NULL);
+        if (re.id != NULL && !xmlStrEqual(r->name, (const xmlChar *)"template") &&
+            (regexec(&compiled, re.id, CIB_MATCH_PARTS, re.part, 0) == 0) != invert) {
+            put_location(c, n, members(c, re.id), NULL, invert ? NULL : &re);
         }
+        g_free(re.id);
     }
     regfree(&compiled);
 }
@@ -126,11 +138,11 @@ static void locate(struct cib *c, xmlNode *n)
     } else if (pattern != NULL) {
         locate_pattern(c, n, pattern);
     }
-    for (xmlNode *s = first_named_child(n, "resource_set"); s != NULL; s = crm_next_same_xml(s)) {
-        xmlNode *set = expand_idref(s, c->set->input);
+    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next(s)) {
+        xmlNode *set = expand_idref(s, c->root);
         struct json_object *all = json_object_new_array();
 
-        for (xmlNode *r = first_named_child(set, "resource_ref"); r != NULL; r = crm_next_same_xml(r)) {
+        for (xmlNode *r = cib_child(set, "resource_ref"); r != NULL; r = cib_next(r)) {
             cib_members(c, cib_attribute(r, "id"), all);
         }
         put_location(c, n, all, cib_attribute(set, "score"), NULL);
@@ -146,18 +158,16 @@ static struct json_object *begin(struct cib *c, const char *part, const xmlNode 
     cib_put(o, "id", cib_attribute(n, "id"));
     put_json(o, "sets", json_object_new_array());
     append(c, part, o);
-    return json_object_object_get(o, "sets");
+    return o;
 }
 
 static struct json_object *begin_colocation(struct cib *c, const xmlNode *n, const char *score)
 {
-    struct json_object *sets = begin(c, "colocations", n),
-                       *list = json_object_object_get(c->facts, "colocations");
-    struct json_object *o = json_object_array_get_idx(list, json_object_array_length(list) - 1);
+    struct json_object *o = begin(c, "colocations", n);
 
     put_json(o, "score", json_object_new_int(score != NULL ? char2score(score) : 0));
     cib_put(o, "attribute", cib_attribute(n, "node-attribute"));
-    return sets;
+    return get_json(o, "sets");
 }
 
 /* Each reference of a set as a set of its own, or all as one. */
@@ -165,7 +175,7 @@ static void add_refs(struct cib *c, const xmlNode *set, bool apart, struct json_
 {
     struct json_object *all = json_object_new_array();
 
-    for (xmlNode *r = first_named_child(set, "resource_ref"); r != NULL; r = crm_next_same_xml(r)) {
+    for (xmlNode *r = cib_child(set, "resource_ref"); r != NULL; r = cib_next(r)) {
         if (apart) {
             append_json(sets, members(c, cib_attribute(r, "id")));
         } else {
@@ -184,8 +194,8 @@ static void colocate_sets(struct cib *c, xmlNode *n, const char *score)
 {
     xmlNode *before = NULL;
 
-    for (xmlNode *s = first_named_child(n, "resource_set"); s != NULL; s = crm_next_same_xml(s)) {
-        xmlNode *set = expand_idref(s, c->set->input);
+    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next(s)) {
+        xmlNode *set = expand_idref(s, c->root);
         const char *own = cib_attribute(set, "score");
 
         if (!is_false(cib_attribute(set, "sequential"))) {
@@ -215,27 +225,39 @@ static void colocate(struct cib *c, xmlNode *n)
     }
 }
 
+static bool is_start(const char *action)
+{
+    return action == NULL || strcmp(action, "start") == 0;
+}
+
 static void order(struct cib *c, xmlNode *n)
 {
-    struct json_object *sets = begin(c, "orders", n);
+    struct json_object *o = begin(c, "orders", n), *sets = get_json(o, "sets");
+    const char *kind = cib_attribute(n, "kind"), *score = cib_attribute(n, "score");
+    bool special = g_strcmp0(kind, "Serialize") == 0 || !is_start(cib_attribute(n, "first-action")) ||
+                   !is_start(cib_attribute(n, "then-action"));
 
     if (cib_attribute(n, "first") != NULL) {
         append_json(sets, members(c, cib_attribute(n, "first")));
         append_json(sets, members(c, cib_attribute(n, "then")));
     }
-    for (xmlNode *s = first_named_child(n, "resource_set"); s != NULL; s = crm_next_same_xml(s)) {
-        xmlNode *set = expand_idref(s, c->set->input);
+    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next(s)) {
+        xmlNode *set = expand_idref(s, c->root);
 
         add_refs(c, set, !is_false(cib_attribute(set, "sequential")), sets);
+        special =
+            special || !is_start(cib_attribute(set, "action")) || is_false(cib_attribute(set, "require-all"));
     }
+    put_bool(o, "optional", kind != NULL ? strcmp(kind, "Optional") == 0 : g_strcmp0(score, "0") == 0);
+    put_bool(o, "special", special);
 }
 
 static void ticket(struct cib *c, xmlNode *n)
 {
     struct json_object *o = json_object_new_object(), *all = members(c, cib_attribute(n, "rsc"));
 
-    for (xmlNode *s = first_named_child(n, "resource_set"); s != NULL; s = crm_next_same_xml(s)) {
-        for (xmlNode *r = first_named_child(s, "resource_ref"); r != NULL; r = crm_next_same_xml(r)) {
+    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next(s)) {
+        for (xmlNode *r = cib_child(s, "resource_ref"); r != NULL; r = cib_next(r)) {
             cib_members(c, cib_attribute(r, "id"), all);
         }
     }
@@ -248,9 +270,14 @@ static void ticket(struct cib *c, xmlNode *n)
 /* A constraint may be for a time only. */
 static bool holds(struct cib *c, xmlNode *n)
 {
-    xmlNode *lifetime = first_named_child(n, "lifetime");
+    xmlNode *first = cib_child(cib_child(n, "lifetime"), "rule");
 
-    return lifetime == NULL || pe_evaluate_rules(lifetime, NULL, c->set->now, NULL);
+    for (xmlNode *rule = first; rule != NULL; rule = cib_next(rule)) {
+        if (cib_rule_holds(c, rule, NULL, NULL)) {
+            return true;
+        }
+    }
+    return first == NULL;
 }
 
 void cib_constraints(struct cib *c)
@@ -264,11 +291,11 @@ void cib_constraints(struct cib *c)
         {"rsc_order", "orders", order},
         {"rsc_ticket", "tickets", ticket},
     };
-    xmlNode *all = first_named_child(first_named_child(c->set->input, "configuration"), "constraints");
+    xmlNode *all = cib_child(c->configuration, "constraints");
 
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         put_json(c->facts, kinds[i].part, json_object_new_array());
-        for (xmlNode *n = first_named_child(all, kinds[i].element); n != NULL; n = crm_next_same_xml(n)) {
+        for (xmlNode *n = cib_child(all, kinds[i].element); n != NULL; n = cib_next(n)) {
             if (holds(c, n)) {
                 kinds[i].read(c, n);
             }
@@ -279,7 +306,7 @@ void cib_constraints(struct cib *c)
 /* ---- fencing levels ---- */
 
 /* A level names its node, a pattern of names, or an attribute that its nodes have. */
-static bool is_target(const xmlNode *level, const pe_node_t *n)
+static bool is_target(const xmlNode *level, const struct cib_node *n)
 {
     const char *name = cib_attribute(level, "target"), *pattern = cib_attribute(level, "target-pattern"),
                *attribute = cib_attribute(level, "target-attribute"),
@@ -288,17 +315,17 @@ static bool is_target(const xmlNode *level, const pe_node_t *n)
     bool fits;
 
     if (name != NULL) {
-        return strcasecmp(name, n->details->uname) == 0;
+        return strcasecmp(name, n->name) == 0;
     }
     if (pattern != NULL) {
         if (regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB) != 0) {
             return false;
         }
-        fits = regexec(&compiled, n->details->uname, 0, NULL, 0) == 0;
+        fits = regexec(&compiled, n->name, 0, NULL, 0) == 0;
         regfree(&compiled);
         return fits;
     }
-    has = attribute != NULL ? g_hash_table_lookup(n->details->attrs, attribute) : NULL;
+    has = attribute != NULL ? g_hash_table_lookup(n->attributes, attribute) : NULL;
     return has != NULL && value != NULL && strcmp(has, value) == 0;
 }
 
@@ -320,11 +347,11 @@ static bool is_same_target(const xmlNode *a, const xmlNode *b)
 /* Pacemaker uses the levels of one target only: the node's name if a level has it, else one of the matching
  * patterns and attributes (find_topology_for_host() in its fenced_remote.c). Returns a level of that target.
  */
-static const xmlNode *chosen_target(const xmlNode *all, const pe_node_t *node)
+static const xmlNode *chosen_target(const xmlNode *all, const struct cib_node *node)
 {
     const xmlNode *first = NULL;
 
-    for (xmlNode *n = first_named_child(all, "fencing-level"); n != NULL; n = crm_next_same_xml(n)) {
+    for (xmlNode *n = cib_child(all, "fencing-level"); n != NULL; n = cib_next(n)) {
         if (!is_target(n, node)) {
             continue;
         }
@@ -336,7 +363,7 @@ static const xmlNode *chosen_target(const xmlNode *all, const pe_node_t *node)
     return first;
 }
 
-static void put_level(struct cib *c, const xmlNode *n, const pe_node_t *node)
+static void put_level(struct cib *c, const xmlNode *n, const struct cib_node *node)
 {
     const char *index = cib_attribute(n, "index"), *devices = cib_attribute(n, "devices");
     struct json_object *o, *list;
@@ -348,7 +375,7 @@ static void put_level(struct cib *c, const xmlNode *n, const pe_node_t *node)
     id = g_strsplit(devices, ",", -1);
     o = json_object_new_object();
     list = json_object_new_array();
-    cib_put(o, "node", node->details->uname);
+    cib_put(o, "node", node->name);
     put_json(o, "level", json_object_new_int((int)strtol(index, NULL, 10)));
     for (char **d = id; *d != NULL; d++) {
         append_text(list, g_strstrip(*d));
@@ -360,16 +387,16 @@ static void put_level(struct cib *c, const xmlNode *n, const pe_node_t *node)
 
 void cib_levels(struct cib *c)
 {
-    xmlNode *all = first_named_child(first_named_child(c->set->input, "configuration"), "fencing-topology");
+    xmlNode *all = cib_child(c->configuration, "fencing-topology");
 
     put_json(c->facts, "levels", json_object_new_array());
     put_json(c->facts, "ambiguous_levels", json_object_new_array());
-    for (GList *i = c->set->nodes; i != NULL; i = i->next) {
-        const pe_node_t *node = i->data;
+    for (GList *i = c->nodes; i != NULL; i = i->next) {
+        const struct cib_node *node = i->data;
         const xmlNode *chosen = chosen_target(all, node);
         bool others = false;
 
-        for (xmlNode *n = first_named_child(all, "fencing-level"); n != NULL; n = crm_next_same_xml(n)) {
+        for (xmlNode *n = cib_child(all, "fencing-level"); n != NULL; n = cib_next(n)) {
             if (is_target(n, node) && is_same_target(n, chosen)) {
                 put_level(c, n, node);
             } else {
@@ -377,7 +404,7 @@ void cib_levels(struct cib *c)
             }
         }
         if (others && cib_attribute(chosen, "target") == NULL) {
-            append(c, "ambiguous_levels", json_object_new_string(node->details->uname));
+            append(c, "ambiguous_levels", json_object_new_string(node->name));
         }
     }
 }
@@ -387,14 +414,11 @@ void cib_levels(struct cib *c)
 /* What the program gets in its environment; a recipient has the alert's own, and more. */
 static struct json_object *alert_pairs(struct cib *c, xmlNode *alert, xmlNode *recipient)
 {
-    pe_rule_eval_data_t with = {.now = c->set->now};
-    GHashTable *all = g_hash_table_new_full(g_str_hash, g_str_equal, free, free);
+    GHashTable *all = cib_table();
     struct json_object *pairs;
 
-    pe_eval_nvpairs(c->set->input, alert, "instance_attributes", &with, all, NULL, TRUE, NULL);
-    if (recipient != NULL) {
-        pe_eval_nvpairs(c->set->input, recipient, "instance_attributes", &with, all, NULL, TRUE, NULL);
-    }
+    cib_read_sets(c, recipient, "instance_attributes", NULL, all);
+    cib_read_sets(c, alert, "instance_attributes", NULL, all);
     pairs = cib_pairs(all);
     g_hash_table_destroy(all);
     return pairs;
@@ -403,7 +427,7 @@ static struct json_object *alert_pairs(struct cib *c, xmlNode *alert, xmlNode *r
 static void put_alert(struct cib *c, xmlNode *alert, xmlNode *recipient)
 {
     struct json_object *o = json_object_new_object(), *kinds = json_object_new_array();
-    xmlNode *select = first_named_child(alert, "select");
+    xmlNode *select = cib_child(alert, "select");
 
     for (xmlNode *k = select != NULL ? select->children : NULL; k != NULL; k = k->next) {
         if (k->type == XML_ELEMENT_NODE) {
@@ -420,19 +444,18 @@ static void put_alert(struct cib *c, xmlNode *alert, xmlNode *recipient)
 
 void cib_alerts(struct cib *c)
 {
-    xmlNode *configuration = first_named_child(c->set->input, "configuration"),
-            *all = first_named_child(configuration, "alerts");
+    xmlNode *all = cib_child(c->configuration, "alerts");
 
     put_json(c->facts, "alerts", json_object_new_array());
-    for (xmlNode *n = first_named_child(all, "alert"); n != NULL; n = crm_next_same_xml(n)) {
-        xmlNode *r = first_named_child(n, "recipient");
+    for (xmlNode *n = cib_child(all, "alert"); n != NULL; n = cib_next(n)) {
+        xmlNode *r = cib_child(n, "recipient");
 
         do {
             put_alert(c, n, r);
-            r = r != NULL ? crm_next_same_xml(r) : NULL;
+            r = r != NULL ? cib_next(r) : NULL;
         } while (r != NULL);
     }
-    if (first_named_child(configuration, "acls") != NULL) {
+    if (cib_child(c->configuration, "acls") != NULL) {
         put_bool(c->facts, "acls", true);
     }
 }

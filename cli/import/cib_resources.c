@@ -3,70 +3,83 @@
 
 #include <string.h>
 
-static const char *xml_id(const pe_resource_t *r)
+static bool is_element(const xmlNode *n, const char *name)
 {
-    return cib_attribute(r->xml, "id");
+    return xmlStrEqual(n->name, (const xmlChar *)name);
 }
 
-void cib_nodes(struct cib *c)
+static bool is_single(const xmlNode *n)
 {
-    struct json_object *list = json_object_new_array();
-
-    for (GList *i = c->set->nodes; i != NULL; i = i->next) {
-        const pe_node_t *n = i->data;
-        struct json_object *o = json_object_new_object();
-
-        cib_put(o, "name", n->details->uname);
-        if (n->details->type == node_remote) {
-            const pe_resource_t *connection = n->details->remote_rsc;
-
-            put_bool(o, "remote", true);
-            cib_put(o, "guest",
-                    connection != NULL && connection->container != NULL ? xml_id(connection->container)
-                                                                        : NULL);
-        }
-        if (n->details->standby) {
-            put_bool(o, "standby", true);
-        }
-        append_json(list, o);
-    }
-    put_json(c->facts, "nodes", list);
+    return is_element(n, "primitive") || is_element(n, "bundle");
 }
 
-/* ---- operations ---- */
-
-/* What is set for one action: at its operation, or for all of them. */
-static void put_timeout(struct cib *c, const pe_resource_t *r, const char *action, struct json_object *o)
+/* "master" is the old name of a promotable clone. */
+static bool is_container(const xmlNode *n)
 {
-    pe_op_eval_data_t op = {.op_name = action};
-    pe_rsc_eval_data_t rsc = {.standard = cib_attribute(r->xml, "class"),
-                              .provider = cib_attribute(r->xml, "provider"),
-                              .agent = cib_attribute(r->xml, "type")};
-    pe_rule_eval_data_t with = {.now = c->set->now, .rsc_data = &rsc, .op_data = &op};
-    GHashTable *meta = g_hash_table_new_full(g_str_hash, g_str_equal, free, free);
-    const char *value = NULL;
+    return is_element(n, "group") || is_element(n, "clone") || is_element(n, "master");
+}
 
-    for (xmlNode *n = first_named_child(r->ops_xml, "op"); n != NULL && value == NULL;
-         n = crm_next_same_xml(n)) {
-        const char *name = cib_attribute(n, "name");
+static xmlNode *find(struct cib *c, const char *id)
+{
+    return id != NULL ? g_hash_table_lookup(c->by_id, id) : NULL;
+}
 
-        if (name != NULL && strcmp(name, action) == 0) {
-            value = cib_attribute(n, "timeout");
-            pe_eval_nvpairs(c->set->input, n, "meta_attributes", &with, meta, NULL, TRUE, NULL);
-        }
+/* ---- resources ---- */
+
+struct resource {
+    xmlNode *own, *template; /* template: may be NULL */
+    pe_rsc_eval_data_t agent;
+};
+
+/* In order of precedence: the resource, its template, its group, its clone, the defaults. */
+static struct json_object *inherited(struct cib *c, struct resource *r, const char *sets)
+{
+    pe_rule_eval_data_t with = {.rsc_data = &r->agent};
+    GHashTable *table = cib_table();
+    struct json_object *pairs;
+
+    cib_read_sets(c, r->own, sets, &with, table);
+    cib_read_sets(c, r->template, sets, &with, table);
+    for (xmlNode *n = r->own->parent; is_container(n); n = n->parent) {
+        cib_read_sets(c, n, sets, &with, table);
     }
-    if (c->set->op_defaults != NULL) {
-        pe_eval_nvpairs(c->set->input, c->set->op_defaults, "meta_attributes", &with, meta, NULL, FALSE,
-                        NULL);
+    cib_read_sets(c, cib_child(c->configuration, "rsc_defaults"), sets, &with, table);
+    pairs = cib_pairs(table);
+    g_hash_table_destroy(table);
+    return pairs;
+}
+
+static xmlNode *find_operation(struct cib *c, const xmlNode *resource, const char *action)
+{
+    xmlNode *all = cib_child(resource, "operations");
+    xmlNode *op = all != NULL ? cib_child(expand_idref(all, c->root), "op") : NULL;
+
+    while (op != NULL && g_strcmp0(cib_attribute(op, "name"), action) != 0) {
+        op = cib_next(op);
     }
+    return op;
+}
+
+static void put_timeout(struct cib *c, struct resource *r, const char *action, struct json_object *o)
+{
+    pe_op_eval_data_t data = {.op_name = action};
+    pe_rule_eval_data_t with = {.rsc_data = &r->agent, .op_data = &data};
+    GHashTable *meta = cib_table();
+    xmlNode *op = find_operation(c, r->own, action);
+    const char *value;
+
+    op = op != NULL ? op : find_operation(c, r->template, action);
+    cib_read_sets(c, op, "meta_attributes", &with, meta);
+    cib_read_sets(c, cib_child(c->configuration, "op_defaults"), "meta_attributes", &with, meta);
+    value = cib_attribute(op, "timeout");
     value = value != NULL ? value : g_hash_table_lookup(meta, "timeout");
     if (value != NULL) {
-        put_int(o, action, crm_parse_interval_spec(value));
+        put_int(o, action, cib_interval_ms(value));
     }
     g_hash_table_destroy(meta);
 }
 
-static struct json_object *timeouts(struct cib *c, const pe_resource_t *r)
+static struct json_object *timeouts(struct cib *c, struct resource *r)
 {
     static const char *const actions[] = {"start", "stop", "migrate_to", "migrate_from"};
     struct json_object *o = json_object_new_object();
@@ -77,56 +90,165 @@ static struct json_object *timeouts(struct cib *c, const pe_resource_t *r)
     return o;
 }
 
-/* ---- resources ---- */
-
-static void put_single(struct cib *c, pe_resource_t *r, const char *group, const char *clone,
-                       struct json_object *list)
+static bool is_managed(struct cib *c, struct json_object *meta)
 {
-    struct json_object *o = json_object_new_object();
+    const char *managed = get_text(meta, "is-managed");
 
-    cib_put(o, "id", xml_id(r));
-    cib_put(o, "class", r->variant == pe_container ? "bundle" : cib_attribute(r->xml, "class"));
-    cib_put(o, "provider", cib_attribute(r->xml, "provider"));
-    cib_put(o, "type", cib_attribute(r->xml, "type"));
-    cib_put(o, "group", group);
-    cib_put(o, "clone", clone);
-    put_bool(o, "managed", (r->flags & pe_rsc_managed) != 0);
-    put_json(o, "parameters", cib_pairs(pe_rsc_params(r, NULL, c->set)));
-    put_json(o, "meta", cib_pairs(r->meta));
-    put_json(o, "utilization", cib_pairs(r->utilization));
-    put_json(o, "timeouts", timeouts(c, r));
-    append_json(list, o);
+    return (managed == NULL || strcmp(managed, "default") == 0 || crm_is_true(managed)) &&
+           !crm_is_true(get_text(meta, "maintenance")) &&
+           !crm_is_true(get_text(get_json(c->facts, "properties"), "maintenance-mode"));
 }
 
-/* Of a clone's instances the first has all that the others have. */
-static void put(struct cib *c, pe_resource_t *r, const char *group, const char *clone,
-                struct json_object *list)
+static void put_single(struct cib *c, xmlNode *n)
 {
-    const char *id = xml_id(r);
+    struct resource r = {.own = n, .template = find(c, cib_attribute(n, "template"))};
+    const xmlNode *agent = r.template != NULL ? r.template : n;
+    struct json_object *o = json_object_new_object();
 
-    if ((r->flags & pe_rsc_orphan) != 0 || id == NULL || g_hash_table_contains(c->by_id, id)) {
-        return;
+    r.agent.standard = is_element(n, "bundle") ? "bundle" : cib_attribute(agent, "class");
+    r.agent.provider = cib_attribute(agent, "provider");
+    r.agent.agent = cib_attribute(agent, "type");
+    cib_put(o, "id", cib_attribute(n, "id"));
+    cib_put(o, "class", r.agent.standard);
+    cib_put(o, "provider", r.agent.provider);
+    cib_put(o, "type", r.agent.agent);
+    for (const xmlNode *up = n->parent; is_container(up); up = up->parent) {
+        cib_put(o, is_element(up, "group") ? "group" : "clone", cib_attribute(up, "id"));
     }
-    (void)g_hash_table_insert(c->by_id, (gpointer)(uintptr_t)id, r);
-    if (r->variant == pe_native || r->variant == pe_container) { /* the latter, a bundle, has no type */
-        put_single(c, r, group, clone, list);
-        return;
-    }
-    group = r->variant == pe_group ? id : group;
-    clone = r->variant == pe_group ? clone : id;
-    for (GList *i = r->children; i != NULL; i = r->variant == pe_group ? i->next : NULL) {
-        put(c, i->data, group, clone, list);
+    put_json(o, "parameters", inherited(c, &r, "instance_attributes"));
+    put_json(o, "meta", inherited(c, &r, "meta_attributes"));
+    put_bool(o, "managed", is_managed(c, get_json(o, "meta")));
+    put_json(o, "timeouts", timeouts(c, &r));
+    append_json(get_json(c->facts, "resources"), o);
+}
+
+/* False if the element has no ID, or the ID of an earlier element. */
+static bool note_id(struct cib *c, xmlNode *n)
+{
+    const char *id = cib_attribute(n, "id");
+
+    return id != NULL && find(c, id) == NULL && g_hash_table_insert(c->by_id, (gpointer)(uintptr_t)id, n);
+}
+
+static void put_children(struct cib *c, xmlNode *parent)
+{
+    for (xmlNode *n = xmlFirstElementChild(parent); n != NULL; n = xmlNextElementSibling(n)) {
+        if (is_single(n) && note_id(c, n)) {
+            put_single(c, n);
+        } else if (is_container(n) && note_id(c, n)) {
+            put_children(c, n);
+        }
     }
 }
 
 void cib_resources(struct cib *c)
 {
-    struct json_object *list = json_object_new_array();
+    xmlNode *all = cib_child(c->configuration, "resources");
 
-    for (GList *i = c->set->resources; i != NULL; i = i->next) {
-        put(c, i->data, NULL, NULL, list);
+    for (xmlNode *n = cib_child(all, "template"); n != NULL; n = cib_next(n)) {
+        (void)note_id(c, n);
     }
-    put_json(c->facts, "resources", list);
+    put_json(c->facts, "resources", json_object_new_array());
+    put_children(c, all);
+    for (xmlNode *n = cib_child(cib_child(c->configuration, "tags"), "tag"); n != NULL; n = cib_next(n)) {
+        (void)note_id(c, n);
+    }
+}
+
+/* ---- nodes ---- */
+
+static void set_attribute(struct cib_node *node, const char *key, const char *value)
+{
+    if (value != NULL) {
+        (void)g_hash_table_replace(node->attributes, strdup(key), strdup(value));
+    }
+}
+
+static int by_name(gconstpointer a, gconstpointer b)
+{
+    return strverscmp(((const struct cib_node *)a)->name, ((const struct cib_node *)b)->name);
+}
+
+/* The node of that name, which is added if it is new. kind: the value of its attribute #kind. */
+static struct cib_node *add_node(struct cib *c, const char *name, const char *kind)
+{
+    struct cib_node wanted = {.name = name}, *node;
+    GList *known = g_list_find_custom(c->nodes, &wanted, by_name);
+
+    if (known != NULL) {
+        node = known->data;
+    } else {
+        node = g_new(struct cib_node, 1);
+        *node = (struct cib_node){name, cib_table()};
+        c->nodes = g_list_insert_sorted(c->nodes, node, by_name);
+    }
+    set_attribute(node, "#uname", name);
+    set_attribute(node, "#kind", kind);
+    set_attribute(node, "#cluster-name", get_text(c->facts, "name"));
+    return node;
+}
+
+/* Transient attributes, which are in the status section, override permanent ones. */
+static void add_configured_node(struct cib *c, const xmlNode *n)
+{
+    const char *id = cib_attribute(n, "id"), *name = cib_attribute(n, "uname"), *site;
+    struct cib_node *node;
+
+    if (id == NULL) {
+        return;
+    }
+    node = add_node(c, name != NULL ? name : id,
+                    g_strcmp0(cib_attribute(n, "type"), "remote") == 0 ? "remote" : "cluster");
+    set_attribute(node, "#id", id);
+    for (xmlNode *s = cib_child(cib_child(c->root, "status"), "node_state"); s != NULL; s = cib_next(s)) {
+        if (g_strcmp0(cib_attribute(s, "id"), id) == 0) {
+            cib_read_sets(c, cib_child(s, "transient_attributes"), "instance_attributes", NULL,
+                          node->attributes);
+        }
+    }
+    cib_read_sets(c, n, "instance_attributes", NULL, node->attributes);
+    site = g_hash_table_lookup(node->attributes, "site-name");
+    set_attribute(node, "#site-name", site != NULL ? site : get_text(c->facts, "name"));
+}
+
+/* A resource defines a node if it connects to a remote host, or if it is a VM with remote-node. */
+static void add_resource_node(struct cib *c, struct json_object *r)
+{
+    const char *guest = get_text(get_json(r, "meta"), "remote-node");
+
+    if (guest != NULL) {
+        set_attribute(add_node(c, guest, "container"), "#guest", get_text(r, "id"));
+    } else if (g_strcmp0(get_text(r, "provider"), "pacemaker") == 0 &&
+               g_strcmp0(get_text(r, "type"), "remote") == 0) {
+        (void)add_node(c, get_text(r, "id"), "remote");
+    }
+}
+
+void cib_nodes(struct cib *c)
+{
+    struct json_object *list = json_object_new_array(), *resources = get_json(c->facts, "resources");
+
+    for (xmlNode *n = cib_child(cib_child(c->configuration, "nodes"), "node"); n != NULL; n = cib_next(n)) {
+        add_configured_node(c, n);
+    }
+    for (size_t i = 0; i < list_length(resources); i++) {
+        add_resource_node(c, json_object_array_get_idx(resources, i));
+    }
+    for (GList *i = c->nodes; i != NULL; i = i->next) {
+        const struct cib_node *n = i->data;
+        struct json_object *o = json_object_new_object();
+
+        cib_put(o, "name", n->name);
+        if (g_strcmp0(g_hash_table_lookup(n->attributes, "#kind"), "cluster") != 0) {
+            put_bool(o, "remote", true);
+            cib_put(o, "guest", g_hash_table_lookup(n->attributes, "#guest"));
+        }
+        if (crm_is_true(g_hash_table_lookup(n->attributes, "standby"))) {
+            put_bool(o, "standby", true);
+        }
+        append_json(list, o);
+    }
+    put_json(c->facts, "nodes", list);
 }
 
 /* ---- what an ID means ---- */
@@ -141,34 +263,38 @@ static bool has(struct json_object *list, const char *id)
     return false;
 }
 
-static void add_single(const pe_resource_t *r, struct json_object *list)
+/* Adds the single resources at or below an element. template: only those that use it; NULL: all. */
+static void add_singles(xmlNode *n, const char *template, struct json_object *list)
 {
-    if (r->variant == pe_native || r->variant == pe_container) {
-        if (!has(list, xml_id(r))) {
-            append_text(list, xml_id(r));
+    const char *id = cib_attribute(n, "id");
+
+    if (is_container(n) || is_element(n, "resources")) {
+        for (xmlNode *child = xmlFirstElementChild(n); child != NULL; child = xmlNextElementSibling(child)) {
+            add_singles(child, template, list);
         }
-        return;
-    }
-    for (GList *i = r->children; i != NULL; i = r->variant == pe_group ? i->next : NULL) {
-        add_single(i->data, list);
+    } else if (is_single(n) && id != NULL && !has(list, id) &&
+               (template == NULL || g_strcmp0(cib_attribute(n, "template"), template) == 0)) {
+        append_text(list, id);
     }
 }
 
 void cib_members(struct cib *c, const char *id, struct json_object *list)
 {
-    const pe_resource_t *r = id != NULL ? g_hash_table_lookup(c->by_id, id) : NULL;
-    const pe_tag_t *tag = NULL;
+    xmlNode *n = find(c, id);
 
-    if (r != NULL) {
-        add_single(r, list);
-    } else if (id != NULL) {
-        tag = c->set->template_rsc_sets != NULL ? g_hash_table_lookup(c->set->template_rsc_sets, id) : NULL;
-        tag = tag == NULL && c->set->tags != NULL ? g_hash_table_lookup(c->set->tags, id) : tag;
+    if (n == NULL) {
+        return;
     }
-    for (GList *i = tag != NULL ? tag->refs : NULL; i != NULL; i = i->next) {
-        r = g_hash_table_lookup(c->by_id, i->data);
-        if (r != NULL) {
-            add_single(r, list);
+    if (is_element(n, "template")) {
+        add_singles(n->parent, id, list);
+        return;
+    }
+    add_singles(n, NULL, list);
+    for (xmlNode *ref = cib_child(n, "obj_ref"); ref != NULL; ref = cib_next(ref)) {
+        xmlNode *tagged = find(c, cib_attribute(ref, "id"));
+
+        if (tagged != NULL) {
+            add_singles(tagged, NULL, list);
         }
     }
 }

@@ -281,9 +281,6 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
 /* Agents that do not switch a host off: its VMs would run on. */
 static const char *why_not(const char *agent)
 {
-    if (strstr(agent, "fence_scsi") != NULL || strstr(agent, "fence_mpath") != NULL) {
-        return "the fence agent only blocks a host's storage access and does not power the host off";
-    }
     if (strstr(agent, "sbd") != NULL) {
         return "clusterd does not support SBD fencing";
     }
@@ -315,6 +312,20 @@ static const char *translate(const char *type, struct json_object *from, struct 
     return "fence_ipmilan";
 }
 
+/* Pacemaker's keys stay on the disks. A host that still has such a key could write after it is fenced. */
+static void say_reservations(struct import *im, const char *id, bool scsi)
+{
+    char remedy[400];
+
+    (void)snprintf(remedy, sizeof remedy,
+                   "shut down the VMs on these disks and clear Pacemaker's keys with sg_persist; then run: "
+                   "clusterctl fence add NAME --agent %s --nodes NODE,… devices=/dev/disk/by-id/wwn-0x…%s",
+                   scsi ? "fence_scsi" : "fence_mpath", scsi ? "" : " plug.NODE=KEY…");
+    import_say(im, REMARK_LEFT_OUT, id, remedy,
+               "clusterd supports fencing by SCSI reservation, but must register its own keys before VMs use "
+               "the disks; see docs/fencing.md");
+}
+
 static void import_fence(struct import *im, struct json_object *r)
 {
     const char *id = get_text(r, "id"), *agent = get_text(r, "type");
@@ -341,6 +352,8 @@ static void import_fence(struct import *im, struct json_object *r)
                    "if the device works, add it manually: clusterctl fence add NAME --agent AGENT --nodes "
                    "NODE KEY=VALUE…",
                    "the device is disabled in Pacemaker (target-role is Stopped)");
+    } else if (strstr(agent, "fence_scsi") != NULL || strstr(agent, "fence_mpath") != NULL) {
+        say_reservations(im, id, strstr(agent, "fence_scsi") != NULL);
     } else if (why != NULL) {
         import_say(
             im, REMARK_LEFT_OUT, id,

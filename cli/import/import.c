@@ -91,7 +91,7 @@ static struct json_object *read_facts(const char *text, size_t len, struct err *
     (void)len;
     (void)err_set(err, RC_FAILED,
                   "this clusterctl was built without the Pacemaker library that reads CIB files");
-    err_hint(err, "run the import with a clusterctl that was built with libpe_status from Pacemaker 2.1");
+    err_hint(err, "install the packages pacemaker-dev and libbz2-dev, then build clusterd again");
     return NULL;
 }
 #endif
@@ -109,7 +109,7 @@ static void note_clones(struct import *im)
     }
 }
 
-/* By this `config apply` finds out whether Pacemaker has let go of the VMs. */
+/* By this `config apply` finds out whether Pacemaker has released the VMs and their storage. */
 static void put_origin(struct import *im)
 {
     struct json_object *o = json_object_new_object(), *nodes = json_object_new_array(),
@@ -124,8 +124,10 @@ static void put_origin(struct import *im)
     }
     JSON_EACH(im->vm_of, it)
     {
-        if (json_object_iter_peek_value(&it) != NULL && import_plain(json_object_iter_peek_name(&it))) {
-            append_text(resources, json_object_iter_peek_name(&it));
+        const char *id = json_object_iter_peek_name(&it);
+
+        if ((json_object_iter_peek_value(&it) != NULL || out_bool(im->storage, id)) && import_plain(id)) {
+            append_text(resources, id);
         }
     }
     put_text(o, "manager", "pacemaker");
@@ -167,6 +169,9 @@ void import_facts(struct json_object *facts, const char *root, struct json_objec
                         .model = config_new(),
                         .vm_of = json_object_new_object(),
                         .cloned = json_object_new_object(),
+                        .refused = json_object_new_object(),
+                        .mounted_at = json_object_new_object(),
+                        .storage = json_object_new_object(),
                         .remark = json_object_new_object()};
     const char *cluster = get_text(facts, "name");
 
@@ -175,6 +180,7 @@ void import_facts(struct json_object *facts, const char *root, struct json_objec
     import_vms(&im);
     import_fences(&im);
     import_rules(&im);
+    import_orders(&im);
     import_alerts(&im);
     import_options(&im);
     put_origin(&im);
@@ -183,6 +189,9 @@ void import_facts(struct json_object *facts, const char *root, struct json_objec
     *model = im.model;
     json_object_put(im.vm_of);
     json_object_put(im.cloned);
+    json_object_put(im.refused);
+    json_object_put(im.mounted_at);
+    json_object_put(im.storage);
     json_object_put(im.remark);
 }
 

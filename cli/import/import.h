@@ -19,12 +19,15 @@ enum remark {
 };
 
 struct import {
-    const char *root;           /* the host's files are below it; "": this host's own */
-    struct json_object *facts;  /* borrowed; cib.h */
-    struct json_object *model;  /* config/model.h */
-    struct json_object *vm_of;  /* {RESOURCE: VM}; null: it is a VM's, or was one, and all is said of it */
-    struct json_object *cloned; /* {RESOURCE: null}, of those that run on many nodes */
-    struct json_object *remark; /* {"KIND TEXT": {"kind", "names", "text", "remedy"}} */
+    const char *root;            /* the host's files are below it; "": this host's own */
+    struct json_object *facts;   /* borrowed; cib.h */
+    struct json_object *model;   /* config/model.h */
+    struct json_object *vm_of;   /* {RESOURCE: VM}; null: it is a VM's, or was one, and all is said of it */
+    struct json_object *cloned;  /* {RESOURCE: null}, of those that run on many nodes */
+    struct json_object *refused; /* {RESOURCE: true}: VMs that are left out because of their storage */
+    struct json_object *mounted_at; /* {VOLUME: DIRECTORY}: where Pacemaker mounts each exclusive volume */
+    struct json_object *storage;    /* {RESOURCE: true}: storage that clusterd takes over */
+    struct json_object *remark;     /* {"KIND TEXT": {"kind", "names", "text", "remedy"}} */
 };
 
 /* What many have in common is one remark that names them all. remedy: what to do; NULL: nothing. */
@@ -36,6 +39,11 @@ void import_say(struct import *im, enum remark kind, const char *name, const cha
 struct json_object *import_remarks(struct import *im);
 
 bool import_is(struct json_object *o, const char *key, const char *value);
+/* values: terminated by NULL. */
+bool import_is_any(struct json_object *o, const char *key, const char *const *values);
+bool import_is_vm(struct json_object *resource);
+/* Whether a volume can have this path as its source. */
+bool import_source_valid(const char *path);
 /* Pacemaker's words for true; a missing one is `otherwise`. */
 bool import_true(struct json_object *o, const char *key, bool otherwise);
 /* A time as Pacemaker writes it ("60", "60s", "1min"), in ms; -1: it is none. */
@@ -51,10 +59,16 @@ void import_name(const char *text, struct json_object *taken, char out[64]);
 void import_vms(struct import *im); /* with the volumes that they need */
 void import_fences(struct import *im);
 void import_rules(struct import *im);
+void import_orders(struct import *im);
 void import_alerts(struct import *im);
 void import_options(struct import *im); /* and what is left: nodes, other resources, alerts */
 
-/* {"volumes"…} of the model get those that the disks lie on. disks: {PATH: [VM…]}. */
+/* The VMs among some resources, each once; owned by the caller. */
+struct json_object *import_vms_of(struct import *im, struct json_object *resources);
+/* {GROUP: [RESOURCE…]}; owned by the caller. */
+struct json_object *import_groups(struct import *im);
+
+/* Adds the volumes that hold the disks. disks: [{"path", "vm": RESOURCE, "secret": UUID}…]. */
 void import_volumes(struct import *im, struct json_object *disks);
 
 /* What is made of cib.h's facts, whatever they say: *model and *remarks (owned by the caller), and the

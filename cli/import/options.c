@@ -164,6 +164,15 @@ static void say_resource(struct import *im, struct json_object *r)
                    "the resource is a container bundle, and clusterd runs only VMs");
         return;
     }
+    if (strcmp(type, "iscsi") == 0) {
+        import_say(
+            im, REMARK_TO_DO, id,
+            "run on each host: iscsiadm --mode node --targetname TARGET --op update --name node.startup "
+            "--value automatic && iscsiadm --mode node --targetname TARGET --login",
+            "clusterd does not log in to iSCSI targets; if this target holds VM disks, each host must log in "
+            "at boot");
+        return;
+    }
     if (strcmp(class, "ocf") == 0) {
         (void)snprintf(remedy, sizeof remedy, "%s",
                        get_text(r, "clone") != NULL

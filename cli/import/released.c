@@ -132,6 +132,17 @@ static int check_uuids(struct cli *c, struct json_object *vms)
     return 0;
 }
 
+static bool has_exclusive(struct json_object *model)
+{
+    JSON_EACH(out_get(model, "volumes"), it)
+    {
+        if (import_is(json_object_iter_peek_value(&it), "type", "exclusive")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int import_check_released(struct cli *c, struct json_object *model)
 {
     struct json_object *origin = out_get(model, "origin");
@@ -144,17 +155,20 @@ int import_check_released(struct cli *c, struct json_object *model)
         rc = check_uuids(c, out_get(model, "vms"));
     }
     if (rc == 0 && out_length(managed) > 0) {
-        rc =
-            cli_refuse(c, RC_REFUSED,
-                       "run: crm_attribute --name maintenance-mode --update true; then on each host: "
-                       "systemctl disable --now pacemaker; then apply the file again. The VMs keep running",
-                       "Pacemaker still manages these VMs on %s, so they could run twice", out_join(managed));
+        rc = cli_refuse(c, RC_REFUSED,
+                        "run: crm_attribute --name maintenance-mode --update true; then on each host: "
+                        "systemctl disable --now pacemaker; then apply the file again. The VMs keep running",
+                        "Pacemaker still manages these VMs%s on %s, so they could run twice",
+                        has_exclusive(model) ? " or their storage" : "", out_join(managed));
     } else if (rc == 0 && out_length(unknown) > 0) {
         rc = cli_confirm(c,
                          "Cannot check whether Pacemaker or any of these VMs still runs on %s. If either "
                          "does, a VM could run on two hosts at the same time. Confirm that Pacemaker is "
-                         "stopped and disabled there, and that no VM runs there.",
-                         out_join(unknown));
+                         "stopped and disabled there, and that no VM runs there.%s",
+                         out_join(unknown),
+                         has_exclusive(model) ? " Also confirm that no exclusive volume's file system is "
+                                                "mounted there, because a second mount would destroy it."
+                                              : "");
     }
     return rc;
 }

@@ -64,19 +64,19 @@ bool import_is(struct json_object *o, const char *key, const char *value)
     return is != NULL && strcasecmp(is, value) == 0;
 }
 
+bool import_is_any(struct json_object *o, const char *key, const char *const *values)
+{
+    while (*values != NULL && !import_is(o, key, *values)) {
+        values++;
+    }
+    return *values != NULL;
+}
+
 bool import_true(struct json_object *o, const char *key, bool otherwise)
 {
-    static const char *const words[] = {"true", "on", "yes", "y", "1"};
+    static const char *const words[] = {"true", "on", "yes", "y", "1", NULL};
 
-    if (get_text(o, key) == NULL) {
-        return otherwise;
-    }
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (import_is(o, key, words[i])) {
-            return true;
-        }
-    }
-    return false;
+    return get_text(o, key) == NULL ? otherwise : import_is_any(o, key, words);
 }
 
 int64_t import_ms(const char *text)

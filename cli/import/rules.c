@@ -16,8 +16,7 @@ static const char *vm_of(struct import *im, struct json_object *list, size_t i)
     return get_text(im->vm_of, text_at(list, i));
 }
 
-/* The VMs among some resources, each once; owned by the caller. */
-static struct json_object *vms_of(struct import *im, struct json_object *resources)
+struct json_object *import_vms_of(struct import *im, struct json_object *resources)
 {
     struct json_object *vms = json_object_new_array(), *seen = json_object_new_object();
 
@@ -96,7 +95,7 @@ static void add_locations(struct import *im, struct places *p)
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *l = json_object_array_get_idx(list, i),
-                           *vms = vms_of(im, out_get(l, "resources"));
+                           *vms = import_vms_of(im, out_get(l, "resources"));
 
         for (size_t k = 0; k < out_length(vms); k++) {
             add_location(p, text_at(vms, k), l);
@@ -232,7 +231,7 @@ static struct json_object *join(struct import *im, struct json_object *sets)
             append_json(all, json_object_get(json_object_array_get_idx(set, k)));
         }
     }
-    vms = vms_of(im, all);
+    vms = import_vms_of(im, all);
     json_object_put(all);
     return vms;
 }
@@ -245,7 +244,7 @@ static void put_apart(struct import *im, const char *id, struct json_object *set
     size_t n = out_length(sets), single = 0, pairs = 0;
 
     for (size_t i = 0; i < n; i++) {
-        AUTO_JSON struct json_object *vms = vms_of(im, json_object_array_get_idx(sets, i));
+        AUTO_JSON struct json_object *vms = import_vms_of(im, json_object_array_get_idx(sets, i));
 
         single += out_length(vms) <= 1;
     }
@@ -254,10 +253,10 @@ static void put_apart(struct import *im, const char *id, struct json_object *set
         return;
     }
     for (size_t i = 0; i < n; i++) {
-        AUTO_JSON struct json_object *a = vms_of(im, json_object_array_get_idx(sets, i));
+        AUTO_JSON struct json_object *a = import_vms_of(im, json_object_array_get_idx(sets, i));
 
         for (size_t k = i + 1; k < n; k++) {
-            AUTO_JSON struct json_object *b = vms_of(im, json_object_array_get_idx(sets, k));
+            AUTO_JSON struct json_object *b = import_vms_of(im, json_object_array_get_idx(sets, k));
 
             for (size_t x = 0; x < out_length(a); x++) {
                 for (size_t y = 0; y < out_length(b) && pairs < RULES_MAX; y++, pairs++) {
@@ -369,8 +368,7 @@ static void put_colocation(struct import *im, struct json_object *o)
     json_object_put(vms);
 }
 
-/* A group's members are always on one node. */
-static void put_groups(struct import *im)
+struct json_object *import_groups(struct import *im)
 {
     struct json_object *groups = json_object_new_object(), *resources = out_get(im->facts, "resources");
 
@@ -386,35 +384,23 @@ static void put_groups(struct import *im)
         }
         append_json(out_get(groups, group), json_object_get(out_get(r, "id")));
     }
+    return groups;
+}
+
+/* A group's members are always on one node. */
+static void put_groups(struct import *im)
+{
+    struct json_object *groups = import_groups(im);
+
     JSON_EACH(groups, it)
     {
-        AUTO_JSON struct json_object *vms = vms_of(im, json_object_iter_peek_value(&it));
+        AUTO_JSON struct json_object *vms = import_vms_of(im, json_object_iter_peek_value(&it));
 
         if (out_length(vms) > 1 && out_length(vms) <= RULE_VMS_MAX) {
             put_rule(im, "together", json_object_get(vms), NULL, NULL);
-            import_say(
-                im, REMARK_DIFFERS, json_object_iter_peek_name(&it),
-                "to start one VM after another: clusterctl vm set VM start_after=OTHER",
-                "the group's VMs will be kept together on one node, but their start order is not imported");
         }
     }
     json_object_put(groups);
-}
-
-static void say_orders(struct import *im)
-{
-    struct json_object *list = out_get(im->facts, "orders");
-
-    for (size_t i = 0; i < out_length(list); i++) {
-        struct json_object *o = json_object_array_get_idx(list, i), *vms = join(im, out_get(o, "sets"));
-
-        if (out_length(vms) > 1) {
-            import_say(im, REMARK_LEFT_OUT, out_text(o, "id"),
-                       "to start one VM after another: clusterctl vm set VM start_after=OTHER",
-                       "the order constraint between the VMs %s is not imported", out_join(vms));
-        }
-        json_object_put(vms);
-    }
 }
 
 void import_rules(struct import *im)
@@ -426,5 +412,4 @@ void import_rules(struct import *im)
     for (size_t i = 0; i < out_length(list); i++) {
         put_colocation(im, json_object_array_get_idx(list, i));
     }
-    say_orders(im);
 }

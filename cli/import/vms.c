@@ -27,7 +27,7 @@ struct guest {
 /* ---- which resources are VMs ---- */
 
 /* Sites have agents of their own that are made of VirtualDomain, and are called so. */
-static bool is_vm(struct json_object *r)
+bool import_is_vm(struct json_object *r)
 {
     const char *type = get_text(r, "type");
 
@@ -269,8 +269,12 @@ static struct domain_volume *volumes(struct import *im, unsigned *n)
     }
     JSON_EACH(all, it)
     {
-        list[(*n)++] = (struct domain_volume){json_object_iter_peek_name(&it),
-                                              get_text(json_object_iter_peek_value(&it), "source"), false};
+        struct json_object *v = json_object_iter_peek_value(&it);
+        const char *name = json_object_iter_peek_name(&it), *old = get_text(im->mounted_at, name);
+
+        /* With the old mount point as its source, disk paths on an exclusive volume are rewritten. */
+        list[(*n)++] = (struct domain_volume){name, old != NULL ? old : get_text(v, "source"),
+                                              old == NULL && !import_is(v, "type", "directory")};
     }
     return list;
 }
@@ -296,14 +300,32 @@ static void refuse(struct import *im, const struct guest *g, const struct errs *
     }
 }
 
+/* The exclusive volume that holds one of the VM's files; NULL: none. */
+static const char *exclusive_volume(struct import *im, const struct domain_vm *d)
+{
+    char prefix[128];
+
+    JSON_EACH(im->mounted_at, it)
+    {
+        (void)snprintf(prefix, sizeof prefix, VOLUME_DIR "/%s/", json_object_iter_peek_name(&it));
+        for (unsigned i = 0; i < d->disks; i++) {
+            if (strncmp(d->disk[i].path, prefix, strlen(prefix)) == 0) {
+                return json_object_iter_peek_name(&it);
+            }
+        }
+    }
+    return NULL;
+}
+
 static void take(struct import *im, const struct guest *g, const struct domain_vm *d)
 {
     struct json_object *o = json_object_new_object(), *settings = json_object_new_object(),
                        *meta = out_get(g->resource, "meta");
+    const char *exclusive = exclusive_volume(im, d);
 
     put_text(o, "wanted", wanted(im, d->name, g->resource));
     put_json(o, "settings", settings);
-    put_text(o, "xml", g->xml);
+    put_text(o, "xml", exclusive != NULL ? d->domain.xml : g->xml);
     if (d->host_cache) {
         put_text(settings, "host_cache", "accept");
         import_say(im, REMARK_DIFFERS, d->name,
@@ -313,7 +335,15 @@ static void take(struct import *im, const struct guest *g, const struct domain_v
     }
     put_timeouts(g->resource, settings);
     put_restarts(im, meta, settings);
-    if (!d->host_cache) {
+    if (exclusive != NULL) {
+        import_say(im, REMARK_DIFFERS, d->name,
+                   "if an image names its backing file by an absolute path, correct it: qemu-img rebase -u "
+                   "-b FILE -F FORMAT IMAGE",
+                   "the VM's disk paths now begin with " VOLUME_DIR
+                   "/%s; the VM moves only together with that "
+                   "volume, and cannot migrate live",
+                   exclusive);
+    } else if (!d->host_cache) {
         put_migration(im, d->name, meta, settings);
     }
     say_parameters(im, d->name, out_get(g->resource, "parameters"));
@@ -328,12 +358,24 @@ static void take(struct import *im, const struct guest *g, const struct domain_v
     put_text(im->vm_of, g->id, d->name);
 }
 
-static void add(struct import *im, const struct guest *g, struct json_object *uuids)
+/* The first of the VM's writable disks that is in `owners`; NULL: none. */
+static const char *used_disk(const struct domain_vm *d, struct json_object *owners)
+{
+    for (unsigned i = 0; i < d->disks; i++) {
+        if (d->disk[i].writable && out_get(owners, d->disk[i].path) != NULL) {
+            return d->disk[i].path;
+        }
+    }
+    return NULL;
+}
+
+/* owners: {UUID or path of a writable disk: VM} */
+static void add(struct import *im, const struct guest *g, struct json_object *owners)
 {
     struct domain_vm *d = calloc(1, sizeof *d);
     struct admission in = {.volume_dir = VOLUME_DIR, .draft = true};
     struct errs all, cached;
-    const char *other;
+    const char *other, *disk;
 
     if (d == NULL) {
         abort();
@@ -346,16 +388,23 @@ static void add(struct import *im, const struct guest *g, struct json_object *uu
             goto out;
         }
     }
-    other = get_text(uuids, d->uuid);
+    other = get_text(owners, d->uuid);
+    disk = used_disk(d, owners);
     if (out_get(out_get(im->model, "vms"), d->name) != NULL) {
         import_say(im, REMARK_LEFT_OUT, g->id, "give each VM a unique name",
                    "another resource already defines a VM named '%s'", d->name);
     } else if (d->uuid[0] != '\0' && other != NULL) {
         import_say(im, REMARK_LEFT_OUT, g->id, "give one of the two VMs a different <uuid>",
                    "the VM has the same UUID as VM '%s'", other);
+    } else if (disk != NULL) {
+        import_say(im, REMARK_LEFT_OUT, g->id, "give each VM its own disk",
+                   "the VM writes to disk '%s', which VM '%s' also uses", disk, get_text(owners, disk));
     } else {
         take(im, g, d);
-        put_text(uuids, d->uuid, d->name);
+        put_text(owners, d->uuid, d->name);
+        for (unsigned i = 0; i < d->disks; i++) {
+            put_text(owners, d->disk[i].path, d->disk[i].writable ? d->name : NULL);
+        }
     }
 out:
     domain_vm_fini(d);
@@ -420,6 +469,19 @@ static void put_priorities(struct import *im, const struct guest *all, unsigned 
 
 /* ---- all of them ---- */
 
+/* libvirt accepts <auth> in <source> or in <disk>. */
+static void put_secret(const struct domain_disk *k, struct json_object *disk)
+{
+    xmlNode *auth = xml_child(k->source_node, "auth", true);
+    xmlNode *secret = xml_child(auth != NULL ? auth : xml_child(k->node, "auth", true), "secret", true);
+    AUTO_XML_TEXT xmlChar *given = secret != NULL ? xmlGetProp(secret, (const xmlChar *)"uuid") : NULL;
+    char uuid[40];
+
+    if (given != NULL && domain_uuid((const char *)given, uuid)) {
+        put_text(disk, "secret", uuid);
+    }
+}
+
 static void note_disks(const struct guest *g, struct json_object *disks)
 {
     struct domain d;
@@ -429,8 +491,15 @@ static void note_disks(const struct guest *g, struct json_object *disks)
         return;
     }
     for (size_t i = 0; i < d.n_disks; i++) {
-        if (d.disks[i].writable && d.disks[i].below == 0 && d.disks[i].file[0] == '/') {
-            put_text(disks, d.disks[i].file, g->id);
+        const struct domain_disk *k = &d.disks[i];
+
+        if (strcmp(k->type, "network") == 0 || (k->writable && k->below == 0 && k->source[0] == '/')) {
+            struct json_object *disk = json_object_new_object();
+
+            put_text(disk, "path", k->source);
+            put_text(disk, "vm", g->id);
+            put_secret(k, disk);
+            append_json(disks, disk);
         }
     }
     domain_fini(&d);
@@ -439,7 +508,7 @@ static void note_disks(const struct guest *g, struct json_object *disks)
 void import_vms(struct import *im)
 {
     struct json_object *resources = out_get(im->facts, "resources");
-    AUTO_JSON struct json_object *disks = json_object_new_object(), *uuids = json_object_new_object();
+    AUTO_JSON struct json_object *disks = json_object_new_array(), *owners = json_object_new_object();
     struct guest *all = calloc(out_length(resources) + 1, sizeof *all);
     unsigned n = 0;
 
@@ -449,7 +518,7 @@ void import_vms(struct import *im)
     for (size_t i = 0; i < out_length(resources); i++) {
         struct json_object *r = json_object_array_get_idx(resources, i);
 
-        if (is_vm(r)) {
+        if (import_is_vm(r)) {
             all[n] = (struct guest){.id = get_text(r, "id"), .resource = r};
             put_json(im->vm_of, all[n].id, NULL);
             load(im, &all[n]);
@@ -461,8 +530,8 @@ void import_vms(struct import *im)
     }
     import_volumes(im, disks);
     for (unsigned i = 0; i < n; i++) {
-        if (all[i].xml != NULL) {
-            add(im, &all[i], uuids);
+        if (all[i].xml != NULL && !out_bool(im->refused, all[i].id)) {
+            add(im, &all[i], owners);
         }
         free(all[i].xml);
     }

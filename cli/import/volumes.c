@@ -1,5 +1,4 @@
-/* volumes.c - the folders that VMs' disks lie in become volumes: what Pacemaker mounts for them, what this
- * host has mounted there, or the folder itself. */
+/* volumes.c - the storage that holds the disks of the VMs becomes volumes. */
 #include "import.h"
 
 #include <limits.h>
@@ -9,8 +8,10 @@
 #include <strings.h>
 #include <sys/stat.h>
 
+#include "common/net_disk.h"
 #include "config/model.h"
 #include "output/output.h"
+#include "stack.h"
 
 static bool is_below(const char *path, const char *folder)
 {
@@ -19,56 +20,272 @@ static bool is_below(const char *path, const char *folder)
     return len > 1 && strncmp(path, folder, len) == 0 && path[len] == '/';
 }
 
-static bool is_file_system(struct json_object *r)
+/* Removes repeated and trailing slashes. */
+static void squeeze_slashes(char *path)
 {
-    return import_is(r, "class", "ocf") && import_is(r, "type", "Filesystem");
-}
+    char *to = path;
 
-/* The resources that mount something; owned by the caller. */
-static struct json_object *list_mounts(struct import *im)
-{
-    struct json_object *resources = out_get(im->facts, "resources"), *mounts = json_object_new_array();
-
-    for (size_t i = 0; i < out_length(resources); i++) {
-        struct json_object *r = json_object_array_get_idx(resources, i);
-
-        if (is_file_system(r) && get_text(out_get(r, "parameters"), "directory") != NULL) {
-            append_json(mounts, json_object_get(r));
+    for (; *path != '\0'; path++) {
+        if (path[0] != '/' || (path[1] != '/' && path[1] != '\0')) {
+            *to++ = *path;
         }
     }
-    return mounts;
+    *to = '\0';
 }
 
-/* The one that mounts what the path lies on; NULL: none does. */
-static struct json_object *find_mount(struct json_object *mounts, const char *path)
+bool import_source_valid(const char *path)
 {
-    struct json_object *nearest = NULL;
-    size_t longest = 0;
+    char text[260];
 
-    for (size_t i = 0; i < out_length(mounts); i++) {
-        struct json_object *r = json_object_array_get_idx(mounts, i);
-        const char *folder = get_text(out_get(r, "parameters"), "directory");
+    return path[0] == '/' && import_plain(path) && snprintf(text, sizeof text, "%s/", path) <= 256 &&
+           strstr(text, "//") == NULL && strstr(text, "/./") == NULL && strstr(text, "/../") == NULL;
+}
 
-        if (is_below(path, folder) && strlen(folder) > longest) {
+static void leave_out(struct import *im, const char *vm, const char *remedy, const char *why)
+{
+    import_say(im, REMARK_LEFT_OUT, vm, remedy[0] != '\0' ? remedy : NULL, "%s", why);
+    put_bool(im->refused, vm, true);
+}
+
+/* The name of the volume with that source; NULL: there is none. */
+static const char *find_volume(struct import *im, const char *source)
+{
+    JSON_EACH(out_get(im->model, "volumes"), it)
+    {
+        if (strcmp(out_text(json_object_iter_peek_value(&it), "source"), source) == 0) {
+            return json_object_iter_peek_name(&it);
+        }
+    }
+    return NULL;
+}
+
+/* Adds a volume that is named after the last part of `label`. NULL: the source already has a volume. */
+static struct json_object *put_volume(struct import *im, const char *type, const char *source,
+                                      const char *label)
+{
+    struct json_object *volumes = out_get(im->model, "volumes"), *o;
+    const char *base = strrchr(label, '/');
+    char name[64];
+
+    if (find_volume(im, source) != NULL) {
+        return NULL;
+    }
+    import_name(base != NULL ? base + 1 : label, volumes, name);
+    o = json_object_new_object();
+    put_text(o, "type", type);
+    put_text(o, "source", source);
+    put_json(volumes, name, o);
+    return o;
+}
+
+/* `config apply` checks that Pacemaker has released these resources. */
+static void take_over(struct import *im, struct json_object *r)
+{
+    put_json(im->vm_of, out_text(r, "id"), NULL);
+    put_bool(im->storage, out_text(r, "id"), true);
+}
+
+/* ---- network disks ---- */
+
+/* A disk that gets no volume is reported when its VM is checked. */
+static void place_network(struct import *im, struct json_object *disk)
+{
+    char text[NET_DISK_SIZE], source[NET_DISK_SIZE];
+    struct json_object *o;
+
+    if (!net_disk_source(out_text(disk, "path"), text) || net_source(text, source) != NULL ||
+        !import_plain(source) || strlen(source) > 240) {
+        return;
+    }
+    o = put_volume(im, "network", source, strchr(source, ':') + 1);
+    if (o != NULL) {
+        put_text(o, "secret", get_text(disk, "secret"));
+    }
+    if (strncmp(source, "rbd:", 4) == 0) {
+        import_say(im, REMARK_TO_DO, source, "prepare each host as described in docs/ceph.md",
+                   "every host needs ceph.conf, the Ceph keyring and the libvirt secret for this pool");
+    }
+}
+
+/* ---- block devices ---- */
+
+static void say_lvm(struct import *im, struct json_object *lvm)
+{
+    struct json_object *p = out_get(lvm, "parameters");
+    const char *group = stack_group(lvm);
+    char remedy[600];
+
+    if (import_is(p, "vg_access_mode", "lvmlockd") || import_is(p, "vg_access_mode", "clvmd") ||
+        get_text(lvm, "clone") != NULL) {
+        (void)snprintf(remedy, sizeof remedy,
+                       "if the group uses lvmlockd, shut its VMs down before corosync stops, and start dlm, "
+                       "lvmlockd and lvmlocks at boot on each host");
+    } else if (import_is(p, "vg_access_mode", "system_id")) {
+        (void)snprintf(remedy, sizeof remedy,
+                       "after Pacemaker has stopped, run on the host that owns the group: vgchange "
+                       "--setautoactivation n %.128s && vgchange --systemid '' %.128s",
+                       group, group);
+    } else {
+        (void)snprintf(remedy, sizeof remedy,
+                       "after Pacemaker has stopped, run: vgchange --setautoactivation n %.128s; then allow "
+                       "the group in volume_list in /etc/lvm/lvm.conf on each host",
+                       group);
+    }
+    import_say(im, REMARK_TO_DO, out_text(lvm, "id"), remedy,
+               "clusterd activates each logical volume of group '%s' on its VM's host, so every host needs "
+               "access to the group",
+               group);
+}
+
+static void say_drbd(struct import *im, const char *path)
+{
+    struct json_object *all = out_get(im->facts, "resources");
+    char name[128];
+
+    path += strlen("/dev/drbd/by-res/");
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(path, "/"), path);
+    for (size_t i = 0; i < out_length(all); i++) {
+        struct json_object *r = json_object_array_get_idx(all, i);
+
+        if (import_is(r, "type", "drbd") && import_is(out_get(r, "parameters"), "drbd_resource", name)) {
+            take_over(im, r);
+        }
+    }
+    import_say(im, REMARK_TO_DO, name,
+               "after Pacemaker has stopped, replace its handlers (crm-fence-peer) with the DRBD settings in "
+               "docs/storage.md; then run on each host: drbdadm adjust all && systemctl enable drbd",
+               "clusterd promotes this DRBD resource, but the resource must start at boot and use clusterd's "
+               "fence-peer handler; otherwise a VM could start from outdated data");
+}
+
+/* The length of the directory that becomes the volume; 0: the device has no usable path. */
+static size_t device_directory(const char *path, const char **remedy)
+{
+    const char *slash = strchr(path + (strncmp(path, "/dev/disk/", 10) == 0 ? 10 : 5), '/');
+
+    if (strncmp(path, "/dev/drbd/by-res/", 17) == 0) {
+        return 16;
+    }
+    if (strncmp(path, "/dev/drbd", 9) == 0) {
+        *remedy = "use /dev/drbd/by-res/RESOURCE/0 in the domain XML, then repeat the import";
+    } else if (strncmp(path, "/dev/rbd", 8) == 0) {
+        *remedy = "change the disk to <disk type='network'> as in docs/ceph.md, then repeat the import";
+    } else if (strncmp(path, "/dev/zvol/", 10) == 0 || strncmp(path, "/dev/shm/", 9) == 0) {
+        *remedy = "move the disk to shared storage; see docs/storage.md";
+    } else if (slash == NULL || !import_source_valid(path)) {
+        *remedy =
+            "use the disk's path in /dev/disk/by-id or /dev/mapper in the domain XML, then repeat the import";
+    } else {
+        return (size_t)(slash - path);
+    }
+    return 0;
+}
+
+static void place_device(struct import *im, const char *path, const char *vm)
+{
+    struct json_object *lvm = stack_lvm(im, path);
+    struct err err = ERR_INIT;
+    const char *remedy = NULL;
+    char source[STACK_PATH_SIZE];
+    size_t len = device_directory(path, &remedy);
+
+    if (len == 0) {
+        (void)err_set(&err, RC_REFUSED, "the path '%s' may not lead to the same disk on every host", path);
+        err_hint(&err, "%s", remedy);
+    }
+    if (len == 0 || stack_check_device(im, path, vm, &err) != 0) {
+        leave_out(im, vm, err.hint, err.msg);
+        return;
+    }
+    (void)snprintf(source, sizeof source, "%.*s", (int)len, path);
+    if (strcmp(source, "/dev/drbd/by-res") == 0) {
+        (void)put_volume(im, "device", source, "drbd");
+        say_drbd(im, path);
+        return;
+    }
+    (void)put_volume(im, "device", source, source);
+    if (lvm != NULL) {
+        take_over(im, lvm);
+        say_lvm(im, lvm);
+    } else {
+        import_say(
+            im, REMARK_TO_DO, source, "see \"Block devices\" in docs/storage.md",
+            "these block devices hold VM disks, so every host must reach the same devices at the same paths");
+    }
+}
+
+/* ---- files ---- */
+
+/* The Filesystem resource that holds the path, and its directory. *rival: another one for that directory. */
+static struct json_object *find_mount(struct import *im, const char *path, char out[PATH_MAX],
+                                      struct json_object **rival)
+{
+    struct json_object *all = out_get(im->facts, "resources"), *nearest = NULL;
+    char directory[PATH_MAX];
+
+    out[0] = '\0';
+    for (size_t i = 0; i < out_length(all); i++) {
+        struct json_object *r = json_object_array_get_idx(all, i);
+
+        if (!stack_is_mount(r)) {
+            continue;
+        }
+        (void)snprintf(directory, sizeof directory, "%s", out_text(out_get(r, "parameters"), "directory"));
+        squeeze_slashes(directory);
+        if (is_below(path, directory) && strlen(directory) >= strlen(out)) {
+            *rival = strcmp(directory, out) == 0 ? nearest : NULL;
             nearest = r;
-            longest = strlen(folder);
+            (void)snprintf(out, PATH_MAX, "%s", directory);
         }
     }
     return nearest;
 }
 
-/* Such a file system is for one host at a time: on all of them it would be destroyed. */
-static bool is_exclusive(struct json_object *parameters)
+/* Whether all hosts may mount it simultaneously. An unknown type on a block device needs evidence. */
+static bool is_shared(struct json_object *mount)
 {
     static const char *const local[] = {"ext2",     "ext3", "ext4", "xfs", "btrfs",
-                                        "reiserfs", "jfs",  "vfat", "zfs"};
+                                        "reiserfs", "jfs",  "vfat", "zfs", NULL};
+    static const char *const clustered[] = {"gfs2", "ocfs2", "gpfs", "cvfs", NULL};
+    struct json_object *p = out_get(mount, "parameters");
+    char device[STACK_PATH_SIZE];
 
-    for (size_t i = 0; i < sizeof local / sizeof *local; i++) {
-        if (import_is(parameters, "fstype", local[i])) {
-            return true;
-        }
+    return !import_is_any(p, "fstype", local) &&
+           (import_is_any(p, "fstype", clustered) || !stack_device(mount, device) ||
+            get_text(mount, "clone") != NULL);
+}
+
+static void place_exclusive(struct import *im, struct json_object *mount, const char *directory,
+                            struct json_object *disks, const char *vm)
+{
+    AUTO_JSON struct json_object *chain = json_object_new_array(), *words = json_object_new_array();
+    struct json_object *o;
+    struct err err = ERR_INIT;
+    char device[STACK_PATH_SIZE];
+
+    if (stack_exclusive(im, mount, disks, chain, words, &err) != 0) {
+        err_wrap(&err, "the VM's disk is on the single-node file system '%s', which cannot become a volume",
+                 directory);
+        leave_out(im, vm, err.hint, err.msg);
+        return;
     }
-    return false;
+    (void)stack_device(mount, device);
+    o = put_volume(im, "exclusive", device, directory);
+    if (o == NULL) {
+        return;
+    }
+    put_json(o, "agents", json_object_get(words));
+    put_text(im->mounted_at, find_volume(im, device), directory);
+    for (size_t i = 0; i < out_length(chain); i++) {
+        take_over(im, json_object_array_get_idx(chain, i));
+    }
+    import_say(
+        im, REMARK_TO_DO, out_text(mount, "id"),
+        "before you enable maintenance mode, stop this resource and its VMs in Pacemaker; never add the "
+        "file system to /etc/fstab",
+        "clusterd will mount '%s' at " VOLUME_DIR "/%s instead, on one node at a time; until it is "
+        "unmounted on every host, its VMs cannot be taken over",
+        directory, find_volume(im, device));
 }
 
 /* Where the file system begins that this host has at the path; false: it is the host's own. */
@@ -91,26 +308,12 @@ static bool mount_point(const char *path, char out[PATH_MAX])
     return false;
 }
 
-static void put_volume(struct import *im, const char *folder)
+/* A disk that gets no volume is reported when its VM is checked. */
+static void put_directory(struct import *im, const char *directory)
 {
-    struct json_object *volumes = out_get(im->model, "volumes"), *o;
-    const char *base = strrchr(folder, '/');
-    char name[64];
-
-    if (!import_plain(folder) || folder[0] != '/' || strlen(folder) > 255) {
-        return; /* its VMs say that their disks lie on no volume */
+    if (import_source_valid(directory)) {
+        (void)put_volume(im, "directory", directory, directory);
     }
-    JSON_EACH(volumes, it)
-    {
-        if (strcmp(out_text(json_object_iter_peek_value(&it), "source"), folder) == 0) {
-            return;
-        }
-    }
-    import_name(base != NULL && base[1] != '\0' ? base + 1 : folder, volumes, name);
-    o = json_object_new_object();
-    put_text(o, "type", "directory");
-    put_text(o, "source", folder);
-    put_json(volumes, name, o);
 }
 
 /* What Pacemaker mounts, each host has to mount by itself from now on. */
@@ -136,12 +339,32 @@ static void say_mount(struct import *im, struct json_object *r)
                out_text(p, "directory"));
 }
 
-static void place(struct import *im, struct json_object *mounts, const char *path, const char *id,
-                  struct json_object *folders)
+static void place_mounted(struct import *im, struct json_object *mount, const char *directory,
+                          struct json_object *disks, const char *vm)
 {
-    struct json_object *mount = find_mount(mounts, path), *p = out_get(mount, "parameters");
-    char folder[PATH_MAX];
+    struct json_object *rival = NULL, *origin;
+    char path[PATH_MAX], above[PATH_MAX];
 
+    /* A bind mount is only as shared as the file system that it shows. */
+    (void)snprintf(path, sizeof path, "%s/", out_text(out_get(mount, "parameters"), "device"));
+    origin = find_mount(im, path, above, &rival);
+    put_json(im->vm_of, get_text(mount, "id"), NULL);
+    if (is_shared(mount) && (origin == NULL || is_shared(origin))) {
+        say_mount(im, mount);
+        put_directory(im, directory);
+    } else {
+        place_exclusive(im, mount, directory, disks, vm);
+    }
+}
+
+static void place_file(struct import *im, const char *given, const char *id, struct json_object *disks,
+                       struct json_object *folders)
+{
+    struct json_object *mount, *rival = NULL;
+    char folder[PATH_MAX], path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s", given);
+    squeeze_slashes(path);
     if (is_below(path, VOLUME_DIR)) {
         (void)snprintf(folder, sizeof folder, "%s", path + strlen(VOLUME_DIR) + 1);
         folder[strcspn(folder, "/")] = '\0';
@@ -153,24 +376,20 @@ static void place(struct import *im, struct json_object *mounts, const char *pat
             folder);
         return;
     }
-    if (mount != NULL) {
-        put_json(im->vm_of, get_text(mount, "id"), NULL);
-    }
-    if (mount != NULL && is_exclusive(p)) {
-        import_say(im, REMARK_LEFT_OUT, id,
-                   "move the disk to storage that all hosts can mount, such as NFS, GFS2 or OCFS2",
-                   "the VM's disk is on '%s' (%s), which only one host can mount at a time",
-                   out_text(p, "directory"), out_text(p, "fstype"));
+    mount = find_mount(im, path, folder, &rival);
+    if (rival != NULL && !(is_shared(mount) && is_shared(rival))) {
+        leave_out(im, id, "give each file system its own directory, then repeat the import",
+                  "several Filesystem resources mount the directory of the VM's disk, so the disk's storage "
+                  "is unknown");
         return;
     }
     if (mount != NULL) {
-        say_mount(im, mount);
-        put_volume(im, out_text(p, "directory"));
+        place_mounted(im, mount, folder, disks, id);
         return;
     }
     if (im->root[0] != '\0' || !mount_point(path, folder)) {
         (void)snprintf(folder, sizeof folder, "%s", path);
-        *strrchr(folder, '/') = '\0';
+        folder[path[0] != '\0' ? strrchr(path, '/') - path : 0] = '\0';
     }
     if (folder[0] != '\0') {
         put_json(folders, folder, NULL);
@@ -191,22 +410,34 @@ static bool has_upper(struct json_object *folders, const char *folder)
 
 void import_volumes(struct import *im, struct json_object *disks)
 {
-    AUTO_JSON struct json_object *folders = json_object_new_object(), *mounts = list_mounts(im);
+    AUTO_JSON struct json_object *folders = json_object_new_object();
 
-    JSON_EACH(disks, it)
-    {
-        place(im, mounts, json_object_iter_peek_name(&it),
-              json_object_get_string(json_object_iter_peek_value(&it)), folders);
+    /* Files come last: the cluster refuses /dev/mapper once /dev/mapper/lun7 is an exclusive volume. */
+    for (int files = 0; files <= 1; files++) {
+        for (size_t i = 0; i < out_length(disks); i++) {
+            struct json_object *disk = json_object_array_get_idx(disks, i);
+            const char *path = out_text(disk, "path"), *vm = out_text(disk, "vm");
+
+            if (files && !disk_is_bare(path)) {
+                place_file(im, path, vm, disks, folders);
+            } else if (!files && path[0] != '/') {
+                place_network(im, disk);
+            } else if (!files && disk_is_bare(path)) {
+                place_device(im, path, vm);
+            }
+        }
     }
     JSON_EACH(folders, it)
     {
         const char *folder = json_object_iter_peek_name(&it);
 
         if (!has_upper(folders, folder)) {
-            import_say(im, REMARK_TO_DO, folder, "mount the directory on all hosts; see docs/storage.md",
+            import_say(im, REMARK_TO_DO, folder,
+                       "mount the directory on all hosts, but never mount a single-node file system (ext4, "
+                       "XFS) twice; see docs/storage.md",
                        "this directory holds VM disks, so every host must mount the same shared storage at "
                        "this path");
-            put_volume(im, folder);
+            put_directory(im, folder);
         }
     }
 }

@@ -99,7 +99,7 @@ noinst_PROGRAMS += tests/fuzz/fuzz_conf
 tests_fuzz_fuzz_conf_SOURCES = tests/fuzz/fuzz_conf.c tests/fuzz/fuzz_file.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_conf_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_conf_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_conf_LDADD = libadapters.a libcommon.a
+tests_fuzz_fuzz_conf_LDADD = libadapters.a libcommon.a $(GLIB_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_units
 tests_fuzz_fuzz_units_SOURCES = tests/fuzz/fuzz_units.c $(FUZZ_MAIN)

@@ -1,0 +1,119 @@
+/* orders.c - order constraints and groups of VMs become the setting start_after. */
+#include "import.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/options.h"
+#include "order.h"
+#include "output/output.h"
+
+#define CHAIN_MAX   20 /* as in core/order.c */
+#define SET_BY_HAND "to start one VM after another: clusterctl vm set VM start_after=OTHER"
+
+/* Whether some VM starts after a chain of more VMs than the cluster accepts, or after itself. */
+static bool is_too_deep(struct json_object *vms)
+{
+    AUTO_JSON struct json_object *level = json_object_get(vms);
+    char name[NAME_SIZE];
+
+    for (unsigned depth = 0; depth <= CHAIN_MAX && json_object_object_length(level) > 0; depth++) {
+        struct json_object *next = json_object_new_object();
+
+        JSON_EACH(level, it)
+        {
+            const char *at = order_after(json_object_iter_peek_value(&it));
+
+            while (list_next(&at, name)) {
+                put_json(next, name, json_object_get(out_get(vms, name)));
+            }
+        }
+        json_object_put(level);
+        level = next;
+    }
+    return json_object_object_length(level) > 0;
+}
+
+/* False if the cluster would refuse it. */
+static bool start_after(struct import *im, const char *then, const char *first)
+{
+    struct json_object *vms = out_get(im->model, "vms"), *settings = out_get(out_get(vms, then), "settings");
+    char old[OPTION_TEXT_SIZE], list[OPTION_TEXT_SIZE], name[NAME_SIZE];
+
+    (void)snprintf(old, sizeof old, "%s", order_after(out_get(vms, then)));
+    for (const char *at = old; list_next(&at, name);) {
+        if (strcmp(name, first) == 0) {
+            return true;
+        }
+    }
+    if (snprintf(list, sizeof list, "%s%s%s", old, old[0] != '\0' ? "," : "", first) >= (int)sizeof list) {
+        return false;
+    }
+    put_text(settings, "start_after", list);
+    if (!is_too_deep(vms)) {
+        return true;
+    }
+    json_object_object_del(settings, "start_after");
+    put_text(settings, "start_after", old[0] != '\0' ? old : NULL);
+    return false;
+}
+
+/* order: the constraint; NULL for a group. */
+static void put_pair(struct import *im, const char *id, struct json_object *order, const char *first,
+                     const char *then)
+{
+    if (out_bool(order, "special")) {
+        import_say(im, REMARK_LEFT_OUT, id, SET_BY_HAND,
+                   "clusterd can only make a VM wait until other VMs have started, but this order constraint "
+                   "uses Serialize, require-all=false or an action other than start");
+    } else if (!start_after(im, then, first)) {
+        import_say(im, REMARK_LEFT_OUT, id, SET_BY_HAND,
+                   "part of the start order is not imported, because it is circular, has more than %d steps, "
+                   "or makes a VM wait for too many others",
+                   CHAIN_MAX);
+    } else if (!out_bool(order, "optional")) {
+        import_say(im, REMARK_DIFFERS, id, NULL,
+                   "the start order is imported as start_after; unlike in Pacemaker, a VM keeps running when "
+                   "an earlier VM stops, and starts even if an earlier VM cannot");
+    }
+}
+
+/* The VMs of each set start after those of the previous set that has VMs. */
+static void put_sets(struct import *im, const char *id, struct json_object *order, struct json_object *sets)
+{
+    AUTO_JSON struct json_object *before = NULL;
+
+    for (size_t i = 0; i < out_length(sets); i++) {
+        AUTO_JSON struct json_object *vms = import_vms_of(im, json_object_array_get_idx(sets, i));
+
+        for (size_t then = 0; then < out_length(vms); then++) {
+            for (size_t first = 0; first < out_length(before); first++) {
+                put_pair(im, id, order, text_at(before, first), text_at(vms, then));
+            }
+        }
+        if (out_length(vms) > 0) {
+            json_object_put(before);
+            before = json_object_get(vms);
+        }
+    }
+}
+
+void import_orders(struct import *im)
+{
+    AUTO_JSON struct json_object *groups = import_groups(im);
+    struct json_object *orders = out_get(im->facts, "orders");
+
+    JSON_EACH(groups, it)
+    {
+        AUTO_JSON struct json_object *vms = import_vms_of(im, json_object_iter_peek_value(&it));
+
+        for (size_t i = 1; i < out_length(vms); i++) {
+            put_pair(im, json_object_iter_peek_name(&it), NULL, text_at(vms, i - 1), text_at(vms, i));
+        }
+    }
+    for (size_t i = 0; i < out_length(orders); i++) {
+        struct json_object *o = json_object_array_get_idx(orders, i);
+
+        put_sets(im, out_text(o, "id"), o, out_get(o, "sets"));
+    }
+}

@@ -1,0 +1,357 @@
+/*
+ * stack.c - the Pacemaker resources below a disk or a file system, and whether clusterd can take them over.
+ *
+ * A wrong guess could mount a file system on two hosts, so anything that is not understood is refused.
+ */
+#include "stack.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/ocf_agents.h"
+#include "common/rc.h"
+#include "output/output.h"
+
+#define PER_VM_DRBD                                                                                          \
+    "move each disk to its own DRBD resource, and use /dev/drbd/by-res/RESOURCE/0 in the domain XML; see "   \
+    "docs/storage.md"
+#define BY_HAND "add the storage manually as described in docs/storage.md, then run: clusterctl vm add FILE"
+
+static const char *const lvm_agents[] = {"LVM-activate", "LVM", NULL};
+/* They provide a block device on one host, and need only the actions start, stop and monitor. */
+static const char *const device_agents[] = {"Raid1", "mdraid", "crypt", "rbd", NULL};
+/* A volume does not run these. An iSCSI logout would succeed even while a file system is still mounted. */
+static const char *const unrelated_agents[] = {"iscsi", "IPaddr", "IPaddr2", "Route",
+                                               "Dummy", "Delay",  "MailTo",  NULL};
+
+static bool is_agent(struct json_object *r, const char *const *types)
+{
+    return import_is(r, "class", "ocf") && import_is_any(r, "type", types);
+}
+
+bool stack_is_mount(struct json_object *r)
+{
+    return import_is(r, "class", "ocf") && import_is(r, "type", "Filesystem");
+}
+
+/* ---- dependencies ---- */
+
+static struct json_object *find_resource(struct import *im, const char *id)
+{
+    struct json_object *all = out_get(im->facts, "resources");
+
+    for (size_t i = 0; id != NULL && i < out_length(all); i++) {
+        if (strcmp(out_text(json_object_array_get_idx(all, i), "id"), id) == 0) {
+            return json_object_array_get_idx(all, i);
+        }
+    }
+    return NULL;
+}
+
+static void add_below(struct import *im, struct json_object *r, struct json_object *seen,
+                      struct json_object *below);
+
+static void add_resource(struct import *im, struct json_object *r, struct json_object *seen,
+                         struct json_object *below)
+{
+    if (r != NULL && out_get(seen, out_text(r, "id")) == NULL) {
+        add_below(im, r, seen, below);
+        append_json(below, json_object_get(r));
+    }
+}
+
+/* Adds the sets that come before the resource's set. all: also the sets after it. */
+static void add_constrained(struct import *im, struct json_object *sets, const char *id, bool all,
+                            struct json_object *seen, struct json_object *below)
+{
+    size_t own = 0, n = out_length(sets);
+
+    while (own < n && !out_has(json_object_array_get_idx(sets, own), id)) {
+        own++;
+    }
+    for (size_t i = 0; own < n && i < (all ? n : own); i++) {
+        struct json_object *set = json_object_array_get_idx(sets, i);
+
+        for (size_t k = 0; i != own && k < out_length(set); k++) {
+            struct json_object *r = find_resource(im, text_at(set, k));
+
+            if (!all || get_text(r, "clone") != NULL) {
+                add_resource(im, r, seen, below);
+            }
+        }
+    }
+}
+
+/* Colocation has no reliable direction. It counts only for clones, to notice DRBD without an order. */
+static void add_below(struct import *im, struct json_object *r, struct json_object *seen,
+                      struct json_object *below)
+{
+    struct json_object *all = out_get(im->facts, "resources"), *orders = out_get(im->facts, "orders"),
+                       *colocations = out_get(im->facts, "colocations"), *o;
+    const char *id = out_text(r, "id"), *group = get_text(r, "group");
+
+    put_bool(seen, id, true);
+    for (size_t i = 0; group != NULL && (o = json_object_array_get_idx(all, i)) != r; i++) {
+        if (strcmp(out_text(o, "group"), group) == 0) {
+            add_resource(im, o, seen, below);
+        }
+    }
+    for (size_t i = 0; i < out_length(orders); i++) {
+        o = json_object_array_get_idx(orders, i);
+        if (!out_bool(o, "optional")) {
+            add_constrained(im, out_get(o, "sets"), id, false, seen, below);
+        }
+    }
+    for (size_t i = 0; get_text(r, "clone") == NULL && i < out_length(colocations); i++) {
+        o = json_object_array_get_idx(colocations, i);
+        if (out_int(o, "score") > 0) {
+            add_constrained(im, out_get(o, "sets"), id, true, seen, below);
+        }
+    }
+}
+
+/* The resources that Pacemaker starts before r (may be NULL), in that order; owned by the caller. */
+static struct json_object *list_below(struct import *im, struct json_object *r)
+{
+    AUTO_JSON struct json_object *seen = json_object_new_object();
+    struct json_object *below = json_object_new_array();
+
+    if (r != NULL) {
+        add_below(im, r, seen, below);
+    }
+    return below;
+}
+
+static bool contains(struct json_object *list, struct json_object *r)
+{
+    for (size_t i = 0; i < out_length(list); i++) {
+        if (json_object_array_get_idx(list, i) == r) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- devices ---- */
+
+bool stack_device(struct json_object *mount, char out[STACK_PATH_SIZE])
+{
+    static const char *const forms[][2] = {{"/dev/", "/dev/"},
+                                           {"UUID=", "/dev/disk/by-uuid/"},
+                                           {"-U", "/dev/disk/by-uuid/"},
+                                           {"--uuid", "/dev/disk/by-uuid/"},
+                                           {"LABEL=", "/dev/disk/by-label/"},
+                                           {"-L", "/dev/disk/by-label/"},
+                                           {"--label", "/dev/disk/by-label/"},
+                                           {"PARTUUID=", "/dev/disk/by-partuuid/"},
+                                           {"PARTLABEL=", "/dev/disk/by-partlabel/"}};
+    const char *device = out_text(out_get(mount, "parameters"), "device");
+
+    out[0] = '\0';
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        if (strncmp(device, forms[i][0], strlen(forms[i][0])) == 0) {
+            device += strlen(forms[i][0]);
+            device += strspn(device, " =\"");
+            (void)snprintf(out, STACK_PATH_SIZE, "%s%.*s", forms[i][1], (int)strcspn(device, "\""), device);
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *stack_group(struct json_object *lvm)
+{
+    struct json_object *p = out_get(lvm, "parameters");
+
+    return out_text(p, get_text(p, "vgname") != NULL ? "vgname" : "volgrpname");
+}
+
+/* /dev/GROUP/LV, or /dev/mapper/GROUP-LV, where each dash in a name is doubled. */
+static bool is_in_group(const char *device, const char *group)
+{
+    bool mapper = strncmp(device, "/dev/mapper/", 12) == 0;
+
+    if (strncmp(device, "/dev/", 5) != 0) {
+        return false;
+    }
+    for (device += mapper ? 12 : 5; *group != '\0'; group++) {
+        if (*device++ != *group || (mapper && *group == '-' && *device++ != '-')) {
+            return false;
+        }
+    }
+    return mapper ? device[0] == '-' && device[1] != '-' : device[0] == '/';
+}
+
+struct json_object *stack_lvm(struct import *im, const char *device)
+{
+    struct json_object *all = out_get(im->facts, "resources");
+
+    for (size_t i = 0; i < out_length(all); i++) {
+        struct json_object *r = json_object_array_get_idx(all, i);
+
+        if (is_agent(r, lvm_agents) && is_in_group(device, stack_group(r))) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+static int refuse(struct err *err, const char *remedy, const char *why, struct json_object *r)
+{
+    (void)err_set(err, RC_REFUSED, "%s resource '%s' (%s)", why, out_text(r, "id"), out_text(r, "type"));
+    err_hint(err, "%s", remedy);
+    return RC_REFUSED;
+}
+
+int stack_check_device(struct import *im, const char *device, const char *vm, struct err *err)
+{
+    static const char *const raid[] = {"Raid1", "mdraid", NULL};
+    struct json_object *lvm = stack_lvm(im, device);
+    AUTO_JSON struct json_object *below = list_below(im, lvm != NULL ? lvm : find_resource(im, vm));
+
+    for (size_t i = 0; i < out_length(below); i++) {
+        struct json_object *r = json_object_array_get_idx(below, i);
+
+        if (import_is(r, "type", "drbd") && strncmp(device, "/dev/drbd", 9) != 0) {
+            return refuse(err, PER_VM_DRBD,
+                          "clusterd promotes DRBD only if a VM uses it directly, but the disk depends on", r);
+        }
+        if (is_agent(r, raid) && get_text(r, "clone") == NULL) {
+            return refuse(
+                err, "move the disk to storage that all hosts can use simultaneously; see docs/storage.md",
+                "only one host at a time may assemble the RAID array of", r);
+        }
+    }
+    return 0;
+}
+
+/* ---- single-node file systems ---- */
+
+/* Each volume moves between nodes separately, so no other storage may need the same device or agents. */
+static int check_unshared(struct import *im, struct json_object *mount, const char *device,
+                          struct json_object *chain, struct json_object *disks, struct err *err)
+{
+    static const char remedy[] = "give the file system its own disk and volume group; see docs/storage.md";
+    struct json_object *all = out_get(im->facts, "resources"), *lvm = stack_lvm(im, device);
+    char other[STACK_PATH_SIZE];
+
+    lvm = contains(chain, lvm) ? lvm : NULL;
+    for (size_t i = 0; i < out_length(disks); i++) {
+        struct json_object *d = json_object_array_get_idx(disks, i);
+        const char *path = out_text(d, "path");
+
+        if (strcmp(path, device) == 0 || (lvm != NULL && is_in_group(path, stack_group(lvm)))) {
+            return refuse(err, remedy, "it shares its storage with a disk of",
+                          find_resource(im, out_text(d, "vm")));
+        }
+    }
+    for (size_t i = 0; i < out_length(all); i++) {
+        struct json_object *r = json_object_array_get_idx(all, i);
+        bool is_other = r != mount && stack_is_mount(r) && stack_device(r, other);
+        AUTO_JSON struct json_object *below = list_below(im, is_other ? r : NULL);
+        bool shared =
+            is_other && (strcmp(other, device) == 0 || (lvm != NULL && is_in_group(other, stack_group(lvm))));
+
+        /* A file system that is named by UUID or label may be in any volume group that starts before it. */
+        for (size_t k = 0; is_other && k < out_length(chain); k++) {
+            struct json_object *link = json_object_array_get_idx(chain, k);
+
+            shared = shared || (link != mount && contains(below, link) &&
+                                (link != lvm || stack_lvm(im, other) == NULL));
+        }
+        if (shared) {
+            return refuse(err, remedy, "it shares its storage with", r);
+        }
+    }
+    return 0;
+}
+
+/* Appends the resources below the mount that the volume must start. */
+static int find_chain(struct import *im, struct json_object *mount, const char *device,
+                      struct json_object *chain, struct err *err)
+{
+    struct json_object *lvm = stack_lvm(im, device);
+    AUTO_JSON struct json_object *seen = json_object_new_object(), *below = json_object_new_array();
+
+    add_below(im, mount, seen, below);
+    add_resource(im, lvm, seen, below);
+    for (size_t i = 0; i < out_length(below); i++) {
+        struct json_object *r = json_object_array_get_idx(below, i);
+
+        if (import_is(r, "type", "drbd")) {
+            return refuse(err, PER_VM_DRBD, "clusterd cannot promote", r);
+        }
+        if (get_text(r, "clone") != NULL || import_is(r, "class", "stonith") || stack_is_mount(r) ||
+            import_is_vm(r) || is_agent(r, unrelated_agents)) {
+            continue;
+        }
+        if (r == lvm || is_agent(r, device_agents)) {
+            append_json(chain, json_object_get(r));
+        } else if (lvm == NULL || !is_agent(r, lvm_agents)) {
+            return refuse(err, BY_HAND, "the import cannot determine whether it needs", r);
+        }
+    }
+    return 0;
+}
+
+/* The agent's name, then its parameters. clusterd chooses the mount point. */
+static void append_agent(struct json_object *r, struct json_object *words)
+{
+    char word[OCF_AGENTS_SIZE];
+
+    (void)snprintf(word, sizeof word, "ocf:%s:%s", out_text(r, "provider"), out_text(r, "type"));
+    append_text(words, word);
+    JSON_EACH(out_get(r, "parameters"), it)
+    {
+        const char *key = json_object_iter_peek_name(&it);
+
+        if (strcmp(key, "directory") != 0) {
+            (void)snprintf(word, sizeof word, "%s=%s", key, out_text(out_get(r, "parameters"), key));
+            append_text(words, word);
+        }
+    }
+}
+
+/* As `volume add` checks them. */
+static int check_words(struct json_object *words, struct err *err)
+{
+    char text[2 * OCF_AGENTS_SIZE] = "";
+
+    for (size_t i = 0; i < out_length(words); i++) {
+        const char *word = text_at(words, i);
+        size_t len = strlen(text);
+
+        if (!import_plain(word) || word[0] == '_' || strcspn(word, "=") > 63) {
+            return err_set(err, RC_REFUSED, "one of its agents has an invalid parameter");
+        }
+        (void)snprintf(text + len, sizeof text - len, "%s\n", word);
+    }
+    return ocf_agents_check(text, err);
+}
+
+int stack_exclusive(struct import *im, struct json_object *mount, struct json_object *disks,
+                    struct json_object *chain, struct json_object *words, struct err *err)
+{
+    char device[STACK_PATH_SIZE];
+
+    if (get_text(mount, "clone") != NULL) {
+        (void)err_set(err, RC_REFUSED,
+                      "Pacemaker mounts it on several hosts, so each host may have different data");
+        err_hint(err, "move the disk to shared storage; see docs/storage.md");
+    } else if (!stack_device(mount, device) || !import_source_valid(device)) {
+        (void)err_set(err, RC_REFUSED, "'%s' is not a block device",
+                      out_text(out_get(mount, "parameters"), "device"));
+        err_hint(err, BY_HAND);
+    } else if (strncmp(device, "/dev/drbd", 9) == 0) {
+        (void)err_set(err, RC_REFUSED, "clusterd cannot promote DRBD device '%s' for a file system", device);
+        err_hint(err, PER_VM_DRBD);
+    } else if (find_chain(im, mount, device, chain, err) == 0 &&
+               check_unshared(im, mount, device, chain, disks, err) == 0) {
+        append_json(chain, json_object_get(mount));
+        for (size_t i = 0; i < out_length(chain); i++) {
+            append_agent(json_object_array_get_idx(chain, i), words);
+        }
+        (void)check_words(words, err);
+    }
+    return err->rc;
+}
