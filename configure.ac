@@ -12,6 +12,15 @@ AC_PROG_RANLIB
 AC_PROG_LN_S
 PKG_PROG_PKG_CONFIG
 
+dnl libvirt, AppArmor and the other nodes expect clusterd's files in /usr, /etc and /var.
+AC_PREFIX_DEFAULT([/usr])
+AS_CASE([$prefix], [NONE | /usr],
+  [AS_IF([test "$sysconfdir" = '${prefix}/etc'], [sysconfdir=/etc])
+   AS_IF([test "$localstatedir" = '${prefix}/var'],
+     [localstatedir=/var
+      AS_IF([test "$runstatedir" = '${localstatedir}/run'], [runstatedir=/run])])],
+  [AC_MSG_WARN([libvirt and the other nodes expect clusterd in /usr; to install a cluster node, omit --prefix])])
+
 dnl Each missing library is named together with the Debian package that has it.
 AC_DEFUN([CLUSTERD_NEED],
   [PKG_CHECK_MODULES([$1], [$2], [],

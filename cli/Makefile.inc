@@ -9,6 +9,7 @@ noinst_LIBRARIES += libcli.a
 libcli_a_SOURCES = \
 	cli/arrival.c cli/arrival.h \
 	cli/ask.c cli/ask.h \
+	cli/available.c cli/available.h \
 	cli/changes.c cli/changes.h \
 	cli/cli.h \
 	cli/client.c cli/client.h \
@@ -69,6 +70,7 @@ libcli_a_SOURCES = \
 	cli/libvirt.c cli/libvirt.h \
 	cli/line.c \
 	cli/lists.c cli/lists.h \
+	cli/local_disks.c cli/local_disks.h \
 	cli/manual.c \
 	cli/measure.c cli/measure.h \
 	cli/metrics.c cli/metrics.h \

@@ -1,6 +1,7 @@
 #include "libvirt.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include <unistd.h>
 
 #include "client.h"
+#include "common/buf.h"
 #include "output/output.h"
 #include "query.h"
 #include "read_file.h"
@@ -291,4 +293,64 @@ char *libvirt_check_images(struct cli *c, const char *xml, const char *images, b
         return NULL;
     }
     return text;
+}
+
+/* Prints each further tenth of the copy, until the agent exits. Closes fd. */
+static void follow_copy(struct cli *c, int fd)
+{
+    FILE *in = fdopen(fd, "r");
+    char *line = NULL;
+    size_t size = 0;
+    int shown = 0;
+
+    while (in != NULL && getline(&line, &size, in) > 0) {
+        int percent = strncmp(line, "progress: 0.", 12) == 0 ? (int)strtol(line + 12, NULL, 10) : 0;
+
+        if (percent / 10 > shown / 10) {
+            cli_note(c, "%s: %d %% copied", c->arg[0], percent);
+            shown = percent;
+        }
+    }
+    free(line);
+    (void)(in != NULL ? fclose(in) : close(fd));
+}
+
+static int give_lines(const char *variable, struct json_object *lines)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+
+    for (size_t i = 0; i < out_length(lines); i++) {
+        buf_raw(&b, text_at(lines, i), strlen(text_at(lines, i)));
+        buf_raw(&b, "\n", 1);
+    }
+    buf_u8(&b, 0);
+    return b.failed ? -1 : give_text(variable, (const char *)b.data);
+}
+
+int libvirt_relocate(struct cli *c, const char *xml, struct json_object *paths, int64_t limit)
+{
+    AUTO_CLOSE int err = memfd_create("reason", MFD_CLOEXEC), config = give_text("OCF_RESKEY_config", xml),
+                   list = give_lines("OCF_RESKEY_paths", paths);
+    AUTO_JSON struct json_object *how = NULL;
+    char why[TEXT_MAX] = "cannot run clusterd's VM resource agent";
+    int rc = libvirt_find(c, NULL, &how), out = -1, status = -1;
+    pid_t pid = 0;
+
+    if (rc == 0 && err >= 0 && config >= 0 && list >= 0 &&
+        setenv("OCF_RESKEY_hypervisor", out_text(how, "uri"), 1) == 0 &&
+        setenv("OCF_RESKEY_limit", cli_format("%" PRId64, limit).text, 1) == 0 &&
+        unsetenv("OCF_RESKEY_CRM_meta_timeout") == 0 &&
+        run_agent(out_text(how, "agent"), "relocate", err, &out, &pid) == 0) {
+        follow_copy(c, out);
+        (void)waitpid(pid, &status, 0);
+        read_reason(err, why);
+    }
+    (void)unsetenv("OCF_RESKEY_config");
+    (void)unsetenv("OCF_RESKEY_paths");
+    return rc != 0 || status == 0
+               ? rc
+               : cli_refuse(c, RC_FAILED,
+                            "the VM was not added, and libvirt still manages it; after fixing the cause, "
+                            "repeat the command",
+                            "cannot move the disks of VM '%s': %s", c->arg[0], out_clean(why));
 }

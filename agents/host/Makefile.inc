@@ -8,7 +8,9 @@ agents_host_host_SOURCES = \
 	agents/host/corosync_conf.c agents/host/corosync_conf.h \
 	agents/host/host.c agents/host/host.h \
 	agents/host/inspect.c \
+	agents/host/inspect_available.c \
 	agents/host/inspect_cluster.c \
+	agents/host/inspect_exposure.c \
 	agents/host/inspect_hypervisor.c \
 	agents/host/inspect_network.c \
 	clusterd/common/netlink.c \

@@ -5,6 +5,7 @@
 #include <gnutls/gnutls.h>
 #include <ifaddrs.h>
 #include <stdarg.h>
+#include <grp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -444,6 +445,9 @@ static int configure_services(struct json_object *result, bool changed, struct e
         configure_note(result, "this host does not use systemd: start libvirtd, corosync and clusterd "
                                "manually, and enable them at boot");
         return RC_OK;
+    }
+    if (getgrnam("clusterd") == NULL) { /* a package creates the group, but `make install` does not */
+        (void)configure_run((const char *const[]){"systemd-sysusers", "clusterd.conf", NULL}, err);
     }
     rc = disable_guests(result, err);
     rc = rc != RC_OK || !changed ? rc : restart_libvirt(err);

@@ -69,6 +69,11 @@ void inspect_volumes(struct json_object *request, struct json_object *facts);
 void inspect_pacemaker(struct json_object *request, struct json_object *facts);
 void inspect_witness(struct json_object *request, struct json_object *facts);
 void inspect_timing(struct json_object *request, struct json_object *facts);
+void inspect_available(struct json_object *request, struct json_object *facts);
+
+/* The images below a directory that other users can read, by the cause: {"mode" or "owner": {"files": COUNT,
+ * "example": PATH, "uid": the example's owner}}. The search stops after 2 s. Owned by the caller. */
+struct json_object *inspect_exposure(const char *volume);
 
 /* All members of another object. */
 void put_all(struct json_object *o, struct json_object *from);

@@ -325,7 +325,7 @@ static const struct topic {
     {"network", inspect_network},     {"membership", inspect_membership},
     {"volumes", inspect_volumes},     {"offers", inspect_offers},
     {"pacemaker", inspect_pacemaker}, {"timing", inspect_timing},
-    {"witness", inspect_witness},
+    {"witness", inspect_witness},     {"available", inspect_available},
 };
 
 #define TOPICS (sizeof topics / sizeof *topics)

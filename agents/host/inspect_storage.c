@@ -26,6 +26,7 @@
 #include "host/host.h"
 #include "host/read.h"
 #include "volume/imagelock.h"
+#include "volume/lvm.h"
 #include "volume/mounts.h"
 
 /* ---- volumes ---- */
@@ -138,19 +139,62 @@ static int inspect_mount(void)
         put_int(facts, "free", (int64_t)(s.f_bavail * s.f_frsize));
         if (is_volume) {
             read_stamps(facts);
+            put_json(facts, "exposed", inspect_exposure(mount_path));
         }
         try_to_write(facts);
     }
     return print_json(facts);
 }
 
+/* ---- the source of a volume, on a host that is not a node yet; in a child ---- */
+
+static int print_missing(const char *why)
+{
+    struct json_object *facts = json_object_new_object();
+
+    put_text(facts, "missing", why);
+    return print_json(facts);
+}
+
+/* An unused mount point is a directory too, but only the volume's storage contains .clusterd. */
+static int inspect_directory_source(void)
+{
+    char marker[PATH_MAX + 16];
+
+    (void)snprintf(marker, sizeof marker, "%s/.clusterd", mount_path);
+    if (access(mount_path, F_OK) != 0) {
+        return print_missing(strerror(errno));
+    }
+    if (access(marker, F_OK) != 0) {
+        return print_missing(errno == ENOENT ? "the volume's storage is not mounted there" : strerror(errno));
+    }
+    return inspect_mount();
+}
+
+/* A volume group has no directory in /dev while its logical volumes are inactive. */
+static int inspect_device_source(void)
+{
+    CLEANUP(lvm_group_fini) struct lvm_group group = {.size_bytes = 0};
+    const char *name = lvm_group_name(mount_path);
+    struct err e = ERR_INIT;
+    bool found = access(mount_path, F_OK) == 0 || (name != NULL && lvm_group_read(name, &group, &e) == RC_OK);
+
+    return print_missing(found ? NULL : "no such device or volume group");
+}
+
 /* ---- all of them ---- */
 
 static void begin_inspection(struct look *l)
 {
-    (void)snprintf(mount_path, sizeof mount_path, "%s", get_text(l->facts, "path"));
-    is_volume = strncmp(mount_path, VOLUMES, strlen(VOLUMES)) == 0;
-    l->begun = bounded_begin(&l->child, inspect_mount, LOOK_MS);
+    const char *source = get_text(l->facts, "source");
+
+    (void)snprintf(mount_path, sizeof mount_path, "%s", source != NULL ? source : get_text(l->facts, "path"));
+    is_volume = source != NULL || strncmp(mount_path, VOLUMES, strlen(VOLUMES)) == 0;
+    l->begun = bounded_begin(&l->child,
+                             source == NULL                    ? inspect_mount
+                             : get_bool(l->facts, "directory") ? inspect_directory_source
+                                                               : inspect_device_source,
+                             LOOK_MS);
 }
 
 static void end_inspection(struct look *l)
@@ -193,22 +237,48 @@ static struct json_object *read_table(const char *file, bool volumes)
     return list;
 }
 
+static void look_at_folder(const char *path, struct json_object *facts);
+
+/* The request's "sources", [{"path": the volume's, "source", "directory": BOOL}…], with their mounts. */
+static struct json_object *read_sources(struct json_object *request)
+{
+    struct json_object *asked = get_json(request, "sources"), *list = json_object_new_array();
+
+    for (size_t i = 0; i < list_length(asked) && i < MOUNTS_MAX; i++) {
+        struct json_object *one = json_object_array_get_idx(asked, i);
+        const char *source = get_text(one, "source");
+
+        if (source != NULL && get_text(one, "path") != NULL) {
+            if (get_bool(one, "directory")) {
+                look_at_folder(source, one);
+                put_int(one, "lease_s", netmount_lease(source));
+            }
+            append_json(list, json_object_get(one));
+        }
+    }
+    return list;
+}
+
 void inspect_volumes(struct json_object *request, struct json_object *facts)
 {
-    struct json_object *mounts = read_table("/proc/self/mounts", true);
-    struct look l[MOUNTS_MAX];
-    size_t n = json_object_array_length(mounts);
+    struct json_object *mounts = read_table("/proc/self/mounts", true), *sources = read_sources(request);
+    struct look l[2 * MOUNTS_MAX];
+    size_t mounted = list_length(mounts), n = mounted + list_length(sources);
 
-    (void)request;
     for (size_t i = 0; i < n; i++) {
-        l[i].facts = json_object_array_get_idx(mounts, i);
-        put_int(l[i].facts, "lease_s", netmount_lease(get_text(l[i].facts, "path")));
+        if (i < mounted) {
+            l[i].facts = json_object_array_get_idx(mounts, i);
+            put_int(l[i].facts, "lease_s", netmount_lease(get_text(l[i].facts, "path")));
+        } else {
+            l[i].facts = json_object_array_get_idx(sources, i - mounted);
+        }
         begin_inspection(&l[i]);
     }
     for (size_t i = 0; i < n; i++) {
         end_inspection(&l[i]);
     }
     put_json(facts, "mounts", mounts);
+    put_json(facts, "sources", sources);
     put_json(facts, "fstab", read_table("/etc/fstab", false));
 }
 
@@ -300,6 +370,7 @@ static void look_at_folder(const char *path, struct json_object *facts)
         best = len;
         put_text(facts, "type", m->mnt_type);
         put_text(facts, "from", m->mnt_fsname);
+        put_text(facts, "options", m->mnt_opts);
         put_bool(facts, "network", netmount_is(m->mnt_type));
         put_bool(facts, "own", is_own_address(m->mnt_opts));
     }

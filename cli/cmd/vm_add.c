@@ -5,6 +5,7 @@
 #include "images.h"
 #include "install.h"
 #include "libvirt.h"
+#include "local_disks.h"
 #include "output/output.h"
 #include "query.h"
 #include "read_file.h"
@@ -126,19 +127,26 @@ static struct json_object *add_args(struct cli *c, const struct addition *a)
     return args;
 }
 
-/* What only counts for one that comes from a host outside of the cluster. */
-static int add_arrival(struct cli *c, struct json_object *args)
+/* The first three options also apply to a VM with disks on a node's local storage. */
+static int check_options(struct cli *c)
 {
-    static const char *const only[] = {"storage", "to", "network", "limit", "keep"};
-    int rc;
+    static const char *const only[] = {"storage", "limit", "keep", "to", "network"};
 
-    for (size_t i = 0; i < sizeof only / sizeof *only && !arrives(c); i++) {
+    for (size_t i = local_disks_wanted(c) ? 3 : 0; i < sizeof only / sizeof *only && !arrives(c); i++) {
         if (cli_flag(c, only[i])) {
             return cli_refuse(
                 c, RC_USAGE, "specify the host to import the VM from: --from qemu+ssh://HOST/system",
                 "--%s applies only to a VM that is imported from a host outside the cluster", only[i]);
         }
     }
+    return 0;
+}
+
+/* What only counts for one that comes from a host outside of the cluster. */
+static int add_arrival(struct cli *c, struct json_object *args)
+{
+    int rc;
+
     if (!arrives(c)) {
         return 0;
     }
@@ -373,7 +381,9 @@ static int run_add(struct cli *c)
     if (a == NULL) {
         abort();
     }
-    rc = read_domain(c, a);
+    rc = check_options(c);
+    rc = rc != 0 ? rc : read_domain(c, a);
+    rc = rc != 0 || !local_disks_wanted(c) ? rc : local_disks_move(c, &a->xml, &a->len);
     if (rc == 0) {
         bool is_xml = look_at(c, a);
         char *none = NULL;
@@ -394,6 +404,9 @@ static int run_add(struct cli *c)
             rc = is_xml ? client_call(c, "vm add", json_object_get(args), &answer, &err) : a->seen.v[0].rc;
             json_object_put(args);
             rc = rc == 0 ? finish_add(c, a, answer) : refuse_add(c, a, &err, answer);
+            if (rc == RC_REFUSED) {
+                local_disks_advise(c, a->xml, a->len);
+            }
         }
     }
     json_object_put(answer);

@@ -1,4 +1,5 @@
 /* volume.c - shared volumes. */
+#include "available.h"
 #include "cli.h"
 #include "client.h"
 #include "common/rate.h"
@@ -18,6 +19,9 @@
 
 static int run_list(struct cli *c)
 {
+    if (cli_flag(c, "available")) {
+        return available_list(c);
+    }
     return query_print(c, "volume list", NULL, NULL, list_volumes, "list the volumes");
 }
 

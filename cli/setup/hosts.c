@@ -42,8 +42,16 @@ static bool is_done_here(struct json_object *topic, struct json_object *test)
     return strcmp(name, "network") == 0 && strcmp(id, "corosync") == 0;
 }
 
+static bool is_kvm(struct json_object *topic, struct json_object *test)
+{
+    return strcmp(out_text(topic, "topic"), "processors") == 0 && strcmp(out_text(test, "test"), "KVM") == 0;
+}
+
 int setup_judge(struct cli *c, struct validation *v)
 {
+    /* A cluster that was set up without KVM, as in a lab, does not need it on further hosts. */
+    const char *kvm = get_text(judge_facts(&v->in.host[0], "processors"), "kvm");
+    bool emulates = v->in.joining != NULL && kvm != NULL && strcmp(kvm, "works") != 0;
     struct json_object *document;
 
     json_object_put(v->in.status); /* the hosts are tested, not their cluster */
@@ -51,6 +59,10 @@ int setup_judge(struct cli *c, struct validation *v)
     validate_probe(c, v);
     validate_judge(v);
     findings_drop(&v->findings, is_done_here);
+    if (emulates) {
+        cli_note(c, "warning: KVM does not work on this node, so it is not required on the other hosts");
+        findings_drop(&v->findings, is_kvm);
+    }
     if (findings_verdict(&v->findings) != PASSED && !c->json && !c->xml) {
         document = report_document(v);
         report_print(document, false);

@@ -109,7 +109,7 @@ int setup_join(struct cli *c)
                           "run the command on an existing cluster node, and specify the new host",
                           "cannot add %s: it is the host on which you are running this command", host[1]);
     }
-    validate_inspect(c, &v, host, 2);
+    validate_inspect_join(c, &v, host);
     rc = decide(c, &v, &plan);
     rc = rc != 0 ? rc : configure(c, &plan, &v.in);
     validate_fini(&v);

@@ -94,9 +94,13 @@ static void print_vm(const struct setup_plan *plan, const struct inspection *in,
             const char *name = text_at(vms, k);
 
             if (name_valid(name)) {
-                printf("\n%u. Add the first VM. libvirt on %s already has VM '%s'. Once its disks are on a "
-                       "volume, run:\n\n   clusterctl vm add %s --from %s\n",
-                       step, plan->node[i].name, name, name, plan->node[i].name);
+                printf("\n%u. Add the first VM. libvirt on %s already has VM '%s'. To move it and its disks "
+                       "into "
+                       "the cluster, run on %s:\n\n   clusterctl vm add --from %s %s --storage %s\n",
+                       step, plan->node[i].name, name, plan->node[i].name, plan->node[i].name, name,
+                       out_length(in->volumes) > 0
+                           ? out_text(json_object_array_get_idx(in->volumes, 0), "name")
+                           : "vol1");
                 return;
             }
         }

@@ -18,6 +18,7 @@ struct inspected {
 struct inspection {
     struct inspected *host; /* owned, with what hangs on it */
     unsigned hosts;
+    const char *joining; /* the host that `cluster join` adds, or NULL; borrowed */
     /* Of the cluster that they are nodes of; owned, NULL: there is none. */
     struct json_object *status;  /* `clusterctl --json status` */
     struct json_object *fences;  /* those of `fence list`; "test": the operation that has asked the device, or
@@ -27,6 +28,7 @@ struct inspection {
                                     "host-model", "host-passthrough" */
     struct json_object *stops;   /* by the name of a VM: its stop_timeout_ms */
     struct json_object *options; /* those of `option list` */
+    struct json_object *volumes; /* those of the status; kept when only the hosts are judged */
 };
 
 /* All topics, in the report's order. */

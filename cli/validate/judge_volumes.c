@@ -18,19 +18,28 @@
 #define LEASE_LONG_S  30
 #define GIB           ((int64_t)1 << 30)
 
-/* What lies on this host at that path; NULL: nothing does, or it did not say. */
-static struct json_object *mount_at(const struct inspected *host, const char *path)
+static struct json_object *find_path(struct json_object *list, const char *path)
 {
-    struct json_object *mounts = out_get(judge_facts(host, "volumes"), "mounts");
-
-    for (size_t i = 0; i < out_length(mounts); i++) {
-        struct json_object *m = json_object_array_get_idx(mounts, i);
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *m = json_object_array_get_idx(list, i);
 
         if (strcmp(judge_text(m, "path"), path) == 0) {
             return m;
         }
     }
     return NULL;
+}
+
+/* What lies on this host at that path; NULL: nothing does, or it did not say. */
+static struct json_object *mount_at(const struct inspected *host, const char *path)
+{
+    return find_path(out_get(judge_facts(host, "volumes"), "mounts"), path);
+}
+
+/* What a host that is not a node yet has found at the source of the volume with that path. */
+static struct json_object *source_of(const struct inspected *host, const char *path)
+{
+    return find_path(out_get(judge_facts(host, "volumes"), "sources"), path);
 }
 
 static const char *name_of(const char *path)
@@ -132,6 +141,36 @@ static bool judge_lease(const char *host, const char *name, struct json_object *
     return false;
 }
 
+/* REQ-C3. The `find` command selects the same files as agents/host/inspect_exposure.c. */
+static bool judge_exposed(const char *host, const char *name, struct json_object *found, const char *cause,
+                          const char *fix, struct findings *f)
+{
+    if (found != NULL) {
+        findings_add(
+            f, WARNING, host, name,
+            cli_format("run on one node: find " FOLDER
+                       "%s -type f -size +127k ! -iname '*.iso' ! -path '*/.*' %s {} +",
+                       name, fix)
+                .text,
+            "only root, QEMU and swtpm should be able to read VM data, but %s %lld file%s, such as '%s'",
+            cause, (long long)out_int(found, "files"), out_int(found, "files") == 1 ? "" : "s",
+            judge_text(found, "example"));
+    }
+    return found == NULL;
+}
+
+static bool judge_exposure(const char *host, const char *name, struct json_object *m, struct findings *f)
+{
+    struct json_object *exposed = out_get(m, "exposed"), *owned = out_get(exposed, "owner");
+    bool fine =
+        judge_exposed(host, name, out_get(exposed, "mode"), "other users can read", "-exec chmod go=", f);
+
+    return judge_exposed(host, name, owned, "another user owns",
+                         cli_format("-uid %lld -exec chown root:", (long long)out_int(owned, "uid")).text,
+                         f) &&
+           fine;
+}
+
 /* name: in the report. */
 static bool judge_mount(const char *host, const char *name, struct json_object *m, struct findings *f)
 {
@@ -145,6 +184,7 @@ static bool judge_mount(const char *host, const char *name, struct json_object *
     fine = judge_options(host, name, m, f);
     fine = judge_writes(host, name, m, f) && fine;
     fine = judge_room(host, name, m, f) && fine;
+    fine = judge_exposure(host, name, m, f) && fine;
     return judge_lease(host, name, m, f) && fine;
 }
 
@@ -164,6 +204,12 @@ static bool same_stamps(struct json_object *a, struct json_object *b)
     return true;
 }
 
+/* The volume as the host sees it: mounted by clusterd, or else at its source. */
+static struct json_object *view_of(const struct inspected *host, const char *path)
+{
+    return mount_at(host, path) != NULL ? mount_at(host, path) : source_of(host, path);
+}
+
 static bool judge_same(const struct inspection *in, const char *path, struct findings *f)
 {
     const struct inspected *first = NULL;
@@ -171,7 +217,7 @@ static bool judge_same(const struct inspection *in, const char *path, struct fin
     bool fine = true;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *stamps = out_get(mount_at(&in->host[i], path), "stamps");
+        struct json_object *stamps = out_get(view_of(&in->host[i], path), "stamps");
 
         if (stamps != NULL && first == NULL) {
             first = &in->host[i];
@@ -188,14 +234,19 @@ static bool judge_same(const struct inspection *in, const char *path, struct fin
     return fine;
 }
 
+static bool is_exclusive(const struct inspection *in, const char *path)
+{
+    return strcmp(judge_text(find_path(in->volumes, path), "type"), "exclusive") == 0;
+}
+
 static bool judge_everywhere(const struct inspection *in, const char *path, struct findings *f)
 {
     bool volume = name_of(path) != path, fine = true;
 
-    for (unsigned i = 0; i < in->hosts; i++) {
+    for (unsigned i = 0; i < in->hosts && !is_exclusive(in, path); i++) {
         const struct inspected *host = &in->host[i];
 
-        if (judge_facts(host, "volumes") != NULL && mount_at(host, path) == NULL) {
+        if (judge_facts(host, "volumes") != NULL && view_of(host, path) == NULL) {
             findings_add(f, volume ? FAILED : WARNING, host->host, name_of(path),
                          volume
                              ? cli_format("see why the host cannot use the volume: clusterctl volume show %s",
@@ -212,16 +263,7 @@ static bool judge_everywhere(const struct inspection *in, const char *path, stru
 /* The cluster's word about a volume; NULL: there is none. */
 static struct json_object *volume_of(const struct inspection *in, const char *path)
 {
-    struct json_object *volumes = out_get(in->status, "volumes");
-
-    for (size_t i = 0; i < out_length(volumes); i++) {
-        struct json_object *v = json_object_array_get_idx(volumes, i);
-
-        if (strcmp(judge_text(v, "path"), path) == 0) {
-            return v;
-        }
-    }
-    return NULL;
+    return find_path(out_get(in->status, "volumes"), path);
 }
 
 static bool judge_locks(const struct inspection *in, const char *path, struct findings *f)
@@ -251,6 +293,7 @@ static void judge_path(const struct inspection *in, const char *path, struct fin
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *m = mount_at(&in->host[i], path);
 
+        fine = out_is_null(source_of(&in->host[i], path), "missing") && fine;
         if (m != NULL) {
             fine = judge_mount(in->host[i].host, name_of(path), m, f) && fine;
             slowest = out_int(m, "write_us") > slowest ? out_int(m, "write_us") : slowest;
@@ -260,7 +303,8 @@ static void judge_path(const struct inspection *in, const char *path, struct fin
     }
     if (fine) {
         findings_add(f, PASSED, NULL, name_of(path), NULL,
-                     "mounted on all hosts; %s of %s free; a synchronous write takes %.1f ms",
+                     "mounted on %s; %s of %s free; a synchronous write takes %.1f ms",
+                     is_exclusive(in, path) ? "one host at a time" : "all hosts",
                      size_text((uint64_t)free).text, size_text((uint64_t)size).text, (double)slowest / 1000);
     }
 }
@@ -348,6 +392,33 @@ static unsigned judge_missing(const struct inspection *in, struct findings *f)
     return n;
 }
 
+/* ---- a host that is not a node yet ---- */
+
+/* Only some nodes may have a block device, as with DRBD, so a missing one is no failure. */
+static void judge_sources(const struct inspected *host, struct findings *f)
+{
+    struct json_object *sources = out_get(judge_facts(host, "volumes"), "sources");
+
+    for (size_t i = 0; i < out_length(sources); i++) {
+        struct json_object *s = json_object_array_get_idx(sources, i);
+        const char *name = judge_text(s, "name"), *source = judge_text(s, "source");
+        bool directory = out_bool(s, "directory");
+
+        if (!out_is_null(s, "missing")) {
+            findings_add(
+                f, directory ? FAILED : WARNING, host->host, name,
+                directory ? cli_format("copy the storage's line in /etc/fstab from a node to this host, "
+                                       "then run on this host: mkdir -p %s && mount -a",
+                                       source)
+                                .text
+                          : "connect the storage to this host; until then, the volume's VMs cannot run here",
+                "cannot access the volume's source '%s': %s", source, judge_text(s, "missing"));
+        } else {
+            (void)judge_mount(host->host, name, s, f);
+        }
+    }
+}
+
 /* ---- what the next boot will do ---- */
 
 static void judge_fstab(const struct inspected *host, struct findings *f)
@@ -380,9 +451,10 @@ void judge_volumes(const struct inspection *in, struct findings *f)
     n = n > 0 ? n : judge_mounts(in, false, f);
     for (unsigned i = 0; i < in->hosts; i++) {
         known += judge_facts(&in->host[i], "volumes") != NULL;
+        judge_sources(&in->host[i], f);
         judge_fstab(&in->host[i], f);
     }
-    if (n == 0 && known > 1) {
+    if (n == 0 && known > 1 && out_length(in->volumes) == 0) {
         findings_add(
             f, WARNING, NULL, "shared storage",
             "mount the same storage (for example NFS 4.2) on all hosts, then run: clusterctl volume add NAME "

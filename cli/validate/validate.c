@@ -79,9 +79,12 @@ static void choose_hosts(struct validation *v, char *const *host, unsigned hosts
 
 /* ---- asking ---- */
 
+/* After an interrupted join, the new host is already a node but does not run clusterd yet. */
 static enum ask_way way(const struct inspection *in, const char *host)
 {
-    return ask_is_here(host) ? ASK_HERE : is_node(in, host) ? ASK_CLUSTER : ASK_SSH;
+    bool joins = in->joining != NULL && strcmp(host, in->joining) == 0;
+
+    return ask_is_here(host) ? ASK_HERE : is_node(in, host) && !joins ? ASK_CLUSTER : ASK_SSH;
 }
 
 /* One for each host that is to be asked, in their order; owned by the caller. */
@@ -137,18 +140,42 @@ static struct json_object *without_nulls(struct json_object *o)
     return o;
 }
 
-void validate_inspect(struct cli *c, struct validation *v, char *const *host, unsigned hosts)
+/* clusterd mounts the volumes only on nodes, so any other host is asked about their sources. */
+static struct json_object *sources_request(struct json_object *volumes)
 {
-    AUTO_JSON struct json_object *request = json_object_new_object();
+    struct json_object *request = json_object_new_object(), *sources = json_object_new_array();
+
+    for (size_t i = 0; i < out_length(volumes); i++) {
+        struct json_object *v = json_object_array_get_idx(volumes, i), *o;
+
+        if (strcmp(judge_text(v, "type"), "network") != 0) {
+            o = json_object_new_object();
+            put_text(o, "name", judge_text(v, "name"));
+            put_text(o, "path", judge_text(v, "path"));
+            put_text(o, "source", judge_text(v, "source"));
+            put_bool(o, "directory", strcmp(judge_text(v, "type"), "directory") == 0);
+            append_json(sources, o);
+        }
+    }
+    put_json(request, "sources", sources);
+    return request;
+}
+
+static void inspect(struct cli *c, struct validation *v, char *const *host, unsigned hosts,
+                    const char *joining)
+{
+    AUTO_JSON struct json_object *request = json_object_new_object(), *for_new_host = NULL;
     struct asked *asked;
     unsigned n;
 
-    *v = (struct validation){.in = {.status = cluster_status(c)}};
+    *v = (struct validation){.in = {.status = cluster_status(c), .joining = joining}};
     findings_init(&v->findings);
     choose_hosts(v, host, hosts);
+    v->in.volumes = json_object_get(out_get(v->in.status, "volumes"));
+    for_new_host = sources_request(v->in.volumes);
     asked = prepare(&v->in, &n, false);
     for (unsigned i = 0; i < n; i++) {
-        asked[i].request = request;
+        asked[i].request = asked[i].way == ASK_SSH ? for_new_host : request;
     }
     say(c, "inspecting the hosts…");
     ask_hosts("inspect", asked, n, INSPECT_MS);
@@ -157,6 +184,16 @@ void validate_inspect(struct cli *c, struct validation *v, char *const *host, un
         v->in.host[i].err = asked[i].err;
     }
     free(asked);
+}
+
+void validate_inspect(struct cli *c, struct validation *v, char *const *host, unsigned hosts)
+{
+    inspect(c, v, host, hosts, NULL);
+}
+
+void validate_inspect_join(struct cli *c, struct validation *v, char *const host[2])
+{
+    inspect(c, v, host, 2, host[1]);
 }
 
 /* ---- what they reach of each other ---- */
@@ -224,5 +261,6 @@ void validate_fini(struct validation *v)
     json_object_put(v->in.models);
     json_object_put(v->in.stops);
     json_object_put(v->in.options);
+    json_object_put(v->in.volumes);
     findings_fini(&v->findings);
 }

@@ -22,6 +22,8 @@ struct validation {
 /* The hosts as an operator names them (borrowed until validate_fini()); this one may be among them by its
  * name. None: the nodes of this host's cluster, or this host alone. */
 void validate_inspect(struct cli *c, struct validation *v, char *const *host, unsigned hosts);
+/* The same for this node and a host that joins its cluster. */
+void validate_inspect_join(struct cli *c, struct validation *v, char *const host[2]);
 void validate_probe(struct cli *c, struct validation *v);
 /* … of which this is what clusterd has to say. */
 void validate_cluster(struct cli *c, struct validation *v);

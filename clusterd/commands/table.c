@@ -208,7 +208,8 @@ static const struct command vm[] = {
      .details = "FILE is a libvirt domain XML, as printed by `virsh dumpxml --inactive VM` or `virt-install "
                 "--print-xml`; '-' reads standard input. With --from NODE, the VM is taken from that node's "
                 "libvirt, running or stopped. Its disks must be on shared volumes and use cache='none' or "
-                "'directsync'.\n\n"
+                "'directsync'. With --storage, disks on NODE's local storage are first copied to that volume, "
+                "and the originals are kept. In that case, run the command on NODE.\n\n"
                 "A running VM keeps running. From then on only the cluster starts the VM, so its libvirt "
                 "definition and autostart flag are removed on every online host. An offline host that boots "
                 "with such a definition could start the VM a second time. Remove the definition on that host "
@@ -227,14 +228,14 @@ static const struct command vm[] = {
               .help = "add an existing libvirt VM (given by name or UUID) from NODE, or from a host outside "
                       "the cluster at URI"},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
-              .help = "with --from URI: the volume for the VM's disks"},
+              .help = "with --from: the volume for the VM's disks"},
              {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to",
               .help = "with --from URI: the target node (default: chosen by the cluster)"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true, .key = "networks",
               .help = "with --from URI: map networks or bridges of the source host (OLD) to those of the "
                       "cluster (NEW)"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
-              .help = "with --from URI: bandwidth limit, such as 100M (MiB/s), 1G or 800Mbit/s"},
+              .help = "with --from: bandwidth limit, such as 100M (MiB/s), 1G or 800Mbit/s"},
              {.option = "keep", .help = "with --from URI: keep the old disks on the source host"},
              {.option = "name", .value = "NAME", .type = ARG_NAME, .key = "name",
               .help = "use this name instead of the name in the domain XML"},
@@ -451,7 +452,10 @@ static const struct command rule[] = {
 };
 
 static const struct command volume[] = {
-    {.name = "volume list", .look = true, .summary = "list the shared volumes"},
+    {.name = "volume list", .look = true, .summary = "list the shared volumes",
+     .arg = {{.option = "available",
+              .help = "instead list unused network mounts, shared block devices and volume groups, each with "
+                      "the command that adds it (needs root)"}}},
     {.name = "volume show", .look = true,
      .summary = "show a volume, the nodes where it is online, and its contents",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS}}},

@@ -61,6 +61,12 @@ tests_cli_test_measure_SOURCES = tests/cli/test_measure.c
 tests_cli_test_measure_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_cli_test_measure_LDADD = libcli.a libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/cli/test_available
+tests_cli_test_available_SOURCES = tests/cli/test_available.c
+tests_cli_test_available_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli
+tests_cli_test_available_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_cli_test_available_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
+
 check_PROGRAMS += tests/cli/test_judge_volumes
 tests_cli_test_judge_volumes_SOURCES = tests/cli/test_judge_volumes.c tests/cli/judged.c tests/cli/judged.h
 tests_cli_test_judge_volumes_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli

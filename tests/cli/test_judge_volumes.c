@@ -175,10 +175,74 @@ static void test_block_devices_without_verified_locks_are_named(void **state)
     judged_fini(&j);
 }
 
+#define NODE1 "'node1': " HOST(MOUNT(VOL1, GOOD ", 'stamps': {'node1': 5000}"))
+#define JOINING(facts)                                                                                       \
+    "{" NODE1 ", 'new': {'volumes': {'sources': [{'name': 'vol1', 'path': '" VOL1 "', "                      \
+    "'source': '/mnt/vol1', " facts "}]}}}"
+
+static void test_a_new_host_needs_only_the_source_of_a_volume(void **state)
+{
+    static const struct {
+        const char *hosts;
+        enum verdict verdict;
+        const char *seen, *remedy;
+    } cases[] = {
+        {JOINING("'directory': true, 'stamps': {'node1': 5001}"), PASSED, NULL, NULL},
+        {JOINING("'directory': true, 'missing': 'not mounted'"), FAILED, "'/mnt/vol1': not mounted",
+         "mount -a"},
+        {JOINING("'directory': true, 'stamps': {'node1': 10}"), FAILED, "different storage", "same storage"},
+        {JOINING("'directory': true, 'options': 'rw,soft'"), FAILED, "'soft'", "remount"},
+        {JOINING("'directory': true, 'write_error': 'denied'"), FAILED, "denied", "no_root_squash"},
+        {JOINING("'directory': true, 'error': 'not responding'"), FAILED, "not responding", "network"},
+        {JOINING("'directory': false, 'missing': 'no device'"), WARNING, "no device", "connect"},
+    };
+    struct judged j;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        judged_init(&j, cases[i].hosts, NULL, judge_volumes);
+        assert_int_equal(findings_verdict(&j.f), cases[i].verdict);
+        if (cases[i].seen != NULL) {
+            assert_non_null(strstr(judged_seen(&j, cases[i].verdict, "new", "vol1"), cases[i].seen));
+            assert_non_null(strstr(judged_remedy(&j, cases[i].verdict, "new", "vol1"), cases[i].remedy));
+        }
+        judged_fini(&j);
+    }
+}
+
+static void test_an_exclusive_volume_is_mounted_on_one_host(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judged_init(&j, "{" NODE1 ", 'node2': " HOST("") "}",
+                "{'volumes': [{'name': 'vol1', 'type': 'exclusive', 'path': '" VOL1 "'}]}", judge_volumes);
+    assert_int_equal(findings_verdict(&j.f), PASSED);
+    judged_fini(&j);
+}
+
+/* REQ-C3 */
+static void test_images_that_other_users_can_read_are_named(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judged_init(
+        &j,
+        "{'node1': " HOST(MOUNT(VOL1, GOOD ", 'exposed': {'mode': {'files': 2, 'example': 'a.raw'}}")) "}",
+        NULL, judge_volumes);
+    assert_non_null(strstr(judged_seen(&j, WARNING, "node1", "vol1"), "2 files, such as 'a.raw'"));
+    assert_non_null(strstr(judged_remedy(&j, WARNING, "node1", "vol1"), "chmod go="));
+    judged_fini(&j);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_good_storage_is_one_line),
+        cmocka_unit_test(test_a_new_host_needs_only_the_source_of_a_volume),
+        cmocka_unit_test(test_an_exclusive_volume_is_mounted_on_one_host),
+        cmocka_unit_test(test_images_that_other_users_can_read_are_named),
         cmocka_unit_test(test_block_devices_are_judged_by_the_clusters_looks),
         cmocka_unit_test(test_block_devices_without_verified_locks_are_named),
         cmocka_unit_test(test_other_storage_at_the_same_place_is_found),

@@ -4,6 +4,7 @@ import filecmp
 import json
 import os
 import pathlib
+import platform
 import re
 import shutil
 import subprocess
@@ -15,9 +16,12 @@ from lablib.shell import LabError, locked, run, wait_until
 from .host import Container, Machine
 
 BASE = pathlib.Path("/var/tmp/clusterd-hosts")
-CACHE = pathlib.Path(os.environ.get("HOSTS_IMAGE", "/var/cache/clusterd-hosts"))
+RELEASES = ("bookworm", "trixie")
+OWN_RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME")
+DEFAULT_RELEASE = os.environ.get("HOSTS_RELEASE") or (OWN_RELEASE if OWN_RELEASE in RELEASES else RELEASES[-1])
 HERE = pathlib.Path(__file__).resolve().parent.parent
-BUILD = HERE.parent.parent / "build/run"
+TOP = HERE.parent.parent
+BUILD = TOP / "build/run"
 NODES_MAX = 9  # ../identity knows their names
 STORAGE = 200  # the number, and so the end of the address, of the host that serves NFS
 
@@ -29,14 +33,19 @@ class Hosts:
             raise LabError(f"bad name '{self.name}' for a set of hosts (a-z, 0-9 and -, at most 16)")
         self.id = f"clusterd-hosts-{self.name}"
         self.dir = BASE / self.name
-        self.image, self.agent = CACHE, self.dir / "agent"
+        self.release, self.agent = DEFAULT_RELEASE, self.dir / "agent"
         self.network = net.Network(self.id)
         self.cgroup, self.outside = Cgroup(self.id), Cgroup(f"{self.id}/outside")
         self.hosts = []
         if (self.dir / "hosts.json").exists():
             self._configure(json.loads((self.dir / "hosts.json").read_text(encoding="ascii")))
 
+    @property
+    def image(self):
+        return pathlib.Path(os.environ.get("HOSTS_IMAGE", f"/var/cache/clusterd-hosts-{self.release}"))
+
     def _configure(self, settings):
+        self.release = settings["release"]
         kind = Machine if settings["machines"] else Container
         self.hosts = [kind(self, f"node{number}", number) for number in range(1, settings["nodes"] + 1)]
         if settings["storage"]:
@@ -55,20 +64,21 @@ class Hosts:
                 raise LabError(f"no host '{name}'; there are {', '.join(known)}")
         return [known[name] for name in names] or self.hosts
 
-    def up(self, nodes, machines, storage):
+    def up(self, nodes, machines, storage, release=DEFAULT_RELEASE):
         if self.dir.exists() or self.network.path.exists():
             raise LabError(f"there are hosts '{self.name}' already, or something of them was left (hosts down)")
         if not 1 <= nodes <= NODES_MAX:
             raise LabError(f"1 to {NODES_MAX} hosts")
+        self.release = release
         self._provide_image(machines)
         (self.dir / "shared").mkdir(parents=True)
-        self._keep({"nodes": nodes, "machines": machines, "storage": storage})
+        self._keep({"nodes": nodes, "machines": machines, "storage": storage, "release": release})
         self.cgroup.create()
         self.outside.create()
         self.network.create(0)
         self.spawn_outside(["ssh-agent", "-D", "-a", self.agent], self.dir / "agent.log")
         wait_until("the SSH agent answers", self.agent.exists)
-        run("ssh-add", "-q", CACHE / "key", env={**os.environ, "SSH_AUTH_SOCK": str(self.agent)})
+        run("ssh-add", "-q", self.image / "key", env={**os.environ, "SSH_AUTH_SOCK": str(self.agent)})
         self._boot(self.hosts)
 
     def add(self):
@@ -94,23 +104,23 @@ class Hosts:
             host.wait_up()
 
     def _provide_image(self, machines):
-        CACHE.mkdir(parents=True, exist_ok=True)
-        with locked(CACHE):
+        self.image.mkdir(parents=True, exist_ok=True)
+        with locked(self.image):
             if self._image_is_old():
-                shutil.rmtree(CACHE / "root")
-                (CACHE / "disk.qcow2").unlink(missing_ok=True)
-            if not (CACHE / "root").exists():
+                shutil.rmtree(self.image / "root")
+                (self.image / "disk.qcow2").unlink(missing_ok=True)
+            if not (self.image / "root").exists():
                 print("Making a Debian host: some minutes", flush=True)
-                subprocess.run([HERE / "image", CACHE], stdin=subprocess.DEVNULL, check=True)
-            if machines and not (CACHE / "disk.qcow2").exists():
-                subprocess.run([HERE / "disk", CACHE], stdin=subprocess.DEVNULL, check=True)
+                subprocess.run([HERE / "image", self.image, self.release], stdin=subprocess.DEVNULL, check=True)
+            if machines and not (self.image / "disk.qcow2").exists():
+                subprocess.run([HERE / "disk", self.image], stdin=subprocess.DEVNULL, check=True)
 
-    @staticmethod
-    def _image_is_old():
+    def _image_is_old(self):
         """It has other packages than hosts need now; while others are copies of it, it stays."""
-        made, needed = CACHE / "packages", HERE / "packages"
+        made, needed = self.image / "packages", HERE / "packages"
         used = BASE.exists() and any(BASE.iterdir())
-        return (CACHE / "root").exists() and not used and not (made.exists() and filecmp.cmp(made, needed, False))
+        same = made.exists() and filecmp.cmp(made, needed, False)
+        return (self.image / "root").exists() and not used and not same
 
     def down(self):
         self.outside.destroy()  # first, the BMCs: nothing may boot a host again
@@ -121,14 +131,18 @@ class Hosts:
         if self.dir.exists():
             shutil.rmtree(self.dir)
 
+    def build(self, command):
+        """Runs a shell COMMAND at the top of the checkout, on the hosts' release. Returns its directory build/."""
+        run(TOP / "tests/on", self.release, "sh", "-ec", command, deadline_s=3600)
+        return TOP / "build" / ("" if self.release == OWN_RELEASE else self.release)
+
     def install(self, hosts):
         """Puts this checkout's build on HOSTS, as `make install` does."""
-        if not (BUILD / "Makefile").exists():
-            raise LabError(f"no build in {BUILD}: run tests/prepare")
-        stage = self.dir / "stage"
-        shutil.rmtree(stage, ignore_errors=True)
-        run("make", "-s", "-C", BUILD, "install", f"DESTDIR={stage}", deadline_s=600)
-        run("tar", "-C", stage, "-czf", f"{stage}.tar.gz", ".")
+        name, stage = f"stage-{self.name}", self.dir / "stage"
+        files = self.build(f"[ -e build/run/Makefile ] || tests/prepare; rm -rf build/{name}; "
+                           f"make -s -C build/run install noinst_PROGRAMS= DESTDIR=$PWD/build/{name}") / name
+        run("tar", "-C", files, "-czf", f"{stage}.tar.gz", ".", deadline_s=300)
+        shutil.rmtree(files)
         for host in hosts:
             with open(f"{stage}.tar.gz", "rb") as archive:
                 host.run("tar -C / -xz --keep-directory-symlink --no-overwrite-dir && systemctl daemon-reload && "

@@ -5,17 +5,25 @@ import json
 import subprocess
 import time
 
+from lablib import bmc
 from lablib.shell import LabError, wait_until
+
+from . import page
 
 # Under emulation nothing is in time: corosync's token and clusterd's elections wait longer there.
 PATIENT = "election_ms = 3000\\nheartbeat_ms = 500\\ncommit_ms = 20000\\n"
-NFS = """mkdir -p /srv/vol1
-echo '/srv/vol1 10.77.0.0/16(rw,sync,no_subtree_check,no_root_squash)' >/etc/exports
-printf '[nfsd]\\nlease-time=10\\ngrace-time=10\\n' >/etc/nfs.conf.d/lease.conf
-systemctl restart nfs-server"""
-MOUNT = """mkdir -p /mnt/vol1
-echo 'storage:/srv/vol1 /mnt/vol1 nfs4 bg,x-systemd.before=clusterd-drain.service 0 0' >>/etc/fstab
-systemctl daemon-reload && mount /mnt/vol1"""
+
+# What differs between docs/install.md and the test's hosts: (text on the page, text that is typed).
+SUBSTITUTIONS = [
+    ("10.0.0.0/24", "10.77.0.0/16"),
+    ("ip=10.0.1.1", "ip=10.77.1."),
+    ("password=-", f"password=- <<<{bmc.PASSWORD}"),
+    ("apt install", "DEBIAN_FRONTEND=noninteractive apt install -y"),
+    ("--memory 2048", "--memory 128"),
+]
+ON_MACHINES = [("nas:", "storage:"), ("setup prod", "setup --timeout 1800 prod"),
+               ("cluster join", "cluster join --timeout 1800")]
+IN_CONTAINERS = [("nas:/srv/vol1 /mnt/vol1 nfs4 bg,", "/srv/shared /mnt/vol1 none bind,")]  # they have no NFS
 
 
 def check(true, what):
@@ -86,26 +94,68 @@ class Operator:
 
     # ---- the installation page ----
 
-    def mount_the_shared_folder(self):
-        if self.machines:
-            self.on("storage", NFS)
-            self.everywhere(MOUNT)
-        else:
-            self.everywhere("ln -s /srv/shared /mnt/vol1")
+    def typed(self, command):
+        for text, instead in SUBSTITUTIONS + (ON_MACHINES if self.machines else IN_CONTAINERS):
+            command = command.replace(text, instead)
+        return command
 
-    def set_up_the_cluster(self, hosts=None):
-        """Of the nodes that run VMs, or of HOSTS."""
-        hosts = hosts or self.nodes()
-        others = [host.name for host in hosts[1:]]
+    def type(self, host, command):
+        """Runs a command and shows it with its output. Test hosts may lack KVM, but must pass all other tests."""
+        done = host.run(command, deadline_s=240 * self.slow, check=False)
+        print(f"{host.name}# {command}\n{done.stderr}{done.stdout}", end="", flush=True)
+        if done.returncode != 0 and "clusterctl validate" in command:
+            check(self.findings("failed", host.name).keys() == {"KVM"}, "only the test of KVM fails")
+        elif done.returncode != 0 and "cluster setup" in command and "--force" not in command:
+            lacks_kvm = "KVM guests cannot run" in done.stdout
+            check(lacks_kvm and f" {len(self.nodes())} validation tests failed" in done.stderr, "only KVM is missing")
+            self.type(host, f"{command} --force")
+        else:
+            check(done.returncode == 0, f"the command succeeds on {host.name}: {command}")
+
+    def findings(self, result, node="node1"):
+        """{TEST: what was seen} of `clusterctl validate`."""
+        said = self.hosts.host(node).run("clusterctl --json validate", deadline_s=240 * self.slow, check=False)
+        return {test["test"]: test["seen"] for topic in json.loads(said.stdout)["topics"] for test in topic["tests"]
+                if test["result"] == result}
+
+    def follow(self, step, new_host=None):
+        """Runs a numbered step of the page; with NEW_HOST, only what that host needs before it joins."""
+        places = {"every host": [new_host]} if new_host else {
+            "every host": self.nodes(),
+            "each host with a watchdog, one at a time": self.nodes() if self.machines else [],
+            "the NAS": [self.hosts.host("storage")] if self.machines else [],
+            "node1": [self.hosts.host("node1")]}
+        for block in page.steps()[step]:
+            for host in places.get(block.place, []):
+                for command in block.commands:
+                    self.type(host, self.typed(command))
+                if "one at a time" in block.place:
+                    self.wait("all nodes are online", self.online)
+
+    def mount_the_shared_folder(self):
+        self.follow(3)
+
+    def prepare_hosts(self, hosts):
+        """An operator accepts each host's SSH key at the first login."""
         if self.machines:
-            self.everywhere(f"mkdir -p /etc/clusterd && printf '{PATIENT}' >/etc/clusterd/clusterd.conf", hosts)
-        for name in others:  # an operator compares and accepts the key at the first login
-            self.on("node1", f"ssh -o StrictHostKeyChecking=accept-new {name} true")
-        print(self.on("node1", f"clusterctl cluster setup prod {' '.join(others)} --force --timeout {180 * self.slow}"))
+            self.everywhere(f"mkdir -p /etc/clusterd && printf '{PATIENT}' >/etc/clusterd/clusterd.conf && "
+                            "systemctl try-restart clusterd", hosts)
+        for host in hosts:
+            self.on("node1", f"ssh -o StrictHostKeyChecking=accept-new {host.name} true")
+
+    def await_the_cluster(self, hosts):
         if self.machines:
             self.everywhere("sed -i 's/token: 1000/token: 5000/' /etc/corosync/corosync.conf", hosts)
             self.on("node1", "corosync-cfgtool -R")
         self.wait("all nodes are online", self.online)
+
+    # ---- clusters that differ from the page's ----
+
+    def set_up_the_cluster(self, hosts):
+        self.prepare_hosts(hosts)
+        others = " ".join(host.name for host in hosts[1:])
+        print(self.on("node1", f"clusterctl cluster setup prod {others} --force --timeout {180 * self.slow}"))
+        self.await_the_cluster(hosts)
 
     def add_fence_devices(self):
         for host in self.nodes():

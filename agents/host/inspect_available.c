@@ -1,0 +1,203 @@
+/*
+ * inspect_available.c - storage that this host sees and the cluster does not use, for `volume list
+ * --available`.
+ *
+ * The request has "used": the sources of the volumes and the witness. The facts are
+ * {"storage": [{"id", "kind", "path", "from", "size"}…]}. Hosts that report the same id see the same storage.
+ */
+#include <limits.h>
+#include <mntent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/statvfs.h>
+
+#include "base/files.h"
+#include "host/host.h"
+#include "host/read.h"
+#include "volume/mounts.h"
+
+#define VOLUMES "/var/lib/clusterd/volumes/"
+#define SIZE_MS 1000
+
+struct search {
+    struct json_object *used;   /* borrowed from the request */
+    struct json_object *groups; /* the rows of `vgs`, one for each physical volume */
+    struct json_object *found;
+};
+
+static const char *text(struct json_object *o, const char *key)
+{
+    return get_text(o, key) != NULL ? get_text(o, key) : "";
+}
+
+static struct json_object *add(struct search *s, const char *kind, const char *path, const char *identity,
+                               int64_t size)
+{
+    struct json_object *o = json_object_new_object();
+    char id[2 * PATH_MAX];
+
+    (void)snprintf(id, sizeof id, "%s %s", path, identity);
+    put_text(o, "id", id);
+    put_text(o, "kind", kind);
+    put_text(o, "path", path);
+    put_int(o, "size", size);
+    append_json(s->found, o);
+    return o;
+}
+
+/* Whether the cluster uses that path; with `below`, also if it uses a path inside it. */
+static bool is_used(const struct search *s, const char *path, bool below)
+{
+    size_t len = strlen(path);
+
+    for (size_t i = 0; i < list_length(s->used); i++) {
+        const char *used = text_at(s->used, i);
+
+        if (used != NULL &&
+            ((strncmp(used, path, len) == 0 && (used[len] == '\0' || (below && used[len] == '/'))) ||
+             (!below && strncmp(used, "/dev/", 5) == 0 && files_same(used, path)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- network file systems ---- */
+
+static const char *measured;
+
+static int print_size(void)
+{
+    struct statvfs st;
+
+    return statvfs(measured, &st) == 0
+               ? print_json(json_object_new_int64((int64_t)(st.f_blocks * st.f_frsize)))
+               : 1;
+}
+
+/* 0 if the server does not respond. */
+static int64_t size_of(const char *path)
+{
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
+    int rc;
+
+    measured = path;
+    rc = bounded_ask(print_size, SIZE_MS, &out);
+    buf_u8(&out, 0);
+    return rc == 0 && !out.failed ? strtoll((const char *)out.data, NULL, 10) : 0;
+}
+
+static void find_mounts(struct search *s)
+{
+    FILE *in = setmntent("/proc/self/mounts", "re");
+    const struct mntent *m;
+
+    while (in != NULL && (m = getmntent(in)) != NULL) {
+        if (netmount_is(m->mnt_type) && strncmp(m->mnt_dir, VOLUMES, strlen(VOLUMES)) != 0 &&
+            !is_used(s, m->mnt_dir, true)) {
+            /* A cluster file system's device may have another name on each host. */
+            const char *identity = m->mnt_fsname[0] == '/' ? m->mnt_type : m->mnt_fsname;
+
+            put_text(add(s, "mount", m->mnt_dir, identity, size_of(m->mnt_dir)), "from", m->mnt_fsname);
+        }
+    }
+    if (in != NULL) {
+        (void)endmntent(in);
+    }
+}
+
+/* ---- block devices and volume groups ---- */
+
+static struct json_object *read_json(const char *const *args)
+{
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
+
+    return read_program(args, &out) ? json_tokener_parse((const char *)out.data) : NULL;
+}
+
+/* Whether a device of lsblk's tree, or any device built on it, is mounted or used by the cluster. */
+static bool is_busy(const struct search *s, struct json_object *device)
+{
+    struct json_object *children = get_json(device, "children");
+    bool busy = get_text(device, "mountpoint") != NULL || is_used(s, text(device, "name"), false);
+
+    for (size_t i = 0; i < list_length(children); i++) {
+        busy = busy || is_busy(s, json_object_array_get_idx(children, i));
+    }
+    return busy;
+}
+
+/* Cloned hosts have local groups with the same UUID, so the disk's WWN is part of the identity. */
+static void find_groups(struct search *s, struct json_object *device, const char *wwn)
+{
+    struct json_object *children = get_json(device, "children");
+
+    for (size_t i = 0; i < list_length(s->groups); i++) {
+        struct json_object *g = json_object_array_get_idx(s->groups, i);
+        char path[PATH_MAX];
+
+        (void)snprintf(path, sizeof path, "/dev/%s", text(g, "vg_name"));
+        if (strcmp(text(g, "pv_name"), text(device, "name")) == 0 && text(g, "vg_systemid")[0] == '\0' &&
+            !is_used(s, path, true)) {
+            (void)add(s, "volume-group", path, wwn, json_object_get_int64(get_json(g, "vg_size")));
+        }
+    }
+    for (size_t i = 0; i < list_length(children); i++) {
+        find_groups(s, json_object_array_get_idx(children, i), wwn);
+    }
+}
+
+/* Only a disk without partitions or a known signature is offered. */
+static void find_disk(struct search *s, struct json_object *disk, const char *wwn)
+{
+    struct json_object *children = get_json(disk, "children"),
+                       *first = list_length(children) > 0 ? json_object_array_get_idx(children, 0) : NULL;
+    bool multipath = strcmp(text(first, "type"), "mpath") == 0;
+    struct json_object *device = multipath ? first : disk;
+    char path[PATH_MAX];
+
+    if (list_length(get_json(device, "children")) > 0 || get_text(device, "fstype") != NULL ||
+        get_text(device, "pttype") != NULL ||
+        is_used(s, multipath ? "/dev/mapper" : "/dev/disk/by-id", false)) {
+        return;
+    }
+    (void)snprintf(path, sizeof path, "/dev/disk/by-id/%s-%s", strncmp(wwn, "0x", 2) == 0 ? "wwn" : "nvme",
+                   wwn);
+    (void)add(s, "block-device", multipath ? text(device, "name") : path, wwn,
+              json_object_get_int64(get_json(device, "size")));
+}
+
+void inspect_available(struct json_object *request, struct json_object *facts)
+{
+    static const char *const lsblk[] = {
+        "lsblk", "--json", "--bytes", "--paths", "-o", "NAME,TYPE,SIZE,WWN,FSTYPE,PTTYPE,MOUNTPOINT", NULL};
+    static const char *const vgs[] = {
+        "vgs",       "--readonly", "--reportformat=json",
+        "--units=b", "--nosuffix", "--options=vg_name,vg_size,vg_systemid,pv_name",
+        NULL};
+    struct search s = {.used = get_json(request, "used")};
+    AUTO_JSON struct json_object *tree = NULL, *lvm = NULL;
+    struct json_object *disks, *reports;
+
+    if (s.used == NULL) {
+        return; /* a validation asks for all topics, but does not need this one */
+    }
+    s.found = json_object_new_array();
+    find_mounts(&s);
+    tree = read_json(lsblk);
+    lvm = read_json(vgs);
+    disks = get_json(tree, "blockdevices");
+    reports = get_json(lvm, "report");
+    s.groups = list_length(reports) > 0 ? get_json(json_object_array_get_idx(reports, 0), "vg") : NULL;
+    for (size_t i = 0; i < list_length(disks); i++) {
+        struct json_object *disk = json_object_array_get_idx(disks, i);
+        const char *wwn = text(disk, "wwn");
+
+        if (strcmp(text(disk, "type"), "disk") == 0 && wwn[0] != '\0' && !is_busy(&s, disk)) {
+            find_disk(&s, disk, wwn);
+            find_groups(&s, disk, wwn);
+        }
+    }
+    put_json(facts, "storage", s.found);
+}

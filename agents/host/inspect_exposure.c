@@ -1,0 +1,107 @@
+/* inspect_exposure.c - the images on a volume that users other than root, QEMU's and swtpm's can read. */
+#include <ftw.h>
+#include <grp.h>
+#include <pwd.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#include "host/host.h"
+#include "host/read.h"
+
+#define WALK_US 2000000
+#define IMAGE_MIN                                                                                            \
+    (128 * 1024) /* less than an empty qcow2 image; the remedy in judge_volumes.c has it too                 \
+                  */
+#define OPEN_MAX_DIRS 16
+
+static struct {
+    struct json_object *facts, *settings;
+    int64_t until_us;
+} walk;
+
+/* The users and groups of QEMU and swtpm on Debian, Ubuntu and Fedora, or as qemu.conf sets them. */
+static bool is_trusted(const char *name)
+{
+    static const char *const names[] = {"root", "libvirt-qemu", "qemu", "kvm", "tss", "swtpm"};
+    bool found = false;
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        found = found || strcmp(name, names[i]) == 0;
+    }
+    JSON_EACH(walk.settings, it)
+    {
+        found = found || strcmp(name, json_object_get_string(json_object_iter_peek_value(&it))) == 0;
+    }
+    return found;
+}
+
+static bool has_other_members(gid_t gid)
+{
+    const struct group *g = getgrgid(gid);
+    bool others = g != NULL && !is_trusted(g->gr_name);
+
+    for (size_t i = 0; g != NULL && g->gr_mem[i] != NULL; i++) {
+        others = others || !is_trusted(g->gr_mem[i]);
+    }
+    return others;
+}
+
+/* Through which class other users have a permission: "owner" or "mode"; NULL: they do not have it. */
+static const char *granted(const struct stat *st, mode_t other_bit)
+{
+    const struct passwd *owner = getpwuid(st->st_uid);
+
+    if (owner != NULL && !is_trusted(owner->pw_name)) {
+        return "owner";
+    }
+    return (st->st_mode & other_bit) != 0 ||
+                   ((st->st_mode & other_bit << 3) != 0 && has_other_members(st->st_gid))
+               ? "mode"
+               : NULL;
+}
+
+static void count(const char *why, const char *path, uid_t owner)
+{
+    struct json_object *found = get_json(walk.facts, why);
+
+    if (found == NULL) {
+        found = json_object_new_object();
+        put_text(found, "example", path);
+        put_int(found, "uid", owner);
+        put_json(walk.facts, why, found);
+    }
+    put_int(found, "files", json_object_get_int64(get_json(found, "files")) + 1);
+}
+
+/* Hidden directories hold clusterd's own files and the snapshots of a NAS. Installation media are public. */
+static int visit(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+    const char *suffix = strrchr(path + at->base, '.'), *why;
+    bool hidden = at->level > 0 && path[at->base] == '.';
+
+    if (monotonic_us() > walk.until_us) {
+        return FTW_STOP;
+    }
+    if (type == FTW_D) {
+        return hidden || granted(st, S_IXOTH) == NULL ? FTW_SKIP_SUBTREE : FTW_CONTINUE;
+    }
+    if (type == FTW_F && !hidden && S_ISREG(st->st_mode) && st->st_size >= IMAGE_MIN &&
+        (suffix == NULL || strcasecmp(suffix, ".iso") != 0) && (why = granted(st, S_IROTH)) != NULL) {
+        count(why, path, st->st_uid);
+    }
+    return FTW_CONTINUE;
+}
+
+struct json_object *inspect_exposure(const char *volume)
+{
+    static const char *const keys[] = {"user", "group", "swtpm_user", "swtpm_group", NULL};
+    AUTO_JSON struct json_object *settings = json_object_new_object();
+
+    read_settings("/etc/libvirt/qemu.conf", keys, settings);
+    walk.facts = json_object_new_object();
+    walk.settings = settings;
+    walk.until_us = monotonic_us() + WALK_US;
+    (void)nftw(volume, visit, OPEN_MAX_DIRS, FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
+    return walk.facts;
+}

@@ -1,0 +1,214 @@
+#include "available.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client.h"
+#include "common/buf.h"
+#include "common/name.h"
+#include "common/units.h"
+#include "output/output.h"
+#include "query.h"
+
+#define INSPECT_MS 30000
+#define PLAIN      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-"
+
+static struct json_object *storage_of(const struct asked *node)
+{
+    return out_get(out_get(node->result, "available"), "storage");
+}
+
+static bool contains(struct json_object *list, const char *key, const char *text)
+{
+    for (size_t i = 0; i < out_length(list); i++) {
+        if (strcmp(out_text(json_object_array_get_idx(list, i), key), text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The last part of the source if that is a free name, else volN. `names` maps the sources so far to theirs.
+ */
+static const char *choose_name(const char *source, struct json_object *names, struct json_object *volumes)
+{
+    const char *slash = strrchr(source, '/');
+    struct cli_text name =
+        cli_format("%s", strcmp(source, "/dev/mapper") == 0 || strcmp(source, "/dev/disk/by-id") == 0 ? "luns"
+                         : slash != NULL ? slash + 1
+                                         : "");
+
+    for (unsigned n = 1; out_is_null(names, source); n++) {
+        bool taken = !name_valid(name.text) || contains(volumes, "name", name.text);
+
+        JSON_EACH(names, it)
+        {
+            taken = taken || strcmp(json_object_get_string(json_object_iter_peek_value(&it)), name.text) == 0;
+        }
+        if (!taken) {
+            put_text(names, source, name.text);
+        }
+        name = cli_format("vol%u", n);
+    }
+    return get_text(names, source);
+}
+
+static void put_command(struct json_object *o, struct json_object *names, struct json_object *volumes)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    struct cli_text source = cli_format("%s", out_text(o, "path")), words;
+    char *slash = strrchr(source.text, '/');
+
+    if (strcmp(out_text(o, "kind"), "block-device") == 0 && slash != NULL) {
+        *slash = '\0'; /* the volume is the directory with all such devices */
+    }
+    words = cli_format("clusterctl volume add %s %s--source ", choose_name(source.text, names, volumes),
+                       strcmp(out_text(o, "kind"), "mount") == 0 ? "" : "--type device ");
+    buf_raw(&b, words.text, strlen(words.text));
+    for (const char *at = source.text; *at != '\0'; at++) {
+        buf_raw(&b, "\\", strchr(PLAIN, *at) == NULL && (unsigned char)*at < 0x80);
+        buf_raw(&b, at, 1);
+    }
+    buf_u8(&b, 0);
+    put_text(o, "command", b.failed ? NULL : (const char *)b.data);
+}
+
+static struct json_object *describe(struct json_object *storage, const struct asked *nodes, unsigned n)
+{
+    struct json_object *o = json_object_new_object(), *seen = json_object_new_array(),
+                       *missing = json_object_new_array();
+    const struct cli_text id = cli_format("%s", out_text(storage, "id"));
+
+    for (unsigned i = 0; i < n; i++) {
+        if (storage_of(&nodes[i]) != NULL) {
+            append_text(contains(storage_of(&nodes[i]), "id", id.text) ? seen : missing, nodes[i].host);
+        }
+    }
+    put_text(o, "kind", out_text(storage, "kind"));
+    put_text(o, "path", out_text(storage, "path"));
+    put_text(o, "from", get_text(storage, "from"));
+    put_int(o, "size_bytes", out_int(storage, "size"));
+    put_json(o, "seen_on", seen);
+    put_json(o, "missing_on", missing);
+    return o;
+}
+
+struct json_object *available_merge(const struct asked *nodes, unsigned n, struct json_object *volumes)
+{
+    AUTO_JSON struct json_object *names = json_object_new_object();
+    struct json_object *all = json_object_new_array();
+
+    for (unsigned i = 0; i < n; i++) {
+        for (size_t k = 0; k < out_length(storage_of(&nodes[i])); k++) {
+            struct json_object *o = describe(json_object_array_get_idx(storage_of(&nodes[i]), k), nodes, n);
+            /* A disk that only one of several nodes sees is that node's own. */
+            bool local =
+                strcmp(out_text(o, "kind"), "mount") != 0 && n > 1 && out_length(out_get(o, "seen_on")) < 2;
+
+            if (local || contains(all, "path", get_text(o, "path"))) {
+                json_object_put(o);
+            } else {
+                put_command(o, names, volumes);
+                append_json(all, o);
+            }
+        }
+    }
+    return all;
+}
+
+static void print_available(struct json_object *all)
+{
+    for (size_t i = 0; i < out_length(all); i++) {
+        struct json_object *o = json_object_array_get_idx(all, i);
+        const char *kind = out_text(o, "kind");
+
+        printf("%s%s: %s%s, %s, visible on %s\n", i > 0 ? "\n" : "", out_text(o, "path"),
+               strcmp(kind, "mount") == 0          ? "mount of "
+               : strcmp(kind, "volume-group") == 0 ? "LVM volume group"
+                                                   : "block device",
+               out_is_null(o, "from") ? "" : out_text(o, "from"),
+               out_int(o, "size_bytes") > 0 ? size_text((uint64_t)out_int(o, "size_bytes")).text
+                                            : "size unknown",
+               out_join(out_get(o, "seen_on")));
+        if (out_length(out_get(o, "missing_on")) > 0) {
+            printf("  first make it available at the same path on %s\n", out_join(out_get(o, "missing_on")));
+        }
+        printf("  %s\n", out_text(o, "command"));
+    }
+    if (out_length(all) == 0) {
+        printf("no unused shared storage was found; mount a share, or connect a LUN, on all nodes\n");
+    }
+}
+
+static struct json_object *make_request(struct cli *c, struct json_object *volumes)
+{
+    struct json_object *request = json_tokener_parse("{\"topics\": [\"available\"], \"used\": []}"),
+                       *used = out_get(request, "used");
+    AUTO_JSON struct json_object *quorum = NULL;
+
+    for (size_t i = 0; i < out_length(volumes); i++) {
+        append_text(used, out_text(json_object_array_get_idx(volumes, i), "source"));
+    }
+    (void)client_call(c, "quorum", NULL, &quorum, NULL);
+    append_text(used, out_text(out_get(quorum, "witness"), "device"));
+    return request;
+}
+
+/* Fails only if no node has replied. */
+static int report_silent(struct cli *c, const struct asked *nodes, unsigned n)
+{
+    unsigned silent = 0;
+
+    for (unsigned i = 0; i < n; i++) {
+        silent += nodes[i].result == NULL;
+    }
+    if (n > 0 && silent == n) {
+        return cli_fail(c, &nodes[0].err, "cannot list the available storage");
+    }
+    for (unsigned i = 0; i < n; i++) {
+        struct json_object *facts = out_get(nodes[i].result, "available");
+
+        if (storage_of(&nodes[i]) == NULL) {
+            cli_note(c, "warning: the storage of node '%s' is not listed: %s", nodes[i].host,
+                     nodes[i].result == NULL ? out_clean(nodes[i].err.msg)
+                     : facts == NULL         ? "its clusterd version is too old"
+                                             : out_text(facts, "error"));
+        }
+    }
+    return 0;
+}
+
+int available_list(struct cli *c)
+{
+    AUTO_JSON struct json_object *status = NULL, *request = NULL, *document = json_object_new_object();
+    int rc = query_get(c, "status", NULL, &status, "list the nodes and volumes");
+    struct json_object *names = out_get(status, "nodes"), *volumes = out_get(status, "volumes");
+    unsigned n = (unsigned)out_length(names);
+    struct asked *nodes;
+
+    if (rc != 0) {
+        return rc;
+    }
+    request = make_request(c, volumes);
+    nodes = calloc((size_t)n + 1, sizeof *nodes);
+    if (nodes == NULL) {
+        abort();
+    }
+    for (unsigned i = 0; i < n; i++) {
+        nodes[i] = (struct asked){.host = get_text(json_object_array_get_idx(names, i), "name"),
+                                  .way = ASK_CLUSTER,
+                                  .request = request};
+    }
+    ask_hosts("inspect", nodes, n, INSPECT_MS);
+    rc = report_silent(c, nodes, n);
+    put_json(document, "available", available_merge(nodes, n, volumes));
+    if (rc == 0 && !output_document(c, document, NULL)) {
+        print_available(out_get(document, "available"));
+    }
+    for (unsigned i = 0; i < n; i++) {
+        json_object_put(nodes[i].result);
+    }
+    free(nodes);
+    return rc;
+}

@@ -1,0 +1,15 @@
+/* available.h - `volume list --available`: storage that the nodes see and the cluster does not use. */
+#ifndef CLI_AVAILABLE_H
+#define CLI_AVAILABLE_H
+
+#include "ask.h"
+
+int available_list(struct cli *c);
+/*
+ * Combines the nodes' replies (agents/host/inspect_available.c). `volumes` is the cluster's list, whose names
+ * are taken. Returns [{"kind", "path", "from", "size_bytes", "seen_on", "missing_on", "command"}…], owned by
+ * the caller.
+ */
+struct json_object *available_merge(const struct asked *nodes, unsigned n, struct json_object *volumes);
+
+#endif

@@ -1,0 +1,21 @@
+/*
+ * local_disks.h - `vm add --from NODE VM --storage VOLUME`: moves the VM's host-local disks to a volume,
+ * before the VM is added to the cluster.
+ */
+#ifndef CLI_LOCAL_DISKS_H
+#define CLI_LOCAL_DISKS_H
+
+#include "cli.h"
+
+/* Whether the command line asks for this. */
+bool local_disks_wanted(const struct cli *c);
+/*
+ * *xml is the VM's domain XML, owned by the caller; it is replaced if disks have moved. Returns 0, or the
+ * code of the printed error. In both cases the VM still belongs to libvirt, whose definition names its
+ * current disks.
+ */
+int local_disks_move(struct cli *c, char **xml, size_t *len);
+/* After `vm add --from NODE` was refused: if the VM has local disks, prints the command that moves them. */
+void local_disks_advise(struct cli *c, const char *xml, size_t len);
+
+#endif

@@ -1,0 +1,92 @@
+/* How `volume list --available` combines what the nodes report. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <cmocka.h>
+
+#include "available.h"
+#include "output/output.h"
+
+static struct json_object *merge(const char *const *storage, unsigned n, const char *volumes)
+{
+    static const char *const names[] = {"node1", "node2", "node3"};
+    AUTO_JSON struct json_object *taken = json_tokener_parse(volumes);
+    struct asked nodes[3] = {{.host = NULL}};
+    struct json_object *all;
+
+    for (unsigned i = 0; i < n; i++) {
+        nodes[i].host = names[i];
+        nodes[i].result =
+            storage[i] != NULL
+                ? json_tokener_parse(cli_format("{'available': {'storage': [%s]}}", storage[i]).text)
+                : NULL;
+    }
+    all = available_merge(nodes, n, taken);
+    for (unsigned i = 0; i < n; i++) {
+        json_object_put(nodes[i].result);
+    }
+    return all;
+}
+
+static struct json_object *member(struct json_object *all, size_t i, const char *key)
+{
+    return out_get(json_object_array_get_idx(all, i), key);
+}
+
+static void test_each_kind_has_its_command(void **state)
+{
+    static const char both[] = "{'id': 'a', 'kind': 'mount', 'path': '/mnt/fast'},"
+                               "{'id': 'b', 'kind': 'volume-group', 'path': '/dev/vg_san'},"
+                               "{'id': 'c', 'kind': 'block-device', 'path': '/dev/mapper/3600a'},"
+                               "{'id': 'd', 'kind': 'block-device', 'path': '/dev/mapper/3600b'}";
+    static const char *const commands[] = {"clusterctl volume add fast --source /mnt/fast",
+                                           "clusterctl volume add vg_san --type device --source /dev/vg_san",
+                                           "clusterctl volume add luns --type device --source /dev/mapper",
+                                           "clusterctl volume add luns --type device --source /dev/mapper"};
+    AUTO_JSON struct json_object *all = merge((const char *const[]){both, both}, 2, "[]");
+
+    (void)state;
+    assert_int_equal(out_length(all), 4);
+    for (size_t i = 0; i < 4; i++) {
+        assert_string_equal(json_object_get_string(member(all, i, "command")), commands[i]);
+        assert_string_equal(out_join(member(all, i, "seen_on")), "node1, node2");
+    }
+}
+
+static void test_local_disks_are_omitted_and_missing_mounts_are_named(void **state)
+{
+    AUTO_JSON struct json_object *all =
+        merge((const char *const[]){"{'id': 'a', 'kind': 'volume-group', 'path': '/dev/vg0'},"
+                                    "{'id': 'm', 'kind': 'mount', 'path': '/mnt/a'}",
+                                    "{'id': 'b', 'kind': 'volume-group', 'path': '/dev/vg0'}", NULL},
+              3, "[]");
+
+    (void)state;
+    assert_int_equal(out_length(all), 1);
+    assert_string_equal(out_join(member(all, 0, "missing_on")), "node2");
+}
+
+static void test_commands_use_free_names_and_survive_the_shell(void **state)
+{
+    AUTO_JSON struct json_object *all =
+        merge((const char *const[]){"{'id': 'a', 'kind': 'mount', 'path': '/nas/vol1'},"
+                                    "{'id': 'b', 'kind': 'mount', 'path': '/mnt/VM disks (new)'}"},
+              1, "[{'name': 'vol1'}]");
+
+    (void)state;
+    assert_string_equal(json_object_get_string(member(all, 0, "command")),
+                        "clusterctl volume add vol2 --source /nas/vol1");
+    assert_string_equal(json_object_get_string(member(all, 1, "command")),
+                        "clusterctl volume add vol3 --source /mnt/VM\\ disks\\ \\(new\\)");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_each_kind_has_its_command),
+        cmocka_unit_test(test_local_disks_are_omitted_and_missing_mounts_are_named),
+        cmocka_unit_test(test_commands_use_free_names_and_survive_the_shell),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
