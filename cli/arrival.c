@@ -123,12 +123,21 @@ int arrival_add(struct cli *c, const char *name, struct json_object *answer, str
     put_json(args, "set", known_settings(settings));
     if (out_get(answer, "saved") != NULL) { /* it goes on with its memory */
         put_json(args, "saved", json_object_get(out_get(answer, "saved")));
+    } else {
+        put_int(args, "saved", 0); /* tells the daemon that it is no new VM */
     }
     rc = client_call(c, "vm add", args, &result, &err);
     if (rc != 0) {
-        rc = cli_fail_all(c, &err, result, "cannot add the VM to this cluster");
+        return cli_fail_all(c, &err, result, "cannot add the VM to this cluster");
     }
-    return rc;
+    for (size_t i = 0; i < out_length(out_get(result, "adapted")); i++) {
+        const char *line = text_at(out_get(result, "adapted"), i);
+
+        if (strstr(line, "is not available on") != NULL) { /* how this cluster's hosts differ */
+            cli_note(c, "%s: %s", name, out_clean(line));
+        }
+    }
+    return 0;
 }
 
 int arrival_run(struct cli *c, const char *command, const char *verb, const char *name, bool force)

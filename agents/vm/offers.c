@@ -11,6 +11,8 @@
 #include "vm/cpu.h"
 
 #define GUEST "/capabilities/guest[os_type='hvm']/arch"
+/* libvirt describes the first QEMU in its PATH. A local build says nothing about the packaged one. */
+#define PACKAGED "[not(starts-with(emulator, '/usr/local/'))]"
 
 struct key {
     struct buf *out;
@@ -46,10 +48,39 @@ static const char *read_line(const char *directory, const char *file, char line[
     return line;
 }
 
+/* Whether libvirt runs a hook script other than clusterd's before it starts a VM. */
+static bool has_foreign_hook(const char *root)
+{
+    char pattern[PATH_MAX];
+    glob_t hooks;
+    bool found = false;
+
+    (void)snprintf(pattern, sizeof pattern, "%s/etc/libvirt/hooks/qemu{,.d/*}", root);
+    if (glob(pattern, GLOB_BRACE, NULL, &hooks) != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < hooks.gl_pathc; i++) {
+        const char *hook = hooks.gl_pathv[i];
+
+        found = found || (strcmp(strrchr(hook, '/'), "/clusterd") != 0 && access(hook, X_OK) == 0);
+    }
+    globfree(&hooks);
+    return found;
+}
+
+/* The kernel accepts any number as a limit, and sums of such numbers would overflow. */
+static unsigned long long read_pages(const char *pool, const char *file)
+{
+    char line[OFFER_SIZE];
+    unsigned long long pages = strtoull(read_line(pool, file, line), NULL, 10);
+
+    return pages < UINT_MAX ? pages : UINT_MAX;
+}
+
 /* Pages that the kernel may allocate on demand count too. */
 static void put_hugepages(const char *root, struct buf *out)
 {
-    char pattern[PATH_MAX], line[OFFER_SIZE], value[64];
+    char pattern[PATH_MAX], value[64];
     glob_t pools;
 
     (void)snprintf(pattern, sizeof pattern, "%s/sys/kernel/mm/hugepages/hugepages-*kB", root);
@@ -58,11 +89,12 @@ static void put_hugepages(const char *root, struct buf *out)
     }
     for (size_t i = 0; i < pools.gl_pathc; i++) {
         const char *pool = pools.gl_pathv[i];
-        unsigned long pages = strtoul(read_line(pool, "nr_hugepages", line), NULL, 10);
+        unsigned long long now = read_pages(pool, "nr_hugepages");
+        unsigned long long surplus = read_pages(pool, "surplus_hugepages"); /* part of both other numbers */
+        unsigned long long pages =
+            (now > surplus ? now - surplus : 0) + read_pages(pool, "nr_overcommit_hugepages");
 
-        pages -= strtoul(read_line(pool, "surplus_hugepages", line), NULL, 10); /* part of both others */
-        pages += strtoul(read_line(pool, "nr_overcommit_hugepages", line), NULL, 10);
-        (void)snprintf(value, sizeof value, "%lu/%lu", strtoul(strrchr(pool, '-') + 1, NULL, 10), pages);
+        (void)snprintf(value, sizeof value, "%lu/%llu", strtoul(strrchr(pool, '-') + 1, NULL, 10), pages);
         put(value, &(struct key){out, "hugepages", NULL});
     }
     globfree(&pools);
@@ -76,7 +108,7 @@ void offers_collect(const char *capabilities, const char *root, struct buf *out)
     cpu_find(capabilities, "/capabilities/host/cpu/arch", put, &(struct key){out, "arch", NULL});
     cpu_find(capabilities, GUEST "[domain/@type='kvm']/@name", put, &(struct key){out, "guest", "/kvm"});
     cpu_find(capabilities, GUEST "[domain/@type='qemu']/@name", put, &(struct key){out, "guest", "/qemu"});
-    cpu_find(capabilities, GUEST "[@name=/capabilities/host/cpu/arch]/machine", put,
+    cpu_find(capabilities, GUEST PACKAGED "[@name=/capabilities/host/cpu/arch]/machine", put,
              &(struct key){out, "machine", NULL});
     for (size_t i = 0; i < sizeof links / sizeof *links; i++) {
         (void)snprintf(path, sizeof path, "%s%s", root, links[i]);
@@ -89,5 +121,7 @@ void offers_collect(const char *capabilities, const char *root, struct buf *out)
         put(read_line(root, "sys/devices/system/cpu/possible", line), &(struct key){out, "cpuset", NULL});
     }
     put(read_line(root, "sys/devices/system/node/online", line), &(struct key){out, "numa", NULL});
-    put_hugepages(root, out);
+    if (!has_foreign_hook(root)) { /* hooks often allocate huge pages just before a start */
+        put_hugepages(root, out);
+    }
 }

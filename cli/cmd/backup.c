@@ -122,7 +122,7 @@ static int wait_settled(struct cli *c, struct json_object **vm)
 static struct json_object *make_request(struct cli *c, struct json_object *vm, const char *dir,
                                         const char *volume)
 {
-    const char *xml = out_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml"),
+    const char *xml = get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml"),
                *keep = cli_value(c, "keep");
     struct json_object *o = client_args("name", c->arg[0], "uuid", out_text(vm, "uuid"), "volume", volume,
                                         "dir", dir, "definition", is_off(vm) ? xml : NULL, NULL);

@@ -49,10 +49,12 @@ static int get_settled(struct cli *c, struct json_object **vm)
     return rc;
 }
 
-/* What it will have at its next start. */
+/* What it will have at its next start. Not out_text(): that masks carriage returns and other controls. */
 static const char *newest(struct json_object *vm)
 {
-    return out_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml");
+    const char *xml = get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml");
+
+    return xml != NULL ? xml : "";
 }
 
 /* all: owned by the caller, as are a and b, from whose trees it has borrowed. False: one is no domain. */
@@ -82,7 +84,7 @@ static void print_changes(const char *name, struct json_object *was, struct json
     struct domain_changes *all;
     struct domain a, b;
 
-    (void)compare(out_text(was, "xml"), newest(vm), &a, &b, &all);
+    (void)compare(out_is_null(was, "xml") ? "" : get_text(was, "xml"), newest(vm), &a, &b, &all);
     for (unsigned i = 0; i < all->n; i++) {
         bool waits = change_is_listed(next, all->v[i].text, why);
 

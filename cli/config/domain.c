@@ -136,28 +136,6 @@ static void drop_drawn_macs(xmlDoc *x, xmlDoc *y)
     }
 }
 
-static xmlNode *os_type(xmlDoc *doc)
-{
-    return xml_child(xml_child(xmlDocGetRootElement(doc), "os", true), "type", true);
-}
-
-/* `vm add` replaces an alias, or no machine type, with a version of it. */
-static void resolve_machine(xmlDoc *cluster, xmlDoc *file)
-{
-    static const char *const aliases[][2] = {{"pc", "pc-i440fx-"}, {"q35", "pc-q35-"}, {"virt", "virt-"}};
-    xmlChar *has = xmlGetNoNsProp(os_type(cluster), X("machine"));
-    xmlChar *wanted = xmlGetNoNsProp(os_type(file), X("machine"));
-
-    for (size_t i = 0; has != NULL && os_type(file) != NULL && i < sizeof aliases / sizeof *aliases; i++) {
-        if (xmlStrEqual(wanted != NULL ? wanted : X("pc"), X(aliases[i][0])) &&
-            xmlStrncmp(has, X(aliases[i][1]), (int)strlen(aliases[i][1])) == 0) {
-            (void)xmlSetProp(os_type(file), X("machine"), has);
-        }
-    }
-    xmlFree(has);
-    xmlFree(wanted);
-}
-
 bool config_same_domain(const char *a, const char *b)
 {
     xmlDoc *x = parse_root(a), *y = parse_root(b);
@@ -175,7 +153,6 @@ bool config_same_domain(const char *a, const char *b)
         machine_resolve_as(y, x);
         firmware_strip(x);
         firmware_strip(y);
-        resolve_machine(x, y);
         make_all_absolute(xmlDocGetRootElement(x));
         make_all_absolute(xmlDocGetRootElement(y));
         same = xmlC14NDocDumpMemory(x, NULL, XML_C14N_1_0, NULL, 1, &text_x) >= 0 &&

@@ -289,12 +289,12 @@ static void keep_fitted_earlier(struct admission in, const char *text, struct js
     free(d);
 }
 
-static void add_mac_warning(struct json_object *vm, const char *mac, const char *other)
+static void add_mac_warning(struct json_object *vm, const char *name, const char *mac, const char *other)
 {
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
     AUTO_JSON struct json_object *lines = NULL;
 
-    domain_warn_mac(mac, other, &said);
+    domain_warn_mac(name, mac, other, &said);
     lines = json_lines(&said);
     if (out_get(vm, "adapted") == NULL) {
         put_json(vm, "adapted", json_object_new_array());
@@ -314,8 +314,10 @@ static void warn_macs(struct loader *l, const struct domain_vm *d, struct json_o
         if (out_get(l->macs, mac) == NULL) {
             put_text(l->macs, mac, d->name);
         } else if (strcmp(out_text(l->macs, mac), d->name) != 0) {
-            add_mac_warning(vm, mac, out_text(l->macs, mac));
-            add_mac_warning(out_get(out_get(l->model, "vms"), out_text(l->macs, mac)), mac, d->name);
+            const char *first = out_text(l->macs, mac);
+
+            add_mac_warning(vm, d->name, mac, first);
+            add_mac_warning(out_get(out_get(l->model, "vms"), first), first, mac, d->name);
         }
     }
 }

@@ -322,47 +322,52 @@ const char *node_offers(const struct state *s, uint32_t node)
     return p != NULL ? p->features : "";
 }
 
+/* Whether the VM's memory depends on a machine type that is known. */
+static bool needs_machine(const struct vm *vm)
+{
+    return vm->machine[0] != '\0' && strcmp(vm->machine, MACHINE_UNCHECKED) != 0 &&
+           (vm->claims != 0 || vm_is_saved(vm));
+}
+
 /* False also if the node has listed no machine types. */
 static bool omits_machine(const char *offers, const char *type)
 {
     static const char key[] = "machine=";
-    bool listed = false;
-    size_t n;
+    const size_t key_len = sizeof key - 1, len = strlen(type);
 
-    for (const char *word; (word = next_word(&offers, &n)) != NULL;) {
-        if (strncmp(word, key, sizeof key - 1) == 0) {
-            if (compare(word + sizeof key - 1, n - (sizeof key - 1), type, strlen(type)) == 0) {
-                return false;
-            }
-            listed = true;
+    for (const char *at = offers; (at = strstr(at, type)) != NULL; at++) {
+        if ((size_t)(at - offers) >= key_len && memcmp(at - key_len, key, key_len) == 0 &&
+            (at[len] == ' ' || at[len] == '\0')) {
+            return false;
         }
     }
-    return listed;
+    return strstr(offers, key) != NULL;
 }
 
 node_set vm_machine_nodes(const struct state *s, const struct vm *vm)
 {
     node_set nodes = ~(node_set)0;
-    uint64_t last = 0; /* most nodes have the same list */
-    bool omits = false;
 
-    if (vm->machine[0] == '\0' || strcmp(vm->machine, MACHINE_UNCHECKED) == 0 ||
-        (vm->claims == 0 && !vm_is_saved(vm))) {
-        return nodes;
-    }
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (s->node[id].id != 0 && s->node[id].offers != 0) {
-            omits = s->node[id].offers == last ? omits : omits_machine(node_offers(s, id), vm->machine);
-            last = s->node[id].offers;
-            nodes &= omits ? ~NODE_BIT(id) : ~(node_set)0;
+    /* Most nodes share one of a few lists, so each list is searched once. */
+    for (node_set left = needs_machine(vm) ? nodes : 0; left != 0;) {
+        uint32_t first = (uint32_t)__builtin_ctzll(left) + 1;
+        node_set same = NODE_BIT(first);
+
+        if (s->node[first].id != 0) {
+            for (uint32_t id = first + 1; id <= NODES_MAX; id++) {
+                same |= s->node[id].id != 0 && s->node[id].offers == s->node[first].offers ? NODE_BIT(id) : 0;
+            }
+            nodes &= omits_machine(node_offers(s, first), vm->machine) ? ~same : ~(node_set)0;
         }
+        left &= ~same;
     }
     return nodes | vm_claim_set(vm);
 }
 
 bool vm_machine_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
-    if ((vm_machine_nodes(s, vm) & NODE_BIT(node)) != 0) {
+    if (!needs_machine(vm) || vm_claim(vm, node) != NULL ||
+        !omits_machine(node_offers(s, node), vm->machine)) {
         return false;
     }
     if (why != NULL) {

@@ -184,6 +184,12 @@ static int check_kind(const struct domain *d, struct err *err)
         err_hint(err, "to get the domain XML of a VM, run: virsh dumpxml --inactive VM");
         return RC_BAD_INPUT;
     }
+    if (root->ns != NULL && d->memory.node == NULL) {
+        (void)admit_refuse(err, RC_BAD_INPUT, root,
+                           "<domain> is in an XML namespace, which libvirt does not use");
+        err_hint(err, "remove the xmlns attribute of <domain>, and any prefix from libvirt's own elements");
+        return RC_BAD_INPUT;
+    }
     if (strcmp(d->type, "kvm") != 0 && strcmp(d->type, "qemu") != 0) {
         return admit_refuse(err, RC_REFUSED, root, "the domain type must be 'kvm' or 'qemu'");
     }
@@ -319,6 +325,18 @@ static int refresh(struct domain_vm *vm, size_t *seen)
     return changed ? domain_renew(&vm->domain) : 0;
 }
 
+/* libvirt accepts <p:domain>, but a path such as /domain/os would find nothing in it. */
+static void drop_root_prefix(struct domain *d, struct buf *said)
+{
+    xmlNode *root = xmlDocGetRootElement(d->tree);
+
+    if (root->ns != NULL && root->ns->prefix != NULL) {
+        adapt_say(said, "removed the prefix '%.40s' from the <domain> element",
+                  (const char *)root->ns->prefix);
+        xmlSetNs(root, NULL);
+    }
+}
+
 /* What follows from the domain alone, and is the same each time. */
 static int adapt(struct domain_vm *vm, const struct admission *in, struct err *err)
 {
@@ -328,6 +346,7 @@ static int adapt(struct domain_vm *vm, const struct admission *in, struct err *e
     int rc = 0;
 
     if (!in->as_level_6) { /* d already has the values without white space */
+        drop_root_prefix(d, &vm->adapted);
         adapt_blanks(d, &vm->adapted);
         mac_adapt(d, &vm->adapted);
     }

@@ -6,11 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "domain/machine.h"
 #include "domain/size.h"
 #include "domain/xml_read.h"
 
-#define X(text) ((const xmlChar *)(text))
-#define SET_MAX 16384 /* libvirt's limit for CPU numbers */
+#define X(text)           ((const xmlChar *)(text))
+#define SET_MAX           16384 /* libvirt's limit for CPU numbers */
+#define BASE_PAGE_KIB_MAX 64
 
 DEFINE_CLEANUP(cleanup_xpath_context, xmlXPathContext *, xmlXPathFreeContext)
 DEFINE_CLEANUP(cleanup_xpath_object, xmlXPathObject *, xmlXPathFreeObject)
@@ -65,8 +67,10 @@ static bool has_packaged_emulator(const struct domain *d)
 {
     static const char packaged[] = "/usr/bin/qemu-system-";
 
-    return d->emulator[0] == '\0' || is_emulator_link(d->emulator) ||
-           strncmp(d->emulator, packaged, sizeof packaged - 1) == 0;
+    if (strncmp(d->emulator, packaged, sizeof packaged - 1) == 0) {
+        return strpbrk(d->emulator + sizeof packaged - 1, "-./") == NULL; /* not qemu-system-x86_64-sev */
+    }
+    return d->emulator[0] == '\0' || is_emulator_link(d->emulator);
 }
 
 bool offers_list_machines_of(const char *offers, const struct domain *d)
@@ -202,15 +206,27 @@ static uint64_t page_kib(const xmlNode *page)
                : 0;
 }
 
+/* A memory device can have a page size of its own, and virtio-mem takes pages only as the guest asks. */
+static bool backs_all_memory(const struct request *r)
+{
+    const xmlNode *devices = xml_child(xmlDocGetRootElement(r->d->tree), "devices", true);
+
+    return xml_child(devices, "memory", true) == NULL &&
+           (xmlStrEqual(r->node->name, X("hugepages")) ||
+            (xmlHasProp(r->node, X("nodeset")) == NULL && xmlChildElementCount(r->node->parent) == 1));
+}
+
 /* The pool's size counts, not its free pages: they change with every start and stop. */
 static bool lacks_hugepages(struct request *r)
 {
     uint64_t kib = page_kib(r->node), mib = domain_size(r->d).memory_mib, pool_kib = 0;
-    bool all_memory =
-        xmlStrEqual(r->node->name, X("hugepages")) ||
-        (xmlHasProp(r->node, X("nodeset")) == NULL && xmlChildElementCount(r->node->parent) == 1);
+    bool all_memory = backs_all_memory(r);
     char offered[OFFER_SIZE], amount[32] = "", of_size[32] = "";
 
+    if (kib != 0 &&
+        kib <= BASE_PAGE_KIB_MAX) { /* to libvirt, the host's base page size means no huge pages */
+        return false;
+    }
     for (const char *at = r->offers; offers_next(&at, "hugepages", offered);) {
         char *slash;
         uint64_t size = strtoull(offered, &slash, 10);
@@ -256,14 +272,17 @@ static const struct row {
 
 static void describe(const struct row *row, const struct request *r, struct missing_feature *out)
 {
+    bool has_versions = row != &rows[FEATURE_MACHINE] || machine_alias(r->value) != NULL;
+    const char *setting = has_versions ? row->setting : NULL;
+
     if (row->what != NULL) {
         (void)snprintf(out->what, sizeof out->what, "%s '%.64s'", row->what, r->value);
     } else {
         (void)snprintf(out->what, sizeof out->what, "%.100s", r->value);
     }
-    (void)snprintf(out->remedy, sizeof out->remedy, "%s: clusterctl vm %s %.64s%s", row->advice,
-                   row->setting != NULL ? "set" : "edit", r->d->name,
-                   row->setting != NULL ? row->setting : "");
+    (void)snprintf(out->remedy, sizeof out->remedy, "%s: clusterctl vm %s %.64s%s",
+                   has_versions ? row->advice : "set <type machine=...> to a type from 'virsh capabilities'",
+                   setting != NULL ? "set" : "edit", r->d->name, setting != NULL ? setting : "");
     xml_printable(out->what);
     xml_printable(out->remedy);
 }

@@ -122,6 +122,7 @@ static void take_qemu_disks(struct taker *t)
         if (need != NULL) {
             need->format = strcmp(k.format, "raw") == 0 ? "raw" : "";
             need->writable = k.writable;
+            need->any_copy = !k.writable; /* older nodes report no checksum, and would be ruled out */
         }
     }
 }

@@ -92,14 +92,13 @@ static bool has_mac(const struct domain *d, size_t n, const char *mac)
     return false;
 }
 
-void domain_warn_mac(const char *mac, const char *other, struct buf *said)
+void domain_warn_mac(const char *vm, const char *mac, const char *other, struct buf *said)
 {
     adapt_say(
         said,
         "warning: VM '%s' also has the MAC address %s, so both VMs lose traffic if they run on the same "
-        "network. To get a new address, remove the <mac> element from the domain XML of the newer VM "
-        "(clusterctl vm edit VM)",
-        other, mac);
+        "network. To give this VM a new address, remove its <mac> element: clusterctl vm edit %s",
+        other, mac, vm);
 }
 
 static void warn_mac(struct domain_vm *vm, const struct admission *in, const char *mac)
@@ -109,7 +108,7 @@ static void warn_mac(struct domain_vm *vm, const struct admission *in, const cha
 
         if (mac_in_text(in->other[i], mac) && load_other(vm, in->other[i], &other) &&
             has_mac(&other, other.n_devices, mac)) {
-            domain_warn_mac(mac, other.name, &vm->adapted);
+            domain_warn_mac(vm->name, mac, other.name, &vm->adapted);
             return;
         }
     }
@@ -154,6 +153,21 @@ static void warn_shared_disks(struct domain_vm *vm, const struct admission *in, 
     }
 }
 
+/* A quick test, because parsing thousands of definitions would block the daemon for seconds. */
+static bool may_share_disk(const struct domain_vm *vm, const char *other)
+{
+    const char *arguments = strstr(other, "commandline");
+
+    for (unsigned i = 0; arguments != NULL && i < vm->disks; i++) {
+        const char *slash = strrchr(vm->disk[i].path, '/'), *file = slash != NULL ? slash : vm->disk[i].path;
+
+        if (strpbrk(file, ",&<>'\"") != NULL /* escaped there */ || strstr(arguments, file) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void warn_qemu_disks(struct domain_vm *vm, const struct admission *in)
 {
     for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(&vm->domain, &k);) {
@@ -169,7 +183,7 @@ static void warn_qemu_disks(struct domain_vm *vm, const struct admission *in)
     for (unsigned i = 0; i < in->others; i++) {
         CLEANUP(domain_fini) struct domain other = {.tree = NULL};
 
-        if (strstr(in->other[i], "commandline") != NULL && load_other(vm, in->other[i], &other)) {
+        if (may_share_disk(vm, in->other[i]) && load_other(vm, in->other[i], &other)) {
             warn_shared_disks(vm, in, &other);
         }
     }

@@ -17,6 +17,6 @@ const char *domain_format_blocks_migration(const struct domain *d);
  * one of in->other. */
 void domain_warn(struct domain_vm *vm, const struct admission *in);
 /* The warning about a MAC address that the VM named `other` also has. */
-void domain_warn_mac(const char *mac, const char *other, struct buf *said);
+void domain_warn_mac(const char *vm, const char *mac, const char *other, struct buf *said);
 
 #endif

@@ -1,25 +1,13 @@
 /* serve_features.c - compares a VM's definition with the host features that the nodes have reported. */
 #include "service/serve_features.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "core/processor.h"
+#include "domain/adapt.h"
 #include "domain/machine.h"
 #include "service/view_impl.h"
-
-static void __attribute__((format(printf, 2, 3))) say(struct domain_vm *d, const char *format, ...)
-{
-    char line[1024];
-    va_list ap;
-
-    va_start(ap, format);
-    (void)vsnprintf(line, sizeof line, format, ap);
-    va_end(ap);
-    buf_raw(&d->adapted, line, strlen(line));
-    buf_raw(&d->adapted, "\n", 1);
-}
 
 struct reports {
     const char *offers[NODES_MAX]; /* by node ID - 1; "" if there is no report */
@@ -40,29 +28,65 @@ static struct reports reports_of(const struct state *s)
 
 /* ---- machine types ---- */
 
+static int replace_machine(struct call *c, struct domain_vm *d, const char *type)
+{
+    return machine_set(d->domain.tree, type) && domain_renew(&d->domain) == 0
+               ? 0
+               : err_set(c->err, RC_NO_MEMORY, "out of memory");
+}
+
+static int resolve_alias(struct call *c, struct domain_vm *d, const struct reports *r, const char *alias)
+{
+    char type[OFFER_SIZE], names[400];
+
+    if (!machine_newest(&d->domain, alias, r->offers, NODES_MAX, type)) {
+        return 0;
+    }
+    if (r->reported != r->nodes) { /* the type might be too new for them */
+        adapt_say(&d->adapted,
+                  "machine type '%s' stays an alias, because the machine types of %s are not known yet; "
+                  "to choose a type later: clusterctl vm set %s machine=cluster",
+                  alias, view_names_text(&c->view, r->nodes & ~r->reported, names, sizeof names), d->name);
+        return 0;
+    }
+    adapt_say(&d->adapted, "machine type '%s' is now '%s', the newest that all nodes have", alias, type);
+    return replace_machine(c, d, type);
+}
+
+/* A replica or backup must start at a site that has another QEMU than the VM had. */
+static int replace_missing(struct call *c, struct domain_vm *d, const struct reports *r, const char *had)
+{
+    char type[OFFER_SIZE];
+
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        if (offers_have(r->offers[i], "machine", had)) {
+            return 0;
+        }
+    }
+    if (!machine_newest(&d->domain, machine_alias(had), r->offers, NODES_MAX, type)) {
+        return 0;
+    }
+    adapt_say(&d->adapted,
+              "machine type '%s' is not available on any node, so the VM now has '%s'; the guest may detect "
+              "new hardware",
+              had, type);
+    return replace_machine(c, d, type);
+}
+
 int features_resolve_machine(struct call *c, struct domain_vm *d)
 {
     const struct reports r = reports_of(c->view.s);
-    char alias[OFFER_SIZE], type[OFFER_SIZE], names[400];
+    bool has_memory = d->runs || arg_get(c, "from_uri") != NULL || arg_number(c, "saved", 0) != 0;
+    char type[OFFER_SIZE];
 
-    machine_of(d->domain.tree, alias);
-    if (!machine_is_alias(alias) || strlen(d->domain.xml) + NAME_SIZE > ADMIT_XML_MAX ||
-        !machine_newest(&d->domain, alias, r.offers, NODES_MAX, type)) {
+    machine_of(d->domain.tree, type);
+    if (has_memory || machine_alias(type) == NULL || strlen(d->domain.xml) + NAME_SIZE > ADMIT_XML_MAX) {
         return 0;
     }
-    if (r.reported != r.nodes) { /* the type might be too new for them */
-        say(d,
-            "machine type '%s' stays an alias, because the machine types of %s are not known yet; to choose "
-            "a "
-            "type later: clusterctl vm set %s machine=cluster",
-            alias, view_names_text(&c->view, r.nodes & ~r.reported, names, sizeof names), d->name);
-        return 0;
+    if (arg_get(c, "saved") != NULL) { /* a replica or backup keeps its alias, as it may return to its site */
+        return machine_is_alias(type) ? 0 : replace_missing(c, d, &r, type);
     }
-    if (!machine_set(d->domain.tree, type) || domain_renew(&d->domain) != 0) {
-        return err_set(c->err, RC_NO_MEMORY, "out of memory");
-    }
-    say(d, "machine type '%s' is now '%s', the newest that all nodes have", alias, type);
-    return 0;
+    return machine_is_alias(type) ? resolve_alias(c, d, &r, type) : 0;
 }
 
 int features_set_machine(struct call *c, struct domain *d, const char *value)
@@ -79,10 +103,15 @@ int features_set_machine(struct call *c, struct domain *d, const char *value)
             c->err, RC_USAGE,
             "'%.40s' is not a valid value for machine: use 'cluster', or a type such as pc-q35-7.2", value);
     }
-    if (alias == NULL || (!cluster && strcmp(machine_alias(value), alias) != 0)) {
+    if (alias == NULL) {
+        (void)err_set(c->err, RC_REFUSED, "the VM's machine type%s%.64s%s has no versions to choose from",
+                      type[0] != '\0' ? " '" : "", type, type[0] != '\0' ? "'" : "");
+        err_hint(c->err, "to use another type, change <type machine=...>: clusterctl vm edit %s", d->name);
+        return RC_REFUSED;
+    }
+    if (!cluster && strcmp(machine_alias(value), alias) != 0) {
         (void)err_set(c->err, RC_REFUSED,
-                      "only the version of a machine type can be set, and '%.64s' has no version '%.64s'",
-                      type, value);
+                      "machine type '%.64s' has a different chipset from the VM's type '%.64s'", value, type);
         err_hint(c->err,
                  "another chipset needs other devices; change <type machine=...>: clusterctl vm edit %s",
                  d->name);
@@ -120,10 +149,11 @@ void features_tell(struct call *c, struct domain_vm *d)
             }
         }
         if (lacking == r.nodes && lacking != 0) {
-            say(d, "%s is not available on any node, so the VM cannot start; %s", m.what, m.remedy);
+            adapt_say(&d->adapted, "%s is not available on any node, so the VM cannot start; %s", m.what,
+                      m.remedy);
         } else if (lacking != 0) {
-            say(d, "%s is not available on %s, so the VM cannot run there; %s", m.what,
-                view_names_text(&c->view, lacking, names, sizeof names), m.remedy);
+            adapt_say(&d->adapted, "%s is not available on %s, so the VM cannot run there; %s", m.what,
+                      view_names_text(&c->view, lacking, names, sizeof names), m.remedy);
         }
     }
 }

@@ -5,7 +5,8 @@
 #include "domain/admit.h"
 #include "service/handler.h"
 
-/* Replaces a new VM's machine type alias with the newest type that all nodes have. */
+/* Replaces a new VM's machine type alias with the newest type that all nodes have. A replica or backup (the
+ * request has `saved`) gets that type only if no node has its own. A running or saved VM keeps its type. */
 int features_resolve_machine(struct call *c, struct domain_vm *d);
 /* `vm set VM machine=VALUE`. Changes the tree; the caller calls domain_renew(). */
 int features_set_machine(struct call *c, struct domain *d, const char *value);

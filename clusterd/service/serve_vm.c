@@ -224,7 +224,7 @@ static int admit(struct call *c, struct domain_vm *d, const struct admission *in
         }
         rc = c->all->n > 0 ? c->all->v[0].rc : 0;
     }
-    if (rc == 0 && of == NULL && arg_number(c, "saved", 0) == 0) {
+    if (rc == 0 && of == NULL) {
         rc = features_resolve_machine(c, d);
     }
     if (rc == 0) {
@@ -330,7 +330,7 @@ static int c_vm_add(struct call *c, struct json_object **result)
 
     (void)result;
     rc = rc == 0 && c->view.s->level >= IMAGES_LEVEL ? fill_word(c, "images") : rc;
-    return rc != 0 ? rc : fill_number(c, "saved");
+    return rc != 0 || arg_number(c, "saved", 0) == 0 ? rc : fill_number(c, "saved");
 }
 
 /* Room is kept for nodes that may be lost. Where it is gone already, say because one is lost, a start is not

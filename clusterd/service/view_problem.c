@@ -238,6 +238,12 @@ static void tied_hint(const struct view *v, const struct vm *vm, char hint[TEXT_
                     "NEW_FILE --wait --pivot. If it is a snapshot overlay, merge it instead: virsh "
                     "blockcommit %s DISK --active --pivot",
                     vm->name, vm->name);
+    } else if (vm->lacks_feature != 0 && vm->lacks_feature == vm->lacks) {
+        text_format(
+            hint, TEXT_SIZE,
+            "to see what each node lacks: clusterctl explain vm %s; if no node qualifies, you can try one "
+            "anyway: clusterctl vm start %s --node NODE",
+            vm->name, vm->name);
     } else if (vm_device(v->s, vm) != NULL) {
         text_format(hint, TEXT_SIZE,
                     "connect the same storage to every host; to start the VM on a node that you know has the "

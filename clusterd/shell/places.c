@@ -7,11 +7,11 @@
 #include "core/processor.h"
 #include "shell/agent_output.h"
 
-#define LOOK_MS       60000
-#define HASH_MS       600000 /* the checksum of a large file takes its time */
-#define LOOKS_AT_ONE  2      /* they are in nobody's way */
-#define DEVICE_ROUNDS 10
-#define FORGOTTEN     2 /* in `known`, whose keys are odd */
+#define LOOK_MS      60000
+#define HASH_MS      600000 /* the checksum of a large file takes its time */
+#define LOOKS_AT_ONE 2      /* they are in nobody's way */
+#define SLOW_ROUNDS  10
+#define FORGOTTEN    2 /* in `known`, whose keys are odd */
 
 static void places_fini(void *module)
 {
@@ -88,15 +88,11 @@ static void forget(struct places *p, struct hash definition)
 
 /* ---- looking ---- */
 
-static void add_due(struct places *p, const struct vm *vm)
+/* For a VM that is not in the list yet. */
+static void append_due(struct places *p, const struct vm *vm)
 {
     if (vm->abroad == ABROAD_COMES) {
         return; /* its disks are still to come */
-    }
-    for (unsigned i = 0; i < p->dues; i++) {
-        if (strcmp(p->due[i], vm->uuid) == 0) {
-            return;
-        }
     }
     if (p->dues == p->cap) {
         unsigned cap = p->cap > 0 ? 2 * p->cap : 16;
@@ -109,6 +105,31 @@ static void add_due(struct places *p, const struct vm *vm)
         p->cap = cap;
     }
     memcpy(p->due[p->dues++], vm->uuid, sizeof *p->due);
+}
+
+static void add_due(struct places *p, const struct vm *vm)
+{
+    for (unsigned i = 0; i < p->dues; i++) {
+        if (strcmp(p->due[i], vm->uuid) == 0) {
+            return;
+        }
+    }
+    append_due(p, vm);
+}
+
+/* VMs that a missing feature keeps off this node go last, because the list is taken from its end. */
+static void make_all_due(struct places *p)
+{
+    const struct state *st = p->replica->st;
+
+    p->dues = 0;
+    for (unsigned pass = 0; pass < 2; pass++) {
+        for (unsigned i = 0; i < st->vms; i++) {
+            if (((st->vm[i]->lacks_feature & NODE_BIT(p->base->cfg.self)) != 0) == (pass == 1)) {
+                append_due(p, st->vm[i]);
+            }
+        }
+    }
 }
 
 static void look(struct places *p, const struct vm *vm)
@@ -150,17 +171,31 @@ static void begin(struct places *p)
     p->began = true;
 }
 
-/* Block devices that are the same everywhere are many VMs' only ones: each start looks again anyway. */
+static bool is_tied_by_more_than_features(const struct state *st, const struct vm *vm)
+{
+    node_set to;
+    bool tied = vm_is_tied(st, vm, &to, NULL);
+
+    for (uint32_t id = 1; id <= NODES_MAX && tied; id++) {
+        if (state_node(st, id) != NULL && ((to | vm->lacks_feature) & NODE_BIT(id)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Two cases can affect thousands of VMs, and are checked seldom. Block devices that are the same everywhere
+ * are checked at each start anyway, and missing features whenever this host's offers change. */
 static bool is_its_round(const struct places *p, const struct vm *vm)
 {
     const struct state *st = p->replica->st;
-    node_set to;
+    const node_set self = NODE_BIT(p->base->cfg.self);
+    bool slow = p->rounds % SLOW_ROUNDS == 0;
 
     if (vm_device(st, vm) == NULL) {
-        return vm_takes_of_host(vm);
+        return vm_takes_of_host(vm) || (slow && (vm->lacks_feature & self) != 0);
     }
-    return p->rounds % DEVICE_ROUNDS == 0 || (vm_hosts_silent(st, vm) & NODE_BIT(p->base->cfg.self)) != 0 ||
-           vm_is_tied(st, vm, &to, NULL);
+    return slow || (vm_hosts_silent(st, vm) & self) != 0 || is_tied_by_more_than_features(st, vm);
 }
 
 static void has_changed(void *arg, const struct vm *vm)
@@ -206,8 +241,11 @@ static void places_applied(void *module, const struct event *e)
 {
     struct places *p = module;
     const struct state *st = p->replica->st;
-    bool all = e->kind == EV_LEVEL || (e->kind == EV_NODE_OFFERS && e->node == p->base->cfg.self);
 
+    if (p->began && (e->kind == EV_LEVEL || (e->kind == EV_NODE_OFFERS && e->node == p->base->cfg.self))) {
+        make_all_due(p);
+        return;
+    }
     for (unsigned i = 0; p->began && i < (st->touched_all ? st->vms : st->touches); i++) {
         const struct vm *vm = st->touched_all ? st->vm[i] : st->touched[i];
 
@@ -217,7 +255,7 @@ static void places_applied(void *module, const struct event *e)
         if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_CMD_VM_EDIT) && strcmp(e->subject, vm->name) == 0) {
             forget(p, vm->xml_hash);
         }
-        if (all || !is_known(p, vm)) {
+        if (!is_known(p, vm)) {
             add_due(p, vm);
         }
     }

@@ -229,6 +229,9 @@ static void firmware_data_files_must_exist(void **unused)
     look(QEMU_ARGS("-fw_cfg", "opt/x,file=$H/worker.ign"));
     says(found.lacks, "");
     assert_int_equal(found.files, 0); /* as an older node reports it */
+    look(QEMU_ARGS("-drive", "file=$H/worker.ign,format=raw,readonly=on"));
+    says(found.lacks, "");
+    assert_int_equal(found.files, 0);
 }
 
 static void a_host_lists_its_offers(void **unused)
@@ -259,12 +262,46 @@ static void a_host_lists_its_offers(void **unused)
     buf_fini(&words);
 }
 
+static bool offers_contain(const char *capabilities, const char *text)
+{
+    struct buf words = BUF_INIT;
+    bool has;
+
+    offers_collect(capabilities, host, &words);
+    buf_u8(&words, 0);
+    has = strstr((const char *)words.data, text) != NULL;
+    buf_fini(&words);
+    return has;
+}
+
+static void uncertain_offers_are_left_out(void **unused)
+{
+    static const char local_qemu[] =
+        "<capabilities><host><cpu><arch>x86_64</arch></cpu></host><guest><os_type>hvm</os_type>"
+        "<arch name='x86_64'><emulator>/usr/local/bin/qemu-system-x86_64</emulator><machine>q35</machine>"
+        "</arch></guest></capabilities>";
+
+    (void)unused;
+    make("cd $H && mkdir -p etc/libvirt/hooks/qemu.d sys/kernel/mm/hugepages/hugepages-2048kB && "
+         "cp /bin/true etc/libvirt/hooks/qemu.d/clusterd");
+    make("cd $H/sys/kernel/mm/hugepages/* && echo 1 >nr_hugepages && echo 0 >surplus_hugepages && "
+         "echo 18446744073709551615 >nr_overcommit_hugepages");
+    assert_false(offers_contain(local_qemu, "machine="));
+    assert_true(offers_contain(local_qemu, "hugepages=2048/4294967296 "));
+    make("cp /bin/true $H/etc/libvirt/hooks/qemu");
+    assert_false(offers_contain(local_qemu, "hugepages="));
+    make("cd $H/etc/libvirt/hooks && mv qemu qemu.d/pages");
+    assert_false(offers_contain(local_qemu, "hugepages="));
+    make("rm -r $H/etc/libvirt");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_link_leads_where_it_leads),
         cmocka_unit_test(firmware_data_files_must_exist),
         cmocka_unit_test(a_host_lists_its_offers),
+        cmocka_unit_test(uncertain_offers_are_left_out),
         cmocka_unit_test(a_chain_is_followed_to_its_end),
         cmocka_unit_test(two_files_of_one_name_are_told_apart),
         cmocka_unit_test(a_drive_may_be_empty),

@@ -11,6 +11,7 @@
 #include "service/request.h"
 #include "service/view.h"
 #include "common/rc.h"
+#include "core/processor.h"
 #include "core/state_edit.h"
 #include "tests/cli/shell_double.h"
 
@@ -276,6 +277,41 @@ static void domains_that_people_have_are_adapted(void **unused)
         json_object_put(answer);
         answer = request_answer(&ctx, 7, 0, NULL, double_applied.op); /* it is told once */
         assert_string_equal(at("result/adapted"), "null");
+    }
+}
+
+/* clusterctl sends `saved` for every replica and backup; 0 means without memory. */
+static void only_new_vms_get_the_newest_machine_type(void **unused)
+{
+    static const char *const cases[][4] = {
+        /* attribute of <domain>, machine type, argument, stored type */
+        {"", "q35", "", "pc-q35-7.2"},
+        {"id='3'", "q35", "", "q35"},
+        {"", "pc-q35-10.0", "", "pc-q35-10.0"},
+        {"", "q35", ",\"saved\":0", "q35"},
+        {"", "pc-q35-7.1", ",\"saved\":0", "pc-q35-7.1"},
+        {"", "pc-q35-10.0", ",\"saved\":0", "pc-q35-7.2"},
+        {"", "pc-q35-10.0", ",\"saved\":5", "pc-q35-10.0"},
+    };
+    char args[1024];
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const char *type;
+
+        (void)setup(unused);
+        double_state()->level = FEATURE_LEVEL;
+        for (uint32_t id = 1; id <= 3; id++) {
+            double_state()->node[id].offers =
+                processor_keep(double_state(), "machine=q35 machine=pc-q35-7.1 machine=pc-q35-7.2", "")->id;
+        }
+        (void)snprintf(args, sizeof args,
+                       "\"xml\":\"<domain type='kvm' %s><name>web9</name><memory>65536</memory>"
+                       "<os><type machine='%s'>hvm</type></os><devices>" RIGHT "</devices></domain>\"%s",
+                       cases[i][0], cases[i][1], cases[i][2]);
+        assert_int_equal(command("vm add", args), REQUEST_DEFERRED);
+        assert_int_equal(double_applied.rc, 0);
+        type = strstr(double_event.text, "machine=") + strlen("machine='");
+        assert_memory_equal(type, cases[i][3], strlen(cases[i][3]));
     }
 }
 
@@ -692,6 +728,7 @@ int main(void)
         cmocka_unit_test_setup(pairs_cannot_smuggle_what_the_domain_says, setup),
         cmocka_unit_test_setup(two_vms_may_not_write_to_one_image, setup),
         cmocka_unit_test_setup(domains_that_people_have_are_adapted, setup),
+        cmocka_unit_test_setup(only_new_vms_get_the_newest_machine_type, setup),
         cmocka_unit_test_setup(all_that_keeps_a_domain_out_is_told, setup),
         cmocka_unit_test_setup(documents_have_the_contracts_members, setup),
         cmocka_unit_test_setup(a_slow_corosync_is_a_problem, setup),

@@ -458,11 +458,13 @@ static void a_repaired_host_is_soon_reported(void **state)
         kit_command(&k, EV_CMD_VM_ADD, "web", "<domain/>", "uuid", UUID, "memory_mib", "64", NULL), 0);
     kit_pass(&k, 200000);
     assert_int_equal(web(&k)->lacks_feature, NODE_BIT(1));
+    k.needs = NULL; /* a check would now clear it, but none is due while the offers stay the same */
+    kit_pass(&k, 120000);
+    assert_int_equal(web(&k)->lacks_feature, NODE_BIT(1));
     k.processors = "offers: cpus=0-3 hugepages=2048/64\nend: yes\n";
     kit_pass(&k, 61000);
     assert_string_equal(node_offers(k.sh->replica.st, 1), "cpus=0-3 hugepages=2048/64");
-    k.needs = NULL;
-    kit_pass(&k, 61000);
+    kit_pass(&k, 1000);
     assert_int_equal(web(&k)->lacks | web(&k)->lacks_feature, 0);
     kit_close(&k);
 }

@@ -250,7 +250,7 @@ int apply_vm_host(struct apply *a);
 int vm_host_added(struct apply *a, struct vm *vm);
 /* Discards these nodes' reports of missing features. */
 void vm_host_doubt(struct vm *vm, node_set nodes);
-/* Whether every online node has reported that it lacks something. */
+/* Whether every active node that may own the VM has reported that it lacks something. */
 bool vm_host_nowhere(const struct state *s, const struct vm *vm);
 /* D1: it is started there: from now on only nodes with the same files will do. */
 void vm_host_starts(struct vm *vm, uint32_t node);

@@ -15,7 +15,8 @@
 
 bool vm_takes_of_host(const struct vm *vm)
 {
-    return vm->files != NULL || vm->files_ran != 0 || vm->lacks != 0 || vm->fixed[0] != '\0';
+    return vm->files != NULL || vm->files_ran != 0 || (vm->lacks & ~vm->lacks_feature) != 0 ||
+           vm->fixed[0] != '\0';
 }
 
 /* The checksum that counts: of the node where it ran last; before that, the one that all say who have any. 0:
@@ -97,8 +98,13 @@ static const char *lacks_why(const struct vm *vm, uint32_t node)
 
 bool vm_host_nowhere(const struct state *s, const struct vm *vm)
 {
+    node_set possible = place_possible(vm) & ~vm->lacks;
+
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (s->node[id].id != 0 && s->node[id].state == NODE_ONLINE && (vm->lacks & NODE_BIT(id)) == 0) {
+        const struct node *n = &s->node[id];
+
+        if (n->id != 0 && n->state == NODE_ONLINE && n->mode == MODE_ACTIVE &&
+            (possible & NODE_BIT(id)) != 0) {
             return false;
         }
     }
