@@ -3,71 +3,78 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
+
+#include "names.h"
 
 const char *find_word_of(const struct command_group *g, const struct command *command)
 {
     return g->name ? command->name + strlen(g->name) + 1 : command->name;
 }
 
-/* The words of pcs, crm, virsh and qm. Their spelling misleads: "move" is two letters from "remove". */
+/* Commands of pcs and crm whose equivalent is in another group. */
 static const struct {
     const char *theirs, *ours;
-} synonyms[] = {
-    {"move", "migrate"},    {"move", "drain"},        {"relocate", "migrate"}, {"evacuate", "drain"},
-    {"standby", "drain"},   {"maintenance", "drain"}, {"online", "resume"},    {"create", "add"},
-    {"define", "add"},      {"delete", "remove"},     {"del", "remove"},       {"rm", "remove"},
-    {"undefine", "remove"}, {"shutdown", "stop"},     {"destroy", "stop"},     {"ls", "list"},
-    {"status", "list"},     {"info", "show"},         {"resource", "vm"},      {"stonith", "fence"},
-    {"constraint", "rule"}, {"property", "option"},
+} phrases[] = {
+    {"cluster status", "status"},  {"config show", "config export"}, {"fence confirm", "node confirm-down"},
+    {"fence fence", "node fence"}, {"vm ban", "rule add owners"},
 };
 
-static const char *meant(const char *word, const char *const *known, unsigned n)
+#define WORDS_MAX 64
+
+/* The words that may follow the group's name. group NULL: the first words of all commands. */
+static unsigned list_words(const char *group, const char *known[WORDS_MAX])
 {
-    bool is_synonym = false;
-
-    for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
-        for (unsigned k = 0; k < n && strcasecmp(word, synonyms[i].theirs) == 0; k++) {
-            if (strcmp(known[k], synonyms[i].ours) == 0 || strcasecmp(known[k], word) == 0) {
-                return known[k];
-            }
-            is_synonym = true;
-        }
-    }
-    return is_synonym ? NULL : nearest(word, known, n);
-}
-
-static int unknown(struct cli *c, const char *group, const char *word, const char *const *known, unsigned n)
-{
-    const char *near = meant(word, known, n);
-    char hint[160];
-
-    if (near != NULL) {
-        (void)snprintf(hint, sizeof hint, "did you mean '%s'?", near);
-    } else {
-        (void)snprintf(hint, sizeof hint, "list the commands: clusterctl %s%s--help", group ? group : "",
-                       group ? " " : "");
-    }
-    return cli_refuse(c, RC_USAGE, hint, "unknown command '%s%s%s'", group ? group : "", group ? " " : "",
-                      word);
-}
-
-static int unknown_word(struct cli *c, const struct command_group *group, const char *word)
-{
-    const char *known[64];
     unsigned n = 0;
 
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
-        if (group == NULL && g->name != NULL) {
+        bool inside = group != NULL && g->name != NULL ? strcmp(group, g->name) == 0 : group == g->name;
+
+        if (group == NULL && g->name != NULL && n < WORDS_MAX) {
             known[n++] = g->name;
         }
-        for (const struct command *m = g->commands; m->name != NULL && n < 63; m++) {
-            if (group == g || (group == NULL && g->name == NULL)) {
-                known[n++] = find_word_of(g, m);
-            }
+        for (const struct command *m = g->commands; inside && m->name != NULL && n < WORDS_MAX; m++) {
+            known[n++] = find_word_of(g, m);
         }
     }
-    return unknown(c, group ? group->name : NULL, word, known, n);
+    return n;
+}
+
+static const char *synonym_in(const char *group, const char *word)
+{
+    const char *known[WORDS_MAX];
+
+    return names_synonym(word, known, list_words(group, known));
+}
+
+/* What to type instead; empty if nothing is close. typed: the group and the word. */
+static struct cli_text meant(const char *group, const char *word, const char *typed)
+{
+    static const char *const implied[] = {"vm", "node"}; /* virsh and qm have no groups */
+    const char *known[WORDS_MAX], *near = synonym_in(group, word);
+
+    for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++) {
+        near = strcmp(phrases[i].theirs, typed) == 0 ? phrases[i].ours : near;
+    }
+    for (size_t i = 0; near == NULL && group == NULL && i < sizeof implied / sizeof *implied; i++) {
+        if (synonym_in(implied[i], word) != NULL) {
+            return cli_format("%s %s", implied[i], synonym_in(implied[i], word));
+        }
+    }
+    if (near == NULL && !names_is_foreign(word)) {
+        near = nearest(word, known, list_words(group, known));
+    }
+    return cli_format("%s", near != NULL ? near : "");
+}
+
+static int unknown_word(struct cli *c, const char *group, const char *word)
+{
+    struct cli_text prefix = cli_format("%s%s", group != NULL ? group : "", group != NULL ? " " : "");
+    struct cli_text typed = cli_format("%s%s", prefix.text, word), near = meant(group, word, typed.text);
+    struct cli_text hint = near.text[0] != '\0'
+                               ? cli_format("did you mean '%s'?", near.text)
+                               : cli_format("list the commands: clusterctl %s--help", prefix.text);
+
+    return cli_refuse(c, RC_USAGE, hint.text, "unknown command '%s'", typed.text);
 }
 
 /* `quorum` is a command, and `quorum force` another. */
@@ -112,7 +119,7 @@ unsigned find_command(struct cli *c, char **word, unsigned n, bool help, int *rc
             }
         }
         if (g->name != NULL) {
-            *rc = unknown_word(c, g, word[1]);
+            *rc = unknown_word(c, g->name, word[1]);
             return 0;
         }
     }

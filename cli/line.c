@@ -9,6 +9,7 @@
 #include <libxml/xmlstring.h>
 
 #include "common/units.h"
+#include "names.h"
 #include "value.h"
 
 bool line_is_help(const char *word)
@@ -104,20 +105,22 @@ static unsigned add_options(const struct command *command, const char **known, u
     return n;
 }
 
-static int unknown_option(struct cli *c, const char *name)
+/* dashes: "-" or "--", as typed. */
+static int unknown_option(struct cli *c, const char *dashes, const char *name)
 {
-    const char *known[COMMAND_ARGS_MAX + 8];
+    const char *known[COMMAND_ARGS_MAX + 8], *near;
     unsigned n = c->command != NULL ? add_options(c->command, known, 0) : 0;
-    const char *near;
-    char hint[400];
 
     n = add_options(&command_globals, known, n);
-    near = nearest(name, known, n);
-    if (near == NULL) {
-        return usage(c, "unknown option --%s", name);
+    near = names_synonym(name, known, n);
+    if (near == NULL && dashes[1] != '\0') {
+        near = nearest(name, known, n);
     }
-    (void)snprintf(hint, sizeof hint, "did you mean --%s?", near);
-    return cli_refuse(c, RC_USAGE, hint, "unknown option --%s", name);
+    if (near == NULL) {
+        return usage(c, "unknown option %s%s", dashes, name);
+    }
+    return cli_refuse(c, RC_USAGE, cli_format("did you mean --%s?", near).text, "unknown option %s%s", dashes,
+                      name);
 }
 
 /* Stores an option's value, after its earlier ones if `append` is set. */
@@ -195,7 +198,7 @@ static int read_option(struct cli *c, struct line *l, char **word, unsigned n, u
         char bare[64];
 
         (void)snprintf(bare, sizeof bare, "%.*s", (int)(len < 63 ? len : 63), name);
-        return unknown_option(c, bare);
+        return unknown_option(c, "--", bare);
     }
     *used = 1;
     if (o->value == NULL && value != NULL) {
@@ -272,7 +275,7 @@ int line_rest(struct cli *c, struct line *l, unsigned from)
                 l->v[c->args++] = value;
             }
         } else if (!only_arguments && l->v[i][0] == '-' && l->v[i][1] != '\0') {
-            rc = usage(c, "unknown option %s", l->v[i]);
+            rc = unknown_option(c, "-", l->v[i] + 1);
         } else {
             l->v[c->args++] = l->v[i];
         }

@@ -2,12 +2,14 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "common/call.h"
 #include "common/name.h"
 #include "core/options.h"
 #include "outcome.h"
 #include "output/output.h"
+#include "value.h"
 #include "wait.h"
 
 #define DIGITS "0123456789"
@@ -56,6 +58,74 @@ struct json_object *names_list(struct cli *c, enum arg_type type, struct err *er
 
 /* ---- suggestions ---- */
 
+/* The words of pcs, crm, virsh and qm. Their spelling misleads: "move" is two letters from "remove". */
+static const struct {
+    const char *ours, *theirs;
+} synonyms[] = {
+    /* commands */
+    {"migrate", "move|relocate"},
+    {"drain", "move|evacuate|standby|maintenance"},
+    {"resume", "online|ready"},
+    {"confirm-down", "clearstate"},
+    {"add", "create|define"},
+    {"remove", "delete|del|rm|undefine"},
+    {"start", "enable"},
+    {"stop", "shutdown|destroy|disable"},
+    {"show", "info|dominfo|config|get"},
+    {"list", "ls|status|show|get"},
+    {"vm", "resource"},
+    {"fence", "stonith"},
+    {"rule", "constraint"},
+    {"option", "property"},
+    {"", "restart|reboot|reset|stop"}, /* not typing errors for start, set or setup */
+    /* options */
+    {"live", "online"},
+    {"to", "target|node"},
+    {"node", "on|to"},
+    {"force", "f"},
+    {"follow", "f"},
+    {"yes", "y"},
+};
+
+static bool is_theirs(size_t row, const char *word)
+{
+    struct cli_text copy = cli_format("%s", word);
+
+    return value_normalize(&(struct command_arg){.choices = synonyms[row].theirs}, copy.text);
+}
+
+const char *names_synonym(const char *word, const char *const *known, unsigned n)
+{
+    const char *undone = strncasecmp(word, "un", 2) == 0 ? names_synonym(word + 2, known, n) : NULL;
+
+    if (undone != NULL && strcmp(undone, "drain") == 0) {
+        return names_synonym("resume", known, n);
+    }
+    for (unsigned k = 0; k < n; k++) {
+        if (strcasecmp(known[k], word) == 0) {
+            return known[k];
+        }
+    }
+    for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
+        for (unsigned k = 0; k < n; k++) {
+            if (strcmp(known[k], synonyms[i].ours) == 0 && is_theirs(i, word)) {
+                return known[k];
+            }
+        }
+    }
+    return NULL;
+}
+
+bool names_is_foreign(const char *word)
+{
+    bool foreign = strncasecmp(word, "un", 2) == 0; /* "unfence" is the opposite of "fence" */
+
+    for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
+        foreign = foreign || is_theirs(i, word);
+    }
+    return foreign;
+}
+
 static bool same_digits(const char *a, const char *b)
 {
     for (;; a++, b++) {
@@ -92,7 +162,10 @@ static struct cli_text corrected(const struct cli *c, const char *word, const ch
     struct cli_text t = cli_format("clusterctl %s", c->command->name);
 
     for (unsigned i = 0; i < c->args; i++) {
-        t = strcmp(c->arg[i], word) == 0 ? t : cli_format("%s %s", t.text, c->arg[i]);
+        bool is_preposition = i > 0 && i + 1 < c->args && strcmp(c->arg[i + 1], word) == 0 &&
+                              (strcmp(c->arg[i], "to") == 0 || strcmp(c->arg[i], "on") == 0);
+
+        t = is_preposition || strcmp(c->arg[i], word) == 0 ? t : cli_format("%s %s", t.text, c->arg[i]);
     }
     t = cli_format("%s --%s %s", t.text, option, name);
     EACH_ARG(c->command, a)
@@ -107,18 +180,35 @@ static struct cli_text corrected(const struct cli *c, const char *word, const ch
     return strlen(t.text) < 300 ? t : cli_format("--%s %s", option, name);
 }
 
-/* `vm migrate web1 node2`: the word names what one of the command's options takes. */
+/* The existing object of the option's type that the word names; empty if there is none. */
+static struct cli_text named_by(struct cli *c, const struct command_arg *a, const char *word)
+{
+    bool has_names = source_of(a->type)->noun != NULL;
+    AUTO_JSON struct json_object *names = has_names ? names_list(c, a->type, &(struct err)ERR_INIT) : NULL;
+    const char *name = similar(names, word);
+
+    return cli_format("%s", name != NULL && nearest_is_same(word, name) ? name : "");
+}
+
+/* `vm migrate web1 node2`, `--possible node1 node2`: the word belongs to one of the command's options. */
 static bool suggest_option(struct cli *c, const char *word, struct err *err)
 {
+    struct cli_text name;
+
     EACH_ARG(c->command, a)
     {
-        bool unused = a->option != NULL && !cli_flag(c, a->option) && source_of(a->type)->noun != NULL;
-        AUTO_JSON struct json_object *names = unused ? names_list(c, a->type, &(struct err)ERR_INIT) : NULL;
-        const char *name = similar(names, word);
-
-        if (name != NULL && nearest_is_same(word, name)) {
-            err_hint(err, "'%s' is a %s; use: %s", name, source_of(a->type)->noun,
-                     corrected(c, word, a->option, name).text);
+        if (a->option != NULL && cli_flag(c, a->option) && value_is_list(a) &&
+            (name = named_by(c, a, word)).text[0] != '\0') {
+            err_hint(err, "'%s' is a %s; separate the values of an option with commas, such as --%s %s,%s",
+                     name.text, source_of(a->type)->noun, a->option, cli_value(c, a->option), name.text);
+            return true;
+        }
+    }
+    EACH_ARG(c->command, a)
+    {
+        if (a->option != NULL && !cli_flag(c, a->option) && (name = named_by(c, a, word)).text[0] != '\0') {
+            err_hint(err, "'%s' is a %s; use: %s", name.text, source_of(a->type)->noun,
+                     corrected(c, word, a->option, name.text).text);
             return true;
         }
     }
@@ -159,12 +249,27 @@ static void suggest_key(const struct cli *c, bool of_vm, struct err *err)
     free((void *)known);
 }
 
+static void suggest_list(const struct command_arg *a, const char *word, struct err *err)
+{
+    if (a->word != NULL && a->many && strchr(word, ',') != NULL) {
+        err_hint(err, "separate the names with spaces, without commas");
+    } else {
+        err_hint(err, "list the %ss: clusterctl %s", source_of(a->type)->noun, source_of(a->type)->query);
+    }
+}
+
 /* text: one name, or several with commas. */
 static void suggest_for(struct cli *c, const struct command_arg *a, const char *text, struct err *err)
 {
     const char *noun = a != NULL ? source_of(a->type)->noun : NULL;
     char word[NAME_SIZE];
 
+    if (noun != NULL && text != NULL &&
+        strcmp(err->msg, cli_format("'%s' is not a valid name", text).text) == 0) {
+        (void)err_set(err, err->rc, "'%s' is not a valid %s name", text, noun);
+        suggest_list(a, text, err);
+        return;
+    }
     while (noun != NULL && text != NULL && list_next(&text, word)) {
         if (strstr(err->msg, cli_format("%s '%s' does not exist", noun, word).text) != NULL) {
             AUTO_JSON struct json_object *names = names_list(c, a->type, &(struct err)ERR_INIT);
@@ -184,7 +289,7 @@ void names_suggest(struct cli *c, struct err *err)
     if (err->msg[0] == '\'' && (of_vm || strstr(err->msg, "' is not a cluster option") != NULL)) {
         suggest_key(c, of_vm, err);
     }
-    if (err->rc != RC_NOT_FOUND) {
+    if (err->rc != RC_NOT_FOUND && err->rc != RC_USAGE) {
         return;
     }
     for (unsigned i = 0; i < c->args; i++) {
@@ -208,13 +313,13 @@ static void describe_unknown(struct cli *c, const struct command_arg *a, struct 
     } else {
         (void)err_set(err, RC_NOT_FOUND, "%s '%.64s' does not exist", of->noun, word);
     }
-    if (strchr(word, ',') != NULL) {
-        err_hint(err, "separate the names with spaces, without commas");
-    } else if (strchr(word, '=') != NULL && cli_flag(c, "disk")) {
+    if (strchr(word, '=') != NULL && cli_flag(c, "disk")) {
         err_hint(err, "use the form DISK=VOLUME, for example --disk vda=fast,vdb=slow");
     } else {
-        err_hint(err, "list the %ss: clusterctl %s", of->noun, of->query);
-        suggest_name(c, a, names, word, err);
+        suggest_list(a, word, err);
+        if (strchr(word, ',') == NULL) {
+            suggest_name(c, a, names, word, err);
+        }
     }
 }
 

@@ -15,4 +15,9 @@ int names_check(struct cli *c);
 /* If the error is about an unknown name or key on the command line, suggests a similar one in its hint. */
 void names_suggest(struct cli *c, struct err *err);
 
+/* The known command or option that has the same meaning as a word of another tool; NULL: there is none. */
+const char *names_synonym(const char *word, const char *const *known, unsigned n);
+/* Whether the word is a command of another tool, so that a similarly spelled command would be wrong. */
+bool names_is_foreign(const char *word);
+
 #endif

@@ -166,34 +166,72 @@ const char *stack_group(struct json_object *lvm)
     return out_text(p, get_text(p, "vgname") != NULL ? "vgname" : "volgrpname");
 }
 
-/* /dev/GROUP/LV, or /dev/mapper/GROUP-LV, where each dash in a name is doubled. */
-static bool is_in_group(const char *device, const char *group)
+static bool is_mapped(const char *device)
 {
-    bool mapper = strncmp(device, "/dev/mapper/", 12) == 0;
+    return strncmp(device, "/dev/mapper/", 12) == 0;
+}
 
-    if (strncmp(device, "/dev/", 5) != 0) {
-        return false;
-    }
-    for (device += mapper ? 12 : 5; *group != '\0'; group++) {
-        if (*device++ != *group || (mapper && *group == '-' && *device++ != '-')) {
-            return false;
+/* The text after an LVM name, whose dashes are doubled in /dev/mapper; NULL: it does not begin with the name.
+ */
+static const char *after_name(const char *text, const char *name, bool mapped)
+{
+    for (; text != NULL && *name != '\0'; name++) {
+        if (*text++ != *name || (mapped && *name == '-' && *text++ != '-')) {
+            return NULL;
         }
     }
-    return mapper ? device[0] == '-' && device[1] != '-' : device[0] == '/';
+    return text;
+}
+
+/* LV of /dev/GROUP/LV or /dev/mapper/GROUP-LV; NULL: the device is not in the group. */
+static const char *after_group(const char *device, const char *group)
+{
+    bool mapped = is_mapped(device);
+    const char *rest =
+        strncmp(device, "/dev/", 5) == 0 ? after_name(device + (mapped ? 12 : 5), group, mapped) : NULL;
+
+    return rest != NULL && (mapped ? rest[0] == '-' && rest[1] != '-' : rest[0] == '/') ? rest + 1 : NULL;
+}
+
+static bool is_in_group(const char *device, const char *group)
+{
+    return after_group(device, group) != NULL;
+}
+
+/* Whether the resource's lvname is the logical volume of a device in its group. */
+static bool names_volume(struct json_object *lvm, const char *device)
+{
+    const char *rest = after_group(device, stack_group(lvm));
+
+    rest = after_name(rest, out_text(out_get(lvm, "parameters"), "lvname"), is_mapped(device));
+    return rest != NULL && *rest == '\0';
 }
 
 struct json_object *stack_lvm(struct import *im, const char *device)
 {
-    struct json_object *all = out_get(im->facts, "resources");
+    struct json_object *all = out_get(im->facts, "resources"), *found = NULL;
 
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *r = json_object_array_get_idx(all, i);
 
-        if (is_agent(r, lvm_agents) && is_in_group(device, stack_group(r))) {
-            return r;
+        if (is_agent(r, lvm_agents) && is_in_group(device, stack_group(r)) &&
+            (found == NULL || names_volume(r, device))) {
+            found = r;
         }
     }
-    return NULL;
+    return found;
+}
+
+bool stack_on_drbd(struct import *im, struct json_object *mount)
+{
+    AUTO_JSON struct json_object *below = list_below(im, mount);
+    char device[STACK_PATH_SIZE];
+    bool is_block = stack_device(mount, device), drbd = strncmp(device, "/dev/drbd", 9) == 0;
+
+    for (size_t i = 0; is_block && i < out_length(below); i++) {
+        drbd = drbd || import_is(json_object_array_get_idx(below, i), "type", "drbd");
+    }
+    return drbd;
 }
 
 static int refuse(struct err *err, const char *remedy, const char *why, struct json_object *r)

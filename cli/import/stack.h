@@ -12,6 +12,8 @@ bool stack_device(struct json_object *mount, char out[STACK_PATH_SIZE]);
 /* The resource that activates the volume group of a device (NULL: none), and the name of its group. */
 struct json_object *stack_lvm(struct import *im, const char *device);
 const char *stack_group(struct json_object *lvm);
+/* Whether the block device of a Filesystem resource is DRBD, or depends on it. */
+bool stack_on_drbd(struct import *im, struct json_object *mount);
 
 /* 0 if the block device of the VM resource `vm` can be on a volume of type device. */
 int stack_check_device(struct import *im, const char *device, const char *vm, struct err *err);

@@ -13,6 +13,9 @@
 #include "output/output.h"
 #include "stack.h"
 
+#define DRBD_BY_RES "/dev/drbd/by-res/"
+#define BIND_DEPTH  8
+
 static bool is_below(const char *path, const char *folder)
 {
     size_t len = strlen(folder);
@@ -142,7 +145,7 @@ static void say_drbd(struct import *im, const char *path)
     struct json_object *all = out_get(im->facts, "resources");
     char name[128];
 
-    path += strlen("/dev/drbd/by-res/");
+    path += strlen(DRBD_BY_RES);
     (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(path, "/"), path);
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *r = json_object_array_get_idx(all, i);
@@ -163,8 +166,8 @@ static size_t device_directory(const char *path, const char **remedy)
 {
     const char *slash = strchr(path + (strncmp(path, "/dev/disk/", 10) == 0 ? 10 : 5), '/');
 
-    if (strncmp(path, "/dev/drbd/by-res/", 17) == 0) {
-        return 16;
+    if (strncmp(path, DRBD_BY_RES, strlen(DRBD_BY_RES)) == 0) {
+        return strlen(DRBD_BY_RES) - 1;
     }
     if (strncmp(path, "/dev/drbd", 9) == 0) {
         *remedy = "use /dev/drbd/by-res/RESOURCE/0 in the domain XML, then repeat the import";
@@ -181,7 +184,30 @@ static size_t device_directory(const char *path, const char **remedy)
     return 0;
 }
 
-static void place_device(struct import *im, const char *path, const char *vm)
+/* DRBD promotes all volumes of a resource together, but clusterd places each VM separately. */
+static int check_drbd_unshared(const char *path, const char *vm, struct json_object *disks, struct err *err)
+{
+    const size_t start = strlen(DRBD_BY_RES);
+    size_t len = strncmp(path, DRBD_BY_RES, start) == 0 ? start + strcspn(path + start, "/") : 0;
+
+    for (size_t i = 0; len > 0 && i < out_length(disks); i++) {
+        struct json_object *d = json_object_array_get_idx(disks, i);
+        const char *other = out_text(d, "path");
+
+        if (strncmp(other, path, len) == 0 && (other[len] == '/' || other[len] == '\0') &&
+            strcmp(out_text(d, "vm"), vm) != 0) {
+            (void)err_set(err, RC_REFUSED,
+                          "DRBD resource '%.*s' holds the disks of several VMs, which clusterd could start "
+                          "on different hosts",
+                          (int)(len - start), path + start);
+            err_hint(err, "give each VM its own DRBD resource; see docs/storage.md");
+            return RC_REFUSED;
+        }
+    }
+    return 0;
+}
+
+static void place_device(struct import *im, const char *path, const char *vm, struct json_object *disks)
 {
     struct json_object *lvm = stack_lvm(im, path);
     struct err err = ERR_INIT;
@@ -193,7 +219,8 @@ static void place_device(struct import *im, const char *path, const char *vm)
         (void)err_set(&err, RC_REFUSED, "the path '%s' may not lead to the same disk on every host", path);
         err_hint(&err, "%s", remedy);
     }
-    if (len == 0 || stack_check_device(im, path, vm, &err) != 0) {
+    if (len == 0 || stack_check_device(im, path, vm, &err) != 0 ||
+        check_drbd_unshared(path, vm, disks, &err) != 0) {
         leave_out(im, vm, err.hint, err.msg);
         return;
     }
@@ -241,18 +268,45 @@ static struct json_object *find_mount(struct import *im, const char *path, char 
     return nearest;
 }
 
-/* Whether all hosts may mount it simultaneously. An unknown type on a block device needs evidence. */
-static bool is_shared(struct json_object *mount)
+/* Whether all hosts may mount it simultaneously. An unknown type on a block device or in an image file needs
+ * evidence. */
+static bool is_shared_type(struct json_object *mount)
 {
-    static const char *const local[] = {"ext2",     "ext3", "ext4", "xfs", "btrfs",
-                                        "reiserfs", "jfs",  "vfat", "zfs", NULL};
+    static const char *const local[] = {"ext2", "ext3", "ext4", "xfs",   "btrfs", "reiserfs",
+                                        "jfs",  "vfat", "zfs",  "tmpfs", NULL};
     static const char *const clustered[] = {"gfs2", "ocfs2", "gpfs", "cvfs", NULL};
+    static const char *const guessed[] = {"", "auto", NULL};
     struct json_object *p = out_get(mount, "parameters");
+    const char *options = out_text(p, "options"), *given = out_text(p, "device");
+    bool is_path = given[0] == '/' && given[1] != '/' && strstr(options, "bind") == NULL;
+    bool is_image = strstr(options, "loop") != NULL ||
+                    (is_path && (get_text(p, "fstype") == NULL || import_is_any(p, "fstype", guessed)));
     char device[STACK_PATH_SIZE];
 
-    return !import_is_any(p, "fstype", local) &&
-           (import_is_any(p, "fstype", clustered) || !stack_device(mount, device) ||
-            get_text(mount, "clone") != NULL);
+    if (import_is_any(p, "fstype", local) || strstr(options, "lock_nolock") != NULL) {
+        return false;
+    }
+    /* Without force_clones, the agent refuses to clone a single-node file system. */
+    return import_is_any(p, "fstype", clustered) || (!stack_device(mount, device) && !is_image) ||
+           (get_text(mount, "clone") != NULL && !import_true(p, "force_clones", false));
+}
+
+/* A bind mount is only as shared as the file system that it shows. */
+static bool is_shared(struct import *im, struct json_object *mount)
+{
+    char path[PATH_MAX], above[PATH_MAX];
+
+    for (unsigned depth = 0; depth < BIND_DEPTH && is_shared_type(mount); depth++) {
+        struct json_object *rival = NULL, *origin;
+
+        (void)snprintf(path, sizeof path, "%s/", out_text(out_get(mount, "parameters"), "device"));
+        origin = find_mount(im, path, above, &rival);
+        if (origin == NULL || origin == mount) {
+            return true;
+        }
+        mount = origin;
+    }
+    return false;
 }
 
 static void place_exclusive(struct import *im, struct json_object *mount, const char *directory,
@@ -337,19 +391,21 @@ static void say_mount(struct import *im, struct json_object *r)
                "Pacemaker mounts '%s', which holds VM disks; clusterd will not mount it, so each host must "
                "mount it at boot",
                out_text(p, "directory"));
+    if (stack_on_drbd(im, r)) {
+        import_say(im, REMARK_TO_DO, get_text(r, "id"),
+                   "promote DRBD at boot on both hosts, and replace its handlers (crm-fence-peer) with the "
+                   "DRBD settings in docs/storage.md; or give each VM its own DRBD resource",
+                   "'%s' is on dual-primary DRBD, which clusterd does not promote; without a working "
+                   "fence-peer handler, the two copies could diverge",
+                   out_text(p, "directory"));
+    }
 }
 
 static void place_mounted(struct import *im, struct json_object *mount, const char *directory,
                           struct json_object *disks, const char *vm)
 {
-    struct json_object *rival = NULL, *origin;
-    char path[PATH_MAX], above[PATH_MAX];
-
-    /* A bind mount is only as shared as the file system that it shows. */
-    (void)snprintf(path, sizeof path, "%s/", out_text(out_get(mount, "parameters"), "device"));
-    origin = find_mount(im, path, above, &rival);
     put_json(im->vm_of, get_text(mount, "id"), NULL);
-    if (is_shared(mount) && (origin == NULL || is_shared(origin))) {
+    if (is_shared(im, mount)) {
         say_mount(im, mount);
         put_directory(im, directory);
     } else {
@@ -377,7 +433,7 @@ static void place_file(struct import *im, const char *given, const char *id, str
         return;
     }
     mount = find_mount(im, path, folder, &rival);
-    if (rival != NULL && !(is_shared(mount) && is_shared(rival))) {
+    if (rival != NULL && !(is_shared(im, mount) && is_shared(im, rival))) {
         leave_out(im, id, "give each file system its own directory, then repeat the import",
                   "several Filesystem resources mount the directory of the VM's disk, so the disk's storage "
                   "is unknown");
@@ -423,7 +479,7 @@ void import_volumes(struct import *im, struct json_object *disks)
             } else if (!files && path[0] != '/') {
                 place_network(im, disk);
             } else if (!files && disk_is_bare(path)) {
-                place_device(im, path, vm);
+                place_device(im, path, vm, disks);
             }
         }
     }

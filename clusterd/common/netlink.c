@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #define REPLY_BYTES 32768 /* the largest message of a dump */
+#define DUMP_TRIES  3
 
 struct request {
     struct nlmsghdr head;
@@ -17,9 +18,10 @@ struct request {
     char attributes[128];
 };
 
-struct listing {
+struct dump {
     struct host_address *list;
     unsigned n;
+    bool interrupted; /* the addresses changed during the dump, so some may be missing */
 };
 
 static void put_attribute(struct request *r, unsigned short type, const void *data, size_t len)
@@ -32,18 +34,20 @@ static void put_attribute(struct request *r, unsigned short type, const void *da
     r->head.nlmsg_len += (uint32_t)RTA_SPACE(len);
 }
 
-static int take_address(struct nlmsghdr *h, struct listing *out)
+static int take_address(struct nlmsghdr *h, struct dump *out)
 {
     struct ifaddrmsg *m = NLMSG_DATA(h);
+    size_t bytes = m->ifa_family == AF_INET ? 4 : 16;
     struct host_address a = {.prefix = m->ifa_prefixlen, .interface = m->ifa_index}, *grown;
     struct ifa_cacheinfo times = {.ifa_valid = UINT32_MAX};
     int left = (int)IFA_PAYLOAD(h);
 
     for (struct rtattr *t = IFA_RTA(m); RTA_OK(t, left); t = RTA_NEXT(t, left)) {
         /* On a point-to-point link, IFA_ADDRESS is the peer. */
-        if (t->rta_type == IFA_LOCAL || (t->rta_type == IFA_ADDRESS && a.address[0] == '\0')) {
+        if (RTA_PAYLOAD(t) == bytes &&
+            (t->rta_type == IFA_LOCAL || (t->rta_type == IFA_ADDRESS && a.address[0] == '\0'))) {
             (void)inet_ntop(m->ifa_family, RTA_DATA(t), a.address, sizeof a.address);
-        } else if (t->rta_type == IFA_CACHEINFO) {
+        } else if (t->rta_type == IFA_CACHEINFO && RTA_PAYLOAD(t) >= sizeof times) {
             memcpy(&times, RTA_DATA(t), sizeof times);
         }
     }
@@ -61,7 +65,7 @@ static int take_address(struct nlmsghdr *h, struct listing *out)
     return 0;
 }
 
-static int read_reply(int fd, struct listing *out)
+static int read_reply(int fd, struct dump *out)
 {
     _Alignas(struct nlmsghdr) char reply[REPLY_BYTES];
     int rc = 0;
@@ -73,16 +77,21 @@ static int read_reply(int fd, struct listing *out)
             return left < 0 ? errno : EIO;
         }
         for (struct nlmsghdr *h = (void *)reply; rc == 0 && NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
-            if (h->nlmsg_type == NLMSG_DONE || h->nlmsg_type == NLMSG_ERROR) {
-                return -*(int *)NLMSG_DATA(h);
+            if (out != NULL && (h->nlmsg_flags & NLM_F_DUMP_INTR) != 0) {
+                out->interrupted = true;
             }
-            rc = h->nlmsg_type == RTM_NEWADDR && out != NULL ? take_address(h, out) : 0;
+            if (h->nlmsg_type == NLMSG_DONE || h->nlmsg_type == NLMSG_ERROR) {
+                return h->nlmsg_len >= NLMSG_LENGTH(sizeof(int)) ? -*(int *)NLMSG_DATA(h) : EIO;
+            }
+            if (h->nlmsg_type == RTM_NEWADDR && out != NULL) {
+                rc = h->nlmsg_len >= NLMSG_SPACE(sizeof(struct ifaddrmsg)) ? take_address(h, out) : EIO;
+            }
         }
     }
     return rc;
 }
 
-static int ask(const struct request *r, struct listing *out)
+static int ask(const struct request *r, struct dump *out)
 {
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), rc;
 
@@ -104,9 +113,14 @@ static struct request request_of(uint16_t type, uint16_t flags)
 int netlink_addresses(struct host_address **list, unsigned *n)
 {
     struct request r = request_of(RTM_GETADDR, NLM_F_DUMP);
-    struct listing all = {NULL, 0};
-    int rc = ask(&r, &all);
+    struct dump all = {.interrupted = true};
+    int rc = 0;
 
+    /* Each VM that starts or stops changes the list, because its interfaces have link-local addresses. */
+    for (unsigned i = 0; i < DUMP_TRIES && rc == 0 && all.interrupted; i++) {
+        all = (struct dump){.list = all.list};
+        rc = ask(&r, &all);
+    }
     *list = all.list;
     *n = all.n;
     return rc;

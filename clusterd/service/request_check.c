@@ -8,7 +8,14 @@
 #include "common/json.h"
 #include "common/name.h"
 
-#define PAIRS_MAX 256 /* KEY=VALUE of one command */
+#define PAIRS_MAX  256 /* KEY=VALUE of one command */
+#define QUOTED_MAX 200
+
+/* Messages have no dashes before an option's name, because it may also come from a configuration document. */
+static const char *label(const struct command_arg *a)
+{
+    return a->option != NULL ? a->option : a->key;
+}
 
 static int bad(struct call *c, const char *arg, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 static int bad(struct call *c, const char *arg, const char *fmt, ...)
@@ -19,7 +26,7 @@ static int bad(struct call *c, const char *arg, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(msg, sizeof msg, fmt, ap);
     va_end(ap);
-    return err_set(c->err, RC_USAGE, "argument '%s' of '%s' %s", arg, c->command->name, msg);
+    return err_set(c->err, RC_USAGE, "the value of '%s' %s", arg, msg);
 }
 
 /* Control characters of ASCII and Latin-1, U+FFFE and U+FFFF: a configuration document cannot hold them. */
@@ -50,27 +57,44 @@ bool arg_is_value(struct json_object *o)
     return true;
 }
 
-static int check_name(struct call *c, const char *arg, struct json_object *o)
+static bool is_quotable(struct json_object *o)
 {
-    if (!arg_is_value(o) || !name_valid(json_object_get_string(o))) {
-        (void)bad(c, arg, "is not a valid name");
-        err_hint(c->err,
-                 "a name has 1 to 63 letters, digits, '.', '_' or '-', and begins with a letter or digit");
-        return RC_USAGE;
-    }
-    return 0;
+    return arg_is_value(o) && json_object_get_string_len(o) <= QUOTED_MAX;
 }
 
-static int check_names(struct call *c, const char *arg, struct json_object *o)
+static int must_be(struct call *c, const struct command_arg *a, struct json_object *o, const char *what,
+                   const char *detail)
+{
+    return is_quotable(o)
+               ? bad(c, label(a), "must be %s%s, not '%s'", what, detail, json_object_get_string(o))
+               : bad(c, label(a), "must be %s%s", what, detail);
+}
+
+static int check_name(struct call *c, const struct command_arg *a, struct json_object *o)
+{
+    if (arg_is_value(o) && name_valid(json_object_get_string(o))) {
+        return 0;
+    }
+    if (is_quotable(o)) {
+        (void)err_set(c->err, RC_USAGE, "'%s' is not a valid name", json_object_get_string(o));
+    } else {
+        (void)bad(c, label(a), "is not a valid name");
+    }
+    err_hint(c->err,
+             "a name has 1 to 63 letters, digits, '.', '_' or '-', and begins with a letter or digit");
+    return RC_USAGE;
+}
+
+static int check_names(struct call *c, const struct command_arg *a, struct json_object *o)
 {
     size_t n = json_object_is_type(o, json_type_array) ? json_object_array_length(o) : 0;
     int rc = 0;
 
     if (n == 0) {
-        return bad(c, arg, "must be a list of names");
+        return bad(c, label(a), "must be a list of names");
     }
     for (size_t i = 0; i < n && rc == 0; i++) {
-        rc = check_name(c, arg, json_object_array_get_idx(o, i));
+        rc = check_name(c, a, json_object_array_get_idx(o, i));
     }
     return rc;
 }
@@ -80,7 +104,7 @@ static int check_node(struct call *c, const struct command_arg *a, struct json_o
     const char *text;
 
     if (!arg_is_value(o)) {
-        return bad(c, a->key, "must be a node name");
+        return bad(c, label(a), "must be a node name");
     }
     text = json_object_get_string(o);
     if (a->type == ARG_MEMBERS ? arg_member_id(c, text) == 0 : state_node_by_name(c->view.s, text) == NULL) {
@@ -95,7 +119,7 @@ static int check_nodes(struct call *c, const struct command_arg *a, struct json_
     int rc = 0;
 
     if (n == 0 || n > NODES_MAX) {
-        return bad(c, a->key, "must be a list of 1 to %d nodes", NODES_MAX);
+        return bad(c, label(a), "must be a list of 1 to %d nodes", NODES_MAX);
     }
     for (size_t i = 0; i < n && rc == 0; i++) {
         rc = check_node(c, a, json_object_array_get_idx(o, i));
@@ -108,11 +132,11 @@ static int check_word(struct call *c, const struct command_arg *a, struct json_o
     if (arg_is_value(o) && command_choice(a, json_object_get_string(o))) {
         return 0;
     }
-    return bad(c, a->key, "must be one of %s", a->choices);
+    return must_be(c, a, o, "one of ", a->choices);
 }
 
 /* Numbers come as numbers or as digits (an operation's id is a string in JSON). */
-static int check_number(struct call *c, const char *arg, struct json_object *o)
+static int check_number(struct call *c, const struct command_arg *a, struct json_object *o)
 {
     const char *text = "";
 
@@ -124,9 +148,22 @@ static int check_number(struct call *c, const char *arg, struct json_object *o)
         text = json_object_get_string(o);
     }
     if (*text == '\0' || strlen(text) > 15 || strspn(text, "0123456789") != strlen(text)) {
-        return bad(c, arg, "must be a whole number from 0 to 2^53");
+        if (a->type == ARG_OP || a->type == ARG_RULE) {
+            (void)err_set(c->err, RC_USAGE, "an ID must be a whole number");
+            err_hint(c->err, "list the IDs: clusterctl %s list", a->type == ARG_OP ? "ops" : "rule");
+            return RC_USAGE;
+        }
+        return must_be(c, a, o, "a whole number", " from 0 to 2^53");
     }
     return 0;
+}
+
+/* The value is not quoted, because it may be a password. */
+static int check_value(struct call *c, const char *arg, struct json_object *o)
+{
+    return arg_is_value(o)
+               ? 0
+               : bad(c, arg, "must be text of at most %d bytes without control characters", EVENT_VALUE_MAX);
 }
 
 static int check_pairs(struct call *c, const char *arg, struct json_object *o)
@@ -142,13 +179,14 @@ static int check_pairs(struct call *c, const char *arg, struct json_object *o)
         struct json_object *value = json_object_iter_peek_value(&it);
 
         if (!name_valid(key) || strlen(key) + sizeof "param." > NAME_SIZE) {
-            return bad(c, arg, "has an invalid key: a key has 1 to 57 letters, digits, '.', '_' or '-'");
+            AUTO_JSON struct json_object *text = json_object_new_string(key);
+
+            return err_set(c->err, RC_USAGE,
+                           "invalid key '%s': a key has 1 to 57 letters, digits, '.', '_' or '-'",
+                           is_quotable(text) ? key : "…");
         }
-        if (!arg_is_value(value)) {
-            return bad(c, arg,
-                       "has an invalid value for '%s': it must be text of at most %d bytes without control "
-                       "characters",
-                       key, EVENT_VALUE_MAX);
+        if (check_value(c, key, value) != 0) {
+            return RC_USAGE;
         }
     }
     return 0;
@@ -164,13 +202,6 @@ static int check_text(struct call *c, const char *arg, struct json_object *o)
                        json_object_get_string_len(o), EVENT_TEXT_MAX);
     }
     return 0;
-}
-
-static int check_value(struct call *c, const char *arg, struct json_object *o)
-{
-    return arg_is_value(o)
-               ? 0
-               : bad(c, arg, "must be text of at most %d bytes without control characters", EVENT_VALUE_MAX);
 }
 
 static int check_texts(struct call *c, const char *arg, struct json_object *o)
@@ -191,7 +222,7 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
 {
     switch (a->type) {
     case ARG_FLAG:
-        return json_object_is_type(o, json_type_boolean) ? 0 : bad(c, a->key, "must be true or false");
+        return json_object_is_type(o, json_type_boolean) ? 0 : bad(c, label(a), "must be true or false");
     case ARG_WORD:
         return check_word(c, a, o);
     case ARG_NUMBER:
@@ -203,15 +234,15 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_TIME:
     case ARG_OP:
     case ARG_RULE:
-        return check_number(c, a->key, o);
+        return check_number(c, a, o);
     case ARG_TEXT:
     case ARG_PATH:
     case ARG_ANY_NODE:
-        return check_value(c, a->key, o);
+        return check_value(c, label(a), o);
     case ARG_TEXTS:
-        return check_texts(c, a->key, o);
+        return check_texts(c, label(a), o);
     case ARG_FILE:
-        return check_text(c, a->key, o);
+        return check_text(c, label(a), o);
     case ARG_NAME:
     case ARG_VM:
     case ARG_VOLUME:
@@ -219,9 +250,9 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_ALERT:
     case ARG_SITE:
     case ARG_NETWORK:
-        return check_name(c, a->key, o);
+        return check_name(c, a, o);
     case ARG_VMS:
-        return check_names(c, a->key, o);
+        return check_names(c, a, o);
     case ARG_NODE:
         return check_node(c, a, o);
     case ARG_NODES:
@@ -230,9 +261,9 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_PAIRS:
     case ARG_OPTIONS:
     case ARG_SETTINGS:
-        return check_pairs(c, a->key, o);
+        return check_pairs(c, label(a), o);
     }
-    return bad(c, a->key, "has an unknown type");
+    return bad(c, label(a), "has an unknown type");
 }
 
 int request_check(struct call *c)
@@ -255,7 +286,7 @@ int request_check(struct call *c)
     {
         if (a->key != NULL && (a->needed & IN_REQUEST) != 0 &&
             !json_object_object_get_ex(c->args, a->key, NULL)) {
-            return bad(c, a->key, "is missing");
+            return err_set(c->err, RC_USAGE, "argument '%s' of '%s' is missing", a->key, c->command->name);
         }
     }
     return 0;

@@ -118,7 +118,7 @@ static void arguments_are_checked_by_their_kind(void **unused)
     } cases[] = {
         {"vm show", "", RC_USAGE, "argument 'vm' of 'vm show' is missing"},
         {"vm show", "\"vm\":7", RC_USAGE, "is not a valid name"},
-        {"vm show", "\"vm\":\"../x\"", RC_USAGE, "is not a valid name"},
+        {"vm show", "\"vm\":\"../x\"", RC_USAGE, "'../x' is not a valid name"},
         {"vm show", "\"vm\":\"a\\u0000b\"", RC_USAGE, "is not a valid name"},
         {"vm show", "\"vm\":\"nobody\"", RC_NOT_FOUND, "VM 'nobody' does not exist"},
         {"vm start", "\"vm\":\"web1\",\"node\":\"node9\"", RC_NOT_FOUND, "node 'node9' does not exist"},
@@ -128,7 +128,7 @@ static void arguments_are_checked_by_their_kind(void **unused)
         {"vm migrate", "\"vm\":\"web1\",\"mode\":\"\"", RC_USAGE, "must be one of live|quick"},
         {"vm migrate", "\"vm\":\"web1\",\"mode\":\"liv\"", RC_USAGE, "must be one of live|quick"},
         {"vm set", "\"vm\":\"web1\",\"set\":{\"k\":{}}", RC_USAGE, "must be text"},
-        {"vm set", "\"vm\":\"web1\",\"set\":{\"a b\":\"c\"}", RC_USAGE, "has an invalid key"},
+        {"vm set", "\"vm\":\"web1\",\"set\":{\"a b\":\"c\"}", RC_USAGE, "invalid key 'a b'"},
         {"vm add", "\"xml\":\"<domain/>\"", RC_REFUSED, "type"},
         {"vm add", "\"xml\":\"\\u0000\"", RC_BAD_INPUT, "NUL"},
         {"volume add", "\"volume\":\"v\",\"type\":\"nfs\",\"source\":\"/x\"", RC_USAGE,

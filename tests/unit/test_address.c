@@ -6,6 +6,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "common/netlink.c" /* NOLINT(bugprone-suspicious-include): the test feeds its static parser */
 #include "core/address.h"
 #include "tests/unit/shell_kit.h"
 
@@ -215,6 +216,40 @@ static void nodes_and_the_cluster_cannot_share_an_address(void **unused)
     kit_close(&k);
 }
 
+/* Parses a dump of one address, which is cut after `len` bytes. */
+static int read_dump(uint32_t len, uint16_t flags, size_t address_bytes, struct dump *out)
+{
+    static const unsigned char address[] = {10, 0, 0, 1};
+    struct request r = request_of(RTM_NEWADDR, flags), done = request_of(NLMSG_DONE, 0);
+    int fd[2], rc;
+
+    r.body = (struct ifaddrmsg){.ifa_family = AF_INET, .ifa_prefixlen = 24};
+    put_attribute(&r, IFA_LOCAL, address, address_bytes);
+    r.head.nlmsg_len = len < r.head.nlmsg_len ? len : r.head.nlmsg_len;
+    assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, fd), 0);
+    assert_true(send(fd[0], &r, r.head.nlmsg_len, 0) > 0 && send(fd[0], &done, done.head.nlmsg_len, 0) > 0);
+    *out = (struct dump){0};
+    rc = read_reply(fd[1], out);
+    free(out->list);
+    (void)close(fd[0]);
+    (void)close(fd[1]);
+    return rc;
+}
+
+static void incomplete_dumps_are_noticed(void **unused)
+{
+    struct dump got;
+
+    (void)unused;
+    assert_int_equal(read_dump(UINT32_MAX, 0, 4, &got), 0);
+    assert_true(got.n == 1 && !got.interrupted);
+    assert_int_equal(read_dump(UINT32_MAX, NLM_F_DUMP_INTR, 4, &got), 0);
+    assert_true(got.interrupted);
+    assert_int_equal(read_dump(UINT32_MAX, 0, 1, &got), 0);
+    assert_int_equal(got.n, 0);
+    assert_int_equal(read_dump(NLMSG_LENGTH(0), 0, 4, &got), EIO);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,6 +258,7 @@ int main(void)
         cmocka_unit_test(the_coordinator_renews_changes_and_clears_it),
         cmocka_unit_test(it_is_released_without_quorum),
         cmocka_unit_test(it_is_released_at_shutdown),
+        cmocka_unit_test(incomplete_dumps_are_noticed),
         cmocka_unit_test(a_failure_is_reported_after_the_previous_holder_has_expired),
         cmocka_unit_test(a_report_is_stored_and_holds_for_one_term),
         cmocka_unit_test(nodes_and_the_cluster_cannot_share_an_address),
