@@ -1,4 +1,4 @@
-EXTRA_DIST += debian packaging/clusterd.rpmlintrc packaging/clusterd.spec packaging/deb tests/packaging/run
+EXTRA_DIST += debian packaging/deb tests/packaging/run
 
 # What a firewall has to let in between the hosts, by name.
 ufwdir = $(sysconfdir)/ufw/applications.d

@@ -257,9 +257,9 @@ static void on_completed(virConnectPtr conn, virDomainPtr dom, virTypedParameter
 
 void pace_await_last(virDomainPtr dom)
 {
-    last.awaited =
-        virConnectDomainEventRegisterAny(virDomainGetConnect(dom), dom, VIR_DOMAIN_EVENT_ID_JOB_COMPLETED,
-                                         VIR_DOMAIN_EVENT_CALLBACK(on_completed), NULL, NULL) >= 0;
+    last.awaited = virConnectDomainEventRegisterAny(
+                       virDomainGetConnect(dom), dom, VIR_DOMAIN_EVENT_ID_JOB_COMPLETED,
+                       VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_completed), NULL, NULL) >= 0;
 }
 
 void pace_take_last(struct pace *p, long ms)

@@ -205,7 +205,7 @@ void inspect_certificates(struct json_object *request, struct json_object *facts
 
 /*
  * This host's certificates stay good, also where its address has changed: looked at when clusterd
- * starts, and then once a day (clusterd/shell/certificates.h).
+ * starts, and then every five minutes (clusterd/shell/certificates.h).
  */
 
 #define OWN_PEM_MAX       65536
@@ -360,6 +360,7 @@ int keep_certificates(void)
                        e.hint[0] != '\0' ? ": " : "", e.hint);
     }
     find_trouble(trouble, sizeof trouble);
+    pki_keep_listening(result, trouble, sizeof trouble);
     judge_authority(trouble, sizeof trouble);
     if (files_read(PKI_DIR "/host.pem", OWN_PEM_MAX, &own, NULL) == RC_OK) {
         (void)pki_serials((const char *)own.data, serials);

@@ -59,5 +59,8 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
 int pki_note_revoked(const char *list, struct err *err);
 /* Has libvirt and QEMU refuse them, unless they do so already. */
 int pki_refuse_revoked(struct json_object *result, struct err *err);
+/* Starts libvirt's TLS socket if it is off. If it stays off and `trouble` is empty, writes the remedy there.
+ */
+void pki_keep_listening(struct json_object *result, char *trouble, size_t size);
 
 #endif

@@ -47,7 +47,7 @@ static int systemctl(const char *const *words, struct err *err)
 static int listen_tls(const char *daemon, struct err *err)
 {
     char service[40], local[40], ro[40], admin[40], tls[40];
-    int rc;
+    int rc, started;
 
     (void)snprintf(service, sizeof service, "%s.service", daemon);
     (void)snprintf(local, sizeof local, "%s.socket", daemon);
@@ -59,8 +59,68 @@ static int listen_tls(const char *daemon, struct err *err)
         return rc;
     }
     rc = SYSTEMCTL(err, "stop", local, service);
+    (void)SYSTEMCTL(NULL, "reset-failed", local, ro, admin, tls, service); /* clears systemd's start limit */
     (void)SYSTEMCTL(rc == RC_OK ? err : NULL, "start", local, ro, admin, tls);
-    return SYSTEMCTL(rc == RC_OK ? err : NULL, "start", service) != RC_OK && rc == RC_OK ? err->rc : rc;
+    started = SYSTEMCTL(rc == RC_OK ? err : NULL, "start", service);
+    return rc == RC_OK ? started : rc;
+}
+
+static const char *tls_daemon(void)
+{
+    return configure_is("systemctl", "is-enabled", "virtproxyd.socket") ? "virtproxyd" : "libvirtd";
+}
+
+/* 1: libvirt is starting, saving or migrating a VM. */
+static int has_jobs(void)
+{
+    virConnectPtr conn = NULL;
+    virDomainPtr *all = NULL;
+    virDomainJobInfo job;
+    int n = virt_open("qemu:///system", true, &conn, NULL) == RC_OK
+                ? virConnectListAllDomains(conn, &all, VIR_CONNECT_LIST_DOMAINS_ACTIVE)
+                : 0;
+    bool has = false;
+
+    for (int i = 0; i < n; i++) {
+        has = has || virDomainGetJobInfo(all[i], &job) < 0 || job.type != VIR_DOMAIN_JOB_NONE;
+        (void)virDomainFree(all[i]);
+    }
+    free(all);
+    if (conn != NULL) {
+        (void)virConnectClose(conn);
+    }
+    return has;
+}
+
+void pki_keep_listening(struct json_object *result, char *trouble, size_t size)
+{
+    CLEANUP(buf_fini) struct buf unused = BUF_INIT;
+    char service[40], tls[40];
+    const char *daemon;
+
+    if (access("/run/systemd/system", F_OK) != 0 || access(PKI_DIR "/host.pem", F_OK) != 0 ||
+        configure_is("systemctl", "is-active", "libvirtd-tls.socket")) {
+        return;
+    }
+    daemon = tls_daemon();
+    (void)snprintf(service, sizeof service, "%s.service", daemon);
+    (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
+    if (configure_is("systemctl", "is-active", tls)) {
+        return;
+    }
+    /* This restarts libvirt: not during a job, nor if the operator has disabled the socket or stopped
+     * libvirt. */
+    if (configure_is("systemctl", "is-enabled", tls) &&
+        (configure_is("systemctl", "is-failed", tls) || configure_is("systemctl", "is-active", service)) &&
+        bounded_ask(has_jobs, TRY_MS, &unused) == 0 && listen_tls(daemon, NULL) == RC_OK &&
+        configure_is("systemctl", "is-active", tls)) {
+        configure_done(result, "%s was not active, and has been started", tls);
+    } else if (trouble[0] == '\0') {
+        (void)snprintf(trouble, size,
+                       "%s is not active; run on that host (VMs keep running): systemctl stop %s.socket %s; "
+                       "systemctl reset-failed; systemctl enable --now %s %s",
+                       tls, daemon, daemon, tls, daemon);
+    }
 }
 
 static char tls_uri[300];
@@ -114,8 +174,7 @@ static int try_address(const char *cert, struct err *err)
 static int tls_serve(const char *cert, bool changed, struct json_object *result, struct err *err)
 {
     bool systemd = access("/run/systemd/system", F_OK) == 0;
-    const char *daemon =
-        systemd && configure_is("systemctl", "is-enabled", "virtproxyd.socket") ? "virtproxyd" : "libvirtd";
+    const char *daemon = systemd ? tls_daemon() : "libvirtd";
     char admin[40], tls[40];
     int rc = RC_OK;
 

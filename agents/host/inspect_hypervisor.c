@@ -24,6 +24,7 @@
 #include "host/configure.h"
 #include "host/host.h"
 #include "host/read.h"
+#include "pki/pki.h"
 #include "vm/cpu.h"
 
 /* ---- libvirt ---- */
@@ -215,7 +216,8 @@ void inspect_libvirt(struct json_object *request, struct json_object *facts)
                              *const units[] = {"libvirt-guests.service", "libvirtd.service",
                                                "libvirtd.socket",        "virtqemud.service",
                                                "virtqemud.socket",       "libvirtd-tcp.socket",
-                                               "virtproxyd-tcp.socket",  NULL};
+                                               "virtproxyd-tcp.socket",  "libvirtd-tls.socket",
+                                               "virtproxyd-tls.socket",  NULL};
     struct json_object *qemu = json_object_new_object(), *services = json_object_new_object(),
                        *daemon = json_object_new_object();
     struct bounded_child child;
@@ -232,6 +234,7 @@ void inspect_libvirt(struct json_object *request, struct json_object *facts)
     put_user(facts, qemu);
     put_programs(facts);
     put_rules(facts);
+    put_bool(facts, "certificate", access(PKI_DIR "/host.pem", F_OK) == 0);
     put_bool(facts, "hook_unread", is_hook_unread(services));
     if (is_asked) {
         put_daemon(facts, &child);

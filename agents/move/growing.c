@@ -14,8 +14,12 @@
 
 #define MAGIC "clusterd-growing 1"
 /* libvirt's, src/qemu/qemu_saveimage.h */
-#define HALF  "LibvirtQemudPart"
-#define WHOLE "LibvirtQemudSave"
+#define HALF        "LibvirtQemudPart"
+#define WHOLE       "LibvirtQemudSave"
+#define HEADER_SIZE 92
+#define DATA_LEN_AT                                                                                          \
+    20 /* of a uint32_t in the host's byte order: the bytes between the header and QEMU's data */
+#define DATA_LEN_MAX (64u << 20)
 
 static const char *const words[] = {"grows", "whole", "given-up"};
 
@@ -141,4 +145,15 @@ bool growing_finish_head(uint8_t *data, size_t len)
     }
     memcpy(data, WHOLE, sizeof WHOLE - 1);
     return true;
+}
+
+size_t growing_head_size(const uint8_t *data, size_t len)
+{
+    uint32_t data_len;
+
+    if (len < HEADER_SIZE) {
+        return 0;
+    }
+    memcpy(&data_len, data + DATA_LEN_AT, sizeof data_len);
+    return data_len <= DATA_LEN_MAX ? HEADER_SIZE + data_len : 0;
 }

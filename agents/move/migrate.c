@@ -85,17 +85,19 @@ struct copying {
     bool stands_still;  /* an I/O error has paused it */
     /* What has come of it. */
     struct steer steer;
-    char why[512]; /* libvirt's reason, kept by the thread that got it */
+    char why[512]; /* libvirt's reason, kept by the thread that got it, … */
+    int code;      /* … and its virErrorNumber */
     /* Its own. */
     struct lanes lanes;
     unsigned long limit_mib; /* a second, as it begins; 0: any */
     virDomainPtr dom;
     const char *target;
-    enum transport transport;
-    bool may_pack, packed;   /* on a slow line all memory is packed */
-    bool resumes;            /* after a failure in post-copy */
-    bool no_post_copy;       /* the other host's kernel does not let QEMU */
-    unsigned long long line; /* bytes a second that it carried of what was not; 0: not known */
+    enum transport transport; /* what the operator has chosen */
+    enum method method;       /* what is tried now */
+    bool may_pack;            /* it may switch to method_for_slow_link() */
+    bool resumes;             /* after a failure in post-copy */
+    bool no_post_copy;        /* the other host's kernel does not let QEMU */
+    unsigned long long line;  /* bytes a second that it carried of what was not; 0: not known */
 };
 
 /* QEMU has to know from the beginning that it may slow the guest. So it begins with one percent, until
@@ -129,7 +131,7 @@ static unsigned flags_of(const struct copying *c)
     flags |= c->steer.may_slow ? VIR_MIGRATE_AUTO_CONVERGE : 0;
     flags |= c->steer.may_post_copy ? VIR_MIGRATE_POSTCOPY : 0;
     flags |= c->resumes ? post_copy_resume_flag() : 0;
-    flags |= c->route.tls && c->transport != TRANSPORT_RDMA ? VIR_MIGRATE_TLS : 0;
+    flags |= c->route.tls && c->method != METHOD_RDMA ? VIR_MIGRATE_TLS : 0;
     flags |= c->route.tunnelled ? VIR_MIGRATE_TUNNELLED : 0;
     return flags;
 }
@@ -142,7 +144,7 @@ static void find_data_uri(const struct copying *c, char out[600])
                       : c->data_uri[0] != '\0'                ? c->data_uri
                                                               : c->route.data_uri;
 
-    if (c->transport == TRANSPORT_RDMA) {
+    if (c->method == METHOD_RDMA) {
         const char *host = strstr(uri, "://");
 
         (void)snprintf(out, 600, "rdma://%s", host != NULL ? host + 3 : c->target);
@@ -174,7 +176,7 @@ static int perform(void *arg)
         rc = add_slow(&params, &n, &max);
     }
     if (rc == 0) {
-        rc = transport_add(c->transport, c->packed, &flags, &params, &n, &max);
+        rc = method_add(c->method, &flags, &params, &n, &max);
     }
     if (rc == 0 && !c->resumes) { /* else it is what the last migration has left */
         rc = virDomainMigrateSetMaxDowntime(c->dom, c->steer.stop_ms, 0);
@@ -183,14 +185,22 @@ static int perform(void *arg)
         rc = virDomainMigrateToURI3(c->dom, c->route.uri, params, (unsigned)n, flags);
     }
     if (rc < 0) {
+        c->code = virGetLastErrorCode();
         (void)snprintf(c->why, sizeof c->why, "%s", virt_why());
     }
     virTypedParamsFree(params, n);
     return rc;
 }
 
-/* C5: what arrives paused cannot go on there before all of its memory has come. Nor does QEMU survive
- * post-copy with several streams. */
+/* C5: what arrives paused cannot go on there before all of its memory has come. Nor does libvirt do post-copy
+ * through a tunnel. */
+static bool wants_post_copy(const struct copying *c)
+{
+    return ocf_bool("migrate_post_copy") && !c->no_post_copy && !ocf_bool("migrate_paused") &&
+           !c->route.tunnelled;
+}
+
+/* QEMU does not survive post-copy with several streams. */
 static void steer_begin(struct copying *c, virDomainPtr dom, long until)
 {
     c->steer = (struct steer){.dom = dom, .until = until};
@@ -198,12 +208,9 @@ static void steer_begin(struct copying *c, virDomainPtr dom, long until)
     c->steer.stop_ms = c->steer.stop_ms != 0 ? c->steer.stop_ms : STOP_MS;
     c->steer.stop_max_ms = (uint32_t)ocf_int("migrate_stop_max_ms");
     c->steer.may_slow = ocf_bool("migrate_auto_converge");
-    c->steer.may_post_copy = ocf_bool("migrate_post_copy") && !c->no_post_copy &&
-                             !ocf_bool("migrate_paused") &&
-                             !c->route.tunnelled && /* nor does libvirt do it then */
-                             c->transport != TRANSPORT_PARALLEL && c->transport != TRANSPORT_RDMA;
-    c->steer.may_pack = c->may_pack && !c->packed;
-    c->steer.compresses = c->transport == TRANSPORT_COMPRESSED;
+    c->steer.may_post_copy = wants_post_copy(c) && !method_is_parallel(c->method) && c->method != METHOD_RDMA;
+    c->steer.may_pack = c->may_pack;
+    c->steer.compresses = method_compresses(c->method);
     share_begin(&c->steer.share, &c->lanes, dom);
     c->limit_mib = c->steer.share.mib;
 }
@@ -254,20 +261,34 @@ static bool cpus_are_busy(void)
     return percent > BUSY_PERCENT;
 }
 
+/* The target's QEMU does not run yet, so only its refusal tells what it lacks. */
+static struct method_facts method_facts(const struct copying *c)
+{
+    return (struct method_facts){.mt = steer_qemu_offers(c->dom, "compress"),
+                                 .streams = !c->route.tunnelled && !wants_post_copy(c)};
+}
+
+static void use_slow_link_method(struct copying *c)
+{
+    struct method_facts facts = method_facts(c);
+
+    c->method = method_for_slow_link(&facts);
+    c->may_pack = false;
+}
+
 /* Earlier migrations have shown that the line is slow; else steer.h sees it when something has crossed it. */
 static void pack_from_the_beginning(struct copying *c, virDomainPtr dom)
 {
     unsigned long long kib_s = (unsigned long long)ocf_int("migrate_line_kib_s");
 
     if (kib_s != 0 && transport_should_pack(kib_s * 1024, used_kib(dom) * 1000 / kib_s)) {
-        c->transport = TRANSPORT_COMPRESSED;
-        c->packed = true;
+        use_slow_link_method(c);
         ocf_say("progress: step: compressing memory because the network link is slow (%.1f MiB/s)",
                 (double)kib_s / 1024);
     }
 }
 
-static void choose_transport(struct copying *c, virDomainPtr dom)
+static void choose_method(struct copying *c, virDomainPtr dom)
 {
     struct transport_facts facts = {.memory = virDomainGetMaxMemory(dom) * 1024ull,
                                     .tls = c->route.tls,
@@ -275,12 +296,25 @@ static void choose_transport(struct copying *c, virDomainPtr dom)
 
     c->may_pack =
         c->transport == TRANSPORT_COMPRESSED || (c->transport == TRANSPORT_AUTO && !cpus_are_busy());
-    if (c->transport == TRANSPORT_AUTO) {
-        c->transport = transport_choose(&facts);
-    }
+    c->method = method_of(c->transport == TRANSPORT_AUTO ? transport_choose(&facts) : c->transport);
     if (c->may_pack) {
         pack_from_the_beginning(c, dom);
     }
+}
+
+static bool goes_by_next_method(struct copying *c)
+{
+    enum method refused = c->method;
+    struct method_facts facts;
+
+    if (refused == METHOD_SINGLE || !method_is_refusal(c->code, c->why)) {
+        return false;
+    }
+    facts = method_facts(c);
+    c->method = method_next(refused, &facts);
+    ocf_say("progress: step: continuing with %s, because libvirt or QEMU refused %s: %.150s",
+            method_text(c->method), method_text(refused), c->why);
+    return true;
 }
 
 /* Linux lets only root wait for memory that is still to come, unless it is told otherwise. */
@@ -296,15 +330,19 @@ static bool goes_without_post_copy(struct copying *c)
     return true;
 }
 
-/* Before anything has switched another try may do: without post-copy, or by another network. C5: the VM runs
- * here, and is certainly not there. */
+/* Before anything has switched another try may do: without post-copy, by another method, or by another
+ * network. C5: the VM runs here, and is certainly not there. */
 static bool tries_again(struct copying *c, enum job_end end, long until)
 {
     bool stalled = end == JOB_TIMED_OUT && c->steer.why[0] == '\0' && !c->steer.slow_line;
 
+    if (end == JOB_TIMED_OUT && c->steer.slow_line) { /* QEMU cannot change its method during a migration */
+        use_slow_link_method(c);
+        return true;
+    }
     return (end == JOB_FAILED || stalled) && !c->steer.switched && ocf_now_ms() < until &&
            vm_state_afterwards() == VIRT_RUNNING && vm_state_at(c->route.uri) == VIRT_ABSENT &&
-           (goes_without_post_copy(c) ||
+           (goes_without_post_copy(c) || (!stalled && goes_by_next_method(c)) ||
             lanes_next(&c->lanes, stalled ? "stopped transferring data" : c->why));
 }
 
@@ -357,21 +395,17 @@ static enum job_end copying_run(struct copying *c, virDomainPtr dom, const char 
     (void)virt_run_events();
     beside = virt_beside(dom);
     pace_await_last(beside);
-    choose_transport(c, dom);
+    choose_method(c, dom);
     lanes_read(&c->lanes, c->data_uri[0] != '\0' || c->route.tunnelled ? "" : ocf_get("migration_networks"));
     lanes_try(&c->lanes);
     do {
         watch.stalled_ms = lanes_are_left(&c->lanes) ? STALLED_MS : 0;
         steer_begin(c, beside, until);
         end = job_run_watched(beside, perform, c, &watch, remaining);
+        if (!method_packs(c->method) && c->steer.rate_max != 0) {
+            c->line = c->steer.rate_max;
+        }
     } while (tries_again(c, end, until));
-    c->line = c->packed ? 0 : c->steer.rate_max;
-    if (end == JOB_TIMED_OUT && c->steer.slow_line) { /* QEMU cannot change that on its way */
-        c->transport = TRANSPORT_COMPRESSED;
-        c->packed = true;
-        steer_begin(c, beside, until);
-        end = job_run_watched(beside, perform, c, &watch, remaining);
-    }
     return resume(c, &watch, end, remaining);
 }
 
@@ -402,10 +436,10 @@ static void copying_end_halves(struct copying *c)
 /* Prints what the cluster learns of a move from: "migrated: total_ms=…"; it has begun then. */
 static void copying_say_moved(struct copying *c, long began)
 {
-    ocf_say("transport: %s", channel_taken(&c->route, c->transport == TRANSPORT_RDMA));
+    ocf_say("transport: %s", channel_taken(&c->route, c->method == METHOD_RDMA));
     lanes_say(&c->lanes);
     pace_take_last(&c->steer.pace, FIGURES_MS);
-    pace_say_moved(&c->steer.pace, ocf_now_ms() - began, c->line, c->packed);
+    pace_say_moved(&c->steer.pace, ocf_now_ms() - began, c->line, method_packs(c->method));
 }
 
 /* ---- the actions ---- */
@@ -493,11 +527,17 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
                        remaining < 0 ? "unknown" : size_text((uint64_t)remaining).text);
     } else if (end == JOB_CANCELLED) {
         (void)snprintf(what, sizeof what, "was cancelled");
+    } else if (strstr(m.c.why, "features: ht") != NULL) { /* libvirt 11.10 ignores this difference */
+        (void)snprintf(what, sizeof what,
+                       "failed: %.120s (QEMU 7.2 and 10 describe a socket with several vCPUs differently, so "
+                       "the VM needs a restart: "
+                       "clusterctl vm stop %.64s && clusterctl vm start %.64s --node %.64s)",
+                       m.c.why, vm.name, vm.name, target);
     } else {
         (void)snprintf(what, sizeof what, "failed: %s", m.c.why);
     }
     if (end == JOB_TIMED_OUT || end == JOB_CANCELLED) {
-        pace_say_tried(&m.c.steer.pace, m.c.line, m.c.packed);
+        pace_say_tried(&m.c.steer.pace, m.c.line, method_packs(m.c.method));
     }
     if (here == VIRT_RUNNING) {
         if (end == JOB_TIMED_OUT && m.c.steer.pace.pass > 0) {

@@ -1,6 +1,7 @@
 /* restore.c - the second half of a quick migration (C6, S7): what save.c has left comes up paused. */
 #include <errno.h>
 #include <fcntl.h>
+#include <libvirt/libvirt-qemu.h>
 #include <limits.h>
 #include <poll.h>
 #include <pthread.h>
@@ -9,7 +10,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -65,7 +68,9 @@ static struct {
     int data, out;
     struct growing_sum *sum;
     uint8_t *chunk;
-    uint64_t at; /* so much of it was read */
+    uint64_t at;      /* so much of it was read */
+    struct buf head;  /* libvirt's part of the file, … */
+    size_t head_size; /* … which is complete at this size */
     pthread_t restorer;
     bool begun;
     atomic_int restored; /* 0: at work; 1: it has; -1: it has failed */
@@ -157,15 +162,11 @@ static int stalled(long read_at, struct err *e)
                : stopped(e);
 }
 
-static int feed(const uint8_t *data, size_t len, struct err *e)
+static int write_pipe(const uint8_t *data, size_t len, struct err *e)
 {
     long read_at = ocf_now_ms();
     int rc = RC_OK;
 
-    if (!r.begun) {
-        r.begun = pthread_create(&r.restorer, NULL, restore_from_pipe, NULL) == 0;
-        rc = r.begun ? RC_OK : err_set(e, RC_NO_MEMORY, "cannot start a thread");
-    }
     while (len > 0 && rc == RC_OK) {
         struct pollfd p = {r.out, POLLOUT, 0};
         ssize_t n = poll(&p, 1, WAIT_MS) > 0 ? write(r.out, data, len) : 0;
@@ -178,10 +179,60 @@ static int feed(const uint8_t *data, size_t len, struct err *e)
     return rc;
 }
 
+/* Waits briefly. True: the pipe was opened since the last call. */
+static bool was_opened(int watch)
+{
+    struct pollfd p = {watch, POLLIN, 0};
+    char events[sizeof(struct inotify_event) + NAME_MAX + 1];
+
+    return poll(&p, 1, LOOK_MS) > 0 && read(watch, events, sizeof events) > 0;
+}
+
 /*
- * A small state fits into the pipe before libvirt has opened it. Closing the pipe then would discard the
- * state, and libvirt would wait for a writer forever.
+ * libvirt reads the head each time it opens the file: once before 11.2, twice since. It creates the domain
+ * after the last time, and passes the open file on to QEMU.
  */
+static int begin_restore(struct err *e)
+{
+    AUTO_CLOSE int watch = inotify_init1(IN_CLOEXEC);
+    long began = ocf_now_ms();
+    int rc = RC_OK;
+
+    if (watch < 0 || inotify_add_watch(watch, r.pipe, IN_OPEN) < 0) {
+        return err_set(e, RC_IO, "cannot watch '%s' with inotify: %s", r.pipe, strerror(errno));
+    }
+    r.begun = pthread_create(&r.restorer, NULL, restore_from_pipe, NULL) == 0;
+    if (!r.begun) {
+        return err_set(e, RC_NO_MEMORY, "cannot start a thread");
+    }
+    while (rc == RC_OK) {
+        bool opened = was_opened(watch);
+        AUTO_DOMAIN virDomainPtr dom = NULL;
+
+        if (virt_find(r.conn, vm.uuid, &dom) > 0) {
+            break;
+        }
+        rc = opened ? write_pipe(r.head.data, r.head.len, e) : stalled(began, e);
+    }
+    return rc;
+}
+
+static int feed(const uint8_t *data, size_t len, struct err *e)
+{
+    size_t n = MIN(len, r.head_size - r.head.len);
+    int rc = RC_OK;
+
+    buf_raw(&r.head, data, n);
+    if (r.head.failed) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    if (!r.begun && r.head.len == r.head_size) {
+        rc = begin_restore(e);
+    }
+    return rc == RC_OK ? write_pipe(data + n, len - n, e) : rc;
+}
+
+/* A small state fits into the pipe before QEMU reads any of it. */
 static int await_empty_pipe(struct err *e)
 {
     long began = ocf_now_ms();
@@ -225,7 +276,8 @@ static ssize_t take(uint64_t upto, struct err *e)
         }
         ocf_sleep_ms(LOOK_MS);
     }
-    if (r.at == 0 && !growing_finish_head(r.chunk, want)) {
+    r.head_size = r.at == 0 ? growing_head_size(r.chunk, want) : r.head_size;
+    if (r.at == 0 && (!growing_finish_head(r.chunk, want) || r.head_size == 0)) {
         return err_set(e, RC_CORRUPT, "the saved memory does not start with a libvirt save header");
     }
     growing_sum_add(r.sum, r.chunk, want);
@@ -267,8 +319,9 @@ static int finish(const struct growing *g, ssize_t last, struct state *st, struc
 {
     int rc = state_read(f.meta, st, e);
 
-    if (rc == RC_OK && (strcmp(st->tag, g->tag) != 0 || strcmp(st->uuid, vm.uuid) != 0 ||
-                        st->bytes != g->bytes || !hash_eq(st->checksum, g->sum) || last == 0)) {
+    if (rc == RC_OK &&
+        (strcmp(st->tag, g->tag) != 0 || strcmp(st->uuid, vm.uuid) != 0 || st->bytes != g->bytes ||
+         !hash_eq(st->checksum, g->sum) || last == 0 || st->bytes <= r.head_size)) {
         rc = err_set(e, RC_CORRUPT, "the VM's saved memory does not match its metadata file '%s'", f.meta);
     }
     rc = rc == RC_OK ? state_check_disks(st, e) : rc;
@@ -393,6 +446,7 @@ static int run_receive(struct action *a)
                       vm.name, e.msg);
     }
     (void)unlink(r.pipe);
+    buf_fini(&r.head);
     return rc;
 }
 
@@ -518,6 +572,26 @@ static int nobody_writes(const struct state *st)
         }
     }
     return OCF_SUCCESS;
+}
+
+/*
+ * S8: QEMU 10 locks the images of a restored VM only when the VM resumes, which for a suspended VM may be
+ * days later. If this fails, resuming tries again and reports the error.
+ */
+static void lock_images(virConnectPtr conn, const struct state *st)
+{
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+    AUTO_FREE char *answer = NULL;
+    bool unlocked = false;
+
+    for (size_t i = 0; i < st->n_disks && !unlocked; i++) {
+        unlocked = imagelock_is_written(st->disks[i].path) == 0;
+    }
+    if (unlocked && virt_find(conn, vm.uuid, &dom) > 0) {
+        vm_take_images(dom);
+        (void)virDomainQemuMonitorCommand(
+            dom, "{\"execute\":\"blockdev-set-active\",\"arguments\":{\"active\":true}}", &answer, 0);
+    }
 }
 
 /* H1: what the state names is another site's, so the VM begins with its definition here. But libvirt insists
@@ -649,6 +723,7 @@ static int restore(struct action *a)
     }
     rc = absent(a->conn, known == RC_OK ? &st : NULL, &received);
     if (received) {
+        lock_images(a->conn, &st);
         ocf_say("state: %s", virt_state_word(VIRT_PAUSED));
         ocf_say("restored: while it was written");
         return rc;
@@ -667,6 +742,9 @@ static int restore(struct action *a)
     }
     if (rc == OCF_SUCCESS) {
         rc = restore_in(a->conn, &st, ocf_now_ms() - began);
+    }
+    if (rc == OCF_SUCCESS) {
+        lock_images(a->conn, &st);
     }
     return rc;
 }

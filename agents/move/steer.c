@@ -116,6 +116,22 @@ static json_object *ask_qemu(virDomainPtr dom, const char *command)
     return value;
 }
 
+bool steer_qemu_offers(virDomainPtr dom, const char *capability)
+{
+    AUTO_JSON json_object *all = ask_qemu(dom, "{\"execute\":\"query-migrate-capabilities\"}");
+    size_t n = json_object_is_type(all, json_type_array) ? json_object_array_length(all) : 0;
+
+    for (size_t i = 0; i < n; i++) {
+        json_object *one = json_object_array_get_idx(all, i);
+        const char *name = json_object_get_string(json_object_object_get(one, "capability"));
+
+        if (name != NULL && strcmp(name, capability) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
  * Within a second. What libvirt tells are the pages that have changed in a whole pass, however often: a guest
  * that goes through the same memory all the time looks slower by that than it is.

@@ -52,6 +52,9 @@ struct steer {
     char why[300];                     /* it was given up; empty: it was not */
 };
 
+/* Whether the VM's QEMU lists this migration capability. */
+bool steer_qemu_offers(virDomainPtr dom, const char *capability);
+
 /* For struct job_watch: what is to be done now. False: given up. */
 bool steer(void *steer, const struct pace *p);
 

@@ -1,5 +1,6 @@
 #include "move/transport.h"
 
+#include <libvirt/virterror.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -179,15 +180,77 @@ int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e)
     return RC_OK;
 }
 
-/* ---- libvirt's flags ---- */
+/* ---- what libvirt is asked for ---- */
 
-static int add_compression(bool pack, virTypedParameterPtr *params, int *n, int *max)
+enum method method_of(enum transport t)
 {
-    int rc = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION, "xbzrle");
+    return t == TRANSPORT_COMPRESSED ? METHOD_XBZRLE
+           : t == TRANSPORT_RDMA     ? METHOD_RDMA
+           : t == TRANSPORT_PARALLEL ? METHOD_PARALLEL
+                                     : METHOD_SINGLE;
+}
 
+enum method method_for_slow_link(const struct method_facts *f)
+{
+    return f->mt ? METHOD_MT : method_next(METHOD_MT, f);
+}
+
+enum method method_next(enum method m, const struct method_facts *f)
+{
+    if (m == METHOD_MT && f->streams) {
+        return METHOD_ZSTD;
+    }
+    return method_packs(m) ? METHOD_XBZRLE : METHOD_SINGLE;
+}
+
+bool method_packs(enum method m)
+{
+    return m == METHOD_MT || m == METHOD_ZSTD;
+}
+
+bool method_compresses(enum method m)
+{
+    return method_packs(m) || m == METHOD_XBZRLE;
+}
+
+bool method_is_parallel(enum method m)
+{
+    return m == METHOD_ZSTD || m == METHOD_PARALLEL;
+}
+
+const char *method_text(enum method m)
+{
+    static const char *const texts[] = {
+        [METHOD_MT] = "multithreaded compression",
+        [METHOD_ZSTD] = "zstd compression",
+        [METHOD_XBZRLE] = "compression of changed pages (xbzrle)",
+        [METHOD_RDMA] = "RDMA",
+        [METHOD_PARALLEL] = "parallel streams",
+        [METHOD_SINGLE] = "one uncompressed stream",
+    };
+
+    return texts[m];
+}
+
+bool method_is_refusal(int code, const char *message)
+{
+    /* QEMU's refusals have no code of their own. The names of its commands are never translated. */
+    return code == VIR_ERR_ARGUMENT_UNSUPPORTED || code == VIR_ERR_OPERATION_UNSUPPORTED ||
+           code == VIR_ERR_INVALID_ARG || strstr(message, "migrate-set-capabilities") != NULL ||
+           strstr(message, "migrate-set-parameters") != NULL;
+}
+
+static int add_compression(enum method m, virTypedParameterPtr *params, int *n, int *max)
+{
+    int rc = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION,
+                                     m == METHOD_ZSTD ? "zstd" : "xbzrle");
+
+    if (m == METHOD_ZSTD) {
+        return rc; /* its default level is the fastest */
+    }
     rc = rc == 0 ? virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION_XBZRLE_CACHE, CACHE)
                  : rc;
-    if (!pack) {
+    if (m == METHOD_XBZRLE) {
         return rc;
     }
     rc = rc == 0 ? virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION, "mt") : rc;
@@ -197,16 +260,17 @@ static int add_compression(bool pack, virTypedParameterPtr *params, int *n, int 
                    : rc;
 }
 
-int transport_add(enum transport t, bool pack, unsigned *flags, virTypedParameterPtr *params, int *n,
-                  int *max)
+int method_add(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n, int *max)
 {
-    if (t == TRANSPORT_PARALLEL) {
+    int rc = 0;
+
+    if (method_is_parallel(m)) {
         *flags |= VIR_MIGRATE_PARALLEL;
-        return virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_PARALLEL_CONNECTIONS, STREAMS);
+        rc = virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_PARALLEL_CONNECTIONS, STREAMS);
     }
-    if (t == TRANSPORT_COMPRESSED) {
+    if (rc == 0 && method_compresses(m)) {
         *flags |= VIR_MIGRATE_COMPRESSED;
-        return add_compression(pack, params, n, max);
+        rc = add_compression(m, params, n, max);
     }
-    return 0;
+    return rc;
 }

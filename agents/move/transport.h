@@ -96,8 +96,41 @@ bool transport_should_pack(unsigned long long line, unsigned long long left_ms);
 /* RDMA needs a device on both hosts, and a limit of the VM's memory: RC_OK, or what is missing. */
 int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e);
 
-/* The flags of libvirt for it; the parameters are added. -1: no memory. */
-int transport_add(enum transport t, bool pack, unsigned *flags, virTypedParameterPtr *params, int *n,
-                  int *max);
+/* ---- what libvirt is asked for ---- */
+
+/* Each is followed by the next best one (method_next()). */
+enum method {
+    METHOD_MT,     /* compresses all memory; QEMU 9.1 removed it */
+    METHOD_ZSTD,   /* the same in parallel streams; needs libvirt 9.4 */
+    METHOD_XBZRLE, /* resends only the changed parts of a page */
+    METHOD_RDMA,
+    METHOD_PARALLEL,
+    METHOD_SINGLE,
+};
+
+/* What a migration can use, as far as the source knows. */
+struct method_facts {
+    bool mt;      /* its QEMU offers METHOD_MT */
+    bool streams; /* neither a tunnel nor post-copy rules out parallel streams */
+};
+
+/* For a transport other than `auto`. */
+enum method method_of(enum transport t);
+/* The best method for a slow link. It may not compress all memory: see method_packs(). */
+enum method method_for_slow_link(const struct method_facts *f);
+/* The method to try when m is refused. METHOD_SINGLE is the last. */
+enum method method_next(enum method m, const struct method_facts *f);
+/* Whether it compresses all memory. */
+bool method_packs(enum method m);
+/* Whether it sends fewer bytes than the memory has. */
+bool method_compresses(enum method m);
+bool method_is_parallel(enum method m);
+/* For messages: "zstd compression". */
+const char *method_text(enum method m);
+/* Whether libvirt's error says that it or QEMU, on either host, does not support an option. */
+bool method_is_refusal(int code, const char *message);
+
+/* Adds libvirt's flags and parameters for it. -1: no memory. */
+int method_add(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n, int *max);
 
 #endif

@@ -160,7 +160,7 @@ static void connect_threads(virDomainPtr dom)
     t.undefined = virt_beside(dom);
     (void)virConnectDomainEventRegisterAny(virDomainGetConnect(t.beside), t.beside,
                                            VIR_DOMAIN_EVENT_ID_LIFECYCLE,
-                                           VIR_DOMAIN_EVENT_CALLBACK(on_change), NULL, NULL);
+                                           VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_change), NULL, NULL);
 }
 
 static void *tell(void *unused)

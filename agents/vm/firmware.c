@@ -114,6 +114,24 @@ static bool folder_of(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
     return firmware_folder(firmware_variables(d), out) || (tpm != NULL && firmware_folder(tpm->source, out));
 }
 
+static void allow_search(const char *dir)
+{
+    struct stat st;
+
+    if (stat(dir, &st) == 0 && (st.st_mode & 0777) == 0700) {
+        (void)chmod(dir, (st.st_mode & 07777) | 0011);
+    }
+}
+
+void firmware_repair_modes(const char *folder)
+{
+    char parent[PATH_MAX];
+
+    (void)snprintf(parent, sizeof parent, "%s/..", folder);
+    allow_search(parent);
+    allow_search(folder);
+}
+
 /* It comes with its word in it, or two hosts would take each other's for one that is in use. */
 static int make_folder(const char *folder, struct err *e)
 {
@@ -373,7 +391,9 @@ int firmware_begin(struct domain *d)
 
     rc = rc == RC_OK ? check_variables(d, &e) : rc;
     tpm = firmware_tpm(d);
-    (void)folder_of(d, started_from);
+    if (folder_of(d, started_from)) {
+        firmware_repair_modes(started_from);
+    }
     rc = rc == RC_OK && tpm != NULL ? begin_tpm(d, tpm, &e) : rc;
     if (rc == RC_OK && tpm != NULL && tpm->source[0] != '\0') {
         tpm_socket(d->uuid, socket);
@@ -386,8 +406,12 @@ int firmware_restore(const struct domain *d)
 {
     const struct domain_device *tpm = firmware_tpm(d);
     const char *volumes = ocf_get("volume_dir");
+    char folder[FIRMWARE_PATH_SIZE];
     struct err e = ERR_INIT;
 
+    if (folder_of(d, folder)) {
+        firmware_repair_modes(folder);
+    }
     if (tpm == NULL || strncmp(tpm->source, volumes, strlen(volumes)) != 0) {
         return OCF_SUCCESS; /* libvirt runs its emulator */
     }
@@ -656,6 +680,7 @@ int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e)
         rc = move_xml(dom, from, to, xml, e);
         (void)snprintf(made, sizeof made, "%s", *xml != NULL ? to : "");
         rc = rc == RC_OK && *xml != NULL ? files_mkdirs(to, 0711, e) : rc;
+        firmware_repair_modes(to);
         for (size_t i = 0; i < sizeof state_files / sizeof *state_files && *xml != NULL && rc == RC_OK; i++) {
             rc = copy_for_target(from, to, state_files[i], e);
         }

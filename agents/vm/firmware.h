@@ -25,6 +25,11 @@ int firmware_begin(struct domain *d);
  * state are in the memory as well, and QEMU writes both back, so neither needs a fingerprint.
  */
 int firmware_restore(const struct domain *d);
+/*
+ * QEMU and swtpm run as other users, and must be able to enter a VM's directory and VOLUME/firmware. Earlier
+ * releases created both with mode 0700 when they stored a snapshot list.
+ */
+void firmware_repair_modes(const char *folder);
 /* Whether a definition names folders of a host for it. */
 bool firmware_is_here(const struct domain *d);
 /* D4: the VM has ended here, and `live` was its XML: what its firmware has kept in folders of this host comes

@@ -559,7 +559,7 @@ static int resume(struct action *a)
 
         vm_take_images(a->dom);
         if (virDomainResume(a->dom) < 0) {
-            return vm_fail_start("resume"); /* it may take its image locks only now */
+            return vm_fail_resume(a->dom); /* it may take its image locks only now */
         }
         if (vm_check_exclusive(a->dom) != OCF_SUCCESS) {
             (void)virDomainSuspend(a->dom);

@@ -248,7 +248,7 @@ static int write_file(struct sides *s, struct err *e)
                                                     : files_sync_folder(s->path, e);
     } else if (rc == RC_OK && (b.len != s->text.len || memcmp(b.data, s->text.data, b.len) != 0)) {
         (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(s->path, '/') - s->path), s->path);
-        rc = files_mkdirs(folder, 0700, e);
+        rc = files_mkdirs(folder, 0711, e);
         rc = rc == RC_OK ? files_replace(s->path, b.data, b.len, 0600, e) : rc;
     }
     return rc;

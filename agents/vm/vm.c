@@ -271,6 +271,23 @@ static int each_image(virDomainPtr dom, int (*look)(const char *image, pid_t qem
     return rc;
 }
 
+static int check_unwritten(const char *image, pid_t unused)
+{
+    (void)unused;
+    return imagelock_is_written(image) == 1 ? vm_fail_locked(image) : OCF_SUCCESS;
+}
+
+int vm_fail_resume(virDomainPtr dom)
+{
+    int rc;
+
+    if (strstr(virt_why(), "Failed to get \"") == NULL || strstr(virt_why(), "using the image [") != NULL) {
+        return vm_fail_start("resume");
+    }
+    rc = each_image(dom, check_unwritten, 0); /* QEMU 10 does not name the image whose lock it cannot get */
+    return rc != OCF_SUCCESS ? rc : vm_fail_locked("");
+}
+
 static int check_exclusive(const char *image, pid_t unused)
 {
     (void)unused;

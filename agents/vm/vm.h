@@ -67,6 +67,8 @@ int vm_refuse_other_starters(virConnectPtr conn);
  * fence is the barrier, the lock the second wall).
  */
 int vm_fail_start(const char *what);
+/* The same after virDomainResume(). */
+int vm_fail_resume(virDomainPtr dom);
 int vm_fail_locked(const char *image);
 /*
  * S8: after a resumption that QEMU itself does not refuse (see imagelock.h), whether it alone may write its

@@ -94,6 +94,19 @@ static bool is_open(struct json_object *facts, char *seen, size_t size)
             is(out_get(units, "virtproxyd-tcp.socket"), "active", "active"));
 }
 
+/* A host gets its certificate and the socket from `cluster setup`. */
+static bool tls_is_off(struct json_object *facts, char *seen, size_t size)
+{
+    struct json_object *units = out_get(facts, "units");
+
+    (void)snprintf(
+        seen, size,
+        "libvirt's TLS socket is not active, so other hosts cannot migrate VMs to this host with TLS");
+    return out_bool(facts, "certificate") && !out_is_null(units, "libvirtd-tls.socket") &&
+           !is(out_get(units, "libvirtd-tls.socket"), "active", "active") &&
+           !is(out_get(units, "virtproxyd-tls.socket"), "active", "active");
+}
+
 static bool rules_missing(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *lacks = out_get(facts, "rules_missing");
@@ -118,12 +131,16 @@ static const struct {
     const char *test;
     enum verdict verdict;
     bool (*is_wrong)(struct json_object *facts, char *seen, size_t size);
-    const char *remedy, *well; /* well: what is said once if no host is wrong */
+    const char *remedy, *well; /* well: what is said once if no host is wrong, or NULL */
 } tests[] = {
     {"libvirt", FAILED, refuses,
      "enable and restart libvirt (VMs keep running): systemctl enable libvirtd; systemctl restart libvirtd. "
      "To see why libvirt did not respond: journalctl -b -u libvirtd",
      "libvirt responds"},
+    {"TLS socket", WARNING, tls_is_off,
+     "run (VMs keep running): systemctl stop libvirtd.socket libvirtd; systemctl reset-failed; systemctl "
+     "enable --now libvirtd-tls.socket libvirtd",
+     NULL},
     {"AppArmor", WARNING, rules_missing,
      "add each missing rule to its file, then run: systemctl reload apparmor (the cluster setup also does "
      "this)",
@@ -228,7 +245,7 @@ void judge_libvirt(const struct inspection *in, struct findings *f)
                 wrong++;
             }
         }
-        if (known > 0 && wrong == 0) {
+        if (known > 0 && wrong == 0 && tests[i].well != NULL) {
             findings_add(f, PASSED, NULL, tests[i].test, NULL, "%s", tests[i].well);
         }
     }

@@ -315,11 +315,12 @@ static void disk_problems(const struct view *v, struct json_object *list)
 /* They are renewed years before their end, so there is time to mend it. */
 static void certificate_problem(const struct node *n, struct json_object *list)
 {
-    view_put_problem(list, PROBLEM_BAD_CERTIFICATE, n->name,
-                     "fix the cause, then run on that host: systemctl restart clusterd; to test the "
-                     "certificates: clusterctl validate",
-                     "node '%s' has a certificate problem that can prevent live migration to and from it: %s",
-                     n->name, n->certificate);
+    view_put_problem(
+        list, PROBLEM_BAD_CERTIFICATE, n->name,
+        "fix the cause, then run on that host: systemctl restart clusterd; to test the "
+        "certificates: clusterctl validate",
+        "node '%s' has a TLS or certificate problem that can prevent live migration to and from it: %s",
+        n->name, n->certificate);
 }
 
 static void fenced_problem(const struct node *n, struct json_object *list)

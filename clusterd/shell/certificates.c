@@ -5,10 +5,9 @@
 
 #include "shell/agent_output.h"
 
-#define DAY_MS  86400000
-#define HOUR_MS 3600000 /* after a failure */
-#define WANT_MS 20000   /* while it has none, and has to: an operator gives it one */
-#define LOOK_MS 60000   /* libvirt may hang */
+#define CHECK_MS 300000 /* libvirt's TLS socket can fail at any time */
+#define WANT_MS  20000  /* while it has none, and has to: an operator gives it one */
+#define LOOK_MS  60000  /* libvirt may hang */
 
 static struct hash list_hash(const struct certificates *c)
 {
@@ -41,7 +40,7 @@ static void certificates_consider(void *module)
     }
     c->refused = list_hash(c);
     c->needed = must_have(c);
-    c->look_ms = c->base->now + HOUR_MS;
+    c->look_ms = c->base->now + CHECK_MS;
     spec.request = c->replica->st->revoked;
     if (run_program(c->runs, r, &spec, &none) != 0) {
         run_free(c->runs, r);
@@ -94,7 +93,7 @@ static void certificates_done(void *module, struct run *r, const struct run_resu
                  "the node could not check its certificates; run on that node: journalctl -u clusterd");
     } else if (trouble[0] == '\0') {
         judge_tls(c, serials, trouble);
-        c->look_ms = c->base->now + (trouble[0] == '\0' ? DAY_MS : WANT_MS);
+        c->look_ms = c->base->now + (trouble[0] == '\0' ? CHECK_MS : WANT_MS);
         no_tls = trouble[0] != '\0' && serials[0] == '\0';
     }
     if (self != NULL && !r->cancelled &&

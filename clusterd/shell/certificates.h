@@ -1,7 +1,7 @@
 /*
- * certificates.h - this host's certificates are looked at once a day, and when those of another one are to be
- * refused. The program `host` does the work (agents/host/certificates.c); what the others have to know is
- * proposed.
+ * certificates.h - this host's certificates and TLS socket are checked every five minutes, and when those of
+ * another one are to be refused. The program `host` does the work (agents/host/certificates.c); what the
+ * others have to know is proposed.
  */
 #ifndef CLUSTERD_SHELL_CERTIFICATES_H
 #define CLUSTERD_SHELL_CERTIFICATES_H

@@ -71,3 +71,13 @@ def uefi_variables_follow_their_disks_live():
     expect(host(2).file(f"{new}/variables.fd").stat().st_size == size)
     expect(not host(2).file(old).exists())
     vm.ok(2, "stop", config=moved, **QUICK_STOP)
+
+
+@test
+def a_tpm_starts_in_a_firmware_directory_that_an_earlier_release_made_private():
+    vm, config, old, _ = keeper("sealed", tpm=True)
+    vm.ok(1, "stop", config=config, **QUICK_STOP)
+    host(1).run("chmod", "700", f"{VOLUME}/firmware", old)
+    vm.ok(1, "start", config=config, CRM_meta_timeout="60000")
+    expect(host(1).run("stat", "-c", "%a", f"{VOLUME}/firmware", old).stdout.split() == ["711", "711"])
+    vm.ok(1, "stop", config=config, **QUICK_STOP)

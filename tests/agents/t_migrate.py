@@ -86,6 +86,19 @@ def each_method_moves_a_guest():
 
 
 @test
+def a_slow_link_gets_the_compression_that_qemu_offers():
+    vm = Vm("g1").fresh(1).booted()
+    before = vm.evidence()
+    slow = {"migrate_method": "compressed", "CRM_meta_timeout": "90000"}
+    for source, target, more in ((1, 2, {"migrate_line_kib_s": "2048"}), (2, 1, {"migrate_bandwidth": "4"})):
+        answer = vm.ok(source, "migrate_to", **vm.move(source, target), **slow, **more)
+        said = "\n".join(answer.out)
+        expect("network link is slow" in said and "packed=1" in said and "refused" not in said, answer)
+        vm.is_at(target)
+    vm.booted().kept_all(before)
+
+
+@test
 def a_busy_guest_goes_on_at_its_target_where_that_is_allowed():
     """Post-copy: the first time it arrives; the second time its target dies meanwhile, and nothing of it is resumed."""
     vm = Vm("busy1", memory=192, dirty=60).fresh(1).booted()

@@ -121,7 +121,9 @@ def all_disks_move_at_one_moment():
     """Raw stays raw, qcow2 keeps its options, sparse stays sparse."""
     moving = Moving()
     moving.add("a.qcow2", options=OPTIONS, data="write -P 1 100M 60M")
-    moving.add("b.raw", "raw", data="write -P 2 300M 30M")
+    # QEMU 10.0 allocates all of a raw copy, unless the disk may discard.
+    allocates = "version 10.0." in host(1).run("qemu-img", "--version").stdout
+    moving.add("b.raw", "raw", data="write -P 2 300M 30M", more=" discard='unmap'" if allocates else "")
     moving.add("c.qcow2", options="compat=0.10", data="write -P 3 0 5M", more=" discard='unmap'")
     before = moving.start().vm.evidence()
     answer = moving.mirror()

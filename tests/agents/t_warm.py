@@ -45,9 +45,27 @@ def a_guest_is_received_while_it_is_saved():
     expect(vm.evidence()["ticks"] <= before["ticks"] + 6000 and vm.line(2)[2] == "paused", vm.line(2))
     vm.fails(2, "restore", "already exists on this host")  # only who knows of it takes it
     vm.ok(2, "restore", warm="1")
+    vm.fails(1, "start", "the image is locked")  # S8: even before it resumes
     vm.ok(2, "resume")
     until("its ticks go on", lambda: vm.evidence()["ticks"] > before["ticks"] + 50)
     vm.kept_all(before)
+    vm.ok(2, "stop", **QUICK_STOP)
+
+
+@test
+def a_header_that_is_longer_than_one_read_is_received():
+    vm = Vm("g1")
+    notes = "".join(f"<note>{'x' * 1000}</note>" for _ in range(1000))  # with its padding, over 1 MiB
+    for number in (1, 2):
+        vm.ok(number, "stop", **QUICK_STOP)
+    vm.ok(1, "start")
+    host(1).run("virsh", "-q", input=f"metadata g1 urn:example:notes --key n --set <notes>{notes}</notes>\n")
+    expect(len(host(1).run("virsh", "dumpxml", "g1").stdout) > 1000000)
+    with receiving(vm) as (process, _):
+        vm.ok(1, "save", warm="1")
+        received = vm.finish(process)
+    expect(received.rc == 0, received)
+    expect("restored: while it was written" in vm.ok(2, "restore", warm="1").out)
     vm.ok(2, "stop", **QUICK_STOP)
 
 

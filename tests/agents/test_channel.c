@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
+#include <libvirt/virterror.h>
 #include <string.h>
 
 #include "agents/move/transport.h"
@@ -108,10 +109,40 @@ static void post_copy_is_resumed_only_where_libvirt_survives_it(void **unused)
     assert_true(post_copy_version_resumes(11004000));
 }
 
+static void a_slow_link_gets_the_best_compression_on_offer(void **unused)
+{
+    const struct method_facts qemu7 = {.mt = true, .streams = true}, qemu10 = {.streams = true},
+                              tunnelled = {.mt = true}, tunnelled10 = {.mt = false};
+
+    (void)unused;
+    assert_int_equal(method_for_slow_link(&qemu7), METHOD_MT);
+    assert_int_equal(method_for_slow_link(&qemu10), METHOD_ZSTD);
+    assert_int_equal(method_for_slow_link(&tunnelled10), METHOD_XBZRLE);
+    assert_int_equal(method_next(METHOD_MT, &qemu7), METHOD_ZSTD);
+    assert_int_equal(method_next(METHOD_MT, &tunnelled), METHOD_XBZRLE);
+    assert_int_equal(method_next(METHOD_ZSTD, &qemu10), METHOD_XBZRLE);
+    assert_int_equal(method_next(METHOD_XBZRLE, &qemu10), METHOD_SINGLE);
+    assert_int_equal(method_next(METHOD_PARALLEL, &qemu10), METHOD_SINGLE);
+}
+
+static void only_a_refusal_changes_the_method(void **unused)
+{
+    (void)unused;
+    assert_true(
+        method_is_refusal(VIR_ERR_ARGUMENT_UNSUPPORTED, "Migration option 'compress' is not supported"));
+    assert_true(method_is_refusal(VIR_ERR_INVALID_ARG, "Unsupported compression method 'zstd'"));
+    assert_true(
+        method_is_refusal(VIR_ERR_INTERNAL_ERROR, "unable to execute QEMU command 'migrate-set-parameters'"));
+    assert_false(method_is_refusal(VIR_ERR_SYSTEM_ERROR, "unable to connect to server: No route to host"));
+    assert_false(method_is_refusal(VIR_ERR_INTERNAL_ERROR, "QEMU unexpectedly closed the monitor"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(post_copy_is_resumed_only_where_libvirt_survives_it),
+        cmocka_unit_test(a_slow_link_gets_the_best_compression_on_offer),
+        cmocka_unit_test(only_a_refusal_changes_the_method),
         cmocka_unit_test(each_channel_has_its_ways),
         cmocka_unit_test(what_a_host_cannot_do_is_refused_with_the_remedy),
         cmocka_unit_test(memory_goes_as_the_channel_says),

@@ -226,6 +226,26 @@ static void test_what_ends_vms_beside_the_cluster_is_named(void **state)
     judged_fini(&j);
 }
 
+/* Before `cluster setup`, a host has no certificate and needs no socket. */
+static void test_tls_socket_that_is_off(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judged_init(&j,
+                "{'node1': {'libvirt': {'certificate': true, 'units': {'libvirtd-tls.socket': {'active': "
+                "'failed'}}}}, "
+                "'node2': {'libvirt': {'certificate': true, 'units': {'libvirtd-tls.socket': {'active': "
+                "'active'}}}}, "
+                "'node3': {'libvirt': {'certificate': false, 'units': {'libvirtd-tls.socket': {'active': "
+                "'inactive'}}}}}",
+                NULL, judge_libvirt);
+    assert_non_null(judged_seen(&j, WARNING, "node1", "TLS socket"));
+    assert_null(judged_seen(&j, WARNING, "node2", "TLS socket"));
+    assert_null(judged_seen(&j, WARNING, "node3", "TLS socket"));
+    judged_fini(&j);
+}
+
 /* A port without authentication counts only while it is open. */
 static void test_libvirt_that_lets_everybody_in(void **state)
 {
@@ -365,6 +385,7 @@ int main(void)
         cmocka_unit_test(test_processors_without_anything_in_common),
         cmocka_unit_test(test_what_ends_vms_beside_the_cluster_is_named),
         cmocka_unit_test(test_libvirt_that_lets_everybody_in),
+        cmocka_unit_test(test_tls_socket_that_is_off),
         cmocka_unit_test(test_memory_and_limits),
         cmocka_unit_test(test_watchdogs_are_listed),
         cmocka_unit_test(test_certificates_that_last),

@@ -141,3 +141,6 @@ tests_fuzz_fuzz_delta_SOURCES = tests/fuzz/fuzz_delta.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_delta_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_delta_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_delta_LDADD = libreplica.a libcommon.a $(XXHASH_LIBS) $(ZSTD_LIBS)
+
+# The script replay is not made from replay.c, as a built-in rule of make assumes when that file is newer.
+tests/fuzz/replay: ;

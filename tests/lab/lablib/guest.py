@@ -1,6 +1,7 @@
 """Test guests: their kernel and initramfs, their disks and domain XML, and the evidence of what became of them."""
 
 import json
+import lzma
 import mmap
 import os
 import pathlib
@@ -131,9 +132,11 @@ def _pick(unpacked, target):
     target.mkdir()
     image, = (unpacked / "boot").glob("vmlinuz-*")
     shutil.copy(image, target / "vmlinuz")
-    files = {file.stem.replace("-", "_"): file for file in unpacked.rglob("*.ko")}
-    for name in [*MODULES, FIRMWARE_MODULE, AGENT_MODULE]:
-        shutil.copy(files[name], target / f"{name}.ko")
+    for file in unpacked.rglob("*.ko*"):  # a driver that is built into the kernel has none
+        name = file.name.split(".")[0].replace("-", "_")
+        if name in [*MODULES, FIRMWARE_MODULE, AGENT_MODULE]:
+            data = file.read_bytes()
+            (target / f"{name}.ko").write_bytes(lzma.decompress(data) if file.suffix == ".xz" else data)
 
 
 def initrd(lab, target):
@@ -145,9 +148,10 @@ def initrd(lab, target):
         shutil.copy(HERE / "guest/init", root / "init")
         shutil.copy(HERE / "guest/firmware", root / "firmware")
         shutil.copy(lab.tool("lab-guest"), root / "lab-guest")
-        for name in [*MODULES, FIRMWARE_MODULE, AGENT_MODULE]:
-            shutil.copy(kernel() / f"{name}.ko", root / "modules" / name)
-        (root / "modules/order").write_text(" ".join(MODULES), encoding="ascii")
+        for module in kernel().glob("*.ko"):
+            shutil.copy(module, root / "modules" / module.stem)
+        order = [name for name in MODULES if (root / "modules" / name).exists()]
+        (root / "modules/order").write_text(" ".join(order), encoding="ascii")
         run("sh", "-c", 'find . | cpio -o -H newc --quiet >"$1"', "sh", target, cwd=root)
 
 

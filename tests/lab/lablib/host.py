@@ -111,6 +111,10 @@ class Host:
             lines.append(qnetd.SERVICE)
         return "".join(lines)
 
+    def use_root(self, root):
+        """From its next boot on, it runs the programs in ROOT/usr: those of a newer Debian release (tests/on)."""
+        self._write("conf/root", f"{root}\n")
+
     def pid(self):
         """Its PID 1 as the machine sees it, or None when it is dead."""
         with contextlib.suppress(FileNotFoundError, ValueError):

@@ -167,7 +167,7 @@ class Lab:
         if not (build / "tests/lab/lab-init").exists():
             raise LabError(f"no build in {build}: run ./tests/run, or set LAB_BUILD to a build tree")
         self._stage(build)
-        (CACHE / "libvirt").mkdir(parents=True, exist_ok=True)
+        CACHE.mkdir(parents=True, exist_ok=True)
         self._configure({"nodes": nodes, "spare": spare, "absent": absent, "plain": plain, "vms": vms, "kvm": False,
                          "arbiter": arbiter,
                          "watchdog": watchdog,
