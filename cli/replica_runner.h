@@ -13,4 +13,10 @@
 int shown_run(struct cli *c, const char *action, struct json_object *request, bool (*goes_on)(struct cli *c),
               struct json_object **result, struct err *err);
 
+/* STORE_KEEP_MAX of agents/replica/store.h. Earlier releases accepted up to REPLICA_POINTS_MAX without
+ * keeping them, so such a number is reduced instead of refused. */
+#define POINTS_KEPT_MAX     255
+#define POINTS_LIMIT_TEXT   "a replica can keep at most %d recovery points"
+#define POINTS_REDUCED_TEXT POINTS_LIMIT_TEXT ", so that number is used instead"
+
 #endif

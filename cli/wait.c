@@ -59,6 +59,7 @@ void batch_init(struct batch *b, struct cli *c, const char *verb)
 
 void batch_fini(struct batch *b)
 {
+    json_object_put(b->adapted);
     (void)sigaction(SIGINT, &b->watch->old, NULL);
     progress_fini(&b->watch->progress);
     free(b->watch);
@@ -232,6 +233,8 @@ static int send_one(struct batch *b, const char *command, const char *name, stru
     struct err err = ERR_INIT;
     int rc = client_call(b->c, command, json_object_get(args), &result, &err);
 
+    json_object_put(b->adapted);
+    b->adapted = json_object_get(out_get(result, "adapted"));
     if (rc == RC_REFUSED && again) {
         struct json_object *entry = client_args("command", command, "name", name, NULL);
 

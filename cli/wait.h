@@ -18,9 +18,10 @@ struct batch {
     /* Set after batch_init(): a VM that refuses is asked again once it is not busy, if that is still true of
      * it (as `vm list` has it). NULL: a refusal is an error at once, as it is with --no-wait. */
     bool (*wants)(struct json_object *vm);
-    struct json_object *later; /* owned; what to ask again: {"command", "name", "args"} */
-    bool cut;                  /* Ctrl-C came before all was sent */
-    struct watch *watch;       /* owned */
+    struct json_object *later;   /* owned; what to ask again: {"command", "name", "args"} */
+    bool cut;                    /* Ctrl-C came before all was sent */
+    struct json_object *adapted; /* owned; the "adapted" texts of the last answer; NULL: it had none */
+    struct watch *watch;         /* owned */
 };
 
 void batch_init(struct batch *b, struct cli *c, const char *verb);

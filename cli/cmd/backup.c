@@ -20,8 +20,6 @@
 #define LOOK_MS  30000
 #define START_MS 120000 /* a VM that starts meanwhile runs by then */
 #define POLL_MS  1000
-#define KEEP_MAX 255 /* as store.h has it */
-
 /* ---- what both need ---- */
 
 /* The folder that the operator means, wherever he stands. 0, or the printed error's code. */
@@ -214,10 +212,10 @@ static int check_keep(struct cli *c)
     char *end = NULL;
     long n = keep != NULL ? strtol(keep, &end, 10) : 1;
 
-    return n >= 1 && n <= KEEP_MAX && (end == NULL || *end == '\0')
+    return n >= 1 && n <= POINTS_KEPT_MAX && (end == NULL || *end == '\0')
                ? 0
                : cli_refuse(c, RC_USAGE, NULL, "--keep must be a number of recovery points from 1 to %d",
-                            KEEP_MAX);
+                            POINTS_KEPT_MAX);
 }
 
 static int run_backup(struct cli *c)

@@ -198,6 +198,13 @@ static int check_alone(struct cli *c, struct config_file *f)
     return config_print_faults(c, f);
 }
 
+static void print_warnings(const struct cli *c, const struct config_file *f)
+{
+    for (size_t i = 0; i < out_length(f->warnings); i++) {
+        cli_note(c, "warning: %s", out_clean(text_at(f->warnings, i)));
+    }
+}
+
 static int run_check(struct cli *c)
 {
     CLEANUP(config_file_fini) struct config_file f;
@@ -208,9 +215,7 @@ static int run_check(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    for (size_t i = 0; i < out_length(f.warnings); i++) {
-        cli_note(c, "warning: %s", out_clean(text_at(f.warnings, i)));
-    }
+    print_warnings(c, &f);
     model = f.model;
     document = client_args("valid", c->arg[0], NULL);
     if (!output_document(c, document, NULL)) {
@@ -247,6 +252,7 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
         rc = import_check_released(c, f.model);
     }
     if (rc == 0) {
+        print_warnings(c, &f);
         diff_make(d, now, f.model, states);
         rc = d->n > 0 ? config_try(c, now, d) : 0;
     }
@@ -435,6 +441,10 @@ static int apply(struct cli *c, struct changes *d)
         witness_goes = witness_goes || strcmp(x->command, "quorum witness remove") == 0;
         (void)snprintf(what, sizeof what, "%s %s %s", sign_word(x->sign), x->object, x->name);
         rc = batch_send(&b, x->command, what, json_object_get(x->args));
+        if (rc == 0 && b.adapted != NULL) { /* only the cluster knows machine types and host features */
+            json_object_put(x->adapted);
+            x->adapted = STEAL(b.adapted);
+        }
         if (rc == 0 && !c->json && !c->xml) {
             print_change(x);
         }

@@ -6,10 +6,12 @@
 #include "arrival.h"
 #include "cli.h"
 #include "client.h"
+#include "core/site.h"
 #include "common/guest_address.h"
 #include "common/rate_hours.h"
 #include "output/output.h"
 #include "query.h"
+#include "replica_runner.h"
 #include "received.h"
 #include "common/units.h"
 
@@ -273,6 +275,13 @@ static int fill_how(struct cli *c, struct json_object *args)
 
     query_option(c, "every", args);
     query_option(c, "points", args);
+    if (out_int(args, "points") > REPLICA_POINTS_MAX) {
+        return cli_refuse(c, RC_USAGE, NULL, "--points is too large: " POINTS_LIMIT_TEXT, POINTS_KEPT_MAX);
+    }
+    if (out_int(args, "points") > POINTS_KEPT_MAX) {
+        cli_note(c, "warning: " POINTS_REDUCED_TEXT, POINTS_KEPT_MAX);
+        put_int(args, "points", POINTS_KEPT_MAX);
+    }
     query_option(c, "limit", args);
     query_option(c, "at", args);
     if (cli_flag(c, "limit") && rate_hours_parse(cli_value(c, "limit"), &rate, hours)) {

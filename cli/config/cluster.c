@@ -64,6 +64,7 @@ static void get_object(struct json_object *objects, const struct config_part *pa
         if (strcmp(out_text(listed, "state"), "paused") == 0) {
             put_text(o, "paused", "yes");
         }
+        (void)config_limit_points(o);
         put_json(objects, out_text(listed, "vm"), o);
     } else {
         put_json(objects, out_text(listed, "name"), o);

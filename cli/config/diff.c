@@ -68,7 +68,8 @@ static struct json_object *with_pair(struct json_object *args, const char *key, 
     return args;
 }
 
-/* Each option is set by itself, and between two of them times may be out of order. */
+/* Each option is set by itself, and between two of them times may be out of order. This also skips the checks
+ * that need the host, which a trial does not have; status reports an address that cannot be assigned. */
 static struct json_object *forced(void)
 {
     struct json_object *args = json_object_new_object();
@@ -373,13 +374,20 @@ static void diff_wanted(struct changes *d, const char *name, const char *now, co
 /* The cluster has a domain as the file does, or as `vm add` would make it of that. */
 static bool same_domain(struct json_object *now, struct json_object *wanted)
 {
-    const char *xml = get_text(now, "xml");
+    static const char *const forms[] = {"xml", "fitted", "fitted_earlier"};
+    bool same = false;
 
-    return now != NULL &&
-           (config_same_domain(xml, get_text(wanted, "xml")) ||
-            (out_get(wanted, "fitted") != NULL && config_same_domain(xml, get_text(wanted, "fitted"))) ||
-            (out_get(wanted, "fitted_earlier") != NULL &&
-             config_same_domain(xml, get_text(wanted, "fitted_earlier"))));
+    if (now == NULL || wanted == NULL) {
+        return false;
+    }
+    if (out_get(wanted, "unchanged") == NULL) { /* each rule and each start order asks again */
+        for (size_t i = 0; i < sizeof forms / sizeof *forms && !same; i++) {
+            same = out_get(wanted, forms[i]) != NULL &&
+                   config_same_domain(get_text(now, "xml"), get_text(wanted, forms[i]));
+        }
+        put_bool(wanted, "unchanged", same);
+    }
+    return out_bool(wanted, "unchanged");
 }
 
 /* Before any is added: a VM that only gets another name has the disks of one that is there. */
@@ -417,18 +425,19 @@ static void diff_vms(struct changes *d, struct json_object *now, struct json_obj
     }
 }
 
-/* Of those that it starts after now, a VM that is removed, and maybe added anew, leaves the list by itself.
+/* What remains of a start_after list: the cluster drops each VM that is removed, even if it is added again.
  */
-static bool order_stays(const char *list, struct json_object *now, struct json_object *wanted)
+static struct json_object *order_left(const char *list, struct json_object *now, struct json_object *wanted)
 {
+    AUTO_JSON struct json_object *left = json_object_new_array();
     char name[NAME_SIZE];
 
     while (list_next(&list, name)) {
-        if (!same_domain(out_get(now, name), out_get(wanted, name))) {
-            return false;
+        if (same_domain(out_get(now, name), out_get(wanted, name))) {
+            append_text(left, name);
         }
     }
-    return true;
+    return config_join(left);
 }
 
 /* The wanted VMs in the order in which they start. */
@@ -453,9 +462,9 @@ static void diff_order(struct changes *d, struct json_object *now, struct json_o
     for (size_t i = 0; i < out_length(names); i++) {
         const char *name = text_at(names, i);
         struct json_object *w = out_get(wanted, name), *n = out_get(now, name);
-        const char *to = order_after(w), *from = same_domain(n, w) ? order_after(n) : "";
+        AUTO_JSON struct json_object *left = order_left(same_domain(n, w) ? order_after(n) : "", now, wanted);
+        const char *from = json_object_get_string(left), *to = order_after(w);
 
-        from = order_stays(from, now, wanted) ? from : "";
         if (strcmp(from, to) != 0) {
             struct change *c = diff_change(d, '~', "VM", name, "vm set",
                                            with_pair(client_args("vm", name, NULL), "start_after", to));
@@ -489,7 +498,7 @@ static bool rule_leaves(struct json_object *rule, struct json_object *now, struc
         struct json_object *n = out_get(out_get(now, "vms"), name),
                            *w = out_get(out_get(wanted, "vms"), name);
 
-        if (n == NULL || w == NULL || !same_domain(n, w)) {
+        if (!same_domain(n, w)) {
             return true;
         }
     }
@@ -537,9 +546,7 @@ static void diff_rules_added(struct changes *d, struct json_object *now, struct 
 
 bool diff_vm_leaves(const char *name, struct json_object *now, struct json_object *wanted)
 {
-    struct json_object *w = out_get(out_get(wanted, "vms"), name);
-
-    return w == NULL || !same_domain(out_get(out_get(now, "vms"), name), w);
+    return !same_domain(out_get(out_get(now, "vms"), name), out_get(out_get(wanted, "vms"), name));
 }
 
 void diff_make(struct changes *d, struct json_object *now, struct json_object *wanted,

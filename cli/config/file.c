@@ -14,11 +14,14 @@
 #include "core/alert.h"
 #include "core/fence/fence.h"
 #include "core/options.h"
+#include "core/site.h"
+#include "core/state.h"
 #include "domain/mac.h"
 #include "domain/warn.h"
 #include "order.h"
 #include "output/output.h"
 #include "read_file.h"
+#include "replica_runner.h"
 
 #define X(text) ((const xmlChar *)(text))
 
@@ -29,6 +32,8 @@ struct loader {
     struct config_file *file;
     struct json_object *model, *uuids, *disks; /* of whom a UUID is, and an image that is written to */
     struct json_object *macs;                  /* for each MAC address, the first VM that has it */
+    struct domain_volume *volume;              /* the model's volumes, once <vms> is reached */
+    unsigned volumes;
 };
 
 static xmlNode *next_element(xmlNode *n)
@@ -332,30 +337,41 @@ static void fail_domain(struct loader *l, const xmlNode *n, const char *name, co
     }
 }
 
-/* The domain as `vm add` would take it; its text is kept as the file has it (without a uuid, if it has none).
- */
-static void check_domain(struct loader *l, const xmlNode *n, const char *name, const char *text,
-                         struct json_object *vm)
+static void list_volumes(struct loader *l)
 {
-    const char *cache = out_text(out_get(vm, "settings"), "host_cache");
     struct json_object *volumes = out_get(l->model, "volumes");
-    struct domain_volume *volume = calloc((size_t)json_object_object_length(volumes) + 1, sizeof *volume);
-    struct domain_vm *d = calloc(1, sizeof *d);
-    struct admission in = {.volume_dir = VOLUME_DIR,
-                           .volume = volume,
-                           .host_cache = strcmp(cache, "accept") == 0,
-                           .draft = true};
-    struct errs all, conflicts = {.n = 0};
+    struct volume typed = {.type = ""};
 
-    if (volume == NULL || d == NULL) {
+    l->volume = calloc((size_t)json_object_object_length(volumes) + 1, sizeof *l->volume);
+    if (l->volume == NULL) {
         abort();
     }
     JSON_EACH(volumes, it)
     {
         struct json_object *v = json_object_iter_peek_value(&it);
 
-        volume[in.volumes++] = (struct domain_volume){json_object_iter_peek_name(&it), get_text(v, "source"),
-                                                      strcmp(out_text(v, "type"), "directory") != 0};
+        (void)snprintf(typed.type, sizeof typed.type, "%s", out_text(v, "type"));
+        l->volume[l->volumes++] = (struct domain_volume){json_object_iter_peek_name(&it),
+                                                         get_text(v, "source"), !volume_has_files(&typed)};
+    }
+}
+
+/* The domain as `vm add` would take it; its text is kept as the file has it (without a uuid, if it has none).
+ */
+static void check_domain(struct loader *l, const xmlNode *n, const char *name, const char *text,
+                         struct json_object *vm)
+{
+    const char *cache = out_text(out_get(vm, "settings"), "host_cache");
+    struct domain_vm *d = calloc(1, sizeof *d);
+    struct admission in = {.volume_dir = VOLUME_DIR,
+                           .volume = l->volume,
+                           .volumes = l->volumes,
+                           .host_cache = strcmp(cache, "accept") == 0,
+                           .draft = true};
+    struct errs all, conflicts = {.n = 0};
+
+    if (d == NULL) {
+        abort();
     }
     (void)domain_admit(d, text, strlen(text), &in, &all);
     if (d->domain.tree != NULL) {
@@ -371,7 +387,6 @@ static void check_domain(struct loader *l, const xmlNode *n, const char *name, c
     fail_domain(l, n, name, &all, true);
     fail_domain(l, n, name, &conflicts, false);
     domain_vm_fini(d);
-    free(volume);
     free(d);
 }
 
@@ -485,6 +500,13 @@ static void finish_replica(struct loader *l, xmlNode *n, struct json_object *o)
     } else if (out_get(out_get(l->model, "sites"), out_text(o, "site")) == NULL) {
         fail_at(l, n, "site '%s' is not defined in this file", out_text(o, "site"));
     }
+    if (strtoul(out_text(o, "points"), NULL, 10) > REPLICA_POINTS_MAX) {
+        fail_at(l, n, "replica '%s': " POINTS_LIMIT_TEXT, name, POINTS_KEPT_MAX);
+    } else if (config_limit_points(o)) {
+        append_text(l->file->warnings, cli_format("line %ld: replica '%s': " POINTS_REDUCED_TEXT,
+                                                  xmlGetLineNo(n), name, POINTS_KEPT_MAX)
+                                           .text);
+    }
 }
 
 /* An object that has a name and a field table. */
@@ -550,6 +572,9 @@ static void load(struct loader *l, xmlNode *root)
             load_witness(l, part);
             continue;
         }
+        if (is_element(part, "vms")) {
+            list_volumes(l);
+        }
         for (xmlNode *n = next_element(part->children); n != NULL; n = next_element(n->next)) {
             if (is_element(n, "option")) {
                 load_option(l, n, out_get(l->model, "options"), false);
@@ -565,6 +590,7 @@ static void load(struct loader *l, xmlNode *root)
             check_order(l, part);
         }
     }
+    free(l->volume);
 }
 
 int config_read(struct cli *c, const char *path, struct config_file *f)
@@ -589,7 +615,7 @@ int config_read(struct cli *c, const char *path, struct config_file *f)
         (void)config_fault(f, 0, err.hint, "%s", err.msg);
     } else if (config_fits_schema(f, doc)) {
         f->model = config_new();
-        load(&(struct loader){f, f->model, uuids, disks, macs}, xmlDocGetRootElement(doc));
+        load(&(struct loader){f, f->model, uuids, disks, macs, NULL, 0}, xmlDocGetRootElement(doc));
     }
     xmlFreeDoc(doc);
     return 0;

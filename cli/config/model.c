@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "output/output.h"
+#include "replica_runner.h"
 
 #define RULE_TEXT_MAX 65536 /* 256 VMs and 128 nodes, 64 bytes each */
 
@@ -127,6 +128,16 @@ void config_put_value(struct json_object *o, const struct field *f, const char *
     if (text != NULL && !is_default(f, text)) {
         put_text(o, field_name(f), text);
     }
+}
+
+bool config_limit_points(struct json_object *replica)
+{
+    bool above = strtoul(out_text(replica, "points"), NULL, 10) > POINTS_KEPT_MAX;
+
+    if (above) {
+        put_text(replica, "points", cli_format("%d", POINTS_KEPT_MAX).text);
+    }
+    return above;
 }
 
 void config_put_list(struct json_object *o, const struct field *f, struct json_object *items)

@@ -12,7 +12,8 @@
  *                                               in a file's only: "unfit", why `vm add` would refuse the xml;
  *                                               "fitted", what it would make of it, and "adapted", [TEXT…],
  *                                               what it would change; "fitted_earlier", what earlier
- *                                               releases made of it
+ *                                               releases made of it; "unchanged", the cached result of
+ *                                               comparing it with the cluster's
  *
  * An OBJECT has the IN_CONFIG fields of its type (core/objects/field.h). An attribute of the document is a
  * text, and is left out at its default; a flag is "yes". Child elements are [NAME…] or {KEY: VALUE}.
@@ -28,7 +29,7 @@
 struct _xmlDoc;
 struct _xmlNode;
 
-#define CONFIG_FILE_MAX (64u << 20)
+#define CONFIG_FILE_MAX (512u << 20)                /* room for the export of the largest cluster state */
 #define VOLUME_DIR      "/var/lib/clusterd/volumes" /* the same on every node */
 
 /* The objects of one type in a configuration. */
@@ -53,6 +54,8 @@ struct json_object *config_new(void);
 void config_put_value(struct json_object *o, const struct field *f, const char *text);
 /* Sets a field that is a list (taken over). Names are sorted, because their order means nothing. */
 void config_put_list(struct json_object *o, const struct field *f, struct json_object *items);
+/* Reduces a replica's recovery points to the number that a site keeps. False: they were not above it. */
+bool config_limit_points(struct json_object *replica);
 /* "a,b" of an array of texts; owned by the caller. */
 struct json_object *config_join(struct json_object *words);
 

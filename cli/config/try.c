@@ -20,9 +20,10 @@ struct attempt {
 /* True if the error only says that an object is missing whose own change has failed already. */
 static bool is_consequence(const struct attempt *a, const struct err *err)
 {
-    JSON_EACH(a->failed, it)
-    {
-        if (strstr(err->msg, cli_format("%s does not exist", json_object_iter_peek_name(&it)).text) != NULL) {
+    const char *end = strstr(err->msg, "' does not exist");
+
+    for (const char *at = err->msg; end != NULL && at < end; at++) {
+        if (out_get(a->failed, cli_format("%.*s'", (int)(end - at), at).text) != NULL) {
             return true;
         }
     }
@@ -156,7 +157,8 @@ static struct json_object *without_removed_rules(struct json_object *now, const 
     return model;
 }
 
-/* An older daemon gives no copy of its state, so one is built from its nodes and its configuration. */
+/* An older daemon gives no copy of its state, and a very large state does not fit into a response. Then one
+ * is built from the nodes and the configuration. */
 static int rebuild(struct cli *c, struct attempt *a, struct json_object *now, const struct changes *d)
 {
     AUTO_JSON struct json_object *quorum = NULL, *list = NULL, *names = json_object_new_array();

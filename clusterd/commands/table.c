@@ -690,7 +690,7 @@ static const struct command replica[] = {
              {.option = "every", .value = "TIME", .type = ARG_DURATION, .key = "every_ms",
               .help = "replication interval, such as 30s or 15m (default: 5m)"},
              {.option = "points", .value = "N", .type = ARG_NUMBER, .key = "points",
-              .help = "keep N hourly recovery points in addition to the latest state (default: none)"},
+              .help = "keep N hourly recovery points, up to 255, besides the latest state (default: none)"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE_HOURS, .key = "limit",
               .help = "bandwidth limit, such as 10M, or by time of day: 10M,22:00-06:00=100M (default: no "
                       "limit)"},
@@ -710,7 +710,7 @@ static const struct command replica[] = {
              {.option = "every", .value = "TIME", .type = ARG_DURATION, .key = "every_ms",
               .help = "replication interval, such as 30s or 15m"},
              {.option = "points", .value = "N", .type = ARG_NUMBER, .key = "points",
-              .help = "keep N hourly recovery points"},
+              .help = "keep N hourly recovery points, up to 255"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE_HOURS, .key = "limit",
               .help = "bandwidth limit, such as 10M, or 10M,22:00-06:00=100M to vary it by time of day; "
                       "'none' removes the limit"},

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include <libxml/parser.h>
+#include <libxml/parserInternals.h>
 
 #include "common/rc.h"
 
@@ -44,6 +45,28 @@ static void stop_at_dtd(void *ctx, const xmlChar *name, const xmlChar *external,
     xmlStopParser(ctxt);
 }
 
+/* XML_PARSE_NOERROR does not cover validity errors, such as a duplicate xml:id. */
+static void ignore_error(void *ctx, const xmlError *e)
+{
+    (void)ctx, (void)e;
+}
+
+struct unread {
+    const char *text;
+    size_t len;
+};
+
+static int read_piece(void *ctx, char *buffer, int size)
+{
+    struct unread *u = ctx;
+    size_t n = u->len < (size_t)size ? u->len : (size_t)size;
+
+    memcpy(buffer, u->text, n);
+    u->text += n;
+    u->len -= n;
+    return (int)n;
+}
+
 xmlDoc *xml_tree(const char *text, size_t len, const char *encoding, struct xml_fault *fault)
 {
     const int options = XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_BIG_LINES;
@@ -57,7 +80,11 @@ xmlDoc *xml_tree(const char *text, size_t len, const char *encoding, struct xml_
     }
     ctxt->_private = fault;
     ctxt->sax->internalSubset = stop_at_dtd;
-    doc = xmlCtxtReadMemory(ctxt, text, (int)len, NULL, encoding, options);
+    ctxt->sax->serror = (xmlStructuredErrorFunc)ignore_error; /* const only since libxml2 2.12 */
+    /* libxml2 2.9 may refuse a buffer above 10 MB, and XML_PARSE_HUGE would also lift the limit on depth. */
+    doc = len < XML_MAX_LOOKUP_LIMIT / 2
+              ? xmlCtxtReadMemory(ctxt, text, (int)len, NULL, encoding, options)
+              : xmlCtxtReadIO(ctxt, read_piece, NULL, &(struct unread){text, len}, NULL, encoding, options);
     if (doc == NULL || fault->doctype || xmlDocGetRootElement(doc) == NULL) {
         e = xmlCtxtGetLastError(ctxt);
         fault->rc = RC_BAD_INPUT;

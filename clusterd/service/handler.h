@@ -21,6 +21,7 @@ struct call {
     struct err *err;
     struct errs *all;            /* of a handler that finds several errors, instead of err */
     struct json_object *adapted; /* what it has changed in what it was given: texts; NULL: nothing */
+    struct json_object *disks;   /* only in a trial: its keys include the disks of all VMs */
 };
 
 /* What is done for a command of commands/table.c. */

@@ -2,9 +2,12 @@
 #include "service/handler.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/ipc.h"
 #include "service/plan.h"
+
+#define STATE_COPY_MAX (IPC_ANSWER_MAX / 2 - 1024) /* bytes; leaves room for the rest of the response */
 
 static int plan_one(struct call *c, struct plan *p)
 {
@@ -109,24 +112,21 @@ static int q_plan_drain(struct call *c, struct json_object **result)
 /* The encoded state in hexadecimal digits, for trial.h. It contains secrets, so only root may ask. */
 static int q_state_copy(struct call *c, struct json_object **result)
 {
-    struct buf state = BUF_INIT, hex = BUF_INIT;
-    int rc = 0;
+    CLEANUP(buf_fini) struct buf state = BUF_INIT;
+    char *hex;
 
     state_encode(c->view.s, &state);
-    for (size_t i = 0; i < state.len && state.len < IPC_ANSWER_MAX / 2; i++) {
-        const char digits[] = {"0123456789abcdef"[state.data[i] >> 4],
-                               "0123456789abcdef"[state.data[i] & 0xf]};
-
-        buf_raw(&hex, digits, sizeof digits);
+    hex = !state.failed && state.len <= STATE_COPY_MAX ? malloc(2 * state.len) : NULL;
+    if (hex == NULL) {
+        return err_set(c->err, RC_FAILED, "the cluster state is too large to copy");
     }
-    if (state.failed || hex.failed || hex.len == 0) {
-        rc = err_set(c->err, RC_FAILED, "the cluster state is too large to copy");
-    } else {
-        *result = answer_wrap("state", json_object_new_string_len((const char *)hex.data, (int)hex.len));
+    for (size_t i = 0; i < state.len; i++) {
+        hex[2 * i] = "0123456789abcdef"[state.data[i] >> 4];
+        hex[2 * i + 1] = "0123456789abcdef"[state.data[i] & 0xf];
     }
-    buf_fini(&state);
-    buf_fini(&hex);
-    return rc;
+    *result = answer_wrap("state", json_object_new_string_len(hex, (int)(2 * state.len)));
+    free(hex);
+    return 0;
 }
 
 const struct handler plan_handlers[] = {

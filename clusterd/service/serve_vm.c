@@ -117,8 +117,13 @@ static int check_settings(struct call *c, struct err *err)
 }
 
 /* S8: QEMU's image locks would refuse the second writer, at the worst time. */
-static int check_disk(const struct state *s, const char *name, const char *path, struct err *err)
+static int check_disk(const struct call *c, const char *name, const char *path, struct err *err)
 {
+    const struct state *s = c->view.s;
+
+    if (c->disks != NULL && !json_object_object_get_ex(c->disks, path, NULL)) {
+        return 0;
+    }
     for (unsigned v = 0; v < s->vms; v++) {
         const struct vm *vm = s->vm[v];
 
@@ -148,7 +153,9 @@ static int admission_init(struct admission *in, const struct call *c)
 {
     const struct state *s = c->view.s;
     struct domain_volume *volume = calloc(s->volumes + 1, sizeof *volume);
-    const char **other = calloc(2 * (size_t)s->vms + 1, sizeof *other);
+    /* The other VMs matter only for warnings and new MAC addresses, and a trial discards both. */
+    unsigned vms = c->ctx->shell != NULL ? s->vms : 0;
+    const char **other = calloc(2 * (size_t)vms + 1, sizeof *other);
 
     *in = (struct admission){.name = arg_text(c, "name"),
                              .host_cache = accepts_host_cache(c),
@@ -156,7 +163,7 @@ static int admission_init(struct admission *in, const struct call *c)
                              .volume = volume,
                              .volumes = s->volumes,
                              .other = other,
-                             .others = s->vms,
+                             .others = vms,
                              .has_old_nodes = s->level < FIRMWARE_LEVEL};
     if (volume == NULL || other == NULL) {
         return err_set(c->err, RC_NO_MEMORY, "out of memory");
@@ -165,7 +172,7 @@ static int admission_init(struct admission *in, const struct call *c)
         volume[i] =
             (struct domain_volume){s->volume[i]->name, s->volume[i]->source, !volume_has_files(s->volume[i])};
     }
-    for (unsigned i = 0; i < s->vms; i++) {
+    for (unsigned i = 0; i < vms; i++) {
         other[i] = s->vm[i]->xml;
         if (s->vm[i]->next != NULL) {
             other[in->others++] = s->vm[i]->next->xml;
@@ -218,8 +225,8 @@ static int admit(struct call *c, struct domain_vm *d, const struct admission *in
         (void)domain_check_volumes(d, in, c->all);
         for (unsigned i = 0; i < d->disks; i++) {
             if (d->disk[i].writable) {
-                (void)errs_keep(c->all, check_disk(c->view.s, of != NULL ? of->name : d->name,
-                                                   d->disk[i].path, errs_next(c->all)));
+                (void)errs_keep(c->all, check_disk(c, of != NULL ? of->name : d->name, d->disk[i].path,
+                                                   errs_next(c->all)));
             }
         }
         rc = c->all->n > 0 ? c->all->v[0].rc : 0;

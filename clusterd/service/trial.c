@@ -10,7 +10,18 @@
 struct trial {
     struct plan plan;
     struct request_ctx ctx;
+    struct json_object *disks; /* see struct call; without it, each 'vm add' would search all VMs */
 };
+
+static void note_disks(struct trial *t, const struct vm *vm)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        put_bool(t->disks, vm->disk[i], true);
+    }
+    for (unsigned i = 0; vm->next != NULL && i < vm->next->disks; i++) {
+        put_bool(t->disks, vm->next->disk[i], true);
+    }
+}
 
 /* Takes the state over. Commands come from its first node, because the core accepts them only from members.
  */
@@ -22,6 +33,10 @@ static struct trial *trial_new(struct state *s, const char *volume_dir)
         if (state_node(s, id) != NULL) {
             t->plan = (struct plan){.s = s, .world = {.self = id, .level = FEATURE_LEVEL}};
             t->ctx.volume_dir = volume_dir;
+            t->disks = json_object_new_object();
+            for (unsigned i = 0; i < s->vms; i++) {
+                note_disks(t, s->vm[i]);
+            }
             return t;
         }
     }
@@ -75,6 +90,7 @@ void trial_free(struct trial *t)
 {
     if (t != NULL) {
         plan_fini(&t->plan);
+        json_object_put(t->disks);
         free(t);
     }
 }
@@ -102,7 +118,8 @@ int trial_run(struct trial *t, const char *command, struct json_object *args, st
                      .args = args != NULL ? json_object_get(args) : json_object_new_object(),
                      .view = {.s = t->plan.s, .cluster = "", .world = t->plan.world, .quorate = true},
                      .err = &err,
-                     .all = all};
+                     .all = all,
+                     .disks = t->disks};
     int rc;
 
     all->n = all->more = 0;
@@ -111,6 +128,9 @@ int trial_run(struct trial *t, const char *command, struct json_object *args, st
     rc = rc != 0 ? rc : handler->run(&c, &result);
     rc = rc != 0 ? rc : check_event_size(&c);
     rc = rc != 0 ? rc : plan_command(&t->plan, &c.event, &err);
+    if (rc == 0 && c.event.kind == EV_CMD_VM_ADD) {
+        note_disks(t, state_vm(t->plan.s, c.event.subject));
+    }
     if (rc == 0 && c.event.kind == EV_CMD_WITNESS_REMOVE) {
         settle_witness(t->plan.s);
     }
