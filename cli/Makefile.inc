@@ -123,6 +123,7 @@ libcli_a_SOURCES = \
 	cli/validate/validate.c cli/validate/validate.h \
 	cli/validate/ways.c cli/validate/ways.h \
 	cli/replica_storage.c cli/replica_storage.h \
+	cli/timestamp.c cli/timestamp.h \
 	cli/to_site.c cli/to_site.h \
 	cli/switch.c cli/switch.h \
 	cli/value.c cli/value.h \

@@ -7,7 +7,7 @@
 
 #include "common/rate.h"
 #include "common/rate_hours.h"
-#include "common/timestamp.h"
+#include "timestamp.h"
 #include "common/units.h"
 #include "core/options.h"
 

@@ -10,7 +10,6 @@ libcommon_a_SOURCES = \
 	clusterd/common/name.c clusterd/common/name.h \
 	clusterd/common/net_disk.c clusterd/common/net_disk.h \
 	clusterd/common/rate.c clusterd/common/rate.h \
-	clusterd/common/timestamp.c clusterd/common/timestamp.h \
 	clusterd/common/units.c clusterd/common/units.h \
 	clusterd/common/rate_hours.c clusterd/common/rate_hours.h \
 	clusterd/common/image_list.c clusterd/common/image_list.h \

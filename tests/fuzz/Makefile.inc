@@ -102,7 +102,8 @@ tests_fuzz_fuzz_conf_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_conf_LDADD = libadapters.a libcommon.a $(GLIB_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_units
-tests_fuzz_fuzz_units_SOURCES = tests/fuzz/fuzz_units.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_units_SOURCES = tests/fuzz/fuzz_units.c cli/timestamp.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_units_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli
 tests_fuzz_fuzz_units_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_units_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_units_LDADD = libcommon.a

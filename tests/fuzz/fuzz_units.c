@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/rate.h"
-#include "common/timestamp.h"
+#include "timestamp.h"
 #include "common/units.h"
 
 #define NOW 1774778400

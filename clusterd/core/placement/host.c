@@ -261,9 +261,9 @@ int vm_host_added(struct apply *a, struct vm *vm)
     for (unsigned i = 0; i < a->e->kvs; i++) {
         const struct kv *kv = &a->e->kv[i];
         char *why = NULL;
-        unsigned long node = strcmp(kv->key, "lacks") == 0 ? strtoul(kv->value, &why, 10) : 0;
+        long node = strcmp(kv->key, "lacks") == 0 ? strtol(kv->value, &why, 10) : 0;
 
-        if (node != 0 && node <= NODES_MAX && *why == ' ' && state_node(a->s, (uint32_t)node) != NULL &&
+        if (node > 0 && node <= NODES_MAX && *why == ' ' && state_node(a->s, (uint32_t)node) != NULL &&
             !put_lack(vm, (uint32_t)node, why + 1, true)) {
             return reject(a, RC_NO_MEMORY, "out of memory");
         }

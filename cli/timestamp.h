@@ -1,8 +1,8 @@
 /*
  * timestamp.h - points in time as people type them.
  */
-#ifndef CLUSTERD_COMMON_TIMESTAMP_H
-#define CLUSTERD_COMMON_TIMESTAMP_H
+#ifndef CLI_TIMESTAMP_H
+#define CLI_TIMESTAMP_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,4 +1,4 @@
-#include "common/timestamp.h"
+#include "timestamp.h"
 
 #include <stdio.h>
 #include <string.h>
