@@ -140,6 +140,8 @@ class Operator:
         if self.machines:
             self.everywhere(f"mkdir -p /etc/clusterd && printf '{PATIENT}' >/etc/clusterd/clusterd.conf && "
                             "systemctl try-restart clusterd", hosts)
+            # Under emulation, libvirt's first probe of QEMU takes longer than the validation waits.
+            self.everywhere("virsh capabilities", hosts)
         for host in hosts:
             self.on("node1", f"ssh -o StrictHostKeyChecking=accept-new {host.name} true")
 
