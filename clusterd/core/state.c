@@ -547,6 +547,29 @@ const char *vm_missing_disk(const struct state *s, const struct vm *vm, uint32_t
     return NULL;
 }
 
+/* The state lists these files among the disks, so only libvirt's naming tells them apart. */
+static const char *firmware_kind(const char *path)
+{
+    const char *suffix = strrchr(path, '.');
+
+    if (strstr(path, "/libvirt/swtpm/") != NULL) {
+        return "TPM state";
+    }
+    return strstr(path, "/qemu/nvram/") != NULL || (suffix != NULL && strcmp(suffix, ".fd") == 0)
+               ? "UEFI variables file"
+               : NULL;
+}
+
+bool path_is_firmware_state(const char *path)
+{
+    return firmware_kind(path) != NULL;
+}
+
+const char *path_kind(const char *path)
+{
+    return path_is_firmware_state(path) ? firmware_kind(path) : "disk";
+}
+
 bool disks_have(char (*disk)[PATH_SIZE], unsigned disks, const char *path)
 {
     for (unsigned i = 0; i < disks; i++) {

@@ -806,6 +806,10 @@ bool vm_host_differs(const struct state *s, const struct vm *vm, const struct ev
 /* The disk that keeps it off this node: it lies on no shared volume, so at most another node has it; NULL:
  * none. */
 const char *vm_missing_disk(const struct state *s, const struct vm *vm, uint32_t node);
+/* Whether such a file holds UEFI variables or TPM state, which move to the volume when the VM stops (D4). */
+bool path_is_firmware_state(const char *path);
+/* What a message calls such a file: "disk", or the kind of firmware state. */
+const char *path_kind(const char *path);
 /* The shared volume that a disk lies on; NULL: on none. */
 const struct volume *vm_volume(const struct state *s, const char *disk);
 /* Neither block devices nor a server's disks: files can be made there. */

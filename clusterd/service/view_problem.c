@@ -232,7 +232,14 @@ static bool is_bound(const struct view *v, const struct vm *vm)
 
 static void tied_hint(const struct view *v, const struct vm *vm, char hint[TEXT_SIZE])
 {
-    if (vm->disk_only_on != 0) {
+    const char *local = vm_missing_disk(v->s, vm, 0);
+
+    if (local != NULL && path_is_firmware_state(local)) {
+        text_format(
+            hint, TEXT_SIZE,
+            "a restart moves it to the VM's volume: clusterctl vm stop %s; then: clusterctl vm start %s",
+            vm->name, vm->name);
+    } else if (vm->disk_only_on != 0) {
         text_format(hint, TEXT_SIZE,
                     "move the disk back to a cluster volume while the VM runs: virsh blockcopy %s DISK "
                     "NEW_FILE --wait --pivot. If it is a snapshot overlay, merge it instead: virsh "

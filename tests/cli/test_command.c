@@ -543,6 +543,13 @@ static void a_vm_that_can_run_on_one_node_only_is_told(void **unused)
     } while (strstr(at(way), "can run only on") == NULL);
     assert_string_equal(
         at(way), "VM 'web1' can run only on node1: disk '/srv/fast/web1.img' is not on a shared volume");
+    assert_non_null(strstr(json_object_to_json_string(answer), "virsh blockcopy"));
+
+    (void)snprintf(vm->disk[0], sizeof vm->disk[0], "/var/lib/libvirt/qemu/nvram/web1_VARS.fd");
+    assert_int_equal(command("status", ""), 0);
+    assert_non_null(strstr(json_object_to_json_string(answer), "only on node1: UEFI variables file '"));
+    assert_non_null(strstr(json_object_to_json_string(answer), "clusterctl vm stop web1"));
+    assert_null(strstr(json_object_to_json_string(answer), "virsh blockcopy"));
 }
 
 /* What status says of volume vol1's room, or NULL. */

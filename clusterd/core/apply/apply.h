@@ -194,6 +194,8 @@ int apply_node_removed(struct apply *a);
 /* Refuses to put the VM on a node that cannot have all its disks: what lies there under that path is
  * another's. */
 int check_has_disks(struct apply *a, const struct vm *vm, uint32_t node);
+/* Adds the hint for a file of the VM that is on no shared volume. */
+void advise_sharing(struct apply *a, const struct vm *vm, const char *path);
 
 /* apply/command.c */
 int apply_command(struct apply *a);

@@ -208,11 +208,20 @@ static int check_launch(struct apply *a, const struct vm *vm)
 
 int check_savable(struct apply *a, const struct vm *vm)
 {
+    const char *local = vm_missing_disk(a->s, vm, 0);
+
     if (vm->fixed[0] != '\0') {
         return reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
     }
     if (vm_savable(a->s, vm)) {
         return 0;
+    }
+    if (local != NULL) {
+        (void)reject(a, RC_REFUSED,
+                     "VM '%s' cannot be migrated or saved, because its %s '%.200s' is not on a shared volume",
+                     vm->name, path_kind(local), local);
+        advise_sharing(a, vm, local);
+        return RC_REFUSED;
     }
     if (vm_device(a->s, vm) == NULL) {
         return reject(a, RC_REFUSED,

@@ -48,6 +48,18 @@ static void used_at_level_1(const struct state *s, struct usage *u)
     }
 }
 
+void advise_sharing(struct apply *a, const struct vm *vm, const char *path)
+{
+    if (path_is_firmware_state(path)) {
+        advise(a,
+               "a restart moves it to the VM's volume: clusterctl vm stop %s; then: clusterctl vm start %s",
+               vm->name, vm->name);
+    } else {
+        advise(a, "move the disk to a shared volume while the VM is running (virsh blockcopy --pivot), or "
+                  "merge it if it is a snapshot overlay (virsh blockcommit --pivot)");
+    }
+}
+
 int check_has_disks(struct apply *a, const struct vm *vm, uint32_t node)
 {
     const char *disk = vm_missing_disk(a->s, vm, node);
@@ -74,10 +86,9 @@ int check_has_disks(struct apply *a, const struct vm *vm, uint32_t node)
     }
     if (disk != NULL) {
         (void)reject(a, RC_REFUSED,
-                     "disk '%.200s' of VM '%s' is not on a shared volume, so node '%s' cannot access it",
-                     disk, vm->name, a->s->node[node].name);
-        advise(a, "move the disk to a shared volume while the VM is running (virsh blockcopy --pivot), or "
-                  "merge it if it is a snapshot overlay (virsh blockcommit --pivot)");
+                     "%s '%.200s' of VM '%s' is not on a shared volume, so node '%s' cannot access it",
+                     path_kind(disk), disk, vm->name, a->s->node[node].name);
+        advise_sharing(a, vm, disk);
         return RC_REFUSED;
     }
     return 0;

@@ -149,7 +149,7 @@ bool vm_is_tied(const struct state *s, const struct vm *vm, node_set *to, char w
     }
     *to = all & (vm_hosts(vm) | vm_hosts_silent(s, vm));
     if (why != NULL && disk != NULL) {
-        text_format(why, TEXT_SIZE, "disk '%s' is not on a shared volume", disk);
+        text_format(why, TEXT_SIZE, "%s '%s' is not on a shared volume", path_kind(disk), disk);
     } else if (why != NULL && vm->lacks != 0) {
         text_format(why, TEXT_SIZE, *to != 0 ? "on the other nodes, %s" : "%s",
                     lacks_why(vm, NODES_MAX - (uint32_t)__builtin_clzll(vm->lacks)));

@@ -161,9 +161,8 @@ static bool volumes_fit(const struct decide *d, const struct vm *vm, uint32_t no
         if (v == NULL) {
             text_format(why, TEXT_SIZE, "disk '%s' is not on a shared volume", vm->disk[i]);
             if (vm->disk_only_on != 0) {
-                text_format(why, TEXT_SIZE,
-                            "disk '%s' is not on a shared volume and exists only on node '%s'", vm->disk[i],
-                            d->s->node[vm->disk_only_on].name);
+                text_format(why, TEXT_SIZE, "%s '%s' is not on a shared volume and exists only on node '%s'",
+                            path_kind(vm->disk[i]), vm->disk[i], d->s->node[vm->disk_only_on].name);
             }
             return false;
         }
