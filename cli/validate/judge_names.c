@@ -61,12 +61,12 @@ static bool has_address(const struct inspected *host, const char *address)
     return false;
 }
 
-/* An address that the name has somewhere, and that is not this host's; NULL: there is none. */
+/* An address that the name has somewhere, and that is not this host's; NULL: none is known. */
 static const char *foreign(const struct inspected *host, struct json_object *found)
 {
     struct json_object *list = out_get(found, "addresses");
 
-    for (size_t i = 0; i < out_length(list); i++) {
+    for (size_t i = 0; judge_facts(host, "network") != NULL && i < out_length(list); i++) {
         const char *address = text_at(list, i);
 
         if (!has_address(host, address)) {

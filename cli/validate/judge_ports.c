@@ -60,7 +60,9 @@ static bool judge_host(const struct inspection *in, const struct ways *w, const 
 
     for (size_t p = 0; host->probed != NULL && p < sizeof openings / sizeof *openings; p++) {
         for (unsigned i = 0; i < in->hosts; i++) {
-            if (!ways_open(w, &in->host[i], host, openings[p].port)) {
+            /* No host listens for a peer whose addresses are unknown. */
+            if (judge_facts(&in->host[i], "network") != NULL &&
+                !ways_open(w, &in->host[i], host, openings[p].port)) {
                 listing_add(&ports, "%s", openings[p].what);
                 listing_add(&hosts, "%s", in->host[i].host);
             }
@@ -80,12 +82,13 @@ static bool judge_host(const struct inspection *in, const struct ways *w, const 
 
 void judge_ports(const struct inspection *in, const struct ways *w, struct findings *f)
 {
-    unsigned closed = 0;
+    unsigned closed = 0, unknown = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
         closed += judge_host(in, w, &in->host[i], f);
+        unknown += judge_facts(&in->host[i], "network") == NULL;
     }
-    if (closed == 0 && w->n > 0) {
+    if (closed == 0 && unknown == 0 && w->n > 0) {
         findings_add(f, PASSED, NULL, "ports", NULL,
                      "the ports for corosync, libvirt and live migration are open between all hosts");
     }

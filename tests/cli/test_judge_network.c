@@ -167,6 +167,27 @@ static void test_a_firewall_that_setup_opens_is_a_warning(void **state)
     judged_fini(&j);
 }
 
+/* An overloaded host does not report its addresses, so the others neither know it nor listen for it. */
+static void test_a_host_with_unknown_addresses_causes_no_false_findings(void **state)
+{
+    static const char hosts[] =
+        "{'node1': {'names': {'name': 'node1'}, 'network': {'error': 'timed out'},"
+        "           'probed': {'peers': [{'name': 'node2', 'address': '10.0.0.2',"
+        "                                 'ports': {'libvirt': 'open', 'migration': 'silent'}}]}},"
+        " 'node2': {'names': {'name': 'node2'}, 'network': {'addresses': [{'address': '10.0.0.2'}]},"
+        "           'probed': {'names': [{'host': 'node1', 'name': 'node1', 'addresses': ['10.0.0.1']}]}}}";
+    struct judged j;
+
+    (void)state;
+    judged_init(&j, hosts, NULL, judge_names);
+    assert_null(judged_seen(&j, WARNING, "node1", "known"));
+    judged_fini(&j);
+    judged_init(&j, hosts, NULL, judge_network);
+    assert_null(judged_seen(&j, FAILED, "node2", "ports"));
+    assert_null(judged_seen(&j, PASSED, NULL, "ports"));
+    judged_fini(&j);
+}
+
 static void test_links_that_corosync_has_lost(void **state)
 {
     static const char links[] =
@@ -192,6 +213,7 @@ int main(void)
         cmocka_unit_test(test_a_network_that_is_good),
         cmocka_unit_test(test_lost_packets_and_missing_bridges),
         cmocka_unit_test(test_a_firewall_that_setup_opens_is_a_warning),
+        cmocka_unit_test(test_a_host_with_unknown_addresses_causes_no_false_findings),
         cmocka_unit_test(test_links_that_corosync_has_lost),
     };
 
