@@ -42,18 +42,18 @@ socketserver.ThreadingTCPServer((sys.argv[1], 2222), Handler).serve_forever()
 # Another certificate for the key that the host has, with a time of its own; what QEMU trusts stays as it is.
 SHORT = r"""
 cd /etc/clusterd/pki
-: >/tmp/index
-printf '[ca]\ndefault_ca=d\n[d]\nnew_certs_dir=/tmp\ndatabase=/tmp/index\nserial=/tmp/serial\n' >/tmp/conf
-printf 'default_md=sha256\npolicy=p\n[p]\norganizationName=supplied\ncommonName=supplied\n' >>/tmp/conf
-printf 'subjectAltName=DNS:%s,IP:%s\nkeyUsage=digitalSignature,keyEncipherment\n' "$1" "$2" >/tmp/ext
-printf 'extendedKeyUsage=serverAuth,clientAuth\n' >>/tmp/ext
-openssl req -new -key host.key -subj "/O=lab/CN=$1" -out /tmp/csr
-openssl ca -batch -notext -config /tmp/conf -rand_serial -cert ca.pem -keyfile ca.key -extfile /tmp/ext \
-    -startdate "$3" -enddate "$4" -in /tmp/csr -out /tmp/new.pem 2>/tmp/said || { cat /tmp/said >&2; exit 1; }
-cp /tmp/new.pem /etc/pki/libvirt/servercert.pem
-cp /tmp/new.pem /etc/pki/libvirt/clientcert.pem
-awk 'n > 0; /END CERT/ { n++ }' host.pem >>/tmp/new.pem
-cp /tmp/new.pem host.pem
+: >/run/index
+printf '[ca]\ndefault_ca=d\n[d]\nnew_certs_dir=/run\ndatabase=/run/index\nserial=/run/serial\n' >/run/conf
+printf 'default_md=sha256\npolicy=p\n[p]\norganizationName=supplied\ncommonName=supplied\n' >>/run/conf
+printf 'subjectAltName=DNS:%s,IP:%s\nkeyUsage=digitalSignature,keyEncipherment\n' "$1" "$2" >/run/ext
+printf 'extendedKeyUsage=serverAuth,clientAuth\n' >>/run/ext
+openssl req -new -key host.key -subj "/O=lab/CN=$1" -out /run/csr
+openssl ca -batch -notext -config /run/conf -rand_serial -cert ca.pem -keyfile ca.key -extfile /run/ext \
+    -startdate "$3" -enddate "$4" -in /run/csr -out /run/new.pem 2>/run/said || { cat /run/said >&2; exit 1; }
+cp /run/new.pem /etc/pki/libvirt/servercert.pem
+cp /run/new.pem /etc/pki/libvirt/clientcert.pem
+awk 'n > 0; /END CERT/ { n++ }' host.pem >>/run/new.pem
+cp /run/new.pem host.pem
 virt-admin -c libvirtd:///system server-update-tls libvirtd
 """
 
