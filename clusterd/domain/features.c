@@ -252,22 +252,24 @@ static const struct row {
 } rows[FEATURES] = {
     [FEATURE_ARCH] =
         {"/domain/os/type/@arch", lacks_arch, "architecture",
-         "install QEMU for this architecture (Debian: apt install qemu-system), or correct <type arch=...>"},
+         "install QEMU for this architecture (Debian: apt install qemu-system), or correct <type arch=...>",
+         NULL},
     [FEATURE_KVM] = {"/domain/@type[.='kvm']", lacks_kvm, "domain type",
-                     "enable virtualization in the host's firmware, or use the slower type 'qemu'"},
+                     "enable virtualization in the host's firmware, or use the slower type 'qemu'", NULL},
     [FEATURE_EMULATOR] = {"/domain/devices/emulator", lacks_emulator, "emulator",
-                          "remove <emulator> to use each host's own QEMU"},
+                          "remove <emulator> to use each host's own QEMU", NULL},
     [FEATURE_MACHINE] = {"/domain/os/type/@machine", lacks_machine, "machine type",
                          "choose the newest type that all nodes have", " machine=cluster"},
     [FEATURE_CPUS] = {"/domain/vcpu[not(@placement='auto')]/@cpuset | /domain/cputune/*/@cpuset", lacks_cpus,
-                      "host CPU set", "correct or remove the cpuset in <vcpu> or <cputune>"},
+                      "host CPU set", "correct or remove the cpuset in <vcpu> or <cputune>", NULL},
     [FEATURE_NUMA] = {"/domain/numatune/*[not(@placement='auto')]/@nodeset | "
                       "/domain/devices/memory/source/nodemask",
-                      lacks_numa, "host NUMA node set", "correct or remove <numatune> or <nodemask>"},
+                      lacks_numa, "host NUMA node set", "correct or remove <numatune> or <nodemask>", NULL},
     [FEATURE_HUGEPAGES] = {"/domain/memoryBacking/hugepages[not(page)] | "
                            "/domain/memoryBacking/hugepages/page",
                            lacks_hugepages, NULL,
-                           "reserve them on the host (see /sys/kernel/mm/hugepages), or remove <hugepages>"},
+                           "reserve them on the host (see /sys/kernel/mm/hugepages), or remove <hugepages>",
+                           NULL},
 };
 
 static void describe(const struct row *row, const struct request *r, struct missing_feature *out)
