@@ -190,14 +190,20 @@ static bool was_opened(int watch)
 
 /*
  * libvirt reads the head each time it opens the file: once before 11.2, twice since. It creates the domain
- * after the last time, and passes the open file on to QEMU.
+ * after the last time, and passes the open file on to QEMU. The restoring thread has r.conn to itself,
+ * because calls that share a connection can hang (see virt_beside()).
  */
 static int begin_restore(struct err *e)
 {
+    AUTO_FREE char *uri = virConnectGetURI(r.conn);
+    AUTO_CONNECTION virConnectPtr own = NULL;
+    int rc = virt_open(uri, false, &own, e);
     AUTO_CLOSE int watch = inotify_init1(IN_CLOEXEC);
     long began = ocf_now_ms();
-    int rc = RC_OK;
 
+    if (rc != RC_OK) {
+        return rc;
+    }
     if (watch < 0 || inotify_add_watch(watch, r.pipe, IN_OPEN) < 0) {
         return err_set(e, RC_IO, "cannot watch '%s' with inotify: %s", r.pipe, strerror(errno));
     }
@@ -209,7 +215,7 @@ static int begin_restore(struct err *e)
         bool opened = was_opened(watch);
         AUTO_DOMAIN virDomainPtr dom = NULL;
 
-        if (virt_find(r.conn, vm.uuid, &dom) > 0) {
+        if (virt_find(own, vm.uuid, &dom) > 0) {
             break;
         }
         rc = opened ? write_pipe(r.head.data, r.head.len, e) : stalled(began, e);
