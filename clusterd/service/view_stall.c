@@ -67,8 +67,8 @@ static const char *why_awaited(const struct view *v, const struct op *op, const 
         [CANCEL_AWAITS_STEP] = "it cannot be safely stopped halfway",
         [CANCEL_AWAITS_SHUTDOWN] = "the guest was already asked to shut down",
         [CANCEL_AWAITS_MEMORY] = "that node may have the only copy of the VM's memory",
-        [CANCEL_AWAITS_POST_COPY] = "the VM already runs on the target node and would crash without the "
-                                    "memory that is still on the source node"};
+        [CANCEL_AWAITS_POST_COPY] = ("the VM already runs on the target node and would crash without the "
+                                     "memory that is still on the source node")};
     bool post_copy = j->kind == JOB_MIGRATE && v->shell != NULL &&
                      progress_is_post_copy(shell_progress_live(v->shell, op->id));
 
