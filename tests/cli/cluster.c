@@ -8,6 +8,7 @@
  *
  *   cut N       node N is cut off from the others          heal      and joined again
  *   fail ACTION REASON…   the next agent with that action fails so
+ *   broken ACTION REASON…   every agent with that action fails so from now on
  *   stays VM    its migrations fail from now on; "stays -": no more
  *   slow MS     agents take that long (50)                 garbage   the next agent prints garbage
  *   start N     host N comes, or boots again               off N     host N has no power any more
@@ -98,6 +99,7 @@ static unsigned room = 400000000; /* bytes free on each volume */
 static uint32_t lacks;            /* no storage for new volumes */
 static uint32_t late;             /* its volume agents do not finish */
 static char fail_action[32], fail_reason[256], left[256];
+static bool keeps_failing;
 static char stays[NAME_SIZE]; /* the VM whose migrations fail */
 static char unknown[64];      /* the request that is refused */
 static char needs[HOSTS_MAX + 1][400];
@@ -386,7 +388,7 @@ static void act(struct agent *a, struct run_result *r, GString *out)
     if (strcmp(fail_action, a->action) == 0) {
         r->code = 1;
         (void)snprintf(r->reason, sizeof r->reason, "%s", fail_reason);
-        fail_action[0] = '\0';
+        fail_action[0] = keeps_failing ? fail_action[0] : '\0';
     } else if (cannot_leave(a)) {
         r->code = 1;
         (void)snprintf(r->reason, sizeof r->reason, "there is no way for it");
@@ -795,7 +797,8 @@ static void command(char *line)
         late = (uint32_t)strtoul(rest, NULL, 10);
     } else if (strcmp(word, "lacks") == 0 && rest != NULL) {
         lacks = (uint32_t)strtoul(rest, NULL, 10);
-    } else if (strcmp(word, "fail") == 0 && rest != NULL) {
+    } else if ((strcmp(word, "fail") == 0 || strcmp(word, "broken") == 0) && rest != NULL) {
+        keeps_failing = strcmp(word, "broken") == 0;
         (void)sscanf(rest, "%31s %255[^\n]", fail_action, fail_reason);
     } else if (strcmp(word, "stays") == 0 && rest != NULL) {
         (void)snprintf(stays, sizeof stays, "%s", rest);
