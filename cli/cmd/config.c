@@ -348,7 +348,7 @@ static int check_possible(struct cli *c, const struct changes *d)
         const struct change *x = &d->v[i];
 
         if (x->refusal[0] != '\0') {
-            (void)err_set(&err, RC_REFUSED, "cannot %s %s: %s", x->anew ? "change" : sign_word(x->sign),
+            (void)err_set(&err, RC_REFUSED, "cannot %s %s: %s", x->replaced ? "change" : sign_word(x->sign),
                           diff_subject(x).text, x->refusal);
             config_add_cause(causes, RC_REFUSED, err.msg, x->hint);
             last = x;
@@ -365,16 +365,17 @@ static int check_possible(struct cli *c, const struct changes *d)
                             "%s", err.msg);
 }
 
-/* Appends what is removed of that kind (NULL: of any), for good or only to be added anew. */
-static void add_removals(struct json_object *list, const struct changes *d, const char *object, bool anew)
+/* Appends what is removed of that kind (NULL: of any), for good or only to be added again. */
+static void add_removals(struct json_object *list, const struct changes *d, const char *object, bool replaced)
 {
     for (unsigned i = 0; i < d->n; i++) {
         const struct change *x = &d->v[i];
         const char *name = strcmp(x->object, "rule") == 0 ? x->text : x->name; /* a rule's is a number */
         char what[300];
 
-        if (x->sign == '-' && x->anew == anew && (object == NULL || strcmp(x->object, object) == 0)) {
-            (void)snprintf(what, sizeof what, "%s %s%s", x->object, name, anew ? " (and adds it again)" : "");
+        if (x->sign == '-' && x->replaced == replaced && (object == NULL || strcmp(x->object, object) == 0)) {
+            (void)snprintf(what, sizeof what, "%s %s%s", x->object, name,
+                           replaced ? " (and adds it again)" : "");
             append_text(list, what);
         }
     }

@@ -68,8 +68,8 @@ static struct json_object *with_pair(struct json_object *args, const char *key, 
     return args;
 }
 
-/* Each option is set by itself, and between two of them times may be out of order. This also skips the checks
- * that need the host, which a trial does not have; status reports an address that cannot be assigned. */
+/* Options are set one at a time, so timeouts may be inconsistent in between. Forcing also skips the checks
+ * that need a host, which a trial run does not have. `status` reports an address that cannot be assigned. */
 static struct json_object *forced(void)
 {
     struct json_object *args = json_object_new_object();
@@ -405,7 +405,7 @@ static void diff_vms_removed(struct changes *d, struct json_object *now, struct 
             vm_remove(d, name, states, "redefined");
             say(&d->v[d->n - 1], "the domain XML in the file differs from the cluster's, so the VM is "
                                  "removed and added again");
-            d->v[d->n - 1].anew = true;
+            d->v[d->n - 1].replaced = true;
         }
     }
 }
@@ -488,7 +488,7 @@ static void diff_vms_wanted(struct changes *d, struct json_object *now, struct j
 
 /* ---- rules ---- */
 
-/* A rule that is in both, but leaves with a VM that is removed and added anew. */
+/* A rule that is in both, but leaves with a VM that is removed and added again. */
 static bool rule_leaves(struct json_object *rule, struct json_object *now, struct json_object *wanted)
 {
     struct json_object *vms = out_get(rule, "vms");
@@ -520,7 +520,7 @@ static void diff_rules_removed(struct changes *d, struct json_object *now, struc
 
             say(c, "%s", text);
             c->key = strdup(text);
-            c->anew = stays;
+            c->replaced = stays;
         }
     }
 }

@@ -10,7 +10,7 @@ struct change {
     char sign;       /* '+' added, '-' removed, '~' changed, '>' started, stopped or saved */
     char object[16]; /* "VM", "volume", … */
     char name[64];
-    bool anew;                   /* '-': a '+' of the same object follows */
+    bool replaced;               /* '-': a '+' of the same object follows */
     char text[256];              /* what is new; may be empty */
     const char *command;         /* of the IPC; NULL: nothing can make this change (refusal says why) */
     struct json_object *args;    /* owned */
@@ -52,7 +52,7 @@ struct json_object *diff_with_fields(struct json_object *args, const struct obje
 /* True if two objects differ in a SETTING that is an argument of the command. */
 bool diff_settings_differ(const struct object_type *type, const char *command, struct json_object *a,
                           struct json_object *b);
-/* Whether the VM is removed, maybe to be added anew. */
+/* Whether the VM is removed, maybe to be added again. */
 bool diff_vm_leaves(const char *name, struct json_object *now, struct json_object *wanted);
 /* The individual commands, each at its place: before VMs and volumes go, after VMs have come. */
 void diff_sites(struct changes *d, struct json_object *now, struct json_object *wanted);

@@ -75,7 +75,7 @@ void diff_replicas_removed(struct changes *d, struct json_object *now, struct js
                            *w = out_get(out_get(wanted, "replicas"), name);
 
         if (w == NULL || begins_anew(n, w) || diff_vm_leaves(name, now, wanted)) {
-            diff_change(d, '-', "replica", name, "replica remove", client_args("vm", name, NULL))->anew =
+            diff_change(d, '-', "replica", name, "replica remove", client_args("vm", name, NULL))->replaced =
                 w != NULL;
         }
     }

@@ -30,7 +30,7 @@ static struct json_object *find_path(struct json_object *list, const char *path)
     return NULL;
 }
 
-/* What lies on this host at that path; NULL: nothing does, or it did not say. */
+/* Returns the host's mount at that path, or NULL if it reported none. */
 static struct json_object *mount_at(const struct inspected *host, const char *path)
 {
     return find_path(out_get(judge_facts(host, "volumes"), "mounts"), path);
