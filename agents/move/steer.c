@@ -435,9 +435,7 @@ bool post_copy_await(struct steer *s, const char *uri, char *why, size_t size)
         local = version_at(ocf_get("hypervisor"));
         remote = version_at(uri);
         if (RESUME_FLAG == 0 || local == CANNOT_RESUME || remote == CANNOT_RESUME) {
-            return give_up(why, size,
-                           "a node's libvirt version cannot resume an interrupted migration (affected: 11.2, "
-                           "11.3 and all before 8.5)");
+            return give_up(why, size, "libvirt 11.2, 11.3 and versions before 8.5 cannot resume a migration");
         }
         if (here == VIRT_CRASHED && local == RESUMES && remote == RESUMES) {
             return true;
