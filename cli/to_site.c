@@ -11,6 +11,7 @@
 #include "replica_runner.h"
 
 #define LOOK_MS        1000
+#define OUTCOME_MS     120000
 #define NOTHING_TO_ASK 2 /* judge(): that site has nothing of the VM yet */
 
 /* A VM that goes. */
@@ -149,6 +150,51 @@ static int wait_for_copy(struct leaver *l)
     return rc;
 }
 
+/* False if the lookup fails. */
+static bool replica_state_is(const struct leaver *l, const char *state)
+{
+    AUTO_JSON struct json_object *replica = NULL;
+    struct err err = ERR_INIT;
+
+    return client_call(l->c, "replica show", client_args("vm", l->name, NULL), &replica, &err) == 0 &&
+           strcmp(out_text(replica, "state"), state) == 0;
+}
+
+/*
+ * H1: once the VM is handed over, the other site finishes the migration even without this command. After an
+ * interrupt or a lost connection, returns 0 and *result if that happened, or else the error in err.
+ */
+static int await_outcome(const struct leaver *l, struct json_object **result, struct err *err)
+{
+    int64_t until = client_now_ms() + OUTCOME_MS;
+    bool leaving;
+
+    client_pause(l->c, LOOK_MS);
+    leaving = replica_state_is(l, "leaving");
+    if (leaving) {
+        cli_note(l->c, "%s: %s; waiting for site '%s' to report whether it has taken over the VM", l->name,
+                 err->msg, l->site);
+    }
+    while (leaving && client_now_ms() < until) {
+        client_pause(l->c, LOOK_MS);
+        leaving = replica_state_is(l, "leaving");
+    }
+    if (leaving) {
+        err_hint(err, "site '%s' may still take over the VM; to follow the outcome: clusterctl explain vm %s",
+                 l->site, l->name);
+    }
+    if (!replica_state_is(l, "taken-over")) {
+        return err->rc;
+    }
+    cli_note(l->c,
+             "%s: the migration was not cancelled, because site '%s' had already taken over the VM; to check "
+             "the VM, run at that site: clusterctl vm show %s",
+             l->name, l->site, l->name);
+    *result = json_object_new_object();
+    put_json(*result, "said", json_object_new_array());
+    return 0;
+}
+
 static int go(struct leaver *l, struct json_object *moved)
 {
     struct json_object *request = client_args("vm", l->name, "uuid", l->uuid, "site", l->site, "networks",
@@ -161,7 +207,11 @@ static int go(struct leaver *l, struct json_object *moved)
     put_bool(request, "dry", cli_flag(l->c, "dry-run"));
     put_bool(request, "quiet", l->c->json || l->c->xml);
     if (rc == 0 && shown_run(l->c, "go", request, NULL, &result, &err) != 0) {
-        rc = cli_fail(l->c, &err, "cannot migrate VM '%s' to site '%s'", l->name, l->site);
+        bool answered = cli_flag(l->c, "dry-run") || err.rc == RC_REFUSED || err.rc == RC_DENIED;
+
+        if (answered || await_outcome(l, &result, &err) != 0) {
+            rc = cli_fail(l->c, &err, "cannot migrate VM '%s' to site '%s'", l->name, l->site);
+        }
     }
     if (rc == 0) {
         put_text(result, "vm", l->name);

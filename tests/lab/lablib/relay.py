@@ -5,6 +5,7 @@ NETWORK. It lets RATE bytes a second through (0: all), and flips a bit after eve
 """
 
 import asyncio
+import contextlib
 import ctypes
 import os
 import signal
@@ -58,10 +59,22 @@ class Relay:
 
     def open(self, rate=0, damage=0):
         self.cut()
+        log = self.source.dir / "relay.log"
+        log.unlink(missing_ok=True)
         self.pid = self.source.spawn_outside(
             [sys.executable, "-B", "-m", "lablib.relay", self.here, self.target.network.path,
-             net.host_address(self.host.number), self.port, rate, damage], self.source.dir / "relay.log",
+             net.host_address(self.host.number), self.port, rate, damage], log,
             PYTHONPATH=os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+        wait_until("the relay listens", lambda: b"listening" in log.read_bytes(), 20, 0.01)
+
+    @contextlib.contextmanager
+    def held(self):
+        """Nothing gets through meanwhile, but the connections stay open."""
+        os.kill(self.pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(self.pid, signal.SIGCONT)
 
     def cut(self):
         """What is on its way is lost, and nothing gets through."""
@@ -73,6 +86,7 @@ class Relay:
 
 def main(here, network, host, port, rate, damage):
     listener = socket.create_server((net.COLLECTOR, int(here)))
+    print("listening", flush=True)
     fd = os.open(network, os.O_RDONLY)
     if ctypes.CDLL(None, use_errno=True).setns(fd, CLONE_NEWNET) != 0:  # sockets stay where they were made
         raise OSError(ctypes.get_errno(), "setns")

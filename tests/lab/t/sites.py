@@ -1,5 +1,6 @@
 """Two clusters in labs of their own, Paris and Berlin, with a line between them that can be slow, lossy and cut."""
 
+import concurrent.futures
 import contextlib
 import copy
 import json
@@ -8,7 +9,7 @@ from vms import Cluster, check, wait_until
 from lablib import guest
 from lablib.relay import Relay
 
-__all__ = ["PORT", "arrived", "check", "sites", "wait_until"]
+__all__ = ["PORT", "Command", "arrived", "check", "sites", "wait_until"]
 
 PORT = 5414
 
@@ -31,3 +32,28 @@ def arrived(site, one):
     here.lab = site.lab
     site.guests[one.name] = here
     return here
+
+
+class Command:
+    """clusterctl runs on a site's first host in the background, in its own process group as on a terminal."""
+
+    def __init__(self, site, *words):
+        self.host = site.host("node1")
+        self.future = concurrent.futures.ThreadPoolExecutor(1).submit(
+            self.host.run, "setsid", "-w", "sh", "-c", 'echo $$ >/run/command.pid; exec clusterctl "$@"', "sh", *words,
+            check=False, deadline_s=300)
+
+    def until(self, what, reached):
+        """Waits for a phase of the command, which must not end before."""
+        wait_until(what, lambda: reached() or self.future.done(), 120, 0.01)
+        if self.future.done():
+            check(False, f"{what}: the command has ended first: {self.wait()}")
+
+    def interrupt(self):
+        """Ctrl-C."""
+        self.host.run("sh", "-c", "kill -INT -$(cat /run/command.pid)")
+
+    def wait(self):
+        """Its exit status and its output."""
+        done = self.future.result()
+        return done.returncode, done.stdout + done.stderr
