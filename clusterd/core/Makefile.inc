@@ -112,6 +112,7 @@ libcore_a_SOURCES = \
 	clusterd/core/state_account.c \
 	clusterd/core/codec/state.c \
 	clusterd/core/state_key.c \
+	clusterd/core/storage_driver.c clusterd/core/storage_driver.h \
 	clusterd/core/tally.c clusterd/core/tally.h \
 	clusterd/core/timing.c clusterd/core/timing.h \
 	clusterd/core/volume_accept.c clusterd/core/volume_nonce.c \

@@ -2,6 +2,8 @@
 #include "core/processor.h"
 #include "core/state.h"
 
+#include "core/storage_driver.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -485,19 +487,17 @@ const struct volume *vm_volume(const struct state *s, const char *disk)
 
 bool volume_has_files(const struct volume *v)
 {
-    return strcmp(v->type, "device") != 0 && strcmp(v->type, "network") != 0;
+    return storage_can(v, STORAGE_FILES);
 }
 
 const char *volume_has(const struct volume *v)
 {
-    return strcmp(v->type, "device") == 0    ? "block devices"
-           : strcmp(v->type, "network") == 0 ? "network disks"
-                                             : "files";
+    return storage_driver(v)->holds;
 }
 
 bool volume_is_exclusive(const struct volume *v)
 {
-    return strcmp(v->type, "exclusive") == 0;
+    return storage_can(v, STORAGE_HAND_OVER);
 }
 
 const char *vm_device(const struct state *s, const struct vm *vm)

@@ -1,0 +1,31 @@
+/*
+ * storage_driver.h - what each type of storage can do. Migration and replication choose their method from
+ * these capabilities, and never from a volume's type.
+ */
+#ifndef CLUSTERD_CORE_STORAGE_DRIVER_H
+#define CLUSTERD_CORE_STORAGE_DRIVER_H
+
+#include <stdbool.h>
+
+struct volume;
+
+enum storage_capability {
+    STORAGE_FILES = 1 << 0,     /* stores any file: images, saved states, firmware state */
+    STORAGE_CREATE = 1 << 1,    /* the cluster can create and delete disks */
+    STORAGE_COPY_INTO = 1 << 2, /* an existing disk that the operator names can receive a copy */
+    STORAGE_TRACK = 1 << 3,     /* a disk can store a bitmap of its changes while the VM is off */
+    STORAGE_TWO_HOSTS = 1 << 4, /* two hosts can have a disk open, as during a live migration */
+    STORAGE_HAND_OVER = 1 << 5, /* one host has it at a time, and can pass it to another (D5) */
+};
+
+struct storage_driver {
+    const char *name;  /* for messages, such as "LVM" */
+    const char *holds; /* for messages, such as "block devices" */
+    unsigned capabilities;
+};
+
+const struct storage_driver *storage_driver(const struct volume *v);
+/* True if the volume has all these capabilities. */
+bool storage_can(const struct volume *v, unsigned capabilities);
+
+#endif
