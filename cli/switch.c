@@ -133,6 +133,11 @@ int switch_check(struct cli *c, struct json_object *replica)
     int rc = query_option_pairs(c, "network", "networks",
                                 "use the form OLD=NEW, for example --network br0=lan", args);
 
+    if (rc == 0 && cli_flag(c, "pre-copy")) {
+        AUTO_JSON struct json_object *checked = NULL;
+
+        rc = query_get(c, "replica live", NULL, &checked, "receive the memory of a running VM");
+    }
     if (rc == 0 && switch_call(c, "fits", args, &answer, &err) != 0) {
         rc = cli_fail(c, &err, "cannot fail over VM '%s' from site '%s'", out_text(replica, "vm"),
                       out_text(replica, "site"));
@@ -150,6 +155,7 @@ int switch_ask(struct cli *c, struct json_object *replica, struct switched *out)
     *out = (struct switched){0, true, 0};
     a.request = client_args("folder", out_text(replica, "folder"), NULL);
     put_bool(a.request, "memory", cli_flag(c, "live"));
+    put_bool(a.request, "precopy", cli_flag(c, "pre-copy"));
     a.begun = client_now_ms();
     rc = switch_call(c, "wish", a.request, &answer, &err);
     if (rc != 0) {

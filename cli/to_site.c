@@ -12,7 +12,9 @@
 
 #define LOOK_MS        1000
 #define OUTCOME_MS     120000
-#define NOTHING_TO_ASK 2 /* judge(): that site has nothing of the VM yet */
+#define HANDOVER_S     5 /* of a live migration: the last changes, and the start at the other site */
+#define LOAD_RATE      (500u << 20) /* bytes per second at which that site is assumed to load the memory */
+#define NOTHING_TO_ASK 2            /* judge(): that site has nothing of the VM yet */
 
 /* A VM that goes. */
 struct leaver {
@@ -74,13 +76,36 @@ static void tell(struct leaver *l, struct json_object *replica)
     }
 }
 
+static void tell_live_time(const struct leaver *l, int64_t memory, int64_t rate)
+{
+    cli_note(l->c,
+             "%s: estimated downtime %.0f s: about %d s for the handover, and the rest for site '%s' to load "
+             "up to "
+             "%s of memory from its volume (assuming %s/s)",
+             l->name, HANDOVER_S + (double)memory / LOAD_RATE, HANDOVER_S, l->site,
+             size_text((uint64_t)memory).text, size_text(LOAD_RATE).text);
+    if (rate > 0) {
+        cli_note(l->c,
+                 "%s: before that, sending the memory once takes up to %s at the last measured bandwidth",
+                 l->name, duration_text(memory / rate * 1000 + 1000).text);
+    }
+}
+
 /* The memory is all that has to cross the line while it stands still. */
 static void tell_time(const struct leaver *l, struct json_object *vm)
 {
     int64_t memory = out_int(vm, "memory_mib") << 20;
-    int64_t rate = out_int(figures_of(out_get(vm, "replica")), "line_rate");
+    int64_t rate = out_is_null(vm, "replica") ? 0 : out_int(figures_of(out_get(vm, "replica")), "line_rate");
 
-    if (rate > 0) {
+    if (out_is_null(vm, "node")) {
+        return; /* it is not running */
+    }
+    cli_note(l->c, "%s: method: %s", l->name,
+             cli_flag(l->c, "live") ? "live; the memory is sent while the VM runs"
+                                    : "the VM is paused while its memory is sent; --live shortens the pause");
+    if (cli_flag(l->c, "live")) {
+        tell_live_time(l, memory, rate);
+    } else if (rate > 0) {
         cli_note(
             l->c,
             "%s: estimated downtime at most %.0f s, based on %s of memory and the last measured bandwidth",
@@ -105,6 +130,7 @@ static int judge(struct leaver *l, struct json_object *vm)
                  "%s: no replica at site '%s' yet; the disks would be copied first while the VM runs. "
                  "Whether that site can run the VM is checked only after the copy",
                  l->name, l->site);
+        tell_time(l, vm);
         return NOTHING_TO_ASK;
     }
     if (replica == NULL) {
@@ -205,6 +231,7 @@ static int go(struct leaver *l, struct json_object *moved)
 
     put_json(request, "work", work);
     put_bool(request, "dry", cli_flag(l->c, "dry-run"));
+    put_bool(request, "live", cli_flag(l->c, "live"));
     put_bool(request, "quiet", l->c->json || l->c->xml);
     if (rc == 0 && shown_run(l->c, "go", request, NULL, &result, &err) != 0) {
         bool answered = cli_flag(l->c, "dry-run") || err.rc == RC_REFUSED || err.rc == RC_DENIED;
@@ -226,15 +253,22 @@ static int go(struct leaver *l, struct json_object *moved)
 static int move(struct cli *c, const char *name, struct json_object *moved)
 {
     struct leaver l = {.c = c, .name = name, .site = cli_value(c, "to-site")};
-    int rc = wait_for_copy(&l);
+    AUTO_JSON struct json_object *checked = NULL;
+    struct err err = ERR_INIT;
+    int rc;
 
+    if (cli_flag(c, "live") &&
+        client_call(c, "replica live", client_args("vm", name, NULL), &checked, &err) != 0) {
+        return cli_fail(c, &err, "cannot migrate VM '%s' to site '%s'", name, l.site);
+    }
+    rc = wait_for_copy(&l);
     return rc == NOTHING_TO_ASK ? 0 : rc != 0 ? rc : go(&l, moved);
 }
 
 /* All that means something else. */
 static int check_options(struct cli *c)
 {
-    static const char *const others[] = {"to", "storage", "disk", "to-host", "pool", "live", "quick", "keep"};
+    static const char *const others[] = {"to", "storage", "disk", "to-host", "pool", "quick", "keep"};
     char named[200] = "";
 
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {

@@ -1,6 +1,7 @@
 libagents_a_SOURCES += \
 	agents/move/converge.c agents/move/converge.h \
 	agents/move/growing.c agents/move/growing.h \
+	agents/move/precopy.c agents/move/precopy.h \
 	agents/move/transport.c agents/move/transport.h
 
 agents_VirtualMachine_SOURCES += \

@@ -147,6 +147,26 @@ bool growing_finish_head(uint8_t *data, size_t len)
     return true;
 }
 
+void growing_make_head(const char *xml, const char *cpu, struct buf *out)
+{
+    static const char open[] = "<cookie>", close[] = "</cookie>";
+    uint32_t xml_len = (uint32_t)strlen(xml) + 1;
+    struct {
+        uint32_t version, data_len, was_running, compressed, cookie_at, unused[14];
+    } h = {.version = 2,
+           .data_len = xml_len + (uint32_t)(strlen(open) + strlen(cpu) + sizeof close),
+           .was_running = 1,
+           .cookie_at = xml_len};
+
+    _Static_assert(sizeof WHOLE - 1 + sizeof h == HEADER_SIZE, "libvirt's virQEMUSaveHeader");
+    buf_raw(out, WHOLE, sizeof WHOLE - 1);
+    buf_raw(out, &h, sizeof h);
+    buf_raw(out, xml, xml_len);
+    buf_raw(out, open, strlen(open));
+    buf_raw(out, cpu, strlen(cpu));
+    buf_raw(out, close, sizeof close);
+}
+
 size_t growing_head_size(const uint8_t *data, size_t len)
 {
     uint32_t data_len;

@@ -55,6 +55,8 @@ struct hash growing_sum_now(const struct growing_sum *s);
 /* libvirt marks a file that is not whole yet. Gives its first bytes the mark that they will have: false, they
  * are none of libvirt's. */
 bool growing_finish_head(uint8_t *data, size_t len);
+/* Appends the head of a complete save file of a running VM. cpu: its <cpu> element, or "". */
+void growing_make_head(const char *xml, const char *cpu, struct buf *out);
 /* The size of libvirt's header and domain XML, which precede QEMU's data. 0: it is invalid. */
 size_t growing_head_size(const uint8_t *data, size_t len);
 

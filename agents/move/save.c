@@ -30,6 +30,7 @@
 #include "vm/vm.h"
 #include "move/growing.h"
 #include "move/migrate.h"
+#include "move/precopy.h"
 #include "move/warm.h"
 
 #define FIGURES       "state.json"
@@ -154,19 +155,26 @@ static void last_cycle_undo(virDomainPtr dom)
     }
 }
 
+/* A cycle that finds this and a paused VM has all disk writes. */
+static int mark_still(const char *folder, const char *tag, struct err *e)
+{
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%.4000s/" LAST_CYCLE_STILL, folder);
+    return files_replace(path, tag, strlen(tag), 0600, e);
+}
+
 /* RC_OK: the VM stands still, and the other site has all of it; else it runs as before, and e says why. */
 static int last_cycle(virDomainPtr dom, const char *folder, const char *tag, struct err *e)
 {
-    char path[PATH_MAX];
     long now = ocf_now_ms(), third = ocf_left_ms() / 3;
     int rc = bring_up_to_date(folder, now + third, e);
 
     if (rc != RC_OK) {
         return rc;
     }
-    (void)snprintf(path, sizeof path, "%.4000s/" LAST_CYCLE_STILL, folder);
-    rc = files_replace(path, tag, strlen(tag), 0600, e);
-    rc = rc == RC_OK ? stand_still(dom, e) : rc; /* a cycle that finds both has all */
+    rc = mark_still(folder, tag, e);
+    rc = rc == RC_OK ? stand_still(dom, e) : rc;
     now = ocf_now_ms();
     rc = rc == RC_OK
              ? await_last(folder, strtoull(tag, NULL, 10), now + (third < STILL_MS ? third : STILL_MS), e)
@@ -191,6 +199,12 @@ static struct {
     long save_ms, fsync_ms, checksum_ms;
     char why[512];
 } s;
+
+/* The memory is sent to another site while the guest runs (precopy.h). */
+static bool is_precopy(void)
+{
+    return ocf_bool("warm") && *ocf_get("last_cycle") != '\0';
+}
 
 static int save_call(void *unused)
 {
@@ -231,6 +245,16 @@ static bool resume(void)
     AUTO_DOMAIN virDomainPtr dom = NULL;
 
     return virt_find(s.conn, vm.uuid, &dom) > 0 && virDomainResume(dom) == 0;
+}
+
+/* The VM runs again, so a later pause is not ours (W5). */
+static void forget_halt(void)
+{
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+
+    if (virt_find(s.conn, vm.uuid, &dom) > 0) {
+        (void)virt_note_halt(dom, false);
+    }
 }
 
 /* S7: what runs on has no saved state, whenever its host dies. */
@@ -385,6 +409,14 @@ static bool was_published(void)
            strcmp(s.state.uuid, vm.uuid) == 0;
 }
 
+static bool was_completed(void)
+{
+    struct growing g;
+
+    return is_precopy() ? growing_ask(files.told, &g, NULL) == RC_OK && g.is == GROWING_WHOLE
+                        : ending_was(s.live.name, "from snapshot", 0) || ending_was(s.live.name, "saved", 0);
+}
+
 /* libvirt marks a file that is not whole, and does not read it then; and it notes how a QEMU has ended. */
 static int read_saved_xml(struct err *e)
 {
@@ -399,7 +431,7 @@ static int read_saved_xml(struct err *e)
         return err_set(e, RC_FAILED, "%s", virt_why());
     }
     rc = domain_parse(xml, strlen(xml), "the domain XML in the saved state", &s.live, e);
-    if (rc == RC_OK && !ending_was(s.live.name, "from snapshot", 0) && !ending_was(s.live.name, "saved", 0)) {
+    if (rc == RC_OK && !was_completed()) {
         rc = err_set(e, RC_REFUSED, "the QEMU log does not show that the save completed");
     }
     return rc == RC_OK ? chain_name(&s.live) : rc;
@@ -434,6 +466,9 @@ static void end_job(virDomainPtr dom)
         (void)virDomainAbortJob(dom);
         ocf_sleep_ms(LOOK_MS);
     }
+    if (is_precopy()) { /* last, because a libvirt job blocks monitor commands */
+        precopy_cancel(dom);
+    }
 }
 
 /* The VM is there: it goes on, and nothing is left of the save. */
@@ -445,6 +480,9 @@ static int take_up_running(enum virt_state state)
     (void)unlink(files.tmp);
     (void)unlink(files.file);
     tell_target(false);
+    if (runs && is_precopy()) {
+        forget_halt();
+    }
     return ocf_fail(OCF_ERR_GENERIC,
                     "cannot save VM '%s': the agent was killed; the VM's state on this host is now %s",
                     vm.name, runs ? "running, as before" : virt_state_word(state));
@@ -547,6 +585,60 @@ static void begin_files(void)
     s.followed = ocf_bool("warm");
 }
 
+static int flush_disks(struct err *e)
+{
+    const char *folder = ocf_get("last_cycle");
+    int rc = mark_still(folder, files.tag, e);
+
+    return rc == RC_OK ? await_last(folder, strtoull(files.tag, NULL, 10), ocf_now_ms() + STILL_MS, e) : rc;
+}
+
+/* RC_OK: QEMU has exited, and files.tmp has the VM's memory. */
+static int run_precopy(struct precopy *p, struct err *e)
+{
+    const char *folder = ocf_get("last_cycle");
+    int rc = precopy_announce(p, e);
+
+    rc = rc == RC_OK ? bring_up_to_date(folder, ocf_now_ms() + ocf_left_ms() / 3, e) : rc;
+    rc = rc == RC_OK ? mark_still(folder, "0", e) : rc; /* H1: only QEMU's own pause is final */
+    rc = rc == RC_OK ? precopy_run(p, e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    s.warm = (struct warm){.stopped = p->stopped, .summed = true, .bytes = p->bytes, .sum = p->sum};
+    warm_tell(files.told, GROWING_WHOLE, NULL); /* for take_up(), if this process is killed */
+    s.followed = false;
+    if (virDomainDestroy(s.dom) < 0) {
+        rc = err_set(e, RC_FAILED, "cannot stop QEMU: %s", virt_why());
+    }
+    return rc != RC_OK && qemu_wait_end(vm.uuid, CALL_OFF_MS) != 0 ? rc : RC_OK;
+}
+
+static int save_precopy(time_t since)
+{
+    struct precopy p = {.dom = s.dom,
+                        .live = &s.live,
+                        .file = files.tmp,
+                        .tag = strtoull(files.tag, NULL, 10),
+                        .until = ocf_now_ms() + ocf_left_ms() * 9 / 10,
+                        .flush_disks = flush_disks};
+    long began = ocf_now_ms();
+    struct err e = ERR_INIT;
+    int rc = run_precopy(&p, &e);
+
+    precopy_end(&p);
+    s.save_ms = ocf_now_ms() - began;
+    if (rc == RC_OK) {
+        return publish();
+    }
+    (void)snprintf(s.why, sizeof s.why, "%s", e.msg);
+    (void)unlink(files.tmp);
+    if (virt_state(s.dom) == VIRT_RUNNING) {
+        forget_halt();
+    }
+    return not_saved(JOB_FAILED, since);
+}
+
 static int save_domain(void)
 {
     enum virt_state state = virt_state(s.dom);
@@ -560,6 +652,10 @@ static int save_domain(void)
     if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s' in state %s", vm.name, virt_state_word(state));
     }
+    if (is_precopy() && state == VIRT_PAUSED) { /* recovery from a pre-copy would resume it */
+        return ocf_fail(OCF_ERR_GENERIC, "cannot move VM '%s' live to the other site: the VM is paused",
+                        vm.name);
+    }
     s.state.was_running = state == VIRT_RUNNING;
     /* A disk whose changes could not be told later is found before the VM stops. */
     if (vm_parse_live(s.dom, &s.live, &e) != RC_OK || state_look_at_disks(&s.live, &s.state, &e) != RC_OK ||
@@ -572,6 +668,9 @@ static int save_domain(void)
         return rc;
     }
     begin_files();
+    if (is_precopy()) {
+        return save_precopy(since);
+    }
     if (*ocf_get("last_cycle") && last_cycle(s.dom, ocf_get("last_cycle"), files.tag, &e) != RC_OK) {
         err_wrap(&e, "cannot move VM '%s' to the other site", vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
@@ -588,7 +687,7 @@ static int save_domain(void)
 /* Only the target of a warm save reads the progress file after a failure. */
 static void drop_progress_file(void)
 {
-    if (!ocf_bool("warm")) {
+    if (!ocf_bool("warm") || is_precopy()) {
         (void)unlink(files.told);
     }
 }
@@ -654,6 +753,8 @@ static int call_off(void)
     if (virt_find(conn, vm.uuid, &dom) > 0) {
         if (virDomainAbortJob(dom) == 0) {
             ocf_sleep_ms(ABORTED_MS);
+        } else if (is_precopy()) {
+            precopy_cancel(dom);
         }
         (void)vm_adopt(dom);
     }

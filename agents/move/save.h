@@ -26,7 +26,7 @@ int save_files_find(struct save_files *f);
  *
  * The replicator runs cycle after cycle meanwhile (agents/replica). Once they are short the VM is suspended;
  * FOLDER/still says for which save. A cycle that finds both has all that the VM has written, and names that
- * save in its figures.
+ * save in its figures. In a live migration, QEMU chooses when to pause the VM (precopy.h).
  */
 
 #define LAST_CYCLE_STILL "still" /* the file; and the figure, which has the save's tag */

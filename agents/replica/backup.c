@@ -35,6 +35,7 @@
 #include "replica/firmware_disks.h"
 #include "replica/message.h"
 #include "replica/notes.h"
+#include "replica/source.h"
 #include "replica/store.h"
 #include "replica/store_impl.h"
 #include "volume/volume.h"
@@ -191,6 +192,7 @@ static int read_wish(struct backup *b, struct json_object *request, struct err *
 {
     const char *dir = message_text(request, "dir");
     struct stat st;
+    int rc;
 
     copy_text(b->vm.name, sizeof b->vm.name, request, "name");
     copy_text(b->vm.uuid, sizeof b->vm.uuid, request, "uuid");
@@ -207,7 +209,8 @@ static int read_wish(struct backup *b, struct json_object *request, struct err *
         err_hint(e, "mount the backup storage first; clusterd does not create this directory");
         return RC_NOT_FOUND;
     }
-    return folder_in(dir, b->vm.name, b->vm.uuid, b->site.folder, e);
+    rc = b->to.definition != NULL ? source_check_offline_backup(b->to.definition, e) : RC_OK;
+    return rc == RC_OK ? folder_in(dir, b->vm.name, b->vm.uuid, b->site.folder, e) : rc;
 }
 
 /* In turns with whoever else is at work on the VM. What has moved meanwhile begins the wait anew. */
@@ -226,6 +229,9 @@ static int run(struct backup *b, struct err *e)
         until = now.news.bytes > before ? monotonic_ms() + b->wait_ms : until;
     } while (rc == RC_BUSY && waits(e, until, said));
     wipe();
+    if (rc == RC_OK && now.news.omitted.rc != RC_OK) {
+        (void)fprintf(stderr, "%s: warning: the backup is incomplete: %s\n", now.name, now.news.omitted.msg);
+    }
     return rc;
 }
 
@@ -442,6 +448,19 @@ static void drop_missing(struct restore *r)
     }
 }
 
+/* A network disk becomes a file, which takes no credentials. */
+static void drop_credentials(const struct restore *r)
+{
+    for (size_t i = 0; i < r->domain.n_disks; i++) {
+        const struct domain_disk *k = &r->domain.disks[i];
+        xmlNode *auth = k->below == 0 && k->writable ? xml_child(k->node, "auth", true) : NULL;
+
+        if (auth != NULL) {
+            xml_drop(auth);
+        }
+    }
+}
+
 /* The definition as the VM gets it here, with new names for its disks. */
 static int make_definition(struct restore *r, struct err *e)
 {
@@ -456,6 +475,7 @@ static int make_definition(struct restore *r, struct err *e)
     }
     set_child(xmlDocGetRootElement(r->domain.tree), "name", r->name);
     rc = r->copy ? make_another(&r->domain, e) : RC_OK;
+    drop_credentials(r);
     drop_missing(r);
     firmware_strip(r->domain.tree); /* its place is beside the new disks */
     if (rc != RC_OK || domain_renew(&r->domain) != RC_OK || getrandom(&to.chance, sizeof to.chance, 0) < 0) {

@@ -19,7 +19,7 @@
 #define BACKUP_KEEP 7 /* points that a new folder keeps, unless somebody says otherwise */
 
 /*
- * {"name", "uuid", "volume": of its first disk, "dir": DIR, "keep": 0 as before, "settings",
+ * {"name", "uuid", "volume": for the spool, "dir": DIR, "keep": 0 as before, "settings",
  *  "definition": of a VM that is off, "wait_ms": for others who are at work on the VM, "quiet"}:
  * {"folder", "time_ms", "quiesced", "copied": all was read, "points"}
  */

@@ -139,6 +139,9 @@ static int capture_check_moves(const struct capture *c, struct err *e)
     if (c->uuid != NULL && !c->leaving && lock_held(CAPTURE_LOCKS, c->uuid) == 1) {
         return err_set(e, RC_BUSY, "another operation on the VM is in progress");
     }
+    if (c->precopy) {
+        return RC_OK;
+    }
     rc = qmp_call(c->qmp, "query-migrate", NULL, &m, e);
     moves = rc == RC_OK;
 

@@ -29,6 +29,7 @@ struct capture {
     bool moment;      /* else as they run */
     const char *uuid; /* of the VM, whose lock an agent takes that moves it; NULL: there is none */
     bool leaving;     /* that agent waits for this capture */
+    bool precopy;     /* ... and QEMU's migration cannot complete before that (move/precopy.h) */
     int turn;         /* held by the one that captures the VM: a replica's cycle, or a backup */
     /* For a guest that can hold its file systems still (hold, then not any more); may be NULL. */
     void (*freeze)(void *ctx, bool hold);

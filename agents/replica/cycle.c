@@ -112,6 +112,9 @@ static int send_file(struct cycle *c, int fd, bool patient, struct err *e)
 
 static void is_there(struct cycle *c)
 {
+    if (c->head.point < c->there.newest) {
+        return; /* a leftover in this host's own spool; another host has sent newer points since */
+    }
     if (c->head.last) {
         c->there.newest = c->base = c->head.point;
         c->there.coming = 0;
@@ -180,6 +183,9 @@ static int finish_point(struct cycle *c, struct err *e)
 {
     int rc = put_firmware(c, e);
 
+    if (rc == RC_OK && c->to != NULL && c->to->stayed_off != NULL && !c->to->stayed_off(c->to)) {
+        rc = err_set(e, RC_BUSY, "the VM may have been started while its disks were being read");
+    }
     return rc == RC_OK ? spool_finish(&c->spool, true, e) : rc;
 }
 
@@ -616,12 +622,18 @@ static int run(struct cycle *c, struct err *e)
     int64_t still;
     int told;
 
+    if (rc == RC_OK) { /* a backup of the other disks is better than none */
+        rc = source_check_passthrough(c->vm, vm->disks, c->to->backup ? &c->news->omitted : e);
+        rc = c->to->backup ? RC_OK : rc;
+    }
     if (rc != RC_OK) {
         return rc;
     }
     for (unsigned i = 0; i < c->vm->disks.disks; i++) {
         c->vm->disks.disk[i].backup = c->to->backup;
     }
+    c->vm->capture.precopy = c->to->precopy;
+    c->vm->agent = c->vm->agent && !c->to->precopy; /* QEMU may pause the guest while it is frozen */
     if (!c->to->backup) {
         count_for_site(c);
     }

@@ -21,6 +21,7 @@ struct cycle_news {
     int64_t proven_ms;  /* when a copy came up there; 0: never, or not known */
     char unproven[512]; /* why it did not the last time; "": it did */
     struct err err;     /* why it has failed */
+    struct err omitted; /* why a backup lacks a disk */
 };
 
 /*

@@ -41,8 +41,8 @@ int failover_request_refresh(const char *site, const struct wish *w, struct err 
     int n, rc;
 
     (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    n = snprintf(text, sizeof text, "%" PRIu64 " %d %lld.%09ld", w->number, w->memory, (long long)now.tv_sec,
-                 now.tv_nsec);
+    n = snprintf(text, sizeof text, "%" PRIu64 " %d %lld.%09ld", w->number, (int)w->memory,
+                 (long long)now.tv_sec, now.tv_nsec);
     folder_of(site, path);
     rc = files_mkdirs(path, FOLDER_MODE, e);
     path_of(site, w->uuid, "", path);
@@ -99,7 +99,7 @@ unsigned failover_request_list(const char *site, struct wish out[WISHES_MAX])
         look(site, out[i].uuid, now);
         if (now[0] != '\0' && strcmp(now, was[i]) != 0 &&
             sscanf(now, "%" SCNu64 " %d", &out[i].number, &memory) == 2) { /* else its command has died */
-            out[i].memory = memory != 0;
+            out[i].memory = wish_memory_of(memory);
             out[living++] = out[i];
         }
     }

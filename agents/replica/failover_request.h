@@ -19,10 +19,22 @@
 #define WISH_SAID    400
 #define WISH_BEAT_MS 500 /* so often the command writes at least */
 
+/* What becomes of a running VM. Older versions read WISH_PRECOPY as WISH_MEMORY. */
+enum wish_memory {
+    WISH_SHUTDOWN,
+    WISH_MEMORY,  /* it is paused, and comes with its memory */
+    WISH_PRECOPY, /* its memory is sent while it runs */
+};
+
+static inline enum wish_memory wish_memory_of(int number)
+{
+    return number == WISH_PRECOPY ? WISH_PRECOPY : number != 0 ? WISH_MEMORY : WISH_SHUTDOWN;
+}
+
 struct wish {
     char uuid[40];
     uint64_t number;
-    bool memory; /* a running VM is to come with its memory, and not shut down */
+    enum wish_memory memory;
 };
 
 /* site: the folder …/replicas/SITE. */

@@ -40,7 +40,7 @@ static int find_disk(struct json_object *blocks, struct mark_disk *d, struct err
             (void)snprintf(d->node, sizeof d->node, "%s", qmp_text(in, "node-name"));
             d->size = (uint64_t)json_object_get_int64(qmp_member(in, "image.virtual-size"));
             /* A qcow2 image of version 2 has no place for them. */
-            d->keeps = strcmp(qmp_text(in, "drv"), "qcow2") == 0 &&
+            d->keeps = !d->no_file && strcmp(qmp_text(in, "drv"), "qcow2") == 0 &&
                        strcmp(qmp_text(in, "image.format-specific.data.compat"), "0.10") != 0;
             return RC_OK;
         }
@@ -76,7 +76,7 @@ static int add_marks(struct mark_disks *d, struct json_object *node, struct err 
         struct mark_disk *disk = whose(d, qmp_text(b, "name"), &number);
         struct mark *m;
 
-        if (disk == NULL) {
+        if (disk == NULL || (disk->read_only && json_object_get_boolean(qmp_member(b, "persistent")))) {
             continue;
         }
         if (disk->marks == MARKS_MAX) {

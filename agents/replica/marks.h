@@ -29,6 +29,8 @@ struct mark_disk {
     char name[32];   /* the disk's target: vda */
     char device[64]; /* its alias in the domain XML: virtio-disk0 */
     bool backup;     /* its marks are those of backups, which a replica knows nothing of */
+    bool no_file;    /* a block device or network disk: no bitmap is stored in it (STORAGE_TRACK) */
+    bool read_only;  /* QEMU cannot change the bitmaps that are stored in it, so they are ignored */
     /* what marks_look() finds */
     char node[64]; /* QEMU's name of its uppermost image */
     uint64_t size;

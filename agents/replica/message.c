@@ -117,11 +117,17 @@ static const struct kind_row {
     const char *type;
     bool vm, disk; /* that it has to name */
 } kinds[] = {
-    [REQUEST_HELLO] = {"hello", false, false}, [REQUEST_STATE] = {"state", true, false},
-    [REQUEST_OFFER] = {"offer", true, false},  [REQUEST_DATA] = {"data", false, false},
-    [REQUEST_SUMS] = {"sums", true, true},     [REQUEST_WISHES] = {"wishes", false, false},
-    [REQUEST_GIVE] = {"give", true, false},    [REQUEST_MEMORY] = {"memory", true, false},
+    [REQUEST_HELLO] = {"hello", false, false},
+    [REQUEST_STATE] = {"state", true, false},
+    [REQUEST_OFFER] = {"offer", true, false},
+    [REQUEST_DATA] = {"data", false, false},
+    [REQUEST_SUMS] = {"sums", true, true},
+    [REQUEST_WISHES] = {"wishes", false, false},
+    [REQUEST_GIVE] = {"give", true, false},
+    [REQUEST_MEMORY] = {"memory", true, false},
     [REQUEST_COME] = {"come", true, false},
+    [REQUEST_COME_LIVE] = {"come-live", true, false},
+    [REQUEST_MEMORY_PART] = {"memory-part", true, false},
 };
 
 /* As libvirt writes them: in lower case, so that each VM has one name for its folder. */

@@ -45,10 +45,12 @@ enum request_kind {
     REQUEST_OFFER,
     REQUEST_DATA,
     REQUEST_SUMS,
-    REQUEST_WISHES, /* H1: which of its VMs are wanted there? */
-    REQUEST_GIVE,   /* … and what becomes of one */
-    REQUEST_MEMORY, /* what it had in memory goes there, too */
-    REQUEST_COME    /* an operator of its own site moves it there */
+    REQUEST_WISHES,     /* H1: which of its VMs are wanted there? */
+    REQUEST_GIVE,       /* … and what becomes of one */
+    REQUEST_MEMORY,     /* what it had in memory goes there, too */
+    REQUEST_COME,       /* an operator of its own site moves it there */
+    REQUEST_COME_LIVE,  /* the same with pre-copy; a type of its own, so that an older site refuses it */
+    REQUEST_MEMORY_PART /* the beginning of the memory of a VM that still runs */
 };
 
 struct request {

@@ -266,7 +266,7 @@ static int answer_wishes(struct receiver *r, struct json_object **answer)
         size_t used = strlen(list);
 
         (void)snprintf(list + used, sizeof list - used, " %s %" PRIu64 " %d", wish[i].uuid, wish[i].number,
-                       wish[i].memory);
+                       (int)wish[i].memory);
     }
     *answer = message_new("wishes");
     put_text(*answer, "list", list);
@@ -374,8 +374,8 @@ static int take_offer(struct receiver *r, const struct request *q, char path[409
     int rc = open_store(r, q, q->kind == REQUEST_OFFER, &s, e);
 
     if (rc == RC_OK) {
-        rc = q->kind == REQUEST_MEMORY ? store_memory_offer(&s, q->wish, q->size, path, at, e)
-                                       : store_offer(&s, q->point, q->base, q->part, q->size, path, at, e);
+        rc = q->kind != REQUEST_OFFER ? store_memory_offer(&s, q->wish, q->size, path, at, e)
+                                      : store_offer(&s, q->point, q->base, q->part, q->size, path, at, e);
     }
     return rc;
 }
@@ -431,6 +431,9 @@ static int answer_offer(struct receiver *r, const struct request *q, struct err 
     message_put_number(from, "at", at);
     rc = wire_send(r->wire, from, NULL, e);
     rc = rc == RC_OK && at < q->size ? take_data(r, path, at, q->size - at, e) : rc;
+    if (rc == RC_OK && q->kind == REQUEST_MEMORY_PART) {
+        return wire_send(r->wire, message_new("done"), NULL, e);
+    }
     rc = rc == RC_OK ? wire_busy(r->wire, e) : rc;
     if (rc != RC_OK) {
         return rc;
@@ -470,9 +473,11 @@ static int answer(struct receiver *r, const struct request *q, struct err *e)
         break;
     case REQUEST_OFFER:
     case REQUEST_MEMORY:
+    case REQUEST_MEMORY_PART:
         rc = answer_offer(r, q, e);
         break;
     case REQUEST_COME:
+    case REQUEST_COME_LIVE:
         wire_idle(r->wire);
         return switchover_serve_move(r->wire, r->site, q, e);
     case REQUEST_HELLO:

@@ -219,6 +219,16 @@ static int serve(struct task *t, void *ctx)
     return rc;
 }
 
+static bool stayed_off(const struct sender *to)
+{
+    CLEANUP(work_fini) struct work now = {.port = 0};
+    struct err e = ERR_INIT;
+    const struct work_vm *vm =
+        work_ask(to->daemon, &now, &e) == RC_OK ? schedule_vm(&now, to->vm->uuid) : NULL;
+
+    return vm != NULL && vm->off && vm->changed == to->vm->changed;
+}
+
 static int run_cycle(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
@@ -230,6 +240,7 @@ static int run_cycle(struct task *t, void *ctx)
     begin_task(r);
     send_begin(&to, &r->work, vm, PKI_DIR);
     to.alive = task_alive;
+    to.daemon = &r->daemon;
     if (vm->off && vm->memory[0] != '\0') {
         rc = switchover_send_memory(&to, &t->news.err);
         send_end(&to);
@@ -242,8 +253,9 @@ static int run_cycle(struct task *t, void *ctx)
     if (vm->off) { /* as it starts the next time */
         to.definition = message_text(definition, "next_xml");
         to.definition = to.definition[0] != '\0' ? to.definition : message_text(definition, "xml");
+        to.stayed_off = stayed_off;
     }
-    rc = cycle_run(&to, &t->news, &t->news.err);
+    rc = (vm->leaving ? switchover_precopy : cycle_run)(&to, &t->news, &t->news.err);
     t->paired = to.paired;
     t->taken_over = to.taken_over;
     send_end(&to);

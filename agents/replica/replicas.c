@@ -303,9 +303,12 @@ static int receive(struct json_object *request, struct json_object *result, stru
 
 /* ---- a VM is wanted from its own site (H1) ---- */
 
-static int beat(const struct store *s, bool memory, struct err *err)
+static int beat(const struct store *s, struct json_object *request, struct err *err)
 {
-    struct wish w = {.number = s->wish, .memory = memory};
+    struct wish w = {.number = s->wish,
+                     .memory = !get_bool(request, "memory")   ? WISH_SHUTDOWN
+                               : get_bool(request, "precopy") ? WISH_PRECOPY
+                                                              : WISH_MEMORY};
     char site[4096];
 
     store_site(s->folder, site);
@@ -327,7 +330,7 @@ static int fits(struct json_object *request, struct json_object *result, struct 
     return rc;
 }
 
-/* {"folder", "memory": it is to come along}: {"wish": its number} */
+/* {"folder", "memory": it is to come along, "precopy"}: {"wish": its number} */
 static int wish(struct json_object *request, struct json_object *result, struct err *err)
 {
     char site[4096];
@@ -340,7 +343,7 @@ static int wish(struct json_object *request, struct json_object *result, struct 
             failover_request_remove(site, s.uuid);
         }
         rc = store_wish(&s, err);
-        rc = rc == RC_OK ? beat(&s, get_bool(request, "memory"), err) : rc;
+        rc = rc == RC_OK ? beat(&s, request, err) : rc;
         put_int(result, "wish", (int64_t)s.wish);
     }
     return rc;
@@ -359,7 +362,7 @@ static int await(struct json_object *request, struct json_object *result, struct
         return rc;
     }
     stands = s.state == STORE_RECEIVING && s.wanted != WANTED_NOT && s.wish == the_wish(request);
-    rc = stands ? beat(&s, get_bool(request, "memory"), err) : RC_OK;
+    rc = stands ? beat(&s, request, err) : RC_OK;
     store_site(s.folder, site);
     put_int(result, "said_ms", failover_request_status(site, s.uuid, said));
     put_text(result, "said", said);

@@ -217,7 +217,7 @@ int send_wishes(struct sender *s, struct wish out[WISHES_MAX], unsigned *n, stru
     *n = 0;
     while (rc == RC_OK && *n < WISHES_MAX &&
            sscanf(list, " %39s %" SCNu64 " %d%n", out[*n].uuid, &out[*n].number, &memory, &used) == 3) {
-        out[*n].memory = memory != 0;
+        out[*n].memory = wish_memory_of(memory);
         list += used;
         (*n)++;
     }
@@ -392,12 +392,11 @@ static int stream(struct sender *s, struct stream *t, void (*progress)(void *ctx
     return rc;
 }
 
-/* m (taken over) offers the file in fd: what is missing there is sent. */
-static int send_file(struct sender *s, struct json_object *m, int fd,
+/* m (taken over) offers the first `size` bytes of fd: what is missing there is sent. */
+static int send_file(struct sender *s, struct json_object *m, int fd, off_t size,
                      void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
 {
     struct json_object *answer = NULL;
-    off_t size = lseek(fd, 0, SEEK_END);
     struct stream t = {.fd = fd, .size = size > 0 ? (uint64_t)size : 0};
     int rc;
 
@@ -435,7 +434,7 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     put_text(m, "priority", s->vm->priority);
     message_put_number(m, "every_ms", s->vm->every_ms);
     message_put_number(m, "limit", s->vm->limit);
-    return send_file(s, m, fd, progress, ctx, e);
+    return send_file(s, m, fd, lseek(fd, 0, SEEK_END), progress, ctx, e);
 }
 
 int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct err *e)
@@ -444,17 +443,30 @@ int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct
 
     message_put_number(m, "wish", wish);
     put_text(m, "sum", sum);
-    return send_file(s, m, fd, NULL, NULL, e);
+    return send_file(s, m, fd, lseek(fd, 0, SEEK_END), NULL, NULL, e);
 }
 
-int send_come(struct sender *s, const char *networks, bool dry, void (*say)(const char *text), struct err *e)
+int send_memory_part(struct sender *s, int fd, uint64_t wish, uint64_t bytes, struct err *e)
 {
-    struct json_object *m = about(s, "come"), *answer = NULL;
+    struct json_object *m = about(s, "memory-part");
+
+    message_put_number(m, "wish", wish);
+    return send_file(s, m, fd, (off_t)bytes, NULL, NULL, e);
+}
+
+int send_come(struct sender *s, const char *networks, bool dry, bool live, void (*say)(const char *text),
+              struct err *e)
+{
+    struct json_object *m = about(s, live ? "come-live" : "come"), *answer = NULL;
     int rc;
 
     put_text(m, "networks", networks);
     put_bool(m, "dry", dry);
     rc = ask(s, m, "said", &answer, NULL, NULL, e);
+    if (rc == RC_USAGE && live) {
+        rc = err_set(e, RC_REFUSED, "the clusterd version at site '%s' does not support --live", s->vm->site);
+        err_hint(e, "upgrade that site, or omit --live");
+    }
     while (rc == RC_OK && !message_flag(answer, "came")) {
         if (message_text(answer, "text")[0] != '\0') {
             say(message_text(answer, "text"));

@@ -20,11 +20,15 @@ struct sender {
     const char *pki;
     const char *definition; /* of a VM that is off (source.h); NULL: it runs */
     bool backup;            /* there is no other site: backup.c has a folder in its place */
+    bool precopy;           /* QEMU is migrating the VM for switchover_precopy() */
     struct wire *wire;      /* NULL: not open */
     bool paired;            /* the other site has taken the secret, and needs it no more */
     bool taken_over;        /* it has said so (H2) */
     int64_t pending;        /* bytes that it lacks, for it to know; -1: not known */
     void (*alive)(void);    /* something has moved; may be NULL */
+    /* With `definition`: whether the VM has not been started since the cycle began. May be NULL. */
+    bool (*stayed_off)(const struct sender *s);
+    const struct daemon *daemon; /* of the replicator; NULL in a backup */
 };
 
 struct sent { /* what the other site says of the replica: as in struct store */
@@ -71,12 +75,15 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
 /* The same with the VM's saved memory, which goes there by this wish. sum: its checksum
  * (agents/disk/state.h). */
 int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct err *e);
+/* The first `bytes` of that memory, while the file still grows. */
+int send_memory_part(struct sender *s, int fd, uint64_t wish, uint64_t bytes, struct err *e);
 /*
  * H1: an operator here moves the VM there: that site's own command asks for it (switchover.h).
  * networks: "OLD=NEW,…", or "". dry: it is only asked whether it could. say() hears what that command says.
  * RC_OK: it runs there; the line's end calls it off.
  */
-int send_come(struct sender *s, const char *networks, bool dry, void (*say)(const char *text), struct err *e);
+int send_come(struct sender *s, const char *networks, bool dry, bool live, void (*say)(const char *text),
+              struct err *e);
 /* store_sums() there; any n. */
 int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
               struct err *e);

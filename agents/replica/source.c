@@ -46,6 +46,36 @@ static bool is_wanted(const char *only, const char *target)
     return *only == '\0';
 }
 
+static bool is_file(const struct domain_disk *disk)
+{
+    return strcmp(disk->type, "block") != 0 && strcmp(disk->type, "network") != 0;
+}
+
+/* A disk of the guest, and not a CD-ROM, a passed-through LUN or a backing file. */
+static bool is_guest_disk(const struct domain_disk *disk)
+{
+    return disk->below == 0 && strcmp(disk->device, "disk") == 0;
+}
+
+int source_check_passthrough(const struct source *s, const char *only, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    int rc = domain_load(s->xml, strlen(s->xml), "the VM's definition", &d, e);
+
+    for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
+        const struct domain_disk *disk = &d.disks[i];
+
+        if (disk->below == 0 && disk->writable && strcmp(disk->device, "lun") == 0 &&
+            is_wanted(only, disk->target)) {
+            rc = err_set(e, RC_REFUSED,
+                         "cannot copy disk %s, because QEMU cannot track writes to a passed-through LUN; "
+                         "change device='lun' to device='disk': clusterctl vm edit %s",
+                         disk->target, d.name);
+        }
+    }
+    return rc;
+}
+
 static int add_disk(struct source *s, const struct domain_disk *disk, struct err *e)
 {
     xmlNode *alias = xml_child(disk->node, "alias", true);
@@ -62,6 +92,8 @@ static int add_disk(struct source *s, const struct domain_disk *disk, struct err
                        disk->target, DELTA_DISKS_MAX);
     }
     s->disks.disks++;
+    d->no_file = !is_file(disk);
+    d->read_only = !disk->writable;
     (void)snprintf(d->name, sizeof d->name, "%s", disk->target);
     (void)snprintf(d->device, sizeof d->device, "%s", (const char *)name);
     xmlFree(name);
@@ -92,7 +124,8 @@ static bool has_agent(const struct domain *d)
     return false;
 }
 
-static int read_disks(struct source *s, const char *only, struct err *e)
+/* offline: the domain is make_domain()'s, which opens some of the VM's writable disks read-only. */
+static int read_disks(struct source *s, const char *only, bool offline, struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(s->dom, 0);
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -102,8 +135,7 @@ static int read_disks(struct source *s, const char *only, struct err *e)
     for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d.disks[i];
 
-        if (disk->below == 0 && disk->writable && strcmp(disk->device, "disk") == 0 &&
-            is_wanted(only, disk->target)) {
+        if (is_guest_disk(disk) && (disk->writable || offline) && is_wanted(only, disk->target)) {
             rc = add_disk(s, disk, e);
         }
     }
@@ -173,12 +205,11 @@ static int make_folder(struct source *s, const char *uuid, struct err *e)
                : rc;
 }
 
-int source_open(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
-                struct err *e)
+static int open_domain(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
+                       struct err *e)
 {
     int rc;
 
-    memset(s, 0, sizeof *s);
     (void)snprintf(s->uuid, sizeof s->uuid, "%s", uuid);
     if (!leaving && lock_held(CAPTURE_LOCKS, uuid) == 1) {
         return err_set(e, RC_BUSY, "another operation on the VM is in progress");
@@ -196,10 +227,17 @@ int source_open(struct source *s, const char *uuid, const char *only, const char
     s->capture = (struct capture){.qmp = &s->qmp, .disks = &s->disks, .socket = s->socket, .folder = folder};
     s->capture.uuid = s->uuid;
     s->capture.leaving = leaving;
-    rc = read_disks(s, only, e);
+    rc = read_disks(s, only, s->offline != NULL, e);
     rc = rc == RC_OK ? read_definition(s, e) : rc;
     rc = rc == RC_OK ? find_user(s, e) : rc;
     return rc == RC_OK ? make_folder(s, uuid, e) : rc;
+}
+
+int source_open(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
+                struct err *e)
+{
+    memset(s, 0, sizeof *s);
+    return open_domain(s, uuid, only, folder, leaving, e);
 }
 
 /* ---- a VM that is off ---- */
@@ -269,10 +307,29 @@ static void close_offline(struct source *s)
     s->offline = NULL;
 }
 
+/*
+ * S8: QEMU may write qcow2 metadata although no guest runs, and on this storage no image lock stops another
+ * host from starting the VM meanwhile. IDE and SATA disks cannot be read-only, so the disk becomes a virtio
+ * disk, with an alias that no other disk has.
+ */
+static void make_read_only(xmlNode *disk, const char *target)
+{
+    char alias[64];
+
+    (void)snprintf(alias, sizeof alias, "ua-%.40s", target);
+    (void)xmlSetProp(xml_child(disk, "target", true), X("bus"), X("virtio"));
+    (void)xmlUnsetProp(xml_child(disk, "target", true), X("rotation_rate"));
+    (void)xmlUnsetProp(xml_child(disk, "target", true), X("removable"));
+    (void)xmlUnsetProp(xml_child(disk, "driver", true), X("copy_on_read"));
+    (void)xmlNewProp(xmlNewChild(disk, NULL, X("alias"), NULL), X("name"), X(alias));
+    (void)xmlNewChild(disk, NULL, X("readonly"), NULL);
+}
+
 /* What stays of a disk: where it is, and how QEMU opens it. */
 static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
 {
-    static const char *const gone[] = {"address", "boot", "alias", "iotune", "serial", "wwn"};
+    static const char *const gone[] = {"address", "boot", "alias",  "iotune",
+                                       "serial",  "wwn",  "vendor", "product"};
     xmlNode *copy = xmlCopyNode(disk->node, 1);
 
     for (size_t i = 0; copy != NULL && i < sizeof gone / sizeof gone[0]; i++) {
@@ -281,6 +338,9 @@ static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
         if (n != NULL) {
             xml_drop(n);
         }
+    }
+    if (copy != NULL && !is_file(disk) && disk->format[0] != '\0' && strcmp(disk->format, "raw") != 0) {
+        make_read_only(copy, disk->target);
     }
     if (copy != NULL) {
         (void)xmlAddChild(devices, copy);
@@ -309,7 +369,7 @@ static char *make_domain(const struct domain *d)
         }
         devices = xmlNewChild(root, NULL, X("devices"), NULL);
         for (size_t i = 0; i < d->n_disks; i++) {
-            if (d->disks[i].below == 0 && d->disks[i].writable && strcmp(d->disks[i].device, "disk") == 0) {
+            if (is_guest_disk(&d->disks[i]) && d->disks[i].writable) {
                 copy_disk_element(devices, &d->disks[i]);
             }
         }
@@ -331,6 +391,32 @@ static int start_paused(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_
                : err_set(e, RC_BUSY, "cannot open the disks of the stopped VM: %s", virt_why());
 }
 
+int source_check_offline_backup(const char *definition, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    int rc = domain_load(definition, strlen(definition), "the VM's definition", &d, e);
+    bool first = true;
+
+    for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
+        const struct domain_disk *disk = &d.disks[i];
+
+        if (!is_guest_disk(disk) || !disk->writable) {
+            continue;
+        }
+        if (!is_file(disk)) {
+            rc = err_set(e, RC_REFUSED,
+                         "the VM is stopped and disk %s is on block or network storage, so another node "
+                         "could start the VM and change the disk during the backup",
+                         disk->target);
+            err_hint(e, "start the VM, then repeat the backup on its node: clusterctl vm start %s", d.name);
+        } else if (first && xml_child(disk->node, "shareable", true) == NULL) {
+            break; /* C7: the lock on this image keeps the VM from starting */
+        }
+        first = false;
+    }
+    return rc;
+}
+
 int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,
                         struct err *e)
 {
@@ -346,9 +432,9 @@ int source_open_offline(struct source *s, const char *definition, const char *on
     }
     rc = rc == RC_OK ? virt_open("qemu:///system", false, &conn, e) : rc;
     rc = rc == RC_OK ? start_paused(conn, xml, offline->uuid, e) : rc;
-    rc = rc == RC_OK ? source_open(s, offline->uuid, only, folder, false, e) : rc;
     s->keeper = conn;
     s->offline = offline;
+    rc = rc == RC_OK ? open_domain(s, offline->uuid, only, folder, false, e) : rc;
     if (rc == RC_OK) {
         free(s->xml);
         s->xml = strdup(definition);

@@ -29,6 +29,8 @@ struct source {
 int source_open(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
                 struct err *e);
 void source_close(struct source *s);
+/* RC_REFUSED: a wanted disk is missing from s->disks, because the guest sends its SCSI commands directly. */
+int source_check_passthrough(const struct source *s, const char *only, struct err *e);
 
 /* ---- a VM that is off ---- */
 
@@ -38,9 +40,12 @@ void source_close(struct source *s);
  *
  * Its disks are in a QEMU of their own, which stands paused from its start to its end, so no guest runs. It
  * holds their image locks: whoever starts the VM meanwhile is refused by them for a moment (C7), until the
- * replicator has heard of that and ends the cycle.
+ * replicator has heard of that and ends the cycle. Block devices and network disks may have no such lock, so
+ * that QEMU never writes to them, and the cycle is discarded if the VM has started (sender.stayed_off).
  */
 
+/* RC_REFUSED: no image lock is known to keep the VM off, and a backup has no sender.stayed_off. */
+int source_check_offline_backup(const char *definition, struct err *e);
 /* As source_open(), by the VM's definition. source_close() in any case: its QEMU ends with the connection. */
 int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,
                         struct err *e);

@@ -108,6 +108,11 @@ bool store_keeps(int64_t before_ms, int64_t time_ms);
  * already.
  */
 int store_seed(struct store *s, const char *disk, const char *file, struct err *e);
+/*
+ * The same for a block device or URL in a definition of this cluster, whose format can be trusted (H3). It
+ * needs free space for its whole size. format NULL: as store_seed().
+ */
+int store_seed_own(struct store *s, const char *disk, const char *file, const char *format, struct err *e);
 /* Something of the disk has come already. */
 bool store_has_disk(const struct store *s, const char *disk);
 

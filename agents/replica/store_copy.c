@@ -283,6 +283,25 @@ static int check_off(const struct store *s, const struct layer *own, struct err 
     return RC_OK;
 }
 
+/* A storage migration has deleted the VM's overlays; the recovery point below them is still here. */
+static int replace_missing(const struct store *s, const struct layer *own, struct err *e)
+{
+    const struct layer *l = store_layer(s, own->at.point);
+    char path[STORE_PATH], below[64];
+    int rc = RC_OK;
+
+    for (unsigned i = 0; i < own->disks && rc == RC_OK; i++) {
+        const struct layer_disk *base = layer_find(l, own->disk[i].name);
+
+        store_image(s, &own->disk[i], path);
+        if (base != NULL && access(path, F_OK) < 0 && errno == ENOENT) {
+            (void)snprintf(below, sizeof below, "%s.%u.qcow2", base->name, base->image);
+            rc = image_make(path, own->disk[i].size, below, e);
+        }
+    }
+    return rc;
+}
+
 /* Its images become those of a point that is not whole; the points that were set aside go. */
 int store_receive_again(struct store *s, struct err *e)
 {
@@ -295,6 +314,7 @@ int store_receive_again(struct store *s, struct err *e)
         return store_writable(s, e);
     }
     rc = check_off(s, own, e);
+    rc = rc == RC_OK ? replace_missing(s, own, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
@@ -337,16 +357,30 @@ static int find_format(const char *file, const char **format, struct err *e)
     return RC_OK;
 }
 
-static int copy_image(const struct store *s, const char *file, const char *path, struct err *e)
+static int examine_file(const char *file, const char **format, uint64_t *bytes, struct err *e)
 {
-    const char *format = NULL;
     struct stat st;
-    int rc = find_format(file, &format, e);
+    int rc = find_format(file, format, e);
 
     if (rc == RC_OK && stat(file, &st) < 0) {
         rc = err_set(e, RC_NOT_FOUND, "'%s': %s", file, strerror(errno));
     }
-    rc = rc == RC_OK ? store_room(s, (uint64_t)st.st_blocks * 512, e) : rc;
+    *bytes = rc == RC_OK ? (uint64_t)st.st_blocks * 512 : 0;
+    return rc;
+}
+
+static int copy_image(const struct store *s, const char *file, const char *format, const char *path,
+                      struct err *e)
+{
+    uint64_t bytes = 0;
+    bool known = true;
+    int rc = format == NULL ? examine_file(file, &format, &bytes, e)
+                            : image_virtual_size(file, format, &bytes, &known, e);
+
+    if (rc == RC_OK && !known) {
+        rc = err_set(e, RC_FAILED, "qemu-img did not report the size of disk '%s'", file);
+    }
+    rc = rc == RC_OK ? store_room(s, bytes, e) : rc;
     return rc != RC_OK ? rc
                        : program_run((const char *const[]){"qemu-img", "convert", "-q", "-f", format, "-O",
                                                            "qcow2", file, path, NULL},
@@ -394,6 +428,11 @@ bool store_has_disk(const struct store *s, const char *disk)
 
 int store_seed(struct store *s, const char *disk, const char *file, struct err *e)
 {
+    return store_seed_own(s, disk, file, NULL, e);
+}
+
+int store_seed_own(struct store *s, const char *disk, const char *file, const char *format, struct err *e)
+{
     struct layer_disk to = {.size = 0};
     char path[STORE_PATH];
     struct qcow2 q;
@@ -415,7 +454,7 @@ int store_seed(struct store *s, const char *disk, const char *file, struct err *
     to.image = s->has->image++;
     (void)snprintf(to.name, sizeof to.name, "%s", disk);
     store_image(s, &to, path);
-    rc = copy_image(s, file, path, e);
+    rc = copy_image(s, file, format, path, e);
     rc = rc == RC_OK ? qcow2_read(path, &q, e) : rc;
     rc = rc == RC_OK ? put_disk(s, disk, to.image, q.size, e) : rc;
     if (rc != RC_OK) {

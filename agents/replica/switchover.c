@@ -10,16 +10,21 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "base/ocf.h"
 #include "common/cleanup.h"
 #include "common/json_access.h"
+#include "common/net_disk.h"
 #include "common/rc.h"
 #include "disk/state.h"
 #include "domain/domain.h"
+#include "move/precopy.h"
 #include "replica/clock.h"
 #include "replica/notes.h"
+#include "replica/schedule.h"
 #include "replica/send.h"
 #include "replica/store.h"
 #include "replica/tasks.h"
+#include "volume/lvm.h"
 
 /* ---- the VM's own site ---- */
 
@@ -75,7 +80,10 @@ static int hand_over(struct sender *to, const struct daemon *daemon, struct answ
     put_text(args, "uuid", w->uuid);
     put_text(args, "site", to->site->name);
     message_put_number(args, "wish", w->number);
-    put_bool(args, "memory", w->memory);
+    put_bool(args, "memory", w->memory != WISH_SHUTDOWN);
+    if (w->memory == WISH_PRECOPY) {
+        put_bool(args, "precopy", true);
+    }
     rc = daemon_command(daemon, "replica give", args, &why);
     if (!is_definite(rc)) {
         return RC_OK;
@@ -153,7 +161,8 @@ int switchover_report(struct sender *to, bool whole, enum given *said, struct er
         .refused = vm->running && !vm->busy,
         .ran = vm->ran,
         .memory = vm->memory[0] != '\0',
-        .text = what_is_done(vm, whole),
+        .text = to->precopy ? "the VM keeps running at the primary site while its memory is sent"
+                            : what_is_done(vm, whole),
     };
 
     int rc = send_gift(to, &g, said, e);
@@ -199,13 +208,90 @@ int switchover_send_memory(struct sender *to, struct err *e)
 
 void switchover_drop_memory(const struct work_vm *vm)
 {
+    static const char *const ends[] = {"", ".meta", ".told"};
     char path[4200];
 
-    if (vm->memory[0] != '\0') {
-        (void)unlink(vm->memory);
-        (void)snprintf(path, sizeof path, "%.4096s.meta", vm->memory);
+    for (size_t i = 0; i < sizeof ends / sizeof *ends && vm->memory[0] != '\0'; i++) {
+        (void)snprintf(path, sizeof path, "%.4096s%s", vm->memory, ends[i]);
         (void)unlink(path);
     }
+}
+
+/* ---- the memory of a VM that still runs ---- */
+
+#define PRECOPY_TURN_MS 3000 /* then the disks get a cycle, so that little is left for the pause */
+#define PRECOPY_POLL_MS 10
+#define SAVE_END_MS     10000
+
+/* Until the agent's result is committed, a cycle would only report that the VM is gone. */
+static void await_save_end(const struct sender *to)
+{
+    int64_t until = monotonic_ms() + SAVE_END_MS;
+    CLEANUP(work_fini) struct work now = {.port = 0};
+    const struct work_vm *vm = to->vm;
+    struct err e = ERR_INIT;
+
+    while (vm != NULL && vm->leaving && monotonic_ms() < until && work_ask(to->daemon, &now, &e) == RC_OK) {
+        vm = schedule_vm(&now, to->vm->uuid);
+        ocf_sleep_ms(5L * PRECOPY_POLL_MS);
+    }
+}
+
+/* H1: the other site has all disk writes of the paused VM. QEMU may now close its disks at any moment. */
+static bool is_flushed(const struct sender *to, const struct precopy_progress *p)
+{
+    struct figures f;
+
+    read_figures(to->vm, &f);
+    return (uint64_t)f.still == p->tag;
+}
+
+/* Sends what the agent writes, until the disks need a cycle or the agent has ended. */
+static int send_growing(struct sender *to, struct precopy_progress *p, int fd, bool flushed, struct err *e)
+{
+    int64_t until = monotonic_ms() + PRECOPY_TURN_MS;
+    int rc = RC_OK;
+
+    while (rc == RC_OK && monotonic_ms() < until && (flushed || !p->paused) && !p->ended) {
+        uint64_t written = p->written;
+
+        if (written == p->sent) {
+            ocf_sleep_ms(PRECOPY_POLL_MS);
+        } else if ((rc = send_memory_part(to, fd, to->vm->wish, written, e)) == RC_OK) {
+            p->sent = written;
+        }
+    }
+    return rc;
+}
+
+static int run_precopy(struct sender *to, struct precopy_progress *p, struct cycle_news *news, struct err *e)
+{
+    AUTO_CLOSE int fd = p->written > 0 ? open(p->file, O_RDONLY | O_CLOEXEC) : -1;
+    bool flushed = is_flushed(to, p);
+    enum given said = GIVEN_OPEN;
+    int rc = fd >= 0 && !p->paused ? switchover_report(to, false, &said, e) : RC_OK;
+
+    if (rc == RC_OK && said != GIVEN_OPEN) {
+        p->cancelled = true;
+    } else if (rc == RC_OK) {
+        rc = fd >= 0 ? send_growing(to, p, fd, flushed, e) : RC_OK;
+        rc = rc == RC_OK && !flushed && !p->ended ? cycle_run(to, news, e) : rc;
+    }
+    if (p->cancelled || p->ended) {
+        await_save_end(to);
+    }
+    return rc;
+}
+
+int switchover_precopy(struct sender *to, struct cycle_news *news, struct err *e)
+{
+    struct precopy_progress *p = precopy_attach(to->vm->uuid);
+    int rc;
+
+    to->precopy = p != NULL;
+    rc = p != NULL ? run_precopy(to, p, news, e) : cycle_run(to, news, e);
+    precopy_detach(p);
+    return rc;
 }
 
 /* ---- a move that the VM's own site begins: this side ---- */
@@ -233,7 +319,8 @@ static int request_move(struct json_object *request, struct err *e)
         (void)snprintf(vm.uuid, sizeof vm.uuid, "%s", message_text(request, "uuid"));
         (void)snprintf(vm.site, sizeof vm.site, "%s", message_text(request, "site"));
         send_begin(&to, &work, &vm, PKI_DIR);
-        rc = send_come(&to, message_text(request, "networks"), message_flag(request, "dry"), show_output, e);
+        rc = send_come(&to, message_text(request, "networks"), message_flag(request, "dry"),
+                       message_flag(request, "live"), show_output, e);
         send_end(&to);
     }
     return rc;
@@ -286,6 +373,9 @@ static void exec_failover(const struct work_site *site, const struct request *q)
     if (q->networks[0] != '\0') {
         args[n++] = "--network";
         args[n++] = q->networks;
+    }
+    if (q->kind == REQUEST_COME_LIVE) {
+        args[n++] = "--pre-copy";
     }
     if (q->dry) {
         args[n++] = "--dry-run";
@@ -449,6 +539,27 @@ static int receive_again(const struct daemon *d, struct store *s, const char *na
 }
 
 /* A disk that cannot be copied is sent as a whole. */
+static void copy_disk(struct store *s, const struct domain_disk *disk)
+{
+    const char *format = disk->format[0] != '\0' ? disk->format : "raw";
+    char url[NET_DISK_SIZE + 8];
+    struct err e = ERR_INIT;
+
+    if (disk->dev[0] == '/') { /* D6: the logical volumes of a stopped VM are inactive */
+        bool activated = access(disk->dev, F_OK) < 0 && lvm_volume_is(disk->dev) &&
+                         lvm_volume_activate(disk->dev, true, &e) == RC_OK;
+
+        (void)store_seed_own(s, disk->target, disk->dev, format, &e);
+        if (activated) {
+            (void)lvm_volume_activate(disk->dev, false, &e);
+        }
+    } else if (disk->source[0] == '/') {
+        (void)store_seed(s, disk->target, disk->source, &e);
+    } else if (net_disk_url(disk->source, url)) {
+        (void)store_seed_own(s, disk->target, url, format, &e);
+    }
+}
+
 static void copy_disks(struct store *s, const char *xml)
 {
     CLEANUP(domain_fini) struct domain dom = {.tree = NULL};
@@ -458,8 +569,8 @@ static void copy_disks(struct store *s, const char *xml)
         const struct domain_disk *disk = &dom.disks[i];
 
         if (disk->below == 0 && disk->writable && strcmp(disk->device, "disk") == 0 &&
-            disk->source[0] == '/' && !store_has_disk(s, disk->target)) {
-            (void)store_seed(s, disk->target, disk->source, NULL);
+            !store_has_disk(s, disk->target)) {
+            copy_disk(s, disk);
         }
     }
 }

@@ -2,6 +2,7 @@
 #ifndef CLUSTERD_REPLICA_SWITCHOVER_H
 #define CLUSTERD_REPLICA_SWITCHOVER_H
 
+#include "replica/cycle.h"
 #include "replica/message.h"
 #include "replica/send.h"
 #include "replica/wire.h"
@@ -26,6 +27,8 @@ int switchover_report(struct sender *to, bool whole, enum given *said, struct er
 
 /* What the VM had in memory goes there; it is saved here, and all that it has written is there already. */
 int switchover_send_memory(struct sender *to, struct err *e);
+/* cycle_run() for a VM that is being saved. In a live migration, it first sends some of the memory. */
+int switchover_precopy(struct sender *to, struct cycle_news *news, struct err *e);
 /* It was taken over there, so here it is of no use any more. */
 void switchover_drop_memory(const struct work_vm *vm);
 
@@ -37,9 +40,9 @@ void switchover_drop_memory(const struct work_vm *vm);
 
 /*
  * `replica go <REQUEST >ANSWER`, for clusterctl; both are a JSON object, as those of `replicas` are. {"work":
- * as clusterd answers `replica work`, "vm", "uuid", "site", "networks": "OLD=NEW,…", "dry", "quiet"}: has
- * that site take the VM over, which has a replica there, and shows what is said there meanwhile. An interrupt
- * calls it off. 0: it runs there.
+ * as clusterd answers `replica work`, "vm", "uuid", "site", "networks": "OLD=NEW,…", "dry", "live", "quiet"}:
+ * has that site take the VM over, which has a replica there, and shows what is said there meanwhile. An
+ * interrupt calls it off. 0: it runs there.
  */
 int switchover_move_main(void);
 

@@ -33,7 +33,7 @@
  *             "begin_ms": 0,                             nothing is sent before that
  *             "proven_ms": 0,                            as clusterd knows it
  *             "disks": "vda vdb",                        "": all
- *             "folder": "/…/volumes/vol1"}]}             the volume of its first disk, for the spool
+ *             "folder": "/…/volumes/vol1"}]}             for the spool: vm_scratch_path()
  *
  * VMs are those that this node owns; a site that has no part in anything here is in the list all the same.
  * What the program finds out goes back, and is answered once it is committed:

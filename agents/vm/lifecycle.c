@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <signal.h>
 #include <stdbool.h>
+#include <libvirt/libvirt-qemu.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -559,7 +560,13 @@ static int resume(struct action *a)
 
         vm_take_images(a->dom);
         if (virDomainResume(a->dom) < 0) {
-            return vm_fail_resume(a->dom); /* it may take its image locks only now */
+            int rc = vm_fail_resume(a->dom); /* it may take its image locks only now */
+            AUTO_FREE char *answer = NULL;
+
+            if (halted) { /* a killed save may have left QEMU waiting in a migration (move/precopy.h) */
+                (void)virDomainQemuMonitorCommand(a->dom, "{\"execute\":\"migrate_cancel\"}", &answer, 0);
+            }
+            return rc;
         }
         if (vm_check_exclusive(a->dom) != OCF_SUCCESS) {
             (void)virDomainSuspend(a->dom);

@@ -133,8 +133,10 @@ static struct json_object *make_request(struct cli *c, struct json_object *vm, c
 }
 
 /* Where the backup lies is for the operator to judge. */
-static void warn_of_place(struct cli *c, const char *dir, const char *volume)
+static void warn_of_place(struct cli *c, const char *dir, struct json_object *volumes,
+                          struct json_object *disks)
 {
+    const char *volume = out_length(disks) > 0 ? out_text(volume_of(volumes, text_at(disks, 0)), "path") : "";
     struct stat at, other;
 
     if (stat(dir, &at) == 0 && stat("/", &other) == 0 && at.st_dev == other.st_dev) {
@@ -174,34 +176,28 @@ static void print_backup(struct cli *c, struct json_object *result)
 /* One try. *again: the VM was started meanwhile. */
 static int back_up(struct cli *c, struct json_object *volumes, const char *dir, bool *again)
 {
-    AUTO_JSON struct json_object *vm = NULL, *result = NULL;
-    struct json_object *volume, *request;
+    AUTO_JSON struct json_object *vm = NULL, *scratch = NULL, *request = NULL, *result = NULL;
     struct err err = ERR_INIT;
+    bool first = !*again;
     int rc = wait_settled(c, &vm);
 
-    volume = rc == 0 && out_length(out_get(vm, "disks")) > 0
-                 ? volume_of(volumes, text_at(out_get(vm, "disks"), 0))
-                 : NULL;
-    if (rc == 0 && volume == NULL) {
-        rc =
-            cli_refuse(c, RC_REFUSED, NULL,
-                       "cannot back up VM '%s' because its first disk is not on a cluster volume", c->arg[0]);
+    *again = false;
+    if (rc != 0) {
+        return rc;
     }
-    if (rc == 0) {
-        if (!*again) {
-            warn_of_place(c, dir, out_text(volume, "path"));
-        }
-        request = make_request(c, vm, dir, out_text(volume, "path"));
-        rc = shown_run(c, "backup", request, is_off(vm) ? is_still_off : NULL, &result, &err);
-        *again = rc == RC_BUSY && is_off(vm) && !is_still_off(c);
-        json_object_put(request);
-        if (rc != 0 && !*again) {
-            rc = refuse(c, vm, dir, &err);
-        } else if (rc == 0 && !output_document(c, result, "backup")) {
-            print_backup(c, result);
-        }
-    } else {
-        *again = false;
+    if (client_call(c, "replica scratch", client_args("vm", c->arg[0], NULL), &scratch, &err) != 0) {
+        return cli_fail(c, &err, "cannot back up VM '%s'", c->arg[0]);
+    }
+    if (first) {
+        warn_of_place(c, dir, volumes, out_get(vm, "disks"));
+    }
+    request = make_request(c, vm, dir, out_text(scratch, "folder"));
+    rc = shown_run(c, "backup", request, is_off(vm) ? is_still_off : NULL, &result, &err);
+    *again = rc == RC_BUSY && is_off(vm) && !is_still_off(c);
+    if (rc != 0 && !*again) {
+        rc = refuse(c, vm, dir, &err);
+    } else if (rc == 0 && !output_document(c, result, "backup")) {
+        print_backup(c, result);
     }
     return rc;
 }

@@ -176,6 +176,15 @@ static void hold_on(bool hold)
     }
 }
 
+/* H3: the other site's devices and servers mean nothing here, so the VM runs from the replica's images. */
+static void note_storage(struct cli *c, const char *name, const char *folder)
+{
+    cli_note(c,
+             "%s: the VM's disks are now qcow2 files in '%s'; to move them to other storage: clusterctl vm "
+             "migrate %s --storage VOLUME",
+             name, folder, name);
+}
+
 /* old: what this cluster has of that name; NULL: nothing. */
 static int take_over(struct cli *c, struct json_object *replica, struct json_object *point,
                      const struct switched *got, struct json_object *old)
@@ -199,7 +208,11 @@ static int take_over(struct cli *c, struct json_object *replica, struct json_obj
     }
     rc = rc != 0 ? rc : make_room(c, name, old);
     settings = settings_of(replica, answer, old);
-    return rc != 0 ? rc : arrival_add(c, name, answer, settings);
+    rc = rc != 0 ? rc : arrival_add(c, name, answer, settings);
+    if (rc == 0) {
+        note_storage(c, name, out_text(replica, "folder"));
+    }
+    return rc;
 }
 
 /* Another site has taken it over from this one. */
@@ -414,6 +427,9 @@ static int run_failover(struct cli *c)
         return cli_refuse(c, RC_USAGE, NULL,
                           "--dry-run works only with --live: it checks whether the running VM could be "
                           "resumed on this host");
+    }
+    if (cli_flag(c, "pre-copy") && !cli_flag(c, "live")) {
+        return cli_refuse(c, RC_USAGE, NULL, "--pre-copy works only with --live");
     }
     if (f.all == (c->args > 0)) {
         return cli_refuse(c, RC_USAGE, NULL,

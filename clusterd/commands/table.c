@@ -335,8 +335,8 @@ static const struct command vm[] = {
                 "disks, memory and definition. If both hosts share the disk files, only the memory is "
                 "copied. With --dry-run, that host is checked for anything that prevents the migration.\n\n"
                 "--to-site moves a running VM to another cluster without a reboot. Its replica at that site "
-                "is created or updated first. The VM is paused while its memory is transferred. A stopped VM "
-                "stays stopped. See docs/replicas.md.",
+                "is created or updated first. The VM is paused while its memory is transferred; with --live, "
+                "the memory is sent while the VM runs. A stopped VM stays stopped. See docs/replicas.md.",
      .arg = {{.word = "VM…", .type = ARG_VM, .many = true, .key = "vm", .needed = ALWAYS},
              {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to",
               .help = "the target node; by default the cluster chooses one, but with --storage or --disk the "
@@ -757,6 +757,8 @@ static const struct command replica[] = {
              {.option = "live",
               .help = "keep the VM's running state instead of shutting it down; the VM is paused while its "
                       "memory is sent to this site"},
+             {.option = "pre-copy",
+              .help = "with --live: send the memory while the VM runs, for a shorter pause"},
              {.option = "dry-run",
               .help = "with --live: only check whether the running VM could be resumed on this host; do not "
                       "move it"},
@@ -784,6 +786,8 @@ static const struct command replica[] = {
              {.option = "live",
               .help = "keep the VM's running state instead of shutting it down; the VM is paused while its "
                       "memory is sent to this site"},
+             {.option = "pre-copy",
+              .help = "with --live: send the memory while the VM runs, for a shorter pause"},
              {.option = "dry-run",
               .help = "with --live: only check whether the running VM could be resumed on this host; do not "
                       "move it"},
@@ -1087,6 +1091,8 @@ const struct command command_requests[] = {
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"}}},
     /* By the program that keeps the replicas: agents/replica/work.h. */
     {.name = "replica work"},
+    {.name = "replica scratch", .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}}},
+    {.name = "replica live", .arg = {{.key = "vm", .type = ARG_VM}}},
     {.name = "replica pair",
      .arg = {{.key = "site", .type = ARG_SITE, .needed = IN_REQUEST},
              {.key = "peer", .type = ARG_TEXT, .needed = IN_REQUEST}}},
@@ -1101,7 +1107,8 @@ const struct command command_requests[] = {
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST},
              {.key = "site", .type = ARG_SITE, .needed = IN_REQUEST},
              {.key = "wish", .type = ARG_NUMBER, .needed = IN_REQUEST},
-             {.key = "memory", .type = ARG_FLAG}}}, /* it goes along */
+             {.key = "memory", .type = ARG_FLAG}, /* it goes along */
+             {.key = "precopy", .type = ARG_FLAG}}},
     {.name = "site report",
      .arg = {{.key = "site", .type = ARG_SITE, .needed = IN_REQUEST},
              {.key = "replicas", .type = ARG_NUMBER},

@@ -15,17 +15,30 @@
 
 #include "core/apply/apply.h"
 
-#define REPLICA_EVERY_MIN_MS 10000
-#define REPLICA_EVERY_MAX_MS 86400000
-#define REPLICA_EVERY_MS     300000 /* unless somebody says otherwise */
-#define REPLICA_POINTS_MAX   500
+#define REPLICA_EVERY_MIN_MS   10000
+#define REPLICA_EVERY_MAX_MS   86400000
+#define REPLICA_EVERY_MS       300000 /* unless somebody says otherwise */
+#define REPLICA_POINTS_MAX     500
+#define REPLICA_ANY_DISK_LEVEL 7 /* below it, only files on a shared file system are replicated */
+#define REPLICA_LIVE_LEVEL     7 /* older nodes would pause the VM while its memory is sent */
+/* On the host's own disk. No volume can have this name, and the AppArmor rules for volumes match it. */
+#define REPLICA_LOCAL_SCRATCH "/var/lib/clusterd/volumes/.local"
 
 const char *replica_health_key(uint32_t health); /* new, copying, ok, behind, failed */
 /* H2: it may run at the site that it is replicated to. */
 bool vm_may_be_at_site(const struct vm *vm);
 
+/* The directory in which this node keeps the temporary files and statistics of the VM's replica and backups.
+ */
+const char *vm_scratch_path(const struct state *s, const struct vm *vm, uint32_t node);
+/* The node that replicates the VM; 0: no node is online. */
+uint32_t vm_replicator(const struct state *s, const struct vm *vm);
+
 /* H1: it is on its way to that site: wanted there, and neither taken over nor called off. */
 bool vm_goes_to_site(const struct vm *vm);
+/* ... and its memory is sent while it runs. Only the agent acts on that: the state changes as for any save.
+ */
+bool vm_goes_live(const struct state *s, const struct vm *vm);
 
 /* ---- apply/site.c ---- */
 

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/exclusive.h"
+#include "core/images.h"
 #include "core/site.h"
 #include "service/view_impl.h"
 #include "core/volume_identity.h"
@@ -212,16 +214,6 @@ static void put_work_site(const struct view *v, const struct site *site, struct 
     append_json(list, o);
 }
 
-/* The node that sees to the VM's replica: where it is, or would be. Of one whose node is away there is only a
- * question to ask. */
-static bool is_ours(const struct view *v, const struct vm *vm)
-{
-    uint32_t where = vm->claims > 0 ? vm_where(v->s, vm) : vm->owner;
-    const struct node *n = state_node(v->s, where);
-
-    return n != NULL && n->state == NODE_ONLINE ? where == v->world.self : v->s->coordinator == v->world.self;
-}
-
 /* H1: it is saved, and its memory goes to the other site, too. */
 static bool takes_memory(const struct vm *vm)
 {
@@ -236,6 +228,12 @@ static bool is_at_rest(const struct vm *vm)
            vm->wanted != WANT_RUNNING;
 }
 
+/* D5: when an exclusive volume is about to be unmounted, this makes the replicator close the disks. */
+static bool has_disks(const struct view *v, const struct vm *vm)
+{
+    return vm_exclusive(v->s, vm) == NULL || (vm_volumes_online(v->s, vm) & NODE_BIT(v->world.self)) != 0;
+}
+
 /* H1: its agent saves it, and waits for the last changes to be at the other site (agents/move/save.h).
  */
 static bool is_leaving(const struct view *v, const struct vm *vm)
@@ -248,11 +246,10 @@ static bool is_leaving(const struct view *v, const struct vm *vm)
 static void put_work_vm(const struct view *v, const struct vm *vm, struct json_object *list)
 {
     const struct vm_replica *r = vm->replica;
-    const struct volume *vol = vm->disks > 0 ? vm_volume(v->s, vm->disk[0]) : NULL;
     const struct claim *claim = vm_claim(vm, v->world.self);
     struct json_object *o;
 
-    if (vol == NULL || r->taken_over) {
+    if (r->taken_over) {
         return;
     }
     o = json_object_new_object();
@@ -261,7 +258,7 @@ static void put_work_vm(const struct view *v, const struct vm *vm, struct json_o
     view_put(o, "site", json_object_new_string(r->site));
     view_put_bool(o, "running",
                   vm->claims == 1 && claim != NULL && claim->obs == OBS_RUNNING && vm->job == 0);
-    view_put_bool(o, "off", is_at_rest(vm));
+    view_put_bool(o, "off", is_at_rest(vm) && has_disks(v, vm));
     view_put_bool(o, "leaving", is_leaving(v, vm));
     view_put(o, "memory", json_object_new_string(takes_memory(vm) ? vm->saved.path : ""));
     view_put(o, "error", json_object_new_string(vm_goes_to_site(vm) ? vm->error : ""));
@@ -282,7 +279,7 @@ static void put_work_vm(const struct view *v, const struct vm *vm, struct json_o
     view_put_int(o, "begin_ms", (uint64_t)r->begin_ms);
     view_put_int(o, "proven_ms", (uint64_t)r->proven_ms);
     view_put(o, "disks", json_object_new_string(r->disks));
-    view_put(o, "folder", json_object_new_string(vol->path));
+    view_put(o, "folder", json_object_new_string(vm_scratch_path(v->s, vm, v->world.self)));
     append_json(list, o);
 }
 
@@ -296,7 +293,7 @@ static int q_replica_work(struct call *c, struct json_object **result)
     }
     /* Without a quorum another node may run them by now. */
     for (unsigned i = 0; i < s->vms && c->view.quorate; i++) {
-        if (s->vm[i]->replica != NULL && is_ours(&c->view, s->vm[i])) {
+        if (s->vm[i]->replica != NULL && vm_replicator(s, s->vm[i]) == c->view.world.self) {
             put_work_vm(&c->view, s->vm[i], vms);
         }
     }
@@ -304,6 +301,26 @@ static int q_replica_work(struct call *c, struct json_object **result)
     view_put(*result, "vms", vms);
     view_put_text(*result, "cluster", c->view.cluster);
     view_put_int(*result, "port", c->ctx->replica_port);
+    return 0;
+}
+
+/* For `vm backup`, which runs on this node. */
+static int q_replica_scratch(struct call *c, struct json_object **result)
+{
+    const struct view *v = &c->view;
+    const struct vm *vm = state_vm(v->s, arg_text(c, "vm"));
+    node_set able;
+
+    if (vm == NULL) {
+        return refuse_unknown(c, "VM", arg_text(c, "vm"));
+    }
+    able = vm_volumes_online(v->s, vm) & view_nodes_online(v->s);
+    if (vm->claims == 0 && able != 0 && !has_disks(v, vm)) {
+        (void)err_set(c->err, RC_REFUSED, "not all volumes of VM '%s' are available on this node", vm->name);
+        err_hint(c->err, "run the command on node '%s'", v->s->node[__builtin_ctzll(able) + 1].name);
+        return RC_REFUSED;
+    }
+    *result = answer_wrap("folder", json_object_new_string(vm_scratch_path(v->s, vm, v->world.self)));
     return 0;
 }
 
@@ -334,6 +351,39 @@ static int c_replica_report(struct call *c, struct json_object **result)
     return rc != 0 || arg_text(c, "text") == NULL ? rc : event_set_text(&c->event, arg_text(c, "text"));
 }
 
+/* vm NULL: only whether this cluster can take part in a live migration between sites. */
+static int check_live(struct call *c, const struct vm *vm)
+{
+    const struct state *s = c->view.s;
+
+    if (s->level < REPLICA_LIVE_LEVEL) {
+        return refuse_level(c->err, "--to-site --live", REPLICA_LIVE_LEVEL, s->level);
+    }
+    if (vm != NULL && vm->claims > 0 && (vm->wanted == WANT_PAUSED || vm->claim[0].obs == OBS_PAUSED)) {
+        (void)err_set(c->err, RC_REFUSED, "VM '%s' is paused, and only a running VM can be migrated live",
+                      vm->name);
+        err_hint(c->err, "repeat the command without --live, or without --pre-copy at the other site");
+        return RC_REFUSED;
+    }
+    if (vm == NULL || vm->claims == 0 || vm_savable(s, vm)) {
+        return 0;
+    }
+    (void)err_set(c->err, RC_REFUSED, "the memory of VM '%s' cannot be sent to another site: %s", vm->name,
+                  vm->fixed[0] != '\0' ? vm->fixed
+                                       : "the VM has no volume that can store the memory meanwhile");
+    err_hint(c->err, "to move the VM with a reboot, run at the other site: clusterctl replica failover %s",
+             vm->name);
+    return RC_REFUSED;
+}
+
+static int q_replica_live(struct call *c, struct json_object **result)
+{
+    int rc = check_live(c, arg_text(c, "vm") != NULL ? state_vm(c->view.s, arg_text(c, "vm")) : NULL);
+
+    *result = rc == 0 ? json_object_new_object() : NULL;
+    return rc;
+}
+
 /* H1: the site knows the VM by its UUID. */
 static int c_replica_give(struct call *c, struct json_object **result)
 {
@@ -348,6 +398,12 @@ static int c_replica_give(struct call *c, struct json_object **result)
                    arg_text(c, "site"));
     c->event.id = arg_number(c, "wish", 0);
     c->event.flags = arg_flag(c, "memory") ? EVF_SAVE : 0;
+    if (arg_flag(c, "memory") && arg_flag(c, "precopy")) {
+        c->event.flags |= EVF_WARM;
+        if (check_live(c, vm) != 0) {
+            return RC_REFUSED;
+        }
+    }
     return fill_word(c, "site");
 }
 
@@ -375,6 +431,8 @@ const struct handler site_handlers[] = {
     {"replica resume", EV_CMD_REPLICA_SET, c_replica_pause},
     {"replica remove", EV_CMD_REPLICA_REMOVE, c_replica_remove},
     {"replica work", EV_NONE, q_replica_work},
+    {"replica scratch", EV_NONE, q_replica_scratch},
+    {"replica live", EV_NONE, q_replica_live},
     {"replica pair", EV_CMD_SITE_PAIR, c_replica_pair},
     {"replica report", EV_CMD_REPLICA_REPORT, c_replica_report},
     {"replica give", EV_CMD_REPLICA_GIVE, c_replica_give},

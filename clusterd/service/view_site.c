@@ -61,14 +61,6 @@ static const char *state_of(const struct vm_replica *r)
                           : replica_health_key(r->health);
 }
 
-/* Where the figures of its cycles are: beside its first disk. */
-static void put_folder(const struct view *v, const struct vm *vm, struct json_object *o)
-{
-    const struct volume *vol = vm->disks > 0 ? vm_volume(v->s, vm->disk[0]) : NULL;
-
-    view_put_text(o, "folder", vol != NULL ? vol->path : NULL);
-}
-
 struct json_object *view_replica(const struct view *v, const struct vm *vm)
 {
     const struct vm_replica *r = vm->replica;
@@ -88,7 +80,7 @@ struct json_object *view_replica(const struct view *v, const struct vm *vm)
     view_put_text(o, "disks", r->disks);
     view_put_bool(o, "asked", r->asked != 0);
     view_put_bool(o, "planned", r->taken_over && r->wish != 0);
-    put_folder(v, vm, o);
+    view_put_text(o, "folder", vm_scratch_path(v->s, vm, vm_replicator(v->s, vm)));
     return o;
 }
 

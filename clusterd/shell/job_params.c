@@ -113,10 +113,9 @@ static void put_stop(struct vm_call *c)
 /* H1: it goes to another site with its memory. What it has written last has to be there before it ends. */
 static void put_last_cycle(struct vm_call *c)
 {
-    const struct volume *v = c->vm->disks > 0 ? vm_volume(c->st, c->vm->disk[0]) : NULL;
-
-    if (vm_goes_to_site(c->vm) && v != NULL) {
-        params_put(&c->param, VM_PARAM(last_cycle), "%s/.clusterd/replica/%s", v->path, c->vm->uuid);
+    if (vm_goes_to_site(c->vm)) {
+        params_put(&c->param, VM_PARAM(last_cycle), "%s/.clusterd/replica/%s",
+                   vm_scratch_path(c->st, c->vm, c->js->base->cfg.self), c->vm->uuid);
     }
 }
 
@@ -124,7 +123,7 @@ static void put_save(struct vm_call *c)
 {
     params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
     params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)c->r->job.id);
-    params_put(&c->param, VM_PARAM(warm), "%d", has_flag(c, EVF_WARM));
+    params_put(&c->param, VM_PARAM(warm), "%d", has_flag(c, EVF_WARM) || vm_goes_live(c->st, c->vm));
     params_put(&c->param, VM_PARAM(again), "%d", c->r->save_taken_over);
     put_last_cycle(c);
 }

@@ -300,6 +300,34 @@ static void test_marks_are_lost(void **state)
     check_equal();
 }
 
+static bool was_started(const struct sender *s)
+{
+    (void)s;
+    return false;
+}
+
+/* No lock keeps another host from starting the VM while its block devices are read. */
+static void test_the_stopped_vm_was_started(void **state)
+{
+    const struct work_vm off = {.name = "a-vm"};
+    struct sender to = {.vm = &off, .stayed_off = was_started};
+    struct err e = ERR_INIT;
+    struct monitor monitor;
+    struct source source;
+    struct cycle *c = open_cycle(&source, &monitor);
+
+    (void)state;
+    guest_writes();
+    c->to = &to;
+    assert_int_equal(cycle_turn(c, &e), RC_BUSY);
+    assert_int_equal(site->at[site->now].newest, 0);
+    free(source.xml);
+    free(c);
+    (void)close(monitor.fd);
+    cycle_ok();
+    check_equal();
+}
+
 /* The disks have another size than at the last point: what is new there no mark has. */
 static void test_a_disk_has_grown(void **state)
 {
@@ -469,6 +497,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_only_changes_cross, setup, teardown),
         cmocka_unit_test_setup_teardown(test_marks_are_lost, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_the_stopped_vm_was_started, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_disk_has_grown, setup, teardown),
         cmocka_unit_test_setup_teardown(test_the_line_is_cut, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_delta_waits, setup, teardown),

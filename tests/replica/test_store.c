@@ -284,6 +284,26 @@ static void a_vm_that_went_home_is_received_again(void **unused)
     model_check(&m, &s, 7);
 }
 
+static void a_vm_whose_disks_were_moved_is_received_again(void **unused)
+{
+    static struct block_sum sums[64];
+    char *xml = NULL, path[STORE_PATH];
+
+    (void)unused;
+    step(10, 30);
+    ok(store_take_over(&s, 0, &xml, &e));
+    free(xml);
+    store_image(&s, &s.has->own->disk[0], path);
+    assert_int_equal(unlink(path), 0);
+    ok(store_receive_again(&s, &e));
+    again();
+    ok(store_sums(&s, "vda", 0, 64, sums, &e));
+    m.point = s.coming;
+    model_step(&m, 10, 60);
+    ok(model_send_compared(&m, &s, sums, &e));
+    model_check(&m, &s, m.point);
+}
+
 /* The volume is a mount, as it is for the agents: here any folder counts that is one. */
 static void a_replica_goes_to_another_volume(void **unused)
 {
@@ -582,6 +602,7 @@ int main(void)
         T(a_vm_is_given_for_the_wish_that_stands),
         T(memory_comes_by_the_wish_that_stands),
         T(a_vm_that_went_home_is_received_again),
+        T(a_vm_whose_disks_were_moved_is_received_again),
         T(a_replica_goes_to_another_volume),
         T(who_works_there_is_named),
         T(nothing_stays_of_damaged_changes),

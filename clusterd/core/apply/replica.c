@@ -1,7 +1,10 @@
 /* replica.c - an operator's commands about replicas, and what the program that keeps them reports. */
 #include "core/exclusive.h"
 #include "core/op/op.h"
+#include "core/images.h"
 #include "core/site.h"
+#include "core/storage_driver.h"
+#include "core/volume_identity.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +19,55 @@ const char *replica_health_key(uint32_t health)
 bool vm_may_be_at_site(const struct vm *vm)
 {
     return vm->replica != NULL && (vm->replica->asked != 0 || vm->replica->taken_over);
+}
+
+/* D5: an exclusive volume cannot be unmounted while a slow transfer has a file open on it. */
+static bool can_hold_scratch(const struct volume *v)
+{
+    return v != NULL && storage_can(v, STORAGE_FILES | STORAGE_TWO_HOSTS);
+}
+
+const char *vm_scratch_path(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        if (can_hold_scratch(v)) {
+            return v->path;
+        }
+    }
+    for (unsigned i = 0; i < s->volumes && node != 0; i++) {
+        const struct volume *v = s->volume[i];
+
+        if (can_hold_scratch(v) && !v->removing && (volume_verified(v) & NODE_BIT(node)) != 0) {
+            return v->path;
+        }
+    }
+    return REPLICA_LOCAL_SCRATCH;
+}
+
+static bool is_online(const struct state *s, uint32_t id)
+{
+    const struct node *n = state_node(s, id);
+
+    return n != NULL && n->state == NODE_ONLINE;
+}
+
+uint32_t vm_replicator(const struct state *s, const struct vm *vm)
+{
+    uint32_t where = vm->claims > 0 ? vm_where(s, vm) : vm->owner;
+    uint32_t usual = is_online(s, where) ? where : s->coordinator;
+    node_set able = vm->claims == 0 && s->level >= REPLICA_ANY_DISK_LEVEL ? vm_volumes_online(s, vm) : 0;
+
+    if (usual != 0 && (able & NODE_BIT(usual)) != 0) {
+        return usual;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX && able != 0; id++) {
+        if ((able & NODE_BIT(id)) != 0 && is_online(s, id)) {
+            return id; /* D5: for example the one that has mounted the stopped VM's exclusive volume */
+        }
+    }
+    return usual;
 }
 
 /* ---- commands ---- */
@@ -65,6 +117,25 @@ static int take_settings(struct apply *a, struct vm_replica *r)
     return 0;
 }
 
+/* A13: nodes of older releases refuse these VMs. */
+static int check_shared_files(struct apply *a, const struct vm *vm)
+{
+    const struct volume *exclusive = vm_exclusive(a->s, vm);
+    const char *disk = vm_device(a->s, vm);
+
+    if (exclusive == NULL && disk == NULL) {
+        return 0;
+    }
+    (void)reject(
+        a, RC_REFUSED,
+        "cannot replicate VM '%s': its volume '%s' can be replicated only at feature level %d, but the "
+        "cluster is at level %u",
+        vm->name, (disk != NULL ? vm_volume(a->s, disk) : exclusive)->name, REPLICA_ANY_DISK_LEVEL,
+        a->s->level);
+    advise(a, LEVEL_HINT);
+    return RC_REFUSED;
+}
+
 static int check_add(struct apply *a, const struct vm *vm)
 {
     const char *name = event_get(a->e, "site"), *disks = event_get(a->e, "disks");
@@ -100,16 +171,8 @@ static int check_add(struct apply *a, const struct vm *vm)
         return reject(a, RC_REFUSED, "VM '%s' may be on host '%s' outside the cluster (H1)", vm->name,
                       vm->abroad_uri);
     }
-    if (vm_exclusive(a->s, vm) != NULL) {
-        return reject(
-            a, RC_REFUSED,
-            "VM '%s' is stored on exclusive volume '%s', and VMs on exclusive volumes cannot be replicated",
-            vm->name, vm_exclusive(a->s, vm)->name);
-    }
-    if (vm_device(a->s, vm) != NULL) {
-        return reject(a, RC_REFUSED,
-                      "disk '%.200s' of VM '%s' is not an image file, and only image files can be replicated",
-                      vm_device(a->s, vm), vm->name);
+    if (a->s->level < REPLICA_ANY_DISK_LEVEL && check_shared_files(a, vm) != 0) {
+        return a->out->rc;
     }
     return disks != NULL && strlen(disks) >= TARGETS_SIZE
                ? reject(a, RC_USAGE, "the list of disks to replicate for VM '%s' is too long", vm->name)

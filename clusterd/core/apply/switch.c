@@ -9,6 +9,13 @@ bool vm_goes_to_site(const struct vm *vm)
     return vm->replica != NULL && vm->replica->wish != 0 && vm->replica->asked != 0;
 }
 
+bool vm_goes_live(const struct state *s, const struct vm *vm)
+{
+    const struct op *o = state_op(s, vm->op);
+
+    return vm_goes_to_site(vm) && o != NULL && o->kind == OP_SAVE && (o->flags & EVF_WARM) != 0;
+}
+
 static int check(struct apply *a, const struct vm *vm, const struct vm_replica *r)
 {
     const char *site = event_get(a->e, "site");

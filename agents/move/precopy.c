@@ -1,0 +1,400 @@
+#include "move/precopy.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libvirt/libvirt-qemu.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "base/bounded.h"
+#include "base/files.h"
+#include "base/ocf.h"
+#include "base/virt.h"
+#include "common/cleanup.h"
+#include "common/json_access.h"
+#include "common/rc.h"
+#include "common/units.h"
+#include "move/growing.h"
+#include "volume/volume.h"
+
+#define PROGRESS_DIR "/run/clusterd/precopy"
+#define SOCKET_PATH  "/run/clusterd/replica/%s/memory" /* the replicator has made the directory for QEMU */
+#define POLL_MS      10
+#define STATUS_MS    50
+#define ADJUST_MS    1000
+#define CONNECT_MS   10000
+#define CANCEL_MS    3000
+#define STALL_MS     60000
+#define DOWNTIME_MS  300        /* QEMU's default */
+#define RATE_MIN     (2u << 20) /* bytes per second */
+#define PASSES_MAX   3          /* times the size of the VM's memory */
+
+/* ---- shared progress ---- */
+
+static void progress_path(const char *uuid, char out[PATH_MAX])
+{
+    (void)snprintf(out, PATH_MAX, PROGRESS_DIR "/%.40s", uuid);
+}
+
+static struct precopy_progress *map_progress(const char *uuid, int flags)
+{
+    char path[PATH_MAX];
+    AUTO_CLOSE int fd = -1;
+    void *mapped = MAP_FAILED;
+
+    progress_path(uuid, path);
+    fd = open(path, O_RDWR | O_CLOEXEC | flags, 0600);
+    if (fd >= 0 && ftruncate(fd, sizeof(struct precopy_progress)) == 0) {
+        mapped = mmap(NULL, sizeof(struct precopy_progress), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    }
+    return mapped != MAP_FAILED ? mapped : NULL;
+}
+
+struct precopy_progress *precopy_attach(const char *uuid)
+{
+    return lock_held(PROGRESS_DIR, uuid) == 1 ? map_progress(uuid, 0) : NULL;
+}
+
+void precopy_detach(struct precopy_progress *progress)
+{
+    if (progress != NULL) {
+        (void)munmap(progress, sizeof *progress);
+    }
+}
+
+int precopy_announce(struct precopy *p, struct err *e)
+{
+    char path[PATH_MAX];
+    int rc = files_mkdirs(PROGRESS_DIR, 0700, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    progress_path(p->live->uuid, path);
+    (void)unlink(path);
+    p->progress = map_progress(p->live->uuid, O_CREAT | O_EXCL);
+    if (p->progress == NULL) {
+        return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
+    }
+    (void)snprintf(p->progress->file, sizeof p->progress->file, "%s", p->file);
+    p->progress->tag = p->tag;
+    rc = lock_take(PROGRESS_DIR, p->live->uuid, 0, e); /* held until this process exits */
+    return rc < 0 ? rc : RC_OK;
+}
+
+/* The file stays, because the replicator may start another turn before this process exits. */
+void precopy_end(struct precopy *p)
+{
+    if (p->progress != NULL) {
+        p->progress->ended = true;
+    }
+    precopy_detach(p->progress);
+    p->progress = NULL;
+}
+
+/* ---- QEMU ---- */
+
+/* status may be NULL. It gets the member of that name in the result. */
+static int monitor(virDomainPtr dom, const char *command, const char *arguments, char status[32],
+                   struct err *e)
+{
+    AUTO_FREE char *text = NULL;
+    AUTO_JSON struct json_object *answer = NULL;
+    char request[512];
+    const char *member;
+
+    (void)snprintf(request, sizeof request, "{\"execute\":\"%s\",\"arguments\":{%s}}", command, arguments);
+    if (virDomainQemuMonitorCommand(dom, request, &text, 0) < 0) {
+        return err_set(e, RC_FAILED, "%s", virt_why());
+    }
+    answer = json_tokener_parse(text);
+    if (get_json(answer, "return") == NULL) {
+        member = get_text(get_json(answer, "error"), "desc");
+        return err_set(e, RC_FAILED, "QEMU rejected command '%s': %s", command,
+                       member != NULL ? member : "no reason given");
+    }
+    if (status != NULL) {
+        member = get_text(get_json(answer, "return"), "status");
+        (void)snprintf(status, 32, "%s", member != NULL ? member : "none");
+    }
+    return RC_OK;
+}
+
+static int wait_at_switchover(virDomainPtr dom, bool wait, struct err *e)
+{
+    char arguments[100];
+
+    (void)snprintf(arguments, sizeof arguments,
+                   "\"capabilities\":[{\"capability\":\"pause-before-switchover\",\"state\":%s}]",
+                   wait ? "true" : "false");
+    return monitor(dom, "migrate-set-capabilities", arguments, NULL, e);
+}
+
+static bool is_over(const char *status)
+{
+    return strcmp(status, "completed") == 0 || strcmp(status, "failed") == 0 ||
+           strcmp(status, "cancelled") == 0 || strcmp(status, "none") == 0;
+}
+
+void precopy_cancel(virDomainPtr dom)
+{
+    long until = ocf_now_ms() + CANCEL_MS;
+    char status[32];
+
+    while (monitor(dom, "migrate_cancel", "", NULL, NULL) == RC_OK &&
+           monitor(dom, "query-migrate", "", status, NULL) == RC_OK && !is_over(status) &&
+           ocf_now_ms() < until) {
+        ocf_sleep_ms(STATUS_MS);
+    }
+    (void)wait_at_switchover(dom, false, NULL);
+}
+
+/* ---- the stream ---- */
+
+struct stream {
+    struct precopy *p;
+    int file, socket;
+    bool closed; /* by QEMU */
+    struct growing_sum *sum;
+    uint8_t *chunk;
+    uint64_t limit;      /* of the file's size */
+    uint64_t rate, sent; /* of the link, in bytes per second; progress.sent at adjusted_ms */
+    long adjusted_ms, moved_ms;
+};
+
+/* Twice the link's rate lets the rate grow, and keeps QEMU's estimate of the downtime near the truth. */
+static int set_speed(const struct stream *t, struct err *e)
+{
+    char arguments[100];
+
+    (void)snprintf(arguments, sizeof arguments, "\"max-bandwidth\":%" PRIu64 ",\"downtime-limit\":%d",
+                   2 * t->rate, DOWNTIME_MS);
+    return monitor(t->p->dom, "migrate-set-parameters", arguments, NULL, e);
+}
+
+static int append(struct stream *t, const uint8_t *data, size_t len, struct err *e)
+{
+    for (size_t done = 0; done < len;) {
+        ssize_t n = write(t->file, data + done, len - done);
+
+        if (n < 0 && errno != EINTR) {
+            return err_set(e, RC_IO, "cannot write '%s': %s", t->p->file, strerror(errno));
+        }
+        done += n > 0 ? (size_t)n : 0;
+    }
+    growing_sum_add(t->sum, data, len);
+    t->p->progress->written += len;
+    return RC_OK;
+}
+
+/* The XML is the one that libvirt saves. The cookie has the CPU with the features that the guest really has.
+ */
+static int write_head(struct stream *t, struct err *e)
+{
+    AUTO_FREE char *xml = virDomainGetXMLDesc(t->p->dom, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE |
+                                                             VIR_DOMAIN_XML_MIGRATABLE);
+    CLEANUP(buf_fini) struct buf head = BUF_INIT;
+
+    if (xml == NULL) {
+        return err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
+    }
+    growing_make_head(xml, t->p->live->cpu_xml, &head);
+    t->file = open(t->p->file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (t->file < 0) {
+        return err_set(e, RC_IO, "cannot create '%s': %s", t->p->file, strerror(errno));
+    }
+    return head.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : append(t, head.data, head.len, e);
+}
+
+static int start_migration(struct stream *t, struct err *e)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    AUTO_CLOSE int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    struct pollfd incoming = {listener, POLLIN, 0};
+    mode_t mask = umask(0); /* only QEMU's user can enter the directory */
+    char uri[sizeof address.sun_path + 32];
+    int rc = RC_OK;
+
+    (void)snprintf(address.sun_path, sizeof address.sun_path, SOCKET_PATH, t->p->live->uuid);
+    (void)snprintf(uri, sizeof uri, "\"uri\":\"unix:%s\"", address.sun_path);
+    (void)unlink(address.sun_path);
+    if (listener < 0 || bind(listener, (struct sockaddr *)&address, sizeof address) < 0 ||
+        listen(listener, 1) < 0) {
+        rc = err_set(e, RC_IO, "cannot listen on '%s': %s", address.sun_path, strerror(errno));
+    }
+    (void)umask(mask);
+    rc = rc == RC_OK ? wait_at_switchover(t->p->dom, true, e) : rc;
+    rc = rc == RC_OK ? set_speed(t, e) : rc;
+    rc = rc == RC_OK ? monitor(t->p->dom, "migrate", uri, NULL, e) : rc;
+    if (rc == RC_OK && (poll(&incoming, 1, CONNECT_MS) != 1 ||
+                        (t->socket = accept4(listener, NULL, NULL, SOCK_CLOEXEC)) < 0)) {
+        rc = err_set(e, RC_FAILED, "QEMU did not connect to '%s'", address.sun_path);
+    }
+    (void)unlink(address.sun_path);
+    return rc;
+}
+
+/* Appends what QEMU sends within a moment. */
+static int read_some(struct stream *t, struct err *e)
+{
+    struct pollfd readable = {t->socket, POLLIN, 0};
+    ssize_t n;
+
+    if (poll(&readable, 1, POLL_MS) != 1) {
+        return RC_OK;
+    }
+    n = read(t->socket, t->chunk, GROWING_CHUNK);
+    t->closed = n == 0 || (n < 0 && errno != EINTR);
+    return n > 0 ? append(t, t->chunk, (size_t)n, e) : RC_OK;
+}
+
+static int check_time(const struct stream *t, struct err *e)
+{
+    if (bounded_cancelled()) {
+        return err_set(e, RC_FAILED, "the operation was cancelled");
+    }
+    return ocf_now_ms() < t->p->until
+               ? RC_OK
+               : err_set(e, RC_TIMED_OUT,
+                         "timed out sending the memory; to allow more time: clusterctl vm set %s "
+                         "migrate_timeout_ms=MILLISECONDS",
+                         t->p->live->name);
+}
+
+static int check_limits(const struct stream *t, struct err *e)
+{
+    unsigned long long available = 0;
+
+    if (t->p->progress->cancelled) {
+        return err_set(e, RC_REFUSED, "the other site has cancelled the migration");
+    }
+    if (ocf_now_ms() - t->moved_ms > STALL_MS) {
+        return err_set(e, RC_TIMED_OUT, "the other site has received no memory for %s",
+                       duration_text(STALL_MS).text);
+    }
+    if (t->p->progress->written > t->limit) {
+        return err_set(e, RC_REFUSED,
+                       "the guest changes its memory faster than the link can send it (%s/s); retry when the "
+                       "guest is less busy, or without --live",
+                       size_text(t->rate).text);
+    }
+    if (volume_check_space(t->p->file, 2 * t->rate, &available) == RC_REFUSED) {
+        return err_set(e, RC_IO, "the volume of '%s' is full (%s free)", t->p->file,
+                       size_text(available).text);
+    }
+    return check_time(t, e);
+}
+
+/* The link carries no memory during a disk cycle, so the rate falls slowly. */
+static int adjust(struct stream *t, struct err *e)
+{
+    uint64_t sent = t->p->progress->sent;
+    long now = ocf_now_ms();
+    uint64_t rate = (sent - t->sent) * 1000 / (uint64_t)(now - t->adjusted_ms);
+    int rc;
+
+    t->rate = MAX(MAX(rate, t->rate / 4 * 3), RATE_MIN);
+    t->moved_ms = sent != t->sent ? now : t->moved_ms;
+    t->sent = sent;
+    t->adjusted_ms = now;
+    rc = check_limits(t, e);
+    if (rc == RC_OK && fdatasync(t->file) < 0) { /* so that little is left for the pause */
+        rc = err_set(e, RC_IO, "cannot sync '%s': %s", t->p->file, strerror(errno));
+    }
+    return rc == RC_OK ? set_speed(t, e) : rc;
+}
+
+/* Until QEMU has paused the guest. The file is at most half a second ahead of the link. */
+static int copy_while_running(struct stream *t, struct err *e)
+{
+    const struct precopy_progress *progress = t->p->progress;
+    char status[32] = "setup";
+    long asked_ms = 0;
+    int rc = RC_OK;
+
+    while (rc == RC_OK && strcmp(status, "pre-switchover") != 0) {
+        if (t->closed || is_over(status)) {
+            return err_set(e, RC_FAILED,
+                           "QEMU has stopped sending the memory; see /var/log/libvirt/qemu/%s.log",
+                           t->p->live->name);
+        }
+        if (progress->written - progress->sent < t->rate / 2) {
+            rc = read_some(t, e);
+        } else {
+            ocf_sleep_ms(POLL_MS);
+        }
+        if (rc == RC_OK && ocf_now_ms() - asked_ms >= STATUS_MS) {
+            asked_ms = ocf_now_ms();
+            rc = monitor(t->p->dom, "query-migrate", "", status, e);
+        }
+        rc = rc == RC_OK && ocf_now_ms() - t->adjusted_ms >= ADJUST_MS ? adjust(t, e) : rc;
+    }
+    return rc;
+}
+
+/* H1: QEMU closes the disks only after the other site has all their writes. */
+static int copy_rest(struct stream *t, struct err *e)
+{
+    char status[32] = "";
+    int rc;
+
+    t->p->stopped = ocf_now_ms();
+    (void)virt_note_halt(t->p->dom, true); /* W5: if this process dies, the cluster resumes the VM */
+    t->p->progress->paused = true;
+    rc = t->p->flush_disks(e);
+    rc = rc == RC_OK ? monitor(t->p->dom, "migrate-continue", "\"state\":\"pre-switchover\"", NULL, e) : rc;
+    while (rc == RC_OK && !t->closed) {
+        rc = read_some(t, e);
+        rc = rc == RC_OK ? check_time(t, e) : rc;
+    }
+    rc = rc == RC_OK ? monitor(t->p->dom, "query-migrate", "", status, e) : rc;
+    if (rc == RC_OK && strcmp(status, "completed") != 0) {
+        rc = err_set(e, RC_FAILED, "QEMU did not send all of the memory (migration status '%s')", status);
+    }
+    if (rc == RC_OK && fsync(t->file) < 0) {
+        rc = err_set(e, RC_IO, "cannot sync '%s': %s", t->p->file, strerror(errno));
+    }
+    return rc == RC_OK ? check_time(t, e) : rc;
+}
+
+int precopy_run(struct precopy *p, struct err *e)
+{
+    struct stream t = {.p = p,
+                       .file = -1,
+                       .socket = -1,
+                       .sum = growing_sum_new(),
+                       .chunk = malloc(GROWING_CHUNK),
+                       .limit = PASSES_MAX * 1024ull * virDomainGetMaxMemory(p->dom),
+                       .rate = RATE_MIN,
+                       .adjusted_ms = ocf_now_ms(),
+                       .moved_ms = ocf_now_ms()};
+    int rc = t.sum != NULL && t.chunk != NULL ? write_head(&t, e) : err_set(e, RC_NO_MEMORY, "out of memory");
+
+    rc = rc == RC_OK ? start_migration(&t, e) : rc;
+    rc = rc == RC_OK ? copy_while_running(&t, e) : rc;
+    rc = rc == RC_OK ? copy_rest(&t, e) : rc;
+    if (t.socket >= 0) {
+        (void)close(t.socket);
+    }
+    if (t.file >= 0) {
+        (void)close(t.file);
+    }
+    if (rc == RC_OK) {
+        p->bytes = p->progress->written;
+        p->sum = growing_sum_now(t.sum);
+    } else {
+        precopy_cancel(p->dom);
+    }
+    growing_sum_free(t.sum);
+    free(t.chunk);
+    return rc;
+}
