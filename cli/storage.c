@@ -160,9 +160,30 @@ static void print_room(struct json_object *v)
     }
 }
 
+/* Consecutive files with the same method, such as a disk and its backing files, get one line. */
+static void print_methods(struct json_object *row)
+{
+    struct json_object *files = out_get(row, "files");
+    const char *last = "";
+
+    for (size_t i = 0; i < out_length(files); i++) {
+        struct json_object *f = json_object_array_get_idx(files, i);
+
+        if (!out_is_null(f, "method") && strcmp(out_text(f, "method"), last) != 0) {
+            last = out_text(f, "method");
+            printf("%s: method: %s\n", out_text(row, "vm"), last);
+        }
+    }
+}
+
 static void print_plan(struct json_object *plan, struct json_object *room)
 {
-    if (out_length(room) > 0) {
+    bool has_files = false;
+
+    for (size_t i = 0; i < out_length(plan); i++) {
+        has_files = has_files || out_length(out_get(json_object_array_get_idx(plan, i), "files")) > 0;
+    }
+    if (has_files) {
         print_files(plan);
     }
     for (size_t i = 0; i < out_length(room); i++) {
@@ -174,6 +195,7 @@ static void print_plan(struct json_object *plan, struct json_object *room)
 
         printf("%s: %s%s\n", vm, out_bool(row, "refused") ? "cannot be migrated: " : "",
                out_text(row, "why"));
+        print_methods(row);
         if (!out_is_null(row, "to")) {
             printf("%s: the VM then migrates to node %s\n", vm, out_text(row, "to"));
         }
@@ -265,6 +287,21 @@ void storage_print_left(struct json_object *vm, const char *becomes)
     json_object_put(rows);
 }
 
+static void print_later(struct json_object *vm)
+{
+    struct json_object *moving = out_get(vm, "moving_files");
+
+    for (size_t i = 0; i < out_length(moving); i++) {
+        struct json_object *f = json_object_array_get_idx(moving, i);
+
+        if (strcmp(out_text(f, "state"), "later") == 0) {
+            printf("%s: '%s' is still open; it moves at the VM's next stop or live migration: clusterctl vm "
+                   "migrate %s --live\n",
+                   out_text(vm, "name"), out_clean(out_text(f, "from")), out_text(vm, "name"));
+        }
+    }
+}
+
 static void print_left(struct cli *c)
 {
     for (unsigned i = 0; i < c->args && !c->json && !c->xml && !c->no_wait; i++) {
@@ -273,6 +310,7 @@ static void print_left(struct cli *c)
 
         if (client_call(c, "vm show", client_args("vm", c->arg[i], NULL), &vm, &err) == 0) {
             storage_print_left(vm, "could not be deleted yet; clusterd will retry");
+            print_later(vm);
         }
     }
 }

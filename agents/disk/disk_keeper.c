@@ -257,6 +257,20 @@ int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off
     return rc;
 }
 
+int disk_keeper_probe(const char *disk, struct err *e)
+{
+    struct domain_disk k = {.source = disk, .writable = true};
+    struct disk_locks l;
+    int rc;
+
+    disk_locks_of(&(struct domain){.disks = &k, .n_disks = 1}, &l);
+    rc = take_all(&l, ocf_get("nodes_off"), e);
+    while (volumes > 0) {
+        (void)close(held[--volumes].fd);
+    }
+    return rc;
+}
+
 /* ---- volumes ---- */
 
 void disk_keeper_join(const char *volume, const char *stamp)

@@ -21,6 +21,8 @@ enum disk_use {
  * who has which disk.
  */
 int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off, struct err *e);
+/* RC_BUSY, and e says where, if a VM on any host has locked that disk. No lock is kept. */
+int disk_keeper_probe(const char *disk, struct err *e);
 /* Ends it: the VM does not run here. */
 void disk_keeper_end(const char *uuid);
 

@@ -193,13 +193,17 @@ int image_virtual_size(const char *source, const char *format, uint64_t *bytes, 
 {
     const char *const args[] = {"qemu-img", "info", "--force-share", "--output=json",
                                 "-f",       format, source,          NULL};
-    static const char key[] = "\"virtual-size\": ";
+    static const char key[] = "\"virtual-size\": ", top_level[] = "\n    \"virtual-size\": ";
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     int rc = program_read(args, &out, e);
     const char *at;
 
     buf_u8(&out, 0);
     at = rc == RC_OK && !out.failed ? strstr((const char *)out.data, key) : NULL;
+    /* Since QEMU 8, the sizes of the underlying files come first, and are indented further. */
+    if (at != NULL && strstr((const char *)out.data, top_level) != NULL) {
+        at = strstr(strstr((const char *)out.data, top_level), key);
+    }
     *known = at != NULL && sscanf(at + sizeof key - 1, "%" SCNu64, bytes) == 1;
     return rc;
 }

@@ -16,4 +16,6 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/route.c agents/move/route.h \
 	agents/move/save.c agents/move/save.h \
 	agents/move/steer.c agents/move/steer.h \
+	agents/move/target.c agents/move/target.h \
+	agents/move/target_drivers.c \
 	agents/move/warm.c agents/move/warm.h

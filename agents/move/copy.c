@@ -23,12 +23,12 @@
 #include "base/program.h"
 #include "base/qemu.h"
 #include "volume/imagelock.h"
-#include "volume/lvm.h"
 #include "volume/volume.h"
 #include "disk/copy_data.h"
 #include "disk/image.h"
 #include "disk/image_set.h"
 #include "disk/state.h"
+#include "move/target.h"
 #include "vm/action.h"
 #include "vm/definition.h"
 #include "vm/firmware.h"
@@ -54,22 +54,6 @@ static bool copy_disk_is_bare(const char *from, const char *to)
     return disk_is_bare(from) || disk_is_bare(to);
 }
 
-/* *activated: it was active nowhere here, and is to be so again. */
-static int activate(const char *path, bool *activated, struct err *e)
-{
-    *activated = lvm_volume_is(path) && access(path, F_OK) != 0;
-    return *activated ? lvm_volume_activate(path, true, e) : RC_OK;
-}
-
-static void deactivate(const char *path, bool activated)
-{
-    struct err e = ERR_INIT;
-
-    if (activated && lvm_volume_activate(path, false, &e) != RC_OK) {
-        ocf_say("note: cannot deactivate logical volume '%s' on this host: %s", path, e.msg);
-    }
-}
-
 /* What a raw copy has no place for. */
 static int check_image(const char *path, const char *format, struct err *e)
 {
@@ -87,25 +71,15 @@ static int check_image(const char *path, const char *format, struct err *e)
     return rc;
 }
 
-static int ask_size(const char *path, const char *format, uint64_t *bytes, struct err *e)
-{
-    char url[NET_DISK_SIZE + 8];
-    bool known;
-    int rc = image_virtual_size(net_disk_url(path, url) ? url : path, format, bytes, &known, e);
-
-    return rc == RC_OK && !known ? err_set(e, RC_FAILED, "qemu-img did not report the size of '%s'", path)
-                                 : rc;
-}
-
 /* What its guest sees, in bytes. RC_REFUSED: a copy would lose something of it, such as its snapshots. */
-static int copy_disk_size(const char *path, const char *format, uint64_t *bytes, struct err *e)
+static int copy_disk_size(const struct domain_disk *k, uint64_t *bytes, struct err *e)
 {
     bool activated;
-    int rc = activate(path, &activated, e);
+    int rc = target_activate(k->source, &activated, e);
 
-    rc = rc == RC_OK ? check_image(path, format, e) : rc;
-    rc = rc == RC_OK ? ask_size(path, format, bytes, e) : rc;
-    deactivate(path, activated);
+    rc = rc == RC_OK ? check_image(k->source, image_format(k), e) : rc;
+    rc = rc == RC_OK ? target_size(k->source, slice_of(k), image_format(k), bytes, e) : rc;
+    target_deactivate(k->source, activated);
     return rc;
 }
 
@@ -140,13 +114,19 @@ static int check_room(const char *to, uint64_t bytes, struct err *e)
                    to, size_text(bytes).text, size_text(room).text, size_text(VOLUME_RESERVE).text);
 }
 
-static int convert(const char *from, const char *format, const char *to, struct err *e)
+static int convert(const struct domain_disk *k, const char *to, struct err *e)
 {
-    char url[NET_DISK_SIZE + 8], rate[32];
-    const char *args[24] = {"qemu-img", "convert", "-f", format, "-O", "raw", "-T", "none", "-t", "none"};
+    AUTO_FREE char *source = target_locator(k->source, slice_of(k), e);
+    AUTO_FREE char *target = target_locator(to, (struct slice){0, 0}, e);
+    char rate[32];
+    const char *args[24] = {"qemu-img", "convert", "-f", image_format(k), "-O", "raw",
+                            "-T",       "none",    "-t", "none"};
     size_t n = 10;
     int rc;
 
+    if (source == NULL || target == NULL) {
+        return e->rc;
+    }
     if (disk_is_bare(to)) {
         args[n++] = "-n"; /* it is there, and what was in it before is written over */
     }
@@ -155,32 +135,40 @@ static int convert(const char *from, const char *format, const char *to, struct 
         args[n++] = "-r";
         args[n++] = rate;
     }
-    args[n++] = net_disk_url(from, url) ? url : from;
-    args[n] = to;
+    args[n++] = source;
+    args[n] = target;
     rc = program_ask(args, heard, e);
     return bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled") : rc;
 }
 
 /*
- * Copies all of it. `to` is a logical volume that is there, or a file that is new and empty. The program
- * itself takes QEMU's image locks. RC_OK, or as program_run(); RC_REFUSED: there is too little room.
+ * Copies all of it. `to` is a prepared target, or a file that is new and empty. The program itself takes
+ * QEMU's image locks. *described: the copy's <disk>, owned by the caller. RC_REFUSED: `to` is not suitable.
  */
-static int copy_disk(struct copy_pace *p, const char *from, const char *format, const char *to, struct err *e)
+static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const char *to, xmlNode **described,
+                     struct err *e)
 {
     bool from_activated = false, to_activated = false;
-    int rc = activate(from, &from_activated, e);
+    struct slice part = {0, 0};
+    int rc = target_activate(k->source, &from_activated, e);
 
     now.pace = p;
-    rc = rc == RC_OK ? activate(to, &to_activated, e) : rc;
-    rc = rc == RC_OK ? copy_disk_size(from, format, &now.bytes, e) : rc;
-    rc = rc == RC_OK ? check_room(to, now.bytes, e) : rc;
-    rc = rc == RC_OK ? convert(from, format, to, e) : rc;
+    rc = rc == RC_OK ? target_activate(to, &to_activated, e) : rc;
+    rc = rc == RC_OK ? copy_disk_size(k, &now.bytes, e) : rc;
+    if (rc == RC_OK) {
+        rc = disk_is_bare(to) ? target_open(to, now.bytes, &part, e) : check_room(to, now.bytes, e);
+    }
+    if (rc == RC_OK) {
+        /* A new logical volume is only rounded up. Without a slice, lvextend is enough to enlarge it. */
+        *described = target_describe(to, disk_is_named_target(to) ? part : (struct slice){0, 0}, e);
+        rc = *described != NULL ? convert(k, to, e) : e->rc;
+    }
     if (rc == RC_OK) {
         p->done += now.bytes;
         p->copied += now.bytes;
     }
-    deactivate(from, from_activated);
-    deactivate(to, to_activated);
+    target_deactivate(k->source, from_activated);
+    target_deactivate(to, to_activated);
     return rc;
 }
 
@@ -195,19 +183,20 @@ static int copy_disk(struct copy_pace *p, const char *from, const char *format, 
  */
 
 struct copy_file {
-    const char *from, *to; /* borrowed */
-    int in, out;           /* open files; -1 */
-    struct stat st;        /* of the original */
-    bool folder;           /* it is that of the VM's firmware */
-    bool below;            /* it lies below an image: others may read it, too */
-    bool made;             /* the copy is ours */
-    bool bare;             /* it is no file, or becomes none: see copy_disk() */
-    char format[32];       /* … then its own; "": it lies below a disk, whose copy has it in it */
-    char leads_to[4096];   /* a qcow2 image's: what is to lie below the copy; "": nothing */
+    const char *from, *to;          /* borrowed */
+    int in, out;                    /* open files; -1 */
+    struct stat st;                 /* of the original */
+    bool folder;                    /* it is that of the VM's firmware */
+    bool below;                     /* it lies below an image: others may read it, too */
+    bool made;                      /* the copy is ours */
+    bool bare;                      /* it is no file, or becomes none: see copy_disk() */
+    const struct domain_disk *disk; /* … then its own; NULL: it lies below a disk, whose copy has it in it */
+    char leads_to[4096];            /* a qcow2 image's: what is to lie below the copy; "": nothing */
 };
 
 struct copy_files {
     struct copy_file *v; /* owned */
+    xmlNode **described; /* owned; for each file, as for rename_disks() */
     size_t n;
     struct copy_pace pace;
 };
@@ -259,7 +248,7 @@ static int check_place(const struct copy_file *f, struct err *e)
 {
     char volume[PATH_MAX];
 
-    if (f->bare && lvm_volume_is(f->to)) {
+    if (disk_is_bare(f->to)) {
         return RC_OK;
     }
     if (!volume_of(f->to, volume)) {
@@ -334,8 +323,8 @@ static int look_at_images(struct copy_files *c, const struct domain *d, struct e
         uint64_t bytes = 0;
 
         if (f != NULL && f->bare) {
-            (void)snprintf(f->format, sizeof f->format, "%s", format);
-            rc = copy_disk_size(f->from, format, &bytes, e);
+            f->disk = k;
+            rc = copy_disk_size(k, &bytes, e);
             c->pace.total += bytes;
         } else if (f != NULL) {
             rc = look_below(c, k->source, format, e);
@@ -380,8 +369,9 @@ static int copy_files_open(struct copy_files *c, const char *const *names, size_
 {
     int rc = RC_OK;
 
-    *c = (struct copy_files){.v = calloc(n / 2 + 1, sizeof *c->v)};
-    if (c->v == NULL) {
+    *c = (struct copy_files){.v = calloc(n / 2 + 1, sizeof *c->v),
+                             .described = calloc(n / 2 + 1, sizeof(xmlNode *))};
+    if (c->v == NULL || c->described == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     for (size_t i = 0; i < n / 2 && rc == RC_OK; i++) {
@@ -432,10 +422,11 @@ static int make_copy(struct copy_file *f, struct err *e)
 
 static int copy_bare(struct copy_files *c, struct copy_file *f, struct err *e)
 {
-    bool file = !lvm_volume_is(f->to);
-    int rc = f->format[0] != '\0' && file ? make_copy(f, e) : RC_OK;
+    int rc = f->disk != NULL && !disk_is_bare(f->to) ? make_copy(f, e) : RC_OK;
 
-    rc = rc == RC_OK && f->format[0] != '\0' ? copy_disk(&c->pace, f->from, f->format, f->to, e) : rc;
+    if (rc == RC_OK && f->disk != NULL) {
+        rc = copy_disk(&c->pace, f->disk, f->to, &c->described[f - c->v], e);
+    }
     return rc == RC_OK && f->made ? files_sync_folder(f->to, e) : rc;
 }
 
@@ -501,7 +492,9 @@ static void copy_files_fini(struct copy_files *c)
         if (c->v[i].out >= 0) {
             (void)close(c->v[i].out);
         }
+        xmlFreeNode(c->described[i]);
     }
+    free(c->described);
     free(c->v);
     *c = (struct copy_files){.v = NULL};
 }
@@ -610,7 +603,7 @@ static int copy_all(struct copy_files *c, const struct paths *names, struct err 
     rc = rc == RC_OK ? copy_files_run(c, e) : rc;
     rc = rc == RC_OK ? copy_state_write(&saved, names->v, names->n, e) : rc;
     rc = rc == RC_OK && bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled") : rc;
-    rc = rc == RC_OK ? vm_tell_renamed(names->v, names->n, e) : rc;
+    rc = rc == RC_OK ? vm_tell_renamed(names->v, names->n, c->described, e) : rc;
     if (rc != RC_OK) {
         copy_state_drop(&saved);
     }
@@ -656,7 +649,7 @@ const struct action_row action_copy = {
 
 /* ---- the action make_disks ---- */
 
-/* make_disks: logical volumes for disks that move to an LVM group (D6). Nothing is copied to them yet. */
+/* make_disks: creates or checks the targets that are not files (D6, D12). Nothing is copied yet. */
 
 /* Of a running VM QEMU knows it; its image may be another one than its definition says (D1). */
 static int size_of(virDomainPtr dom, const struct domain_disk *k, uint64_t *bytes, struct err *e)
@@ -664,7 +657,7 @@ static int size_of(virDomainPtr dom, const struct domain_disk *k, uint64_t *byte
     virDomainBlockInfo info;
 
     if (dom == NULL) {
-        return copy_disk_size(k->source, image_format(k), bytes, e);
+        return copy_disk_size(k, bytes, e);
     }
     if (virDomainGetBlockInfo(dom, k->target, &info, 0) < 0) {
         return err_set(e, RC_FAILED, "cannot get the size of disk %s from libvirt: %s", k->target,
@@ -674,16 +667,42 @@ static int size_of(virDomainPtr dom, const struct domain_disk *k, uint64_t *byte
     return RC_OK;
 }
 
-/* The logical volume that the image moves to; NULL: to none. */
+/* The block device or network disk that the image moves to; NULL: to none. */
 static const char *new_place(const struct paths *names, const char *image)
 {
     for (size_t i = 0; i + 1 < names->n; i += 2) {
         if ((strcmp(names->v[i], image) == 0 || files_same(names->v[i], image)) &&
-            lvm_volume_is(names->v[i + 1])) {
+            disk_is_bare(names->v[i + 1])) {
             return names->v[i + 1];
         }
     }
     return NULL;
+}
+
+/* An estimate of the data that the copy of a disk of that size writes. */
+static uint64_t data_of(const struct domain_disk *k, uint64_t bytes)
+{
+    struct image_below b;
+    struct stat st;
+
+    return stat(k->source, &st) == 0 && S_ISREG(st.st_mode) &&
+                   image_read(k->source, image_format(k), &b) == RC_OK && b.backing[0] == '\0'
+               ? copy_data_size(&st)
+               : bytes;
+}
+
+/* D12: two names of the command may lead to one disk. */
+static int check_distinct(const struct paths *names, const char *to, struct err *e)
+{
+    const struct target_driver *driver = target_driver(to);
+
+    for (size_t i = 1; driver != NULL && driver->is_alias != NULL && i < names->n; i += 2) {
+        if (strcmp(names->v[i], to) != 0 && driver->is_alias(to, names->v[i])) {
+            return err_set(e, RC_REFUSED, "the targets '%s' and '%s' are the same disk (D12)", to,
+                           names->v[i]);
+        }
+    }
+    return RC_OK;
 }
 
 /* What lies below a disk's own image gets none: the copy has it in it. */
@@ -698,10 +717,8 @@ static int make_all(struct action *a, const struct domain *d)
 
         if (to != NULL) {
             rc = size_of(a->dom, k, &bytes, &a->error);
-            rc = rc == RC_OK ? lvm_volume_make(to, vm.uuid, bytes, &a->error) : rc;
-        }
-        if (to != NULL && rc == RC_OK) {
-            ocf_say("made: %s: %llu bytes for disk %s", to, (unsigned long long)bytes, k->target);
+            rc = rc == RC_OK ? check_distinct(&a->paths, to, &a->error) : rc;
+            rc = rc == RC_OK ? target_prepare(to, bytes, data_of(k, bytes), &a->error) : rc;
         }
     }
     return rc;
@@ -733,10 +750,11 @@ static int unmet_make_disks(struct action *a, enum action_unmet what)
 const struct action_row action_make_disks = {
     .name = "make_disks",
     .timeout_s = 120,
-    .description = "creates an inactive logical volume for each disk whose destination in `paths` is in an "
-                   "LVM volume group.",
+    .description =
+        "prepares each destination in `paths` that is not a file: creates a logical volume or Ceph "
+        "image, or checks that an existing disk is unused, empty and large enough.",
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK | NEEDS_LIVE_XML,
-    .failure = "cannot create logical volumes for the VM's disks",
+    .failure = "cannot prepare the target disks",
     .unmet = unmet_make_disks,
     .run = make_disks,
 };

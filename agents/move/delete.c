@@ -6,15 +6,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/net_disk.h"
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "base/files.h"
 #include "base/ocf.h"
 #include "volume/imagelock.h"
-#include "volume/lvm.h"
 #include "volume/volume.h"
 #include "disk/image.h"
 #include "disk/image_set.h"
+#include "move/target.h"
 #include "vm/action.h"
 #include "vm/firmware.h"
 #include "vm/vm.h"
@@ -56,8 +57,8 @@ static void keep_file(const char *path)
     struct stat st;
 
     for (size_t i = 0; i < n_waste; i++) {
-        if (lvm_volume_is(path) && strcmp(waste[i].path, path) == 0) {
-            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to this logical volume");
+        if (disk_is_bare(path) && strcmp(waste[i].path, path) == 0) {
+            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to this disk");
         }
     }
     for (size_t i = 0; *path == '/' && stat(path, &st) == 0 && i < n_waste; i++) {
@@ -74,6 +75,9 @@ static void keep_chain(const struct domain_disk *k)
 
     (void)snprintf(path, sizeof path, "%s", k->source);
     (void)snprintf(format, sizeof format, "%s", image_format(k));
+    if (*path != '/') {
+        keep_file(path);
+    }
     for (int depth = 0; *path == '/' && depth < IMAGE_CHAIN_MAX; depth++) {
         keep_file(path);
         (void)image_read(path, format, &b);
@@ -138,7 +142,7 @@ static void check(struct waste *w)
 {
     char volume[PATH_MAX];
 
-    if (lvm_volume_is(w->path)) {
+    if (disk_is_bare(w->path)) {
         return; /* whose it is, and whether it is open, is looked at as it goes */
     }
     if (!volume_of(w->path, volume)) {
@@ -197,8 +201,8 @@ static void drop(struct waste *w)
     char beside[PATH_MAX];
     int rc = RC_OK;
 
-    if (lvm_volume_is(w->path)) {
-        rc = lvm_volume_remove(w->path, vm.uuid, &w->why);
+    if (disk_is_bare(w->path)) {
+        rc = target_remove(w->path, &w->why);
     } else if (w->there && S_ISDIR(w->st.st_mode)) {
         rc = firmware_folder_delete(w->path, &w->why);
     } else if (w->there) {
@@ -206,7 +210,8 @@ static void drop(struct waste *w)
                  ? files_sync_folder(w->path, &w->why)
                  : err_set(&w->why, RC_IO, "cannot delete the file: %s", strerror(errno));
     }
-    if (rc == RC_OK && snprintf(beside, sizeof beside, "%s.meta", w->path) < (int)sizeof beside) {
+    if (rc == RC_OK && !disk_is_bare(w->path) &&
+        snprintf(beside, sizeof beside, "%s.meta", w->path) < (int)sizeof beside) {
         (void)unlink(beside); /* of a saved state */
     }
     if (rc == RC_OK) {
@@ -219,16 +224,20 @@ static void drop(struct waste *w)
 static int delete_files(struct action *a)
 {
     const struct waste *first = NULL;
+    bool has_files = false;
     size_t n = 0;
 
     n_waste = a->paths.n;
     for (size_t i = 0; i < n_waste; i++) {
         waste[i].path = a->paths.v[i];
         check(&waste[i]);
+        has_files = has_files || (waste[i].there && S_ISREG(waste[i].st.st_mode));
         bases[i] = (struct base_image){.dev = waste[i].st.st_dev, .ino = waste[i].st.st_ino};
     }
     keep_what_it_has(&vm.domain);
-    keep_backing_files();
+    if (has_files) { /* the scan reads the header of every file on every volume */
+        keep_backing_files();
+    }
     for (size_t i = 0; i < n_waste; i++) {
         struct waste *w = &waste[i];
 

@@ -94,10 +94,13 @@ static int begin(const struct mirror *v)
                          (v->below != NULL ? VIR_DOMAIN_BLOCK_COPY_SHALLOW : 0);
     unsigned long long limit = (unsigned long long)ocf_int("limit") / m.n;
     virTypedParameterPtr params = NULL;
-    AUTO_FREE char *xml = mirror_xml(&m, v);
-    int n = 0, max = 0, rc = xml != NULL ? 0 : -1;
+    AUTO_FREE char *xml = mirror_xml(&m, v, &why);
+    int n = 0, max = 0, rc = 0;
 
-    if (rc == 0 && ocf_int("limit") > 0) {
+    if (xml == NULL) {
+        return why.rc;
+    }
+    if (ocf_int("limit") > 0) {
         rc = virTypedParamsAddULLong(&params, &n, &max, VIR_DOMAIN_BLOCK_COPY_BANDWIDTH,
                                      limit > 0 ? limit : 1);
     }

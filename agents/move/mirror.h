@@ -14,6 +14,7 @@
 
 #include "domain/domain.h"
 #include "base/files.h"
+#include "move/target.h"
 
 #define MIRRORS_MAX 64
 
@@ -32,7 +33,8 @@ struct mirror {
     const char *below,
         *below_format; /* the image that stays below it; NULL: what is below is copied as well */
     bool made;         /* by this process: nobody else has this file */
-    bool device;       /* the new one is a logical volume, which is there already */
+    bool device;       /* the new one is a block device or network disk, which exists already */
+    struct slice part; /* of it, if it is larger than the disk */
     bool switched;     /* the VM has the new file */
     enum mirror_state state;
     unsigned long long done, total; /* bytes */
@@ -55,8 +57,8 @@ struct mirrors {
  */
 int mirrors_init(struct mirrors *m, bool all, struct err *e);
 void mirrors_fini(struct mirrors *m);
-/* The new file of a disk, as libvirt is told of it; owned by the caller. NULL: out of memory. */
-char *mirror_xml(const struct mirrors *m, const struct mirror *v);
+/* The new file of a disk, as libvirt is told of it; owned by the caller. NULL: see e. */
+char *mirror_xml(const struct mirrors *m, const struct mirror *v, struct err *e);
 /* Looks at the jobs anew: state, switched, done, total. A libvirtd that is restarted is awaited. RC_OK, or e
  * says why it is not known. */
 int mirrors_look(struct mirrors *m, struct err *e);
@@ -76,7 +78,7 @@ void mirrors_hurry(const struct mirrors *m);
 
 /* Makes the new files, as empty and with the same options as the old ones. On failure none is left. */
 int mirrors_make_files(struct mirrors *m, struct err *e);
-/* What the new files take on their volumes, in bytes; of a logical volume: what was copied to it. */
+/* What the new files take on their volumes, in bytes; of any other target: what was copied to it. */
 unsigned long long mirrors_written(const struct mirrors *m);
 /* Has written out what this host still keeps in memory of old and new files, for a suspend waits for that;
  * for stall_ms at most: a volume may hang. */

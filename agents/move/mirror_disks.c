@@ -9,12 +9,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/net_disk.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "domain/xml_read.h"
 #include "base/bounded.h"
 #include "base/files.h"
-#include "volume/lvm.h"
 #include "base/ocf.h"
 #include "base/virt.h"
 #include "volume/imagelock.h"
@@ -85,11 +85,11 @@ static int add(struct mirrors *m, size_t disk, const char *from, const char *to,
     }
     *v = (struct mirror){.from = from, .to = to, .format = image_format(k)};
     v->old_format = v->format;
-    v->device = lvm_volume_is(to);
+    v->device = disk_is_bare(to);
     (void)snprintf(v->disk, sizeof v->disk, "%s", k->target);
     v->switched = is_file(k->source, to);
-    if (v->device) {
-        v->format = "raw"; /* with all that is below it */
+    if (v->device || from[0] != '/') { /* the header of a network disk cannot be read from here */
+        v->format = "raw";             /* with all that is below it */
     } else {
         find_below(m, disk, v);
     }
@@ -143,21 +143,23 @@ void mirrors_fini(struct mirrors *m)
 
 /* ---- what libvirt is told ---- */
 
-char *mirror_xml(const struct mirrors *m, const struct mirror *v)
+char *mirror_xml(const struct mirrors *m, const struct mirror *v, struct err *e)
 {
     const struct domain_disk *k = domain_disk(&m->live, v->disk);
-    xmlNode *disk = xmlNewNode(NULL, X("disk")), *driver = k ? xml_child(k->node, "driver", false) : NULL;
+    xmlNode *disk = target_describe(v->to, v->part, e),
+            *driver = k ? xml_child(k->node, "driver", false) : NULL;
     xmlBuffer *b = xmlBufferCreate();
     char *xml = NULL;
 
     driver = driver != NULL ? xmlCopyNode(driver, 1) : xmlNewNode(NULL, X("driver"));
     if (disk != NULL && driver != NULL && b != NULL) {
-        (void)xmlSetProp(disk, X("type"), X(v->device ? "block" : "file"));
         (void)xmlSetProp(driver, X("type"), X(v->format));
-        (void)xmlSetProp(xmlNewChild(disk, NULL, X("source"), NULL), X(v->device ? "dev" : "file"), X(v->to));
         (void)xmlAddChild(disk, driver);
         driver = NULL;
         xml = xmlNodeDump(b, NULL, disk, 0, 0) > 0 ? strdup((const char *)xmlBufferContent(b)) : NULL;
+    }
+    if (disk != NULL && xml == NULL) {
+        (void)err_set(e, RC_NO_MEMORY, "out of memory");
     }
     xmlFreeNode(driver);
     xmlFreeNode(disk);
@@ -167,18 +169,39 @@ char *mirror_xml(const struct mirrors *m, const struct mirror *v)
 
 /* ---- how far they are ---- */
 
+static const char *text_of(const xmlChar *attribute)
+{
+    return attribute != NULL ? (const char *)attribute : "";
+}
+
+/* Whether a <source> names that file, device or network disk. */
+static bool is_source(const xmlNode *source, const char *name)
+{
+    const xmlNode *server = xml_child(source, "host", false);
+    AUTO_XML_TEXT xmlChar *path = xmlGetNoNsProp(source, X(disk_is_bare(name) ? "dev" : "file"));
+    AUTO_XML_TEXT xmlChar *protocol = xmlGetNoNsProp(source, X("protocol"));
+    AUTO_XML_TEXT xmlChar *image = xmlGetNoNsProp(source, X("name"));
+    AUTO_XML_TEXT xmlChar *host = server != NULL ? xmlGetNoNsProp(server, X("name")) : NULL;
+    AUTO_XML_TEXT xmlChar *port = server != NULL ? xmlGetNoNsProp(server, X("port")) : NULL;
+    char text[NET_DISK_SIZE];
+
+    if (protocol == NULL) {
+        return strcmp(text_of(path), name) == 0;
+    }
+    return net_disk_text(text_of(protocol), text_of(host), text_of(port), text_of(image), text) &&
+           strcmp(text, name) == 0;
+}
+
 /* In its last moments libvirt shows the job without its kind and state, and the disk still with the old file.
  */
 static enum mirror_state state_of(const struct domain_disk *k, const struct mirror *v)
 {
     const xmlNode *job = xml_child(k->node, "mirror", false), *source = xml_child(job, "source", false);
-    AUTO_XML_TEXT xmlChar *file =
-        source != NULL ? xmlGetNoNsProp(source, X(v->device ? "dev" : "file")) : NULL;
     AUTO_XML_TEXT xmlChar *kind = job != NULL ? xmlGetNoNsProp(job, X("job")) : NULL;
     AUTO_XML_TEXT xmlChar *ready = job != NULL ? xmlGetNoNsProp(job, X("ready")) : NULL;
     enum mirror_state state = MIRROR_ENDS;
 
-    if (file == NULL || strcmp((const char *)file, v->to) != 0) {
+    if (source == NULL || !is_source(source, v->to)) {
         state = MIRROR_NONE; /* or it is somebody else's */
     } else if (ready != NULL && strcmp((const char *)ready, "yes") == 0) {
         state = MIRROR_READY;
@@ -366,14 +389,20 @@ static int fill_qcow2(const struct mirror *v, struct err *e)
     return rc == RC_OK ? qcow2_make(v->to, &q, v->below, v->below_format, e) : rc;
 }
 
-/* It was made by a job of its own (D6), and is active nowhere yet. */
-static int wake(const struct mirror *v, struct err *e)
+/* A job of its own has created or checked it (D6, D12). QEMU copies only between disks of the same size. */
+static int wake(const struct mirrors *m, struct mirror *v, struct err *e)
 {
+    unsigned long long size = size_of(m, v);
+    bool qcow2 = strcmp(v->old_format, "qcow2") == 0 && v->from[0] == '/', activated;
     struct qcow2 q = {0};
-    int rc = strcmp(v->old_format, "qcow2") == 0 ? qcow2_read(v->from, &q, e) : RC_OK;
+    int rc = qcow2 ? qcow2_read(v->from, &q, e) : RC_OK;
 
-    rc = rc == RC_OK && strcmp(v->old_format, "qcow2") == 0 ? check_qcow2(v, &q, e) : rc;
-    return rc == RC_OK ? lvm_volume_activate(v->to, true, e) : rc;
+    if (size == 0) {
+        return err_set(e, RC_FAILED, "cannot get the size of disk %s from libvirt: %s", v->disk, virt_why());
+    }
+    rc = rc == RC_OK && qcow2 ? check_qcow2(v, &q, e) : rc;
+    rc = rc == RC_OK ? target_activate(v->to, &activated, e) : rc;
+    return rc == RC_OK ? target_open(v->to, size, &v->part, e) : rc;
 }
 
 /* D3: the name was never used before. */
@@ -410,7 +439,7 @@ int mirrors_make_files(struct mirrors *m, struct err *e)
         rc = rc == RC_OK && !m->v[i].device ? check_room(m, &m->v[i], e) : rc;
     }
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
-        rc = m->v[i].switched ? RC_OK : m->v[i].device ? wake(&m->v[i], e) : make(m, &m->v[i], e);
+        rc = m->v[i].switched ? RC_OK : m->v[i].device ? wake(m, &m->v[i], e) : make(m, &m->v[i], e);
     }
     if (rc != RC_OK) {
         mirrors_drop_files(m);

@@ -12,6 +12,7 @@
 #include "base/virt.h"
 
 #define LOOK_MS   100
+#define NEAR_MS   10
 #define SWITCH_MS 5
 #define SAY_MS    500
 #define EMPTY     16            /* so much faster than data are empty parts passed */
@@ -149,6 +150,19 @@ static bool is_enough(const struct mirrors *m, bool still)
     return all_ready(m) && (still || p.left <= SMALL);
 }
 
+/* Looks more often towards the end, so that a finished copy does not wait. With a limit, steer() needs even
+ * steps. */
+static long pause_ms(void)
+{
+    unsigned long long done = p.total - p.left;
+    double half = done > 0 ? (double)(ocf_now_ms() - p.began_ms) * (double)p.left / (double)done / 2 : 0;
+
+    if (ocf_int("limit") > 0 || half > LOOK_MS || ocf_now_ms() - p.better_ms > FAIR_MS) {
+        return LOOK_MS;
+    }
+    return half > NEAR_MS ? (long)half : NEAR_MS;
+}
+
 int mirrors_watch(struct mirrors *m, bool still, struct err *e)
 {
     int rc;
@@ -177,7 +191,7 @@ int mirrors_watch(struct mirrors *m, bool still, struct err *e)
         if (ocf_now_ms() - p.better_ms > ocf_int("stall_ms")) {
             return stalled(e);
         }
-        ocf_sleep_ms(still ? SWITCH_MS : LOOK_MS);
+        ocf_sleep_ms(still ? SWITCH_MS : pause_ms());
     }
 }
 

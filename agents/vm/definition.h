@@ -28,9 +28,9 @@ void vm_tell_last_changes(virDomainPtr dom);
 
 /*
  * The same of a VM that is off, whose files are copied: names has FROM and TO in turns, n in all. Its
- * snapshots name the copies, too, once it has that definition.
+ * snapshots name the copies, too, once it has that definition. described: as for rename_disks().
  */
-int vm_tell_renamed(const char *const *names, size_t n, struct err *e);
+int vm_tell_renamed(const char *const *names, size_t n, struct _xmlNode *const *described, struct err *e);
 /* Whether d is such a definition, and the file of its snapshots at path does not name the copies yet. */
 bool snapshots_have_moved(const char *path, const struct domain *d);
 /* Then the file becomes as it is to be. */

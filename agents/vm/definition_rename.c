@@ -204,10 +204,10 @@ static int add_below(const struct domain *d, struct buf *images)
 }
 
 /* d becomes what it is with the new names. */
-static int rename_files(struct domain *d, const char *const *names, size_t n, struct buf *images,
-                        struct err *e)
+static int rename_files(struct domain *d, const char *const *names, size_t n,
+                        struct _xmlNode *const *described, struct buf *images, struct err *e)
 {
-    AUTO_FREE char *xml = rename_disks(d->xml, names, n, e);
+    AUTO_FREE char *xml = rename_disks(d->xml, names, n, described, e);
     int rc = xml != NULL ? RC_OK : RC_NO_MEMORY;
 
     domain_fini(d);
@@ -219,15 +219,15 @@ static int rename_files(struct domain *d, const char *const *names, size_t n, st
     return rc;
 }
 
-int vm_tell_renamed(const char *const *names, size_t n, struct err *e)
+int vm_tell_renamed(const char *const *names, size_t n, struct _xmlNode *const *described, struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
     CLEANUP(domain_fini) struct domain next = {.n_disks = 0};
     CLEANUP(follow_fini) struct follow f = {.whole = ocf_bool("whole")};
     int rc = definition_load(&d, &next, e);
 
-    rc = rc == RC_OK ? rename_files(&d, names, n, &f.images, e) : rc;
-    rc = rc == RC_OK && next.tree != NULL ? rename_files(&next, names, n, &f.next_images, e) : rc;
+    rc = rc == RC_OK ? rename_files(&d, names, n, described, &f.images, e) : rc;
+    rc = rc == RC_OK && next.tree != NULL ? rename_files(&next, names, n, described, &f.next_images, e) : rc;
     rc = rc == RC_OK ? snapshots_copy(&d, names, n, e) : rc;
     if (rc == RC_OK) {
         ocf_say("moved: %s -> %s%s", names[0], names[1], n > 2 ? ", …" : "");

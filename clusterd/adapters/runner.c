@@ -187,6 +187,18 @@ static void add_told(struct run *run, const struct run_spec *spec)
     g_free(path);
 }
 
+/* Passes a text, if there is one, as the path of a file. */
+static void add_document(struct run *run, const char *uuid, const char *param, const char *suffix,
+                         const char *text, GPtrArray *env)
+{
+    if (uuid && text && !run->refused) {
+        char *path = write_document(run->r, uuid, suffix, text, &run->refused);
+
+        add_ocf_param(env, param, path ? path : "");
+        g_free(path);
+    }
+}
+
 static void build_ocf(struct run *run, const struct run_spec *spec)
 {
     GPtrArray *env = run->spec.env;
@@ -216,18 +228,9 @@ static void build_ocf(struct run *run, const struct run_spec *spec)
         }
         g_free(path);
     }
-    if (spec->xml_uuid && spec->next_xml && !run->refused) {
-        char *path = write_document(run->r, spec->xml_uuid, ".next.xml", spec->next_xml, &run->refused);
-
-        add_ocf_param(env, "next", path ? path : "");
-        g_free(path);
-    }
-    if (spec->xml_uuid && spec->paths && !run->refused) {
-        char *path = write_document(run->r, spec->xml_uuid, ".paths", spec->paths, &run->refused);
-
-        add_ocf_param(env, "paths", path ? path : "");
-        g_free(path);
-    }
+    add_document(run, spec->xml_uuid, "next", ".next.xml", spec->next_xml, env);
+    add_document(run, spec->xml_uuid, "paths", ".paths", spec->paths, env);
+    add_document(run, spec->xml_uuid, "disk_users", ".users", spec->disk_users, env);
     if (spec->xml_uuid && spec->images && !run->refused) {
         /* A look may run beside a job of the same VM. */
         char *path = write_document(run->r, spec->xml_uuid,

@@ -328,8 +328,9 @@ static const struct command vm[] = {
                 "--storage and --disk move the disks while the VM keeps running (storage migration). The VM "
                 "then moves to another node only if you add --to. All disks switch over together, with less "
                 "than a second of downtime, and the old files are deleted. Block devices that the cluster "
-                "did not create are left unchanged. If VOLUME is an LVM group, each disk gets a logical "
-                "volume in it. Use --quick for a VM that writes faster than the new storage; the downtime is "
+                "did not create are left unchanged. If VOLUME is an LVM group or a Ceph pool, the cluster "
+                "creates the new disks. A LUN or an export must exist and be empty; name it with --disk "
+                "DISK=VOLUME:DEVICE. Use --quick for a VM that writes faster than the new storage; the downtime is "
                 "longer. At a replica site, --storage moves the VM's replica. See docs/move-disks.md.\n\n"
                 "--to-host moves a running VM out of the cluster to a standalone libvirt host, with its "
                 "disks, memory and definition. If both hosts share the disk files, only the memory is "
@@ -344,7 +345,8 @@ static const struct command vm[] = {
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
               .help = "move all of the VM's files from their current shared volumes to this volume"},
              {.option = "disk", .value = "DISK=VOLUME,…", .type = ARG_PAIRS, .many = true, .key = "disks",
-              .help = "move only these disks; for example, vda=fast moves disk vda to volume 'fast'"},
+              .help = "move only these disks; for example, vda=fast moves disk vda to volume 'fast', and "
+                      "vda=san:lun7 moves it to the existing disk 'lun7' of volume 'san'"},
              {.option = "to-host", .value = "URI", .type = ARG_TEXT, .key = "to_host",
               .help = "move the VM to a libvirt host outside the cluster: qemu+ssh://HOST/system"},
              {.option = "to-site", .value = "SITE", .type = ARG_SITE,

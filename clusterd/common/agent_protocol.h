@@ -126,6 +126,13 @@
       "Path of a file with one path on each line. For the 'mirror', 'settle' and 'copy' actions, each "       \
       "source file is followed by its destination. For the 'delete' action, the lines are the files to "      \
       "delete.")                                                                                              \
+    X(secrets, OCF_STRING, "", false, false, "libvirt secrets of the network volumes in a disk copy",         \
+      "SOURCE=UUID SOURCE=UUID ...: the libvirt secret for each Ceph pool that the action uses.")             \
+    X(checked, OCF_STRING, "", false, false, "existing target disks that were found empty for this VM",       \
+      "Space-separated numbers, as printed by the 'make_disks' action. That action accepts such a disk "      \
+      "even if it holds a partial copy. If set, 'mirror' and 'copy' write to no other existing disk.")        \
+    X(disk_users, OCF_STRING, "", false, false, "path of a list of the disks that are in use",                \
+      "Each line has a block device or network disk, a tab, and its user. No such disk is overwritten.")      \
     X(gone, OCF_BOOLEAN, "0", false, false, "the VM has permanently moved to a host outside the cluster",     \
       "Set if the VM and its disks moved to a host outside the cluster. The 'delete' action may then also "   \
       "delete the VM's own disks. The disks must be listed in the file given by the 'paths' parameter.")      \
@@ -362,6 +369,7 @@ struct result_row {
     X(has_nonce, .to = TO_JOB)                   /* D9: the volume can store a nonce */                      \
     X(storage_id, .to = TO_JOB)                  /* D9: LVM UUID or Ceph fsid */                             \
     X(busy, .to = TO_JOB, .level = 6, .size = 8) /* a live migration did not converge */                     \
+    X(checked, .to = TO_JOB, .level = 7, .repeats = true) /* D12: ID:PATH of an empty target disk */         \
     X(state, .to = TO_SHELL)                     /* of the VM after the action */                            \
     X(cold, .to = TO_SHELL)                      /* why a warm save was not possible */                      \
     X(progress, .to = TO_SHELL)                  /* read while the action runs */                            \

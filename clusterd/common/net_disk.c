@@ -171,6 +171,19 @@ bool disk_is_bare(const char *disk)
     return disk[0] != '/' || strncmp(disk, "/dev/", 5) == 0;
 }
 
+bool disk_name_is_generated(const char *disk)
+{
+    const char *name = strrchr(disk, '/'), *tag = name != NULL ? strrchr(name, '.') : NULL;
+
+    return tag != NULL && strncmp(name, "/vm-", 4) == 0 && tag[1] == 'm' && strchr(tag, '-') != NULL &&
+           tag[2 + strspn(tag + 2, "0123456789-")] == '\0';
+}
+
+bool disk_is_named_target(const char *disk)
+{
+    return disk[0] != '\0' && disk_is_bare(disk) && !disk_name_is_generated(disk);
+}
+
 bool net_host_is_local(const char *host)
 {
     static const char *const names[] = {"localhost",     "localhost.localdomain", "localhost4", "localhost6",

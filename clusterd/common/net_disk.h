@@ -38,6 +38,12 @@ const char *net_source(const char *text, char out[NET_DISK_SIZE]);
 /* It is no file: a block device, or a server's disk. */
 bool disk_is_bare(const char *disk);
 
+/* D3: the name has the form of a block device or network disk that the cluster creates: vm-NAME.mTERM-INDEX.
+ */
+bool disk_name_is_generated(const char *disk);
+/* D12: as the target of a copy, it is an existing block device or network disk that an operator has named. */
+bool disk_is_named_target(const char *disk);
+
 /* Each host has another server of that name (D1). */
 bool net_host_is_local(const char *host);
 

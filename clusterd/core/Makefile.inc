@@ -40,6 +40,7 @@ libcore_a_SOURCES = \
 	clusterd/core/objects/tables.c clusterd/core/objects/vm.c \
 	clusterd/core/copy.c clusterd/core/copy.h \
 	clusterd/core/copy_group.c \
+	clusterd/core/copy_target.c \
 	clusterd/core/core.h \
 	clusterd/core/deadline.c \
 	clusterd/core/decide/decide.c clusterd/core/decide/decide.h \

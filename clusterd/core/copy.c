@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/net_disk.h"
 #include "core/state_edit.h"
+#include "core/storage_driver.h"
 
 /* How long the name is without the ".m4-123" or ".m4-123-5" at its end that an earlier move has put there. */
 static size_t without_tag(const char *name, size_t len)
@@ -131,7 +133,20 @@ bool copy_is_waste(const struct state *s, const char *path)
 {
     const struct volume *v = vm_volume(s, path);
 
-    return v != NULL && (volume_has_files(v) || volume_is_group(v)) && !copy_is_named(s, path);
+    if (v == NULL || !storage_can(v, STORAGE_CREATE)) {
+        return false;
+    }
+    return (storage_can(v, STORAGE_FILES) || storage_can(v, STORAGE_ACTIVATE) ||
+            (s->level >= TARGETS_LEVEL && disk_name_is_generated(path))) &&
+           !copy_is_named(s, path);
+}
+
+bool copy_uses(const struct state *s, const struct vm *vm, const struct volume *v, uint32_t node)
+{
+    const struct vm_copy *c = vm->copy;
+
+    return s->level >= TARGETS_LEVEL && copy_is_on(c, v) &&
+           (c->agent_on == node || (vm_claim(vm, node) != NULL && (c->unsettled || copy_has_later(c))));
 }
 
 bool copy_finds_devices(const struct state *s, const struct vm *vm, uint32_t node)

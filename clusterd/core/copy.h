@@ -9,6 +9,7 @@
 #include "core/state.h"
 
 #define COPY_TAG_SIZE 64
+#define TARGETS_LEVEL 7 /* disks can move to Ceph and to named targets */
 
 /*
  * D3: what is in a copy's name, and in no other's: the term and index of its command. After a forced quorum
@@ -43,7 +44,8 @@ const struct vm *copy_shared_with(const struct state *s, const struct vm *vm, co
 bool copy_names(char (*disk)[PATH_SIZE], unsigned disks, const char *path);
 /* Some definition, or a next one, names the path or what is below it. */
 bool copy_is_named(const struct state *s, const char *path);
-/* It is of no more use there, and can be deleted: not a host's own, and no LUN or server's disk. */
+/* It is of no more use there, and can be deleted: not a host's own, and no disk that an operator
+ * created. Such a logical volume is listed, but only deactivated. */
 bool copy_is_waste(const struct state *s, const char *path);
 /* D1: on that node its devices are the disks that it has: it runs, or nodes have said so. */
 bool copy_finds_devices(const struct state *s, const struct vm *vm, uint32_t node);
@@ -51,6 +53,8 @@ bool copy_finds_devices(const struct state *s, const struct vm *vm, uint32_t nod
 bool copy_is_due(const struct state *s, const struct vm *vm);
 /* Something of it lies on the volume, or is to. */
 bool copy_is_on(const struct vm_copy *c, const struct volume *v);
+/* D5: the VM's QEMU or an agent may have a file of its storage migration open on that volume and node. */
+bool copy_uses(const struct state *s, const struct vm *vm, const struct volume *v, uint32_t node);
 /* Bytes a second that the copy may write; 0: any. */
 uint64_t copy_limit(const struct state *s, const struct vm_copy *c);
 
@@ -58,12 +62,9 @@ uint64_t copy_limit(const struct state *s, const struct vm_copy *c);
 
 /* RC_OK, or RC_REFUSED where no file can be made. */
 int volume_takes_files(const struct volume *v, struct err *e);
-/* By its path: LVM has a group's volumes at /dev/GROUP/…. A folder of other devices may stand there as well,
- * of which nothing is ever free. */
-bool volume_is_group(const struct volume *v);
 /* Something of it is in a group, or is to come to one. */
 bool copy_has_group(const struct state *s, const struct vm_copy *c);
-/* Disks are to move to logical volumes, which JOB_MAKE_DISKS makes. */
+/* Disks are to move to targets that are not files, which JOB_MAKE_DISKS creates or checks. */
 bool copy_needs_disks(const struct state *s, const struct vm_copy *c);
 /* D6: such a job may change what LVM groups have. */
 bool copy_changes_groups(enum job_kind kind);
@@ -71,5 +72,16 @@ bool copy_changes_groups(enum job_kind kind);
 const struct volume *copy_same_group(const struct state *s, const struct vm *a, const struct vm *b);
 /* D6: a group of the VM's files is being changed for another VM. */
 bool copy_group_is_busy(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
+
+/* ---- copy_target.c ---- */
+
+/* user: for messages, such as "VM 'web1'". */
+typedef void disk_user_fn(void *ctx, const char *path, const char *user);
+/* D12: visits each block device and network disk that the cluster uses, except the VM's own targets. */
+void copy_disk_users(const struct state *s, const struct vm *vm, disk_user_fn *visit, void *ctx);
+/* D12: something has begun to use one of the VM's named targets since its command. */
+bool copy_target_is_used(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
+/* D12: a repeated command may no longer overwrite that target. False: it could not before, either. */
+bool copy_forget_target(struct vm *vm, const char *path);
 
 #endif

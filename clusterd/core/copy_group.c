@@ -5,6 +5,7 @@
  */
 #include "core/copy.h"
 #include "core/op/op.h"
+#include "core/storage_driver.h"
 
 #include <string.h>
 
@@ -21,12 +22,6 @@ int volume_takes_files(const struct volume *v, struct err *e)
     return RC_REFUSED;
 }
 
-bool volume_is_group(const struct volume *v)
-{
-    return strcmp(v->type, "device") == 0 && path_is_below(v->path, "/dev") &&
-           strchr(v->path + sizeof "/dev", '/') == NULL && strcmp(v->path, "/dev/mapper") != 0;
-}
-
 bool copy_is_on(const struct vm_copy *c, const struct volume *v)
 {
     for (unsigned i = 0; c != NULL && i < c->files; i++) {
@@ -40,7 +35,7 @@ bool copy_is_on(const struct vm_copy *c, const struct volume *v)
 bool copy_has_group(const struct state *s, const struct vm_copy *c)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
-        if (volume_is_group(s->volume[i]) && copy_is_on(c, s->volume[i])) {
+        if (storage_can(s->volume[i], STORAGE_ACTIVATE) && copy_is_on(c, s->volume[i])) {
             return true;
         }
     }
@@ -52,7 +47,7 @@ bool copy_needs_disks(const struct state *s, const struct vm_copy *c)
     for (unsigned i = 0; i < c->files; i++) {
         const struct volume *v = c->file[i].is == COPIED_NOT ? vm_volume(s, c->file[i].to) : NULL;
 
-        if (v != NULL && volume_is_group(v)) {
+        if (v != NULL && !storage_can(v, STORAGE_FILES)) {
             return true;
         }
     }
@@ -69,7 +64,7 @@ const struct volume *copy_same_group(const struct state *s, const struct vm *a, 
     for (unsigned i = 0; a != b && i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
 
-        if (volume_is_group(v) && copy_is_on(a->copy, v) && copy_is_on(b->copy, v)) {
+        if (storage_can(v, STORAGE_ACTIVATE) && copy_is_on(a->copy, v) && copy_is_on(b->copy, v)) {
             return v;
         }
     }
@@ -106,13 +101,16 @@ int check_groups(struct apply *a, const struct vm *vm)
     const struct op *o = state_op(a->s, vm->op);
     char why[TEXT_SIZE];
 
+    if (a->e->num != JOB_SETTLE && a->e->num != JOB_DELETE && copy_target_is_used(a->s, vm, why)) {
+        return reject(a, RC_REFUSED, "%s", why);
+    }
     if (copy_changes_groups((enum job_kind)a->e->num)) {
         return copy_group_is_busy(a->s, vm, why) ? reject(a, RC_REFUSED, "%s", why) : 0;
     }
     return a->e->num != JOB_SETTLE && copy_needs_disks(a->s, vm->copy) &&
                    (o == NULL || (o->phase & STORAGE_MADE) == 0)
                ? reject(a, RC_REFUSED,
-                        "the logical volumes for the disks of VM '%s' have not been created yet (D6)",
+                        "the target disks of VM '%s' have not been created or checked yet (D6, D12)",
                         vm->name)
                : 0;
 }
@@ -139,16 +137,26 @@ int check_takes_disks(struct apply *a, const struct volume *v)
 {
     const char *released = strcmp(v->type, "network") == 0 ? "a server's disks" : volume_has(v);
 
-    if (volume_has_files(v) || (volume_is_group(v) && v->free_bytes != 0)) {
+    if (storage_can(v, STORAGE_ACTIVATE)) {
+        if (v->free_bytes != 0) {
+            return 0;
+        }
+        if (v->size_bytes != 0) {
+            return refuse_full(a, v);
+        }
+    } else if (storage_can(v, STORAGE_FILES) ||
+               (storage_can(v, STORAGE_CREATE) && a->s->level >= TARGETS_LEVEL)) {
         return 0;
-    }
-    if (volume_is_group(v) && v->size_bytes != 0) {
-        return refuse_full(a, v);
     }
     (void)reject(a, RC_REFUSED,
                  WORDING(a->s, "the cluster cannot create disks on volume '%s', because the volume holds %s",
                          "volume '%s' has %s, and the cluster can make none there"),
                  v->name, WORDING(a->s, volume_has(v), released));
+    if (a->s->level >= TARGETS_LEVEL && storage_can(v, STORAGE_COPY_INTO)) {
+        advise(a, "name an existing, empty disk as the target: clusterctl vm migrate VM --disk vda=%s:DEVICE",
+               v->name);
+        return RC_REFUSED;
+    }
     advise(a, "create the new disk yourself, stop the VM, copy the old disk to the new one (qemu-img "
               "convert), then put the new disk in the definition: clusterctl vm edit VM");
     return RC_REFUSED;

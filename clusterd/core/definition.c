@@ -3,6 +3,7 @@
  * where the running VM was changed. What is changed for later waits as vm->next, and takes effect in one
  * place.
  */
+#include "core/copy.h"
 #include "core/op/op.h"
 
 #include <stdlib.h>
@@ -94,6 +95,9 @@ int definition_check(struct apply *a, const struct vm_next *d)
                          d->disk[i], a->e->subject, v->name);
             advise(a, "put the disk on volume '%s', the target of the drain", v->drains_to);
             return RC_REFUSED;
+        }
+        if (check_not_a_target(a, vm, d->disk[i]) != 0) {
+            return a->out->rc;
         }
         if (v == NULL) {
             (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is not on a shared volume", d->disk[i],
@@ -192,13 +196,33 @@ static void settle(const struct state *s, struct vm *vm)
     drop_next(vm);
 }
 
+/* D12: a disk that another VM has used holds more than a partial copy, even after that VM is gone. */
+static void forget_used_targets(struct state *s, unsigned touched)
+{
+    for (unsigned i = 0; i < s->vms && touched > 0 && s->level >= TARGETS_LEVEL; i++) {
+        for (unsigned k = 0; k < touched && s->vm[i]->targets > 0; k++) {
+            const struct vm *user = s->touched_all ? s->vm[k] : s->touched[k];
+
+            for (unsigned d = 0; d < user->disks; d++) {
+                if (copy_forget_target(s->vm[i], user->disk[d])) {
+                    state_touch(s, s->vm[i]);
+                }
+            }
+        }
+    }
+}
+
 void definitions_settle(struct apply *a)
 {
     unsigned n = a->s->touched_all ? a->s->vms : a->s->touches;
 
     for (unsigned i = 0; i < n && a->s->level >= 3; i++) {
-        settle(a->s, a->s->touched_all ? a->s->vm[i] : a->s->touched[i]);
+        struct vm *vm = a->s->touched_all ? a->s->vm[i] : a->s->touched[i];
+
+        settle(a->s, vm);
+        copy_release_targets(a->s, vm);
     }
+    forget_used_targets(a->s, n);
 }
 
 int cmd_vm_edit(struct apply *a)

@@ -70,7 +70,7 @@ static const char *job_phrase(enum job_kind kind)
         [JOB_ALERT] = "send alert",
         [JOB_KEY] = "register the disk reservation key for fence device",
         [JOB_VOLUME_LOOK] = "check the status of volume",
-        [JOB_MAKE_DISKS] = "create logical volumes for",
+        [JOB_MAKE_DISKS] = "prepare target disks for",
     };
 
     return phrases[kind] != NULL ? phrases[kind] : job_row(kind)->word;

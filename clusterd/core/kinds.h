@@ -192,8 +192,8 @@ struct job_row {
     /* D5: is it mounted there? Its result's number: 0 yes, VOLUME_ABSENT no, else that is not known */      \
     X(JOB_VOLUME_LOOK, 26, .word = "volume-look", .noun = "volume status check", .action = "monitor",        \
       .subject = OF_VOLUME, .since = 6, .time = TIME_MOUNT)                                                  \
-    /* D6: logical volumes for disks of vm->copy */                                                          \
-    X(JOB_MAKE_DISKS, 27, .word = "make-disks", .noun = "logical volume creation", .action = "make_disks",   \
+    /* D6, D12: creates or checks the targets of vm->copy */                                                 \
+    X(JOB_MAKE_DISKS, 27, .word = "make-disks", .noun = "target disk preparation", .action = "make_disks",   \
       .subject = OF_VM, .since = 6, .time = TIME_MOUNT, .needs = NEEDS_NOT_AWAY)
 
 enum job_kind {

@@ -209,6 +209,13 @@ struct vm_copy {
     char error[TEXT_SIZE]; /* of the last one */
 };
 
+/* D12: an existing disk that was found empty for a storage migration, and may now hold a partial copy. */
+#define TARGETS_MAX 8
+struct vm_target {
+    uint64_t path; /* hash of its name */
+    uint64_t id;   /* hash of its name and identity, from the agent */
+};
+
 /* H1: whether a host outside of the cluster has the VM. But for ABROAD_NO it is started, restored and resumed
  * nowhere here. */
 enum abroad {
@@ -352,6 +359,9 @@ struct vm {
      */
     uint64_t *files;
     uint64_t files_ran; /* … where it ran last: only the same will do; 0: that does not matter */
+    /* Level 7, oldest first. */
+    struct vm_target target[TARGETS_MAX];
+    unsigned targets;
     /* Level 4. */
     struct vm_copy *copy; /* owned; NULL: none of its files moves */
     uint32_t abroad;      /* enum abroad */

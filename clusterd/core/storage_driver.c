@@ -1,7 +1,7 @@
 /* storage_driver.c - the table of storage types. */
 #include "core/storage_driver.h"
 
-#include "core/state.h"
+#include "core/state_edit.h"
 
 #include <string.h>
 
@@ -16,6 +16,12 @@ static bool is_ceph_pool(const struct volume *v)
     return strncmp(v->source, "rbd:", strlen("rbd:")) == 0;
 }
 
+/* qemu-img cannot read a libvirt secret, and the agent has no target driver for GlusterFS. */
+static bool is_source_only(const struct volume *v)
+{
+    return v->secret[0] != '\0' || strncmp(v->source, "gluster:", strlen("gluster:")) == 0;
+}
+
 /* The first row that matches counts. The last row matches every volume. */
 static const struct {
     const char *type;
@@ -24,11 +30,12 @@ static const struct {
 } drivers[] = {
     {"device",
      is_volume_group,
-     {"LVM", "block devices", STORAGE_CREATE | STORAGE_COPY_INTO | STORAGE_TWO_HOSTS}},
+     {"LVM", "block devices", STORAGE_CREATE | STORAGE_COPY_INTO | STORAGE_TWO_HOSTS | STORAGE_ACTIVATE}},
     {"device", NULL, {"LUN", "block devices", STORAGE_COPY_INTO | STORAGE_TWO_HOSTS}},
     {"network",
      is_ceph_pool,
      {"Ceph", "network disks", STORAGE_CREATE | STORAGE_COPY_INTO | STORAGE_TWO_HOSTS}},
+    {"network", is_source_only, {"network disk", "network disks", STORAGE_TWO_HOSTS}},
     {"network", NULL, {"network disk", "network disks", STORAGE_COPY_INTO | STORAGE_TWO_HOSTS}},
     {"exclusive",
      NULL,

@@ -94,6 +94,20 @@ bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t nod
     return false;
 }
 
+const struct vm *volume_being_opened(const struct state *s, const struct volume *v, uint32_t node)
+{
+    for (unsigned i = 0; i < s->jobs && s->level >= IDENTITY_LEVEL && v->id.has_nonce; i++) {
+        const struct job *j = &s->job[i];
+        bool opens = j->node == node && (j->kind == JOB_START || j->kind == JOB_RESTORE);
+        const struct vm *vm = opens ? state_vm(s, j->subject) : NULL;
+
+        if (vm != NULL && vm_is_on(vm, v)) {
+            return vm;
+        }
+    }
+    return NULL;
+}
+
 bool volume_awaits_arrival(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (unsigned i = 0; i < s->vms && v->id.has_nonce; i++) {

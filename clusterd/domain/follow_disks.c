@@ -58,6 +58,7 @@ static void move_disk(struct following *c, const struct domain_disk *disk, const
         xml_edit_attribute(&c->edit, disk->node, "type", now->type);
     }
     follow_child(c, disk->node, now->node, "source");
+    follow_child(c, disk->node, now->node, "auth"); /* the older place for the source's <auth> */
     if (xml_child(disk->node, "backingStore", false) != NULL) {
         follow_child(c, disk->node, now->node, "backingStore");
     }

@@ -11,16 +11,19 @@
 
 #include "common/err.h"
 
+struct _xmlNode; /* libxml2's xmlNode */
+
 /* The new name of a path, by `names`: FROM and TO in turns, n in all. It is written to out; path itself, or
  * out, is returned. */
 const char *rename_path(const char *path, const char *const *names, size_t n, char *out, size_t size);
 /* The new text (owned by the caller), or NULL, and e says why: RC_BAD_INPUT (it is no XML), RC_NO_MEMORY. */
 char *rename_in_xml(const char *text, const char *const *names, size_t n, struct err *e);
 /*
- * The same of a definition, in which some disks also become of another kind: a block device (below /dev) or a
- * server's disk (common/net_disk.h) becomes a file, or a file a device. Such copies are raw, and have in them
- * what lay below.
+ * The same of a definition, in which some disks were or become a block device (below /dev) or a network disk
+ * (common/net_disk.h). Such copies are raw, and include their backing files. described has one entry for each
+ * pair of names: for such a copy a <disk> with its type and <source>, otherwise NULL.
  */
-char *rename_disks(const char *text, const char *const *names, size_t n, struct err *e);
+char *rename_disks(const char *text, const char *const *names, size_t n, struct _xmlNode *const *described,
+                   struct err *e);
 
 #endif

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/net_disk.h"
 #include "common/rc.h"
 #include "domain/domain.h"
 #include "domain/rename.h"
@@ -11,41 +10,45 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* Where a disk has gone that was a device, or is one now. False: it is of the kind that it was. */
-static bool is_other_now(const struct domain_disk *k, const char *const *names, size_t n, const char **to)
+/* The description of a disk's raw copy; NULL: the disk was only renamed, or has not moved. */
+static const xmlNode *find_copy(const struct domain_disk *k, const char *const *names, size_t n,
+                                xmlNode *const *described)
 {
     for (size_t i = 0; i + 1 < n; i += 2) {
-        if ((disk_is_bare(names[i]) || disk_is_bare(names[i + 1])) &&
+        if (described[i / 2] != NULL &&
             (strcmp(k->source, names[i]) == 0 || strcmp(k->source, names[i + 1]) == 0)) {
-            *to = names[i + 1];
-            return true;
+            return described[i / 2];
         }
     }
-    return false;
+    return NULL;
 }
 
-static void become(struct xml_edit *edit, const struct domain_disk *k, const char *to)
+static void become(struct xml_edit *edit, const struct domain_disk *k, const xmlNode *copy)
 {
     const xmlNode *driver = xml_child(k->node, "driver", false);
-    const xmlNode *below = xml_child(k->node, "backingStore", false);
-    xmlNode *source = xmlNewNode(NULL, X("source"));
+    const xmlNode *below = xml_child(k->node, "backingStore", false),
+                  *auth = xml_child(k->node, "auth", false);
+    AUTO_XML_TEXT xmlChar *type = xmlGetNoNsProp(copy, X("type"));
 
-    edit->failed |= source == NULL;
-    if (!edit->failed) {
-        (void)xmlSetProp(source, X(disk_is_bare(to) ? "dev" : "file"), X(to));
-        xml_edit_attribute(edit, k->node, "type", disk_is_bare(to) ? "block" : "file");
-        xml_edit_replace(edit, k->source_node, source);
+    edit->failed |= type == NULL;
+    if (edit->failed) {
+        return;
     }
-    if (!edit->failed && driver != NULL) {
+    xml_edit_attribute(edit, k->node, "type", (const char *)type);
+    xml_edit_replace(edit, k->source_node, xml_child(copy, "source", false));
+    if (driver != NULL) {
         xml_edit_attribute(edit, driver, "type", "raw");
     }
     if (below != NULL) {
         xml_edit_remove(edit, below);
     }
-    xmlFreeNode(source);
+    if (auth != NULL) {
+        xml_edit_remove(edit, auth);
+    }
 }
 
-char *rename_disks(const char *text, const char *const *names, size_t n, struct err *e)
+char *rename_disks(const char *text, const char *const *names, size_t n, xmlNode *const *described,
+                   struct err *e)
 {
     char *renamed = rename_in_xml(text, names, n, e), *out = NULL;
     struct domain d = {.n_disks = 0};
@@ -59,10 +62,10 @@ char *rename_disks(const char *text, const char *const *names, size_t n, struct 
     xml_edit_init(&edit, d.xml, strlen(d.xml));
     for (size_t i = 0; i < d.n_disks; i++) {
         const struct domain_disk *k = &d.disks[i];
-        const char *to;
+        const xmlNode *copy = find_copy(k, names, n, described);
 
-        if (k->below == 0 && k->source_node != NULL && is_other_now(k, names, n, &to)) {
-            become(&edit, k, to);
+        if (k->below == 0 && k->source_node != NULL && copy != NULL) {
+            become(&edit, k, copy);
         }
     }
     out = xml_edit_done(&edit);

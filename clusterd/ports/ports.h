@@ -87,11 +87,12 @@ struct run_spec {
     const struct kv *param; /* borrowed during the call */
     unsigned params;
     const char *xml_uuid,
-        *xml,           /* when not NULL: written to a file first, whose path becomes OCF_RESKEY_config */
-        *next_xml,      /* the same, and OCF_RESKEY_next */
-        *paths;         /* paths, one a line; the same, and OCF_RESKEY_paths */
-    const char *images; /* common/image_list.h; the same, and OCF_RESKEY_images */
-    bool is_told;       /* tell() may follow: the file OCF_RESKEY_told has what was said last, none before */
+        *xml,               /* when not NULL: written to a file first, whose path becomes OCF_RESKEY_config */
+        *next_xml,          /* the same, and OCF_RESKEY_next */
+        *paths;             /* paths, one a line; the same, and OCF_RESKEY_paths */
+    const char *images;     /* common/image_list.h; the same, and OCF_RESKEY_images */
+    const char *disk_users; /* D12; the same, and OCF_RESKEY_disk_users */
+    bool is_told; /* tell() may follow: the file OCF_RESKEY_told has what was said last, none before */
     const char
         *request; /* not NULL: it is the program `host`, which reads this; its output is kept as it is */
     const char *program; /* not NULL: an alert's program, whose environment has the parameters; "": a mail */

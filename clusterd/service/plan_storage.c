@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/net_disk.h"
 #include "core/copy.h"
 #include "core/state_edit.h"
+#include "core/storage_driver.h"
 #include "service/view_impl.h"
 
 static const char *how(const struct vm *vm)
@@ -31,14 +33,55 @@ static const char *stays(const struct vm *vm, const struct volume *from, const c
     if (from == NULL || volume_has_files(from) || vm->copy->keep) {
         return NULL;
     }
-    if (!volume_is_group(from)) {
-        return "use your storage system's management tools";
+    if (!storage_can(from, STORAGE_ACTIVATE)) {
+        return storage_can(from, STORAGE_CREATE) && disk_name_is_generated(path) &&
+                       strstr(path, vm->uuid) != NULL
+                   ? NULL
+                   : "use your storage system's management tools";
     }
     (void)snprintf(out, PATH_SIZE + 16, "lvremove %s", path + sizeof "/dev/" - 1);
     return strncmp(path + strlen(from->path), ours, strlen(ours)) == 0 ? NULL : out;
 }
 
-static struct json_object *files_of(const struct state *s, const struct vm *vm)
+/* How the target comes to exist, and why. NULL: a file is copied to a file. */
+static const char *method(const struct vm_copied *f, const struct volume *to, char out[TEXT_SIZE + PATH_SIZE])
+{
+    if (to == NULL || (!disk_is_bare(f->from) && !disk_is_bare(f->to))) {
+        return NULL;
+    }
+    if (disk_is_named_target(f->to)) {
+        (void)snprintf(
+            out, TEXT_SIZE + PATH_SIZE,
+            "raw copy into the existing disk '%s', because the command names it; the migration first "
+            "checks that this disk is unused, empty and large enough, and the guest's disk keeps "
+            "its size",
+            f->to);
+    } else {
+        (void)snprintf(out, TEXT_SIZE + PATH_SIZE, "%s, because volume '%s' (%s) %s",
+                       storage_can(to, STORAGE_FILES) ? "copy into a new file" : "raw copy into a new disk",
+                       to->name, storage_driver(to)->name,
+                       storage_can(to, STORAGE_FILES) ? "stores files" : "can create disks, but not files");
+    }
+    return out;
+}
+
+/* D4: QEMU cannot reopen these files. NULL: it is no firmware directory that the running VM uses. */
+static const char *firmware_method(const struct vm *vm, const struct op *o, const struct vm_copied *f)
+{
+    char inside[PATH_SIZE + 1];
+
+    (void)snprintf(inside, sizeof inside, "%s/", f->from);
+    if (vm->claims == 0 || f->is != COPIED_NOT || disk_is_bare(f->from) || strstr(vm->xml, inside) == NULL) {
+        return NULL;
+    }
+    return o->to != 0 && o->to != vm->claim[0].node
+               ? "the UEFI variables and TPM state move with the live migration, because QEMU keeps them open"
+               : "the UEFI variables and TPM state move only at the next live migration or stop, because "
+                 "QEMU "
+                 "keeps them open; to move them now, add --to NODE";
+}
+
+static struct json_object *files_of(const struct state *s, const struct vm *vm, const struct op *op)
 {
     const struct vm_copy *c = vm->copy;
     struct json_object *list = json_object_new_array();
@@ -46,12 +89,14 @@ static struct json_object *files_of(const struct state *s, const struct vm *vm)
     for (unsigned i = 0; i < c->files; i++) {
         const struct volume *from = vm_volume(s, c->file[i].from), *to = vm_volume(s, c->file[i].to);
         struct json_object *o = json_object_new_object();
-        char how_to[PATH_SIZE + 16];
+        const char *firmware = firmware_method(vm, op, &c->file[i]);
+        char how_to[PATH_SIZE + 16], text[TEXT_SIZE + PATH_SIZE];
 
         view_put_text(o, "path", c->file[i].from);
         view_put_text(o, "from", from != NULL ? from->name : NULL);
         view_put_text(o, "to", to != NULL ? to->name : NULL);
         view_put_text(o, "stays", stays(vm, from, c->file[i].from, how_to));
+        view_put_text(o, "method", firmware != NULL ? firmware : method(&c->file[i], to, text));
         append_json(list, o);
     }
     return list;
@@ -77,11 +122,12 @@ void plan_storage(struct plan *p, const char *name)
     view_put_bool(row, "refused", false);
     view_put_text(row, "hint", NULL);
     view_put_int(row, "limit", copy_limit(p->s, vm->copy));
-    view_put(row, "files", files_of(p->s, vm));
+    view_put(row, "files", files_of(p->s, vm, o));
     append_json(p->rows, row);
 }
 
-/* Each volume that one of the rows' files goes to, with its room and the rate of the last copy to it. */
+/* Each volume that one of the rows' files goes to, with its room and the rate of the last copy to it. A named
+ * target takes none of that room, and only the agent can ask a server for its free space. */
 struct json_object *plan_room(const struct plan *p)
 {
     struct json_object *list = json_object_new_array();
@@ -94,7 +140,8 @@ struct json_object *plan_room(const struct plan *p)
             const struct vm_copy *c = p->s->vm[k]->copy;
 
             for (unsigned f = 0; c != NULL && f < c->files; f++) {
-                target = target || path_is_below(c->file[f].to, v->path);
+                target = target || (path_is_below(c->file[f].to, v->path) && v->path[0] == '/' &&
+                                    !disk_is_named_target(c->file[f].to));
             }
         }
         if (target) {

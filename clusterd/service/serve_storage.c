@@ -8,6 +8,7 @@
 #include "common/json.h"
 #include "common/rate.h"
 #include "core/copy.h"
+#include "core/state_edit.h"
 #include "domain/domain.h"
 
 /* ---- which files are meant ---- */
@@ -64,6 +65,38 @@ static int fill_volume(struct call *c, const char *name)
                : rc;
 }
 
+static int check_volume(struct call *c, const char *name)
+{
+    return state_volume(c->view.s, name) != NULL ? 0 : refuse_unknown(c, "volume", name);
+}
+
+/* "VOLUME", or "VOLUME:DEVICE" for an existing disk. DEVICE may include the volume's source. */
+static int fill_target(struct call *c, const char *text)
+{
+    const char *device = strchr(text, ':');
+    const struct volume *v;
+    char name[NAME_SIZE + 1];
+    int rc;
+
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(text, ":"), text);
+    rc = check_volume(c, name);
+    if (rc != 0 || device == NULL) {
+        return rc != 0 ? rc : fill_volume(c, name);
+    }
+    if (c->view.s->level < TARGETS_LEVEL) {
+        return refuse_level(c->err, "--disk DISK=VOLUME:DEVICE", TARGETS_LEVEL, c->view.s->level);
+    }
+    if (strlen(++device) >= PATH_SIZE) {
+        return err_set(c->err, RC_USAGE, "the name of the target disk on volume '%s' is too long", name);
+    }
+    v = state_volume(c->view.s, name);
+    rc = event_put(&c->event, "volume", name);
+    if (rc == 0 && (device[0] == '/' || path_is_below(device, v->path))) {
+        return event_put(&c->event, "target", device);
+    }
+    return rc != 0 ? rc : event_putf(&c->event, "target", "%s/%s", v->path, device);
+}
+
 /* "vda=fast": one volume after the other, with the disks that go there. */
 static int fill_disks(struct call *c, const struct vm *vm, struct json_object *disks)
 {
@@ -77,16 +110,11 @@ static int fill_disks(struct call *c, const struct vm *vm, struct json_object *d
     {
         const char *to = json_object_get_string(json_object_iter_peek_value(&it));
 
-        rc = rc != 0 ? rc : fill_volume(c, to);
+        rc = rc != 0 ? rc : fill_target(c, to);
         rc = rc != 0 ? rc : fill_disk(c, vm, &d, json_object_iter_peek_name(&it));
     }
     domain_fini(&d);
     return rc;
-}
-
-static int check_volume(struct call *c, const char *name)
-{
-    return state_volume(c->view.s, name) != NULL ? 0 : refuse_unknown(c, "volume", name);
 }
 
 /* None at all is one that no disk reaches: without any, the volume's or the cluster's would count. */
@@ -119,11 +147,7 @@ int fill_storage(struct call *c, const char *name)
         rc = check_volume(c, all);
         rc = rc != 0 ? rc : fill_volume(c, all);
     } else {
-        JSON_EACH(disks, it)
-        {
-            rc = rc != 0 ? rc : check_volume(c, json_object_get_string(json_object_iter_peek_value(&it)));
-        }
-        rc = rc != 0 ? rc : fill_disks(c, vm, disks);
+        rc = fill_disks(c, vm, disks);
     }
     rc = rc != 0 ? rc : fill_word(c, "mode");
     if (rc == 0 && arg_flag(c, "keep")) {

@@ -145,7 +145,7 @@ static void vm_notes(const struct view *v, const struct vm *vm, struct json_obje
 static struct json_object *copies(const struct vm_copy *c)
 {
     static const char *const keys[] = {
-        [COPIED_NOT] = "copying", [COPIED] = "copied", [COPIED_LATER] = "later"};
+        [COPIED_NOT] = "copying", [COPIED] = "copied", [COPIED_LATER] = "later", [COPIED_WASTE] = "copied"};
     struct json_object *list = c != NULL ? json_object_new_array() : NULL;
 
     for (unsigned i = 0; c != NULL && i < c->files; i++) {

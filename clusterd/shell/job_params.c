@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/net_disk.h"
 #include "core/copy.h"
 #include "core/fence/disk_fence.h"
 #include "core/images.h"
@@ -294,8 +295,37 @@ static void put_away(struct vm_call *c)
 
 /* ---- disks ---- */
 
+/* What the agent needs to reach the block devices and network disks of the VM's storage migration. */
+static void put_targets(struct vm_call *c)
+{
+    char secrets[EVENT_VALUE_MAX], checked[TARGETS_MAX * 22];
+    size_t len = 0;
+
+    for (unsigned i = 0; i < c->st->volumes; i++) {
+        const struct volume *v = c->st->volume[i];
+
+        if (v->secret[0] != '\0' && copy_is_on(c->vm->copy, v) &&
+            len + strlen(v->source) + sizeof v->secret + 2 < sizeof secrets) {
+            len += (size_t)snprintf(secrets + len, sizeof secrets - len, "%s%s=%s", len > 0 ? " " : "",
+                                    v->source, v->secret);
+        }
+    }
+    if (len > 0) {
+        params_put(&c->param, VM_PARAM(secrets), "%s", secrets);
+    }
+    len = 0;
+    for (unsigned i = 0; i < c->vm->targets; i++) {
+        len += (size_t)snprintf(checked + len, sizeof checked - len, "%s%llu", i > 0 ? " " : "",
+                                (unsigned long long)c->vm->target[i].id);
+    }
+    if (len > 0) {
+        params_put(&c->param, VM_PARAM(checked), "%s", checked);
+    }
+}
+
 static void put_delete(struct vm_call *c)
 {
+    put_targets(c);
     if (c->vm->abroad == ABROAD_GONE) { /* H1: committed; D3: its disks go, too */
         params_put(&c->param, VM_PARAM(gone), "1");
     }
@@ -303,6 +333,7 @@ static void put_delete(struct vm_call *c)
 
 static void put_copy(struct vm_call *c)
 {
+    put_targets(c);
     if (c->vm->copy != NULL) {
         params_put(&c->param, VM_PARAM(limit), "%llu", (unsigned long long)copy_limit(c->st, c->vm->copy));
         params_put(&c->param, VM_PARAM(quick), "%d", c->vm->copy->quick);
@@ -324,6 +355,29 @@ static bool list_paths(const struct state *st, const struct run *r, const struct
     }
     buf_u8(b, 0);
     return true;
+}
+
+static void put_user(void *ctx, const char *path, const char *user)
+{
+    buf_raw(ctx, path, strlen(path));
+    buf_u8(ctx, '\t');
+    buf_raw(ctx, user, strlen(user));
+    buf_u8(ctx, '\n');
+}
+
+/* D12: the disks that a named target must not be. False: the job writes to no such target. */
+static bool list_disk_users(const struct state *st, const struct run *r, const struct vm *vm, struct buf *b)
+{
+    bool copies = r->job.kind == JOB_MAKE_DISKS || r->job.kind == JOB_MIRROR || r->job.kind == JOB_COPY;
+
+    for (unsigned i = 0; copies && vm->copy != NULL && i < vm->copy->files; i++) {
+        if (disk_is_named_target(vm->copy->file[i].to)) {
+            copy_disk_users(st, vm, put_user, b);
+            buf_u8(b, 0);
+            return true;
+        }
+    }
+    return false;
 }
 
 /* D10, D11: what the agent checks before a start or a stop. False: the job has nothing to do with that. */
@@ -361,11 +415,11 @@ static bool list_images(const struct jobs *js, const struct run *r, const struct
 
 /* The parameters that only one kind of job has. */
 static void (*const put_by_kind[JOB_KINDS])(struct vm_call *c) = {
-    [JOB_START] = put_start,         [JOB_STOP] = put_stop,      [JOB_SAVE] = put_save,
-    [JOB_RESTORE] = put_restore,     [JOB_RESUME] = put_resume,  [JOB_MIGRATE] = put_migrate,
-    [JOB_TAKE_OVER] = put_take_over, [JOB_HAND_OVER] = put_away, [JOB_ASK] = put_away,
-    [JOB_RELEASE] = put_away,        [JOB_DELETE] = put_delete,  [JOB_MIRROR] = put_copy,
-    [JOB_COPY] = put_copy,
+    [JOB_START] = put_start,         [JOB_STOP] = put_stop,          [JOB_SAVE] = put_save,
+    [JOB_RESTORE] = put_restore,     [JOB_RESUME] = put_resume,      [JOB_MIGRATE] = put_migrate,
+    [JOB_TAKE_OVER] = put_take_over, [JOB_HAND_OVER] = put_away,     [JOB_ASK] = put_away,
+    [JOB_RELEASE] = put_away,        [JOB_DELETE] = put_delete,      [JOB_MIRROR] = put_copy,
+    [JOB_COPY] = put_copy,           [JOB_MAKE_DISKS] = put_targets,
 };
 
 int job_run_vm(struct jobs *js, struct run *r)
@@ -378,6 +432,7 @@ int job_run_vm(struct jobs *js, struct run *r)
                         .spec = {.action = job_row(r->job.kind)->action, .timeout_ms = r->job.timeout_ms}};
     CLEANUP(buf_fini) struct buf paths = BUF_INIT;
     CLEANUP(buf_fini) struct buf images = BUF_INIT;
+    CLEANUP(buf_fini) struct buf users = BUF_INIT;
 
     if (vm == NULL) {
         return RC_NOT_FOUND;
@@ -396,7 +451,11 @@ int job_run_vm(struct jobs *js, struct run *r)
     if (list_images(js, r, vm, &images, &c.param)) {
         c.spec.images = image_list_text(&images);
     }
-    if (paths.failed || images.failed) {
+    if (list_disk_users(c.st, r, vm, &users)) {
+        c.spec.disk_users = (const char *)users.data;
+        put_nodes_off(&c);
+    }
+    if (paths.failed || images.failed || users.failed) {
         params_fini(&c.param);
         return RC_NO_MEMORY;
     }

@@ -252,7 +252,9 @@ static void places_applied(void *module, const struct event *e)
         if (vm->next != NULL) {
             forget(p, vm->next->xml_hash);
         }
-        if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_CMD_VM_EDIT) && strcmp(e->subject, vm->name) == 0) {
+        if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_CMD_VM_EDIT ||
+             (e->kind == EV_VM_DISKS && vm_device(st, vm) != NULL)) && /* it may return to an earlier disk */
+            strcmp(e->subject, vm->name) == 0) {
             forget(p, vm->xml_hash);
         }
         if (!is_known(p, vm)) {

@@ -19,6 +19,7 @@
 #include "agents/disk/state.h"
 #include "common/rc.h"
 #include "domain/rename.h"
+#include "domain/xml_read.h"
 #include "shell.h"
 
 #define MIB (1 << 20)
@@ -176,8 +177,8 @@ static void a_disk_becomes_another_thing(void **unused)
         "<disk type='file'><driver name='qemu' type='qcow2' cache='none'/><source file='/v/a.qcow2'/>"
         "<backingStore type='file'><format type='raw'/><source file='/v/base'/></backingStore>"
         "<target dev='vda'/></disk>\n"
-        "<disk type='network'><source protocol='nbd' name='b'><host name='storage'/></source><target "
-        "dev='vdb'/></disk>\n"
+        "<disk type='network'><source protocol='nbd' name='b'><host name='storage'/></source>"
+        "<auth username='old'/><target dev='vdb'/></disk>\n"
         "<disk type='block'><source dev='/dev/vg/c'/><target dev='vdc'/></disk>\n"
         "<disk type='file'><source file='/v/d'/><target dev='vdd'/></disk></devices></domain>";
     static const char *const wants =
@@ -188,7 +189,13 @@ static void a_disk_becomes_another_thing(void **unused)
         "<disk type='file'><source file='/v/c.img'/><target dev='vdc'/></disk>\n"
         "<disk type='file'><source file='/w/d'/><target dev='vdd'/></disk></devices></domain>";
     struct err e = ERR_INIT;
-    char *new = rename_disks(text, names, 8, &e);
+    static const char *const copies = "<all><disk type='block'><source dev='/dev/vg/a'/></disk>"
+                                      "<disk type='file'><source file='/v/b.img'/></disk>"
+                                      "<disk type='file'><source file='/v/c.img'/></disk></all>";
+    AUTO_XML_DOC xmlDoc *doc = xml_read(copies, strlen(copies), "copies", &e);
+    xmlNode *first = xmlDocGetRootElement(doc)->children;
+    xmlNode *const described[] = {first, first->next, first->next->next, NULL};
+    char *new = rename_disks(text, names, 8, described, &e);
 
     (void)unused;
     assert_non_null(new);

@@ -46,7 +46,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/sim_reboot.c \
 	tests/sim/sim_range.c \
 	tests/sim/sim_rules.inc \
-	tests/sim/sim_settled.c \
+	tests/sim/sim_served.c tests/sim/sim_settled.c \
 	tests/sim/sim_site.c \
 	tests/sim/sim_shrink.c \
 	tests/sim/sim_effect.c tests/sim/sim_effect.h \

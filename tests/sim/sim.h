@@ -58,10 +58,10 @@ struct sim {
     int n0;              /* the first nodes */
     struct host hosts[HOSTS_MAX];
     struct vm_world vm[VMS_MAX];
-    bool volume_locks[VOLUME_ALONE + 1]; /* image locks hold there */
-    uint64_t nonce[VOLUME_ALONE + 1];    /* on the real storage of each volume */
-    uint64_t restored_from[VOLUMES_MAX]; /* its nonce before all of it was restored; 0: it was not */
-    bool alone;                          /* there is VOLUME_ALONE */
+    bool volume_locks[VOLUME_SERVED + 1]; /* image locks hold there */
+    uint64_t nonce[VOLUME_SERVED + 1];    /* on the real storage of each volume */
+    uint64_t restored_from[VOLUMES_MAX];  /* its nonce before all of it was restored; 0: it was not */
+    bool alone;                           /* there is VOLUME_ALONE */
     struct agent *agents;
     uint64_t uids;
     struct item *heap;
@@ -346,6 +346,14 @@ void loss_fences(const struct state *st, uint32_t node);
 bool loss_begins(const struct state *st);
 bool loss_lasts(const struct host *h, unsigned volume);
 bool loss_settled(char *why, size_t size); /* they have */
+
+/* sim_served.c: disks move to a Ceph pool (D12) */
+bool served_setup(struct event *e, const struct state *st); /* false: the pool is not to be added */
+bool served_wish(struct event *e, const struct vm *vm);     /* false: the disks go elsewhere */
+void served_needs(struct agent *a);
+void served_prepare(struct agent *a);
+/* sim_copy.c: the file's data is lost. That must be harmless (D3). */
+void copy_destroy(const struct agent *a, struct vm_world *w, unsigned number);
 
 /* sim_stale.c: a host mounts a copy of a volume (D9) */
 void stale_params(struct agent *a, const char *current, const char *write, const char *cluster);

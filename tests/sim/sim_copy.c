@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/net_disk.h"
 #include "sim.h"
 
 /* It exists. NULL: there is none of that name. */
@@ -51,11 +52,11 @@ void copy_cancel(struct vm_world *w)
     memset(w->mirror, 0, sizeof w->mirror);
 }
 
-/* Whoever has made the new files deletes them, unless a disk is there now. */
+/* Whoever has made the new files deletes them, unless a disk is there now. Network disks stay. */
 static void drop_targets(struct vm_world *w)
 {
     for (unsigned d = 0; d < w->disks; d++) {
-        w->files[w->mirror[d]].gone |= w->mirror[d] != 0;
+        w->files[w->mirror[d]].gone |= w->mirror[d] != 0 && w->files[w->mirror[d]].volume != VOLUME_SERVED;
     }
     copy_cancel(w);
 }
@@ -255,6 +256,23 @@ static bool is_the_only_one(const struct vm_world *w, unsigned file)
     return !f->half;
 }
 
+void copy_destroy(const struct agent *a, struct vm_world *w, unsigned number)
+{
+    struct image *f = &w->files[number];
+
+    if (!w->lied && !sim.forced &&
+        (is_open(w, number) || is_the_only_one(w, number) ||
+         (w->defined.of[f->disk] == number && w->known && w->abroad != ABROAD_GONE))) {
+        fail("D3: %s deletes %s, which %s", sim.hosts[a->host].name, f->path,
+             is_open(w, number)           ? "a QEMU has open"
+             : is_the_only_one(w, number) ? "alone has what its guest has written"
+                                          : "its VM's definition names");
+    }
+    trace("%s: %s is deleted", sim.hosts[a->host].name, f->path);
+    f->gone = true;
+    sim.stats.files_deleted++;
+}
+
 void copy_delete(struct agent *a)
 {
     struct vm_world *w = &sim.vm[a->vm];
@@ -270,16 +288,9 @@ void copy_delete(struct agent *a)
             agent_failed(a, "its volume is not there");
             continue;
         }
-        if (!w->lied && !sim.forced &&
-            (is_open(w, number) || is_the_only_one(w, number) ||
-             (w->defined.of[f->disk] == number && w->known && w->abroad != ABROAD_GONE))) {
-            fail("D3: %s deletes %s, which %s", sim.hosts[a->host].name, f->path,
-                 is_open(w, number)           ? "a QEMU has open"
-                 : is_the_only_one(w, number) ? "alone has what its guest has written"
-                                              : "its VM's definition names");
+        if (disk_is_named_target(f->path)) {
+            fail("D3: %s deletes %s, which the cluster has not created", sim.hosts[a->host].name, f->path);
         }
-        trace("%s: %s is deleted", sim.hosts[a->host].name, f->path);
-        f->gone = true;
-        sim.stats.files_deleted++;
+        copy_destroy(a, w, number);
     }
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/net_disk.h"
 #include "sim.h"
 
 #define VOLUMES "/var/lib/clusterd/volumes/vol"
@@ -24,6 +25,7 @@ unsigned image_new(int vm, unsigned disk, const char *path)
     i->volume = strncmp(path, VOLUMES, strlen(VOLUMES)) == 0
                     ? (unsigned)strtoul(path + strlen(VOLUMES), NULL, 10)
                     : VOLUMES_MAX; /* which is nowhere mounted */
+    i->volume = path[0] != '/' ? VOLUME_SERVED : i->volume;
     return w->n_files++;
 }
 
@@ -114,6 +116,9 @@ void images_move(int vm, int host)
     unsigned disk = (unsigned)draw(w->disks), was = w->image[host].of[disk];
     char path[PATH_SIZE];
 
+    if (w->files[was].volume == VOLUME_SERVED) {
+        return;
+    }
     images_write(w, host); /* until now */
     snprintf(path, sizeof path, VOLUMES "%u/%s.%u", w->files[was].volume, w->name, w->n_files);
     w->image[host].of[disk] = image_new(vm, disk, path);
@@ -210,7 +215,8 @@ bool images_tidy(const struct vm_world *w, char *why, size_t size)
     for (unsigned i = 0; i < w->n_files; i++) {
         const struct image *f = &w->files[i];
 
-        if (!f->gone && !f->left && w->defined.of[f->disk] != i && (f->copy || f->moved)) {
+        if (!f->gone && !f->left && w->defined.of[f->disk] != i && (f->copy || f->moved) &&
+            !disk_is_named_target(f->path)) {
             snprintf(why, size, "D3: %s is left over of %s", f->path, w->name);
             return false;
         }

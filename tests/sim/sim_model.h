@@ -5,13 +5,15 @@
 #include "shell/shell.h"
 #include "shell/shell_impl.h"
 
-#define HOSTS_MAX    64
-#define VMS_MAX      512
-#define VOLUMES_MAX  4
-#define VOLUME_ALONE (VOLUMES_MAX + 1) /* D5: one host mounts it at a time */
-#define HOST_CPUS    16
-#define SECOND       UINT64_C(1000000) /* simulated time is in microseconds */
-#define MS           UINT64_C(1000)
+#define HOSTS_MAX     64
+#define VMS_MAX       512
+#define VOLUMES_MAX   4
+#define VOLUME_ALONE  (VOLUMES_MAX + 1) /* D5: one host mounts it at a time */
+#define VOLUME_SERVED (VOLUMES_MAX + 2) /* D12: a Ceph pool */
+#define SERVED_SOURCE "rbd:vms"
+#define HOST_CPUS     16
+#define SECOND        UINT64_C(1000000) /* simulated time is in microseconds */
+#define MS            UINT64_C(1000)
 
 /* ------------------------------------------------------------------------------------------------- events */
 
@@ -191,7 +193,7 @@ struct host {
     bool libvirt; /* answers */
     bool corosync;
     int64_t wall_offset_ms;
-    bool mounted[VOLUME_ALONE + 1];
+    bool mounted[VOLUME_SERVED + 1];
     struct {
         bool mounted;
         uint64_t nonce, until;
@@ -344,6 +346,7 @@ enum act {
     ACT_SETTLE,
     ACT_COPY,
     ACT_DELETE,
+    ACT_MAKE_DISKS,
     ACT_HAND_OVER,
     ACT_ASK,
     ACT_RELEASE,

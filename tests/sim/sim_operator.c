@@ -288,6 +288,9 @@ static void op_storage(struct event *e, const struct vm *vm)
 {
     e->kind = EV_CMD_VM_STORAGE;
     e->to = chance(300) ? (uint32_t)between(1, (uint64_t)sim.n) : 0;
+    if (served_wish(e, vm)) {
+        return;
+    }
     event_putf(e, "volume", "vol%d", (int)draw((uint64_t)sim.volumes));
     if (vm->disks > 1 && chance(400)) {
         event_put(e, "disk", vm->disk[draw(vm->disks)]);
@@ -645,7 +648,7 @@ static void one_wish(struct host *h)
     struct event e;
 
     event_init(&e, EV_NONE);
-    if (abroad_wish(&e, shell_state(h->sh)) ||
+    if (served_setup(&e, shell_state(h->sh)) || abroad_wish(&e, shell_state(h->sh)) ||
         (sim.witness.wanted && chance(8) && lun_wish(&e, shell_state(h->sh))) ||
         (chance(sim.grows ? 200 : 0) && member_wish(&e, shell_state(h->sh))) ||
         (chance(150) && site_wish(&e, shell_state(h->sh))) ||

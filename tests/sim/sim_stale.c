@@ -111,7 +111,7 @@ bool stale_mounts(struct agent *a)
 
 void stale_advertise(struct agent *a)
 {
-    if (a->verifies) {
+    if (a->verifies && a->volume != VOLUME_SERVED) {
         agent_say(a, "has_nonce: yes\n");
     }
 }

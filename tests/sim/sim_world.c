@@ -731,6 +731,7 @@ static void needs(struct agent *a)
     if (a->about % 8 == 5) {
         agent_say(a, "files: 77\nown: its template\n");
     }
+    served_needs(a);
     agent_say(a, "needs: 1\n");
 }
 
@@ -809,6 +810,7 @@ const struct action acts[ACTS] = {
     [ACT_SETTLE] = {"VirtualMachine", "settle", 10, 200, true, copy_settle},
     [ACT_COPY] = {"VirtualMachine", "copy", 50, 3000, true, copy_files},
     [ACT_DELETE] = {"VirtualMachine", "delete", 10, 200, true, copy_delete},
+    [ACT_MAKE_DISKS] = {"VirtualMachine", "make_disks", 10, 400, true, served_prepare},
     [ACT_HAND_OVER] = {"VirtualMachine", "hand_over", 200, 3000, true, abroad_ended},
     [ACT_ASK] = {"VirtualMachine", "ask", 10, 200, false, abroad_ask},
     [ACT_RELEASE] = {"VirtualMachine", "release", 10, 200, false, abroad_release},

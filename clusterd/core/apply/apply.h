@@ -125,6 +125,8 @@ void copy_follow(struct vm *vm);
 void copy_committed(struct apply *a, struct vm *vm);
 /* No operation is at work on them any more: what needs nothing is forgotten. */
 void copy_tidy(const struct state *s, struct vm *vm);
+/* D12: no JOB_DELETE follows a failed copy to a named target, so this tidies once nothing writes there. */
+void copy_release_targets(const struct state *s, struct vm *vm);
 /* It exists nowhere: no QEMU has other files than its definition. */
 void copy_gone(struct vm *vm);
 /* No agent of that node deletes anything any more. */
@@ -136,8 +138,16 @@ void copy_begins(struct apply *a, struct vm *vm, enum job_kind kind);
 /* One has ended. False: it was about none of these files. */
 bool copy_result(struct apply *a, struct vm *vm, const struct job *j);
 
+/* copy_target.c (D12) */
+/* An operator may name that existing disk of the volume as a target for the VM. */
+int check_named_target(struct apply *a, const struct vm *vm, const struct volume *v, const char *path);
+/* No VM but `vm`, which may be NULL, is being copied to that disk. */
+int check_not_a_target(struct apply *a, const struct vm *vm, const char *path);
+/* Records the targets that the result of JOB_MAKE_DISKS reports as empty. */
+void copy_remember_targets(struct apply *a, struct vm *vm);
+
 /* copy_group.c */
-/* It is a volume that disks can move to: of files, or an LVM group with something free. */
+/* The cluster can create disks on the volume. */
 int check_takes_disks(struct apply *a, const struct volume *v);
 /* D6: no other node changes an LVM group that this job changes, and the logical volumes are there that it
  * copies to. */

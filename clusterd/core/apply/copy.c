@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/net_disk.h"
+
 /* Its definition has that path, or one below it. A TPM's folder stands only in the XML. */
 static bool names_it(const struct vm *vm, const char *path)
 {
@@ -23,6 +25,9 @@ static bool names_it(const struct vm *vm, const char *path)
 
 void copy_follow(struct vm *vm)
 {
+    for (unsigned i = 0; i < vm->disks; i++) {
+        (void)copy_forget_target(vm, vm->disk[i]); /* D12: it holds the VM's real data from now on */
+    }
     for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
         struct vm_copied *f = &vm->copy->file[i];
 
@@ -50,8 +55,10 @@ void copy_tidy(const struct state *s, struct vm *vm)
         const char *waste = f->is == COPIED_NOT          ? (c->begun ? f->to : NULL)
                             : f->is == COPIED && c->keep ? NULL
                                                          : f->from;
+        /* D12: no other VM gets a target that a lost agent may still write to. */
+        bool reserved = f->is == COPIED_NOT && c->agent_on != 0 && disk_is_named_target(f->to);
 
-        if (f->is == COPIED_LATER || (waste != NULL && copy_is_waste(s, waste))) {
+        if (f->is == COPIED_LATER || reserved || (waste != NULL && copy_is_waste(s, waste))) {
             c->file[kept++] = *f;
         }
     }
@@ -59,6 +66,16 @@ void copy_tidy(const struct state *s, struct vm *vm)
     if (kept == 0 && c->agent_on == 0) {
         copy_free(c);
         vm->copy = NULL;
+    }
+}
+
+void copy_release_targets(const struct state *s, struct vm *vm)
+{
+    for (unsigned i = 0; vm->op == 0 && vm->copy != NULL && i < vm->copy->files; i++) {
+        if (disk_is_named_target(vm->copy->file[i].to)) {
+            copy_tidy(s, vm);
+            return;
+        }
     }
 }
 
@@ -287,6 +304,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     c->error[0] = '\0';
     if (j->kind == JOB_MAKE_DISKS) {
         disks_made(a->s, vm, j);
+        copy_remember_targets(a, vm);
         return true;
     }
     if (j->kind == JOB_COPY || (j->kind != JOB_DELETE && !c->unsettled && disks_moved(vm))) {

@@ -1,5 +1,6 @@
 /* exclusive.c - a file system is mounted on one node at a time: what guards that (D5, C1). */
 #include "core/exclusive.h"
+#include "core/copy.h"
 #include "core/op/op.h"
 
 #include <string.h>
@@ -17,6 +18,9 @@ const struct vm *exclusive_user(const struct state *s, const struct volume *v, u
         const struct vm *vm = s->vm[i];
         const struct job *j = vm->job != 0 ? state_job(s, vm->job) : NULL;
 
+        if (copy_uses(s, vm, v, node)) {
+            return vm;
+        }
         if (vm_is_on(vm, v) &&
             (vm_claim(vm, node) != NULL || (vm->unseen & NODE_BIT(node)) != 0 ||
              (j != NULL && j->node == node) || (vm->copy != NULL && vm->copy->agent_on == node))) {

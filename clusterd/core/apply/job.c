@@ -559,6 +559,12 @@ static int apply_volume_job(struct apply *a)
         return reject(a, RC_REFUSED,
                       "another node is already testing whether disk image locks work on the volume (C5)");
     }
+    if (a->e->num == JOB_VOLUME_START && !volume_is_exclusive(v) &&
+        volume_being_opened(a->s, v, a->e->node) != NULL) {
+        return reject(a, RC_BUSY,
+                      "volume '%s' cannot be activated while a VM on it is starting on this node (D9)",
+                      v->name);
+    }
     if (a->e->num == JOB_LOCK_HOLD && volume_is_tried(a->s, v)) {
         return reject(a, RC_REFUSED,
                       "the previous test of disk image locks between the nodes has not finished (C5)");

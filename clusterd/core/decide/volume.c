@@ -45,6 +45,9 @@ void decide_volume(struct decide *d, const struct volume *v)
             (first && under_way) || (!v->removing && node_awaits_keys(d->s, id))) {
             continue;
         }
+        if (!v->removing && volume_being_opened(d->s, v, id) != NULL) {
+            continue; /* D9: that VM would open its disks on a mount that is not verified */
+        }
         under_way = true;
         e = decide_emit(d, EV_JOB,
                         v->removing ? "volume '%s' is being removed"

@@ -194,6 +194,17 @@ static void c_copy(struct codec *c, void *object)
     C_STR(c, v->error);
 }
 
+static void c_targets(struct codec *c, void *object)
+{
+    struct vm *vm = object;
+
+    vm->targets = c_range(c, vm->targets, TARGETS_MAX + 1);
+    for (unsigned i = 0; i < vm->targets; i++) {
+        c_u64(c, &vm->target[i].path);
+        c_u64(c, &vm->target[i].id);
+    }
+}
+
 static void c_away(struct codec *c, void *object)
 {
     struct vm *vm = object;
@@ -308,6 +319,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, machine), .level = 7},
     {.codec = c_lacks_why, .level = 7},
     {MEMBER(vm, lacks_feature), .level = 7},
+    {.codec = c_targets, .level = 7},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

@@ -5,6 +5,7 @@
 #include "common/units.h"
 #include "core/copy.h"
 #include "core/op/op.h"
+#include "core/storage_driver.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,7 +35,33 @@ static const char *wanted_volume(const struct event *e, const char *path)
     return named ? all : volume;
 }
 
-static int check_volume(struct apply *a, const struct vm *vm, const char *name)
+/* The existing disk that the pair after kv[i], a `volume`, names as the target; NULL: it names none. */
+static const char *named_target(const struct apply *a, unsigned i)
+{
+    const struct event *e = a->e;
+
+    return a->s->level >= TARGETS_LEVEL && i + 1 < e->kvs && strcmp(e->kv[i + 1].key, "target") == 0
+               ? e->kv[i + 1].value
+               : NULL;
+}
+
+/* The existing disk that the command has for this file; NULL: none. A disk's backing files share its target.
+ */
+static const char *wanted_target(const struct apply *a, const char *path)
+{
+    const char *target = NULL;
+
+    for (unsigned i = 0; i < a->e->kvs; i++) {
+        if (strcmp(a->e->kv[i].key, "volume") == 0) {
+            target = named_target(a, i);
+        } else if (strcmp(a->e->kv[i].key, "disk") == 0 && strcmp(a->e->kv[i].value, path) == 0) {
+            return target;
+        }
+    }
+    return NULL;
+}
+
+static int check_volume(struct apply *a, const struct vm *vm, const char *name, const char *target)
 {
     const struct volume *v = state_volume(a->s, name);
     uint32_t node = vm->claims ? vm->claim[0].node : 0;
@@ -45,7 +72,7 @@ static int check_volume(struct apply *a, const struct vm *vm, const char *name)
         advise(a, "list the volumes: clusterctl volume list");
         return RC_NOT_FOUND;
     }
-    if (check_takes_disks(a, v) != 0) {
+    if ((target != NULL ? check_named_target(a, vm, v, target) : check_takes_disks(a, v)) != 0) {
         return a->out->rc;
     }
     if (v->removing || v->drains_to[0] != '\0') {
@@ -83,7 +110,7 @@ static int check_wishes(struct apply *a, const struct vm *vm)
         const char *value = e->kv[i].value;
 
         if (strcmp(e->kv[i].key, "volume") == 0) {
-            if (check_volume(a, vm, value) != 0) {
+            if (check_volume(a, vm, value, named_target(a, i)) != 0) {
                 return a->out->rc;
             }
             v = state_volume(a->s, value);
@@ -256,12 +283,13 @@ static void keep_waste(const struct state *s, const struct vm *vm, struct vm_cop
 }
 
 /* What is, or becomes, no file gets the VM's name: the name of a device may say nothing, and be none for a
- * file. LVM has uses of its own for names that begin otherwise, such as "snapshot…". */
+ * file. LVM has uses of its own for names that begin otherwise, such as "snapshot…". Where a disk cannot
+ * be created with a tag, the UUID in its name shows whose it is (D3). */
 static bool name_disk(const struct vm *vm, const struct volume *to, const char *tag, char out[PATH_SIZE])
 {
-    bool file = volume_has_files(to);
-    int n = snprintf(out, PATH_SIZE, "%s/%s%s.m%s%s", to->path, file ? "" : "vm-", vm->name, tag,
-                     file ? ".img" : "");
+    bool file = storage_can(to, STORAGE_FILES), uuid = !file && !storage_can(to, STORAGE_ACTIVATE);
+    int n = snprintf(out, PATH_SIZE, "%s/%s%s%s%s.m%s%s", to->path, file ? "" : "vm-", vm->name,
+                     uuid ? "-" : "", uuid ? vm->uuid : "", tag, file ? ".img" : "");
 
     return n > 0 && n < PATH_SIZE;
 }
@@ -305,9 +333,10 @@ static int add_disk(struct apply *a, const struct vm *vm, struct vm_copy *c, con
     const char *name = wanted_volume(a->e, path);
     const struct volume *to = name != NULL ? state_volume(a->s, name) : NULL;
     const struct vm *other = copy_shared_with(a->s, vm, path);
+    const char *target = wanted_target(a, path);
     struct vm_copied *f;
 
-    if (to == NULL || from == to) {
+    if (to == NULL || (from == to && target == NULL)) {
         return 0;
     }
     if (other != NULL && vm->xml != NULL && strstr(vm->xml, "<shareable") != NULL) {
@@ -320,7 +349,9 @@ static int add_disk(struct apply *a, const struct vm *vm, struct vm_copy *c, con
         return 0; /* a template: it stays below the copy */
     }
     f = add(c, path);
-    if (f == NULL || !name_copy(a->s, vm, c, f, from, to)) {
+    if (f != NULL && target != NULL) {
+        text_copy(f->to, sizeof f->to, target);
+    } else if (f == NULL || !name_copy(a->s, vm, c, f, from, to)) {
         return too_long(a, path, to);
     }
     return 0;
@@ -370,6 +401,32 @@ static int refuse_saved(struct apply *a, const struct vm *vm)
                  vm->name);
     advise(a, "start the VM, then move its disks while it is running: clusterctl vm start %s", vm->name);
     return RC_REFUSED;
+}
+
+/* D5: one node must have all the volumes, and a storage migration does not move a mount. */
+static int check_mounts(struct apply *a, const struct vm_copy *c)
+{
+    const struct volume *first = NULL;
+
+    for (unsigned i = 0; a->s->level >= TARGETS_LEVEL && i < a->s->volumes; i++) {
+        const struct volume *v = a->s->volume[i];
+
+        if (!storage_can(v, STORAGE_HAND_OVER) || v->online == 0 || !copy_is_on(c, v)) {
+            continue;
+        }
+        if (first != NULL && (first->online & v->online) == 0) {
+            (void)reject(
+                a, RC_REFUSED,
+                "exclusive volumes '%s' and '%s' are mounted on different nodes, so no node can copy "
+                "between them (D5)",
+                first->name, v->name);
+            advise(a, "move the disks to a shared volume first: clusterctl vm migrate %s --storage VOLUME",
+                   a->e->subject);
+            return RC_REFUSED;
+        }
+        first = v;
+    }
+    return 0;
 }
 
 static int choose_files(struct apply *a, const struct vm *vm, struct vm_copy *c)
@@ -424,7 +481,7 @@ static struct vm_copy *read_copy(struct apply *a, const struct vm *vm)
     c->keep = event_get(a->e, "keep") != NULL;
     c->quick = mode != NULL ? strcmp(mode, "quick") == 0 : vm->set.migration == MIG_QUICK;
     c->limit = event_get_u64(a->e, "limit", 0);
-    if (choose_files(a, vm, c) != 0) {
+    if (choose_files(a, vm, c) != 0 || check_mounts(a, c) != 0) {
         copy_free(c);
         return NULL;
     }

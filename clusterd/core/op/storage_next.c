@@ -80,15 +80,17 @@ static unsigned rank(const struct decide *d, uint32_t node, uint32_t prefer)
     return (d->s->node[node].mode != MODE_DRAINED ? 2 : 0) + (node == prefer ? 1 : 0);
 }
 
-/* A node that has all volumes of these files; 0: none. A logical volume is active where its VM is. */
-static uint32_t copy_node(const struct decide *d, const struct vm *vm)
+/* A node that has all volumes of these files; 0: none. A logical volume is active where its VM is. Deleting
+ * other disks need not wait until the nodes have identified the VM's new devices. */
+static uint32_t copy_node(const struct decide *d, const struct vm *vm, bool deletes)
 {
     uint32_t prefer = vm->claims ? vm->claim[0].node : vm->owner, best = 0;
-    bool there = vm->claims != 0 && copy_has_group(d->s, vm->copy);
+    bool group = copy_has_group(d->s, vm->copy), there = vm->claims != 0 && group;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool fits = decide_ready(d, id) && core_ailment(d->w, id) == NULL && (!there || id == prefer) &&
-                    copy_finds_devices(d->s, vm, id) && copy_unverified_volume(d->s, vm, id) == NULL;
+                    ((deletes && !group) || copy_finds_devices(d->s, vm, id)) &&
+                    copy_unverified_volume(d->s, vm, id) == NULL;
 
         if (fits && (best == 0 || rank(d, id, prefer) > rank(d, best, prefer))) {
             best = id;
@@ -125,8 +127,9 @@ static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
 
 static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o)
 {
-    uint32_t node = vm->claims ? vm->claim[0].node : copy_node(d, vm);
+    uint32_t node = vm->claims ? vm->claim[0].node : copy_node(d, vm, false);
     const struct volume *unverified = node != 0 ? copy_unverified_volume(d->s, vm, node) : NULL;
+    char why[TEXT_SIZE];
 
     if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
@@ -137,6 +140,8 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
         decide_op_failed(d, o,
                          "the storage migration was interrupted, because contact with clusterd on the "
                          "copying node was lost; start the migration again");
+    } else if (copy_target_is_used(d->s, vm, why)) {
+        decide_op_end(d, o, OPS_FAILED, why);
     } else if (node == 0) {
         decide_note(d,
                     "no healthy, online node can access all the volumes that this storage migration needs");
@@ -149,7 +154,7 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
     } else if (copy_needs_disks(d->s, vm->copy) && (o->phase & STORAGE_MADE) == 0) {
         if (has_groups(d, vm)) {
             (void)decide_emit_job(d, vm, JOB_MAKE_DISKS, node,
-                                  "creating logical volumes for the VM's disks, one node at a time (D6)");
+                                  "the target disks must be created or checked before the copy (D6, D12)");
         }
     } else {
         (void)decide_emit_job(d, vm, vm->claims ? JOB_MIRROR : JOB_COPY, node,
@@ -164,7 +169,7 @@ static void go_on(struct decide *d, const struct vm *vm, const struct op *o)
     uint32_t at = vm->claims ? vm->claim[0].node : vm->owner;
     bool waste = vm->copy != NULL && (o->phase & STORAGE_DELETED) == 0 && vm->copy->agent_on == 0 &&
                  copy_waste(d->s, vm, NULL) > 0;
-    uint32_t node = waste ? copy_node(d, vm) : 0;
+    uint32_t node = waste ? copy_node(d, vm, true) : 0;
 
     if (node != 0 && has_groups(d, vm)) {
         (void)decide_emit_job(
@@ -240,7 +245,7 @@ bool storage_clears_up(struct decide *d, const struct vm *vm)
         return false;
     }
     later = vm->claims == 0 && copy_has_later(vm->copy);
-    node = copy_node(d, vm);
+    node = copy_node(d, vm, !later);
     if (node == 0 || (!later && !has_groups(d, vm))) {
         return false;
     }

@@ -68,7 +68,8 @@ def programs():
     CACHE.mkdir(parents=True, exist_ok=True)
     with locked(CACHE):
         if not target.exists():
-            wanted = run("apt-get", "-s", "install", "--no-install-recommends", *PACKAGES).stdout.splitlines()
+            wanted = run("apt-get", "-s", "install", "--no-install-recommends", *PACKAGES,
+                         deadline_s=120).stdout.splitlines()
             with tempfile.TemporaryDirectory(dir=CACHE) as work:
                 run("apt-get", "download", "-q", *[line.split()[1] for line in wanted if line.startswith("Inst ")],
                     cwd=work, deadline_s=300)

@@ -1,0 +1,325 @@
+#include "move/target.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/ocf.h"
+#include "base/program.h"
+#include "common/hash.h"
+#include "common/json.h"
+#include "common/net_disk.h"
+#include "common/rc.h"
+#include "common/units.h"
+#include "disk/disk_keeper.h"
+#include "disk/image.h"
+#include "domain/xml_read.h"
+#include "volume/lvm.h"
+
+#define X(text)   ((const xmlChar *)(text))
+#define EDGE      (UINT64_C(4) << 20) /* partition tables and all common signatures are this close to an end */
+#define USERS_MAX (64u << 20)
+
+/* ---- addressing ---- */
+
+static uint64_t number_attribute(const xmlNode *n, const char *name)
+{
+    AUTO_XML_TEXT xmlChar *text = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
+
+    return text != NULL ? strtoull((const char *)text, NULL, 10) : 0;
+}
+
+struct slice slice_of(const struct domain_disk *k)
+{
+    const xmlNode *n = xml_child(xml_child(k->source_node, "slices", false), "slice", false);
+
+    return (struct slice){number_attribute(n, "offset"), number_attribute(n, "size")};
+}
+
+static int no_driver(const char *disk, struct err *e)
+{
+    return err_set(e, RC_REFUSED, "the storage type of '%s' does not support this kind of copy", disk);
+}
+
+static char *json_locator(const struct target_driver *driver, const char *disk, struct slice part)
+{
+    AUTO_JSON json_object *top = json_object_new_object();
+    json_object *file = json_object_new_object();
+    char *text;
+
+    driver->locate(disk, file);
+    if (part.size != 0) {
+        json_object *window = json_object_new_object();
+
+        (void)json_object_object_add(window, "driver", json_object_new_string("raw"));
+        (void)json_object_object_add(window, "offset", json_object_new_int64((int64_t)part.offset));
+        (void)json_object_object_add(window, "size", json_object_new_int64((int64_t)part.size));
+        (void)json_object_object_add(window, "file", file);
+        file = window;
+    }
+    (void)json_object_object_add(top, "file", file);
+    return asprintf(&text, "json:%s", json_object_to_json_string_ext(top, JSON_C_TO_STRING_PLAIN)) > 0 ? text
+                                                                                                       : NULL;
+}
+
+char *target_locator(const char *disk, struct slice part, struct err *e)
+{
+    const struct target_driver *driver = target_driver(disk);
+    char url[NET_DISK_SIZE + 8], *text;
+
+    if (part.size == 0 && (disk[0] == '/' || driver == NULL)) {
+        text = strdup(net_disk_url(disk, url) ? url : disk);
+    } else if (driver == NULL) {
+        (void)no_driver(disk, e);
+        return NULL;
+    } else {
+        text = json_locator(driver, disk, part);
+    }
+    if (text == NULL) {
+        (void)err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    return text;
+}
+
+/* qemu-img repeats the whole locator before its reason. */
+static int cannot(const char *verb, const char *disk, struct err *e)
+{
+    const char *end = strstr(e->msg, "}': ");
+    char why[sizeof e->msg];
+
+    (void)snprintf(why, sizeof why, "%s", end != NULL ? end + strlen("}': ") : e->msg);
+    return err_set(e, RC_FAILED, "cannot %s '%s': %s", verb, disk, why);
+}
+
+int target_size(const char *disk, struct slice part, const char *format, uint64_t *bytes, struct err *e)
+{
+    char *locator = target_locator(disk, part, e);
+    bool known;
+    int rc;
+
+    if (locator == NULL) {
+        return e->rc;
+    }
+    rc = image_virtual_size(locator, format, bytes, &known, e);
+    free(locator);
+    if (rc != RC_OK) {
+        return cannot("open", disk, e);
+    }
+    return known ? RC_OK : err_set(e, RC_FAILED, "qemu-img did not report the size of '%s'", disk);
+}
+
+static void set_number(xmlNode *n, const char *name, uint64_t value)
+{
+    char text[24];
+
+    (void)snprintf(text, sizeof text, "%" PRIu64, value);
+    (void)xmlSetProp(n, X(name), X(text));
+}
+
+xmlNode *target_describe(const char *disk, struct slice part, struct err *e)
+{
+    const struct target_driver *driver = target_driver(disk);
+    xmlNode *n = xmlNewNode(NULL, X("disk")), *source = xmlNewChild(n, NULL, X("source"), NULL);
+    int rc = source == NULL   ? err_set(e, RC_NO_MEMORY, "out of memory")
+             : driver == NULL ? no_driver(disk, e)
+                              : driver->describe(disk, source, e);
+
+    if (rc != RC_OK || driver == NULL) {
+        xmlFreeNode(n);
+        return NULL;
+    }
+    (void)xmlSetProp(n, X("type"), X(driver->xml_type));
+    if (part.size != 0) {
+        xmlNode *slice = xmlNewChild(xmlNewChild(source, NULL, X("slices"), NULL), NULL, X("slice"), NULL);
+
+        (void)xmlSetProp(slice, X("type"), X("storage"));
+        set_number(slice, "offset", part.offset);
+        set_number(slice, "size", part.size);
+    }
+    return n;
+}
+
+/* ---- activation (D6) ---- */
+
+int target_activate(const char *disk, bool *activated, struct err *e)
+{
+    *activated = lvm_volume_is(disk) && access(disk, F_OK) != 0;
+    if (*activated && lvm_volume_activate(disk, true, e) != RC_OK) {
+        *activated = false;
+        err_wrap(e, "'%s' does not exist on this host, and cannot be activated as a logical volume", disk);
+        return e->rc;
+    }
+    return RC_OK;
+}
+
+void target_deactivate(const char *disk, bool activated)
+{
+    struct err e = ERR_INIT;
+
+    if (activated && lvm_volume_activate(disk, false, &e) != RC_OK) {
+        ocf_say("note: cannot deactivate logical volume '%s' on this host: %s", disk, e.msg);
+    }
+}
+
+/* ---- named targets (D12) ---- */
+
+static int check_users(const struct target_driver *driver, const char *disk, struct err *e)
+{
+    CLEANUP(buf_fini) struct buf list = BUF_INIT;
+    const char *path = ocf_get("disk_users");
+    int rc = *path != '\0' ? files_read(path, USERS_MAX, &list, e) : RC_OK;
+    char *rest = (char *)list.data, *user;
+
+    while (rc == RC_OK && (user = strsep(&rest, "\n")) != NULL) {
+        const char *other = strsep(&user, "\t");
+
+        if (user != NULL &&
+            (strcmp(other, disk) == 0 || (driver->is_alias != NULL && driver->is_alias(disk, other)))) {
+            rc = err_set(e, RC_REFUSED, "target disk '%s' is in use by %s, as '%s' (D12)", disk, user, other);
+        }
+    }
+    return rc == RC_OK ? disk_keeper_probe(disk, e) : rc;
+}
+
+/* Compares both ends of the disk with zeros, or overwrites them with zeros. RC_REFUSED: they differ. */
+static int zero_edges(const char *disk, uint64_t size, bool write, struct err *e)
+{
+    uint64_t edge = size < EDGE ? size : EDGE;
+    char zeros[120];
+    int status = 0;
+
+    (void)snprintf(zeros, sizeof zeros,
+                   "json:{\"file\":{\"driver\":\"null-co\",\"read-zeroes\":true,\"size\":%" PRIu64 "}}",
+                   edge);
+    for (int i = 0; i < 2 && status == 0; i++) {
+        char *part = target_locator(disk, (struct slice){i == 0 ? 0 : size - edge, edge}, e);
+        const char *const compare[] = {"qemu-img", "compare", "-q",  "-T",  "none", "-f",
+                                       "raw",      "-F",      "raw", zeros, part,   NULL};
+        const char *const convert[] = {"qemu-img", "convert", "-n",  "-t",  "none", "-f",
+                                       "raw",      "-O",      "raw", zeros, part,   NULL};
+
+        if (part == NULL) {
+            return e->rc;
+        }
+        status = program_status(write ? convert : compare, environ, e);
+        free(part);
+    }
+    if (status == 1 && !write) {
+        (void)err_set(e, RC_REFUSED, "target disk '%s' is not empty (D12)", disk);
+        err_hint(
+            e, "name another disk, or if its data is not needed, overwrite its first and last %s with zeros",
+            size_text(EDGE).text);
+        return RC_REFUSED;
+    }
+    if (status != 0) {
+        return cannot(write ? "write" : "read", disk, e);
+    }
+    *e = (struct err)ERR_INIT;
+    return RC_OK;
+}
+
+/* The cluster has recorded that this very disk was empty when this VM was to move there. */
+static bool was_checked(uint64_t id)
+{
+    const char *at = ocf_get("checked");
+
+    for (char *end; *at != '\0'; at = end + (*end != '\0')) {
+        if (strtoull(at, &end, 10) == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int check_size(const char *disk, uint64_t bytes, uint64_t *size, struct err *e)
+{
+    int rc = target_size(disk, (struct slice){0, 0}, "raw", size, e);
+
+    if (rc == RC_OK && *size < bytes) {
+        rc = err_set(e, RC_REFUSED, "target disk '%s' is too small: it has %s, and needs %s more", disk,
+                     size_text(*size).text, size_text(bytes - *size).text);
+        err_hint(e, "enlarge it to at least %" PRIu64 " bytes, or name another disk", bytes);
+    }
+    return rc;
+}
+
+/* Everything but the contents. */
+static int check_named(const char *disk, uint64_t bytes, uint64_t *size, uint64_t *id, struct err *e)
+{
+    const struct target_driver *driver = target_driver(disk);
+    char identity[DISK_ID_SIZE] = "";
+    struct hash h = hash_bytes((struct hash){0, 0}, disk, strlen(disk));
+    int rc;
+
+    if (driver == NULL || driver->check == NULL) {
+        return no_driver(disk, e);
+    }
+    rc = check_users(driver, disk, e);
+    rc = rc == RC_OK ? driver->check(disk, identity, e) : rc;
+    *id = hash_bytes(h, identity, strlen(identity)).lo >> 1;
+    return rc == RC_OK ? check_size(disk, bytes, size, e) : rc;
+}
+
+static int prepare_named(const char *disk, uint64_t bytes, struct err *e)
+{
+    uint64_t size = 0, id = 0;
+    bool activated;
+    int rc = target_activate(disk, &activated, e);
+
+    rc = rc == RC_OK ? check_named(disk, bytes, &size, &id, e) : rc;
+    rc = rc == RC_OK ? zero_edges(disk, size, was_checked(id), e) : rc; /* erases this VM's partial copy */
+    target_deactivate(disk, activated);
+    if (rc == RC_OK) {
+        ocf_say("checked: %" PRIu64 ":%s", id, disk);
+    }
+    return rc;
+}
+
+/* ---- all targets ---- */
+
+int target_prepare(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
+{
+    const struct target_driver *driver = target_driver(disk);
+    xmlNode *described = target_describe(disk, (struct slice){0, 0}, e); /* fail before the copy, not after */
+    int rc;
+
+    if (described == NULL) {
+        return e->rc;
+    }
+    xmlFreeNode(described);
+    if (disk_is_named_target(disk)) {
+        return prepare_named(disk, bytes, e);
+    }
+    rc = driver->create != NULL ? driver->create(disk, bytes, data, e) : no_driver(disk, e);
+    if (rc == RC_OK) {
+        ocf_say("made: %s: %" PRIu64 " bytes", disk, bytes);
+    }
+    return rc;
+}
+
+int target_open(const char *disk, uint64_t bytes, struct slice *part, struct err *e)
+{
+    bool named = disk_is_named_target(disk);
+    uint64_t size = 0, id = 0;
+    int rc = named ? check_named(disk, bytes, &size, &id, e) : check_size(disk, bytes, &size, e);
+
+    if (rc == RC_OK && named && *ocf_get("checked") != '\0' && !was_checked(id)) {
+        rc = err_set(e, RC_REFUSED, "'%s' on this host is not the disk that was checked for the copy (D1)",
+                     disk);
+    }
+    rc = rc == RC_OK && named ? zero_edges(disk, size, false, e) : rc;
+    *part = (struct slice){0, size > bytes ? bytes : 0};
+    return rc;
+}
+
+int target_remove(const char *disk, struct err *e)
+{
+    const struct target_driver *driver = target_driver(disk);
+
+    return driver != NULL && driver->remove != NULL
+               ? driver->remove(disk, e)
+               : err_set(e, RC_REFUSED, "the cluster does not delete disks on this type of storage");
+}

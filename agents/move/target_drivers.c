@@ -1,0 +1,442 @@
+/* target_drivers.c - how each kind of storage creates, checks, describes and deletes a disk. */
+#include "move/target.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/ocf.h"
+#include "base/program.h"
+#include "base/virt.h"
+#include "common/json.h"
+#include "common/net_disk.h"
+#include "common/rc.h"
+#include "common/units.h"
+#include "vm/vm.h"
+#include "volume/lvm.h"
+#include "volume/server.h"
+#include "volume/volume.h"
+
+#define X(text)    ((const xmlChar *)(text))
+#define OPEN_TRIES 10
+#define PAUSE_MS   20
+
+static void set_option(json_object *options, const char *key, const char *value)
+{
+    (void)json_object_object_add(options, key, json_object_new_string(value));
+}
+
+/* ---- files; copy.c and mirror_disks.c create them in the format of the original ---- */
+
+static int file_describe(const char *disk, xmlNode *source, struct err *e)
+{
+    (void)e;
+    (void)xmlSetProp(source, X("file"), X(disk));
+    return RC_OK;
+}
+
+static void file_locate(const char *disk, json_object *options)
+{
+    set_option(options, "driver", "file");
+    set_option(options, "filename", disk);
+}
+
+/* ---- block devices: LUNs and logical volumes ---- */
+
+static int device_create(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
+{
+    (void)data;
+    return lvm_volume_make(disk, vm.uuid, bytes, e);
+}
+
+static int device_remove(const char *disk, struct err *e)
+{
+    int rc = lvm_volume_is(disk) ? lvm_volume_remove(disk, vm.uuid, e) : RC_NOT_FOUND;
+
+    /* /dev/NAME may be a directory of LUNs. LVM then fails, and a retry would not help. */
+    if ((rc == RC_FAILED || rc == RC_NOT_FOUND) && !disk_name_is_generated(disk)) {
+        return err_set(e, RC_REFUSED, "the cluster does not delete a block device that it did not create");
+    }
+    return rc;
+}
+
+/* O_EXCL fails on a device that the kernel uses. The volume's monitor also holds it for a moment. */
+static int check_not_held(const char *disk, struct err *e)
+{
+    for (int i = 0; i < OPEN_TRIES; i++) {
+        AUTO_CLOSE int fd = open(disk, O_RDWR | O_EXCL | O_CLOEXEC);
+
+        if (fd >= 0) {
+            return RC_OK;
+        }
+        if (errno != EBUSY) {
+            return err_set(e, RC_IO, "cannot open target disk '%s': %s", disk, strerror(errno));
+        }
+        ocf_sleep_ms(PAUSE_MS);
+    }
+    (void)err_set(e, RC_REFUSED,
+                  "target disk '%s' is mounted on this host, or is part of another block device (D12)", disk);
+    err_hint(e, "see what uses it: lsblk %s", disk);
+    return RC_REFUSED;
+}
+
+static int device_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
+{
+    struct stat st;
+
+    if (stat(disk, &st) < 0 || !S_ISBLK(st.st_mode)) {
+        return err_set(e, RC_NOT_FOUND, "target disk '%s' is not a block device on this host", disk);
+    }
+    if (!disk_id("/sys", st.st_rdev, id) && lvm_disk_id("/sys", disk, id, NULL) != RC_OK) {
+        return err_set(
+            e, RC_REFUSED,
+            "target disk '%s' is neither a LUN with a WWN nor a plain logical volume on such LUNs, "
+            "so the cluster cannot verify that all nodes see the same disk (D1)",
+            disk);
+    }
+    return check_not_held(disk, e);
+}
+
+/* The identity of a partition is that of its LUN, followed by " part N". */
+static bool contains(const char *whole, const char *part)
+{
+    size_t len = strlen(whole);
+
+    return strncmp(whole, part, len) == 0 && (part[len] == '\0' || part[len] == ' ');
+}
+
+static bool device_is_alias(const char *disk, const char *other)
+{
+    char ours[DISK_ID_SIZE], theirs[DISK_ID_SIZE];
+    struct stat a, b;
+
+    if (other[0] != '/' || stat(other, &b) < 0 || !S_ISBLK(b.st_mode) || stat(disk, &a) < 0) {
+        return false;
+    }
+    return a.st_rdev == b.st_rdev ||
+           (disk_id("/sys", a.st_rdev, ours) && disk_id("/sys", b.st_rdev, theirs) &&
+            (contains(ours, theirs) || contains(theirs, ours)));
+}
+
+static int device_describe(const char *disk, xmlNode *source, struct err *e)
+{
+    (void)e;
+    (void)xmlSetProp(source, X("dev"), X(disk));
+    return RC_OK;
+}
+
+static void device_locate(const char *disk, json_object *options)
+{
+    set_option(options, "driver", "host_device");
+    set_option(options, "filename", disk);
+}
+
+/* ---- NBD exports and iSCSI LUNs ---- */
+
+static int server_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
+{
+    (void)e;
+    (void)snprintf(id, DISK_ID_SIZE, "%s", disk);
+    return RC_OK;
+}
+
+static int server_describe(const char *disk, xmlNode *source, struct err *e)
+{
+    xmlNode *host = xmlNewChild(source, NULL, X("host"), NULL);
+    struct net_disk d;
+
+    if (!net_disk_read(disk, &d)) {
+        return err_set(e, RC_BAD_INPUT, "'%s' is not a valid network disk", disk);
+    }
+    (void)xmlSetProp(source, X("protocol"), X(d.protocol));
+    (void)xmlSetProp(source, X("name"), X(d.name));
+    (void)xmlSetProp(host, X("name"), X(d.host));
+    (void)xmlSetProp(host, X("port"), X(d.port));
+    return RC_OK;
+}
+
+static bool is_same_host(const char *a, const char *b)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *ours = NULL, *theirs = NULL;
+    bool same = false;
+
+    if (getaddrinfo(a, NULL, &hints, &ours) != 0) {
+        return false;
+    }
+    if (getaddrinfo(b, NULL, &hints, &theirs) == 0) {
+        for (const struct addrinfo *x = ours; x != NULL; x = x->ai_next) {
+            for (const struct addrinfo *y = theirs; y != NULL && !same; y = y->ai_next) {
+                same = x->ai_addrlen == y->ai_addrlen && memcmp(x->ai_addr, y->ai_addr, x->ai_addrlen) == 0;
+            }
+        }
+        freeaddrinfo(theirs);
+    }
+    freeaddrinfo(ours);
+    return same;
+}
+
+/* An iSCSI target's name is unique worldwide, whichever portal leads to it. */
+static bool server_is_alias(const char *disk, const char *other)
+{
+    struct net_disk a, b;
+
+    return net_disk_read(disk, &a) && net_disk_read(other, &b) && strcmp(a.protocol, b.protocol) == 0 &&
+           strcmp(a.name, b.name) == 0 &&
+           (strcmp(a.protocol, "iscsi") == 0 ||
+            (strcmp(a.port, b.port) == 0 && is_same_host(a.host, b.host)));
+}
+
+static void nbd_locate(const char *disk, json_object *options)
+{
+    struct net_disk d;
+
+    if (net_disk_read(disk, &d)) {
+        set_option(options, "driver", "nbd");
+        set_option(options, "server.type", "inet");
+        set_option(options, "server.host", d.host);
+        set_option(options, "server.port", d.port);
+        set_option(options, "export", d.name);
+    }
+}
+
+/* libvirt would report "01" as "1", and the copy would not be recognized. */
+static int iscsi_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
+{
+    const char *lun = strrchr(disk, '/') + 1;
+
+    if (lun[strspn(lun, "0123456789")] != '\0' || (lun[0] == '0' && lun[1] != '\0')) {
+        return err_set(e, RC_REFUSED, "'%s' is not a LUN number; name the target like this: vda=VOLUME:1",
+                       lun);
+    }
+    return server_check(disk, id, e);
+}
+
+static void iscsi_locate(const char *disk, json_object *options)
+{
+    char text[NET_DISK_SIZE + 16];
+    struct net_disk d;
+
+    if (net_disk_read(disk, &d) && strchr(d.name, '/') != NULL) {
+        set_option(options, "driver", "iscsi");
+        set_option(options, "transport", "tcp");
+        (void)snprintf(text, sizeof text, strchr(d.host, ':') != NULL ? "[%s]:%s" : "%s:%s", d.host, d.port);
+        set_option(options, "portal", text);
+        (void)snprintf(text, sizeof text, "%.*s", (int)strcspn(d.name, "/"), d.name);
+        set_option(options, "target", text);
+        set_option(options, "lun", strchr(d.name, '/') + 1);
+    }
+}
+
+/* ---- Ceph ---- */
+
+#define RBD       "rbd:"
+#define CLIENT    "client."
+#define USER_SIZE 128
+#define CREATE_S  30
+#define REMOVE_S  "240" /* the next attempt continues */
+
+/* The UUID of the libvirt secret of the disk's volume; "" if it has none. */
+static void find_secret(const char *disk, char uuid[VIR_UUID_STRING_BUFLEN])
+{
+    uuid[0] = '\0';
+    for (const char *at = ocf_get("secrets"); *at != '\0'; at += strspn(at, " ")) {
+        size_t len = strcspn(at, " ");
+        const char *equals = memrchr(at, '=', len);
+
+        if (equals != NULL && strncmp(disk, at, (size_t)(equals - at)) == 0 && disk[equals - at] == '/') {
+            (void)snprintf(uuid, VIR_UUID_STRING_BUFLEN, "%.*s", (int)(at + len - equals - 1), equals + 1);
+        }
+        at += len;
+    }
+}
+
+/* The volume has only the secret. By convention its usage name is the Ceph user, "client.NAME". */
+static int secret_user(const char *uuid, char user[USER_SIZE], struct err *e)
+{
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+    int rc = virt_open(ocf_get("hypervisor"), false, &conn, e);
+    virSecretPtr secret = rc == RC_OK ? virSecretLookupByUUIDString(conn, uuid) : NULL;
+    const char *name = secret != NULL ? virSecretGetUsageID(secret) : NULL;
+
+    if (rc == RC_OK && name == NULL) {
+        rc = err_set(e, RC_NOT_FOUND, "cannot find libvirt secret %s on this host: %s", uuid, virt_why());
+    } else if (name != NULL && strncmp(name, CLIENT, strlen(CLIENT)) != 0) {
+        rc = err_set(e, RC_REFUSED, "libvirt secret %s does not name its Ceph user", uuid);
+        err_hint(e, "define the secret with <usage type='ceph'><name>client.USER</name></usage>");
+    } else if (name != NULL) {
+        name += strlen(CLIENT);
+        (void)snprintf(user, USER_SIZE, "%.*s", (int)strcspn(name, " /"), name);
+    }
+    if (secret != NULL) {
+        (void)virSecretFree(secret);
+    }
+    return rc;
+}
+
+/* Ceph's and QEMU's tools cannot read libvirt's secret. They need that user's keyring, or the admin's. */
+static void tool_user(const char *disk, char user[USER_SIZE])
+{
+    char uuid[VIR_UUID_STRING_BUFLEN], keyring[USER_SIZE + 40];
+    struct err ignored = ERR_INIT;
+
+    find_secret(disk, uuid);
+    if (uuid[0] != '\0' && secret_user(uuid, user, &ignored) == RC_OK) {
+        (void)snprintf(keyring, sizeof keyring, "/etc/ceph/ceph.client.%s.keyring", user);
+        if (access(keyring, R_OK) == 0) {
+            return;
+        }
+    }
+    (void)snprintf(user, USER_SIZE, "admin");
+}
+
+/* A full pool blocks every VM that writes to it. If Ceph does not tell, nothing is refused. */
+static int check_pool_space(const char *disk, const char *user, uint64_t data, struct err *e)
+{
+    const char *const args[] = {"timeout", "-k1", "15", "ceph", "--id", user, "df", "--format", "json", NULL};
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
+    AUTO_JSON json_object *df = NULL;
+    json_object *pools;
+    char pool[NET_DISK_SIZE];
+    int rc = program_read(args, &out, NULL);
+
+    buf_u8(&out, 0);
+    df = rc == RC_OK && !out.failed ? json_tokener_parse((const char *)out.data) : NULL;
+    pools = json_object_object_get(df, "pools");
+    (void)snprintf(pool, sizeof pool, "%.*s", (int)strcspn(disk + strlen(RBD), "/"), disk + strlen(RBD));
+    for (size_t i = 0; json_object_is_type(pools, json_type_array) && i < json_object_array_length(pools);
+         i++) {
+        json_object *one = json_object_array_get_idx(pools, i);
+        json_object *avail = json_object_object_get(json_object_object_get(one, "stats"), "max_avail");
+        const char *name = json_object_get_string(json_object_object_get(one, "name"));
+        uint64_t room = (uint64_t)json_object_get_int64(avail);
+
+        if (name != NULL && strcmp(name, pool) == 0 && avail != NULL && room < data + VOLUME_RESERVE) {
+            (void)err_set(
+                e, RC_REFUSED,
+                "not enough free space: the disk needs %s, but Ceph pool '%s' has %s free, including "
+                "%s reserved for running VMs",
+                size_text(data).text, pool, size_text(room).text, size_text(VOLUME_RESERVE).text);
+            err_hint(e, "free some space in the pool (ceph df), or choose another volume");
+            return RC_REFUSED;
+        }
+    }
+    return RC_OK;
+}
+
+static int rbd_create(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
+{
+    char user[USER_SIZE], size[24];
+    const char *const args[] = {"rbd", "create",           "--id", user, "--size", size,
+                                "--",  disk + strlen(RBD), NULL};
+    int rc;
+
+    tool_user(disk, user);
+    (void)snprintf(size, sizeof size, "%" PRIu64 "B", bytes);
+    rc = check_pool_space(disk, user, data, e);
+    if (rc == RC_OK && (rc = program_run_within(args, CREATE_S, e)) != RC_OK) {
+        err_hint(e, "this host needs the package ceph-common, and the Ceph user's keyring in /etc/ceph");
+    }
+    return rc;
+}
+
+static int rbd_remove(const char *disk, struct err *e)
+{
+    char user[USER_SIZE];
+    const char *image = disk + strlen(RBD);
+    const char *const args[] = {"timeout", "-k1",           REMOVE_S, "rbd", "rm", "--id",
+                                user,      "--no-progress", "--",     image, NULL};
+    int status;
+
+    if (!disk_name_is_generated(disk) || strstr(disk, vm.uuid) == NULL) {
+        return err_set(e, RC_REFUSED, "the cluster deletes only Ceph images that it created for this VM");
+    }
+    tool_user(disk, user);
+    status = program_status(args, environ, e); /* rbd exits with an errno */
+    if (status == EBUSY) {
+        return err_set(e, RC_BUSY, "a Ceph client still has the image open");
+    }
+    if (status == ENOTEMPTY) {
+        return err_set(e, RC_REFUSED,
+                       "the image has snapshots; to delete it, run: rbd snap purge %s && rbd rm %s", image,
+                       image);
+    }
+    if (status != 0 && status != ENOENT) {
+        err_wrap(e, "'rbd rm' failed with status %d", status);
+        return RC_FAILED;
+    }
+    return RC_OK;
+}
+
+static int rbd_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
+{
+    return ceph_cluster(CEPH_CONF, id, DISK_ID_SIZE)
+               ? RC_OK
+               : err_set(e, RC_NOT_FOUND, "cannot open '%s': " CEPH_CONF " names no Ceph cluster", disk);
+}
+
+static int rbd_describe(const char *disk, xmlNode *source, struct err *e)
+{
+    char uuid[VIR_UUID_STRING_BUFLEN], user[USER_SIZE];
+    xmlNode *auth, *secret;
+
+    if (strchr(disk, '/') != strrchr(disk, '/')) {
+        return err_set(e, RC_REFUSED, "'%s' is in an RBD namespace, which cannot be a target", disk);
+    }
+    (void)xmlSetProp(source, X("protocol"), X("rbd"));
+    (void)xmlSetProp(source, X("name"), X(disk + strlen(RBD)));
+    find_secret(disk, uuid);
+    if (uuid[0] == '\0') {
+        return RC_OK;
+    }
+    if (secret_user(uuid, user, e) != RC_OK) {
+        return e->rc;
+    }
+    auth = xmlNewChild(source, NULL, X("auth"), NULL);
+    secret = xmlNewChild(auth, NULL, X("secret"), NULL);
+    (void)xmlSetProp(auth, X("username"), X(user));
+    (void)xmlSetProp(secret, X("type"), X("ceph"));
+    (void)xmlSetProp(secret, X("uuid"), X(uuid));
+    return RC_OK;
+}
+
+static void rbd_locate(const char *disk, json_object *options)
+{
+    char name[NET_DISK_SIZE], user[USER_SIZE], *rest = name;
+
+    (void)snprintf(name, sizeof name, "%s", disk + strlen(RBD));
+    tool_user(disk, user);
+    set_option(options, "driver", "rbd");
+    set_option(options, "user", user);
+    set_option(options, "pool", strsep(&rest, "/"));
+    if (rest != NULL && strchr(rest, '/') != NULL) {
+        set_option(options, "namespace", strsep(&rest, "/"));
+    }
+    set_option(options, "image", rest != NULL ? rest : "");
+}
+
+/* ---- the table; the first row that matches counts ---- */
+
+static const struct target_driver drivers[] = {
+    {"/dev/", "block", device_create, device_remove, device_check, device_is_alias, device_describe,
+     device_locate},
+    {"/", "file", NULL, NULL, NULL, NULL, file_describe, file_locate},
+    {RBD, "network", rbd_create, rbd_remove, rbd_check, NULL, rbd_describe, rbd_locate},
+    {"nbd:", "network", NULL, NULL, server_check, server_is_alias, server_describe, nbd_locate},
+    {"iscsi:", "network", NULL, NULL, iscsi_check, server_is_alias, server_describe, iscsi_locate},
+};
+
+const struct target_driver *target_driver(const char *disk)
+{
+    for (size_t i = 0; i < sizeof drivers / sizeof *drivers; i++) {
+        if (strncmp(disk, drivers[i].prefix, strlen(drivers[i].prefix)) == 0) {
+            return &drivers[i];
+        }
+    }
+    return NULL;
+}
