@@ -40,6 +40,8 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(hand_over)                                                                                             \
     X(ask)                                                                                                   \
     X(release)                                                                                               \
+    X(transfer)                                                                                              \
+    X(survey)                                                                                                \
     X(reset)                                                                                                 \
     X(pause)
 

@@ -1,6 +1,6 @@
 sbin_PROGRAMS += clusterctl
 clusterctl_SOURCES = cli/main.c
-clusterctl_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' -DCLUSTERD_REPLICAS_PROGRAM='"$(pkglibexecdir)/replicas"' -DCLUSTERD_REPLICA_PROGRAM='"$(pkglibexecdir)/replica"' -DCLUSTERD_PAGE_PROGRAM='"$(pkglibexecdir)/page"' -I$(top_srcdir)/cli -I$(top_builddir) -I$(top_builddir)/cli
+clusterctl_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' -DCLUSTERD_REPLICAS_PROGRAM='"$(pkglibexecdir)/replicas"' -DCLUSTERD_REPLICA_PROGRAM='"$(pkglibexecdir)/replica"' -DCLUSTERD_PAGE_PROGRAM='"$(pkglibexecdir)/page"' -DCLUSTERD_OCF_ROOT='"$(ocfrootdir)"' -I$(top_srcdir)/cli -I$(top_builddir) -I$(top_builddir)/cli
 clusterctl_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS) $(XML_CFLAGS)
 clusterctl_LDADD = libcli.a libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a \
 	$(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
@@ -52,6 +52,8 @@ libcli_a_SOURCES = \
 	cli/config/schema.c \
 	cli/config/try.c \
 	cli/editor.c cli/editor.h \
+	cli/external.c cli/external.h \
+	cli/from_host.c cli/from_host.h \
 	cli/fence_agent.c cli/fence_agent.h \
 	cli/volume_agents.c cli/volume_agents.h \
 	cli/find.c \

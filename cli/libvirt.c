@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,7 +47,8 @@ static void read_reason(int fd, char out[TEXT_MAX])
 
 /* Its parameters are in the environment. Standard output comes through *out, standard error goes to err. 0,
  * or errno. */
-static int run_agent(const char *path, const char *action, int err, int *out, pid_t *pid)
+static int spawn_agent(const char *path, const char *action, const posix_spawnattr_t *how, int err, int *out,
+                       pid_t *pid)
 {
     char *const argv[] = {(char *)(uintptr_t)path, (char *)(uintptr_t)action, NULL};
     posix_spawn_file_actions_t actions;
@@ -60,11 +62,16 @@ static int run_agent(const char *path, const char *action, int err, int *out, pi
     rc = rc ? rc : posix_spawn_file_actions_adddup2(&actions, err, STDERR_FILENO);
     rc = rc ? rc : posix_spawn_file_actions_addclose(&actions, fds[0]);
     rc = rc ? rc : posix_spawn_file_actions_addclose(&actions, fds[1]);
-    rc = rc ? rc : posix_spawn(pid, path, &actions, NULL, argv, environ);
+    rc = rc ? rc : posix_spawn(pid, path, &actions, how, argv, environ);
     (void)posix_spawn_file_actions_destroy(&actions);
     (void)close(fds[1]);
     *out = fds[0];
     return rc;
+}
+
+static int run_agent(const char *path, const char *action, int err, int *out, pid_t *pid)
+{
+    return spawn_agent(path, action, NULL, err, out, pid);
 }
 
 static int fail(struct cli *c, int status, const char *node, const char *vm, const char *why)
@@ -353,4 +360,98 @@ int libvirt_relocate(struct cli *c, const char *xml, struct json_object *paths, 
                             "the VM was not added, and libvirt still manages it; after fixing the cause, "
                             "repeat the command",
                             "cannot move the disks of VM '%s': %s", c->arg[0], out_clean(why));
+}
+
+/* ---- actions that print a report ---- */
+
+static const int cancel_signals[] = {SIGINT, SIGTERM, SIGHUP};
+#define CANCEL_SIGNALS (sizeof cancel_signals / sizeof *cancel_signals)
+
+static volatile sig_atomic_t running_agent;
+
+static void cancel_agent(int sig)
+{
+    (void)sig;
+    (void)kill((pid_t)running_agent, SIGTERM);
+}
+
+static bool export_params(struct json_object *params, bool set)
+{
+    bool done = true;
+
+    JSON_EACH(params, it)
+    {
+        struct cli_text name = cli_format("OCF_RESKEY_%s", json_object_iter_peek_name(&it));
+
+        done &= (set ? setenv(name.text, json_object_get_string(json_object_iter_peek_value(&it)), 1)
+                     : unsetenv(name.text)) == 0;
+    }
+    return done;
+}
+
+/* In its own session, because Ctrl-C would also kill the ssh processes that the agent needs to clean up. */
+static int start_detached(const struct libvirt_run *run, int err, int *out, pid_t *pid)
+{
+    AUTO_CLOSE int config = run->config != NULL ? give_text("OCF_RESKEY_config", run->config) : -1;
+    posix_spawnattr_t how;
+    int rc = posix_spawnattr_init(&how);
+
+    rc = rc != 0 ? rc : posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSID);
+    if (rc == 0 && (err < 0 || (run->config != NULL && config < 0) || !export_params(run->params, true) ||
+                    unsetenv("OCF_RESKEY_CRM_meta_timeout") != 0)) {
+        rc = errno;
+    }
+    rc = rc != 0 ? rc : spawn_agent(run->agent, run->action, &how, err, out, pid);
+    (void)posix_spawnattr_destroy(&how);
+    (void)export_params(run->params, false);
+    (void)unsetenv("OCF_RESKEY_config");
+    return rc;
+}
+
+static struct json_object *read_report(const struct libvirt_run *run, int *fd)
+{
+    AUTO_FCLOSE FILE *in = fdopen(*fd, "r");
+    AUTO_FREE char *line = NULL;
+    struct json_object *report = NULL;
+    size_t size = 0;
+
+    *fd = in != NULL ? -1 : *fd;
+    while (in != NULL && getline(&line, &size, in) > 0) {
+        if (report == NULL && strncmp(line, "report: ", 8) == 0) {
+            report = json_tokener_parse(line + 8);
+        } else if (run->line != NULL) {
+            run->line(run->arg, line);
+        }
+    }
+    return report;
+}
+
+struct json_object *libvirt_report(const struct libvirt_run *run, struct err *err)
+{
+    const struct sigaction cancel = {.sa_handler = cancel_agent, .sa_flags = SA_RESTART};
+    struct sigaction old[CANCEL_SIGNALS];
+    AUTO_CLOSE int reason = memfd_create("reason", MFD_CLOEXEC), out = -1;
+    struct json_object *report;
+    char why[TEXT_MAX];
+    pid_t pid = 0;
+    int status = -1, rc = start_detached(run, reason, &out, &pid);
+
+    if (rc != 0) {
+        (void)err_set(err, RC_NOT_FOUND, "cannot run '%s': %s", run->agent, strerror(rc));
+        return NULL;
+    }
+    running_agent = pid;
+    for (size_t i = 0; i < CANCEL_SIGNALS && run->line != NULL; i++) {
+        (void)sigaction(cancel_signals[i], &cancel, &old[i]);
+    }
+    report = read_report(run, &out);
+    for (size_t i = 0; i < CANCEL_SIGNALS && run->line != NULL; i++) {
+        (void)sigaction(cancel_signals[i], &old[i], NULL);
+    }
+    (void)waitpid(pid, &status, 0);
+    if (status != 0 || report == NULL) {
+        read_reason(reason, why);
+        (void)err_set(err, RC_FAILED, "%s", why);
+    }
+    return report;
 }

@@ -36,4 +36,17 @@ char *libvirt_check_images(struct cli *c, const char *xml, const char *images, b
  */
 int libvirt_relocate(struct cli *c, const char *xml, struct json_object *paths, int64_t limit);
 
+/* A run of the agent that prints "report: JSON". */
+struct libvirt_run {
+    const char *agent, *action;
+    struct json_object *params; /* borrowed; the agent's parameters, as text */
+    const char *config;         /* the domain XML, or NULL */
+    /* For a long action: gets each other line of the output. Ctrl-C then only asks the agent to cancel. */
+    void (*line)(void *arg, const char *line);
+    void *arg;
+};
+/* Returns the report, owned by the caller, or NULL. If the agent has failed, err has its reason; RC_NOT_FOUND
+ * means that it could not be started. */
+struct json_object *libvirt_report(const struct libvirt_run *run, struct err *err);
+
 #endif

@@ -367,7 +367,8 @@ int names_check(struct cli *c)
     AUTO_JSON struct json_object *names = NULL;
     struct err err = ERR_INIT;
 
-    if (c->args == 0 || !a->many || source_of(a->type)->noun == NULL || cli_flag(c, "all")) {
+    if (c->args == 0 || !a->many || source_of(a->type)->noun == NULL || cli_flag(c, "all") ||
+        cli_flag(c, "from-host")) {
         return 0;
     }
     /* clusterd checks a single name, and all nodes of a dry run. */

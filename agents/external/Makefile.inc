@@ -4,7 +4,13 @@ libagents_a_SOURCES += \
 
 agents_VirtualMachine_SOURCES += \
 	agents/external/arrival.c agents/external/arrival.h \
+	agents/external/discard.c agents/external/discard.h \
 	agents/external/hand_over.c agents/external/hand_over.h \
+	agents/external/share.c agents/external/share.h \
+	agents/external/source_host.c agents/external/source_host.h \
+	agents/external/survey.c \
 	agents/external/take_over.c \
-	agents/external/target_host.c
+	agents/external/target_host.c \
+	agents/external/transfer.c agents/external/transfer.h \
+	agents/external/transfer_disks.c agents/external/transfer_host.c agents/external/transfer_pool.c
 EXTRA_DIST += agents/external/README.md

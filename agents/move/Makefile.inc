@@ -11,7 +11,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/mirror.c agents/move/mirror.h \
 	agents/move/mirror_disks.c \
 	agents/move/mirror_watch.c \
-	agents/move/relocate.c \
+	agents/move/relocate.c agents/move/relocate.h \
 	agents/move/restore.c \
 	agents/move/route.c agents/move/route.h \
 	agents/move/save.c agents/move/save.h \

@@ -94,7 +94,8 @@ static int begin(const struct mirror *v)
                          (v->below != NULL ? VIR_DOMAIN_BLOCK_COPY_SHALLOW : 0);
     unsigned long long limit = (unsigned long long)ocf_int("limit") / m.n;
     virTypedParameterPtr params = NULL;
-    AUTO_FREE char *xml = mirror_xml(&m, v, &why);
+    AUTO_FREE char *made = v->xml == NULL ? mirror_xml(&m, v, &why) : NULL;
+    const char *xml = v->xml != NULL ? v->xml : made;
     int n = 0, max = 0, rc = 0;
 
     if (xml == NULL) {
@@ -210,6 +211,12 @@ static int switch_all(void)
 
 /* ---- the whole ---- */
 
+/* False for a VM outside the cluster, whose definition libvirt updates. */
+static bool has_definition(void)
+{
+    return vm.domain.tree != NULL;
+}
+
 /* By its XML alone: a guest that stands still is not asked for its balloon. */
 static int say_definition(void)
 {
@@ -235,7 +242,7 @@ static int fail(bool suspended)
     }
     mirrors_drop_files(&m);
     /* D2: where some have the new files, which are the same, that is what it goes on with. */
-    ocf_say("settled: %s", ended && say_definition() == RC_OK ? "yes" : "no");
+    ocf_say("settled: %s", ended && (!has_definition() || say_definition() == RC_OK) ? "yes" : "no");
     state = virt_state(m.dom);
     ocf_say("state: %s", virt_state_word(state));
     return ocf_fail(
@@ -276,7 +283,7 @@ static int move(void)
     }
     rc = rc == RC_OK ? mirrors_watch(&m, true, &why) : rc;
     rc = rc == RC_OK ? switch_all() : rc;
-    rc = rc == RC_OK ? say_definition() : rc;
+    rc = rc == RC_OK && has_definition() ? say_definition() : rc;
     if (rc != RC_OK) {
         return fail(suspended);
     }
@@ -370,6 +377,20 @@ static int with_mirrors(struct action *a, int (*fn)(void))
 static int run_mirror(struct action *a)
 {
     return with_mirrors(a, mirror);
+}
+
+static int begin_and_move(void)
+{
+    return begin_all() == RC_OK ? move() : fail(false);
+}
+
+int mirror_prepared(struct action *a, const struct mirror *copies, size_t n)
+{
+    for (m.n = 0; m.n < n; m.n++) {
+        m.v[m.n] = copies[m.n];
+        m.v[m.n].device = true; /* it is not a file of this host */
+    }
+    return with_mirrors(a, begin_and_move);
 }
 
 static int run_settle(struct action *a)

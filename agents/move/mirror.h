@@ -38,6 +38,7 @@ struct mirror {
     bool switched;     /* the VM has the new file */
     enum mirror_state state;
     unsigned long long done, total; /* bytes */
+    char *xml;                      /* only for mirror_prepared(): the new image as a <disk> element */
 };
 
 struct mirrors {
@@ -62,6 +63,11 @@ char *mirror_xml(const struct mirrors *m, const struct mirror *v, struct err *e)
 /* Looks at the jobs anew: state, switched, done, total. A libvirtd that is restarted is awaited. RC_OK, or e
  * says why it is not known. */
 int mirrors_look(struct mirrors *m, struct err *e);
+
+struct action;
+/* The action `mirror` for new images that the caller has created, and deletes after a failure. a->conn may
+ * lead to another host. Each of the n copies needs `disk`, `from`, `to` and `xml`. Returns an OCF code. */
+int mirror_prepared(struct action *a, const struct mirror *copies, size_t n);
 
 /* ---- mirror_watch.c ---- */
 

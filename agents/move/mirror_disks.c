@@ -201,7 +201,7 @@ static enum mirror_state state_of(const struct domain_disk *k, const struct mirr
     AUTO_XML_TEXT xmlChar *ready = job != NULL ? xmlGetNoNsProp(job, X("ready")) : NULL;
     enum mirror_state state = MIRROR_ENDS;
 
-    if (source == NULL || !is_source(source, v->to)) {
+    if (source == NULL || (v->xml == NULL && !is_source(source, v->to))) {
         state = MIRROR_NONE; /* or it is somebody else's */
     } else if (ready != NULL && strcmp((const char *)ready, "yes") == 0) {
         state = MIRROR_READY;

@@ -5,6 +5,8 @@
  * switches to the new file, and the guest is paused at that time. So after any failure, the definition names
  * files that have all of the guest's writes.
  */
+#include "move/relocate.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,7 +74,7 @@ static int check_vm(struct action *a)
 }
 
 /* libvirt updates a disk in the persistent definition only if the running VM has the same source. */
-static int check_definition(struct action *a)
+int relocate_check_definition(struct action *a)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(a->dom, VIR_DOMAIN_XML_INACTIVE);
     CLEANUP(domain_fini) struct domain next = {.tree = NULL}, live = {.tree = NULL};
@@ -120,7 +122,7 @@ static int include_backing_files(struct action *a)
 /* Copies the disks of an active VM. If the VM has switched to a copy, it is paused afterwards. */
 static int copy_disks(struct action *a)
 {
-    int rc = check_definition(a);
+    int rc = relocate_check_definition(a);
 
     rc = rc == RC_OK ? include_backing_files(a) : rc;
     rc = rc == RC_OK ? action_mirror.run(a) : rc;
@@ -130,15 +132,15 @@ static int copy_disks(struct action *a)
     return rc;
 }
 
-static int relocate_active(struct action *a)
+int relocate_active(struct action *a, int (*copy)(struct action *a))
 {
     bool ran = virt_state(a->dom) == VIRT_RUNNING;
-    int rc = copy_disks(a);
+    int rc = copy(a);
 
     if (!ran || virt_state(a->dom) != VIRT_PAUSED) {
         return rc;
     }
-    if (check_definition(a) != RC_OK || virDomainResume(a->dom) < 0) {
+    if (relocate_check_definition(a) != RC_OK || virDomainResume(a->dom) < 0) {
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s' remains paused: %s; %s%sto resume the VM: virsh resume %s",
                         vm.name, a->error.rc != RC_OK ? a->error.msg : virt_why(), a->error.hint,
                         a->error.hint[0] != '\0' ? "; " : "", vm.name);
@@ -156,7 +158,7 @@ static int relocate_stopped(struct action *a)
                        virt_why());
     }
     rc = copy_disks(a);
-    rc = rc == RC_OK ? check_definition(a) : rc;
+    rc = rc == RC_OK ? relocate_check_definition(a) : rc;
     (void)virDomainDestroy(a->dom);
     return rc;
 }
@@ -173,7 +175,7 @@ static int relocate(struct action *a)
     if (rc != RC_OK) {
         return rc;
     }
-    return virDomainIsActive(a->dom) == 0 ? relocate_stopped(a) : relocate_active(a);
+    return virDomainIsActive(a->dom) == 0 ? relocate_stopped(a) : relocate_active(a, copy_disks);
 }
 
 static int prepare(struct action *a)

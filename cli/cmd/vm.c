@@ -1,6 +1,8 @@
 /* vm.c - virtual machines. */
 #include "cli.h"
 #include "client.h"
+#include "external.h"
+#include "from_host.h"
 #include "lists.h"
 #include "domain/firmware.h"
 #include "order.h"
@@ -443,6 +445,10 @@ static int move_vms(struct cli *c)
 
 static int run_migrate(struct cli *c)
 {
+    if (cli_flag(c, "from-host")) {
+        return from_host_move(c);
+    }
+    external_prepare_leaving(c);
     return cli_flag(c, "to-site")        ? to_site_move(c)
            : replica_storage_is_meant(c) ? replica_storage_move(c)
                                          : move_vms(c);

@@ -2,6 +2,7 @@
 #include "cli.h"
 #include "client.h"
 #include "config/model.h"
+#include "external.h"
 #include "images.h"
 #include "install.h"
 #include "libvirt.h"
@@ -29,14 +30,15 @@
 struct addition {
     char *xml; /* owned */
     size_t len;
-    char name[NAME_SIZE];    /* once it was looked at */
-    bool runs;               /* it is the XML of a VM that runs */
-    bool install;            /* the first of its two documents is for the first start */
-    char why_not[512];       /* … or why not; empty: there is one document */
-    struct errs seen;        /* what is in the way, as far as this host knows */
-    struct errs qemu_disks;  /* refusals that the daemon does not make */
-    struct buf old;          /* of one that comes from another host: its disks there, a path a line */
-    char uuid[40], host[40]; /* … its own, and that host's */
+    char name[NAME_SIZE];       /* once it was looked at */
+    bool runs;                  /* it is the XML of a VM that runs */
+    bool install;               /* the first of its two documents is for the first start */
+    char why_not[512];          /* … or why not; empty: there is one document */
+    struct errs seen;           /* what is in the way, as far as this host knows */
+    struct errs qemu_disks;     /* refusals that the daemon does not make */
+    struct buf old;             /* of one that comes from another host: its disks there, a path a line */
+    char uuid[40], host[40];    /* … its own, and that host's */
+    struct json_object *survey; /* owned; external_prepare_arrival() */
 };
 
 /* It comes from a host outside of the cluster. */
@@ -51,7 +53,8 @@ static void note_disks(struct addition *a, const struct domain *d)
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
 
-        if (k->below == 0 && k->writable && !k->shareable && k->source[0] != '\0') {
+        if (k->below == 0 && k->writable && !k->shareable && k->source[0] != '\0' &&
+            !out_has(out_get(a->survey, "keep"), k->source)) {
             buf_raw(&a->old, k->source, strlen(k->source));
             buf_raw(&a->old, "\n", 1);
         }
@@ -143,8 +146,9 @@ static int check_options(struct cli *c)
 }
 
 /* What only counts for one that comes from a host outside of the cluster. */
-static int add_arrival(struct cli *c, struct json_object *args)
+static int add_arrival(struct cli *c, const struct addition *a, struct json_object *args)
 {
+    struct json_object *shared = get_typed(a->survey, "shared", json_type_object);
     int rc;
 
     if (!arrives(c)) {
@@ -163,6 +167,9 @@ static int add_arrival(struct cli *c, struct json_object *args)
     rc = query_option_pairs(c, "network", "networks", "use the form OLD=NEW, for example --network br0=lan",
                             args);
     query_option(c, "limit", args);
+    if (shared != NULL && json_object_object_length(shared) > 0) {
+        put_json(args, "shared", json_object_get(shared));
+    }
     return rc;
 }
 
@@ -264,6 +271,17 @@ static void end_old_disks(struct cli *c, const struct addition *a)
     json_object_put(vm);
 }
 
+/* An image that may be shared is never deleted, even if it was copied. */
+static void say_shared(struct cli *c, const struct addition *a)
+{
+    struct json_object *keep = out_get(a->survey, "keep");
+
+    for (size_t i = 0; i < out_length(keep); i++) {
+        cli_note(c, "%s: '%s' was not deleted, because the cluster may share that file", a->name,
+                 out_clean(text_at(keep, i)));
+    }
+}
+
 /* What became of it, and of its start. */
 static int finish_add(struct cli *c, const struct addition *a, struct json_object *answer)
 {
@@ -287,6 +305,7 @@ static int finish_add(struct cli *c, const struct addition *a, struct json_objec
     }
     rc = batch_finish(&b, false, extra);
     if (rc == 0 && arrives(c)) {
+        say_shared(c, a);
         end_old_disks(c, a);
     }
     batch_fini(&b);
@@ -371,6 +390,18 @@ static int confirm_images(struct cli *c, const struct addition *a, struct json_o
     return images_confirm(c, a->name, reasons);
 }
 
+static int send_add(struct cli *c, struct json_object *args, struct json_object **answer, struct err *err)
+{
+    int rc = client_call(c, "vm add", json_object_get(args), answer, err);
+
+    if (rc == RC_USAGE && out_get(args, "shared") != NULL) { /* an older clusterd copies all disks */
+        json_object_object_del(args, "shared");
+        json_object_put(*answer);
+        rc = client_call(c, "vm add", json_object_get(args), answer, err);
+    }
+    return rc;
+}
+
 static int run_add(struct cli *c)
 {
     struct addition *a = calloc(1, sizeof *a);
@@ -384,6 +415,9 @@ static int run_add(struct cli *c)
     rc = check_options(c);
     rc = rc != 0 ? rc : read_domain(c, a);
     rc = rc != 0 || !local_disks_wanted(c) ? rc : local_disks_move(c, &a->xml, &a->len);
+    if (rc == 0 && arrives(c) && cli_flag(c, "storage")) {
+        a->survey = external_prepare_arrival(c, a->xml);
+    }
     if (rc == 0) {
         bool is_xml = look_at(c, a);
         char *none = NULL;
@@ -393,7 +427,7 @@ static int run_add(struct cli *c)
             free(none);
         }
         args = add_args(c, a);
-        rc = add_arrival(c, args);
+        rc = add_arrival(c, a, args);
         if (rc == 0 && a->qemu_disks.n > 0) {
             rc = cli_fail_errs(c, &a->qemu_disks, "cannot add the VM from '%.400s'", c->arg[0]);
         }
@@ -401,7 +435,7 @@ static int run_add(struct cli *c)
         if (rc != 0) {
             json_object_put(args);
         } else {
-            rc = is_xml ? client_call(c, "vm add", json_object_get(args), &answer, &err) : a->seen.v[0].rc;
+            rc = is_xml ? send_add(c, args, &answer, &err) : a->seen.v[0].rc;
             json_object_put(args);
             rc = rc == 0 ? finish_add(c, a, answer) : refuse_add(c, a, &err, answer);
             if (rc == RC_REFUSED) {
@@ -410,6 +444,7 @@ static int run_add(struct cli *c)
         }
     }
     json_object_put(answer);
+    json_object_put(a->survey);
     buf_fini(&a->old);
     free(a->xml);
     free(a);

@@ -220,6 +220,7 @@ static const struct command vm[] = {
                 "docs/vms.md lists the adaptations.\n\n"
                 "With --from URI (qemu+ssh://HOST/system), the VM and its disks are migrated from a libvirt "
                 "host outside the cluster, live if the VM is running. The VM is then undefined on that host. "
+                "Disks that are already on a cluster volume are used in place. "
                 "Once it runs in the cluster, its old disks are deleted, unless another VM or image on that "
                 "host may use them. Disks that are kept are listed. If the migration fails, the VM stays on "
                 "that host.",
@@ -247,6 +248,7 @@ static const struct command vm[] = {
                       "a host crash loses writes that the guest has not flushed"},
              {.option = "start", .key = "start", .help = "start the VM after adding it"},
              {.key = "from_uri", .type = ARG_TEXT}, /* from --from */
+             {.key = "shared", .type = ARG_PAIRS}, /* images that the host at from_uri has on a volume */
              {.key = "saved", .type = ARG_NUMBER}, /* its memory has come along from another site */
              {.key = "images", .type = ARG_TEXT}, /* overlays that the operator has confirmed */
              {.key = "install", .type = ARG_FLAG}, /* from a file of virt-install's that has both documents */
@@ -335,6 +337,10 @@ static const struct command vm[] = {
                 "--to-host moves a running VM out of the cluster to a standalone libvirt host, with its "
                 "disks, memory and definition. If both hosts share the disk files, only the memory is "
                 "copied. With --dry-run, that host is checked for anything that prevents the migration.\n\n"
+                "--from-host moves a VM that no cluster manages, running or stopped, and needs no clusterd. "
+                "With --to-host, the VM moves between two libvirt hosts; disks that both hosts share are not "
+                "copied. With only --pool, its disks move to another storage pool of the same host. Ctrl-C "
+                "cancels the migration. See docs/external-hosts.md.\n\n"
                 "--to-site moves a running VM to another cluster without a reboot. Its replica at that site "
                 "is created or updated first. The VM is paused while its memory is transferred; with --live, "
                 "the memory is sent while the VM runs. A stopped VM stays stopped. See docs/replicas.md.",
@@ -347,6 +353,8 @@ static const struct command vm[] = {
              {.option = "disk", .value = "DISK=VOLUME,…", .type = ARG_PAIRS, .many = true, .key = "disks",
               .help = "move only these disks; for example, vda=fast moves disk vda to volume 'fast', and "
                       "vda=san:lun7 moves it to the existing disk 'lun7' of volume 'san'"},
+             {.option = "from-host", .value = "URI", .type = ARG_TEXT,
+              .help = "move a VM that no cluster manages from this libvirt host; needs --to-host or --pool"},
              {.option = "to-host", .value = "URI", .type = ARG_TEXT, .key = "to_host",
               .help = "move the VM to a libvirt host outside the cluster: qemu+ssh://HOST/system"},
              {.option = "to-site", .value = "SITE", .type = ARG_SITE,
@@ -355,7 +363,7 @@ static const struct command vm[] = {
               .help = "with --to-host or --to-site: map this cluster's networks or bridges (OLD) to the "
                       "target's (NEW)"},
              {.option = "pool", .value = "POOL", .type = ARG_TEXT, .key = "pool",
-              .help = "with --to-host: the storage pool or directory for the disks on that host"},
+              .help = "with --to-host or --from-host: the storage pool or directory for the copied disks"},
              {.option = "live", .help = "use only live migration; fail if it is not possible"},
              {.option = "method", .value = "METHOD", .type = ARG_WORD, .key = "method",
               .choices = "auto|single|parallel|compressed|rdma",

@@ -162,6 +162,10 @@
     X(check, OCF_BOOLEAN, "0", false, false, "dry run",                                                       \
       "If set, the 'hand_over' action does not move the VM out of the cluster. It only reports what would "   \
       "prevent the migration, and how many bytes it would copy.")                                             \
+    X(keep, OCF_BOOLEAN, "0", false, false, "keep the old disks",                                             \
+      "If set, the 'transfer' action does not delete the old disks after copying them.")                      \
+    X(cluster_vm, OCF_STRING, "", false, false, "UUID of a VM that a cluster manages",                        \
+      "The 'transfer' action refuses to move the VM with this UUID.")                                         \
     X(marks, OCF_BOOLEAN, "0", false, false, "report which VMs clusterd has started",                         \
       "If set, the inventory action, which lists this host's VMs, also reports which of them were started "   \
       "by clusterd.")                                                                                         \
@@ -420,6 +424,7 @@ struct result_row {
     X(kept, .to = TO_LOG)                                                                                    \
     X(made, .to = TO_LOG)                                                                                    \
     X(now, .to = TO_LOG)                                                                                     \
+    X(report, .to = TO_LOG) /* JSON */                                                                       \
     X(stale, .to = TO_LOG)                                                                                   \
     X(step, .to = TO_LOG)                                                                                    \
     X(waits, .to = TO_LOG)

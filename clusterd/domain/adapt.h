@@ -29,6 +29,9 @@ struct domain_arrival {
         const char *from, *to;
     } * network;
     unsigned networks;
+    /* Optional. The path on a cluster volume of an image that the source host shares, or NULL. */
+    const char *(*shared)(void *context, const struct domain_disk *image);
+    void *context;
 };
 
 /* Where a document's element begins, and ends. */
@@ -70,6 +73,8 @@ void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_v
                  unsigned volumes, struct buf *said);
 /* Each disk that it writes gets a name on the volume, and each network the one that takes its place here. */
 void adapt_arrival(struct domain *d, const char *name, const struct domain_arrival *in, struct buf *said);
+/* True if adapt_arrival() has left this disk in place. */
+bool adapt_is_shared(const struct domain *d, const char *target);
 /* A medium that lies on a host keeps no VM with a disk of its own from starting elsewhere: its drive is empty
  * there. */
 void adapt_media(struct domain *d, const char *volume_dir, struct buf *said);

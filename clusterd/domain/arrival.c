@@ -11,6 +11,7 @@
 
 #define X(text)   ((const xmlChar *)(text))
 #define PATH_SIZE 256
+#define NOTE_URI  "https://clusterd.invalid/xml/import/1" /* a name, not an address */
 
 static void say(struct buf *said, const char *what, const char *from, const char *to)
 {
@@ -73,6 +74,78 @@ static void place_disk(struct domain *d, const struct domain_disk *k, const char
     xmlFreeNode(xmlReplaceNode(k->source_node, source));
 }
 
+/* ---- disks that are on a cluster volume already ---- */
+
+/* The definition's <metadata> tells the agent which images it must neither create nor delete. */
+static xmlNode *find_note(const struct domain *d)
+{
+    xmlNode *n = xml_child(xmlDocGetRootElement(d->tree), "metadata", true);
+
+    for (n = n != NULL ? n->children : NULL; n != NULL; n = n->next) {
+        if (n->type == XML_ELEMENT_NODE && n->ns != NULL && xmlStrEqual(n->ns->href, X(NOTE_URI))) {
+            return n;
+        }
+    }
+    return NULL;
+}
+
+static bool note_shared(struct domain *d, const char *target)
+{
+    xmlNode *root = xmlDocGetRootElement(d->tree), *metadata = xml_child(root, "metadata", true),
+            *note = find_note(d);
+
+    if (note == NULL) {
+        metadata = metadata != NULL ? metadata : xmlNewChild(root, NULL, X("metadata"), NULL);
+        note = xmlNewChild(metadata, NULL, X("import"), NULL);
+        if (note == NULL) {
+            return false;
+        }
+        xmlSetNs(note, xmlNewNs(note, X(NOTE_URI), X("clusterd-import")));
+    }
+    return xmlNewTextChild(note, NULL, X("shared"), X(target)) != NULL;
+}
+
+bool adapt_is_shared(const struct domain *d, const char *target)
+{
+    const xmlNode *note = find_note(d);
+
+    for (const xmlNode *n = note != NULL ? note->children : NULL; n != NULL; n = n->next) {
+        AUTO_XML_TEXT xmlChar *disk = xmlNodeGetContent(n);
+
+        if (xmlStrEqual(disk, X(target))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* False: the disk or one of its backing files is not shared, so the disk is copied. */
+static bool keep_disk(struct domain *d, const struct domain_disk *top, const struct domain_arrival *in,
+                      struct buf *said)
+{
+    const struct domain_disk *end = top + 1;
+
+    while (end < d->disks + d->n_disks && end->below > 0) {
+        end++;
+    }
+    for (const struct domain_disk *k = top; k < end; k++) {
+        if (in->shared == NULL || k->file[0] == '\0' || in->shared(in->context, k) == NULL) {
+            return false;
+        }
+    }
+    if (!note_shared(d, top->target)) {
+        return false;
+    }
+    for (const struct domain_disk *k = top; k < end; k++) {
+        (void)xmlSetProp(k->source_node, X("file"), X(in->shared(in->context, k)));
+    }
+    set_driver(d, top, top->format[0] != '\0' ? top->format : "raw", in->host_cache);
+    adapt_say(said,
+              "the VM's disk '%.250s' is not copied, because it is the same file as '%.250s' in this cluster",
+              top->source, in->shared(in->context, top));
+    return true;
+}
+
 /* What the operator has said of a network; NULL: it keeps its name. */
 static const char *mapped(const struct domain_arrival *in, const char *name)
 {
@@ -97,10 +170,15 @@ static void place_card(const struct domain_device *card, const struct domain_arr
 
 void adapt_arrival(struct domain *d, const char *name, const struct domain_arrival *in, struct buf *said)
 {
+    xmlNode *earlier = find_note(d);
+
+    if (earlier != NULL) {
+        xml_drop(earlier);
+    }
     for (size_t i = d->n_disks; i-- > 0;) { /* those below a disk go with its chain */
         const struct domain_disk *k = &d->disks[i];
 
-        if (k->below == 0 && k->writable && k->source_node != NULL) {
+        if (k->below == 0 && k->writable && k->source_node != NULL && !keep_disk(d, k, in, said)) {
             place_disk(d, k, name, in, said);
         }
     }

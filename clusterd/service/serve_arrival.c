@@ -9,7 +9,11 @@
 #include <sys/random.h>
 
 #include "common/json.h"
+#include "common/json_access.h"
 #include "core/copy.h"
+#include "core/storage_driver.h"
+
+#define SHARED_LEVEL 7 /* older agents cannot import a disk in place */
 
 /* The host's name in "qemu+ssh://user@HOST:22/system". */
 static void host_of(const char *uri, char out[NAME_SIZE])
@@ -71,6 +75,24 @@ static int read_networks(struct arriving *from, struct call *c)
     return 0;
 }
 
+/* The request lists shared images as {"vda.0": PATH, "vda.1": PATH of its backing file}. The node that
+ * imports the VM verifies them. */
+static const char *shared_image(void *call, const struct domain_disk *image)
+{
+    struct call *c = call;
+    const struct volume *v;
+    const char *path;
+    char key[NAME_SIZE];
+
+    (void)snprintf(key, sizeof key, "%.40s.%u", image->target, image->below);
+    path = get_text(arg_get(c, "shared"), key);
+    v = path != NULL ? vm_volume(c->view.s, path) : NULL;
+    return v != NULL && storage_can(v, STORAGE_FILES | STORAGE_TWO_HOSTS) && !v->removing &&
+                   v->drains_to[0] == '\0'
+               ? path
+               : NULL;
+}
+
 int arriving_init(struct arriving *from, struct call *c, struct admission *in)
 {
     const char *uri = arg_text(c, "from_uri"), *volume = arg_text(c, "storage");
@@ -97,6 +119,10 @@ int arriving_init(struct arriving *from, struct call *c, struct admission *in)
         return err_set(
             c->err, RC_IO,
             "cannot generate unique file names for the VM's disks: the kernel returned no random numbers");
+    }
+    if (arg_get(c, "shared") != NULL && c->view.s->level >= SHARED_LEVEL) {
+        from->arrival.shared = shared_image;
+        from->arrival.context = c;
     }
     in->arrival = &from->arrival;
     return check_host(c, uri) != 0 ? c->err->rc : read_networks(from, c);

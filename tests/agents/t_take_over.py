@@ -147,3 +147,16 @@ def old_disks_go_unless_a_vm_there_may_use_them():
     expect(not any(line.startswith("kept:") for line in answer.out), answer)
     expect("disk.raw" not in outside("ls", f"/var/lib/libvirt/images/{vm.name}"), "it is deleted")
     outside("cp", "--sparse=always", "/tmp/old.raw", old)
+
+
+@test
+def a_disk_is_used_in_place_only_if_it_is_the_same_file():
+    vm = Comer("comer")
+    note = "<metadata><i:import xmlns:i='https://clusterd.invalid/xml/import/1'><i:shared>vda</i:shared></i:import>"
+    host(1).file(vm.xml).write_text(vm.text().replace("</uuid>", f"</uuid>{note}</metadata>"), encoding="utf-8")
+    host(1).run("sh", "-ec", f"mkdir {VOLUME}/{vm.name}; truncate -s 8M {vm.disk}")
+    answer = vm.fails(1, "take_over", "cannot verify that it sees the same file", rc=6, off="1")
+    expect("abroad: there" in answer.out and vm.left_here() == ["vda-1.raw"], "the image is not deleted:", answer)
+    outside("virsh", "undefine", vm.name)  # it may have gone to a third host
+    answer = vm.fails(1, "take_over", "another host may be using its shared disks", off="1")
+    expect("abroad: no" not in answer.out, answer)

@@ -1,13 +1,15 @@
 """Disks that move, against what libvirt needs for the same alone: pairs in one run, each time in the other order. The
 cluster is of one host, which does all the work: on the lab's two cores others would only be in its way."""
 
+import os
 import time
 
 from disks import OUTSIDE, Disks
 from figures import compare, p50, row
+from transports import shape
 
 GIB = 1024
-HOME = "qemu+tcp://node1/system"
+SECOND = "qemu+tcp://outside2/system"
 BARE = "/var/lib/clusterd/volumes/{volume}/bare1/disk.raw"
 
 
@@ -22,13 +24,13 @@ def move(t, name, *words):
 
 
 def comes_back(t):
-    t.ctl("vm", "add", "--from", OUTSIDE, "web1", "--storage", "vol1", "--to", "node1", deadline_s=300)
+    t.ctl("vm", "add", "--from", SECOND, "web1", "--storage", "vol1", "--to", "node1", deadline_s=300)
 
 
-def alternate(pairs, one, other, measure=timed):
+def alternate(pairs, one, other, measure=timed, first=0):
     """Two lists of ms; with another MEASURE what that makes of ONE and OTHER."""
     times = [], []
-    for number in range(pairs):
+    for number in range(first, first + pairs):
         for index in (1, 0) if number % 2 else (0, 1):
             time.sleep(2)  # what the move before has left to write is no part of this one
             times[index].append(measure((one, other)[index]))
@@ -105,26 +107,32 @@ def reflinks(t, pairs):
         f"p50 {p50(times):.0f} ms, longest {max(times):.0f} ms", "< 1000 ms", f"{pairs} moves")
 
 
-def nothing_shared(pairs):
-    with Disks(nodes=1, plain=1) as t:
-        t.part()
-        t.writer("web1", disks=1, data_mib=GIB)
-        bare_guest(t, data_mib=GIB)
+def nothing_shared(pairs, data_mib=GIB):
+    """Over 1 Gbit/s. In each pair both VMs leave the cluster, move on without one, and come back."""
+    with Disks(nodes=1, plain=2) as t:
+        for host in t.lab.plain_hosts:
+            host.run("sh", "-c", "umount /srv/vol*")
+        t.writer("web1", disks=1, data_mib=data_mib)
+        bare_guest(t, data_mib=data_mib)
+        shape(t.lab.every_host(), "1gbit", "2m")
         disk = BARE.format(volume="vol1")
-        t.host("outside1").run("mkdir", "-p", disk.rpartition("/")[0])
 
-        def bare(source, target, uri):
-            t.host(target).run("truncate", "-s", f"{GIB + 8}M", disk)
-            t.host(source).run("virsh", "migrate", "--live", "--p2p", "--copy-storage-all", "bare1", uri,
-                               deadline_s=300)
+        def bare(source, target):
+            t.host(target).run("sh", "-ec", f"mkdir -p {os.path.dirname(disk)}; truncate -s {data_mib + 8}M {disk}")
+            t.host(source).run("virsh", "migrate", "--live", "--p2p", "--copy-storage-all", "bare1",
+                               f"qemu+tcp://{target}/system", deadline_s=300)
             t.host(source).run("rm", disk)
 
-        away, back = ([], []), ([], [])
+        legs = {"out of the cluster": (lambda: move(t, "web1", "--to-host", OUTSIDE),
+                                       lambda: bare("node1", "outside1")),
+                "without a cluster": (lambda: move(t, "web1", "--from-host", OUTSIDE, "--to-host", SECOND),
+                                      lambda: bare("outside1", "outside2")),
+                "into the cluster": (lambda: comes_back(t), lambda: bare("outside2", "node1"))}
+        times = {leg: ([], []) for leg in legs}
         for number in range(pairs):
-            one, other = alternate(1, lambda: move(t, "web1", "--to-host", OUTSIDE),
-                                   lambda: bare("node1", "outside1", OUTSIDE))
-            away[0].extend(one), away[1].extend(other)
-            one, other = alternate(1, lambda: comes_back(t), lambda: bare("outside1", "node1", HOME))
-            back[0].extend(one), back[1].extend(other)
-        compare("to a host outside of the cluster, 1 GiB", *away, "<= 1.10 x", "virsh migrate --copy-storage-all")
-        compare("from there", *back, "<= 1.10 x", "virsh migrate --copy-storage-all")
+            for leg, moves in legs.items():
+                for series, took in zip(times[leg], alternate(1, *moves, first=number)):
+                    series.extend(took)
+        for leg, (ours, theirs) in times.items():
+            compare(f"shared-nothing migration of {data_mib} MiB at 1 Gbit/s, {leg}", ours, theirs, "<= 1.10 x",
+                    "virsh migrate --copy-storage-all")

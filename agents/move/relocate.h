@@ -1,0 +1,15 @@
+/*
+ * relocate.h - moves the disks of a VM that libvirt manages without the cluster.
+ */
+#ifndef CLUSTERD_AGENTS_RELOCATE_H
+#define CLUSTERD_AGENTS_RELOCATE_H
+
+#include "vm/action.h"
+
+/* Fails, with a->error, if the active VM would use other disks at its next start. */
+int relocate_check_definition(struct action *a);
+/* Runs copy(), which leaves the VM paused on its new disks, and resumes the VM if it was running. Returns
+ * like an action's run(). */
+int relocate_active(struct action *a, int (*copy)(struct action *a));
+
+#endif

@@ -1,0 +1,174 @@
+#include "external.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client.h"
+#include "libvirt.h"
+#include "output/output.h"
+#include "query.h"
+
+void external_put_networks(const struct cli *c, struct json_object *params)
+{
+    char *map = strdup(cli_flag(c, "network") ? cli_value(c, "network") : "");
+
+    if (map == NULL) {
+        abort();
+    }
+    for (char *comma = strchr(map, ','); comma != NULL; comma = strchr(comma, ',')) {
+        *comma = ' ';
+    }
+    put_text(params, "networks", map);
+    free(map);
+}
+
+/* ---- the question ---- */
+
+static bool can_ask(const struct cli *c)
+{
+    return !c->yes && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+}
+
+static void set_mapping(struct cli *c, const char *old, const char *new)
+{
+    char **value = &c->value[command_arg_index(c->command, cli_option(c, "network"))];
+    AUTO_JSON struct json_object *pairs = *value != NULL ? query_split(*value) : NULL;
+    struct cli_text pair = cli_format("%s=%s", old, new);
+    struct buf b = BUF_INIT;
+
+    for (size_t i = 0; i < out_length(pairs); i++) {
+        if (strncmp(text_at(pairs, i), pair.text, strlen(old) + 1) != 0) {
+            buf_raw(&b, text_at(pairs, i), strlen(text_at(pairs, i)));
+            buf_raw(&b, ",", 1);
+        }
+    }
+    buf_raw(&b, pair.text, strlen(pair.text) + 1);
+    free(*value);
+    *value = b.failed ? NULL : strdup((const char *)b.data);
+    buf_fini(&b);
+    if (*value == NULL) {
+        abort();
+    }
+}
+
+/* Returns one of the available names, or NULL if the operator chooses none. */
+static const char *choose(const char *vm, const char *old, struct json_object *available)
+{
+    char answer[128];
+
+    for (;;) {
+        (void)fprintf(stderr, "Connect VM '%s' to which one instead of '%s'? [number or name; Enter skips] ",
+                      vm, out_clean(old));
+        if (fgets(answer, sizeof answer, stdin) == NULL || answer[0] == '\n') {
+            return NULL;
+        }
+        answer[strcspn(answer, "\n")] = '\0';
+        for (size_t i = 0; i < out_length(available); i++) {
+            if (strcmp(answer, text_at(available, i)) == 0 ||
+                (!out_has(available, answer) && strcmp(answer, cli_format("%zu", i + 1).text) == 0)) {
+                return text_at(available, i);
+            }
+        }
+        (void)fprintf(stderr, "'%s' is not in the list.\n", out_clean(answer));
+    }
+}
+
+bool external_ask_networks(struct cli *c, const char *vm, struct json_object *choices)
+{
+    struct json_object *available = out_get(choices, "available"), *missing = out_get(choices, "missing");
+    bool complete = true;
+
+    if (!can_ask(c) || out_length(available) == 0) {
+        return false;
+    }
+    JSON_EACH(missing, it)
+    {
+        const char *old = json_object_iter_peek_name(&it), *new;
+
+        (void)fprintf(stderr, "Host '%s' has no network or bridge '%s'. It has:\n", out_text(choices, "host"),
+                      out_text(missing, old));
+        for (size_t i = 0; i < out_length(available); i++) {
+            (void)fprintf(stderr, "  %zu  %s\n", i + 1, out_clean(text_at(available, i)));
+        }
+        new = choose(vm, old, available);
+        if (new != NULL) {
+            set_mapping(c, old, new);
+        }
+        complete = complete && new != NULL;
+    }
+    if (complete) {
+        (void)fprintf(stderr, "Using --network %s\n", out_clean(cli_value(c, "network")));
+    }
+    return complete;
+}
+
+/* ---- the survey ---- */
+
+/* NULL if the request fails; owned by the caller. */
+static struct json_object *try_request(struct cli *c, const char *command, struct json_object *args)
+{
+    struct json_object *result = NULL;
+    struct err err = ERR_INIT;
+
+    if (client_call(c, command, args, &result, &err) != 0) {
+        json_object_put(result);
+        return NULL;
+    }
+    return result;
+}
+
+/* params is taken over. Without "hypervisor", the VM's destination is this node. */
+static struct json_object *survey(struct cli *c, const char *vm, const char *xml, struct json_object *params)
+{
+    AUTO_JSON struct json_object *how = try_request(c, "node libvirt", client_args("node", NULL, NULL));
+    const struct libvirt_run run = {
+        .agent = out_text(how, "agent"), .action = "survey", .params = params, .config = xml};
+    struct json_object *report = NULL;
+    struct err err = ERR_INIT;
+
+    if (how != NULL && xml != NULL) {
+        external_put_networks(c, params);
+        if (out_is_null(params, "hypervisor")) {
+            put_text(params, "hypervisor", get_text(how, "uri"));
+        }
+        report = libvirt_report(&run, &err);
+    }
+    (void)external_ask_networks(c, vm, out_get(report, "networks"));
+    json_object_put(params);
+    return report;
+}
+
+void external_prepare_leaving(struct cli *c)
+{
+    for (unsigned i = 0; i < c->args && cli_flag(c, "to-host") && !cli_flag(c, "to-site") && can_ask(c);
+         i++) {
+        struct json_object *args = client_args("vm", c->arg[i], NULL);
+        AUTO_JSON struct json_object *vm = NULL;
+
+        put_bool(args, "xml", true);
+        vm = try_request(c, "vm show", args);
+        json_object_put(survey(c, c->arg[i], get_text(vm, "xml"),
+                               client_args("hypervisor", cli_value(c, "to-host"), NULL)));
+    }
+}
+
+struct json_object *external_prepare_arrival(struct cli *c, const char *xml)
+{
+    AUTO_JSON struct json_object *list = try_request(c, "volume list", NULL);
+    struct json_object *volumes = out_get(list, "volumes");
+    char sources[4000] = "";
+
+    for (size_t i = 0; i < out_length(volumes); i++) {
+        struct json_object *v = json_object_array_get_idx(volumes, i);
+        struct cli_text pair = cli_format("%s=%s ", out_text(v, "name"), out_text(v, "path"));
+        size_t used = strlen(sources);
+
+        if (out_text(v, "path")[0] == '/' && used + strlen(pair.text) < sizeof sources) {
+            memcpy(sources + used, pair.text, strlen(pair.text) + 1);
+        }
+    }
+    return survey(c, c->arg[0], xml,
+                  client_args("remote_uri", cli_value(c, "from"), "sources", sources, NULL));
+}

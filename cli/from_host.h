@@ -1,0 +1,12 @@
+/*
+ * from_host.h - `vm migrate --from-host`: moves a VM that no cluster manages. It needs no clusterd.
+ */
+#ifndef CLI_FROM_HOST_H
+#define CLI_FROM_HOST_H
+
+#include "cli.h"
+
+/* 0, or the code of the printed error. */
+int from_host_move(struct cli *c);
+
+#endif
