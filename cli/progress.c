@@ -197,6 +197,10 @@ static void say_steps(struct progress *p, struct json_object *op, const char *in
     for (size_t i = 0; i < out_length(list); i++) {
         say_once(p, indent, out_text(op, "vm"), "step", text_at(list, i), 0);
     }
+    /* The operator may have expected a live migration. */
+    if (indent[0] == '\0' && strcmp(out_text(op, "kind"), "quick-migrate") == 0 && !out_is_null(op, "why")) {
+        say_once(p, indent, out_text(op, "vm"), "note", out_text(op, "why"), 0);
+    }
 }
 
 static void say_blocked(struct progress *p, struct json_object *op)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "client.h"
+#include "common/ipc.h"
 #include "outcome.h"
 #include "output/output.h"
 #include "progress.h"
@@ -225,6 +226,27 @@ static void look_between(struct watch *w)
     }
 }
 
+static bool can_ask(const struct batch *b)
+{
+    return b->c->yes || (!b->quiet && isatty(STDIN_FILENO) && isatty(STDERR_FILENO));
+}
+
+/*
+ * True if the refusal only asks for confirmation of a restart, and the operator gives it. --yes does not
+ * count: existing scripts pass it, and rely on `vm migrate` never shutting a VM down.
+ */
+static bool confirm_restart(struct batch *b, const struct err *err)
+{
+    if (strncmp(err->hint, IPC_RESTART_HINT, strlen(IPC_RESTART_HINT)) != 0 || b->c->yes || !can_ask(b)) {
+        return false;
+    }
+    return cli_confirm(
+               b->c,
+               "%s. It will be shut down (powered off if that exceeds stop_timeout_ms) and started on "
+               "another node.",
+               err->msg) == 0;
+}
+
 /* again: a refusal may pass. */
 static int send_one(struct batch *b, const char *command, const char *name, struct json_object *args,
                     bool again)
@@ -233,6 +255,11 @@ static int send_one(struct batch *b, const char *command, const char *name, stru
     struct err err = ERR_INIT;
     int rc = client_call(b->c, command, json_object_get(args), &result, &err);
 
+    if (rc == RC_REFUSED && confirm_restart(b, &err)) {
+        put_bool(args, "restart", true);
+        err = (struct err)ERR_INIT;
+        rc = client_call(b->c, command, json_object_get(args), &result, &err);
+    }
     json_object_put(b->adapted);
     b->adapted = json_object_get(out_get(result, "adapted"));
     if (rc == RC_REFUSED && again) {
@@ -387,7 +414,7 @@ static int watch(struct watch *w)
 /* D10: asks about each start that was refused because of an image, and repeats it. True: one was repeated. */
 static bool confirm_starts(struct batch *b)
 {
-    bool asks = b->c->yes || (!b->quiet && isatty(STDIN_FILENO) && isatty(STDERR_FILENO)), again = false;
+    bool asks = can_ask(b), again = false;
 
     for (size_t i = 0; asks && !interrupted && i < json_object_array_length(b->ops); i++) {
         struct json_object *op = json_object_array_get_idx(b->ops, i), *args, *result = NULL;

@@ -92,6 +92,9 @@ int main(int argc, char **argv)
     if (argc == 2 && strcmp(argv[1], "certificates") == 0) {
         return keep_certificates();
     }
+    if (argc == 2 && (strcmp(argv[1], "check-libvirtd") == 0 || strcmp(argv[1], "restart-libvirtd") == 0)) {
+        return check_libvirtd(strcmp(argv[1], "restart-libvirtd") == 0);
+    }
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,
                   "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life <REQUEST");

@@ -53,6 +53,16 @@ int renew(void);
  * host's own, and `trouble: …`, the first thing that is wrong; as agents do.
  */
 int keep_certificates(void);
+/*
+ * `host check-libvirtd` and `host restart-libvirtd`, by clusterd while its inventories fail. They print
+ * `trouble: …` for people, and `libvirtd: VERDICT`:
+ *   ok         it responds
+ *   left       a restart cannot help, or is not wanted
+ *   hung       a restart may help; only check-libvirtd says this
+ *   restarted  it responds after a restart
+ *   failed     it does not
+ */
+int check_libvirtd(bool may_restart);
 
 /*
  * A topic of `inspect`: fills its object with facts, not with opinions. It only looks: nothing that a VM or a

@@ -540,6 +540,7 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
         pace_say_tried(&m.c.steer.pace, m.c.line, method_packs(m.c.method));
     }
     if (here == VIRT_RUNNING) {
+        ocf_say("stayed: yes");
         if (end == JOB_TIMED_OUT && m.c.steer.pace.pass > 0) {
             ocf_say("busy: yes"); /* nothing was wrong but that */
         }

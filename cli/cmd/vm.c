@@ -440,6 +440,9 @@ static int move_vms(struct cli *c)
         put_json(options, "vms", plan_names(c));
         return plan_print(c, "vm migrate plan", options, "plan the migration");
     }
+    if (cli_flag(c, "restart")) {
+        put_bool(options, "restart", true);
+    }
     return for_each(c, "vm migrate", "migrate VM", plan_names(c), options);
 }
 

@@ -326,7 +326,9 @@ static const struct command vm[] = {
      .summary = "move VMs to another node, or their disks to another volume",
      .details = "A running VM is live-migrated. If it has the setting migration=quick, it is saved and then "
                 "restored on the target node (quick migration). A stopped VM is only assigned to the target "
-                "node. VMs in a 'together' rule always move as a group. See docs/migration.md.\n\n"
+                "node. A VM that can be neither live-migrated nor saved is shut down and started on the "
+                "target node, after confirmation or with --restart. VMs in a 'together' rule always move as "
+                "a group. See docs/migration.md.\n\n"
                 "--storage and --disk move the disks while the VM keeps running (storage migration). The VM "
                 "then moves to another node only if you add --to. All disks switch over together, with less "
                 "than a second of downtime, and the old files are deleted. Block devices that the cluster "
@@ -372,6 +374,9 @@ static const struct command vm[] = {
              {.option = "quick",
               .help = "save the VM and restore it on the target node (quick migration). When moving disks "
                       "(--storage or --disk): pause the VM for the last part of the disk copy"},
+             {.option = "restart", .key = "restart",
+              .help = "allow shutting down a VM that can be neither live-migrated nor saved, to start it on "
+                      "the target node; --yes does not allow this"},
              {.option = "keep", .key = "keep", .help = "keep the old files of moved disks"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
               .help = "bandwidth limit for copying memory or disks, such as 100M (100 MiB/s), 1G or "

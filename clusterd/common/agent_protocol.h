@@ -373,6 +373,7 @@ struct result_row {
     X(has_nonce, .to = TO_JOB)                   /* D9: the volume can store a nonce */                      \
     X(storage_id, .to = TO_JOB)                  /* D9: LVM UUID or Ceph fsid */                             \
     X(busy, .to = TO_JOB, .level = 6, .size = 8) /* a live migration did not converge */                     \
+    X(stayed, .to = TO_JOB, .level = 7)          /* it has ended, and the VM runs on the source */           \
     X(checked, .to = TO_JOB, .level = 7, .repeats = true) /* D12: ID:PATH of an empty target disk */         \
     X(state, .to = TO_SHELL)                     /* of the VM after the action */                            \
     X(cold, .to = TO_SHELL)                      /* why a warm save was not possible */                      \
@@ -418,6 +419,8 @@ struct result_row {
     /* `certificates` of the program `host`. */                                                              \
     X(serials, .to = TO_SHELL)                                                                               \
     X(trouble, .to = TO_SHELL)                                                                               \
+    /* `check-libvirtd` and `restart-libvirtd` of the program `host`, with `trouble`. */                     \
+    X(libvirtd, .to = TO_SHELL)                                                                              \
     /* For the log, for clusterctl, and for people who run an agent. */                                      \
     X(copies, .to = TO_LOG)                                                                                  \
     X(deleted, .to = TO_LOG)                                                                                 \

@@ -18,4 +18,7 @@
 #define IPC_MORE_ID     3 /* header.id of an answer's piece that others follow */
 #define IPC_ANSWER_ID   2 /* header.id of an answer; header.error is 0, the JSON says what went wrong */
 
+/* How the hint begins when `vm migrate` is refused only because the request lacks "restart". */
+#define IPC_RESTART_HINT "to shut the VM down and start it on another node: "
+
 #endif

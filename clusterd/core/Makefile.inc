@@ -13,6 +13,7 @@ libcore_a_SOURCES = \
 	clusterd/core/apply/fence.c \
 	clusterd/core/apply/guest.c \
 	clusterd/core/codec/images.c \
+	clusterd/core/hung_libvirt.c clusterd/core/hung_libvirt.h \
 	clusterd/core/images.c clusterd/core/images.h \
 	clusterd/core/apply/inventory.c \
 	clusterd/core/apply/job.c clusterd/core/apply/lost_path.c \
@@ -68,12 +69,12 @@ libcore_a_SOURCES = \
 	clusterd/core/op/slots.c \
 	clusterd/core/pace.c clusterd/core/pace.h \
 	clusterd/core/op/arrive.c \
-	clusterd/core/op/busy.c \
 	clusterd/core/op/confirm.c \
 	clusterd/core/op/drain.c \
 	clusterd/core/op/drain_remedy.c \
 	clusterd/core/op/drain_time.c \
 	clusterd/core/op/drain_vm.c \
+	clusterd/core/op/fallback.c \
 	clusterd/core/op/fence.c \
 	clusterd/core/op/fence_test.c \
 	clusterd/core/op/launch.c \
@@ -87,6 +88,7 @@ libcore_a_SOURCES = \
 	clusterd/core/op/node_remove.c \
 	clusterd/core/op/quick.c \
 	clusterd/core/op/reset.c \
+	clusterd/core/op/restart.c \
 	clusterd/core/op/resume.c \
 	clusterd/core/op/save.c \
 	clusterd/core/op/start.c \

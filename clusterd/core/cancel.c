@@ -9,7 +9,8 @@ static enum cancel_effect effect_on_stop(const struct op *o, const struct job *j
     if ((j->flags & EVF_FORCE) != 0) {
         return CANCEL_AWAITS_STEP;
     }
-    return o != NULL && o->parent == 0 && !o->recovery ? CANCEL_INTERRUPTS : CANCEL_AWAITS_SHUTDOWN;
+    return o != NULL && o->parent == 0 && !o->recovery && o->kind != OP_RESTART ? CANCEL_INTERRUPTS
+                                                                                : CANCEL_AWAITS_SHUTDOWN;
 }
 
 enum cancel_effect cancel_effect_on(const struct state *s, const struct job *j)

@@ -51,7 +51,7 @@ struct world {
 
 /*
  * What keeps a node that is there from doing its part, in words (static storage); NULL: nothing. A node that
- * ails is given no VMs, no operation waits for its word, and it is not fenced for it: its VMs run on.
+ * ails is given no VMs, no operation waits for its word, and it is not fenced for it (but see N6).
  */
 const char *core_ailment(const struct world *w, uint32_t node);
 
@@ -96,7 +96,8 @@ enum deadline_kind {
     DL_SELF_FENCE, /* id = node, n = loss: its watchdog has reset it by then (W2) */
     DL_ENDED,      /* id = node, n = loss: it has ended its VMs by itself by then (S2), says D7 */
     DL_KEY,        /* id = hash of the fence device's name ^ node, n = 0: pause before it registers its key */
-    DL_LOSS        /* id = hash of the volume's name ^ node, n = the loss: the node misses it for long (D8) */
+    DL_LOSS,       /* id = hash of the volume's name ^ node, n = the loss: the node misses it for long (D8) */
+    DL_LIBVIRT     /* id = node, n = the hang and libvirt_fence_ms: the node may be fenced now (N6) */
 };
 struct deadline {
     enum deadline_kind kind;

@@ -1,6 +1,7 @@
 /* deadline.c - the times that the state waits for, and what follows when they are over (N2, L2). */
 #include "core/alert.h"
 #include "core/fence/disk_fence.h"
+#include "core/hung_libvirt.h"
 #include "core/losses.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
@@ -18,12 +19,13 @@
 const char *deadline_key(enum deadline_kind k)
 {
     static const char *const keys[] = {
-        [DL_GRACE] = "grace",   [DL_FENCE] = "fence",   [DL_VM] = "vm",
-        [DL_VOLUME] = "volume", [DL_JOB] = "job",       [DL_STARTUP] = "startup",
-        [DL_ARM] = "arm",       [DL_DRAIN] = "drain",   [DL_COPY] = "copy",
-        [DL_ALERT] = "alert",   [DL_OUTAGE] = "outage", [DL_STEADY] = "steady",
-        [DL_ORDER] = "order",   [DL_BOOT] = "boot",     [DL_SELF_FENCE] = "self-fence",
-        [DL_ENDED] = "ended",   [DL_KEY] = "key",       [DL_LOSS] = "loss"};
+        [DL_GRACE] = "grace",    [DL_FENCE] = "fence",   [DL_VM] = "vm",
+        [DL_VOLUME] = "volume",  [DL_JOB] = "job",       [DL_STARTUP] = "startup",
+        [DL_ARM] = "arm",        [DL_DRAIN] = "drain",   [DL_COPY] = "copy",
+        [DL_ALERT] = "alert",    [DL_OUTAGE] = "outage", [DL_STEADY] = "steady",
+        [DL_ORDER] = "order",    [DL_BOOT] = "boot",     [DL_SELF_FENCE] = "self-fence",
+        [DL_ENDED] = "ended",    [DL_KEY] = "key",       [DL_LOSS] = "loss",
+        [DL_LIBVIRT] = "libvirt"};
 
     return (unsigned)k < sizeof keys / sizeof keys[0] && keys[k] != NULL ? keys[k] : "unknown";
 }
@@ -136,6 +138,7 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
                &(struct deadline){DL_FENCE, id, n->fence_tries, backoff_ms(1000, n->fence_tries, 30000)});
         }
         losses_deadlines(s, n, cb, ctx);
+        libvirt_deadlines(s, n, cb, ctx);
     }
     disk_fence_deadlines(s, cb, ctx);
     for (unsigned i = 0; i < s->vms; i++) {
@@ -310,6 +313,8 @@ int apply_deadline(struct apply *a)
         return deadline_unkeyed(a);
     case DL_LOSS:
         return deadline_loss(a);
+    case DL_LIBVIRT:
+        return deadline_libvirt(a, n);
     default:
         return reject(a, RC_BAD_INPUT, "unknown kind of timer");
     }

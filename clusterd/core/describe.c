@@ -238,6 +238,7 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_ENDED] = "time for a lost node to stop its VMs",
         [DL_KEY] = "delay before a node retries registering its disk reservation key",
         [DL_LOSS] = "time for a node to regain access to a volume",
+        [DL_LIBVIRT] = "time for a hung libvirtd to recover",
     };
 
     return kind < sizeof phrases / sizeof phrases[0] && phrases[kind] != NULL ? phrases[kind] : "no details";
@@ -408,6 +409,8 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
         text_format(out, size, "node '%s' reported its machine types and other host features", name);
     } else if (e->kind == EV_NODE_CERTIFICATE) {
         text_format(out, size, "certificates of node '%s': %s", name, e->text != NULL ? e->text : "valid");
+    } else if (e->kind == EV_NODE_LIBVIRT) {
+        text_format(out, size, "node '%s': %s", name, e->text != NULL ? e->text : "libvirt responds again");
     } else if (e->kind == EV_FENCE_SEEN) {
         text_format(out, size, "node '%s' queried fence device '%s' about node '%s': %s", name, e->subject,
                     node_name(s, e->to),

@@ -227,7 +227,9 @@
     /* its hardware and QEMU features: node, text = the words of domain/features.h */                        \
     X(EV_NODE_OFFERS, "node-offers", 'F', 7)                                                                 \
     /* the machine type that a VM runs with: node, subject, index; text = the type */                        \
-    X(EV_VM_MACHINE, "vm-machine", 'F', 7)
+    X(EV_VM_MACHINE, "vm-machine", 'F', 7)                                                                   \
+    /* N6: node, num = enum libvirt_health, text = what was found and done */                                \
+    X(EV_NODE_LIBVIRT, "node-libvirt", 'F', 7)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

@@ -3,6 +3,7 @@
 
 #include "common/units.h"
 #include "core/fence/verify.h"
+#include "core/hung_libvirt.h"
 #include "core/losses.h"
 #include "core/op/op.h"
 
@@ -47,6 +48,20 @@ static void explain_health(const struct explanation *e, const struct world *w, c
         text_format(reason, sizeof reason, "%s; the node gets no new VMs, and operations do not wait for it",
                     ailment);
         explain_blocker(e, "unhealthy: ", reason, "to see how to fix this: clusterctl status");
+    }
+}
+
+static void explain_libvirt(const struct explanation *e, const struct state *s, const struct world *w,
+                            const struct node *n)
+{
+    char outlook[TEXT_SIZE];
+
+    if (n->libvirt.health == LIBVIRT_HUNG && (n->state == NODE_ONLINE || n->state == NODE_JOINING)) {
+        libvirt_outlook(s, w, n, outlook);
+        explain_line(e, "libvirt: %s; %s (N6)", n->libvirt.text, outlook);
+    } else if (n->libvirt.health != LIBVIRT_OK) {
+        explain_line(e, "libvirt%s: %s (N6)", n->state == NODE_OFFLINE ? ", before the node went down" : "",
+                     n->libvirt.text);
     }
 }
 
@@ -113,6 +128,7 @@ void explain_node(const struct state *s, const struct world *w, const struct nod
     explain_capacity(e, s, n);
     explain_fencing(e, s, n);
     explain_health(e, w, n);
+    explain_libvirt(e, s, w, n);
     explain_migration(e, s, n);
     place_plan(&d, s->vm, s->vms);
     decide_node(&d, n);

@@ -65,7 +65,9 @@ struct op_row {
     X(OP_LEAVE, 19, op_leave, .word = "hand-over", .subject = OF_VM, .since = 4, .tries = 1)                 \
     X(OP_ARRIVE, 20, op_arrive, .word = "take-over", .subject = OF_VM, .since = 4, .tries = 1)               \
     /* all VMs that rules keep together: `subject` names one, and each has an operation of its own for it */ \
-    X(OP_TOGETHER, 21, op_together, .word = "move-together", .since = 6, .tries = 3)
+    X(OP_TOGETHER, 21, op_together, .word = "move-together", .since = 6, .tries = 3)                         \
+    /* a VM is shut down, and started on another node */                                                     \
+    X(OP_RESTART, 22, op_restart, .word = "restart", .subject = OF_VM, .since = 7, .tries = 1, .moves = true)
 
 enum op_kind {
     OP_NONE = 0,

@@ -31,6 +31,8 @@ enum obs_state loss_hides(const struct state *s, const struct vm *vm, uint32_t n
 bool vm_moves_on_loss(const struct state *s, const struct vm *vm);
 /* It is to leave the node by now: others write to each volume that it misses there. */
 bool vm_leaves_loss(const struct state *s, const struct vm *vm, uint32_t node);
+/* D8, N6: a running node can be fenced, no other node is failing, and the others keep quorum. Else `why`. */
+bool node_is_dispensable(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 /* The node may be emptied (fence: and then fenced) so that the VMs which stand still there start elsewhere.
  * False: why says what forbids it. */
 bool loss_allows(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE]);
@@ -54,6 +56,11 @@ bool decide_dead_mount(struct decide *d, const struct vm *vm);
 /* Stops a VM for which vm_has_stale_files() holds, so that it restarts, or notes why it stays paused. False:
  * the VM is handled as usual. */
 bool decide_stale_files(struct decide *d, const struct vm *vm);
+/* S2: without the node, the journal's reachable members are a majority. Else `why`. */
+bool members_suffice(const struct decide *d, uint32_t node, char why[TEXT_SIZE]);
+/* L1: after a fence, all VMs of the node that `leaves` selects find a place. alone: as in struct place. */
+typedef bool (*vm_filter)(const struct state *s, const struct vm *vm, uint32_t node);
+bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool alone, char why[TEXT_SIZE]);
 /* VMs stand still on the node and cannot leave it live: it is emptied of all others, then fenced. */
 void decide_loss_of_node(struct decide *d, const struct node *n);
 /* The next step of that, while the drain runs that has begun for it. */

@@ -124,6 +124,9 @@ static void judge_node(const struct apply *a, const struct before *b, struct not
         say(n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' is unstable: it was lost repeatedly",
             node->name);
     }
+    if (node != NULL && a->e->kind == EV_NODE_LIBVIRT) {
+        say(n, ALERT_NODE | ALERT_PROBLEM, node->libvirt.health == LIBVIRT_OK, "%s", b->text);
+    }
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (rows[i].kind == a->e->kind) {
             text_copy(n->node, sizeof n->node, node != NULL ? node->name : b->node);

@@ -64,7 +64,10 @@
       "agent")                                                                                               \
     X(storage_loss_ms, 30000, 1000, 3600000, 6,                                                              \
       "with storage_loss=move, the delay between a node losing access to a volume and the move of the "      \
-      "affected VMs, in milliseconds")
+      "affected VMs, in milliseconds")                                                                       \
+    X(libvirt_fence_ms, 0, 0, 86400000, 7,                                                                   \
+      "delay before fencing a node whose libvirtd still hangs after a restart, in milliseconds; 0: never "   \
+      "fence such a node")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */
 #define OPTION_WORDS(X)                                                                                      \
     X(no_quorum, 0, "stop|pause|reset", 1,                                                                   \
@@ -136,7 +139,9 @@
       "do not migrate; default: use the cluster option")                                                     \
     X(post_copy, 0, "no|yes", 6,                                                                             \
       "allow the VM to resume on the target node before all its memory is copied; if either node fails "     \
-      "during that phase, the VM crashes")
+      "during that phase, the VM crashes")                                                                   \
+    X(on_live_failed, 0, "stay|quick", 7,                                                                    \
+      "action when a live migration fails; stay: the VM stays on its node; quick: use quick migration")
 
 /* X(field, level, help) for lists of VMs; the field holds their names, with commas */
 #define VM_LISTS(X)                                                                                          \

@@ -60,6 +60,20 @@ enum node_mode { MODE_ACTIVE, MODE_DRAINING, MODE_DRAINED };
 /* Of its running loss: whether it gets time to come back before it is fenced (losses.c). */
 enum patience { PATIENCE_NONE, PATIENCE_RUNS, PATIENCE_OVER, PATIENCES };
 
+/* N6: what a node reports about its libvirtd. Level 7. */
+enum libvirt_health {
+    LIBVIRT_OK,
+    LIBVIRT_LEFT_ALONE, /* it does not respond, but a restart cannot help or has to wait */
+    LIBVIRT_HUNG,       /* a restart has not helped */
+    LIBVIRT_HEALTHS
+};
+struct node_libvirt {
+    uint32_t health;    /* enum libvirt_health */
+    uint64_t since;     /* the entry that changed it */
+    uint32_t waited_ms; /* the libvirt_fence_ms that has expired since; 0: none */
+    char text[TEXT_SIZE];
+};
+
 struct node {
     uint32_t id; /* 0: this slot is free */
     char name[NAME_SIZE];
@@ -102,6 +116,7 @@ struct node {
     char serials[70];   /* of its certificates (certificate.h) … */
     char certificate[TEXT_SIZE]; /* … and what is wrong with them */
     bool no_tls;                 /* … which is that VMs can neither leave it nor come by TLS */
+    struct node_libvirt libvirt;
 };
 
 enum vm_wanted { WANT_STOPPED, WANT_RUNNING, WANT_SAVED, WANT_PAUSED };
@@ -116,6 +131,7 @@ enum storage_loss { LOSS_WAIT, LOSS_MOVE };                           /* the opt
 enum vm_storage_loss { VM_LOSS_DEFAULT, VM_LOSS_WAIT, VM_LOSS_MOVE }; /* … the setting's */
 enum on_busy { BUSY_QUICK, BUSY_STAY };                               /* the option's, and … */
 enum vm_on_busy { VM_BUSY_DEFAULT, VM_BUSY_QUICK, VM_BUSY_STAY };     /* … the setting's */
+enum on_live_failed { LIVE_FAILED_STAY, LIVE_FAILED_QUICK };          /* the setting's */
 enum migration_transport { MEMORY_BY_ANY, MEMORY_BY_TLS, MEMORY_PLAIN, MEMORY_BY_SSH }; /* the option's */
 enum migration_mode { MIG_AUTO, MIG_LIVE, MIG_QUICK, MIG_NONE };
 

@@ -6,6 +6,7 @@
 
 #include "common/rc.h"
 #include "core/exclusive.h"
+#include "core/op/op.h"
 #include "core/volume_identity.h"
 
 #define ROUNDS_MAX 8 /* a drain begins its moves in one round and places them in the next */
@@ -24,6 +25,7 @@ int plan_init(struct plan *p, const struct view *v, struct err *err)
     if (p->s == NULL) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
+    p->first_index = p->s->index + 1;
     p->s->shows_all = true;                        /* not only what would go first */
     for (unsigned i = 0; i < p->s->volumes; i++) { /* nor what waits for the proof of image locks (C5) */
         for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -133,6 +135,14 @@ int plan_command(struct plan *p, struct event *e, struct err *err)
 {
     struct applied out;
 
+    if (e->kind == EV_CMD_VM_MIGRATE) {
+        p->migrates = true;
+        p->mode = migrate_mode_asked(e);
+        text_copy(e->by, sizeof e->by, "dry run"); /* an operator's --to is binding */
+        if (event_put(e, "restart", "yes") != 0) {
+            return err_set(err, RC_NO_MEMORY, "out of memory");
+        }
+    }
     if (apply(p, e, &out) != 0) {
         *err = out.err;
     }
@@ -142,6 +152,22 @@ int plan_command(struct plan *p, struct event *e, struct err *err)
 void plan_refused(struct plan *p, const char *vm, const char *why)
 {
     add_row(p, vm, 0, 0, NULL, why);
+}
+
+/* The first job of a migration. Its reason is about the target; only a drain's also explains the method. */
+static void add_migration_row(struct plan *p, const struct vm *vm, const struct event *e, enum op_kind kind)
+{
+    const struct op *o = state_op(p->s, vm->op);
+    struct migrate_method m = migrate_method(p->s, vm, p->mode, e->to);
+    bool explains = p->migrates && o != NULL && o->id >= p->first_index && m.kind == kind;
+    const char *fallback = explains ? fallback_cause(p->s, vm, o, false) : NULL;
+    char why[3 * TEXT_SIZE], otherwise[TEXT_SIZE] = "";
+
+    if (fallback != NULL) {
+        text_format(otherwise, sizeof otherwise, "; if it fails, quick migration is used (%s)", fallback);
+    }
+    text_format(why, sizeof why, "%s%s%s; %s", m.reason, m.detail, otherwise, e->why);
+    add_row(p, vm->name, e->node, e->to, op_row(kind)->word, explains ? why : e->why);
 }
 
 /* A decision as a row, when it moves a VM. */
@@ -155,9 +181,11 @@ static void note(struct plan *p, const struct event *e)
         return;
     }
     if (e->kind == EV_JOB && e->num == JOB_MIGRATE) {
-        add_row(p, vm->name, e->node, e->to, "live-migrate", e->why);
+        add_migration_row(p, vm, e, OP_LIVE);
     } else if (e->kind == EV_JOB && e->num == JOB_SAVE && e->to != 0) {
-        add_row(p, vm->name, e->node, e->to, "quick-migrate", e->why);
+        add_migration_row(p, vm, e, OP_QUICK);
+    } else if (e->kind == EV_JOB && e->num == JOB_STOP && e->to != 0) {
+        add_migration_row(p, vm, e, OP_RESTART);
     } else if (e->kind == EV_JOB && e->num == JOB_STOP && e->node == vm->owner) {
         add_row(p, vm->name, e->node, 0, "stop", e->why);
     } else if (e->kind == EV_ASSIGN) {

@@ -12,6 +12,9 @@ struct plan {
     struct state *s; /* the copy; owned */
     struct world world;
     struct json_object *rows; /* owned */
+    uint64_t first_index;     /* of the plan's own entries */
+    bool migrates;            /* the commands are `vm migrate`, … */
+    enum migration_mode mode; /* … with --live or --quick */
 };
 
 /* RC_NO_MEMORY, with err. */
@@ -30,8 +33,8 @@ void plan_storage(struct plan *p, const char *vm);
  * "copy_rate"}. */
 struct json_object *plan_room(const struct plan *p);
 /* Decides until all that the commands began has found its place, and returns the rows (owned by the caller):
- * {"vm", "from", "to", "how": "live-migrate"|"quick-migrate"|"move"|"stop"|null, "why", "refused"}; in a
- * drain also "ends_ms", from its begin until the VM has left, and "still_ms", for which it stands still;
+ * {"vm", "from", "to", "how": "live-migrate"|"quick-migrate"|"restart"|"move"|"stop"|null, "why", "refused"};
+ * in a drain also "ends_ms", from its begin until the VM has left, and "still_ms", for which it stands still;
  * "late": that is after the drain's time. */
 struct json_object *plan_finish(struct plan *p, node_set drained);
 

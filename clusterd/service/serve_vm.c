@@ -442,6 +442,9 @@ static int c_vm_migrate(struct call *c, struct json_object **result)
         event_putf(&c->event, "limit", "%llu", (unsigned long long)arg_number(c, "limit", 0)) != 0) {
         return err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
+    if (arg_flag(c, "restart") && event_put(&c->event, "restart", "yes") != 0) {
+        return err_set(c->err, RC_NO_MEMORY, "out of memory");
+    }
     return c_vm_move(c, result);
 }
 

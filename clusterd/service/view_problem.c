@@ -291,9 +291,9 @@ static void bound_problem(const struct view *v, const struct vm *vm, struct json
     }
     if (vm->fixed[0] != '\0') {
         text_format(hint, sizeof hint,
-                    "a drain cannot move this VM; to shut it down and restart it on another node: clusterctl "
-                    "node drain %s --blocked shutdown",
-                    owner != NULL ? owner->name : "NODE");
+                    "to shut the VM down and start it on another node: clusterctl vm migrate %s; in a drain: "
+                    "clusterctl node drain %s --blocked shutdown",
+                    vm->name, owner != NULL ? owner->name : "NODE");
         view_put_problem(list, PROBLEM_VM_CANNOT_MIGRATE, vm->name, hint,
                          "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
     }

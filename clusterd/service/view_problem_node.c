@@ -2,6 +2,7 @@
 #include "common/units.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
+#include "core/hung_libvirt.h"
 #include "service/view_impl.h"
 
 #include <stdio.h>
@@ -90,6 +91,24 @@ static void unsteady_problem(const struct view *v, const struct node *n, struct 
                      n->name, duration_text(v->s->opt.unsteady_window_ms).text);
 }
 
+/* N6: the node has examined its libvirtd. */
+static void libvirt_problem(const struct view *v, const struct node *n, struct json_object *list)
+{
+    char outlook[TEXT_SIZE] = "the node is not fenced", hint[300];
+
+    if (n->libvirt.health == LIBVIRT_HUNG) {
+        libvirt_outlook(v->s, &v->world, n, outlook);
+    }
+    (void)snprintf(
+        hint, sizeof hint,
+        "check the storage and libvirt on that host: journalctl -u libvirtd; to power the host off "
+        "and restart its VMs on other nodes: clusterctl node fence %s",
+        n->name);
+    view_put_problem(list, PROBLEM_LIBVIRT_UNRESPONSIVE, n->name, hint,
+                     "libvirt on node '%s' is not responding, so its VMs cannot be managed: %s; %s", n->name,
+                     n->libvirt.text, outlook);
+}
+
 /* It is there and cannot do its part. */
 static void ailing_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
@@ -111,6 +130,9 @@ static void ailing_problem(const struct view *v, const struct node *n, struct js
                "clusterd shows the error). Until you do, the host's VMs cannot be migrated. Do not reboot "
                "other nodes meanwhile: if the host's file system is read-only, its corosync exits when a "
                "node leaves or joins";
+    } else if ((v->world.blind & bit) != 0 && n->libvirt.health != LIBVIRT_OK) {
+        libvirt_problem(v, n, list);
+        return;
     } else if ((v->world.blind & bit) != 0) {
         problem = PROBLEM_LIBVIRT_UNRESPONSIVE;
         hint = "check libvirt on that host: systemctl status libvirtd";

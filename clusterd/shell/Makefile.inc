@@ -29,6 +29,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/job_result.c clusterd/shell/job_result.h \
 	clusterd/shell/jobs.c clusterd/shell/jobs.h \
 	clusterd/shell/lease.c clusterd/shell/lease.h \
+	clusterd/shell/libvirt_watch.c clusterd/shell/libvirt_watch.h \
 	clusterd/shell/listing.c clusterd/shell/listing.h \
 	clusterd/shell/local_state.c clusterd/shell/local_state.h \
 	clusterd/shell/members.c clusterd/shell/members.h \

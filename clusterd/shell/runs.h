@@ -30,6 +30,7 @@ enum run_purpose {
     RUN_SEEK,         /* has the storage come that a volume could not be started without? */
     RUN_GUESTS,       /* do the guests of VMs answer? */
     RUN_CERTIFICATES, /* are those of this host good? */
+    RUN_LIBVIRT,      /* N6: why does libvirtd not respond? It may be restarted */
     RUN_PROCESSORS,   /* what can this host's QEMU offer, and what do VMs use? */
     RUN_HOST,         /* another node's client asks what this host is */
 };

@@ -19,6 +19,7 @@ static const struct probe_row {
     {&places_probe, offsetof(struct shell, places), BEFORE_INVENTORY},
     {&images_probe, offsetof(struct shell, images), BEFORE_INVENTORY},
     {&networks_probe, offsetof(struct shell, networks), BEFORE_INVENTORY},
+    {&libvirt_watch_probe, offsetof(struct shell, libvirt_watch), AFTER_INVENTORY},
     {&guests_probe, offsetof(struct shell, guests), AFTER_INVENTORY},
     {&certificates_probe, offsetof(struct shell, certificates), AFTER_INVENTORY},
     {&processors_probe, offsetof(struct shell, processors), AFTER_INVENTORY},
@@ -231,6 +232,11 @@ static void join_work(struct shell *sh)
                              .volumes = &sh->volumes,
                              .places = &sh->places,
                              .inventory = &sh->inventory};
+    sh->libvirt_watch = (struct libvirt_watch){.base = &sh->base,
+                                               .replica = &sh->replica,
+                                               .proposals = &sh->proposals,
+                                               .runs = &sh->runs,
+                                               .inventory = &sh->inventory};
     sh->fence_probe = (struct fence_probe){.jobs = &sh->jobs};
     sh->self_stop = (struct self_stop){.base = &sh->base,
                                        .replica = &sh->replica,

@@ -257,6 +257,7 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
     case RUN_IMAGES:
     case RUN_GUESTS:
     case RUN_CERTIFICATES:
+    case RUN_LIBVIRT:
     case RUN_PROCESSORS:
         shell_probe_done(sh, r, res);
         break;

@@ -45,6 +45,7 @@
  *   processors      what its QEMU can offer to guests, and which features the VMs here use
  *   certificates    whether this host's are good, and whose are to be refused
  *   inventory       which VMs this node has (C3)
+ *   libvirt_watch   restarts libvirtd when it hangs (N6)
  *   guests          whether the guests of VMs are up
  *   job             a job that runs here, and its end
  *   job_params      … and the parameters of its agent
@@ -86,6 +87,7 @@
 #include "shell/job_params.h"
 #include "shell/job_result.h"
 #include "shell/jobs.h"
+#include "shell/libvirt_watch.h"
 #include "shell/members.h"
 #include "shell/networks.h"
 #include "shell/processors.h"
@@ -124,6 +126,7 @@ struct shell {
     struct networks networks;
     struct address address;
     struct inventory inventory;
+    struct libvirt_watch libvirt_watch;
     struct guests guests;
     struct certificates certificates;
     struct processors processors;

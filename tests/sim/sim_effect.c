@@ -154,6 +154,24 @@ static void note_shut_down(const struct event *e, uint64_t index)
     }
 }
 
+/* N6: it was asked for, and no other node is down by a fence or has the same trouble. */
+static void check_libvirt_fence(const struct state *st, uint32_t node)
+{
+    sim.stats.libvirt_fences++;
+    if (st->opt.libvirt_fence_ms == 0 || st->node[node].libvirt.health != LIBVIRT_HUNG) {
+        fail("N6: node%u is fenced for its libvirtd without cause", node);
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(st, id);
+
+        if (n != NULL && id != node &&
+            (n->state == NODE_OFFLINE ? n->fenced
+                                      : n->state != NODE_ONLINE || n->libvirt.health != LIBVIRT_OK)) {
+            fail("N6: node%u is fenced for its libvirtd while %s is failing too", node, n->name);
+        }
+    }
+}
+
 void effect_entry(const struct journal_entry *entry, const struct state *st)
 {
     struct effects *r = sim.effects;
@@ -178,7 +196,7 @@ void effect_entry(const struct journal_entry *entry, const struct state *st)
         sim.older_until = entry->index; /* what follows may be applied in the same moment */
     }
     if (e.kind == EV_OP_BEGIN && e.num == OP_FENCE && !r->said[entry->index].rejected) {
-        loss_fences(st, e.node);
+        event_get(&e, "cause") != NULL ? check_libvirt_fence(st, e.node) : loss_fences(st, e.node);
     }
     check_conflict(&e, entry->index);
     note_power(&e, entry->index);

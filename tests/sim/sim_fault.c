@@ -71,6 +71,10 @@ static void libvirt_restart(struct host *h)
     if (h->on && h->libvirt) {
         sim.stats.libvirt_restarts++;
         world_libvirt(h, false);
+        if (chance(250)) { /* N6: it hangs until it is restarted */
+            sim.stats.libvirt_hangs++;
+            return;
+        }
         at(sim.now + between(50 * MS, 4 * SECOND), ITEM_LIBVIRT, h->id, h->powers, 0);
     }
 }

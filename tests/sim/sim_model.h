@@ -190,7 +190,8 @@ struct host {
     bool fsync_fails;            /* the next one, */
     bool fsync_of_snapshot;      /* … of a snapshot that this node takes, or of its journal */
     uint64_t clock_base;
-    bool libvirt; /* answers */
+    bool libvirt;                                  /* answers */
+    uint64_t libvirt_killed_at, libvirt_killed_by; /* the last restart by clusterd, and its session */
     bool corosync;
     int64_t wall_offset_ms;
     bool mounted[VOLUME_SERVED + 1];
@@ -360,6 +361,8 @@ enum act {
     ACT_GUESTS,
     ACT_PROCESSORS,
     ACT_CERTIFICATES,
+    ACT_CHECK_LIBVIRTD,
+    ACT_RESTART_LIBVIRTD,
     ACT_OFF,
     ACT_STATUS,
     ACT_ALERT,

@@ -86,6 +86,9 @@ static void setup_options(struct event *e, unsigned level)
         event_put(e, "storage_loss_ms", "2000");
         event_put(e, "migration_transport", chance(300) ? "tls" : "auto");
     }
+    if (level >= 7 && chance(600)) {
+        event_put(e, "libvirt_fence_ms", "1000");
+    }
 }
 
 /* Fence devices that reach so many hosts. */
@@ -239,6 +242,9 @@ static void setup(void)
         if (shell_state(h->sh)->level >= 6 && chance(300)) {
             event_put(&e, "on_hang", "reset");
         }
+        if (shell_state(h->sh)->level >= 7 && chance(500)) {
+            event_put(&e, "on_live_failed", "quick");
+        }
     }
     sim.step_waits = true;
     sim.step_request = ++sim.request;
@@ -323,7 +329,6 @@ static void op_order(struct event *e)
 
 static void op_vm(struct event *e, const struct state *st)
 {
-    static const char *const modes[] = {"live", "quick", "auto"};
     int vm = (int)draw((uint64_t)sim.vms);
     const struct vm *there = state_vm(st, sim.vm[vm].name);
 
@@ -368,7 +373,11 @@ static void op_vm(struct event *e, const struct state *st)
     } else {
         e->kind = EV_CMD_VM_MIGRATE;
         e->to = chance(500) ? (uint32_t)between(1, (uint64_t)sim.n) : 0;
-        event_put(e, "mode", modes[draw(3)]);
+        if (chance(600)) {
+            event_put(e, "mode", chance(500) ? "live" : "quick");
+        } else if (chance(800)) {
+            event_put(e, "restart", "yes");
+        }
     }
 }
 
@@ -463,7 +472,9 @@ static void op_node(struct event *e, const struct state *st)
         op_device(e, st);
     } else if (chance(450)) {
         e->kind = EV_CMD_NODE_DRAIN;
-        event_put(e, "mode", chance(500) ? "live" : "quick");
+        if (chance(700)) {
+            event_put(e, "mode", chance(500) ? "live" : "quick");
+        }
         event_put(e, "blocked", chance(300) ? "shutdown" : chance(500) ? "quick" : "wait");
         if (chance(200)) {
             event_put(e, "until", "boot");

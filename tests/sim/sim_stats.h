@@ -88,6 +88,9 @@
     X(gone_returned)                                                                                         \
     X(corosync_deaths)                                                                                       \
     X(clock_jumps)                                                                                           \
+    X(libvirt_fences)                                                                                        \
+    X(libvirt_hangs)                                                                                         \
+    X(libvirt_kills)                                                                                         \
     X(libvirt_restarts)                                                                                      \
     X(agents_failed_before)                                                                                  \
     X(agents_unbegun)                                                                                        \

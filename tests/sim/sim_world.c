@@ -173,6 +173,8 @@ static void migrate_switch(struct agent *a)
         agent_failed(a, "the target cannot take it");
         if (w->q[a->host] == Q_PAUSED) {
             agent_unbegun(a);
+        } else if (w->q[a->host] == Q_RUNNING) {
+            agent_say(a, "stayed: yes\n");
         }
         return;
     }
@@ -198,6 +200,7 @@ static void migrate_switch(struct agent *a)
         if (a->arrives_paused ||
             (!world_locks_hold(a->volume, a->host, a->target) && a->powers == sim.hosts[a->target].powers)) {
             world_set(a->vm, a->host, Q_RUNNING); /* libvirt resumes the source */
+            agent_say(a, "stayed: yes\n");
         }
         if (chance(500)) { /* and where it runs it does so for a moment only */
             struct host *h = &sim.hosts[w->q[a->target] == Q_RUNNING ? a->target : a->host];
@@ -528,6 +531,32 @@ static void certificates(struct agent *a)
     }
 }
 
+/* N6 */
+static void check_libvirtd(struct agent *a)
+{
+    struct host *h = &sim.hosts[a->host];
+
+    if (h->libvirt) {
+        agent_say(a, "libvirtd: ok\n");
+    } else if (chaos() && chance(200)) {
+        agent_say(a, "libvirtd: left\ntrouble: libvirtd is blocked in the kernel\n");
+    } else if (a->act == ACT_CHECK_LIBVIRTD) {
+        agent_say(a, "libvirtd: hung\n");
+    } else {
+        if (h->libvirt_killed_by == a->session &&
+            sim.now < h->libvirt_killed_at + LIBVIRT_RESTART_PAUSE_MS * MS / 2) { /* clocks drift */
+            fail("N6: %s restarts its libvirtd in a loop", h->name);
+        }
+        h->libvirt_killed_by = a->session;
+        h->libvirt_killed_at = sim.now;
+        sim.stats.libvirt_kills++;
+        if (h->sick != SICK_LIBVIRT && (!chaos() || chance(400))) {
+            world_libvirt(h, true);
+        }
+        agent_say(a, "libvirtd: %s\ntrouble: libvirtd was restarted\n", h->libvirt ? "restarted" : "failed");
+    }
+}
+
 /* What of its next definition it cannot have yet waits. */
 static void vm_update(struct agent *a)
 {
@@ -732,6 +761,9 @@ static void needs(struct agent *a)
         agent_say(a, "files: 77\nown: its template\n");
     }
     served_needs(a);
+    if (a->about % 8 == 3 && sim.vms % 2 == 0) {
+        agent_say(a, "fixed: it uses a passthrough device of its host\n");
+    }
     agent_say(a, "needs: 1\n");
 }
 
@@ -824,6 +856,8 @@ const struct action acts[ACTS] = {
     [ACT_GUESTS] = {"VirtualMachine", "guests", 5, 200, false, guests},
     [ACT_PROCESSORS] = {"VirtualMachine", "processors", 5, 400, false, processors},
     [ACT_CERTIFICATES] = {"host", "certificates", 5, 400, false, certificates},
+    [ACT_CHECK_LIBVIRTD] = {"host", "check-libvirtd", 5, 400, false, check_libvirtd},
+    [ACT_RESTART_LIBVIRTD] = {"host", "restart-libvirtd", 5, 1000, false, check_libvirtd},
     [ACT_OFF] = {"fence_sim", "off", 100, 1500, false, fence_off},
     [ACT_STATUS] = {"fence_sim", "status", 30, 200, false, fence_status},
     [ACT_ALERT] = {"alert", "alert", 10, 400, false, alert},

@@ -2,6 +2,7 @@
 #include "core/alert.h"
 #include "core/certificate.h"
 #include "core/fence/verify.h"
+#include "core/hung_libvirt.h"
 #include "core/images.h"
 #include "core/losses.h"
 #include "core/processor.h"
@@ -360,6 +361,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_OFFERS] = apply_node_offers,
         [EV_VM_MACHINE] = apply_vm_machine,
         [EV_NODE_CERTIFICATE] = apply_node_certificate,
+        [EV_NODE_LIBVIRT] = apply_node_libvirt,
         [EV_NODE_NETWORKS] = apply_node_networks,
         [EV_CLUSTER_ADDRESS] = apply_cluster_address,
     };

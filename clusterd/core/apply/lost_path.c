@@ -315,15 +315,11 @@ static bool is_spared(const struct state *s, const struct vm *vm, const struct n
     return true;
 }
 
-bool loss_allows(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE])
+bool node_is_dispensable(const struct state *s, const struct node *n, char why[TEXT_SIZE])
 {
     const struct node *other = other_trouble(s, n);
 
-    if (s->disarm.index != 0) {
-        text_format(why, TEXT_SIZE, "high availability is paused (N4)");
-    } else if (n->state != NODE_ONLINE) {
-        text_format(why, TEXT_SIZE, "the node is %s", node_state_text(s, n));
-    } else if (state_fences_of(s, n->id) == 0) {
+    if (state_fences_of(s, n->id) == 0) {
         text_format(why, TEXT_SIZE, "the node has no fence device");
     } else if (!fence_is_possible(s, n->id)) {
         (void)fence_node_unverified(s, n->id, why);
@@ -335,6 +331,20 @@ bool loss_allows(const struct state *s, const struct node *n, bool fence, char w
                                                    : node_state_text(s, other));
     } else if (!keeps_quorum(s, n)) {
         text_format(why, TEXT_SIZE, "the other nodes would lose quorum if the node were fenced (S2)");
+    } else {
+        return true;
+    }
+    return false;
+}
+
+bool loss_allows(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE])
+{
+    if (s->disarm.index != 0) {
+        text_format(why, TEXT_SIZE, "high availability is paused (N4)");
+    } else if (n->state != NODE_ONLINE) {
+        text_format(why, TEXT_SIZE, "the node is %s", node_state_text(s, n));
+    } else if (!node_is_dispensable(s, n, why)) {
+        return false;
     } else if (fence && node_holds_mounts(s, n->id)) {
         text_format(why, TEXT_SIZE, "an exclusive volume may be mounted on the node (D5)");
     } else {

@@ -243,6 +243,7 @@ static void take_announcement(const struct apply *a, struct node *n, bool new_bo
     const struct event *e = a->e;
 
     n->outcast = false;
+    n->libvirt = (struct node_libvirt){.health = LIBVIRT_OK};
     n->given_up = 0;
     n->id = e->node;
     text_copy(n->boot, sizeof n->boot, event_get(e, "boot"));

@@ -174,7 +174,7 @@ static void vm_job_failed(struct apply *a, struct vm *vm, const struct job *j, c
         text_format(text, sizeof text, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, why);
     }
-    if (j->kind == JOB_MIGRATE && busy_goes_quick(a, vm, j, text)) {
+    if (j->kind == JOB_MIGRATE && fallback_to_quick(a, vm, j, text)) {
         return;
     }
     if (io_error && o != NULL &&

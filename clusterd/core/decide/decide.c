@@ -3,6 +3,7 @@
 #include "core/copy.h"
 #include "core/decide/decide.h"
 #include "core/exclusive.h"
+#include "core/hung_libvirt.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 #include "core/site.h"
@@ -474,7 +475,8 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
         memcpy(s->looked, w, sizeof *w);
     }
     look_less(s, &d);
-    if (d.all || s->look_nodes || exclusive_waits(s) || loss_pends(s) || has_failed_drain(s)) {
+    if (d.all || s->look_nodes || exclusive_waits(s) || loss_pends(s) || has_failed_drain(s) ||
+        libvirt_fence_pends(s)) {
         look_at_nodes(&d);
         s->look_nodes = out->n > before; /* what was decided may come to nothing */
     }

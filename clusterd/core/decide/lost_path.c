@@ -226,13 +226,13 @@ static const struct vm *stuck_on(const struct state *s, uint32_t node)
     return NULL;
 }
 
-/* S2: the journal's members that are there without it have a majority. */
-static bool members_suffice(const struct decide *d, uint32_t node)
+bool members_suffice(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
     int all = __builtin_popcountll(d->w->members) + d->w->witness;
     int left = __builtin_popcountll(d->w->members & d->w->present & ~d->w->unstored & ~NODE_BIT(node)) +
                d->w->witness;
 
+    text_format(why, TEXT_SIZE, "the remaining nodes would lose quorum (S2)");
     return 2 * left > all;
 }
 
@@ -256,10 +256,9 @@ static bool is_called_off(const struct state *s, const struct vm *vm, uint32_t n
     return false;
 }
 
-/* L1: those that are to leave all find a place. */
-static bool all_fit(struct decide *d, uint32_t node, char why[TEXT_SIZE])
+bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool alone, char why[TEXT_SIZE])
 {
-    const struct place p = {.avoid = NODE_BIT(node), .need_room = true};
+    const struct place p = {.avoid = NODE_BIT(node), .need_room = true, .alone = alone};
     struct usage before = d->used;
     node_set live_closed = d->live_closed;
     bool fit = true, soon = false;
@@ -270,7 +269,7 @@ static bool all_fit(struct decide *d, uint32_t node, char why[TEXT_SIZE])
         const struct vm *vm = d->s->vm[i];
         uint32_t to;
 
-        if (vm_claim(vm, node) == NULL || !vm_leaves_loss(d->s, vm, node)) {
+        if (vm_claim(vm, node) == NULL || !leaves(d->s, vm, node)) {
             continue;
         }
         to = place_choose(d, vm, &p, &soon, reason);
@@ -319,12 +318,11 @@ static bool is_possible(struct decide *d, const struct vm *stuck, const struct o
 {
     const struct node *n = &d->s->node[drain->node];
 
-    if (!members_suffice(d, n->id)) {
-        text_format(why, TEXT_SIZE, "the remaining nodes would lose quorum (S2)");
+    if (!members_suffice(d, n->id, why)) {
         return false;
     }
     return !is_called_off(d->s, stuck, n->id, why) && loss_allows(d->s, n, false, why) &&
-           all_fit(d, n->id, why) && others_can_leave(d, drain, rest, why);
+           vms_fit_elsewhere(d, n->id, vm_leaves_loss, false, why) && others_can_leave(d, drain, rest, why);
 }
 
 static struct event *emit(struct decide *d, enum op_kind kind, uint32_t node, const char *vm,

@@ -1,5 +1,6 @@
 /* node.c - nodes that are gone (N1, N2), or do not come after a cold start. */
 #include "core/fence/disk_fence.h"
+#include "core/hung_libvirt.h"
 #include "core/losses.h"
 #include "core/lost_path.h"
 
@@ -195,6 +196,7 @@ void decide_node(struct decide *d, const struct node *n)
     losses_judge(d, n);
     decide_fence(d, n);
     decide_loss_of_node(d, n);
+    decide_libvirt(d, n);
     decide_keys(d, n);
     ask_the_power(d, n);
     decide_emptied(d, n);

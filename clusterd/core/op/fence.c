@@ -1,7 +1,8 @@
-/* fence.c - an operator has a node switched off, or a lost volume asks for it (D8). It counts as lost from
- * then on, and decide/fence.c does the rest. */
+/* fence.c - an operator has a node switched off, or a lost volume (D8) or a hung libvirtd (N6) asks for it.
+ * It counts as lost from then on, and decide/fence.c does the rest. */
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
+#include "core/hung_libvirt.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 
@@ -60,6 +61,17 @@ static int begin(struct apply *a)
     return order(a, n);
 }
 
+static int decided_for_libvirt(struct apply *a, struct node *n)
+{
+    char why[TEXT_SIZE];
+
+    if (!libvirt_allows_fence(a->s, n, why)) {
+        return reject(a, RC_REFUSED, "node '%s' cannot be fenced for a hung libvirtd: %s (N6)", n->name, why);
+    }
+    state_touch(a->s, NULL);
+    return order(a, n);
+}
+
 /* D8: nothing is left there but VMs that stand still for want of their volume. */
 static int decided(struct apply *a)
 {
@@ -69,6 +81,9 @@ static int decided(struct apply *a)
 
     if (n == NULL) {
         return a->out->rc;
+    }
+    if (a->s->level >= event_level(EV_NODE_LIBVIRT) && event_get(a->e, "cause") != NULL) {
+        return decided_for_libvirt(a, n);
     }
     if (drain == NULL || (drain->flags & a->e->flags & EVF_LOSS) == 0 || !loss_allows(a->s, n, true, why)) {
         return reject(a, RC_REFUSED,

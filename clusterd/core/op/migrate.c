@@ -1,32 +1,66 @@
-/* migrate.c - a VM moves to another node: how (live.c, quick.c; move.c when it is off) and where to. */
+/* migrate.c - a VM moves to another node: how (live.c, quick.c, restart.c, move.c) and where to. */
 #include "core/exclusive.h"
 #include "core/op/op.h"
 
 #include <string.h>
 
-static enum migration_mode mode_asked(const struct event *e)
+enum migration_mode migrate_mode_asked(const struct event *e)
 {
     const char *mode = event_get(e, "mode");
 
     return mode == NULL ? MIG_AUTO : strcmp(mode, "quick") == 0 ? MIG_QUICK : MIG_LIVE;
 }
 
+static struct migrate_method method(enum op_kind kind, const char *reason, const char *detail)
+{
+    return (struct migrate_method){kind, reason, detail};
+}
+
+struct migrate_method migrate_method(const struct state *s, const struct vm *vm, enum migration_mode mode,
+                                     uint32_t to)
+{
+    const struct node *closed = vm->claims != 0 ? live_is_off(s, vm->claim[0].node, to) : NULL;
+
+    if (vm->claims == 0) {
+        return method(OP_MOVE, "the VM is stopped", "");
+    }
+    if (vm->fixed[0] != '\0' && s->level >= op_row(OP_RESTART)->since) {
+        return method(OP_RESTART, "the VM cannot be live-migrated or saved: ", vm->fixed);
+    }
+    if (vm_stuck_live(vm) != NULL) {
+        return method(OP_QUICK, "live migration is not possible: ", vm_stuck_live(vm));
+    }
+    if (vm->suspended) {
+        return method(OP_QUICK, "the VM is suspended", "");
+    }
+    if (mode == MIG_QUICK || (mode == MIG_AUTO && vm->set.migration == MIG_QUICK)) {
+        return method(OP_QUICK, mode == MIG_QUICK ? "--quick was given" : "the VM has migration=quick", "");
+    }
+    if (closed != NULL) {
+        return method(OP_QUICK, "live migration is disabled on ", closed->name);
+    }
+    return method(OP_LIVE, mode == MIG_LIVE ? "--live was given" : "nothing prevents live migration", "");
+}
+
 enum op_kind migrate_way(const struct state *s, const struct vm *vm, enum migration_mode mode, uint32_t to)
 {
-    bool quick = vm_stuck_live(vm) != NULL || vm->suspended ||
-                 (mode != MIG_AUTO ? mode == MIG_QUICK : vm->set.migration == MIG_QUICK);
+    return migrate_method(s, vm, mode, to).kind;
+}
 
-    return vm->claims == 0                                          ? OP_MOVE
-           : quick || live_is_off(s, vm->claim[0].node, to) != NULL ? OP_QUICK
-                                                                    : OP_LIVE;
+/* A restart moves one running VM. A group or an exclusive volume needs a drain with --blocked shutdown. */
+static bool may_restart(const struct apply *a, const struct vm *vm)
+{
+    return a->s->level >= op_row(OP_RESTART)->since && migrate_mode_asked(a->e) == MIG_AUTO &&
+           vm->claim[0].obs == OBS_RUNNING && vm_exclusive(a->s, vm) == NULL &&
+           !together_moves(a->s, state_vm(a->s, a->e->subject), a->e->to);
 }
 
 static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind)
 {
-    bool off = vm->claims == 0, live = mode_asked(a->e) == MIG_LIVE;
+    bool off = vm->claims == 0, live = migrate_mode_asked(a->e) == MIG_LIVE;
     const struct node *closed;
 
-    if (vm->fixed[0] != '\0' && !off) {
+    if (vm->fixed[0] != '\0' && !off && !may_restart(a, vm)) {
         (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
         advise(a, "stop the VM, then start it on the target node: clusterctl vm start %s --node NODE",
                vm->name);
@@ -53,7 +87,7 @@ static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind
         advise(a, "repeat the command without --live to use quick migration (save and restore)");
         return RC_REFUSED;
     }
-    *kind = migrate_way(a->s, vm, mode_asked(a->e), a->e->to);
+    *kind = migrate_way(a->s, vm, migrate_mode_asked(a->e), a->e->to);
     closed = live && *kind == OP_QUICK ? live_is_off(a->s, vm->claim[0].node, a->e->to) : NULL;
     if (closed != NULL) {
         (void)reject(a, RC_REFUSED,
@@ -97,7 +131,7 @@ int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind)
 
 void migrate_take_way(const struct apply *a, struct op *o)
 {
-    o->mode = mode_asked(a->e);
+    o->mode = migrate_mode_asked(a->e);
     text_copy(o->method, sizeof o->method, event_get(a->e, "method") ? event_get(a->e, "method") : "");
 }
 
@@ -138,6 +172,9 @@ int migrate_begin(struct apply *a)
     if (migrate_check(a, vm, &kind) != 0 || (a->e->to != 0 && check_target(a, vm, a->e->to) != 0)) {
         return a->out->rc;
     }
+    if (kind == OP_RESTART && op_row(kind)->driver->check(a, vm) != 0) {
+        return a->out->rc;
+    }
     o = vm_begin(a, vm, kind);
     if (o == NULL) {
         return a->out->rc;
@@ -174,8 +211,11 @@ bool op_to_there_only(const struct state *s, const struct op *o)
 /* It was begun by a drain or failback, and since then its owner has forbidden that; or it cannot. */
 static bool may_not_move(const struct vm *vm, const struct op *o)
 {
-    return vm->claims > 0 && (vm->fixed[0] != '\0' || (op_own_choice(o) && vm->set.migration == MIG_NONE &&
-                                                       vm->claim[0].obs == OBS_RUNNING));
+    bool confirmed = o->kind == OP_RESTART && !op_own_choice(o);
+
+    return vm->claims > 0 && !confirmed &&
+           (vm->fixed[0] != '\0' ||
+            (op_own_choice(o) && vm->set.migration == MIG_NONE && vm->claim[0].obs == OBS_RUNNING));
 }
 
 /* This round has ended another part of the same move as failed. The state does not show that yet. */
@@ -214,8 +254,10 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
         bool says;
 
         to = place_fits(d, vm, o->to, &p, &soon, reason) ? o->to : 0;
-        says = to != 0 && op_is_together(d->s, o); /* for which other VM's sake it moves */
-        text_format(why, TEXT_SIZE, "%.100s%snode '%s': %.250s", says ? o->why : "", says ? "; " : "",
+        /* For which other VM's sake it moves, or why it has fallen back to quick migration. */
+        says = to != 0 && (op_is_together(d->s, o) ||
+                           (!op_own_choice(o) && o->why[0] != '\0' && o->state == OPS_RUNNING));
+        text_format(why, TEXT_SIZE, "%.240s%snode '%s': %.250s", says ? o->why : "", says ? "; " : "",
                     decide_node_name(d, o->to), reason);
     }
     if (to == 0 && soon) {

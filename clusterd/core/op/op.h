@@ -147,6 +147,16 @@ int migrate_begin(struct apply *a);
 /* May the VM move as that command says, wherever to, and how? What the operation keeps of it. */
 int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind);
 void migrate_take_way(const struct apply *a, struct op *o);
+/* How `vm migrate` moves a VM (to: 0 for any node). The reason is static text, or the VM's own. */
+struct migrate_method {
+    enum op_kind kind;
+    const char *reason;
+    const char *detail; /* follows the reason */
+};
+struct migrate_method migrate_method(const struct state *s, const struct vm *vm, enum migration_mode mode,
+                                     uint32_t to);
+enum migration_mode migrate_mode_asked(const struct event *e);
+/* The kind alone. */
 enum op_kind migrate_way(const struct state *s, const struct vm *vm, enum migration_mode mode, uint32_t to);
 /* The cluster itself began the operation, and chose where to. */
 bool op_own_choice(const struct op *o);
@@ -172,9 +182,11 @@ void together_part_ends(struct apply *a, const struct op *part, enum op_state st
 
 /* quick.c: the guest runs on while its memory is written, at least towards some node. */
 bool quick_runs_on(const struct decide *d, const struct vm *vm);
-/* busy.c: a live migration was given up, for its VM changes its memory too fast. True: it goes on as a quick
- * one. (why: for people.) */
-bool busy_goes_quick(struct apply *a, const struct vm *vm, const struct job *j, const char *why);
+/* fallback.c: the setting or option by which this live migration would continue as a quick migration after a
+ * failure; NULL: it would not. busy: the guest changes its memory too fast. */
+const char *fallback_cause(const struct state *s, const struct vm *vm, const struct op *o, bool busy);
+/* The job has failed, for this reason. True: its operation continues as a quick migration. */
+bool fallback_to_quick(struct apply *a, const struct vm *vm, const struct job *j, const char *why);
 
 /* move.c: a VM that is off leaves a node, for its own move (o) or a drain (op). */
 void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, uint32_t avoid, uint32_t prefer,

@@ -1,0 +1,275 @@
+/* libvirtd.c - finds out why libvirt's daemon does not respond, and restarts it if that can help (N6). */
+#include <errno.h>
+#include <glob.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "base/virt.h"
+#include "common/rc.h"
+#include "common/units.h"
+#include "host/configure.h"
+#include "host/read.h"
+
+#define ANSWER_MS 10000
+#define START_MS  60000 /* it connects to each QEMU before it responds */
+#define RETRY_MS  500
+#define SAMPLES   10 /* a thread counts as stuck if it is in the kernel in each of them */
+#define SAMPLE_MS 100
+
+struct daemon {
+    const char *name; /* libvirtd, or virtqemud where the distribution has split it */
+    char service[32];
+    bool systemd;
+    pid_t pid; /* 0: it is not running */
+};
+
+static int say(const char *verdict, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static int say(const char *verdict, const char *fmt, ...)
+{
+    char text[360];
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    printf("libvirtd: %s\ntrouble: %s\n", verdict, text);
+    return fflush(stdout) == 0 ? 0 : 1;
+}
+
+/* ---- does it respond? ---- */
+
+/* The inventory's first request. It needs one of the daemon's worker threads, but no answer from a QEMU. */
+static int list_states(void)
+{
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+    virDomainStatsRecordPtr *records = NULL;
+
+    if (virt_open("qemu:///system", true, &conn, NULL) != RC_OK ||
+        virConnectGetAllDomainStats(conn, VIR_DOMAIN_STATS_STATE, &records,
+                                    VIR_CONNECT_GET_ALL_DOMAINS_STATS_ACTIVE) < 0) {
+        return 1;
+    }
+    virDomainStatsRecordListFree(records);
+    return 0;
+}
+
+static bool responds_within(long ms)
+{
+    for (long until = ocf_now_ms() + ms; ms > 0; ms = until - ocf_now_ms()) {
+        CLEANUP(buf_fini) struct buf unused = BUF_INIT;
+
+        if (bounded_ask(list_states, ms, &unused) == 0) {
+            return true;
+        }
+        ocf_sleep_ms(RETRY_MS);
+    }
+    return false;
+}
+
+/* ---- why not? ---- */
+
+/* The state letter in a `stat` file of /proc; 0: the thread is gone. */
+static char thread_state(const char *path)
+{
+    char line[512];
+    const char *end = read_line(path, line, sizeof line) ? strrchr(line, ')') : NULL;
+
+    return end != NULL && end[1] == ' ' ? end[2] : '\0';
+}
+
+static char process_state(pid_t pid)
+{
+    char path[64];
+
+    (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+    return thread_state(path);
+}
+
+static bool is_stopped(pid_t pid)
+{
+    char state = process_state(pid);
+
+    return state == 'T' || state == 't';
+}
+
+/* Whether a thread of the process is in uninterruptible sleep, as on hung storage. */
+static bool waits_in_kernel(pid_t pid)
+{
+    char pattern[64];
+    glob_t threads;
+    bool waits = false;
+
+    (void)snprintf(pattern, sizeof pattern, "/proc/%d/task/*/stat", (int)pid);
+    if (glob(pattern, GLOB_NOSORT, NULL, &threads) != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < threads.gl_pathc && !waits; i++) {
+        waits = thread_state(threads.gl_pathv[i]) == 'D';
+    }
+    globfree(&threads);
+    return waits;
+}
+
+/* libvirt opens files on NFS, and sets their owner, in a child process. */
+static bool family_waits_in_kernel(pid_t pid)
+{
+    char pattern[64], children[512];
+    glob_t lists;
+    bool waits = waits_in_kernel(pid);
+
+    (void)snprintf(pattern, sizeof pattern, "/proc/%d/task/*/children", (int)pid);
+    if (waits || glob(pattern, GLOB_NOSORT, NULL, &lists) != 0) {
+        return waits;
+    }
+    for (size_t i = 0; i < lists.gl_pathc && !waits; i++) {
+        char *at = children;
+
+        (void)read_line(lists.gl_pathv[i], children, sizeof children);
+        for (long child; !waits && (child = strtol(at, &at, 10)) > 0;) {
+            waits = waits_in_kernel((pid_t)child);
+        }
+    }
+    globfree(&lists);
+    return waits;
+}
+
+/* QEMU's main thread serves the monitor. Its other threads wait for disks all the time. */
+static bool monitor_waits(pid_t pid)
+{
+    return process_state(pid) == 'D' || is_stopped(pid);
+}
+
+static bool stays(bool (*is_so)(pid_t pid), pid_t pid)
+{
+    for (int i = 0; i < SAMPLES; i++) {
+        if (!is_so(pid)) {
+            return false;
+        }
+        ocf_sleep_ms(SAMPLE_MS);
+    }
+    return true;
+}
+
+static bool find_stuck_qemu(struct qemu *out)
+{
+    AUTO_FREE struct qemu *all = NULL;
+    int n = qemu_scan(&all);
+
+    for (int i = 0; i < n; i++) {
+        if (stays(monitor_waits, all[i].pid)) {
+            *out = all[i];
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if a restart cannot help or is not wanted; `why` gets the reason. */
+static bool is_left_alone(const struct daemon *d, char *why, size_t size)
+{
+    struct qemu q;
+
+    if (d->pid == 0) { /* an operator may have stopped it */
+        (void)snprintf(why, size, "%s is not running; to start it, run on that host: systemctl start %s",
+                       d->name, d->name);
+        return !d->systemd || !configure_is("systemctl", "is-failed", d->service);
+    }
+    if (process_state(d->pid) == 'T') {
+        return false;
+    }
+    if (process_state(d->pid) == 't') {
+        (void)snprintf(why, size, "%s is stopped by a debugger", d->name);
+    } else if (stays(family_waits_in_kernel, d->pid)) {
+        (void)snprintf(why, size,
+                       "%s is blocked in the kernel, probably by hung storage, so a restart would not help",
+                       d->name);
+    } else if (find_stuck_qemu(&q)) {
+        (void)snprintf(why, size,
+                       "%s is probably waiting for the QEMU process of VM '%.64s' (pid %d), which is stopped "
+                       "or blocked by storage, so a restart would not help",
+                       d->name, q.name, (int)q.pid);
+    } else if (time(NULL) - qemu_began(d->pid) < START_MS / 1000) {
+        (void)snprintf(why, size, "%s is still starting", d->name);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* ---- the restart ---- */
+
+/* 0 if the pid file is missing, or its number belongs to another program by now. */
+static pid_t find_pid(const char *name)
+{
+    char path[64], program[32];
+    int64_t pid;
+
+    (void)snprintf(path, sizeof path, "/run/%s.pid", name);
+    pid = read_number(path);
+    (void)snprintf(path, sizeof path, "/proc/%lld/comm", (long long)pid);
+    return pid > 1 && read_line(path, program, sizeof program) && strcmp(program, name) == 0 ? (pid_t)pid : 0;
+}
+
+static void find_daemon(struct daemon *d)
+{
+    d->systemd = access("/run/systemd/system", F_OK) == 0;
+    d->name = find_pid("virtqemud") != 0 || (d->systemd && find_pid("libvirtd") == 0 &&
+                                             configure_is("systemctl", "is-enabled", "virtqemud.socket"))
+                  ? "virtqemud"
+                  : "libvirtd";
+    d->pid = find_pid(d->name);
+    (void)snprintf(d->service, sizeof d->service, "%s.service", d->name);
+}
+
+/* A hung daemon does not handle SIGTERM. Without systemd, its supervisor has to start it again. */
+static int restart(const struct daemon *d, struct err *err)
+{
+    AUTO_CLOSE int pidfd = d->pid != 0 ? bounded_pidfd(d->pid) : -1;
+    char socket[32];
+
+    if (pidfd >= 0 && find_pid(d->name) == d->pid &&
+        syscall(SYS_pidfd_send_signal, pidfd, SIGKILL, NULL, 0u) != 0 && errno != ESRCH) {
+        return err_set(err, RC_FAILED, "cannot kill process %d: %s", (int)d->pid, strerror(errno));
+    }
+    if (!d->systemd) {
+        return RC_OK;
+    }
+    (void)snprintf(socket, sizeof socket, "%s.socket", d->name);
+    /* This clears systemd's start limit. The sockets stay open, so clients wait instead of failing. */
+    (void)configure_run((const char *const[]){"systemctl", "reset-failed", socket, d->service, NULL}, NULL);
+    return configure_run((const char *const[]){"systemctl", "restart", "--no-block", d->service, NULL}, err);
+}
+
+int check_libvirtd(bool may_restart)
+{
+    struct err err = ERR_INIT;
+    struct daemon d;
+    char why[320];
+
+    if (responds_within(ANSWER_MS)) {
+        return say("ok", "%s", "");
+    }
+    find_daemon(&d);
+    if (is_left_alone(&d, why, sizeof why)) {
+        return say("left", "%s", why);
+    }
+    if (!may_restart) {
+        return say("hung", "%s", "");
+    }
+    if (restart(&d, &err) != RC_OK) {
+        return say("failed", "%s is hung and could not be restarted: %.250s", d.name, err.msg);
+    }
+    if (!responds_within(START_MS)) {
+        return say("failed", "%s was restarted, but did not respond within %s", d.name,
+                   duration_text(START_MS).text);
+    }
+    return say("restarted", "%s did not respond and was restarted; the VMs kept running", d.name);
+}

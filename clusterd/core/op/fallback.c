@@ -1,0 +1,81 @@
+/* fallback.c - a failed live migration continues as a quick migration (REQ-Q3). */
+#include "core/lost_path.h"
+#include "core/op/op.h"
+
+#include <string.h>
+
+#define FALLBACK_LEVEL 7 /* below it, only a busy VM falls back */
+
+/* The setting or option that asks for the fallback; NULL: none does. The most specific one counts. */
+static const char *asked_by(const struct state *s, const struct vm *vm, const struct op *parent, bool busy)
+{
+    if (s->level >= FALLBACK_LEVEL && parent != NULL && strcmp(parent->blocked, "quick") == 0) {
+        return "--blocked quick";
+    }
+    if (busy && vm->set.on_busy == VM_BUSY_STAY) {
+        return NULL;
+    }
+    if (busy && (vm->set.on_busy == VM_BUSY_QUICK || s->opt.on_busy == BUSY_QUICK)) {
+        return "on_busy=quick";
+    }
+    return vm->set.on_live_failed == LIVE_FAILED_QUICK ? "on_live_failed=quick" : NULL;
+}
+
+/* A volume drain needs the live migration to move the firmware state (D4). */
+static bool parent_forbids(const struct op *parent)
+{
+    return parent->cancel || parent->kind == OP_VOLUME_DRAIN ||
+           (parent->kind == OP_DRAIN && parent->phase == DRAIN_HOST_LATE);
+}
+
+const char *fallback_cause(const struct state *s, const struct vm *vm, const struct op *o, bool busy)
+{
+    const struct op *parent = state_op(s, o->parent);
+    bool only_live =
+        vm->set.migration != MIG_AUTO || o->mode == MIG_LIVE || (parent != NULL && parent->mode == MIG_LIVE);
+
+    if (o->kind != OP_LIVE || o->cancel || only_live || (o->flags & EVF_LOSS) != 0 ||
+        !vm_moves_saved(s, vm)) {
+        return NULL;
+    }
+    if (s->level >= FALLBACK_LEVEL &&
+        ((parent != NULL && parent_forbids(parent)) || vm_lost_volume(s, vm, o->from) != NULL)) {
+        return NULL;
+    }
+    return asked_by(s, vm, parent, busy);
+}
+
+static bool agent_says(const struct event *result, const char *key, const char *value)
+{
+    const char *said = event_get(result, key);
+
+    return said != NULL && strcmp(said, value) == 0;
+}
+
+/* C5, S6: a running source is not enough. If the agent died, libvirt may still complete the migration. */
+static bool failed_for_certain(const struct event *result)
+{
+    return result->obs == OBS_RUNNING &&
+           (agent_says(result, "stayed", "yes") || agent_says(result, "begun", "no") ||
+            agent_says(result, "switched", "no"));
+}
+
+bool fallback_to_quick(struct apply *a, const struct vm *vm, const struct job *j, const char *why)
+{
+    struct op *o = state_op(a->s, j->op);
+    bool busy = event_get(a->e, "busy") != NULL;
+    const char *cause = o != NULL && o->id == vm->op ? fallback_cause(a->s, vm, o, busy) : NULL;
+
+    if (cause == NULL || !(busy || failed_for_certain(a->e))) {
+        return false;
+    }
+    o->kind = OP_QUICK; /* S1: the save waits until the target's claim is gone */
+    o->to = o->to != 0 ? o->to : j->to;
+    if (a->s->level >= FALLBACK_LEVEL) {
+        text_format(o->why, sizeof o->why, "live migration failed, so quick migration is used (%s): %.300s",
+                    cause, why);
+    } else {
+        text_format(o->why, sizeof o->why, "%s", why);
+    }
+    return true;
+}

@@ -1,0 +1,71 @@
+/*
+ * restart.c - a VM whose memory cannot leave its host is shut down, and started on another node (REQ-Q3).
+ * migrate.c begins the operation.
+ */
+#include "common/ipc.h"
+#include "core/images.h"
+#include "core/op/op.h"
+#include "core/site.h"
+
+/* L1: the VM is shut down only if nothing is known that prevents its start. */
+static bool may_be_elsewhere(const struct vm *vm)
+{
+    return vm->unseen != 0 || vm->abroad != ABROAD_NO || vm_may_be_at_site(vm);
+}
+
+/* Runs after all other checks, so the operator is asked only about a restart that can happen. */
+static int check(struct apply *a, const struct vm *vm)
+{
+    const struct node *to = state_node(a->s, a->e->to);
+
+    if (last_copy_check(a, vm) != 0 || event_get(a->e, "restart") != NULL) {
+        return a->out->rc;
+    }
+    (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
+    advise(a, IPC_RESTART_HINT "clusterctl vm migrate %s%s%s --restart", vm->name, to != NULL ? " --to " : "",
+           to != NULL ? to->name : "");
+    return RC_REFUSED;
+}
+
+static void shut_down(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    char why[TEXT_SIZE], text[TEXT_SIZE];
+    uint32_t to = move_target(d, vm, o, o->from, why);
+    struct event *e;
+
+    if (to == 0) {
+        return;
+    }
+    text_format(text, sizeof text, "shutting down the VM to start it on another node; %.300s", why);
+    e = decide_emit_job(d, vm, JOB_STOP, o->from, text);
+    if (e != NULL) {
+        e->to = to; /* reserves the capacity */
+    }
+}
+
+static void next(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    const struct claim *c = &vm->claim[0];
+    bool came_back = o->to == o->from;
+    char why[TEXT_SIZE];
+
+    if (vm->wanted != WANT_RUNNING) {
+        decide_op_failed(d, o, "the VM's desired state is no longer 'running'");
+    } else if (vm->claims == 0 || c->node != o->from || (came_back && c->obs != OBS_RUNNING)) {
+        bring_up(d, vm, o); /* S1: only once the source's claim is gone */
+    } else if (came_back) {
+        text_format(why, sizeof why, "the VM was shut down, and started again on its source node: %.300s",
+                    o->error[0] != '\0' ? o->error : "no other node could take it");
+        decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, why);
+    } else if (op_is_spent(o) || c->obs != OBS_RUNNING) {
+        decide_op_failed(d, o, "the VM is paused, so its guest cannot shut down");
+    } else if (may_be_elsewhere(vm)) {
+        decide_op_failed(d, o,
+                         "the VM was not shut down, because it cannot start until another node, host or site "
+                         "has reported that it does not run the VM");
+    } else {
+        shut_down(d, vm, o);
+    }
+}
+
+const struct op_driver op_restart = {.check = check, .next_of_vm = next};
