@@ -33,6 +33,8 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(discard)                                                                                               \
     X(firmware)                                                                                              \
     X(expect)                                                                                                \
+    X(make_placeholders)                                                                                     \
+    X(remove_placeholders)                                                                                   \
     X(lock_disks)                                                                                            \
     X(copy)                                                                                                  \
     X(make_disks)                                                                                            \

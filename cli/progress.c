@@ -238,11 +238,11 @@ void progress_say(struct progress *p, struct json_object *op)
     if (!progress_ended(op)) {
         say(p, op, "");
     }
+    say_steps(p, op, "");
     for (size_t i = 0; i < out_length(parts); i++) {
         say_steps(p, json_object_array_get_idx(parts, i), "  ");
         say(p, json_object_array_get_idx(parts, i), "  ");
     }
-    say_steps(p, op, "");
     say_blocked(p, op);
     say_remedies(p, op);
     say(p, op, "");

@@ -11,6 +11,9 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/mirror.c agents/move/mirror.h \
 	agents/move/mirror_disks.c \
 	agents/move/mirror_watch.c \
+	agents/move/placeholder.h \
+	agents/move/placeholder_create.c \
+	agents/move/placeholder_plan.c \
 	agents/move/relocate.c agents/move/relocate.h \
 	agents/move/restore.c \
 	agents/move/route.c agents/move/route.h \

@@ -23,6 +23,7 @@
 #include "vm/firmware.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
+#include "move/placeholder.h"
 #include "move/route.h"
 #include "move/steer.h"
 #include "move/transport.h"
@@ -153,6 +154,20 @@ static void find_data_uri(const struct copying *c, char out[600])
     }
 }
 
+/* If the target's hook has refused the VM, libvirt puts the hook's whole command line before its reason. */
+static void keep_reason(struct copying *c)
+{
+    static const char mark[] = "ocf-exit-reason:";
+    const char *why = virt_why(), *own = strstr(why, mark);
+
+    if (own == NULL) {
+        (void)snprintf(c->why, sizeof c->why, "%s", why);
+        return;
+    }
+    own += sizeof mark - 1;
+    (void)snprintf(c->why, sizeof c->why, "%.*s", (int)strcspn(own, "\n"), own);
+}
+
 static int perform(void *arg)
 {
     struct copying *c = arg;
@@ -186,7 +201,7 @@ static int perform(void *arg)
     }
     if (rc < 0) {
         c->code = virGetLastErrorCode();
-        (void)snprintf(c->why, sizeof c->why, "%s", virt_why());
+        keep_reason(c);
     }
     virTypedParamsFree(params, n);
     return rc;
@@ -651,6 +666,21 @@ static int check_method(void)
                     e.hint[0] != '\0' ? "; " : "", e.hint);
 }
 
+/* D13. *xml is the caller's. */
+static int plan_placeholders(char **xml)
+{
+    struct err e = ERR_INIT;
+
+    if (placeholder_plan(m.dom, xml, &e) == RC_OK) {
+        return OCF_SUCCESS;
+    }
+    ocf_say("begun: no");
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "cannot live-migrate VM '%s' with its exclusive volume: %s; for quick migration, run: "
+                    "clusterctl vm migrate %s --quick",
+                    vm.name, e.msg, vm.name);
+}
+
 /* libvirt moves no VM that has snapshots or checkpoints. */
 static int take_snapshots(void)
 {
@@ -705,6 +735,7 @@ static int migrate_dom(const char *source, const char *target)
     enum virt_state state = virt_state(m.dom);
     long began = ocf_now_ms();
     time_t since = time(NULL);
+    AUTO_FREE char *on_placeholders = NULL;
     long long remaining;
     enum job_end end;
     int left, rc;
@@ -724,13 +755,16 @@ static int migrate_dom(const char *source, const char *target)
     rc = check_running();
     rc = rc == OCF_SUCCESS ? check_target(source, target) : rc;
     rc = rc == OCF_SUCCESS ? check_method() : rc;
+    if (rc == OCF_SUCCESS) {
+        migrate_make_media_optional(m.dom);
+        rc = plan_placeholders(&on_placeholders);
+    }
     rc = rc == OCF_SUCCESS ? take_snapshots() : rc;
     rc = rc == OCF_SUCCESS ? take_firmware() : rc;
     if (rc != OCF_SUCCESS) {
         return rc;
     }
-    migrate_make_media_optional(m.dom);
-    m.c.xml = m.xml;
+    m.c.xml = on_placeholders != NULL ? on_placeholders : m.xml;
     end = copying_run(&m.c, m.dom, target, ocf_now_ms() + ocf_left_ms() - reserve_ms(), &remaining);
     if (end != JOB_DONE) {
         enum virt_state here = vm_state_afterwards();

@@ -20,6 +20,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/lifecycle.c \
 	agents/vm/lock_disks.c \
 	agents/vm/monitor.c \
+	agents/vm/reopen.c agents/vm/reopen.h \
 	agents/vm/preflight.c \
 	agents/vm/processors.c \
 	agents/vm/rbd_lock.c agents/vm/rbd_lock.h \

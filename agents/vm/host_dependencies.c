@@ -28,6 +28,7 @@
 #include "volume/server.h"
 #include "volume/volume.h"
 #include "domain/warn.h"
+#include "volume/placeholder_file.h"
 
 #define CHAIN_MAX 64 /* images below one another */
 #define SUMS_MAX  (1u << 20)
@@ -265,8 +266,8 @@ static void look_at_open(struct look *l, const struct domain_need *need)
 {
     struct stat st;
 
-    if (l->running > 0 && need->writable && stat(need->name, &st) == 0 &&
-        qemu_has_open(l->running, &st) == 0) {
+    if (l->running > 0 && need->writable && !placeholder_is_open(l->running) && /* D13 */
+        stat(need->name, &st) == 0 && qemu_has_open(l->running, &st) == 0) {
         l->out->unnamed = true;
         (void)snprintf(l->out->own, sizeof l->out->own,
                        "%s: '%.300s' was replaced, and the running VM still uses the old file", need->what,

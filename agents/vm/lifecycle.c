@@ -27,6 +27,7 @@
 #include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/images.h"
+#include "vm/reopen.h"
 #include "vm/snapshots.h"
 #include "vm/tpm.h"
 
@@ -558,6 +559,9 @@ static int resume(struct action *a)
     if (state == VIRT_PAUSED) {
         bool halted = virt_is_halted(a->dom);
 
+        if (reopen_images(a->dom, &a->error) != RC_OK) {
+            return ocf_fail(OCF_ERR_GENERIC, "cannot resume VM '%s': %s (D13)", vm.name, a->error.msg);
+        }
         vm_take_images(a->dom);
         if (virDomainResume(a->dom) < 0) {
             int rc = vm_fail_resume(a->dom); /* it may take its image locks only now */

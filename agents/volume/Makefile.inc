@@ -4,6 +4,7 @@ libagents_a_SOURCES += \
 	agents/volume/imagelock.c agents/volume/imagelock.h \
 	agents/volume/lvm.c agents/volume/lvm.h \
 	agents/volume/mounts.c agents/volume/mounts.h \
+	agents/volume/placeholder_file.c agents/volume/placeholder_file.h \
 	agents/volume/server.c agents/volume/server.h \
 	agents/volume/volume.c agents/volume/volume.h \
 	agents/volume/volume_id.c agents/volume/volume_id.h

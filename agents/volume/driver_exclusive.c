@@ -20,6 +20,7 @@
 #include "common/rc.h"
 #include "volume/driver.h"
 #include "volume/mounts.h"
+#include "volume/placeholder_file.h"
 
 #define OCF_ROOT    "/usr/lib/ocf"
 #define PREFIX      "OCF_RESKEY_"
@@ -302,8 +303,10 @@ static int stop_agents(const struct volume *v)
 /* What a failed start leaves is stopped before another node begins. */
 static int start(const struct volume *v)
 {
-    int rc = start_agents(v);
+    int rc;
 
+    placeholders_remove(v->path); /* D13: the mount would hide them */
+    rc = start_agents(v);
     rc = rc == OCF_SUCCESS ? verify_storage(v->path) : rc;
     rc = rc == OCF_SUCCESS ? filesystem_check(v) : rc;
     if (rc == OCF_SUCCESS) {
@@ -316,6 +319,9 @@ static int monitor(const struct volume *v)
 {
     int rc = monitor_agents(v);
 
+    if (rc == OCF_NOT_RUNNING) {
+        placeholders_remove(v->path); /* D13: a crash may have left some */
+    }
     return rc == OCF_SUCCESS ? filesystem_check(v) : rc;
 }
 

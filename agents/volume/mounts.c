@@ -152,6 +152,12 @@ static void process_name(int dir, char *out, size_t size)
 
 size_t mounts_users(const char *path, char *out, size_t size)
 {
+    return mounts_users_except(path, NULL, NULL, out, size);
+}
+
+size_t mounts_users_except(const char *path, bool (*skip)(pid_t pid, void *arg), void *arg, char *out,
+                           size_t size)
+{
     AUTO_CLOSEDIR DIR *proc = opendir("/proc");
     size_t n = 0, at = 0;
     struct dirent *de;
@@ -163,7 +169,8 @@ size_t mounts_users(const char *path, char *out, size_t size)
                                  ? openat(dirfd(proc), de->d_name, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
                                  : -1;
 
-        if (dir >= 0 && uses(dir, path) && n++ < NAMED_MAX && at < size) {
+        if (dir >= 0 && (skip == NULL || !skip((pid_t)strtol(de->d_name, NULL, 10), arg)) &&
+            uses(dir, path) && n++ < NAMED_MAX && at < size) {
             process_name(dir, name, sizeof name);
             at += (size_t)snprintf(out + at, size - at, "%s%s (%s)", at ? ", " : "", name, de->d_name);
         }

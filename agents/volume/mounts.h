@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 #include "common/buf.h"
 #include "common/err.h"
@@ -30,6 +31,9 @@ void mounts_unescape(char *s);
  * They are those of this mount namespace's paths.
  */
 size_t mounts_users(const char *path, char *out, size_t size);
+/* The same, without the processes for which skip() is true. */
+size_t mounts_users_except(const char *path, bool (*skip)(pid_t pid, void *arg), void *arg, char *out,
+                           size_t size);
 
 /* ---- network file systems: /etc/fstab and NFS leases ---- */
 

@@ -76,6 +76,9 @@
     X(migrate_unsafe, OCF_BOOLEAN, "0", false, false, "assume that the disks are shared",                     \
       "Skips libvirt's check that live migration is safe. Set this only if the disks are shared and "         \
       "cache-coherent, but libvirt does not recognize their file system.")                                    \
+    X(exclusive_volumes, OCF_STRING, "", false, false, "exclusive volumes that move with the VM",             \
+      "Three lines for each volume: its path, its device, and the names of its OCF agents. The VM arrives "   \
+      "on placeholders, and the resume action reopens its images. Requires migrate_paused.")                  \
     X(migrate_auto_converge, OCF_BOOLEAN, "1", false, false,                                                  \
       "throttle a guest that dirties memory too fast",                                                        \
       "If a live migration does not converge, throttle the guest's CPUs as much as necessary.")               \

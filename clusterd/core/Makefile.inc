@@ -10,6 +10,7 @@ libcore_a_SOURCES = \
 	clusterd/core/apply/copy.c \
 	clusterd/core/apply/disk_fence.c \
 	clusterd/core/apply/exclusive.c \
+	clusterd/core/apply/exclusive_move.c \
 	clusterd/core/apply/fence.c \
 	clusterd/core/apply/guest.c \
 	clusterd/core/codec/images.c \
@@ -47,6 +48,8 @@ libcore_a_SOURCES = \
 	clusterd/core/decide/decide.c clusterd/core/decide/decide.h \
 	clusterd/core/decide/alert.c \
 	clusterd/core/decide/exclusive.c \
+	clusterd/core/decide/exclusive_move.c \
+	clusterd/core/exclusive_group.c clusterd/core/exclusive_move.h \
 	clusterd/core/decide/fence.c clusterd/core/decide/lost_path.c \
 	clusterd/core/decide/node.c \
 	clusterd/core/decide/volume.c \
@@ -74,6 +77,7 @@ libcore_a_SOURCES = \
 	clusterd/core/op/drain_remedy.c \
 	clusterd/core/op/drain_time.c \
 	clusterd/core/op/drain_vm.c \
+	clusterd/core/op/exclusive_start.c \
 	clusterd/core/op/fallback.c \
 	clusterd/core/op/fence.c \
 	clusterd/core/op/fence_test.c \

@@ -83,6 +83,8 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
     /* D7: what lives on where its disks were taken away may have gone on elsewhere: it is only ended. */
     bool dead = (obs == OBS_RUNNING || obs == OBS_PAUSED) && vm_is_cut_off(a->s, vm, node);
 
+    /* D13: somebody has resumed it on placeholders, so its memory no longer matches its disks. */
+    dead = dead || (obs == OBS_RUNNING && c->placeholders == PLACEHOLDERS_OPEN);
     obs = dead ? OBS_PAUSED : obs;
     c->obs = obs;
     c->half = c->half || dead;
@@ -98,6 +100,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         c->ran = true;
         c->halted = false;
         c->stale_resumes = 0;
+        c->placeholders = PLACEHOLDERS_NONE;
     }
     if (obs != OBS_UNKNOWN) {
         c->arrived = 0;

@@ -260,6 +260,7 @@ enum event_kind {
 #define EVF_WARM                                                                                             \
     256u /* JOB_SAVE: node `to` reads its memory while it is written; JOB_RESTORE: there it may be already   \
           */
+#define EVF_VOLUME 512u /* JOB_MIGRATE, OP_TOGETHER: exclusive volumes move with the VM (D13) */
 
 /* What is known of one VM on one node (C3). Only OBS_ABSENT frees a claim. */
 enum obs_state {

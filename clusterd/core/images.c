@@ -203,6 +203,9 @@ node_set vm_volumes_online(const struct state *s, const struct vm *vm)
 
         nodes &= v != NULL ? v->online : nodes;
     }
+    for (unsigned i = 0; i < vm->claims; i++) { /* D13: a deleted placeholder is not a lost image */
+        nodes &= vm->claim[i].placeholders != PLACEHOLDERS_NONE ? ~NODE_BIT(vm->claim[i].node) : nodes;
+    }
     return nodes;
 }
 

@@ -6,6 +6,7 @@
  * next step.
  */
 #include "core/alert.h"
+#include "core/exclusive_move.h"
 #include "core/fence/disk_fence.h"
 #include "core/images.h"
 #include "core/lost_path.h"
@@ -255,6 +256,9 @@ static bool is_clear(struct decide *d, const struct vm *vm)
     if (c->obs == OBS_PAUSED && c->half) {
         stop_half(d, vm, c,
                   c->halted ? GIVEN_UP
+                  : c->placeholders != PLACEHOLDERS_NONE
+                      ? "this copy of the VM does not have its disks open, and either the result of its "
+                        "migration is unknown or it was resumed by hand (D13)"
                             : "the result of the migration is unknown; the VM may have run on another node, "
                               "so the memory of this paused copy may no longer match the disks (C5, S6)");
         return false;
@@ -391,6 +395,10 @@ static void without_op(struct decide *d, const struct vm *vm)
         return;
     }
     if (decide_stale_files(d, vm)) {
+        return;
+    }
+    if (exclusive_must_follow(d, vm)) { /* decide_followers() begins that */
+        decide_note(d, "the VM must follow another VM on its exclusive volume to that VM's node (D13)");
         return;
     }
     if (o != NULL && (!vm->wait || off)) {
@@ -559,6 +567,18 @@ static void go_without(struct decide *d, const struct vm *vm, const struct op *o
     decide_note(d, "%s", why);
 }
 
+/* D13. True: nothing else is to be decided. */
+static bool awaits_volume(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    char why[TEXT_SIZE];
+    enum placeholder_step step = decide_placeholders(d, vm, o, why);
+
+    if (step == PLACEHOLDERS_ABANDON) {
+        stop_half(d, vm, &vm->claim[0], why);
+    }
+    return step != PLACEHOLDERS_PROCEED;
+}
+
 void decide_vm(struct decide *d, const struct vm *vm)
 {
     const struct op *o = vm->op ? state_op(d->s, vm->op) : NULL;
@@ -584,7 +604,8 @@ void decide_vm(struct decide *d, const struct vm *vm)
         go_without(d, vm, o, unheard);
         return;
     }
-    if (!is_clear(d, vm) || storage_settles(d, vm) || (o == NULL && storage_clears_up(d, vm))) {
+    if (!is_clear(d, vm) || awaits_volume(d, vm, o) || storage_settles(d, vm) ||
+        (o == NULL && storage_clears_up(d, vm))) {
         return;
     }
     if (o != NULL) {

@@ -135,6 +135,14 @@ enum on_live_failed { LIVE_FAILED_STAY, LIVE_FAILED_QUICK };          /* the set
 enum migration_transport { MEMORY_BY_ANY, MEMORY_BY_TLS, MEMORY_PLAIN, MEMORY_BY_SSH }; /* the option's */
 enum migration_mode { MIG_AUTO, MIG_LIVE, MIG_QUICK, MIG_NONE };
 
+/* D13: what a QEMU that migrated ahead of its exclusive volume has open. */
+enum placeholders {
+    PLACEHOLDERS_NONE,
+    PLACEHOLDERS_OPEN,      /* only placeholders, so it does not use the volume */
+    PLACEHOLDERS_REPLACING, /* a resume was scheduled: placeholders, the real images, or both */
+    PLACEHOLDERS_COUNT
+};
+
 /* C1: a QEMU of the VM may exist on this node. */
 struct claim {
     uint32_t node;
@@ -149,6 +157,8 @@ struct claim {
     bool unflushed;
     /* D8: consecutive resumes that failed with an I/O error although the storage worked. Level 7. */
     uint32_t stale_resumes;
+    enum placeholders placeholders; /* level 7 */
+    uint32_t mounts_failed;         /* on this node, while the VM waited on placeholders; level 7 */
     /* Index of the committed success of the migration that brought it; 0: none, or the node has said since
      * what it has. */
     uint64_t arrived;
@@ -599,6 +609,8 @@ enum drain_phase {
 #define STORAGE_DELETED 1u
 /* … its new logical volumes are there, and nothing was copied to them yet. */
 #define STORAGE_MADE 2u
+/* OP_QUICK: its source cannot mount the exclusive volume again. */
+#define QUICK_NO_RETURN 1u
 /* OP_START: it has waited long enough for those that it starts after. */
 #define START_WAITED 1u
 /* D10: the VM was not wanted running before; the operator has confirmed its images as they are. */

@@ -2,6 +2,7 @@
 #include "core/volume_identity.h"
 
 #include "core/copy.h"
+#include "core/exclusive_move.h"
 #include "core/op/op.h"
 
 node_set volume_verified(const struct volume *v)
@@ -125,6 +126,9 @@ int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
+        if (v != NULL && volume_is_exclusive(v) && exclusive_comes_along(a, vm)) {
+            continue; /* D13: it is checked before the VM resumes */
+        }
         /* D9: the VM could start from a copy of its disks. A copy may still be mounted where the volume
          * failed. */
         if (v != NULL && ((v->id.has_nonce ? ~volume_usable(v) : v->id.different) & NODE_BIT(node)) != 0) {

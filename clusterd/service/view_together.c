@@ -2,7 +2,8 @@
  * is. */
 #include "service/view_impl.h"
 
-#include "core/placement/placement.h"
+#include "core/exclusive.h"
+#include "core/op/op.h"
 
 /* Those that wait, and for what; but for the pause after a failure, whose reason their operation has. */
 static struct json_object *blocked(const struct view *v, struct vm *const *group, unsigned n)
@@ -25,17 +26,38 @@ static struct json_object *blocked(const struct view *v, struct vm *const *group
     return list;
 }
 
+/* The operator has named one VM, and may not expect that others move. */
+static struct json_object *announcement(const struct state *s, struct vm *const *group, unsigned n)
+{
+    struct json_object *list = json_object_new_array();
+    const struct volume *volume = NULL;
+    char text[TEXT_SIZE];
+
+    for (unsigned i = 0; i < n && volume == NULL; i++) {
+        volume = vm_exclusive(s, group[i]);
+    }
+    if (volume != NULL) {
+        text_format(text, sizeof text, "moving %u VMs together, because only one node can mount volume '%s'",
+                    n, volume->name);
+        append_text(list, text);
+    }
+    return list;
+}
+
 void view_together(const struct view *v, const struct op *op, struct json_object *o, bool full)
 {
     struct json_object *names = json_object_new_array(), *parts;
-    struct vm *group[RULE_VMS_MAX], *first = state_vm(v->s, op->subject);
-    unsigned n = first != NULL ? place_group(first, group) : 0;
+    struct vm *group[RULE_VMS_MAX];
+    unsigned n = together_vms(v->s, op, group);
 
     for (unsigned i = 0; i < n; i++) {
         append_text(names, group[i]->name);
     }
     view_put_text(o, "vm", op->subject);
     view_put(o, "vms", names);
+    if ((op->flags & EVF_VOLUME) != 0) {
+        view_put(o, "steps", announcement(v->s, group, n));
+    }
     if (!full) {
         return;
     }

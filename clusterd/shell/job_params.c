@@ -6,6 +6,7 @@
 #include "common/cleanup.h"
 #include "common/net_disk.h"
 #include "core/copy.h"
+#include "core/exclusive_move.h"
 #include "core/fence/disk_fence.h"
 #include "core/images.h"
 #include "core/network.h"
@@ -225,6 +226,32 @@ void jobs_share_networks(struct jobs *js)
     }
 }
 
+/* D13: the exclusive volumes that follow the VM. */
+static void put_volumes_along(struct vm_call *c)
+{
+    CLEANUP(buf_fini) struct buf volumes = BUF_INIT;
+    struct volume_group g;
+    char line[OCF_AGENTS_SIZE + 2 * PATH_SIZE];
+
+    volume_group_of(c->st, vm_exclusive(c->st, c->vm), &g);
+    for (unsigned i = 0; i < g.volumes; i++) {
+        const char *at = g.volume[i]->agents;
+
+        text_format(line, sizeof line, "%s\n%s\n", g.volume[i]->path, g.volume[i]->source);
+        buf_raw(&volumes, line, strlen(line));
+        while (ocf_agents_next(&at, line, sizeof line)) {
+            if (ocf_agents_is_name(line)) {
+                buf_raw(&volumes, line, strlen(line));
+                buf_u8(&volumes, ' ');
+            }
+        }
+        buf_u8(&volumes, '\n');
+    }
+    buf_u8(&volumes, 0);
+    c->param.failed = c->param.failed || volumes.failed;
+    params_put(&c->param, VM_PARAM(exclusive_volumes), "%s", image_list_text(&volumes));
+}
+
 static void put_migrate(struct vm_call *c)
 {
     const struct shell_config *cfg = &c->js->base->cfg;
@@ -242,11 +269,14 @@ static void put_migrate(struct vm_call *c)
         params_put(&c->param, VM_PARAM(migrate_paused), "1");
     }
     if (vm_storage_is_shared(c->st, c->vm, j->node, j->to) || !has_flag(c, EVF_PAUSED) ||
-        has_flag(c, EVF_LOSS)) {
+        has_flag(c, EVF_LOSS | EVF_VOLUME)) {
         /* libvirt recognises few file systems as shared. Both nodes have read the same nonce (D9);
          * without one, proven image locks show it (C5). D8: otherwise the VM would start cold on the same
          * disk. */
         params_put(&c->param, VM_PARAM(migrate_unsafe), "1");
+    }
+    if (has_flag(c, EVF_VOLUME)) {
+        put_volumes_along(c);
     }
     put_networks(c);
 }

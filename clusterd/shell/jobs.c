@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "core/exclusive_move.h"
 #include "core/volume_identity.h"
 #include "shell/alerting.h"
 #include "shell/cancel.h"
@@ -192,6 +193,12 @@ void jobs_cancel(struct jobs *js)
                      "aborting action %s '%s': node '%s' and the other nodes use different storage for the "
                      "VM's volume",
                      job_row(r->job.kind)->word, r->job.subject, to->name);
+            run_cancel(js->runs, r);
+        } else if (vm != NULL && (r->job.flags & EVF_VOLUME) != 0 &&
+                   exclusive_move_is_futile(js->replica->st, vm, r->job.node)) {
+            base_log(js->base, LOG_L_NOTICE,
+                     "aborting the live migration of VM '%s': another VM on its exclusive volume is staying",
+                     vm->name);
             run_cancel(js->runs, r);
         } else if (((r->job.kind == JOB_MIGRATE || copies || warm) && to != NULL &&
                     (to->state == NODE_UNCLEAN || to->state == NODE_OFFLINE)) ||

@@ -3,6 +3,7 @@ EXTRA_DIST += tests/models/README.md tests/models/run tests/models/raft.h \
 	tests/models/amnesia.pml \
 	tests/models/arbiter.pml \
 	tests/models/claims.pml \
+	tests/models/exclusive.pml \
 	tests/models/force.pml \
 	tests/models/lease.pml \
 	tests/models/members.pml \

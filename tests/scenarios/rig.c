@@ -218,10 +218,12 @@ static void event_word(const struct rig *r, struct event *e, char *word)
     char *eq = strchr(word, '='), *value = eq ? eq + 1 : NULL;
 
     if (eq == NULL) {
-        uint32_t flag = strcmp(word, "force") == 0  ? EVF_FORCE
-                        : strcmp(word, "save") == 0 ? EVF_SAVE
-                        : strcmp(word, "loss") == 0 ? EVF_LOSS
-                                                    : 0;
+        uint32_t flag = strcmp(word, "force") == 0    ? EVF_FORCE
+                        : strcmp(word, "save") == 0   ? EVF_SAVE
+                        : strcmp(word, "loss") == 0   ? EVF_LOSS
+                        : strcmp(word, "paused") == 0 ? EVF_PAUSED
+                        : strcmp(word, "volume") == 0 ? EVF_VOLUME
+                                                      : 0;
 
         e->flags |= flag;
         if (flag == 0) {

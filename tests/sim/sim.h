@@ -195,6 +195,12 @@ bool alone_is(const struct agent *a); /* it is about that one */
 /* It gets the lock that all agents of that volume share on a host. False: it has failed. */
 bool alone_begins(struct agent *a);
 void alone_act(struct agent *a);
+/* The target has all volumes that the migration needs there. */
+bool alone_target_fits(const struct agent *a);
+/* D13: what the agent is about to do to a QEMU that may be on placeholders. */
+void alone_before(const struct agent *a);
+/* The operator migrates a VM that runs on it. False: there is none. */
+bool alone_migrates(struct event *e, const struct state *st);
 bool alone_settled(const struct state *st, char *why, size_t size);
 
 void at(uint64_t when, enum item_type type, int host, uint64_t a, uint64_t b);

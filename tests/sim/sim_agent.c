@@ -198,6 +198,7 @@ static void lie(struct agent *a)
     if (a->act == ACT_RESTORE) {
         sim.vm[a->vm].unpacked = a->tag; /* as far as anybody can know */
     }
+    sim.vm[a->vm].placeholders &= a->act == ACT_RESUME ? ~NODE_BIT(a->host + 1) : ~(node_set)0;
     if (a->act == ACT_RESUME && a->job <= sim.older_until) { /* as check_memory() would let it go on now */
         sim.vm[a->vm].memory_gen[a->host] = sim.vm[a->vm].disk_gen;
     }
@@ -632,6 +633,7 @@ static void read_params(struct agent *a, const struct run_spec *spec)
     a->detail = strcmp(param(spec, "detail"), "1") == 0;
     a->stays_paused = strcmp(param(spec, "stay_paused"), "1") == 0;
     a->arrives_paused = strcmp(param(spec, "migrate_paused"), "1") == 0;
+    a->brings_volume = param(spec, "exclusive_volumes")[0] != '\0';
     a->warm = strcmp(param(spec, "warm"), "1") == 0;
     a->again = strcmp(param(spec, "again"), "1") == 0;
     snprintf(a->state_file, sizeof a->state_file, "%s", param(spec, "state_file"));

@@ -4,6 +4,7 @@
  */
 #include <stdio.h>
 
+#include "core/exclusive.h"
 #include "sim.h"
 
 bool alone_is(const struct agent *a)
@@ -38,6 +39,64 @@ static bool has_it(const struct host *h)
     return h->on && h->mounted[VOLUME_ALONE] && !h->belied;
 }
 
+static bool is_on_it(const struct vm_world *w, int host)
+{
+    for (unsigned d = 0; d < w->disks; d++) {
+        if (w->files[w->image[host].of[d]].volume == VOLUME_ALONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool alone_target_fits(const struct agent *a)
+{
+    const struct vm_world *w = &sim.vm[a->vm];
+    struct host *t = &sim.hosts[a->target];
+    bool mounted = t->mounted[VOLUME_ALONE], fits;
+
+    t->mounted[VOLUME_ALONE] = mounted != a->brings_volume; /* placeholders need an empty mount point */
+    fits = images_mounted(w, w->image[a->host], t);
+    t->mounted[VOLUME_ALONE] = mounted;
+    return fits;
+}
+
+/* The real agent refuses some of this too. Here only the core stands in the way. */
+void alone_before(const struct agent *a)
+{
+    struct vm_world *w = a->vm >= 0 ? &sim.vm[a->vm] : NULL;
+    const struct host *h = &sim.hosts[a->host];
+    bool excused = w == NULL || w->lied || sim.forced;
+
+    if (a->act == ACT_MIGRATE && a->brings_volume && !a->arrives_paused) {
+        fail("D13: %s is to run on placeholders as soon as it arrives", sim.vm[a->vm].name);
+    }
+    if (w == NULL || w->q[a->host] != Q_PAUSED || (w->placeholders & NODE_BIT(a->host + 1)) == 0) {
+        return;
+    }
+    if (a->act == ACT_RESUME && !a->stays_paused) {
+        if (!h->mounted[VOLUME_ALONE] && !excused) {
+            fail("D13: %s resumes on placeholders on %s", w->name, h->name);
+        }
+        w->placeholders &= ~NODE_BIT(a->host + 1);
+        sim.stats.placeholders_replaced++;
+    } else if (a->act == ACT_SAVE && !excused) {
+        fail("D13: QEMU aborts, because %s is saved while it is on placeholders on %s", w->name, h->name);
+    }
+}
+
+static void check_unused(const struct host *h)
+{
+    for (int vm = 0; vm < sim.vms && has_it(h) && !sim.forced; vm++) {
+        const struct vm_world *w = &sim.vm[vm];
+
+        if (w->q[h->id] == Q_RUNNING && is_on_it(w, h->id) && !w->lied &&
+            (w->by_hand & NODE_BIT(h->id + 1)) == 0) {
+            fail("D5: %s unmounts the file system that %s runs on", h->name, w->name);
+        }
+    }
+}
+
 void alone_act(struct agent *a)
 {
     bool *mounted = &sim.hosts[a->host].mounted[VOLUME_ALONE];
@@ -52,6 +111,7 @@ void alone_act(struct agent *a)
         sim.stats.mounts_alone++;
         *mounted = true;
     } else if (a->act == ACT_UNMOUNT) {
+        check_unused(&sim.hosts[a->host]);
         *mounted = false;
     } else if (!*mounted) {
         agent_failed(a, "nothing is mounted there");
@@ -60,6 +120,22 @@ void alone_act(struct agent *a)
     if (*mounted) {
         stale_advertise(a);
     }
+}
+
+bool alone_migrates(struct event *e, const struct state *st)
+{
+    for (unsigned i = 0; i < st->vms; i++) {
+        if (st->vm[i]->claims == 1 && vm_exclusive(st, st->vm[i]) != NULL) {
+            e->kind = EV_CMD_VM_MIGRATE;
+            e->to = chance(300) ? (uint32_t)between(1, (uint64_t)sim.n) : 0;
+            snprintf(e->subject, sizeof e->subject, "%s", st->vm[i]->name);
+            if (chance(250)) {
+                event_put(e, "mode", "quick");
+            }
+            return true;
+        }
+    }
+    return false;
 }
 
 bool alone_settled(const struct state *st, char *why, size_t size)

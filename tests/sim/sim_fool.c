@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/exclusive_move.h"
 #include "journal/internal.h"
 #include "sim.h"
 
@@ -60,6 +61,30 @@ static bool at_random(const struct host *h, struct event *e)
                                             : (uint32_t)between(1, (uint64_t)sim.n);
     e->to = e->num == JOB_MIGRATE ? (uint32_t)between(1, (uint64_t)sim.n) : 0;
     e->flags = e->num == JOB_MIGRATE && chance(500) ? EVF_PAUSED : 0;
+    e->flags |= e->num == JOB_MIGRATE && sim.alone && chance(500) ? EVF_VOLUME : 0;
+    return true;
+}
+
+/* D5, D13: an exclusive volume is mounted or unmounted anywhere, or a VM on placeholders is resumed or saved.
+ */
+static bool with_exclusive(const struct host *h, struct event *e)
+{
+    const struct state *st = h->sh->replica.st;
+
+    event_init(e, EV_JOB);
+    snprintf(e->why, sizeof e->why, "nobody knows why");
+    for (unsigned i = 0; i < st->vms; i++) {
+        if (vm_is_on_placeholders(st->vm[i]) && chance(700)) {
+            snprintf(e->subject, sizeof e->subject, "%s", st->vm[i]->name);
+            e->num = chance(500) ? JOB_SAVE : JOB_RESUME;
+            e->node = st->vm[i]->claim[0].node;
+            e->id = st->vm[i]->op;
+            return true;
+        }
+    }
+    snprintf(e->subject, sizeof e->subject, "vol%d", VOLUME_ALONE);
+    e->num = chance(500) ? JOB_VOLUME_START : JOB_VOLUME_STOP;
+    e->node = (uint32_t)between(1, (uint64_t)sim.n);
     return true;
 }
 
@@ -161,11 +186,12 @@ static void decide_foolishly(struct host *h)
 {
     struct event e;
 
-    if (!(chance(500)   ? once_more(h, &e)
-          : chance(300) ? another_time(h, &e)
-          : chance(150) ? a_fence(h, &e)
-          : chance(150) ? a_try(h, &e)
-                        : at_random(h, &e))) {
+    if (!(sim.alone && chance(200) ? with_exclusive(h, &e)
+          : chance(500)            ? once_more(h, &e)
+          : chance(300)            ? another_time(h, &e)
+          : chance(150)            ? a_fence(h, &e)
+          : chance(150)            ? a_try(h, &e)
+                                   : at_random(h, &e))) {
         return;
     }
     if (e.kind == EV_JOB && e.id == 0 && (e.num == JOB_START || e.num == JOB_RESTORE) && chance(500)) {

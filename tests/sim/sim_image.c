@@ -37,8 +37,10 @@ void images_init(int vm, unsigned volume, unsigned disks)
 
     w->disks = disks;
     for (unsigned d = 0; d < disks && d < DISKS_OF_VM; d++) {
-        snprintf(path, sizeof path, VOLUMES "%u/%s.%s", (volume + d) % (unsigned)sim.volumes, w->name,
-                 names[d]);
+        bool alone = sim.alone && !sim.creates && vm % 2 == 0 && vm < 6 && d == 0; /* D13: up to three */
+
+        snprintf(path, sizeof path, VOLUMES "%u/%s.%s",
+                 alone ? VOLUME_ALONE : (volume + d) % (unsigned)sim.volumes, w->name, names[d]);
         w->last.of[d] = image_new(vm, d, path);
     }
 }

@@ -236,6 +236,9 @@ static bool can_be_left(const struct state *st, const struct host *h, unsigned v
         if (sim.vm[i].q[h->id] != Q_NONE && (sim.vm[i].fails >= 0 || vm == NULL || !is_free(st, vm))) {
             return false;
         }
+        if (uses(&sim.vm[i], h->id, VOLUME_ALONE)) {
+            return false; /* D8: a node is not fenced while VMs run on its exclusive volume */
+        }
         some = some || uses(&sim.vm[i], h->id, volume);
     }
     return some;

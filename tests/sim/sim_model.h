@@ -305,6 +305,7 @@ struct vm_world {
     node_set crashed;   /* … or by itself */
     node_set suspended; /* an operator has suspended it there himself */
     node_set halted;    /* W5: its node has paused it there, for want of a quorum */
+    node_set placeholders; /* D13: its QEMU there has not reopened its images */
     node_set io_error;  /* D8: its disk has failed there, and QEMU has paused it */
     node_set in_kernel; /* … its QEMU has ended there, and what it wrote may not have arrived */
     uint64_t lockless;  /* the life of a QEMU whose open files fail for good; 0: none */
@@ -402,7 +403,7 @@ struct agent {
     bool off;      /* it is to come, and to be off */
     bool stays;    /* it is to come no more */
     bool mistyped; /* N5: its fence device does not know the plug */
-    bool force, arrives_paused, warm, again, torn;
+    bool force, arrives_paused, brings_volume, warm, again, torn;
     uint64_t powers;  /* the target's, as it was decided: another boot of it may not have the locks that were
                          proven */
     bool target_dies; /* its target loses its power as it begins */

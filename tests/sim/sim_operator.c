@@ -208,12 +208,12 @@ static void setup_vm(struct event *e, int i)
 
 static void setup(void)
 {
-    int step = (int)sim.step, first_vm = 1 + sim.volumes + devices(sim.n0);
+    int step = (int)sim.step, first_vm = 1 + sim.volumes + devices(sim.n0) + sim.alone;
     struct host *h = somebody();
     uint64_t rng = stream(STREAM_SETUP, (uint64_t)step);
     struct event e;
 
-    if (step == first_vm + sim.vms + sim.witness.wanted + sim.alone) {
+    if (step == first_vm + sim.vms + sim.witness.wanted) {
         sim.phase = PHASE_CHAOS;
         trace("setup is done");
         return;
@@ -227,11 +227,11 @@ static void setup(void)
         setup_options(&e, shell_state(h->sh)->level);
     } else if (step <= sim.volumes) {
         setup_volume(&e, step - 1);
+    } else if (sim.alone && step == first_vm - 1) {
+        setup_alone(&e);
     } else if (step < first_vm) {
         setup_fence(&e, shell_state(h->sh), step - 1 - sim.volumes, sim.n0);
         mistype_plug(&e, shell_state(h->sh), 50);
-    } else if (step == first_vm + sim.vms + sim.witness.wanted) {
-        setup_alone(&e);
     } else if (step == first_vm + sim.vms) {
         (void)lun_wish(&e, shell_state(h->sh));
     } else if (sim.vm[step - first_vm].begins_abroad && abroad_begin(step - first_vm)) {
@@ -333,7 +333,9 @@ static void op_vm(struct event *e, const struct state *st)
     const struct vm *there = state_vm(st, sim.vm[vm].name);
 
     snprintf(e->subject, sizeof e->subject, "%s", sim.vm[vm].name);
-    if (there == NULL && chance(500)) {
+    if (sim.alone && chance(400) && alone_migrates(e, st)) {
+        return;
+    } else if (there == NULL && chance(500)) {
         op_add(e, st, vm);
     } else if (there != NULL && there->claims == 0 && there->op == 0 && chance(150)) {
         e->kind = EV_CMD_VM_REMOVE;

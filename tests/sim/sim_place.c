@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/exclusive.h"
 #include "core/placement/placement.h"
 
 /* ---- the operator's rules ---- */
@@ -193,6 +194,14 @@ static bool room_holds(const struct state *st, const struct claim *c)
     return mib <= sim.host_memory_mib && 100 * cpus <= (uint64_t)HOST_CPUS * st->opt.cpu_overcommit_percent;
 }
 
+/* D5: a VM starts only where its exclusive volume is. */
+static bool can_mount(const struct state *st, const struct vm *vm, uint32_t node)
+{
+    const struct volume *v = vm_exclusive(st, vm);
+
+    return v == NULL || (v->online & ~NODE_BIT(node)) == 0;
+}
+
 /* How many start there, move there, and move away, at once, if one of them has just begun to; but for those
  * that a foolish coordinator has begun. */
 static void check_limits(struct host *h, uint32_t node, uint64_t before)
@@ -214,7 +223,8 @@ static void check_limits(struct host *h, uint32_t node, uint64_t before)
             /* The QEMU of a warm restore exists already and its guest is paused, so it never waits. */
             start = j->id > before && (j->flags & EVF_WARM) == 0 ? starts : start;
         } else if ((j->node == node || j->to == node) && j->to != 0 &&
-                   (j->kind == JOB_MIGRATE || j->kind == JOB_SAVE)) {
+                   (j->kind == JOB_MIGRATE || j->kind == JOB_SAVE) &&
+                   vm_exclusive(st, state_vm(st, j->subject)) == NULL) { /* D13: those leave together */
             moves[j->to == node]++;
             move[j->to == node] = move[j->to == node] || j->id > before;
         }
@@ -318,8 +328,9 @@ bool place_excused(const struct state *st, struct vm *vm)
         for (unsigned i = 0; i < n && all; i++) {
             char why[TEXT_SIZE];
 
-            all = group[i]->claims > 0 || (place_barred(st, &st->used, group[i], id, NULL) == BAR_NONE &&
-                                           !vm_host_lacks(st, group[i], id, why));
+            all = group[i]->claims > 0 ||
+                  (place_barred(st, &st->used, group[i], id, NULL) == BAR_NONE &&
+                   !vm_host_lacks(st, group[i], id, why) && can_mount(st, group[i], id));
         }
         all = all && node_memory_used_mib(st, id) + need <= node_memory_mib(st, node) &&
               (uint64_t)st->used.cpus[id] + cpus <= node_vcpus(st, node);

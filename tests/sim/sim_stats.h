@@ -111,6 +111,7 @@
     X(paths_gone)                                                                                            \
     X(paths_fenced)                                                                                          \
     X(mounts_alone)                                                                                          \
+    X(placeholders_replaced)                                                                                 \
     X(images_moved)                                                                                          \
     X(mirrors_full)                                                                                          \
     X(handed_torn)                                                                                           \

@@ -36,6 +36,7 @@ void world_set(int vm, int host, enum q q)
         w->life[host] = ++sim.uids;
         w->came[host] = q == Q_INCOMING ? sim.now : 0;
         w->restored[host] = 0;
+        w->placeholders &= ~NODE_BIT(host + 1);
         w->shut_down &= ~NODE_BIT(host + 1);
         w->crashed &= ~NODE_BIT(host + 1);
     }
@@ -145,7 +146,7 @@ static bool target_ready(const struct agent *a)
     const struct host *s = &sim.hosts[a->host], *t = &sim.hosts[a->target];
 
     return t->on && !t->paused && t->libvirt &&
-           images_mounted(&sim.vm[a->vm], sim.vm[a->vm].image[a->host], t) &&
+           alone_target_fits(a) &&
            (sim.migration_apart || s->component == t->component);
 }
 
@@ -159,6 +160,7 @@ bool world_migrate_begin(struct agent *a)
     }
     w->image[a->target] = w->image[a->host];
     world_set(a->vm, a->target, Q_INCOMING);
+    w->placeholders |= a->brings_volume ? NODE_BIT(a->target + 1) : 0;
     a->life = w->life[a->target];
     a->prepared = true;
     return true;
@@ -909,6 +911,7 @@ void world_act(struct agent *a)
     if (loss_hinders(a)) {
         return;
     }
+    alone_before(a);
     if (alone_is(a)) {
         alone_act(a);
     } else {

@@ -1,6 +1,6 @@
 /* exclusive.c - a file system is mounted on one node at a time: what guards that (D5, C1). */
-#include "core/exclusive.h"
 #include "core/copy.h"
+#include "core/exclusive_move.h"
 #include "core/op/op.h"
 
 #include <string.h>
@@ -17,12 +17,13 @@ const struct vm *exclusive_user(const struct state *s, const struct volume *v, u
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
         const struct job *j = vm->job != 0 ? state_job(s, vm->job) : NULL;
+        const struct claim *c = vm_claim(vm, node);
 
         if (copy_uses(s, vm, v, node)) {
             return vm;
         }
         if (vm_is_on(vm, v) &&
-            (vm_claim(vm, node) != NULL || (vm->unseen & NODE_BIT(node)) != 0 ||
+            ((c != NULL && c->placeholders != PLACEHOLDERS_OPEN) || (vm->unseen & NODE_BIT(node)) != 0 ||
              (j != NULL && j->node == node) || (vm->copy != NULL && vm->copy->agent_on == node))) {
             return vm;
         }
@@ -144,13 +145,15 @@ void exclusive_result(struct apply *a, struct volume *v, const struct job *j)
                     a->s->node[j->node].name, why);
         if (j->kind == JOB_VOLUME_STOP) {
             volume_stays_mounted(a, v, j->node);
+        } else if (j->kind == JOB_VOLUME_START) {
+            exclusive_mount_failed(a, v, j->node);
         }
     }
 }
 
 int check_mounted(struct apply *a, const struct vm *vm, uint32_t node)
 {
-    for (unsigned i = 0; i < vm->disks; i++) {
+    for (unsigned i = 0; i < vm->disks && !exclusive_comes_along(a, vm); i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
         if (v != NULL && volume_is_exclusive(v) && (v->online & NODE_BIT(node)) == 0) {

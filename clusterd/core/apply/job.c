@@ -7,7 +7,7 @@
 #include "core/alert.h"
 #include "core/copy.h"
 #include "core/fence/disk_fence.h"
-#include "core/exclusive.h"
+#include "core/exclusive_move.h"
 #include "core/images.h"
 #include "core/network.h"
 #include "core/op/op.h"
@@ -390,7 +390,7 @@ static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm
         return a->out->rc;
     }
     if (check_abroad(a, vm, row) != 0 || check_settled(a, vm) != 0 || images_check_job(a, vm, kind) != 0 ||
-        (checks[kind] != NULL && checks[kind](a, vm) != 0)) {
+        placeholders_check_job(a, vm, kind) != 0 || (checks[kind] != NULL && checks[kind](a, vm) != 0)) {
         return a->out->rc;
     }
     return launch ? 0 : check_claims(a, vm, row);
@@ -476,6 +476,7 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     enter_claims(a, vm, job_row(kind)->enters);
+    placeholders_job_begins(a, vm, kind);
     if (kind == JOB_SAVE) {
         vm_saved_path(a->s, vm, vm->saved.path);
     }

@@ -1,6 +1,6 @@
 /* exclusive.c - which node mounts a file system that only one may mount at a time (D5). */
 #include "core/fence/disk_fence.h"
-#include "core/exclusive.h"
+#include "core/exclusive_move.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 
@@ -116,20 +116,47 @@ static uint32_t goes_to(const struct decide *d, const struct volume *v, uint32_t
     return most == all ? to : 0;
 }
 
+/* A volume of its group has yet to reach the node that the group is moving to. *to: that node. */
+static const struct volume *in_transit(const struct decide *d, const struct volume *v, uint32_t *to)
+{
+    struct volume_group g;
+
+    *to = exclusive_destination(d, v);
+    volume_group_of(d->s, *to != 0 ? v : NULL, &g);
+    return volume_group_missing(&g, *to);
+}
+
 node_set exclusive_offers(const struct decide *d, const struct vm *vm, const struct volume *v)
 {
     uint32_t from = vm->claims == 1 && v->online == NODE_BIT(vm->claim[0].node) ? leaves_from(d, v, NULL) : 0;
     uint32_t to = from != 0 ? goes_to(d, v, from) : 0;
+    const struct op *o = vm_migration(d->s, vm);
 
-    return to != 0 ? v->online | NODE_BIT(to) : v->online;
+    if (from != 0 && (o == NULL || o->parent == d->s->node[from].op)) {
+        return to != 0 ? v->online | NODE_BIT(to) : v->online;
+    }
+    if (vm->claims == 0 && vm->wanted == WANT_RUNNING) { /* a start must not hold the volume back */
+        return in_transit(d, v, &to) != NULL ? 0 : v->online;
+    }
+    return v->online | exclusive_targets(d, vm, v);
 }
 
 void exclusive_say(const struct decide *d, const struct volume *v, uint32_t node, bool *soon,
                    char why[TEXT_SIZE])
 {
     node_set held = v->held & ~v->online;
+    uint32_t to;
+    const struct volume *moving = in_transit(d, v, &to);
+    uint32_t holder = node_set_first(moving != NULL ? moving->held : v->held);
+    bool answers = holder == 0 || decide_unheard(d, holder) == NULL; /* L2 */
     const struct vm *stays = NULL;
 
+    *soon |= moving != NULL && answers;
+    if (v->online != 0 && moving != NULL) {
+        text_format(why, TEXT_SIZE, "exclusive volume '%s' is moving to node '%s' (D5)", moving->name,
+                    decide_node_name(d, to));
+        return;
+    }
     if (v->online != 0) {
         *soon |= leaves_from(d, v, &stays) != 0;
         text_format(why, TEXT_SIZE, "exclusive volume '%s' is mounted on node '%s'%s%s%s (D5)", v->name,
@@ -138,7 +165,7 @@ void exclusive_say(const struct decide *d, const struct volume *v, uint32_t node
                     stays != NULL ? "' cannot leave that node" : "");
         return;
     }
-    *soon |= (v->failed & NODE_BIT(node)) == 0;
+    *soon |= (v->failed & NODE_BIT(node)) == 0 && answers;
     if (held != 0) {
         text_format(why, TEXT_SIZE, "exclusive volume '%s' may still be mounted on node '%s'%s%.200s (D5)",
                     v->name, decide_node_name(d, (uint32_t)__builtin_ctzll(held) + 1),
@@ -193,6 +220,40 @@ static void clear_up(struct decide *d, const struct volume *v, uint32_t node)
     }
 }
 
+/* The nodes where a volume of the group could not be mounted, and where one is or may be. */
+static void survey(const struct volume_group *g, node_set *failed, node_set *held)
+{
+    *failed = *held = 0;
+    for (unsigned i = 0; i < g->volumes; i++) {
+        *failed |= g->volume[i]->failed & ~g->volume[i]->online;
+        *held |= g->volume[i]->held;
+    }
+}
+
+/* Why the volume leaves the node for the sake of its VMs. The volumes of a group leave together. */
+static const char *why_leave(const struct decide *d, const struct volume *v, uint32_t node)
+{
+    uint32_t to = exclusive_destination(d, v);
+    struct volume_group g;
+    node_set failed, held;
+
+    volume_group_of(d->s, d->s->level >= EXCLUSIVE_MOVE_LEVEL ? v : NULL, &g);
+    for (unsigned i = 0; i < g.volumes; i++) {
+        if (exclusive_user(d->s, g.volume[i], node) != NULL) {
+            return NULL;
+        }
+    }
+    if (to != 0) {
+        return to != node && decide_ready(d, to)
+                   ? "the volume's VMs have left the node, so the volume follows them (D5)"
+                   : NULL;
+    }
+    survey(&g, &failed, &held);
+    return (failed & NODE_BIT(node)) != 0 && (d->open & ~failed) != 0
+               ? "a VM also needs another exclusive volume, which this node cannot mount"
+               : NULL;
+}
+
 /* It is mounted there, and is not to be. */
 static const char *why_unmount(const struct decide *d, const struct volume *v, uint32_t node)
 {
@@ -205,9 +266,24 @@ static const char *why_unmount(const struct decide *d, const struct volume *v, u
     if (v->removing) {
         return "the volume is being removed";
     }
+    if (exclusive_destination(d, v) == node) {
+        return NULL; /* D13: a VM on placeholders cannot leave before it has resumed */
+    }
     return d->s->node[node].mode != MODE_ACTIVE && (drain == NULL || goes_down || d->open != 0)
                ? "the node is being drained, and no VM on it uses the volume any longer"
-               : NULL;
+               : why_leave(d, v, node);
+}
+
+/* Of these nodes, those that keep the volume with the others of its group. */
+static node_set beside_group(const struct decide *d, const struct volume *v, node_set nodes)
+{
+    struct volume_group g;
+    node_set failed, held;
+
+    volume_group_of(d->s, v, &g);
+    survey(&g, &failed, &held);
+    nodes &= (nodes & ~failed) != 0 ? ~failed : nodes;
+    return (nodes & held) != 0 ? nodes & held : nodes;
 }
 
 static void mount(struct decide *d, const struct volume *v)
@@ -215,12 +291,19 @@ static void mount(struct decide *d, const struct volume *v)
     node_set nodes = d->open & ~v->wait;
     unsigned most, all;
     char why[TEXT_SIZE];
-    uint32_t to;
+    uint32_t to = exclusive_destination(d, v);
 
+    if (to != 0) {
+        if (decide_ready(d, to) && (v->wait & NODE_BIT(to)) == 0 && !node_awaits_keys(d->s, to)) {
+            emit(d, v, JOB_VOLUME_START, to,
+                 "no other node has the volume mounted, and its VMs need it on this node (D5)");
+        }
+        return;
+    }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         nodes &= (nodes & NODE_BIT(id)) != 0 && node_awaits_keys(d->s, id) ? ~NODE_BIT(id) : ~(node_set)0;
     }
-    to = best_node(d, v, nodes, &most, &all);
+    to = best_node(d, v, beside_group(d, v, nodes), &most, &all);
     if (to != 0) {
         text_format(why, sizeof why,
                     "the volume is not mounted on any node; node '%s' was chosen because it can run %u of "
@@ -247,10 +330,13 @@ void decide_exclusive(struct decide *d, const struct volume *v)
     if (v->held == 0 && v->busy == 0 && !v->removing) {
         mount(d, v);
     }
+    decide_followers(d, v);
 }
 
 bool exclusive_waits(const struct state *s)
 {
+    bool some = false;
+
     for (unsigned i = 0; i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
         uint32_t on = v->online != 0 ? (uint32_t)__builtin_ctzll(v->online) + 1 : 0;
@@ -259,6 +345,7 @@ bool exclusive_waits(const struct state *s)
             (v->held != v->online || on == 0 || s->node[on].mode != MODE_ACTIVE || v->removing)) {
             return true;
         }
+        some = some || volume_is_exclusive(v);
     }
-    return false;
+    return some && exclusive_may_be_moving(s);
 }

@@ -93,6 +93,8 @@ static void c_claims(struct codec *c, void *object)
         }
         if (c->level >= 7) {
             c_u32(c, &vm->claim[i].stale_resumes);
+            C_ENUM(c, vm->claim[i].placeholders, enum placeholders, PLACEHOLDERS_COUNT);
+            c_u32(c, &vm->claim[i].mounts_failed);
         }
         if (c->r != NULL && vm->claim[i].node == 0) {
             c->r->bad = true;

@@ -1,5 +1,5 @@
 /* drain_vm.c - how one VM leaves a node that is being drained (REQ-F5). */
-#include "core/exclusive.h"
+#include "core/exclusive_move.h"
 #include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
@@ -23,6 +23,9 @@ enum op_kind vm_own_way(const struct decide *d, const struct vm *vm)
     }
     if (vm->set.migration == MIG_NONE) {
         return OP_NONE;
+    }
+    if (vm_exclusive(d->s, vm) != NULL && exclusive_drains_live(d, vm)) {
+        return OP_LIVE;
     }
     if (vm_stuck_live(vm) != NULL || vm_exclusive(d->s, vm) != NULL) { /* D5: its volume goes in between */
         return vm_moves_saved(d->s, vm) ? OP_QUICK : OP_NONE;
@@ -337,7 +340,8 @@ static const char *way_ground(const struct decide *d, const struct vm *vm, const
                               : "because the VM uses the host's page cache";
     }
     if (vm_exclusive(d->s, vm) != NULL) {
-        return "because the VM's exclusive volume must move with it";
+        return kind == OP_LIVE ? "together with its exclusive volume"
+                               : "because the VM's exclusive volume must move with it";
     }
     if (kind == OP_QUICK && live_leads_nowhere(d, drain->node)) {
         return d->s->opt.migration_transport == MEMORY_BY_TLS

@@ -1,5 +1,6 @@
 /* live.c - a running VM moves with its memory while it runs (C5). */
 #include "core/copy.h"
+#include "core/exclusive_move.h"
 #include "core/lost_path.h"
 #include "core/network.h"
 #include "core/op/op.h"
@@ -48,6 +49,10 @@ static bool leaves_paused(struct decide *d, const struct vm *vm, const struct op
         decide_op_failed(d, o, "");
         return true;
     }
+    if (vm_exclusive(d->s, vm) != NULL) {
+        decide_op_failed(d, o, "a paused VM cannot take its exclusive volume to another node (D13)");
+        return true;
+    }
     to = move_target(d, vm, o, c->node, why);
     e = to != 0 ? decide_emit_job(d, vm, JOB_MIGRATE, c->node, why) : NULL;
     if (e != NULL) {
@@ -56,6 +61,21 @@ static bool leaves_paused(struct decide *d, const struct vm *vm, const struct op
         network_choose(d, e);
     }
     return true;
+}
+
+/* D13: it arrives paused, on placeholders. */
+static void leave_with_volume(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    char why[TEXT_SIZE];
+    uint32_t to = exclusive_live_target(d, vm, o, why);
+    struct event *e = to != 0 ? decide_emit_job(d, vm, JOB_MIGRATE, vm->claim[0].node, why) : NULL;
+
+    if (e != NULL) {
+        e->to = to;
+        e->flags = EVF_PAUSED | EVF_VOLUME;
+        drain_bounds(d, vm, o, e);
+        network_choose(d, e);
+    }
 }
 
 static void next(struct decide *d, const struct vm *vm, const struct op *o)
@@ -81,7 +101,11 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
         decide_op_failed(d, o, why);
     } else if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
-    } else if (!drain_goes_otherwise(d, vm, o)) {
+    } else if (drain_goes_otherwise(d, vm, o)) {
+        return;
+    } else if (vm_exclusive(d->s, vm) != NULL) {
+        leave_with_volume(d, vm, o);
+    } else {
         bool follows = vm->copy != NULL && copy_has_later(vm->copy);
 
         to = move_target(d, vm, o, c->node, why);
@@ -106,4 +130,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     }
 }
 
-const struct op_driver op_live = {.command = EV_CMD_VM_MIGRATE, .begin = migrate_begin, .next_of_vm = next};
+const struct op_driver op_live = {.command = EV_CMD_VM_MIGRATE,
+                                  .begin = migrate_begin,
+                                  .cancel = placeholders_refuse_cancel,
+                                  .next_of_vm = next};

@@ -1,5 +1,5 @@
 /* migrate.c - a VM moves to another node: how (live.c, quick.c, restart.c, move.c) and where to. */
-#include "core/exclusive.h"
+#include "core/exclusive_move.h"
 #include "core/op/op.h"
 
 #include <string.h>
@@ -35,6 +35,9 @@ struct migrate_method migrate_method(const struct state *s, const struct vm *vm,
     }
     if (mode == MIG_QUICK || (mode == MIG_AUTO && vm->set.migration == MIG_QUICK)) {
         return method(OP_QUICK, mode == MIG_QUICK ? "--quick was given" : "the VM has migration=quick", "");
+    }
+    if (exclusive_bars_live(s, vm, mode, NULL)) {
+        return method(OP_QUICK, "not all VMs on its exclusive volume can be live-migrated", "");
     }
     if (closed != NULL) {
         return method(OP_QUICK, "live migration is disabled on ", closed->name);
@@ -115,10 +118,7 @@ int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind)
     if (vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
-    if (vm->claims != 0 && vm_exclusive(a->s, vm) != NULL) {
-        return refuse_alone(a, vm, vm_exclusive(a->s, vm));
-    }
-    if (migrate_kind(a, vm, kind) != 0) {
+    if (exclusive_check_command(a, vm, migrate_mode_asked(a->e)) != 0 || migrate_kind(a, vm, kind) != 0) {
         return a->out->rc;
     }
     return event_get_u64(a->e, "limit", 0) != 0 && *kind == OP_QUICK
@@ -241,7 +241,10 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
     uint32_t to = 0;
 
     if (together_waits(d->s, vm, o) || (vm->claims != 0 && sibling_fails(d, o))) {
-        decide_op_end(d, o, OPS_CANCELLED, "another VM in the same 'together' rule could not be migrated");
+        decide_op_end(d, o, OPS_CANCELLED,
+                      vm_exclusive(d->s, vm) != NULL
+                          ? "another VM that must move with this one could not be migrated"
+                          : "another VM in the same 'together' rule could not be migrated");
         return 0;
     }
     if (may_not_move(vm, o)) {

@@ -173,6 +173,12 @@ bool together_moves(const struct state *s, struct vm *vm, uint32_t to);
 int together_begin(struct apply *a, struct vm *vm);
 /* The move that is under way of all that rules keep together with the VM; NULL: there is none. */
 struct op *together_of(const struct state *s, const struct vm *vm);
+/* The VMs of that move, the named one first. */
+unsigned together_vms(const struct state *s, const struct op *o, struct vm *out[RULE_VMS_MAX]);
+/* The VM belongs to such a move that includes exclusive volumes. */
+bool together_takes_volume(const struct state *s, const struct vm *vm);
+/* The target of this operation is unusable: if it is a part of such a move, that is not tried again. */
+void together_give_up(const struct state *s, const struct op *part);
 /* The operation is a part of such a move: the others follow, wherever they are now. */
 bool op_is_together(const struct state *s, const struct op *o);
 /* Another one stays, or has failed, and the VM has not left yet: it waits until all of them try again. */

@@ -1,4 +1,5 @@
 /* quick.c - a VM moves by way of the storage: saved here, restored there (C6). migrate.c begins it. */
+#include "core/exclusive_move.h"
 #include "core/op/op.h"
 
 static int check(struct apply *a, const struct vm *vm)
@@ -31,6 +32,7 @@ static bool may_be_late(const struct state *s, const struct vm *vm, uint32_t to)
 static const char *why_cold(const struct decide *d, const struct vm *vm, uint32_t to)
 {
     return is_cold(d->s)                     ? "quick_method=cold"
+           : vm_exclusive(d->s, vm) != NULL  ? "only one node at a time can mount the VM's volume"
            : vm->claim[0].obs != OBS_RUNNING ? "the VM was already paused"
            : vm_stuck_live(vm) != NULL       ? vm_stuck_live(vm) /* C4: its last writes come late */
            : vm_device(d->s, vm) != NULL     ? "the VM has a block device or network disk"
@@ -58,7 +60,7 @@ static void save(struct decide *d, const struct vm *vm, uint32_t to, const char 
     char text[TEXT_SIZE];
     struct event *e;
 
-    if (is_cold(d->s)) {
+    if (is_cold(d->s) || vm_exclusive(d->s, vm) != NULL) {
         text_copy(text, sizeof text, why);
     } else {
         text_format(text, sizeof text, "%.300s; the VM %s%s", why,
@@ -115,7 +117,8 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
         decide_op_failed(d, o, "");
         return;
     }
-    to = move_target(d, vm, o, c->node, why);
+    to = vm_exclusive(d->s, vm) != NULL ? exclusive_quick_target(d, vm, o, why)
+                                        : move_target(d, vm, o, c->node, why);
     if (to != 0) {
         save(d, vm, to, why);
     }

@@ -2,7 +2,10 @@
  * together.c - VMs that rules keep together move as one (REQ-P3): each by a part of its own, live or quick,
  * and those that are off get another owner. The whole begins or is refused as one. When parts fail again and
  * again, those that have moved come back: so all are on one node in the end.
+ *
+ * VMs that share an exclusive volume move in the same way (EVF_VOLUME; exclusive_move.h).
  */
+#include "core/exclusive_move.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 
@@ -30,19 +33,47 @@ static bool has(struct vm *const *group, unsigned n, const struct vm *vm)
     return i < n;
 }
 
+static bool takes_volume(const struct op *o)
+{
+    return (o->flags & EVF_VOLUME) != 0;
+}
+
+/* What messages call the VMs of the move. */
+static const char *group_name(const struct op *o)
+{
+    return takes_volume(o) ? "exclusive volume's group" : "'together' group";
+}
+
+unsigned together_vms(const struct state *s, const struct op *o, struct vm *out[RULE_VMS_MAX])
+{
+    struct vm *first = state_vm(s, o->subject);
+
+    return first == NULL     ? 0
+           : takes_volume(o) ? exclusive_companions(s, first, out)
+                             : place_group(first, out);
+}
+
 struct op *together_of(const struct state *s, const struct vm *vm)
 {
     struct vm *group[RULE_VMS_MAX];
 
-    for (unsigned i = 0; i < s->ops && s->node_ops > 0 && place_has_rule(vm, RULE_TOGETHER); i++) {
+    for (unsigned i = 0; i < s->ops && s->node_ops > 0; i++) {
         struct op *o = &s->op[i];
-        struct vm *first = o->kind == OP_TOGETHER && o->state < OPS_DONE ? state_vm(s, o->subject) : NULL;
 
-        if (first != NULL && has(group, place_group(first, group), vm)) {
+        if (o->kind == OP_TOGETHER && o->state < OPS_DONE &&
+            (takes_volume(o) || place_has_rule(vm, RULE_TOGETHER)) &&
+            has(group, together_vms(s, o, group), vm)) {
             return o;
         }
     }
     return NULL;
+}
+
+bool together_takes_volume(const struct state *s, const struct vm *vm)
+{
+    const struct op *o = together_of(s, vm);
+
+    return o != NULL && takes_volume(o);
 }
 
 bool op_is_together(const struct state *s, const struct op *o)
@@ -54,11 +85,31 @@ bool op_is_together(const struct state *s, const struct op *o)
 
 /* ---- the command ---- */
 
+/* The exclusive volume that has to move for the VM to move; NULL: none. A stopped VM moves none. */
+static const struct volume *volume_to_move(const struct state *s, struct vm *vm, uint32_t to)
+{
+    struct vm *group[RULE_VMS_MAX];
+    unsigned n = s->level >= EXCLUSIVE_MOVE_LEVEL ? place_group(vm, group) : 0;
+
+    for (unsigned i = 0; i < n; i++) {
+        uint32_t at = place_now(group[i]);
+
+        if (group[i]->claims != 0 && (to != 0 ? at != to : at == place_now(vm)) &&
+            vm_exclusive(s, group[i]) != NULL) {
+            return vm_exclusive(s, group[i]);
+        }
+    }
+    return NULL;
+}
+
 bool together_moves(const struct state *s, struct vm *vm, uint32_t to)
 {
     struct vm *group[RULE_VMS_MAX];
     unsigned n = s->level >= op_row(OP_TOGETHER)->since ? place_group(vm, group) : 1;
 
+    if (volume_to_move(s, vm, to) != NULL) {
+        return exclusive_companions(s, vm, group) > 1;
+    }
     for (unsigned i = 1; i < n; i++) {
         uint32_t at = place_now(group[i]);
 
@@ -135,7 +186,8 @@ static int check_all(struct apply *a, struct vm **group, unsigned n, uint32_t to
 int together_begin(struct apply *a, struct vm *vm)
 {
     struct vm *group[RULE_VMS_MAX];
-    unsigned n = place_group(vm, group);
+    const struct volume *volume = volume_to_move(a->s, vm, a->e->to);
+    unsigned n = volume != NULL ? exclusive_companions(a->s, vm, group) : place_group(vm, group);
     struct op *o = together_of(a->s, vm);
     const struct vm *bad = NULL;
 
@@ -143,7 +195,12 @@ int together_begin(struct apply *a, struct vm *vm)
         return joins(a, vm, o);
     }
     if (check_all(a, group, n, a->e->to, &bad) != 0) {
-        if (bad != vm) {
+        if (volume != NULL && bad != vm) {
+            err_wrap(&a->out->err, "VM '%s' must move too, together with exclusive volume '%s'", bad->name,
+                     volume->name);
+        } else if (volume != NULL) {
+            return a->out->rc;
+        } else if (bad != vm) {
             err_wrap(&a->out->err, "a rule keeps VM '%s' together with VM '%s'", vm->name, bad->name);
         } else {
             err_wrap(&a->out->err,
@@ -156,6 +213,7 @@ int together_begin(struct apply *a, struct vm *vm)
         return a->out->rc;
     }
     op_become(a, o, OPS_RUNNING);
+    o->flags |= volume != NULL ? EVF_VOLUME : 0;
     o->from = place_now(vm);
     o->to = a->e->to;
     o->limit = event_get_u64(a->e, "limit", 0);
@@ -176,6 +234,16 @@ static void goes_back(struct op *o)
 
     o->tries = o->tries < tries ? tries : o->tries;
     o->phase |= TRY_FAILED;
+}
+
+void together_give_up(const struct state *s, const struct op *part)
+{
+    struct op *o = op_is_together(s, part) ? state_op(s, part->parent) : NULL;
+
+    if (o != NULL && !op_is_spent(o)) {
+        text_copy(o->error, sizeof o->error, part->error);
+        goes_back(o);
+    }
 }
 
 /* What has begun is called off, and what has moved already comes back. */
@@ -209,8 +277,8 @@ void together_part_begins(struct op *o, struct op *part)
 /* One of them is neither there nor on its way: something else was begun with it just before. */
 static bool one_stays(const struct state *s, const struct op *part)
 {
-    struct vm *group[RULE_VMS_MAX], *first = state_vm(s, state_op(s, part->parent)->subject);
-    unsigned n = first != NULL ? place_group(first, group) : 0;
+    struct vm *group[RULE_VMS_MAX];
+    unsigned n = together_vms(s, state_op(s, part->parent), group);
 
     for (unsigned i = 0; i < n; i++) {
         const struct op *o = state_op(s, group[i]->op);
@@ -268,7 +336,7 @@ static bool is_busy(const struct decide *d, const struct vm *vm)
     if (vm->claims == 0 && vm->wanted == WANT_RUNNING && !starts_nowhere(d, vm)) {
         return true; /* it comes up again first */
     }
-    return vm->op != 0 || vm->job != 0 || vm->claims > 1 ||
+    return vm->op != 0 || vm->job != 0 || vm->claims > 1 || exclusive_must_follow(d, vm) ||
            (vm->claims == 1 && c->obs != OBS_RUNNING && c->obs != OBS_PAUSED);
 }
 
@@ -306,9 +374,8 @@ static bool all_fit(struct decide *d, struct vm **group, unsigned n, uint32_t no
         fit = one_fits(d, group[i], node, soon, reason);
         if (!fit) {
             text_format(
-                why, TEXT_SIZE,
-                "no node can run all VMs of the 'together' group; on node '%s', VM '%s' is blocked: %.200s",
-                decide_node_name(d, node), group[i]->name, reason);
+                why, TEXT_SIZE, "no node can run all VMs of the %s; on node '%s', VM '%s' is blocked: %.200s",
+                group_name(together_of(d->s, group[0])), decide_node_name(d, node), group[i]->name, reason);
         }
     }
     for (unsigned i = 0; i < n; i++) {
@@ -351,10 +418,12 @@ static void begin_part(struct decide *d, const struct vm *vm, const struct op *o
     char why[TEXT_SIZE];
 
     if (back) {
-        text_format(why, sizeof why,
-                    "moving the VM back, because not all VMs of its 'together' group could be migrated");
+        text_format(why, sizeof why, "moving the VM back, because not all VMs of its %s could be migrated",
+                    group_name(o));
     } else if (strcmp(vm->name, o->subject) == 0) {
-        text_format(why, sizeof why, "the VM migrates with the other VMs of its 'together' group");
+        text_format(why, sizeof why, "the VM migrates with the other VMs of its %s", group_name(o));
+    } else if (takes_volume(o)) {
+        text_format(why, sizeof why, "the VM must move with VM '%s'", o->subject);
     } else {
         text_format(why, sizeof why, "a rule keeps the VM together with VM '%s'", o->subject);
     }
@@ -378,15 +447,15 @@ static void end(struct decide *d, const struct op *o, const struct vm *apart, co
     char why[TEXT_SIZE];
 
     if (apart == NULL && trouble == NULL && !op_is_spent(o)) {
-        decide_op_end(d, o, OPS_DONE, "all VMs of the 'together' group are on the same node");
+        text_format(why, sizeof why, "all VMs of the %s are on the same node", group_name(o));
+        decide_op_end(d, o, OPS_DONE, why);
         return;
     }
     if (apart != NULL) {
-        text_format(why, sizeof why,
-                    "%.250s; VM '%s' is now separated from its 'together' group, on node '%s'", error,
-                    apart->name, decide_node_name(d, place_now(apart)));
+        text_format(why, sizeof why, "%.250s; VM '%s' is now separated from its %s, on node '%s'", error,
+                    apart->name, group_name(o), decide_node_name(d, place_now(apart)));
     } else {
-        text_format(why, sizeof why, "%.250s; all VMs of the 'together' group are on node '%s'", error,
+        text_format(why, sizeof why, "%.250s; all VMs of the %s are on node '%s'", error, group_name(o),
                     decide_node_name(d, o->from));
     }
     decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, why);
@@ -458,10 +527,28 @@ static void go(struct decide *d, const struct op *o, struct vm *const *group, un
     }
 }
 
+/* D13: the migration of a VM has ended, and its volume has not come. It can go neither on nor back. */
+static bool ends_on_placeholders(struct decide *d, const struct op *o, struct vm *const *group, unsigned n)
+{
+    char why[TEXT_SIZE];
+
+    for (unsigned i = 0; i < n; i++) {
+        if (vm_is_on_placeholders(group[i]) && group[i]->op != 0) {
+            return true; /* its operation ends first, and gives the reason */
+        }
+        if (vm_is_on_placeholders(group[i])) {
+            text_format(why, sizeof why, "VM '%s': %.310s", group[i]->name, group[i]->error);
+            decide_op_end(d, o, OPS_FAILED, why);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void next(struct decide *d, const struct op *o)
 {
-    struct vm *group[RULE_VMS_MAX], *first = state_vm(d->s, o->subject);
-    unsigned n = first != NULL ? place_group(first, group) : 0;
+    struct vm *group[RULE_VMS_MAX];
+    unsigned n = together_vms(d->s, o, group);
     bool soon = false, back = op_is_spent(o);
     char why[TEXT_SIZE], reason[TEXT_SIZE];
     const char *trouble = NULL;
@@ -472,6 +559,9 @@ static void next(struct decide *d, const struct op *o)
         if (is_busy(d, group[i])) {
             return; /* those that have begun end first */
         }
+    }
+    if (ends_on_placeholders(d, o, group, n)) {
+        return;
     }
     if (n > 0 && to == 0 && !back) {
         to = choose(d, group, n, o->from, &soon, why);

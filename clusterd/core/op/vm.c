@@ -1,5 +1,6 @@
 /* vm.c - what an operator's commands about a VM check alike, and how they begin an operation of it. */
 #include "core/exclusive.h"
+#include "core/exclusive_move.h"
 #include "core/op/op.h"
 #include "core/volume_identity.h"
 #include "core/processor.h"
@@ -98,6 +99,7 @@ int check_has_disks(struct apply *a, const struct vm *vm, uint32_t node)
 int refuse_alone(struct apply *a, const struct vm *vm, const struct volume *v)
 {
     const char *on = v->online != 0 ? a->s->node[__builtin_ctzll(v->online) + 1].name : NULL;
+    const struct vm *user;
 
     if (on == NULL) {
         return reject(a, RC_REFUSED, "volume '%s' of VM '%s' is not mounted%s%.300s", v->name, vm->name,
@@ -106,7 +108,15 @@ int refuse_alone(struct apply *a, const struct vm *vm, const struct volume *v)
     (void)reject(a, RC_REFUSED,
                  "VM '%s' is stored on exclusive volume '%s', which is mounted only on node '%s'", vm->name,
                  v->name, on);
-    advise(a, "to move the volume and all its VMs to another node: clusterctl node drain %s", on);
+    user = exclusive_user(a->s, v, node_set_first(v->online));
+    if (a->s->level >= EXCLUSIVE_MOVE_LEVEL && user != NULL && user->claims != 0) {
+        advise(
+            a,
+            "to move the volume and all its VMs, migrate a running one: clusterctl vm migrate %s --to NODE",
+            user->name);
+    } else {
+        advise(a, "to move the volume and all its VMs to another node: clusterctl node drain %s", on);
+    }
     return RC_REFUSED;
 }
 
@@ -153,6 +163,9 @@ int check_target(struct apply *a, const struct vm *vm, uint32_t id)
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
+        if (v != NULL && volume_is_exclusive(v) && exclusive_comes_along(a, vm)) {
+            continue;
+        }
         if (v != NULL && (v->online & NODE_BIT(id)) == 0 && volume_is_exclusive(v)) {
             return refuse_alone(a, vm, v);
         }

@@ -1,0 +1,352 @@
+/* placeholder_plan.c - on the source: can the exclusive volumes follow, and which placeholders are needed? */
+#include "move/placeholder.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/ocf.h"
+#include "common/rc.h"
+#include "disk/image_set.h"
+#include "domain/xml_edit.h"
+#include "domain/xml_read.h"
+#include "vm/reopen.h"
+#include "vm/vm.h"
+#include "volume/mounts.h"
+#include "volume/volume.h"
+
+#define X(text)       ((const xmlChar *)(text))
+#define USERS_WAIT_MS 3000 /* the cluster's own checks open files on a volume for a moment */
+#define USERS_POLL_MS 200
+
+/* Offsets in a qcow2 header. */
+enum { QCOW2_VERSION = 4, QCOW2_SIZE = 24, QCOW2_CRYPT = 32, QCOW2_FEATURES = 72, QCOW2_HEADER = 80 };
+#define QCOW2_DATA_FILE 4u /* an incompatible feature */
+
+static bool is_on(const struct domain_disk *k, const char *volume)
+{
+    size_t n = strlen(volume);
+
+    return strncmp(k->source, volume, n) == 0 && k->source[n] == '/';
+}
+
+/* ---- images ---- */
+
+static const char *format_of(const struct domain_disk *k)
+{
+    const xmlNode *format = k->below != 0 ? xml_child(k->node, "format", true) : NULL;
+
+    return format != NULL ? placeholder_attribute(format, "type") : image_format(k);
+}
+
+static uint64_t big_endian(const uint8_t *bytes, unsigned n)
+{
+    uint64_t value = 0;
+
+    for (unsigned i = 0; i < n; i++) {
+        value = value << 8 | bytes[i];
+    }
+    return value;
+}
+
+/* *bytes: the size that the guest sees. An emulated IDE or SCSI disk keeps the placeholder's size. */
+static int measure(const struct domain_disk *k, struct stat *st, unsigned long long *bytes, struct err *e)
+{
+    AUTO_CLOSE int fd = open(k->source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    bool qcow2 = strcmp(format_of(k), "qcow2") == 0;
+    uint8_t header[QCOW2_HEADER] = {0};
+
+    if (fd < 0 || fstat(fd, st) < 0 || (qcow2 && pread(fd, header, sizeof header, 0) < 0)) {
+        return err_set(e, RC_IO, "cannot read image '%s': %s", k->source, strerror(errno));
+    }
+    if (!S_ISREG(st->st_mode) || (!qcow2 && strcmp(format_of(k), "raw") != 0)) {
+        return err_set(e, RC_REFUSED, "image '%s' is neither a raw nor a qcow2 file", k->source);
+    }
+    if (xml_child(k->node, "encryption", true) != NULL ||
+        xml_child(k->source_node, "encryption", true) != NULL || big_endian(header + QCOW2_CRYPT, 4) != 0) {
+        return err_set(e, RC_REFUSED, "image '%s' is encrypted", k->source);
+    }
+    if (big_endian(header + QCOW2_VERSION, 4) >= 3 &&
+        (big_endian(header + QCOW2_FEATURES, 8) & QCOW2_DATA_FILE) != 0) {
+        return err_set(e, RC_REFUSED, "image '%s' has an external data file", k->source);
+    }
+    *bytes = qcow2 ? big_endian(header + QCOW2_SIZE, 8) : (unsigned long long)st->st_size;
+    return RC_OK;
+}
+
+static bool put_number(xmlNode *n, const char *name, unsigned long long value)
+{
+    char text[24];
+
+    (void)snprintf(text, sizeof text, "%llu", value);
+    return xmlNewProp(n, X(name), X(text)) != NULL;
+}
+
+/* Checks the domain's images on the volume, and adds them to the list unless that is NULL. */
+static int list_images(const struct domain *d, const char *volume, pid_t qemu, xmlNode *list, struct err *e)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        const struct domain_disk *k = &d->disks[i];
+        unsigned long long bytes = 0;
+        struct stat st = {0};
+        xmlNode *n;
+
+        if (!is_on(k, volume)) {
+            continue;
+        }
+        if (measure(k, &st, &bytes, e) != RC_OK) {
+            return RC_REFUSED;
+        }
+        if (qemu_has_open(qemu, &st) != 1 && qemu_find(d->uuid) == qemu) {
+            return err_set(e, RC_REFUSED, "image '%s' was replaced while VM '%s' was running", k->source,
+                           d->name);
+        }
+        n = list != NULL ? xmlNewChild(list, NULL, X("image"), NULL) : NULL;
+        if (list != NULL && (n == NULL || xmlNewProp(n, X("path"), X(k->source)) == NULL ||
+                             xmlNewProp(n, X("volume"), X(volume)) == NULL ||
+                             xmlNewProp(n, X("format"), X(format_of(k))) == NULL ||
+                             !put_number(n, "bytes", bytes) || !put_number(n, "inode", st.st_ino) ||
+                             xmlNewProp(n, X("writable"), X(k->writable ? "yes" : "")) == NULL)) {
+            return err_set(e, RC_NO_MEMORY, "out of memory");
+        }
+    }
+    return RC_OK;
+}
+
+/* ---- who uses the volume ---- */
+
+static bool is_disk(const struct domain *d, const char *volume, const struct stat *file)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        struct stat st;
+
+        if (is_on(&d->disks[i], volume) && stat(d->disks[i].source, &st) == 0 && st.st_ino == file->st_ino) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Finds a file on the volume that QEMU has open, and that is not a disk of the domain. d NULL: any file. */
+static bool finds_open_file(pid_t qemu, const char *volume, const struct domain *d, char out[PATH_MAX])
+{
+    AUTO_CLOSEDIR DIR *dir = NULL;
+    const struct dirent *de;
+    char real[PATH_MAX];
+    struct stat st;
+
+    mounts_resolve(volume, real, sizeof real);
+    (void)snprintf(out, PATH_MAX, "/proc/%d/fd", (int)qemu);
+    dir = opendir(out);
+    while (dir != NULL && (de = readdir(dir)) != NULL) {
+        ssize_t n = readlinkat(dirfd(dir), de->d_name, out, PATH_MAX - 1);
+
+        out[n > 0 ? n : 0] = '\0';
+        if (strncmp(out, real, strlen(real)) == 0 && out[strlen(real)] == '/' &&
+            (d == NULL || (fstatat(dirfd(dir), de->d_name, &st, 0) == 0 && !is_disk(d, volume, &st)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Every VM of the volume must be able to leave. Otherwise the first one to arrive would wait for it. */
+static int check_qemu(virConnectPtr conn, const struct qemu *q, const char *volume, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+    char file[PATH_MAX];
+
+    if (!finds_open_file(q->pid, volume, NULL, file)) {
+        return RC_OK;
+    }
+    if (virt_find(conn, q->uuid, &dom) <= 0 || vm_parse_live(dom, &d, NULL) != RC_OK ||
+        !virt_is_marked(dom)) {
+        return qemu_find(q->uuid) == 0
+                   ? RC_OK /* it has just left */
+                   : err_set(e, RC_BUSY, "VM '%s' uses '%.200s', and is not managed by the cluster", q->name,
+                             file);
+    }
+    if (finds_open_file(q->pid, volume, &d, file)) {
+        return err_set(e, RC_REFUSED, "VM '%s' has file '%.200s' open, which is not one of its disk images",
+                       q->name, file);
+    }
+    return list_images(&d, volume, q->pid, NULL, e);
+}
+
+struct qemus {
+    struct qemu *v; /* owned */
+    int n;
+};
+
+static bool is_qemu(pid_t pid, void *arg)
+{
+    const struct qemus *all = arg;
+
+    for (int i = 0; i < all->n; i++) {
+        if (all->v[i].pid == pid && !all->v[i].emulates_tpm) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int check_processes(virConnectPtr conn, const char *volume, struct err *e)
+{
+    struct qemus all = {NULL, 0};
+    char who[200];
+    int rc;
+
+    all.n = qemu_scan(&all.v);
+    rc = all.n >= 0 ? RC_OK : err_set(e, RC_IO, QEMU_BLIND);
+    for (int i = 0; i < all.n && rc == RC_OK; i++) {
+        rc = check_qemu(conn, &all.v[i], volume, e);
+    }
+    if (rc == RC_OK && mounts_users_except(volume, is_qemu, &all, who, sizeof who) != 0) {
+        rc = err_set(e, RC_BUSY, "'%s' could not be unmounted, because it is in use by %s", volume, who);
+    }
+    free(all.v);
+    return rc;
+}
+
+/* A second mount keeps the device busy after the volume is unmounted. */
+static int check_mounts(const char *volume, struct err *e)
+{
+    CLEANUP(shared_fini) struct shared s = {.n = 0};
+    const struct shared_mount *own = NULL;
+    char real[PATH_MAX];
+
+    if (shared_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
+        return err_set(e, RC_IO, "cannot read the mount table of this host");
+    }
+    mounts_resolve(volume, real, sizeof real);
+    for (size_t i = 0; i < s.n; i++) {
+        own = strcmp(s.mount[i].point, real) == 0 ? &s.mount[i] : own;
+    }
+    for (size_t i = 0; i < s.n && own != NULL; i++) {
+        if (strcmp(s.mount[i].dev, own->dev) == 0 && strcmp(s.mount[i].point, real) != 0) {
+            return err_set(e, RC_BUSY, "the file system of '%s' is also mounted at '%.200s'", volume,
+                           s.mount[i].point);
+        }
+    }
+    return own != NULL ? RC_OK : err_set(e, RC_NOT_FOUND, "nothing is mounted at '%s'", volume);
+}
+
+static int check_users(virConnectPtr conn, const char *volume, struct err *e)
+{
+    long until = ocf_now_ms() + USERS_WAIT_MS;
+    int rc;
+
+    while ((rc = check_processes(conn, volume, e)) == RC_BUSY && ocf_now_ms() < until) {
+        ocf_sleep_ms(USERS_POLL_MS);
+    }
+    return rc == RC_OK ? check_mounts(volume, e) : rc;
+}
+
+/* ---- the domain XML for the target ---- */
+
+static int list_volume(xmlNode *list, const char *path, const char *device, const char *agents, struct err *e)
+{
+    xmlNode *n = xmlNewChild(list, NULL, X("volume"), NULL);
+    struct device_facts facts;
+    int rc = placeholder_probe_device(device, &facts, e);
+
+    if (rc == RC_OK &&
+        (n == NULL || xmlNewProp(n, X("path"), X(path)) == NULL ||
+         xmlNewProp(n, X("device"), X(device)) == NULL || !put_number(n, "bytes", facts.bytes) ||
+         xmlNewProp(n, X("luns"), X(facts.luns)) == NULL || xmlNewProp(n, X("agents"), X(agents)) == NULL)) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    return rc;
+}
+
+static xmlNode *add_list(const struct domain *d)
+{
+    xmlNode *root = xmlDocGetRootElement(d->tree), *metadata = xml_child(root, "metadata", true), *list;
+
+    metadata = metadata != NULL ? metadata : xmlNewChild(root, NULL, X("metadata"), NULL);
+    list = metadata != NULL ? xmlNewChild(metadata, NULL, X("placeholders"), NULL) : NULL;
+    if (list != NULL) {
+        xmlSetNs(list, xmlNewNs(list, X(PLACEHOLDERS_URI), X("clusterd-placeholders")));
+    }
+    return list != NULL && list->ns != NULL ? list : NULL;
+}
+
+/*
+ * The migratable XML omits backing files that libvirt has found in the images. The target would look for them
+ * in the placeholders, find none, and the guest would read zeros.
+ */
+static int name_backing_files(virDomainPtr dom, struct domain *d, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
+    AUTO_FREE char *text = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_SECURE);
+    int rc = text != NULL ? domain_parse(text, strlen(text), "the VM's domain XML", &live, e)
+                          : err_set(e, RC_FAILED, "cannot read the VM's domain XML: %s", virt_why());
+
+    for (size_t i = 0; rc == RC_OK && i < live.n_disks; i++) {
+        const struct domain_disk *k = live.disks[i].below == 0 ? domain_disk(d, live.disks[i].target) : NULL;
+        xmlNode *chain = k != NULL ? xml_child(live.disks[i].node, "backingStore", true) : NULL;
+
+        if (chain != NULL && xml_child(k->node, "backingStore", true) != NULL) {
+            xml_drop(xml_child(k->node, "backingStore", true));
+        }
+        if (chain != NULL) {
+            (void)xmlAddChild(k->node, xmlDocCopyNode(chain, d->tree, 1));
+        }
+    }
+    if (rc == RC_OK && (domain_renew(d) != RC_OK || d->n_disks != live.n_disks)) {
+        return err_set(e, RC_FAILED, "cannot list the VM's backing files for the target node");
+    }
+    return rc;
+}
+
+static int list_all(virDomainPtr dom, const struct domain *d, struct err *e)
+{
+    char *volumes = strdup(ocf_get("exclusive_volumes"));
+    xmlNode *list = add_list(d);
+    int rc = volumes != NULL && list != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
+
+    for (char *rest = volumes; rc == RC_OK && rest != NULL && *rest != '\0';) {
+        const char *path = strsep(&rest, "\n"), *device = strsep(&rest, "\n"), *agents = strsep(&rest, "\n");
+
+        if (agents == NULL || rest == NULL) {
+            rc = err_set(e, RC_USAGE, "parameter 'exclusive_volumes' must have three lines for each volume");
+            break;
+        }
+        rc = check_users(virDomainGetConnect(dom), path, e);
+        rc = rc == RC_OK ? list_volume(list, path, device, agents, e) : rc;
+        rc = rc == RC_OK ? list_images(d, path, qemu_find(vm.uuid), list, e) : rc;
+    }
+    free(volumes);
+    return rc;
+}
+
+int placeholder_plan(virDomainPtr dom, char **xml, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
+    AUTO_FREE char *live = NULL;
+    int rc;
+
+    *xml = NULL;
+    if (*ocf_get("exclusive_volumes") == '\0') {
+        return RC_OK;
+    }
+    if (!ocf_bool("migrate_paused")) {
+        return err_set(e, RC_USAGE, "parameter 'exclusive_volumes' requires 'migrate_paused'");
+    }
+    live = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
+    rc = live != NULL ? domain_parse(live, strlen(live), "the VM's domain XML", &d, e)
+                      : err_set(e, RC_FAILED, "cannot read the VM's domain XML: %s", virt_why());
+    rc = rc == RC_OK ? name_backing_files(dom, &d, e) : rc;
+    rc = rc == RC_OK ? list_all(dom, &d, e) : rc;
+    if (rc == RC_OK && (domain_renew(&d) != RC_OK || (*xml = strdup(d.xml)) == NULL)) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    return rc;
+}

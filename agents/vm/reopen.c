@@ -1,0 +1,190 @@
+#include "vm/reopen.h"
+
+#include <errno.h>
+#include <json.h>
+#include <libvirt/libvirt-qemu.h>
+#include <libvirt/virterror.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/rc.h"
+#include "domain/xml_read.h"
+#include "vm/vm.h"
+#include "volume/mounts.h"
+#include "volume/placeholder_file.h"
+
+DEFINE_CLEANUP(cleanup_object, struct json_object *, json_object_put)
+
+const char *placeholder_attribute(const xmlNode *element, const char *name)
+{
+    const xmlAttr *a = xmlHasProp(element, (const xmlChar *)name);
+
+    return a != NULL && a->children != NULL && a->children->content != NULL ? (char *)a->children->content
+                                                                            : "";
+}
+
+static bool is_image(const xmlNode *n)
+{
+    return n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "image") == 0;
+}
+
+/* ---- the files ---- */
+
+/* D10: it is the file that the VM had open on the source, and QEMU's user can open it. */
+static int take_file(const xmlNode *image, pid_t qemu, struct err *e)
+{
+    const char *path = placeholder_attribute(image, "path"), *volume = placeholder_attribute(image, "volume");
+    bool writable = *placeholder_attribute(image, "writable") != '\0';
+    struct stat st;
+    uid_t uid;
+    gid_t gid;
+
+    if (mounts_at(volume) != 1) {
+        return err_set(e, RC_REFUSED, "its exclusive volume is not mounted at '%s'", volume);
+    }
+    if (stat(path, &st) < 0) {
+        return err_set(e, RC_IO, "cannot access image '%s': %s", path, strerror(errno));
+    }
+    if (st.st_ino != strtoull(placeholder_attribute(image, "inode"), NULL, 10)) {
+        return err_set(e, RC_REFUSED, "image '%s' is not the file that the VM used on the source node", path);
+    }
+    /* The source's libvirt has returned the file to its former owner. */
+    if (qemu_user(qemu, &uid, &gid) == RC_OK && st.st_uid != uid &&
+        (writable || (st.st_mode & S_IROTH) == 0) && chown(path, uid, gid) < 0) {
+        return err_set(e, RC_DENIED, "cannot give image '%s' to the QEMU user: %s", path, strerror(errno));
+    }
+    return RC_OK;
+}
+
+/* QEMU reports no error when it keeps a placeholder open, and the guest would read zeros. */
+static int verify(xmlNode *list, pid_t qemu, struct err *e)
+{
+    for (xmlNode *n = list->children; n != NULL; n = n->next) {
+        struct stat st;
+
+        if (is_image(n) &&
+            (stat(placeholder_attribute(n, "path"), &st) < 0 || qemu_has_open(qemu, &st) != 1)) {
+            return err_set(e, RC_FAILED, "QEMU has not reopened image '%s'",
+                           placeholder_attribute(n, "path"));
+        }
+    }
+    return placeholder_is_open(qemu) ? err_set(e, RC_FAILED, "QEMU still has a placeholder open") : RC_OK;
+}
+
+/* ---- QEMU's block nodes ---- */
+
+static bool is_listed(xmlNode *list, struct json_object *node)
+{
+    const char *filename = json_object_get_string(json_object_object_get(node, "filename"));
+
+    for (xmlNode *n = list->children; n != NULL && filename != NULL; n = n->next) {
+        if (is_image(n) && strcmp(placeholder_attribute(n, "path"), filename) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * blockdev-reopen needs all options that a node was opened with. They differ between libvirt versions, and
+ * only QEMU's command line has them. A QEMU that has never run has no hotplugged disks.
+ */
+static int read_nodes(xmlNode *list, pid_t qemu, struct json_object *nodes, struct err *e)
+{
+    AUTO_FCLOSE FILE *f = NULL;
+    AUTO_FREE char *argument = NULL;
+    bool is_blockdev = false;
+    size_t size = 0;
+    char path[64];
+
+    (void)snprintf(path, sizeof path, "/proc/%d/cmdline", (int)qemu);
+    f = fopen(path, "re");
+    if (f == NULL) {
+        return err_set(e, RC_IO, "cannot read '%s': %s", path, strerror(errno));
+    }
+    while (getdelim(&argument, &size, '\0', f) > 0) {
+        CLEANUP(cleanup_object) struct json_object *node = is_blockdev ? json_tokener_parse(argument) : NULL;
+
+        if (node != NULL && is_listed(list, node)) {
+            (void)json_object_array_add(nodes, json_object_get(node));
+        }
+        is_blockdev = strcmp(argument, "-blockdev") == 0;
+    }
+    return RC_OK;
+}
+
+static void toggle_direct_io(struct json_object *node)
+{
+    struct json_object *cache = json_object_object_get(node, "cache");
+    bool direct = json_object_get_boolean(json_object_object_get(cache, "direct"));
+
+    if (cache == NULL) {
+        cache = json_object_new_object();
+        (void)json_object_object_add(node, "cache", cache);
+    }
+    if (cache != NULL) {
+        (void)json_object_object_add(cache, "direct", json_object_new_boolean(!direct));
+    }
+}
+
+/* QEMU opens a file by its name again only if O_DIRECT changes. */
+static int reopen_toggled(virDomainPtr dom, struct json_object *nodes, struct err *e)
+{
+    CLEANUP(cleanup_object) struct json_object *reply = NULL;
+    AUTO_FREE char *command = NULL;
+    AUTO_FREE char *answer = NULL;
+
+    for (size_t i = 0; i < json_object_array_length(nodes); i++) {
+        toggle_direct_io(json_object_array_get_idx(nodes, i));
+    }
+    if (asprintf(&command, "{\"execute\":\"blockdev-reopen\",\"arguments\":{\"options\":%s}}",
+                 json_object_to_json_string_ext(nodes, JSON_C_TO_STRING_PLAIN)) < 0) {
+        command = NULL;
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    if (virDomainQemuMonitorCommand(dom, command, &answer, 0) < 0) {
+        return err_set(e, RC_FAILED, "cannot send blockdev-reopen to QEMU: %s", virt_why());
+    }
+    reply = json_tokener_parse(answer);
+    return json_object_object_get_ex(reply, "return", NULL)
+               ? RC_OK
+               : err_set(e, RC_FAILED, "QEMU cannot reopen the images: %.250s", answer);
+}
+
+static int reopen_listed(virDomainPtr dom, xmlNode *list, struct err *e)
+{
+    CLEANUP(cleanup_object) struct json_object *nodes = json_object_new_array();
+    int qemu = qemu_find(vm.uuid);
+    int rc = qemu > 0 && nodes != NULL ? RC_OK : err_set(e, RC_FAILED, "cannot find the VM's QEMU process");
+
+    for (xmlNode *n = list->children; n != NULL && rc == RC_OK; n = n->next) {
+        rc = is_image(n) ? take_file(n, qemu, e) : RC_OK;
+    }
+    rc = rc == RC_OK ? read_nodes(list, qemu, nodes, e) : rc;
+    rc = rc == RC_OK ? reopen_toggled(dom, nodes, e) : rc;
+    rc = rc == RC_OK ? reopen_toggled(dom, nodes, e) : rc; /* C4: back to the VM's own cache mode */
+    return rc == RC_OK ? verify(list, qemu, e) : rc;
+}
+
+int reopen_images(virDomainPtr dom, struct err *e)
+{
+    AUTO_FREE char *text =
+        virDomainGetMetadata(dom, VIR_DOMAIN_METADATA_ELEMENT, PLACEHOLDERS_URI, VIR_DOMAIN_AFFECT_LIVE);
+    AUTO_XML_DOC xmlDoc *doc = NULL;
+    int rc;
+
+    if (text == NULL) {
+        return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN_METADATA
+                   ? RC_OK
+                   : err_set(e, RC_FAILED, "cannot read the VM's metadata: %s", virt_why());
+    }
+    doc = xml_read(text, strlen(text), "the list of placeholders", e);
+    rc = doc != NULL ? reopen_listed(dom, xmlDocGetRootElement(doc), e) : RC_BAD_INPUT;
+    if (rc == RC_OK && virDomainSetMetadata(dom, VIR_DOMAIN_METADATA_ELEMENT, NULL, NULL, PLACEHOLDERS_URI,
+                                            VIR_DOMAIN_AFFECT_LIVE) < 0) {
+        return err_set(e, RC_FAILED, "cannot update the VM's metadata: %s", virt_why());
+    }
+    return rc;
+}

@@ -1,0 +1,31 @@
+/*
+ * reopen.h - a VM that arrived on placeholders switches to its real images (D13).
+ *
+ * The source node describes the images in the metadata of the domain XML that it sends:
+ *
+ *   <placeholders>
+ *     <volume path= device= bytes= luns= agents=/>
+ *     <image path= volume= format= bytes= inode= writable=/>
+ *   </placeholders>
+ *
+ * The domain has this element until all its images are reopened.
+ */
+#ifndef CLUSTERD_AGENTS_REOPEN_H
+#define CLUSTERD_AGENTS_REOPEN_H
+
+#include <libvirt/libvirt.h>
+#include <libxml/tree.h>
+
+#include "common/err.h"
+
+#define PLACEHOLDERS_URI "https://clusterd.invalid/xml/placeholders/1" /* also in qemu.d/clusterd */
+
+/* An attribute of such an element, borrowed from its tree; "" if it is missing. */
+const char *placeholder_attribute(const xmlNode *element, const char *name);
+/*
+ * Before a paused VM resumes. RC_OK: it never had placeholders, or now has only its real images open. It may
+ * be repeated after any failure.
+ */
+int reopen_images(virDomainPtr dom, struct err *e);
+
+#endif

@@ -1,0 +1,77 @@
+#include "volume/placeholder_file.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "volume/mounts.h"
+
+bool placeholder_is(const struct stat *st)
+{
+    return S_ISREG(st->st_mode) && (st->st_mode & ~(mode_t)(S_IFMT | S_IWUSR)) == (S_ISVTX | 0444);
+}
+
+bool placeholder_is_open(pid_t pid)
+{
+    AUTO_CLOSEDIR DIR *dir = NULL;
+    const struct dirent *de;
+    struct stat st;
+    char path[64];
+
+    (void)snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
+    dir = opendir(path);
+    while (dir != NULL && (de = readdir(dir)) != NULL) {
+        if (fstatat(dirfd(dir), de->d_name, &st, 0) == 0 && placeholder_is(&st)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int placeholder_open_root(const char *volume)
+{
+    int fd = mounts_at(volume) == 0 ? open(volume, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
+    struct stat own, parent;
+
+    /* It may have been mounted since the first check. */
+    if (fd >= 0 &&
+        (fstat(fd, &own) < 0 || fstatat(fd, "..", &parent, 0) < 0 || own.st_dev != parent.st_dev)) {
+        (void)close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+/* Takes over the descriptor. */
+static void remove_below(int fd)
+{
+    AUTO_CLOSEDIR DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    const struct dirent *de;
+    struct stat root, st;
+
+    if (dir == NULL || fstat(fd, &root) < 0) {
+        return;
+    }
+    while ((de = readdir(dir)) != NULL) {
+        if (strcmp(de->d_name, ".") == 0 || strcmp(de->d_name, "..") == 0 ||
+            fstatat(fd, de->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0) {
+            continue;
+        }
+        if (placeholder_is(&st)) {
+            (void)unlinkat(fd, de->d_name, 0);
+        } else if (S_ISDIR(st.st_mode) && st.st_dev == root.st_dev) {
+            remove_below(openat(fd, de->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+            if ((st.st_mode & S_ISVTX) != 0) {
+                (void)unlinkat(fd, de->d_name, AT_REMOVEDIR);
+            }
+        }
+    }
+}
+
+void placeholders_remove(const char *volume)
+{
+    remove_below(placeholder_open_root(volume));
+}

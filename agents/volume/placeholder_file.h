@@ -1,0 +1,25 @@
+/*
+ * placeholder_file.h - empty files that stand in for disk images below the mount point of an exclusive
+ * volume, while another node has the volume mounted (D13).
+ *
+ * Placeholders and their directories have the sticky bit, which means nothing else for a file on Linux.
+ */
+#ifndef CLUSTERD_AGENTS_PLACEHOLDER_FILE_H
+#define CLUSTERD_AGENTS_PLACEHOLDER_FILE_H
+
+#include <stdbool.h>
+#include <sys/stat.h>
+#include <sys/types.h>
+
+bool placeholder_is(const struct stat *st);
+/* The process has a placeholder open. */
+bool placeholder_is_open(pid_t pid);
+/*
+ * Opens the directory that a volume is mounted on; -1 if it is missing or something is mounted there. The
+ * descriptor never leads into the volume, even if that is mounted later.
+ */
+int placeholder_open_root(const char *volume);
+/* Deletes all placeholders below a mount point. A QEMU that has them open does not need their names. */
+void placeholders_remove(const char *volume);
+
+#endif

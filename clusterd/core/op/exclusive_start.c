@@ -1,0 +1,179 @@
+/* exclusive_start.c - when and how the VMs of an exclusive volume begin to migrate (D5, D13). */
+#include "core/exclusive_move.h"
+#include "core/op/op.h"
+
+/* The node that a VM of the group is already migrating to, also by a decision of this round; 0: none. */
+static uint32_t begun_towards(const struct decide *d, const struct volume_group *g, uint32_t from)
+{
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        for (unsigned k = 0; k < vm->claims; k++) {
+            if (vm->claim[k].placeholders != PLACEHOLDERS_NONE && vm->claim[k].node != from &&
+                volume_group_has(g, vm)) {
+                return vm->claim[k].node;
+            }
+        }
+    }
+    for (unsigned i = 0; d->out != NULL && i < d->out->n; i++) {
+        const struct event *e = &d->out->e[i];
+
+        if (e->kind == EV_JOB && e->num == JOB_MIGRATE && (e->flags & EVF_VOLUME) != 0 &&
+            volume_group_has(g, state_vm(d->s, e->subject))) {
+            return e->to;
+        }
+    }
+    return 0;
+}
+
+/* A VM that has arrived is paused until the last one has left, so migrations_per_node holds none back. */
+static uint32_t target_without_slot(struct decide *d, const struct vm *vm, const struct op *o, uint32_t to,
+                                    char why[TEXT_SIZE])
+{
+    uint32_t from = vm->claim[0].node, leaving = d->leaving[from], arriving = d->arriving[to], chosen;
+
+    d->leaving[from] = d->arriving[to] = 0;
+    chosen = move_target(d, vm, o, from, why);
+    d->leaving[from] += leaving;
+    d->arriving[to] += arriving;
+    if (chosen != 0 && chosen != to) {
+        text_format(why, TEXT_SIZE, "the VM's exclusive volume is already moving to node '%s'",
+                    decide_node_name(d, to));
+        decide_op_failed(d, o, why);
+    }
+    return chosen == to ? to : 0;
+}
+
+/* Whether the group's volumes and VMs cannot leave the node live. */
+static bool cannot_leave(const struct decide *d, const struct volume_group *g, const struct vm *vm,
+                         bool begun, char why[TEXT_SIZE])
+{
+    uint32_t from = vm->claim[0].node;
+    const struct vm *stayer = volume_group_stayer(d->s, g, from);
+
+    for (unsigned i = 0; i < g->volumes; i++) {
+        if (g->volume[i]->held != NODE_BIT(from)) {
+            text_format(why, TEXT_SIZE, "exclusive volume '%s' may be mounted on another node (D5)",
+                        g->volume[i]->name);
+            return true;
+        }
+    }
+    if (stayer != NULL && (!begun || exclusive_move_is_futile(d->s, vm, from))) {
+        text_format(why, TEXT_SIZE, "VM '%s' uses the same exclusive volume, and is not migrating",
+                    stayer->name);
+        return true;
+    }
+    return exclusive_bars_live(d->s, vm, MIG_LIVE, why);
+}
+
+/* The first VM must not leave unless the target can take all of them. */
+static bool all_fit(struct decide *d, const struct volume_group *g, const struct op *o, uint32_t to)
+{
+    const struct place p = {.need_room = false};
+    char reason[TEXT_SIZE], why[TEXT_SIZE];
+    bool soon = false;
+
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        if (vm->claims == 1 && vm->claim[0].node == o->from && volume_group_has(g, vm) &&
+            !place_fits(d, vm, to, &p, &soon, reason)) {
+            text_format(why, sizeof why,
+                        "VM '%s' uses the same exclusive volume, and cannot run on node '%s': %.150s",
+                        vm->name, decide_node_name(d, to), reason);
+            decide_op_failed(d, o, why);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Adds the method and its reason to the choice of the node. */
+static void explain(const struct volume_group *g, const char *method, char why[TEXT_SIZE])
+{
+    char choice[TEXT_SIZE];
+
+    text_copy(choice, sizeof choice, why);
+    text_format(why, TEXT_SIZE, "exclusive volume '%s'%s moves too, so %s%s%s", g->volume[0]->name,
+                g->volumes > 1 ? " (and others)" : "", method, choice[0] != '\0' ? "; " : "", choice);
+}
+
+uint32_t exclusive_live_target(struct decide *d, const struct vm *vm, const struct op *o, char why[TEXT_SIZE])
+{
+    struct volume_group g;
+    uint32_t to;
+
+    volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
+    to = begun_towards(d, &g, vm->claim[0].node);
+    if (d->s->level < EXCLUSIVE_MOVE_LEVEL) {
+        decide_op_failed(d, o, "not all nodes support live migration on an exclusive volume yet");
+        return 0;
+    }
+    if (cannot_leave(d, &g, vm, to != 0, why)) {
+        decide_op_failed(d, o, why);
+        return 0;
+    }
+    if (to != 0) {
+        to = target_without_slot(d, vm, o, to, why);
+    } else {
+        to = move_target(d, vm, o, vm->claim[0].node, why);
+        to = to != 0 && all_fit(d, &g, o, to) ? to : 0;
+    }
+    if (to != 0) {
+        explain(&g, "the VM is paused until the target has mounted it (D13)", why);
+    }
+    return to;
+}
+
+uint32_t exclusive_quick_target(struct decide *d, const struct vm *vm, const struct op *o,
+                                char why[TEXT_SIZE])
+{
+    char reason[TEXT_SIZE], method[TEXT_SIZE] = "the VM is saved on it";
+    struct volume_group g;
+    uint32_t to;
+
+    volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
+    to = exclusive_awaited_on(d, &g);
+    if (to != 0 && to != vm->claim[0].node) {
+        text_format(why, TEXT_SIZE, "another VM is paused on node '%s' until this VM has left their volume",
+                    decide_node_name(d, to));
+        return to;
+    }
+    to = move_target(d, vm, o, vm->claim[0].node, why);
+    if (exclusive_bars_live(d->s, vm, MIG_AUTO, reason)) {
+        text_format(method, sizeof method, "the VM is saved on it (no live migration: %.200s)", reason);
+    }
+    if (to != 0) {
+        explain(&g, method, why);
+    }
+    return to;
+}
+
+bool exclusive_drains_live(const struct decide *d, const struct vm *vm)
+{
+    uint32_t from = vm->claim[0].node;
+    const struct op *drain = decide_node_op(d, from, OP_DRAIN);
+    enum migration_mode mode = drain != NULL ? drain->mode : MIG_AUTO;
+    bool wanted = mode == MIG_LIVE;
+    struct volume_group g;
+
+    if (d->s->level < EXCLUSIVE_MOVE_LEVEL || mode == MIG_QUICK || live_leads_nowhere(d, from) ||
+        exclusive_bars_live(d->s, vm, MIG_AUTO, NULL)) {
+        return false;
+    }
+    volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *one = d->s->vm[i];
+
+        if (vm_claim(one, from) == NULL || !volume_group_has(&g, one)) {
+            continue;
+        }
+        /* After a failure all are saved: that can be undone if it fails too. */
+        if (one->tries > 0 || one->wait || one->fixed[0] != '\0' || one->set.migration == MIG_NONE ||
+            (one->op != 0 && state_op(d->s, one->op)->kind != OP_LIVE)) {
+            return false;
+        }
+        wanted = wanted || one->set.migration == MIG_LIVE || one->set.priority > d->s->opt.quick_priority;
+    }
+    return wanted;
+}
