@@ -533,6 +533,19 @@ static void say_moved(void)
     }
 }
 
+/* D13: a VM that may have used a placeholder never continues. The cluster boots it again. */
+static int leave_placeholders(struct action *a)
+{
+    int rc = reopen_images(a->dom, &a->error);
+
+    if (rc == RC_CORRUPT && virDomainDestroy(a->dom) == 0) {
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s' was stopped and must boot again, because %s (D13)", vm.name,
+                        a->error.msg);
+    }
+    return rc == RC_OK ? OCF_SUCCESS
+                       : ocf_fail(OCF_ERR_GENERIC, "cannot resume VM '%s': %s (D13)", vm.name, a->error.msg);
+}
+
 static int resume(struct action *a)
 {
     bool io_error = virt_has_io_error(a->dom);
@@ -556,12 +569,12 @@ static int resume(struct action *a)
         return ocf_fail(OCF_ERR_GENERIC, "cannot resume VM '%s': its state is %s, not paused", vm.name,
                         virt_state_word(state));
     }
+    if (leave_placeholders(a) != OCF_SUCCESS) {
+        return OCF_ERR_GENERIC;
+    }
     if (state == VIRT_PAUSED) {
         bool halted = virt_is_halted(a->dom);
 
-        if (reopen_images(a->dom, &a->error) != RC_OK) {
-            return ocf_fail(OCF_ERR_GENERIC, "cannot resume VM '%s': %s (D13)", vm.name, a->error.msg);
-        }
         vm_take_images(a->dom);
         if (virDomainResume(a->dom) < 0) {
             int rc = vm_fail_resume(a->dom); /* it may take its image locks only now */

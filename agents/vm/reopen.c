@@ -1,9 +1,11 @@
 #include "vm/reopen.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <json.h>
 #include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +16,11 @@
 #include "vm/vm.h"
 #include "volume/mounts.h"
 #include "volume/placeholder_file.h"
+
+#define RESUMED_EARLY "somebody tried to resume it before its disk images were reopened"
+
+/* QEMU locks these bytes of an active image: it writes to the image, or forbids others to. */
+enum { LOCK_WRITES = 101, LOCK_NO_WRITERS = 201 };
 
 DEFINE_CLEANUP(cleanup_object, struct json_object *, json_object_put)
 
@@ -58,16 +65,75 @@ static int take_file(const xmlNode *image, pid_t qemu, struct err *e)
     return RC_OK;
 }
 
+/* 1: the descriptor holds a lock of an active image; 0: it does not; -1: unknown. */
+static int holds_active_lock(pid_t qemu, const char *fd)
+{
+    AUTO_FCLOSE FILE *f = NULL;
+    char path[PATH_MAX], line[200];
+
+    (void)snprintf(path, sizeof path, "/proc/%d/fdinfo/%s", (int)qemu, fd);
+    f = fopen(path, "re");
+    while (f != NULL && fgets(line, sizeof line, f) != NULL) {
+        int range = 0;
+        long first, last;
+        char *rest;
+
+        /* lock: 2: OFDLCK ADVISORY READ -1 fe:00:1234 201 201 */
+        (void)sscanf(line, "lock: %*s %*s %*s %*s %*s %*s %n", &range);
+        first = strtol(line + range, &rest, 10);
+        last = strtol(rest, NULL, 10);
+        if (range > 0 && ((first <= LOCK_WRITES && LOCK_WRITES <= last) ||
+                          (first <= LOCK_NO_WRITERS && LOCK_NO_WRITERS <= last))) {
+            return 1;
+        }
+    }
+    return f != NULL ? 0 : -1;
+}
+
+/*
+ * Even a failed resume activates some images, and QEMU then keeps the placeholder's empty qcow2 tables. The
+ * locks show that, and survive reopening. Other VMs may lock the same file, so only this QEMU's locks count.
+ */
+static int check_inactive(pid_t qemu, const struct stat *image, struct err *e)
+{
+    AUTO_CLOSEDIR DIR *dir = NULL;
+    const struct dirent *de;
+    char path[64];
+    struct stat st;
+    int active;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/fd", (int)qemu);
+    dir = opendir(path);
+    active = dir != NULL ? 0 : -1;
+    while (active == 0 && (de = readdir(dir)) != NULL) {
+        if (fstatat(dirfd(dir), de->d_name, &st, 0) == 0 && st.st_dev == image->st_dev &&
+            st.st_ino == image->st_ino) {
+            active = holds_active_lock(qemu, de->d_name);
+        }
+    }
+    if (active < 0) {
+        return err_set(e, RC_IO, "cannot read QEMU's image locks: %s", strerror(errno));
+    }
+    return active == 0 ? RC_OK : err_set(e, RC_CORRUPT, RESUMED_EARLY);
+}
+
 /* QEMU reports no error when it keeps a placeholder open, and the guest would read zeros. */
 static int verify(xmlNode *list, pid_t qemu, struct err *e)
 {
     for (xmlNode *n = list->children; n != NULL; n = n->next) {
         struct stat st;
+        int rc;
 
-        if (is_image(n) &&
-            (stat(placeholder_attribute(n, "path"), &st) < 0 || qemu_has_open(qemu, &st) != 1)) {
+        if (!is_image(n)) {
+            continue;
+        }
+        if (stat(placeholder_attribute(n, "path"), &st) < 0 || qemu_has_open(qemu, &st) != 1) {
             return err_set(e, RC_FAILED, "QEMU has not reopened image '%s'",
                            placeholder_attribute(n, "path"));
+        }
+        rc = check_inactive(qemu, &st, e);
+        if (rc != RC_OK) {
+            return rc;
         }
     }
     return placeholder_is_open(qemu) ? err_set(e, RC_FAILED, "QEMU still has a placeholder open") : RC_OK;
@@ -179,6 +245,9 @@ int reopen_images(virDomainPtr dom, struct err *e)
         return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN_METADATA
                    ? RC_OK
                    : err_set(e, RC_FAILED, "cannot read the VM's metadata: %s", virt_why());
+    }
+    if (virt_state(dom) == VIRT_RUNNING) {
+        return err_set(e, RC_CORRUPT, RESUMED_EARLY);
     }
     doc = xml_read(text, strlen(text), "the list of placeholders", e);
     rc = doc != NULL ? reopen_listed(dom, xmlDocGetRootElement(doc), e) : RC_BAD_INPUT;

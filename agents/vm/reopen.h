@@ -23,8 +23,9 @@
 /* An attribute of such an element, borrowed from its tree; "" if it is missing. */
 const char *placeholder_attribute(const xmlNode *element, const char *name);
 /*
- * Before a paused VM resumes. RC_OK: it never had placeholders, or now has only its real images open. It may
- * be repeated after any failure.
+ * Before a VM resumes, or counts as resumed. RC_OK: it never had placeholders, or now has only its real
+ * images open. RC_CORRUPT: it may have used a placeholder, and must be stopped. It may be repeated after any
+ * failure.
  */
 int reopen_images(virDomainPtr dom, struct err *e);
 

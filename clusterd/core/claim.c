@@ -85,7 +85,8 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
 
     /* D13: somebody has resumed it on placeholders, so its memory no longer matches its disks. */
     dead = dead || (obs == OBS_RUNNING && c->placeholders == PLACEHOLDERS_OPEN);
-    obs = dead ? OBS_PAUSED : obs;
+    /* D13: only the resume job can tell whether it runs on its real images, so that job is repeated. */
+    obs = dead || (obs == OBS_RUNNING && c->placeholders == PLACEHOLDERS_REPLACING) ? OBS_PAUSED : obs;
     c->obs = obs;
     c->half = c->half || dead;
     if (obs != OBS_UNKNOWN && vm->unclear_looks != 0) {
@@ -100,7 +101,6 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         c->ran = true;
         c->halted = false;
         c->stale_resumes = 0;
-        c->placeholders = PLACEHOLDERS_NONE;
     }
     if (obs != OBS_UNKNOWN) {
         c->arrived = 0;

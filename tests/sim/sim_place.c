@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/exclusive.h"
+#include "core/exclusive_move.h"
 #include "core/placement/placement.h"
 
 /* ---- the operator's rules ---- */
@@ -202,6 +202,25 @@ static bool can_mount(const struct state *st, const struct vm *vm, uint32_t node
     return v == NULL || (v->online & ~NODE_BIT(node)) == 0;
 }
 
+/* D13: a live migration with a volume, or a save that a VM on placeholders waits for, needs no free slot. */
+static bool skips_limit(const struct state *st, const struct job *j)
+{
+    struct volume_group g;
+
+    if (j->kind == JOB_MIGRATE) {
+        return (j->flags & EVF_VOLUME) != 0;
+    }
+    volume_group_of(st, vm_exclusive(st, state_vm(st, j->subject)), &g);
+    for (unsigned i = 0; i < st->vms; i++) {
+        const struct claim *c = vm_claim(st->vm[i], j->to);
+
+        if (c != NULL && c->placeholders != PLACEHOLDERS_NONE && volume_group_has(&g, st->vm[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* How many start there, move there, and move away, at once, if one of them has just begun to; but for those
  * that a foolish coordinator has begun. */
 static void check_limits(struct host *h, uint32_t node, uint64_t before)
@@ -209,7 +228,7 @@ static void check_limits(struct host *h, uint32_t node, uint64_t before)
     const struct state *st = h->sh->replica.st;
     unsigned starts = 0, moves[2] = {0, 0}; /* away, to there */
     unsigned start = 0;                     /* starts in flight when the newest one began */
-    bool move[2] = {false, false};
+    unsigned move[2] = {0, 0};              /* the same for moves that need a slot */
     unsigned most = st->opt.migrations_per_node != MOVES_AUTO ? st->opt.migrations_per_node : LANES_AUTO_MAX;
 
     for (unsigned i = 0; i < st->jobs; i++) {
@@ -223,13 +242,14 @@ static void check_limits(struct host *h, uint32_t node, uint64_t before)
             /* The QEMU of a warm restore exists already and its guest is paused, so it never waits. */
             start = j->id > before && (j->flags & EVF_WARM) == 0 ? starts : start;
         } else if ((j->node == node || j->to == node) && j->to != 0 &&
-                   (j->kind == JOB_MIGRATE || j->kind == JOB_SAVE) &&
-                   vm_exclusive(st, state_vm(st, j->subject)) == NULL) { /* D13: those leave together */
+                   (j->kind == JOB_MIGRATE || j->kind == JOB_SAVE)) {
             moves[j->to == node]++;
-            move[j->to == node] = move[j->to == node] || j->id > before;
+            if (j->id > before && !skips_limit(st, j)) {
+                move[j->to == node] = moves[j->to == node];
+            }
         }
     }
-    if (start > st->opt.starts_per_node || (move[0] && moves[0] > most) || (move[1] && moves[1] > most)) {
+    if (start > st->opt.starts_per_node || move[0] > most || move[1] > most) {
         fail("placement: %u VMs start on node %u, %u move away and %u to there, at once", starts, node,
              moves[0], moves[1]);
     }

@@ -260,6 +260,9 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     }
     away_result(a, vm, j);
     c = vm_claim(vm, j->node); /* another one may have gone */
+    if (c != NULL && j->kind == JOB_RESUME && a->e->num == 0 && seen == OBS_RUNNING) {
+        c->placeholders = PLACEHOLDERS_NONE; /* D13: the agent has checked QEMU's images */
+    }
     if (c != NULL) {
         claim_seen(a, vm, c, late ? OBS_UNKNOWN : seen); /* C1: the agent has ended; this is what it left */
     }
