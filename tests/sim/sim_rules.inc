@@ -378,6 +378,7 @@
 {"op-cancel rejected: it is not yet known whether VM _ is still on host _ outside the cluster; the cluster keeps checking (H#)", true},
 {"op-end operation: VM _ could not be moved off the node: the VM may exist* (S#)", true},
 {"op-end operation: the VM may exist on node _, which cannot report its state: * (S#)", false},
+{"op-end operation: exclusive volume _ is mounted on node _, which cannot copy disks: *", true},
 {"op-end operation: VM _ could not be moved off the node: node _: *", true},
 {"op-end operation: high availability is paused; the VM start is retried when the pause ends (N#)", true},
 {"op-end operation: VM _ could not be moved off the node: migration=none; the VM is not shut down, because it would not be restarted automatically", true},

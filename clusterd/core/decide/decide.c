@@ -478,7 +478,7 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
     if (d.all || s->look_nodes || exclusive_waits(s) || loss_pends(s) || has_failed_drain(s) ||
         libvirt_fence_pends(s)) {
         look_at_nodes(&d);
-        s->look_nodes = out->n > before; /* what was decided may come to nothing */
+        s->look_nodes = out->n > before || d.remount_waits; /* what was decided may come to nothing */
     }
     look_at_vms(&d, s->look, s->looks);
     decide_alerts(&d);

@@ -46,6 +46,7 @@ void decide_volume(struct decide *d, const struct volume *v)
             continue;
         }
         if (!v->removing && volume_being_opened(d->s, v, id) != NULL) {
+            d->remount_waits = true;
             continue; /* D9: that VM would open its disks on a mount that is not verified */
         }
         under_way = true;

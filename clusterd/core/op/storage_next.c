@@ -125,6 +125,26 @@ static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
     decide_op_end(d, o, OPS_FAILED, why);
 }
 
+/* L2: an exclusive volume stays on its node, so the copy does not wait for a node that cannot work. */
+static void await_node(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    char why[TEXT_SIZE];
+
+    for (unsigned i = 0; i < d->s->volumes; i++) {
+        const struct volume *v = d->s->volume[i];
+        uint32_t node = v->held != 0 ? (uint32_t)__builtin_ctzll(v->held) + 1 : 0;
+
+        if (node != 0 && copy_is_on(vm->copy, v) && decide_unheard(d, node) != NULL) {
+            text_format(why, sizeof why,
+                        "exclusive volume '%s' is mounted on node '%s', which cannot copy disks: %s", v->name,
+                        decide_node_name(d, node), decide_unheard(d, node));
+            decide_op_end(d, o, OPS_FAILED, why);
+            return;
+        }
+    }
+    decide_note(d, "no healthy, online node can access all the volumes that this storage migration needs");
+}
+
 static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o)
 {
     uint32_t node = vm->claims ? vm->claim[0].node : copy_node(d, vm, false);
@@ -143,8 +163,7 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
     } else if (copy_target_is_used(d->s, vm, why)) {
         decide_op_end(d, o, OPS_FAILED, why);
     } else if (node == 0) {
-        decide_note(d,
-                    "no healthy, online node can access all the volumes that this storage migration needs");
+        await_node(d, vm, o);
     } else if (unverified != NULL) {
         await_volume(d, o, unverified, node);
     } else if (vm->claims == 0 && vm->unseen != 0) {
