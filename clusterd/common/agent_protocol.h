@@ -378,10 +378,10 @@ struct result_row {
     X(busy, .to = TO_JOB, .level = 6, .size = 8) /* a live migration did not converge */                     \
     X(stayed, .to = TO_JOB, .level = 7)          /* it has ended, and the VM runs on the source */           \
     X(checked, .to = TO_JOB, .level = 7, .repeats = true) /* D12: ID:PATH of an empty target disk */         \
-    X(state, .to = TO_SHELL)                     /* of the VM after the action */                            \
-    X(cold, .to = TO_SHELL)                      /* why a warm save was not possible */                      \
-    X(progress, .to = TO_SHELL)                  /* read while the action runs */                            \
-    X(note, .to = TO_SHELL)                      /* logged as a warning */                                   \
+    X(state, .to = TO_SHELL)                              /* of the VM after the action */                   \
+    X(cold, .to = TO_SHELL)                               /* why a warm save was not possible */             \
+    X(progress, .to = TO_SHELL)                           /* read while the action runs */                   \
+    X(note, .to = TO_SHELL)                               /* logged as a warning */                          \
     /* `needs`: what a VM takes from its host (D1). */                                                       \
     X(files, .to = TO_HOST)               /* checksum of its files that are on no volume */                  \
     X(own, .to = TO_HOST)                 /* the first of those files */                                     \

@@ -259,8 +259,8 @@ static bool is_clear(struct decide *d, const struct vm *vm)
                   : c->placeholders != PLACEHOLDERS_NONE
                       ? "this copy of the VM does not have its disks open, and either the result of its "
                         "migration is unknown or it was resumed by hand (D13)"
-                            : "the result of the migration is unknown; the VM may have run on another node, "
-                              "so the memory of this paused copy may no longer match the disks (C5, S6)");
+                      : "the result of the migration is unknown; the VM may have run on another node, "
+                        "so the memory of this paused copy may no longer match the disks (C5, S6)");
         return false;
     }
     return !vm_is_found_paused(d->s, vm) || !is_unseen(d, vm);

@@ -29,5 +29,6 @@ def measure(pairs):
             wait_until("it ticks", guests[name].ticking, 60)
             return guests[name].evidence(since)["longest_gap_ms"]
 
-        compare("live migration on an exclusive volume, downtime", *alternate(pairs, "exclusive", "shared", downtime_ms),
+        compare("live migration on an exclusive volume, downtime",
+                *alternate(pairs, "exclusive", "shared", downtime_ms),
                 "<= 1.5 x", "arriving paused on a shared volume")

@@ -299,17 +299,17 @@ struct vm_world {
     node_set claims;   /* of the newest state that any node has applied */
     node_set stray; /* A16: it came there by a decision that is lost, and no inventory has told of it yet */
     bool known;     /* that state has it */
-    node_set unmarked;  /* an operator started it there himself: no agent has marked it as clusterd's */
-    node_set by_hand;   /* an operator started it there himself, and that state has no claim for it yet */
-    node_set shut_down; /* its last QEMU there ended because the guest shut itself down */
-    node_set crashed;   /* … or by itself */
-    node_set suspended; /* an operator has suspended it there himself */
-    node_set halted;    /* W5: its node has paused it there, for want of a quorum */
+    node_set unmarked;     /* an operator started it there himself: no agent has marked it as clusterd's */
+    node_set by_hand;      /* an operator started it there himself, and that state has no claim for it yet */
+    node_set shut_down;    /* its last QEMU there ended because the guest shut itself down */
+    node_set crashed;      /* … or by itself */
+    node_set suspended;    /* an operator has suspended it there himself */
+    node_set halted;       /* W5: its node has paused it there, for want of a quorum */
     node_set placeholders; /* D13: its QEMU there has not reopened its images */
-    node_set io_error;  /* D8: its disk has failed there, and QEMU has paused it */
-    node_set in_kernel; /* … its QEMU has ended there, and what it wrote may not have arrived */
-    uint64_t lockless;  /* the life of a QEMU whose open files fail for good; 0: none */
-    bool hangs;         /* its guest, until it is reset or starts anew */
+    node_set io_error;     /* D8: its disk has failed there, and QEMU has paused it */
+    node_set in_kernel;    /* … its QEMU has ended there, and what it wrote may not have arrived */
+    uint64_t lockless;     /* the life of a QEMU whose open files fail for good; 0: none */
+    bool hangs;            /* its guest, until it is reset or starts anew */
 
     unsigned disks, n_files;
     struct image *files;            /* owned; by number, newer ones have higher ones */

@@ -145,8 +145,7 @@ static bool target_ready(const struct agent *a)
 {
     const struct host *s = &sim.hosts[a->host], *t = &sim.hosts[a->target];
 
-    return t->on && !t->paused && t->libvirt &&
-           alone_target_fits(a) &&
+    return t->on && !t->paused && t->libvirt && alone_target_fits(a) &&
            (sim.migration_apart || s->component == t->component);
 }
 
