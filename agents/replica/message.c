@@ -94,7 +94,7 @@ int message_read(const void *text, size_t len, struct json_object **m, size_t *d
     if (tok == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    json_tokener_set_flags(tok, JSON_TOKENER_STRICT | JSON_TOKENER_VALIDATE_UTF8);
+    json_tokener_set_flags(tok, json_strict_flags(text, len));
     *m = len <= MESSAGE_MAX ? json_tokener_parse_ex(tok, text, (int)len) : NULL;
     if (!json_object_is_type(*m, json_type_object) || json_tokener_get_parse_end(tok) != len) {
         json_object_put(*m);

@@ -34,6 +34,17 @@ static inline struct json_object_iterator json_end(struct json_object *o)
                                                     : json_object_iter_init_default();
 }
 
+/* The tokener flags for untrusted text. In strict mode, json-c 0.18 rejects every non-ASCII character. */
+static inline int json_strict_flags(const void *text, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (((const unsigned char *)text)[i] >= 0x80) {
+            return JSON_TOKENER_VALIDATE_UTF8;
+        }
+    }
+    return JSON_TOKENER_STRICT;
+}
+
 /* The lines of a text, each of which ends with a line feed; owned by the caller. */
 struct json_object *json_lines(const struct buf *text);
 /* [{"code", "message", "hint"}…], owned by the caller. */

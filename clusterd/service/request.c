@@ -23,7 +23,7 @@ struct json_object *request_parse(const void *data, size_t len, struct err *err)
         (void)err_set(err, RC_NO_MEMORY, "out of memory");
         return NULL;
     }
-    json_tokener_set_flags(tok, JSON_TOKENER_STRICT | JSON_TOKENER_VALIDATE_UTF8);
+    json_tokener_set_flags(tok, json_strict_flags(data, len));
     o = json_tokener_parse_ex(tok, data, (int)len);
     if (o == NULL || json_tokener_get_parse_end(tok) != len || !json_object_is_type(o, json_type_object)) {
         (void)err_set(err, RC_BAD_INPUT, "the request is not a JSON object: %s at byte %zu",

@@ -90,6 +90,7 @@ static void rubbish_is_refused_with_a_reason(void **unused)
         {"{\"a\":\"\xff\"}", RC_BAD_INPUT, "not a JSON object"},
         {"[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]", RC_BAD_INPUT, "not a JSON object"},
         {"{}", RC_USAGE, "version"},
+        {"{\"a\":\"5 \u00b0C\"}", RC_USAGE, "version"},
         {"{\"v\":2,\"command\":\"status\"}", RC_USAGE, "version"},
         {"{\"v\":1}", RC_USAGE, "no command"},
         {"{\"v\":1,\"command\":7}", RC_USAGE, "no command"},
