@@ -259,7 +259,9 @@ static void agent_end(struct agent *a)
         (void)snprintf(out, sizeof out, "features: aes sse\nmodels: new=2\nhost: yes\nend: yes\n");
     } else if (strcmp(done.action, "certificates") == 0) {
         (void)snprintf(out, sizeof out, "serials: %02x\ntrouble: \n", done.host->id);
-    } else if (strcmp(done.action, "images") != 0) {
+    } else if (strstr(done.action, "-libvirtd") != NULL) {
+        (void)snprintf(out, sizeof out, "libvirtd: ok\n");
+    } else if (done.uuid[0] != '\0' && strcmp(done.action, "images") != 0) {
         vm_action(&done, out, sizeof out);
     }
     if (done.host->sh != NULL && done.host->starts == done.start) {
