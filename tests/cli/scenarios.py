@@ -47,6 +47,7 @@ NORMAL = [
     (re.compile(r"^(TIME +)\d+ ", re.M), r"\1N "),
     (re.compile(r"(ends at entry) \d+"), r"\1 N"),
     (re.compile(r"\.m[0-9-]+\b"), ".mN"),  # names of disks that have moved
+    (re.compile(r"([\[{])\n *([\]}])"), r"\1\2"),  # json-c before 0.17 prints an empty list on two lines
 ]
 
 

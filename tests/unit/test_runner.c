@@ -21,6 +21,7 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -43,6 +44,7 @@ struct fixture {
     struct seen seen[RESULTS];
     unsigned dones;
     char lines[2000];
+    size_t heap_peak; /* sampled at each heartbeat */
     gint64 last_us,
         gap_us; /* of a heartbeat: the longest time for which the loop was busy with something else */
 };
@@ -151,6 +153,16 @@ static gint64 busy_us(void)
     return (gint64)t.tv_sec * G_USEC_PER_SEC + t.tv_nsec / 1000;
 }
 
+/* The resident size would include the freed memory that ASAN keeps in quarantine. */
+static size_t heap_bytes(void)
+{
+    extern size_t __sanitizer_get_current_allocated_bytes(void) __attribute__((weak));
+    struct mallinfo2 m = mallinfo2();
+
+    return __sanitizer_get_current_allocated_bytes ? __sanitizer_get_current_allocated_bytes()
+                                                   : m.uordblks + m.hblkhd;
+}
+
 static gboolean on_beat(gpointer ctx)
 {
     struct fixture *f = ctx;
@@ -158,6 +170,7 @@ static gboolean on_beat(gpointer ctx)
 
     f->gap_us = f->last_us && now - f->last_us > f->gap_us ? now - f->last_us : f->gap_us;
     f->last_us = now;
+    f->heap_peak = MAX(f->heap_peak, heap_bytes());
     return G_SOURCE_CONTINUE;
 }
 
@@ -469,6 +482,7 @@ static void a_flood_costs_nothing(void **state)
 {
     struct fixture *f = *state;
     struct rusage before, after;
+    size_t heap = heap_bytes();
 
     script(f, "flood", "yes garbage & exec yes more >&2");
     script(f, "zeros", "exec cat /dev/zero");
@@ -487,7 +501,7 @@ static void a_flood_costs_nothing(void **state)
     assert_int_equal(f->seen[3].res.code, 1);
     assert_string_equal(f->seen[3].res.reason, "\xef\xbf\xbd"
                                                "bad");
-    assert_in_range(after.ru_maxrss - before.ru_maxrss, 0, 4096); /* KiB */
+    assert_in_range(f->heap_peak, heap, heap + 4096 * 1024);
     assert_in_range(f->gap_us, 0, 200000);
     assert_in_range((after.ru_utime.tv_sec - before.ru_utime.tv_sec) * 1000000 + after.ru_utime.tv_usec -
                         before.ru_utime.tv_usec,

@@ -3,6 +3,7 @@ Debian's packages, which are unpacked and not installed; hosts have them below /
 
 import os
 import pathlib
+import platform
 import tempfile
 
 from san import San
@@ -64,7 +65,7 @@ touch ready
 
 def programs():
     """The folder with Ceph's packages, and those that they need and this machine has not."""
-    target = CACHE / "ceph-1"
+    target = CACHE / f"ceph-{platform.freedesktop_os_release().get('VERSION_CODENAME')}"
     CACHE.mkdir(parents=True, exist_ok=True)
     with locked(CACHE):
         if not target.exists():
