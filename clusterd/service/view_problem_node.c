@@ -355,70 +355,80 @@ static void fenced_problem(const struct node *n, struct json_object *list)
                      n->error[0] != '\0' ? "is powered off: " : "was fenced and is powered off", n->error);
 }
 
-void view_node_problems(const struct view *v, struct json_object *list)
+/* Problems that are reported in addition to the node's state. */
+static void additional_problems(const struct view *v, const struct node *n, struct json_object *list)
+{
+    node_set bit = NODE_BIT(n->id);
+
+    if (n->unlisted && (n->state != NODE_ONLINE || (v->world.unstored & bit) != 0)) {
+        unlisted_problem(v, n, list);
+    }
+    if (n->outcast && n->state == NODE_UNCLEAN && (v->world.present & bit) != 0) {
+        evicted_problem(n, list);
+    }
+    if (n->unsteady) {
+        unsteady_problem(v, n, list);
+    }
+    if (n->certificate[0] != '\0') {
+        certificate_problem(n, list);
+    }
+}
+
+/* The most serious reason why the node is not fully in service, if there is one. */
+static void state_problem(const struct view *v, const struct node *n, struct json_object *list)
+{
+    node_set bit = NODE_BIT(n->id);
+    char vms[32];
+
+    if (node_may_come(v->s, n) && (v->world.present & bit) == 0) {
+        absent_problem(v, n, list);
+    } else if (n->state == NODE_UNCLEAN) {
+        unclean_problem(v, n, list);
+    } else if (node_barred_by(v->s, n) != NULL) {
+        barred_problem(n, node_barred_by(v->s, n), list);
+    } else if ((v->world.stopped & ~v->world.ring & bit) != 0) {
+        gone_down_problem(v, n, list);
+    } else if (core_ailment(&v->world, n->id) != NULL) {
+        ailing_problem(v, n, list);
+    } else if (is_awaited_back(v, n)) {
+        view_put_problem(
+            list, PROBLEM_NODE_AWAITED, n->name,
+            "check that the host is up, then run on that host: systemctl status corosync clusterd",
+            "quorum is restored, but node '%s' has not rejoined; the node will be treated as failed "
+            "(declared lost) after a grace period of %s; %s",
+            n->name, duration_text(v->s->opt.restart_grace_ms).text,
+            who_waits(view_vms_on(v->s, n->id), vms));
+    } else if (n->state == NODE_GRACE) {
+        view_put_problem(list, PROBLEM_DAEMON_LOST, n->name,
+                         "check clusterd on that host: systemctl status clusterd",
+                         "clusterd on node '%s' is not responding; its VMs keep running, but the node "
+                         "will be fenced unless clusterd returns within %s",
+                         n->name, duration_text(v->s->opt.restart_grace_ms).text);
+    } else if (n->state == NODE_ONLINE && n->mode == MODE_DRAINING && n->op == 0) {
+        undrained_problem(v, n, list);
+    } else if (n->state == NODE_OFFLINE && n->fenced) {
+        fenced_problem(n, list);
+    } else if (n->state == NODE_JOINING) {
+        view_put_problem(list, PROBLEM_NODE_JOINING, n->name,
+                         "if this takes more than a minute, check on that host: systemctl status libvirtd",
+                         "node '%s' is joining and has not yet reported which VMs it runs", n->name);
+    }
+}
+
+/* Problems that are reported once, with the names of all online nodes that have them. */
+static void shared_problems(const struct view *v, struct json_object *list)
 {
     node_set unfenced = 0, full = 0;
-    char names[400], vms[32];
+    char names[400];
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);
 
-        if (n == NULL) {
-            continue;
-        }
-        unfenced |=
-            n->state == NODE_ONLINE && !has_fence_device(v->s, id) && n->armed_ms == 0 ? NODE_BIT(id) : 0;
-        full |= n->state == NODE_ONLINE && node_memory_used_mib(v->s, id) > node_memory_mib(v->s, n)
-                    ? NODE_BIT(id)
-                    : 0;
-        if (n->unlisted && (n->state != NODE_ONLINE || (v->world.unstored & NODE_BIT(id)) != 0)) {
-            unlisted_problem(v, n, list);
-        }
-        if (n->outcast && n->state == NODE_UNCLEAN && (v->world.present & NODE_BIT(id)) != 0) {
-            evicted_problem(n, list);
-        }
-        if (n->unsteady) {
-            unsteady_problem(v, n, list);
-        }
-        if (n->certificate[0] != '\0') {
-            certificate_problem(n, list);
-        }
-        if (node_may_come(v->s, n) && (v->world.present & NODE_BIT(id)) == 0) {
-            absent_problem(v, n, list);
-        } else if (n->state == NODE_UNCLEAN) {
-            unclean_problem(v, n, list);
-        } else if (node_barred_by(v->s, n) != NULL) {
-            barred_problem(n, node_barred_by(v->s, n), list);
-        } else if ((v->world.stopped & ~v->world.ring & NODE_BIT(id)) != 0) {
-            gone_down_problem(v, n, list);
-        } else if (core_ailment(&v->world, id) != NULL) {
-            ailing_problem(v, n, list);
-        } else if (is_awaited_back(v, n)) {
-            view_put_problem(
-                list, PROBLEM_NODE_AWAITED, n->name,
-                "check that the host is up, then run on that host: systemctl status corosync clusterd",
-                "quorum is restored, but node '%s' has not rejoined; the node will be treated as failed "
-                "(declared lost) after a grace period of %s; %s",
-                n->name, duration_text(v->s->opt.restart_grace_ms).text,
-                who_waits(view_vms_on(v->s, id), vms));
-        } else if (n->state == NODE_GRACE) {
-            view_put_problem(list, PROBLEM_DAEMON_LOST, n->name,
-                             "check clusterd on that host: systemctl status clusterd",
-                             "clusterd on node '%s' is not responding; its VMs keep running, but the node "
-                             "will be fenced unless clusterd returns within %s",
-                             n->name, duration_text(v->s->opt.restart_grace_ms).text);
-        } else if (n->state == NODE_ONLINE && n->mode == MODE_DRAINING && n->op == 0) {
-            undrained_problem(v, n, list);
-        } else if (n->state == NODE_OFFLINE && n->fenced) {
-            fenced_problem(n, list);
-        } else if (n->state == NODE_JOINING) {
-            view_put_problem(
-                list, PROBLEM_NODE_JOINING, n->name,
-                "if this takes more than a minute, check on that host: systemctl status libvirtd",
-                "node '%s' is joining and has not yet reported which VMs it runs", n->name);
+        if (n != NULL && n->state == NODE_ONLINE) {
+            unfenced |= !has_fence_device(v->s, id) && n->armed_ms == 0 ? NODE_BIT(id) : 0;
+            full |= node_memory_used_mib(v->s, id) > node_memory_mib(v->s, n) ? NODE_BIT(id) : 0;
         }
     }
-    disk_problems(v, list);
     if (full != 0) {
         view_put_problem(
             list, PROBLEM_MEMORY_OVERCOMMITTED, v->cluster,
@@ -435,4 +445,18 @@ void view_node_problems(const struct view *v, struct json_object *list)
                          "restarted automatically",
                          view_names_text(v, unfenced, names, sizeof names));
     }
+}
+
+void view_node_problems(const struct view *v, struct json_object *list)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(v->s, id);
+
+        if (n != NULL) {
+            additional_problems(v, n, list);
+            state_problem(v, n, list);
+        }
+    }
+    disk_problems(v, list);
+    shared_problems(v, list);
 }
