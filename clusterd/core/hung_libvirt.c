@@ -139,6 +139,7 @@ void decide_libvirt(struct decide *d, const struct node *n)
     char why[TEXT_SIZE];
     struct event *e;
 
+    d->nodes_wait |= is_overdue(d->s, n); /* a change of any VM may allow the fence */
     /* The report may be old, so the node's heartbeat must still say the same. */
     if (!is_overdue(d->s, n) || (d->w->blind & NODE_BIT(n->id)) == 0 || !is_possible(d, n, why)) {
         return;
@@ -152,16 +153,6 @@ void decide_libvirt(struct decide *d, const struct node *n)
         e->node = n->id;
         d->rc = event_put(e, "cause", "libvirt");
     }
-}
-
-bool libvirt_fence_pends(const struct state *s)
-{
-    for (uint32_t id = 1; id <= NODES_MAX && s->opt.libvirt_fence_ms != 0; id++) {
-        if (is_overdue(s, &s->node[id])) {
-            return true;
-        }
-    }
-    return false;
 }
 
 void libvirt_outlook(const struct state *s, const struct world *w, const struct node *n, char out[TEXT_SIZE])

@@ -20,8 +20,6 @@ int deadline_libvirt(struct apply *a, struct node *n);
 bool libvirt_allows_fence(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 
 void decide_libvirt(struct decide *d, const struct node *n);
-/* Some node's time has expired, so a change of any VM may allow its fencing. */
-bool libvirt_fence_pends(const struct state *s);
 /* For people: whether a node with LIBVIRT_HUNG will be fenced, or why not. */
 void libvirt_outlook(const struct state *s, const struct world *w, const struct node *n, char out[TEXT_SIZE]);
 

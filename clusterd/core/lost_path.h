@@ -65,7 +65,5 @@ bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool a
 void decide_loss_of_node(struct decide *d, const struct node *n);
 /* The next step of that, while the drain runs that has begun for it. */
 void loss_drain_next(struct decide *d, const struct op *drain);
-/* Nothing but the end of a move may make such a step due. */
-bool loss_pends(const struct state *s);
 
 #endif

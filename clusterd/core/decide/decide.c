@@ -3,7 +3,6 @@
 #include "core/copy.h"
 #include "core/decide/decide.h"
 #include "core/exclusive.h"
-#include "core/hung_libvirt.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 #include "core/site.h"
@@ -205,6 +204,7 @@ struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_ki
         decide_op_failed(d, o, text);
         return NULL;
     }
+    d->nodes_wait |= o != NULL && op_row(o->kind)->moves && vm_exclusive(d->s, vm) != NULL; /* it follows */
     e = job_row(kind)->since <= d->s->level ? decide_emit(d, EV_JOB, "%s", why) : NULL;
     if (e != NULL) {
         e->num = kind;
@@ -451,17 +451,6 @@ static void look_less(struct state *s, const struct decide *d)
     s->looks = kept;
 }
 
-/* Whatever happens to a VM may leave such a node empty (decide/node.c). */
-static bool has_failed_drain(const struct state *s)
-{
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (s->node[id].mode == MODE_DRAINING && s->node[id].op == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 int core_decide(struct state *s, const struct world *w, struct decisions *out)
 {
     unsigned before = out->n;
@@ -475,12 +464,12 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
         memcpy(s->looked, w, sizeof *w);
     }
     look_less(s, &d);
-    if (d.all || s->look_nodes || exclusive_waits(s) || loss_pends(s) || has_failed_drain(s) ||
-        libvirt_fence_pends(s)) {
+    if (d.all || s->look_nodes) {
         look_at_nodes(&d);
-        s->look_nodes = out->n > before || d.remount_waits; /* what was decided may come to nothing */
+        d.nodes_wait |= out->n > before; /* what was decided may come to nothing */
     }
     look_at_vms(&d, s->look, s->looks);
+    s->look_nodes = d.nodes_wait;
     decide_alerts(&d);
     decide_fini(&d);
     s->look_all = s->look_all || d.rc != 0;

@@ -60,7 +60,7 @@ struct decide {
     const struct world *w;
     struct decisions *out;          /* NULL: only explain */
     bool all;                       /* looks at all, not only at what has changed */
-    bool remount_waits;             /* D9: a volume is to be mounted once a VM has started */
+    bool nodes_wait;                /* an event about a VM can make a node's or volume's next step due */
     bool anew;                      /* places are given anew: also to those for whom there was none */
     bool noting;                    /* decide_note() is wanted though it does not only explain */
     node_set open;                  /* nodes that can take VMs: active, ready */

@@ -209,12 +209,22 @@ bool decide_stale_files(struct decide *d, const struct vm *vm)
 
 /* ---- its node ---- */
 
+static bool has_long_loss(const struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if ((s->volume[i]->lost_long & NODE_BIT(node)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The first VM that nothing but a fence of the node brings elsewhere; NULL: none. */
 static const struct vm *stuck_on(const struct state *s, uint32_t node)
 {
     node_set tried;
 
-    for (unsigned i = 0; i < s->vms && loss_pends(s); i++) {
+    for (unsigned i = 0; i < s->vms && has_long_loss(s, node); i++) {
         const struct vm *vm = s->vm[i];
         const struct job *j = state_job(s, vm->job);
 
@@ -371,6 +381,7 @@ void decide_loss_of_node(struct decide *d, const struct node *n)
 {
     const struct vm *stuck = empties(d, n);
 
+    d->nodes_wait |= has_long_loss(d->s, n->id);
     if (stuck != NULL) {
         (void)emit(d, OP_DRAIN, n->id, stuck->name,
                    "the node's other VMs will be moved off, and then the node will be fenced");
@@ -397,14 +408,4 @@ void loss_drain_next(struct decide *d, const struct op *drain)
                    "all VMs left on the node have lost their storage, so the node is fenced to restart them "
                    "elsewhere");
     }
-}
-
-bool loss_pends(const struct state *s)
-{
-    for (unsigned i = 0; i < s->volumes; i++) {
-        if (s->volume[i]->lost_long != 0) {
-            return true;
-        }
-    }
-    return false;
 }

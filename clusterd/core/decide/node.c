@@ -158,6 +158,7 @@ static void decide_emptied(struct decide *d, const struct node *n)
     }
     for (unsigned i = 0; i < d->s->vms; i++) {
         if (is_left_on(d->s, d->s->vm[i], n->id)) {
+            d->nodes_wait = true;
             return;
         }
     }

@@ -2,7 +2,8 @@
 #include <string.h>
 
 #include "core/fence/disk_fence.h"
-#include "core/exclusive.h"
+#include "core/exclusive_move.h"
+#include "core/op/op.h"
 #include "core/volume_identity.h"
 
 /* L1: a node that cannot write its journal neither announces nor confirms a nonce. Others must not wait for
@@ -21,6 +22,23 @@ static void decide_unverified(struct decide *d, const struct volume *v)
     }
 }
 
+/* D5, D13: the exclusive volume is not where it should stay, or one of its VMs may take it elsewhere. */
+static bool depends_on_vms(const struct state *s, const struct volume *v)
+{
+    if (v->online == 0 || v->held != v->online || v->removing ||
+        s->node[node_set_first(v->online)].mode != MODE_ACTIVE) {
+        return true;
+    }
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        if ((vm->claims > 1 || vm_is_on_placeholders(vm) || vm_migration(s, vm) != NULL) && vm_is_on(vm, v)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
  * Only a volume's very first start may take an empty folder for it: what a host shows later where its storage
  * is not mounted has not what the first one has put there (the agent's `known`). So the others follow the
@@ -34,6 +52,7 @@ void decide_volume(struct decide *d, const struct volume *v)
     decide_unverified(d, v);
     if (volume_is_exclusive(v)) {
         decide_exclusive(d, v);
+        d->nodes_wait = d->nodes_wait || depends_on_vms(d->s, v);
         return;
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -46,8 +65,8 @@ void decide_volume(struct decide *d, const struct volume *v)
             continue;
         }
         if (!v->removing && volume_being_opened(d->s, v, id) != NULL) {
-            d->remount_waits = true;
-            continue; /* D9: that VM would open its disks on a mount that is not verified */
+            d->nodes_wait = true;
+            continue; /* D9: that job would open files on a mount that is not verified */
         }
         under_way = true;
         e = decide_emit(d, EV_JOB,
