@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/ocf.h"
+#include "base/program.h"
 #include "base/qemu.h"
 #include "base/virt.h"
 #include "common/rc.h"
@@ -172,15 +173,35 @@ static bool find_stuck_qemu(struct qemu *out)
     return false;
 }
 
+static bool service_has(const struct daemon *d, const char *property, const char *value)
+{
+    const char *const args[] = {"systemctl", "show", "--value", "--property", property, d->service, NULL};
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
+    size_t len = strlen(value);
+
+    return d->systemd && program_read(args, &out, NULL) == RC_OK && out.len == len + 1 &&
+           memcmp(out.data, value, len) == 0;
+}
+
+/* A stop that times out leaves the service failed too. After a start that times out, systemd tries again. */
+static bool has_crashed(const struct daemon *d)
+{
+    return service_has(d, "ActiveState", "failed") && !service_has(d, "Result", "timeout");
+}
+
 /* True if a restart cannot help or is not wanted; `why` gets the reason. */
 static bool is_left_alone(const struct daemon *d, char *why, size_t size)
 {
     struct qemu q;
 
+    if (service_has(d, "ActiveState", "deactivating")) {
+        (void)snprintf(why, size, "systemd is stopping %s", d->name);
+        return true;
+    }
     if (d->pid == 0) { /* an operator may have stopped it */
         (void)snprintf(why, size, "%s is not running; to start it, run on that host: systemctl start %s",
                        d->name, d->name);
-        return !d->systemd || !configure_is("systemctl", "is-failed", d->service);
+        return !has_crashed(d);
     }
     if (process_state(d->pid) == 'T') {
         return false;
