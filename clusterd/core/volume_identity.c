@@ -95,15 +95,40 @@ bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t nod
     return false;
 }
 
+/* The job's agent looks up files of the VM by path, and would find them on whatever is mounted then. */
+static bool job_opens(const struct job *j, const struct vm *vm, const struct volume *v)
+{
+    if (j->kind == JOB_START || j->kind == JOB_RESTORE || j->kind == JOB_TAKE_OVER) {
+        return vm_is_on(vm, v);
+    }
+    return (j->kind == JOB_MIRROR || j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS ||
+            j->kind == JOB_DELETE) &&
+           copy_is_on(vm->copy, v);
+}
+
 const struct vm *volume_being_opened(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (unsigned i = 0; i < s->jobs && s->level >= IDENTITY_LEVEL && v->id.has_nonce; i++) {
         const struct job *j = &s->job[i];
-        bool opens = j->node == node && (j->kind == JOB_START || j->kind == JOB_RESTORE);
-        const struct vm *vm = opens ? state_vm(s, j->subject) : NULL;
+        const struct vm *vm =
+            j->node == node && job_row(j->kind)->subject == OF_VM ? state_vm(s, j->subject) : NULL;
 
-        if (vm != NULL && vm_is_on(vm, v)) {
+        if (vm != NULL && job_opens(j, vm, v)) {
             return vm;
+        }
+    }
+    return NULL;
+}
+
+const struct volume *copy_delays_mount(const struct state *s, const struct job *j)
+{
+    const struct vm *vm = j->kind == JOB_MIRROR || j->kind == JOB_COPY ? state_vm(s, j->subject) : NULL;
+
+    for (unsigned i = 0; vm != NULL && i < s->volumes && s->level >= IDENTITY_LEVEL; i++) {
+        const struct volume *v = s->volume[i];
+
+        if (v->id.has_nonce && (v->online & NODE_BIT(j->node)) == 0 && job_opens(j, vm, v)) {
+            return v;
         }
     }
     return NULL;

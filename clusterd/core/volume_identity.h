@@ -46,8 +46,11 @@ const struct volume *vm_volume_being_verified(const struct state *s, const struc
 bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x, uint32_t y);
 /* The node sees different storage as one of the VM's volumes. */
 bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t node);
-/* A VM on the volume that is being started or restored on the node; NULL: none. A new mount must wait. */
+/* A VM whose files on the volume a job on the node may be about to open; NULL: none. A new mount must wait.
+ */
 const struct vm *volume_being_opened(const struct state *s, const struct volume *v, uint32_t node);
+/* A volume that has failed on the node of this disk copy, and is not mounted again until the copy ends. */
+const struct volume *copy_delays_mount(const struct state *s, const struct job *j);
 /* An unresolved live migration may still deliver a VM on the volume to the node. */
 bool volume_awaits_arrival(const struct state *s, const struct volume *v, uint32_t node);
 /* Rejects a launch of the VM on a node that cannot use one of its volumes. */

@@ -151,6 +151,20 @@ static void cancel_receiving(struct jobs *js, struct run *r)
     }
 }
 
+/* D9: a copy can take hours, and the node's other VMs on the volume would stay paused for that long. */
+static bool cancel_for_mount(struct jobs *js, struct run *r)
+{
+    const struct volume *v = copy_delays_mount(js->replica->st, &r->job);
+
+    if (v != NULL) {
+        base_log(js->base, LOG_L_NOTICE,
+                 "aborting the disk copy of VM '%s': volume '%s' has failed on this node (D9)",
+                 r->job.subject, v->name);
+        run_cancel(js->runs, r);
+    }
+    return v != NULL;
+}
+
 /* A migration towards a node that is gone, or that an operator cancels, would wait for its time-out; ended
  * now, the VM goes on at its source (S6). What became of it is looked at afterwards, as ever. */
 void jobs_cancel(struct jobs *js)
@@ -185,7 +199,7 @@ void jobs_cancel(struct jobs *js)
             alerting_cancel(js, r);
             continue;
         }
-        if (r->purpose != RUN_JOB || r->cancelled) {
+        if (r->purpose != RUN_JOB || r->cancelled || cancel_for_mount(js, r)) {
             continue;
         }
         if (vm != NULL && vm_storage_differs(js->replica->st, vm, to->id)) { /* D9 */

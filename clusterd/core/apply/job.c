@@ -562,9 +562,10 @@ static int apply_volume_job(struct apply *a)
     }
     if (a->e->num == JOB_VOLUME_START && !volume_is_exclusive(v) &&
         volume_being_opened(a->s, v, a->e->node) != NULL) {
-        return reject(a, RC_BUSY,
-                      "volume '%s' cannot be activated while a VM on it is starting on this node (D9)",
-                      v->name);
+        return reject(
+            a, RC_BUSY,
+            "volume '%s' cannot be activated while this node starts a VM on it or copies its disks (D9)",
+            v->name);
     }
     if (a->e->num == JOB_LOCK_HOLD && volume_is_tried(a->s, v)) {
         return reject(a, RC_REFUSED,
