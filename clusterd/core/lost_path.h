@@ -65,5 +65,8 @@ bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool a
 void decide_loss_of_node(struct decide *d, const struct node *n);
 /* The next step of that, while the drain runs that has begun for it. */
 void loss_drain_next(struct decide *d, const struct op *drain);
+/* For people: only a fence can move a VM off the node, and `why` says what prevents it. */
+bool loss_fence_is_blocked(const struct state *s, const struct world *w, const struct node *n,
+                           char why[TEXT_SIZE]);
 
 #endif

@@ -70,13 +70,34 @@ static void exclusive_problem(const struct view *v, const struct volume *vol, st
     }
 }
 
+/* Suggests a manual fence only if it is possible, and the other nodes would keep quorum. */
+static void describe_loss(const struct view *v, const struct volume *vol, const struct node *n,
+                          char what[TEXT_SIZE], char hint[TEXT_SIZE])
+{
+    char why[TEXT_SIZE];
+    bool blocked = (vol->lost_long & NODE_BIT(n->id)) != 0 && loss_fence_is_blocked(v->s, &v->world, n, why);
+
+    if (blocked) {
+        text_format(what, TEXT_SIZE,
+                    "its VMs on that volume are stalled, and the node is not fenced automatically: %.300s",
+                    why);
+    } else {
+        loss_say(v->s, vol, n->id, what);
+    }
+    text_format(hint, TEXT_SIZE, "restore the node's connection to the storage; %s %s",
+                blocked && node_is_dispensable(v->s, n, why)
+                    ? "to power the host off, which also stops its other VMs: clusterctl node fence"
+                    : "to see what happens next: clusterctl explain node",
+                n->name);
+}
+
 /* D8 */
 static void loss_problems(const struct view *v, const struct volume *vol, struct json_object *list)
 {
     for (node_set left = vol->lost; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
         const struct node *n = &v->s->node[id];
-        char since[32] = "?", what[TEXT_SIZE], hint[200];
+        char since[32] = "?", what[TEXT_SIZE], hint[TEXT_SIZE];
 
         if (n->state != NODE_ONLINE && n->state != NODE_JOINING) {
             continue; /* that is the greater trouble, and is told */
@@ -85,11 +106,7 @@ static void loss_problems(const struct view *v, const struct volume *vol, struct
             continue; /* different_problem() has the cause and the remedy */
         }
         (void)view_local_time(vol->lost_ms[id], since);
-        loss_say(v->s, vol, id, what);
-        (void)snprintf(hint, sizeof hint,
-                       "restore the node's connection to the storage; to see what happens next: clusterctl "
-                       "explain node %s",
-                       n->name);
+        describe_loss(v, vol, n, what, hint);
         view_put_problem(list, PROBLEM_VOLUME_LOST, vol->name, hint,
                          "node '%s' lost access to volume '%s' at %s; %s%s%s", n->name, vol->name, since,
                          what, vol->error[0] ? ". " : "", vol->error);

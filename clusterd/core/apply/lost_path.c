@@ -1,5 +1,5 @@
 /* lost_path.c - which node has lost which volume, and what may follow from that (D8). */
-#include "core/exclusive.h"
+#include "core/exclusive_move.h"
 #include "core/fence/verify.h"
 #include "core/images.h"
 #include "core/lost_path.h"
@@ -345,7 +345,7 @@ bool loss_allows(const struct state *s, const struct node *n, bool fence, char w
         text_format(why, TEXT_SIZE, "the node is %s", node_state_text(s, n));
     } else if (!node_is_dispensable(s, n, why)) {
         return false;
-    } else if (fence && node_holds_mounts(s, n->id)) {
+    } else if (fence && s->level < EXCLUSIVE_MOVE_LEVEL && node_holds_mounts(s, n->id)) {
         text_format(why, TEXT_SIZE, "an exclusive volume may be mounted on the node (D5)");
     } else {
         for (unsigned i = 0; i < s->vms; i++) {

@@ -161,7 +161,9 @@ const char *decide_node_name(const struct decide *d, uint32_t node)
 const struct op *decide_node_op(const struct decide *d, uint32_t node, enum op_kind kind)
 {
     const struct node *n = state_node(d->s, node);
-    const struct op *o = n != NULL ? state_op(d->s, n->op) : NULL;
+    const struct op *o = d->assumed != NULL && d->assumed->node == node ? d->assumed
+                         : n != NULL                                    ? state_op(d->s, n->op)
+                                                                        : NULL;
 
     return o != NULL && o->kind == kind && o->state < OPS_DONE ? o : NULL;
 }

@@ -63,6 +63,7 @@ struct decide {
     bool nodes_wait;                /* an event about a VM can make a node's or volume's next step due */
     bool anew;                      /* places are given anew: also to those for whom there was none */
     bool noting;                    /* decide_note() is wanted though it does not only explain */
+    const struct op *assumed;       /* a drain that decide_node_op() reports although it has not begun */
     node_set open;                  /* nodes that can take VMs: active, ready */
     node_set live_closed;           /* nodes that no VM moves live from, or to */
     node_set unsteady;              /* of them, those that do only where no other can */

@@ -2,6 +2,7 @@
  * decide/lost_path.c - VMs whose node has lost its way to their volume (D8): they wait, move live, or the
  * node is emptied of all others and fenced.
  */
+#include "core/exclusive_move.h"
 #include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
@@ -44,6 +45,9 @@ static bool may_move_live(const struct state *s, const struct vm *vm, uint32_t n
     if (vm->fixed[0] != '\0' || vm_stuck_live(vm) != NULL || vm->set.migration == MIG_NONE ||
         vm->set.migration == MIG_QUICK || tries >= LIVE_TRIES) {
         return false;
+    }
+    if (s->level >= EXCLUSIVE_MOVE_LEVEL && vm_exclusive(s, vm) != NULL) {
+        return false; /* D13: a stalled VM cannot take its exclusive volume along */
     }
     return c->obs != OBS_UNKNOWN || (tries == 0 && vm->unclear_looks < UNCLEAR_LOOKS_STOP);
 }
@@ -297,6 +301,26 @@ bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool a
     return fit;
 }
 
+/* D5: the VM cannot leave the node, because a stalled VM keeps their exclusive volume there. */
+static bool is_tied_to_stalled(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    struct volume_group g;
+
+    volume_group_of(s, vm_exclusive(s, vm), &g);
+    for (unsigned i = 0; i < s->vms && g.volumes > 0; i++) {
+        const struct vm *other = s->vm[i];
+
+        if (other != vm && vm_claim(other, node) != NULL && vm_lost_volume(s, other, node) != NULL &&
+            volume_group_has(&g, other)) {
+            text_format(why, TEXT_SIZE,
+                        "fencing would also stop VM '%s', which shares an exclusive volume with VM '%s'",
+                        vm->name, other->name);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* All others can leave it. drain: the one that runs, or would. */
 static bool others_can_leave(struct decide *d, const struct op *drain, bool *rest, char why[TEXT_SIZE])
 {
@@ -309,6 +333,9 @@ static bool others_can_leave(struct decide *d, const struct op *drain, bool *res
 
         if (vm_claim(vm, drain->node) == NULL || vm_leaves_loss(d->s, vm, drain->node)) {
             continue;
+        }
+        if (is_tied_to_stalled(d->s, vm, drain->node, why)) {
+            return false;
         }
         *rest = d->noting = true;
         memcpy(note, d->note, sizeof note);
@@ -327,12 +354,34 @@ static bool is_possible(struct decide *d, const struct vm *stuck, const struct o
                         char why[TEXT_SIZE])
 {
     const struct node *n = &d->s->node[drain->node];
+    const struct op fence = {.kind = OP_DRAIN, .node = n->id, .blocked = "shutdown"};
+    bool volumes_move = d->s->level >= EXCLUSIVE_MOVE_LEVEL, possible;
 
-    if (!members_suffice(d, n->id, why)) {
+    if (!members_suffice(d, n->id, why) || is_called_off(d->s, stuck, n->id, why) ||
+        !loss_allows(d->s, n, false, why)) {
         return false;
     }
-    return !is_called_off(d->s, stuck, n->id, why) && loss_allows(d->s, n, false, why) &&
-           vms_fit_elsewhere(d, n->id, vm_leaves_loss, false, why) && others_can_leave(d, drain, rest, why);
+    /* Placement offers an exclusive volume on another node only during a drain. */
+    d->assumed = volumes_move ? &fence : NULL;
+    possible = vms_fit_elsewhere(d, n->id, vm_leaves_loss, false, why);
+    d->assumed = volumes_move ? drain : NULL;
+    possible = possible && others_can_leave(d, drain, rest, why);
+    d->assumed = NULL;
+    return possible;
+}
+
+/* The drain is unmounting an exclusive volume. VMs that have left may be paused until then, and a fence that
+ * fails would keep them so. */
+static bool awaits_unmount(const struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        const struct volume *v = s->volume[i];
+
+        if ((v->held & ~v->failed & NODE_BIT(node)) != 0 && exclusive_user(s, v, node) == NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static struct event *emit(struct decide *d, enum op_kind kind, uint32_t node, const char *vm,
@@ -351,10 +400,15 @@ static struct event *emit(struct decide *d, enum op_kind kind, uint32_t node, co
     return e;
 }
 
+static struct op drain_for_loss(uint32_t node)
+{
+    return (struct op){.kind = OP_DRAIN, .node = node, .blocked = "wait", .flags = EVF_LOSS};
+}
+
 /* The VM for whose sake the node is to be emptied now; NULL: none, or the note says what is in the way. */
 static const struct vm *empties(struct decide *d, const struct node *n)
 {
-    const struct op would = {.kind = OP_DRAIN, .node = n->id, .blocked = "wait", .flags = EVF_LOSS};
+    const struct op would = drain_for_loss(n->id);
     const struct vm *stuck = stuck_on(d->s, n->id);
     char why[TEXT_SIZE];
     bool rest;
@@ -403,9 +457,23 @@ void loss_drain_next(struct decide *d, const struct op *drain)
                 : "fencing is no longer needed to move a VM that lost its storage off the node (D8)");
     } else if (!is_possible(d, stuck, drain, &rest, why)) {
         decide_op_end(d, drain, OPS_FAILED, why);
-    } else if (!rest && loss_allows(d->s, n, true, why)) {
+    } else if (!rest && !awaits_unmount(d->s, n->id) && loss_allows(d->s, n, true, why)) {
         (void)emit(d, OP_FENCE, n->id, stuck->name,
                    "all VMs left on the node have lost their storage, so the node is fenced to restart them "
                    "elsewhere");
     }
+}
+
+bool loss_fence_is_blocked(const struct state *s, const struct world *w, const struct node *n,
+                           char why[TEXT_SIZE])
+{
+    const struct op would = drain_for_loss(n->id);
+    const struct vm *stuck = n->state == NODE_ONLINE && n->op == 0 ? stuck_on(s, n->id) : NULL;
+    struct decide d;
+    bool rest, blocked;
+
+    decide_init(&d, s, w, NULL);
+    blocked = stuck != NULL && !is_possible(&d, stuck, &would, &rest, why);
+    decide_fini(&d);
+    return blocked;
 }
