@@ -182,7 +182,7 @@ void cover_row(const struct history_row *row)
                strcmp(row->kind, "volume-seen") == 0) {
         snprintf(key, sizeof key, "%s: ", row->kind);
         plain(key, sizeof key, row->text, strchr(row->text, ':'));
-    } else if (row->why[0] != '\0') {
+    } else if (row->why[0] != '\0' && strstr(row->why, "requested by root@") != row->why) {
         size_t word = strcspn(row->text, " ");
 
         snprintf(key, sizeof key, "%s %.*s: ", row->kind, (int)word, row->text);
