@@ -248,16 +248,45 @@ static void handle(const struct item *it)
 }
 /* clang-format on */
 
-void run_seed(uint64_t seed, bool traced)
+void sim_begin(uint64_t seed, bool traced)
 {
-    uint64_t chaos_from = 0, events_from = 0;
-
     memset(&sim, 0, sizeof sim);
     sim.seed = seed;
     sim.common = stream(STREAM_COMMON, 0);
     stream_use(NULL);
     sim.trace = traced;
     check_init();
+}
+
+void sim_advance(void)
+{
+    struct item it = pop();
+
+    sim.now = it.at;
+    sim.stats.items++;
+    handle(&it);
+}
+
+void sim_end(void)
+{
+    if (sim.failed && sim.trace) {
+        check_explain();
+    }
+    for (int i = 0; i < sim.n; i++) {
+        host_fini(&sim.hosts[i]);
+    }
+    lun_fini();
+    world_fini();
+    check_fini();
+    free(sim.heap);
+    sim.heap = NULL;
+}
+
+void run_seed(uint64_t seed, bool traced)
+{
+    uint64_t chaos_from = 0, events_from = 0;
+
+    sim_begin(seed, traced);
     drive_init();
     trace("seed %llu: %d nodes, %d VMs", (unsigned long long)seed, sim.n0, sim.vms);
     for (int i = 0; i < sim.n; i++) {
@@ -267,11 +296,7 @@ void run_seed(uint64_t seed, bool traced)
     at(2 * SECOND, ITEM_FAULT, 0, 0, 0);
     at(SECOND, ITEM_LOOK, 0, 0, 0);
     while (!sim.failed && sim.phase != PHASE_DONE) {
-        struct item it = pop();
-
-        sim.now = it.at;
-        sim.stats.items++;
-        handle(&it);
+        sim_advance();
         if (sim.phase == PHASE_CHAOS && chaos_from == 0) {
             chaos_from = sim.now;
             events_from = sim.stats.events;
@@ -285,15 +310,5 @@ void run_seed(uint64_t seed, bool traced)
             fail("it does not come to rest");
         }
     }
-    if (sim.failed && traced) {
-        check_explain();
-    }
-    for (int i = 0; i < sim.n; i++) {
-        host_fini(&sim.hosts[i]);
-    }
-    lun_fini();
-    world_fini();
-    check_fini();
-    free(sim.heap);
-    sim.heap = NULL;
+    sim_end();
 }

@@ -21,6 +21,7 @@
  *   sim_raft.c   … of the journal's logs
  *   sim_effect.c  … of decisions, and of what is done about them
  *   sim_settled.c  … in the end
+ *   sim_sweep.c  instead of random faults: each fault (sim_path_fault.c) at each step of a path (sim_path.c)
  *
  * sim_model.h has what the world is made of, sim_stats.h what a run counts.
  */
@@ -35,7 +36,7 @@
 /* ----------------------------------------------------------------------------------------------------- all
  */
 
-enum phase { PHASE_SETUP, PHASE_CHAOS, PHASE_LIVENESS, PHASE_REBOOT, PHASE_DONE };
+enum phase { PHASE_SETUP, PHASE_CHAOS, PHASE_LIVENESS, PHASE_REBOOT, PHASE_PATH, PHASE_DONE };
 
 /* A planned reboot, once all is well. */
 enum beside { BESIDE_NOTHING, BESIDE_LEAVES, BESIDE_DIES }; /* another one */
@@ -74,6 +75,11 @@ struct sim {
     size_t n_ring_ids;
     bool bmc_cut; /* a partition cuts the BMCs too */
     bool reform_due;
+
+    /* Set only by a path or its fault. */
+    bool live_fails;             /* every live migration breaks off */
+    bool loses_last_answer;      /* of the next migration that switches hosts */
+    uint64_t transfer_cut_until; /* no memory gets to another host, although corosync works */
 
     struct {
         bool wanted;              /* the seed has one */
@@ -177,6 +183,10 @@ enum stream {
 
 /* sim.c */
 void run_seed(uint64_t seed, bool traced);
+/* The parts of a run: an empty world; its next item; its end. */
+void sim_begin(uint64_t seed, bool traced);
+void sim_advance(void);
+void sim_end(void);
 /* The first state of a stream of random numbers; and what draw() draws from until the next item (NULL: the
  * common one). Returns what it did before. */
 uint64_t stream(enum stream what, uint64_t number);
@@ -308,7 +318,8 @@ bool world_lock_taken(const struct agent *a); /* C5's proof: somebody holds it *
 const char *q_name(enum q q);
 
 /* sim_image.c */
-void images_init(int vm, unsigned volume, unsigned disks);
+void images_init(int vm, unsigned first_volume, unsigned second_volume, unsigned disks);
+unsigned image_volume(const char *path);
 unsigned image_new(int vm, unsigned disk, const char *path); /* its number */
 /* Those that a definition names, and such a definition. */
 struct images images_defined(const char *xml);
@@ -340,9 +351,14 @@ bool site_wish(struct event *e, const struct state *st);
 
 /* sim_loss.c: a host loses its way to a volume (D8) */
 void loss_fault(void);
+void loss_of_all_volumes(struct host *h, uint64_t until, bool hangs);
 void loss_heal(void);
-void loss_ended(int vm, int host);   /* its QEMU there ends */
-void loss_started(int vm, int host); /* it starts there */
+/* The host cannot open one of these images. */
+bool loss_hides_images(const struct vm_world *w, const struct images *set, const struct host *h);
+bool loss_fails_copy(const struct agent *a);  /* the agent cannot reach one of its paths */
+bool loss_stalls_copy(const struct agent *a); /* … and waits in the kernel */
+void loss_ended(int vm, int host);            /* its QEMU there ends */
+void loss_started(int vm, int host);          /* it starts there */
 void loss_sync(struct agent *a);
 bool loss_hinders(struct agent *a); /* what it is to do there has failed */
 bool loss_may_move(const struct agent *a);
@@ -409,6 +425,7 @@ void agent_unbegun(struct agent *a);
 
 /* sim_fault.c */
 void drive_init(void);
+void drive_name_vm(int vm);
 void drive_fault(void);
 void drive_heal(uint64_t number);
 void drive_storm(uint64_t number, uint64_t left);
@@ -464,7 +481,9 @@ void reboot_look(void);
 
 /* sim_operator.c */
 void drive_operator(void);
-void operator_drains(uint32_t node); /* until it has booted */
+void operator_asks(struct host *h, struct event *e); /* takes the event over */
+struct images operator_images(int vm);               /* for `vm add` */
+void operator_drains(uint32_t node);                 /* until it has booted */
 /* A command at h that meets the result of an agent that is about vm (-1: none) on its way to the journal. */
 void operator_together(struct host *h, int vm);
 void drive_answer(uint64_t request, int rc, const struct err *err, uint64_t op);
@@ -517,6 +536,15 @@ bool place_excused(const struct state *st, struct vm *vm);
 void print_options(void); /* as the command line takes them */
 bool write_all(int fd, const void *data, size_t len);
 bool read_all(int fd, void *data, size_t len);
+
+/* sim_sweep.c */
+struct sweep_options {
+    const char *paths, *faults; /* shell patterns */
+    unsigned step;              /* only this one; 0: all */
+    unsigned sample;            /* so many faults at each step; 0: all */
+    bool traced;
+};
+int sweep(const struct sweep_options *opt, uint64_t first, uint64_t last); /* returns the exit status */
 
 /* sim_shrink.c */
 void shrink(uint64_t seed); /* prints the smallest run that it finds which fails in the same way */

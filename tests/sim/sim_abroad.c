@@ -137,7 +137,7 @@ void abroad_boots(void)
 
 static bool answers(void)
 {
-    return !chaos() || chance(900);
+    return sim.now >= sim.transfer_cut_until && (!chaos() || chance(900));
 }
 
 static const char *state_there(const struct abroad_vm *o)
@@ -201,12 +201,14 @@ static void move_ends(struct agent *a)
     struct vm_world *w = &sim.vm[a->vm];
 
     if (w->q[a->host] != Q_RUNNING || w->out.q != Q_INCOMING || w->out.tag != a->tag || a->signalled ||
+        sim.now < sim.transfer_cut_until || loss_hides_images(w, &w->image[a->host], &sim.hosts[a->host]) ||
         (chaos() && chance(100))) {
         move_failed(a, "the move broke off");
         return;
     }
     arrives_there(a);
-    if (chaos() && chance(100)) { /* its last answer was lost */
+    if (sim.loses_last_answer || (chaos() && chance(100))) {
+        sim.loses_last_answer = false;
         sim.stats.handed_torn++;
         if (chance(500)) {
             world_set(a->vm, a->host, Q_RUNNING);
@@ -354,6 +356,7 @@ static void come_ends(struct agent *a)
     struct vm_world *w = &sim.vm[a->vm];
 
     if (w->q[a->host] != Q_INCOMING || !abroad_has(w) || w->out.q == Q_PAUSED || a->signalled ||
+        sim.now < sim.transfer_cut_until || loss_hides_images(w, &a->defined, &sim.hosts[a->host]) ||
         (chaos() && chance(150))) {
         world_set(a->vm, a->host, Q_NONE);
         return;

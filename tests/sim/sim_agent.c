@@ -298,6 +298,11 @@ static void effect(struct agent *a)
         step(a, sim.now + a->effect_us);
         return;
     }
+    if ((a->act == ACT_COPY || (a->act == ACT_MIRROR && a->stage == 1)) && !a->signalled &&
+        launcher_lives(a) && loss_stalls_copy(a)) {
+        step(a, sim.now + 500 * MS);
+        return;
+    }
     if (a->act == ACT_MIRROR && mirror_goes_on(a)) {
         return;
     }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/volume_identity.h"
 #include "journal/internal.h"
 #include "sim.h"
 
@@ -517,6 +518,16 @@ static void check_disputed(struct host *h)
     h->logged = jlog_last(log);
 }
 
+/* D9, L1: a disk copy does not keep a failed volume from being mounted again. */
+static void check_copies_yield(const struct host *h)
+{
+    for (const struct run *r = h->sh->runs.first; r != NULL && !h->sh->driver.unsettled; r = r->next) {
+        if (r->purpose == RUN_JOB && !r->cancelled && copy_delays_mount(h->sh->replica.st, &r->job) != NULL) {
+            fail("D9: %s continues to copy %s although the volume has failed", h->name, r->job.subject);
+        }
+    }
+}
+
 void check_daemon(struct host *h)
 {
     check_disputed(h);
@@ -539,6 +550,7 @@ void check_daemon(struct host *h)
     effect_step(h);
     check_heard(h);
     check_called_off(h);
+    check_copies_yield(h);
 }
 
 /* N2: where it could say "empty, leaving" it has; what it began it has ended. */

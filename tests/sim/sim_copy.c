@@ -139,6 +139,8 @@ bool copy_mirror(struct agent *a)
 
     if (!sim.hosts[a->host].libvirt) {
         agent_failed(a, "libvirtd does not answer any more");
+    } else if (a->stage > 0 && loss_fails_copy(a)) {
+        agent_failed(a, "its disk does not answer");
     } else {
         stages[a->stage < last ? a->stage : last](a);
     }

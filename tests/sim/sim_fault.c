@@ -604,6 +604,12 @@ static void draw_builds(struct host *h)
     }
 }
 
+void drive_name_vm(int vm)
+{
+    snprintf(sim.vm[vm].name, sizeof sim.vm[vm].name, "vm%d", vm + 1);
+    snprintf(sim.vm[vm].uuid, sizeof sim.vm[vm].uuid, "00000000-0000-4000-8000-%012x", (unsigned)vm + 1);
+}
+
 void drive_init(void)
 {
     static const enum act never_works[] = {ACT_START, ACT_STOP,    ACT_SAVE,   ACT_RESTORE, ACT_RESUME,
@@ -636,14 +642,16 @@ void drive_init(void)
     member_init();
     for (int i = 0; i < sim.vms; i++) {
         struct vm_world *w = &sim.vm[i];
+        bool exclusive = sim.alone && !sim.creates && i % 2 == 0 && i < 6; /* D13: up to three */
         unsigned volume;
 
         rng = stream(STREAM_VM, (uint64_t)i);
-        snprintf(w->name, sizeof w->name, "vm%d", i + 1);
-        snprintf(w->uuid, sizeof w->uuid, "00000000-0000-4000-8000-%012x", (unsigned)i + 1);
+        drive_name_vm(i);
         volume = (unsigned)draw((uint64_t)sim.volumes);
         w->fails = chance(60) ? (int)never_works[draw(sizeof never_works / sizeof never_works[0])] : -1;
-        images_init(i, volume, chance(350) ? 2 : 1);
+        images_init(i, exclusive ? VOLUME_ALONE : volume, (volume + 1) % (unsigned)sim.volumes,
+                    chance(350) ? 2 : 1);
+        w->has_device = i % 8 == 3 && sim.vms % 2 == 0;
         w->begins_abroad = chance(80);
     }
     stream_use(NULL);

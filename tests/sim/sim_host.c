@@ -432,6 +432,7 @@ void host_on(struct host *h)
         return;
     }
     h->on = h->power = h->libvirt = true;
+    h->hung_until_boot = false;
     memset(&h->dog, 0, sizeof h->dog);
     h->corosync = nodelist_start(h);
     h->cut = 0;

@@ -12,6 +12,15 @@
 
 #define VOLUMES "/var/lib/clusterd/volumes/vol"
 
+unsigned image_volume(const char *path)
+{
+    if (path[0] != '/') {
+        return VOLUME_SERVED;
+    }
+    return strncmp(path, VOLUMES, strlen(VOLUMES)) == 0 ? (unsigned)strtoul(path + strlen(VOLUMES), NULL, 10)
+                                                        : VOLUMES_MAX; /* which is nowhere mounted */
+}
+
 unsigned image_new(int vm, unsigned disk, const char *path)
 {
     struct vm_world *w = &sim.vm[vm];
@@ -22,14 +31,11 @@ unsigned image_new(int vm, unsigned disk, const char *path)
     memset(i, 0, sizeof *i);
     snprintf(i->path, sizeof i->path, "%s", path);
     i->disk = disk;
-    i->volume = strncmp(path, VOLUMES, strlen(VOLUMES)) == 0
-                    ? (unsigned)strtoul(path + strlen(VOLUMES), NULL, 10)
-                    : VOLUMES_MAX; /* which is nowhere mounted */
-    i->volume = path[0] != '/' ? VOLUME_SERVED : i->volume;
+    i->volume = image_volume(path);
     return w->n_files++;
 }
 
-void images_init(int vm, unsigned volume, unsigned disks)
+void images_init(int vm, unsigned first_volume, unsigned second_volume, unsigned disks)
 {
     static const char *const names[DISKS_OF_VM] = {"img", "data"};
     struct vm_world *w = &sim.vm[vm];
@@ -37,10 +43,8 @@ void images_init(int vm, unsigned volume, unsigned disks)
 
     w->disks = disks;
     for (unsigned d = 0; d < disks && d < DISKS_OF_VM; d++) {
-        bool alone = sim.alone && !sim.creates && vm % 2 == 0 && vm < 6 && d == 0; /* D13: up to three */
-
-        snprintf(path, sizeof path, VOLUMES "%u/%s.%s",
-                 alone ? VOLUME_ALONE : (volume + d) % (unsigned)sim.volumes, w->name, names[d]);
+        snprintf(path, sizeof path, VOLUMES "%u/%s.%s", d == 0 ? first_volume : second_volume, w->name,
+                 names[d]);
         w->last.of[d] = image_new(vm, d, path);
     }
 }

@@ -16,7 +16,7 @@
 
 static bool is_lost(const struct host *h, unsigned volume)
 {
-    return volume < VOLUMES_MAX && h->path[volume].until > sim.now;
+    return h->path[volume].until > sim.now;
 }
 
 /* One of the files that its QEMU has open there lies on such a volume. */
@@ -83,6 +83,58 @@ void loss_fault(void)
     }
 }
 
+void loss_of_all_volumes(struct host *h, uint64_t until, bool hangs)
+{
+    for (unsigned v = 0; v <= VOLUME_SERVED; v++) {
+        if (v < (unsigned)sim.volumes || v >= VOLUME_ALONE) {
+            lose(h, v, until, hangs);
+        }
+    }
+}
+
+bool loss_hides_images(const struct vm_world *w, const struct images *set, const struct host *h)
+{
+    for (unsigned d = 0; d < w->disks; d++) {
+        if (is_lost(h, w->files[set->of[d]].volume)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_lost_path(const struct agent *a, bool hanging)
+{
+    const struct host *h = &sim.hosts[a->host];
+
+    for (unsigned i = 0; i < a->paths; i++) {
+        unsigned v = image_volume(a->path[i]);
+
+        if (is_lost(h, v) && (!hanging || h->path[v].hangs)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool loss_fails_copy(const struct agent *a)
+{
+    return has_lost_path(a, false);
+}
+
+bool loss_stalls_copy(const struct agent *a)
+{
+    return has_lost_path(a, true);
+}
+
+/* The agent opens files that the host cannot reach. */
+static bool cannot_open(const struct agent *a, const struct vm_world *w)
+{
+    if (a->act == ACT_START || a->act == ACT_RESTORE) {
+        return w->q[a->host] == Q_NONE && loss_hides_images(w, &a->defined, &sim.hosts[a->host]);
+    }
+    return (a->act == ACT_COPY || a->act == ACT_DELETE || a->act == ACT_MAKE_DISKS) && loss_fails_copy(a);
+}
+
 void loss_heal(void)
 {
     for (int i = 0; i < sim.n; i++) {
@@ -146,6 +198,8 @@ bool loss_hinders(struct agent *a)
     if (a->act == ACT_RESUME && w != NULL && !a->stays_paused && w->q[a->host] == Q_PAUSED &&
         (lost || w->lockless == w->life[a->host])) {
         agent_say(a, "conflict: io-error\n%s", lost ? "" : "dead: files\n");
+    } else if (w != NULL && cannot_open(a, w)) {
+        agent_unbegun(a);
     } else if (!lost || !((a->act == ACT_SAVE) || (a->act == ACT_STOP && hangs && chance(500)) ||
                           (a->act >= ACT_MOUNT && a->act != ACT_UNMOUNT))) {
         return false;
@@ -237,7 +291,7 @@ static bool can_be_left(const struct state *st, const struct host *h, unsigned v
             return false;
         }
         if (uses(&sim.vm[i], h->id, VOLUME_ALONE)) {
-            return false; /* D8: a node is not fenced while VMs run on its exclusive volume */
+            return false; /* D8: a VM may be tied to a stalled one by their exclusive volume */
         }
         some = some || uses(&sim.vm[i], h->id, volume);
     }
@@ -313,7 +367,7 @@ void loss_fences(const struct state *st, uint32_t node)
         }
     }
     for (int i = 0; i < sim.n; i++) {
-        for (unsigned v = 0; v < (unsigned)sim.volumes && i + 1 != (int)node; v++) {
+        for (unsigned v = 0; v <= VOLUME_SERVED && i + 1 != (int)node; v++) {
             const struct volume *lost = NULL;
 
             for (unsigned k = 0; k < st->volumes; k++) {

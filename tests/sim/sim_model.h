@@ -192,6 +192,7 @@ struct host {
     uint64_t clock_base;
     bool libvirt;                                  /* answers */
     uint64_t libvirt_killed_at, libvirt_killed_by; /* the last restart by clusterd, and its session */
+    bool hung_until_boot;                          /* no restart of libvirtd helps */
     bool corosync;
     int64_t wall_offset_ms;
     bool mounted[VOLUME_SERVED + 1];
@@ -206,7 +207,7 @@ struct host {
     struct {
         uint64_t since, until; /* it is lost */
         bool hangs;            /* … and whoever asks waits in the kernel; else it fails */
-    } path[VOLUMES_MAX];       /* its way to each volume */
+    } path[VOLUME_SERVED + 1]; /* its way to each volume */
     bool local_locks;          /* since its boot its image locks are its own: mounted otherwise than before */
 
     /* The daemon. */
@@ -317,7 +318,7 @@ struct vm_world {
     unsigned mirror[DISKS_OF_VM];   /* by disk, the file that its QEMU copies it to; 0: none */
     int mirrored_on;                /* … where that is */
     struct abroad_vm out;
-    bool begins_abroad;
+    bool begins_abroad, has_device;
     bool coming;     /* its files here are to be filled from there, and are not its own yet */
     uint32_t abroad; /* by the newest state */
     /* H2: it has a replica; somebody ends that at this moment; it was started there. */

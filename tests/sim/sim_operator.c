@@ -39,6 +39,11 @@ static void ask(struct host *h, uint64_t request, struct event *e)
     }
 }
 
+void operator_asks(struct host *h, struct event *e)
+{
+    ask(h, ++sim.request, e);
+}
+
 void drive_answer(uint64_t request, int rc, const struct err *err, uint64_t op)
 {
     trace("answer %llu: %s%s%s, operation %llu", (unsigned long long)request, rc_key(rc), err ? ": " : "",
@@ -161,7 +166,7 @@ static void mistype_plug(struct event *e, const struct state *st, unsigned permi
 }
 
 /* Where its disks are, or where they are to be when it comes from the other host. */
-static struct images own_images(int i)
+struct images operator_images(int i)
 {
     struct vm_world *w = &sim.vm[i];
     struct images set = w->last;
@@ -178,7 +183,7 @@ static struct images own_images(int i)
 
 static void setup_vm(struct event *e, int i)
 {
-    struct images set = own_images(i);
+    struct images set = operator_images(i);
     static const char *const priorities[] = {"high", "medium", "low", "none"};
     const struct vm_world *w = &sim.vm[i];
     char xml[96];

@@ -331,6 +331,8 @@ static int usage(void)
         stderr,
         "usage: sim [OPTIONS] --seed N [--trace | --shrink]\n"
         "       sim [OPTIONS] --seeds A..B [--jobs J] [--first] [--record FILE --commit ID]\n"
+        "       sim --paths PATTERN (--seed N | --seeds A..B) [--sample N] [--step N] [--fault PATTERN] "
+        "[--trace]\n"
         "OPTIONS, instead of what the seed draws (a replay needs the same):\n"
         "  --nodes N, --vms M      how many\n"
         "  --witness               they have a disk witness\n"
@@ -341,6 +343,7 @@ static int usage(void)
 
 struct args {
     struct range range;
+    struct sweep_options sweep;
     bool one, traced, shrinks;
     const char *record, *commit;
 };
@@ -387,6 +390,16 @@ static bool parse_value(struct args *a, const char *name, const char *value)
     } else if (strcmp(name, "--jobs") == 0) {
         ok = ok && n >= 1 && n <= JOBS_MAX;
         a->range.jobs = (unsigned)n;
+    } else if (strcmp(name, "--paths") == 0) {
+        a->sweep.paths = value;
+        ok = true;
+    } else if (strcmp(name, "--fault") == 0) {
+        a->sweep.faults = value;
+        ok = true;
+    } else if (strcmp(name, "--step") == 0) {
+        a->sweep.step = (unsigned)n;
+    } else if (strcmp(name, "--sample") == 0) {
+        a->sweep.sample = (unsigned)n;
     } else if (strcmp(name, "--record") == 0) {
         a->record = value;
         ok = true;
@@ -421,7 +434,8 @@ static int run_one(const struct args *a)
 
 int main(int argc, char **argv)
 {
-    static struct args a = {.range = {.first = 1, .last = 200, .jobs = 2}, .commit = "?"};
+    static struct args a = {
+        .range = {.first = 1, .last = 200, .jobs = 2}, .sweep.faults = "*", .commit = "?"};
 
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--trace") == 0) {
@@ -437,6 +451,10 @@ int main(int argc, char **argv)
         } else {
             return usage();
         }
+    }
+    if (a.sweep.paths != NULL) {
+        a.sweep.traced = a.traced;
+        return sweep(&a.sweep, a.range.first, a.range.last);
     }
     return a.one ? run_one(&a) : run_range(&a.range, a.record, a.commit);
 }

@@ -68,7 +68,8 @@ static bool site_decides(struct vm_world *w, const struct vm *vm)
         site_takes(w);
         return true;
     }
-    w->wish = chance(100) ? 0 : w->wish; /* its operator has called it off */
+    /* Its operator cancels the request. On a path, that happens only after the shutdown has failed. */
+    w->wish = (sim.phase == PHASE_PATH ? !off && vm->op == 0 : chance(100)) ? 0 : w->wish;
     return w->wish == 0;
 }
 

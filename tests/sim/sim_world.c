@@ -144,8 +144,10 @@ void world_fini(void)
 static bool target_ready(const struct agent *a)
 {
     const struct host *s = &sim.hosts[a->host], *t = &sim.hosts[a->target];
+    const struct vm_world *w = &sim.vm[a->vm];
 
-    return t->on && !t->paused && t->libvirt && alone_target_fits(a) &&
+    return t->on && !t->paused && t->libvirt && alone_target_fits(a) && sim.now >= sim.transfer_cut_until &&
+           (a->brings_volume || !loss_hides_images(w, &w->image[a->host], t)) &&
            (sim.migration_apart || s->component == t->component);
 }
 
@@ -180,7 +182,7 @@ static void migrate_switch(struct agent *a)
         return;
     }
 
-    if (!loss_may_move(a) || loss_holds(a->vm, a->host) || !target_ready(a) ||
+    if (sim.live_fails || !loss_may_move(a) || loss_holds(a->vm, a->host) || !target_ready(a) ||
         w->q[a->target] != Q_INCOMING || w->life[a->target] != a->life) {
         sim.stats.migrations_failed++;
         agent_failed(a, "the migration broke off");
@@ -193,7 +195,8 @@ static void migrate_switch(struct agent *a)
         }
         return;
     }
-    if (chaos() && chance(a->session == sim.hosts[a->host].session ? 60 : 300)) {
+    if (sim.loses_last_answer || (chaos() && chance(a->session == sim.hosts[a->host].session ? 60 : 300))) {
+        sim.loses_last_answer = false;
         sim.stats.migrations_torn++;
         agent_failed(a, "the target's last answer was lost");
         world_set(a->vm, a->host, Q_PAUSED);
@@ -203,7 +206,7 @@ static void migrate_switch(struct agent *a)
             world_set(a->vm, a->host, Q_RUNNING); /* libvirt resumes the source */
             agent_say(a, "stayed: yes\n");
         }
-        if (chance(500)) { /* and where it runs it does so for a moment only */
+        if (chaos() && chance(500)) { /* and where it runs it does so for a moment only */
             struct host *h = &sim.hosts[w->q[a->target] == Q_RUNNING ? a->target : a->host];
 
             h->countdown = (unsigned)between(1, 24);
@@ -551,7 +554,7 @@ static void check_libvirtd(struct agent *a)
         h->libvirt_killed_by = a->session;
         h->libvirt_killed_at = sim.now;
         sim.stats.libvirt_kills++;
-        if (h->sick != SICK_LIBVIRT && (!chaos() || chance(400))) {
+        if (h->sick != SICK_LIBVIRT && !h->hung_until_boot && (!chaos() || chance(400))) {
             world_libvirt(h, true);
         }
         agent_say(a, "libvirtd: %s\ntrouble: libvirtd was restarted\n", h->libvirt ? "restarted" : "failed");
@@ -762,7 +765,7 @@ static void needs(struct agent *a)
         agent_say(a, "files: 77\nown: its template\n");
     }
     served_needs(a);
-    if (a->about % 8 == 3 && sim.vms % 2 == 0) {
+    if (sim.vm[a->about].has_device) {
         agent_say(a, "fixed: it uses a passthrough device of its host\n");
     }
     agent_say(a, "needs: 1\n");
