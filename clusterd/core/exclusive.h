@@ -41,8 +41,6 @@ void exclusive_node_down(struct state *s, uint32_t node);
 
 /* The next step to have it mounted on one node, or nowhere. */
 void decide_exclusive(struct decide *d, const struct volume *v);
-/* Nothing but the end of VMs may make such a step due. */
-bool exclusive_waits(const struct state *s);
 /* The nodes where the VM can use it: where it is mounted, or, while all that use it leave that node, the one
  * that it goes to with them. */
 node_set exclusive_offers(const struct decide *d, const struct vm *vm, const struct volume *v);

@@ -39,6 +39,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/sim_net.c \
 	tests/sim/sim_network.c tests/sim/sim_network.h \
 	tests/sim/sim_operator.c \
+	tests/sim/sim_path.c tests/sim/sim_path.h tests/sim/sim_path_fault.c tests/sim/sim_sweep.c \
 	tests/sim/sim_place.c \
 	tests/sim/sim_qnetd.c \
 	tests/sim/sim_quorum.c \
@@ -57,5 +58,5 @@ tests_sim_sim_SOURCES = \
 	tests/sim/sim_world.c
 tests_sim_sim_LDFLAGS = -Wl,--wrap=node_become,--wrap=op_become
 tests_sim_sim_LDADD = libshell.a libjournal.a libcore.a libcommon.a
-TESTS += tests/sim/check
-EXTRA_DIST += tests/sim/README.md tests/sim/check tests/sim/soak tests/sim/RECORD
+TESTS += tests/sim/check tests/sim/check_paths
+EXTRA_DIST += tests/sim/README.md tests/sim/check tests/sim/check_paths tests/sim/soak tests/sim/RECORD

@@ -286,7 +286,7 @@
 {"job stop: stopping the VM on the node where it is known to run, without waiting for another node that cannot report whether it has a copy", true},
 {"job stop: the previous stop attempt failed; forcing the VM off", true},
 {"job activate: volume _ should be online on every node", false},
-{"job rejected: volume _ cannot be activated while a VM on it is starting on this node (D#)", true},
+{"job rejected: volume _ cannot be activated while this node starts a VM on it or copies its disks (D#)", true},
 {"job deactivate: volume _ is being removed", false},
 {"job-result rejected: the result is ignored, because task # is no longer in progress on node #", false},
 {"job-result rejected: the clusterd that sent this request from node # has not joined the cluster", true},

@@ -332,20 +332,3 @@ void decide_exclusive(struct decide *d, const struct volume *v)
     }
     decide_followers(d, v);
 }
-
-bool exclusive_waits(const struct state *s)
-{
-    bool some = false;
-
-    for (unsigned i = 0; i < s->volumes; i++) {
-        const struct volume *v = s->volume[i];
-        uint32_t on = v->online != 0 ? (uint32_t)__builtin_ctzll(v->online) + 1 : 0;
-
-        if (volume_is_exclusive(v) &&
-            (v->held != v->online || on == 0 || s->node[on].mode != MODE_ACTIVE || v->removing)) {
-            return true;
-        }
-        some = some || volume_is_exclusive(v);
-    }
-    return some && exclusive_may_be_moving(s);
-}
