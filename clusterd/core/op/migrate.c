@@ -121,11 +121,10 @@ int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind)
     if (exclusive_check_command(a, vm, migrate_mode_asked(a->e)) != 0 || migrate_kind(a, vm, kind) != 0) {
         return a->out->rc;
     }
-    return event_get_u64(a->e, "limit", 0) != 0 && *kind == OP_QUICK
-               ? reject(a, RC_USAGE,
-                        "--limit applies only to live migration, but VM '%s' would use quick migration (save "
-                        "and restore)",
-                        vm->name)
+    return event_get_u64(a->e, "limit", 0) != 0 && (*kind == OP_QUICK || *kind == OP_RESTART)
+               ? reject(a, RC_USAGE, "--limit applies only to live migration, but VM '%s' would %s", vm->name,
+                        *kind == OP_QUICK ? "use quick migration (save and restore)"
+                                          : "be shut down and started again")
                : 0;
 }
 
