@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -80,15 +81,32 @@ static int64_t measure(int folder, const char *name, unsigned depth)
     return n;
 }
 
+static int64_t data_at(const char *path)
+{
+    int64_t bytes = measure(AT_FDCWD, path, 0);
+
+    /* It may be active on another host, or at a server. */
+    return bytes == MEASURE_ABSENT && disk_is_bare(path) ? MEASURE_UNKNOWN : bytes;
+}
+
+/* An empty mount point would report the host's own disk. */
+static int64_t free_at(const char *path)
+{
+    struct statvfs fs;
+    struct statx st;
+
+    return statx(AT_FDCWD, path, 0, 0, &st) == 0 && (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 &&
+                   statvfs(path, &fs) == 0
+               ? (int64_t)(fs.f_bavail * fs.f_frsize)
+               : MEASURE_UNKNOWN;
+}
+
 /* The child: one number after the other. */
-static void look(const char *const *path, size_t n, int out)
+static void look(int64_t (*fn)(const char *path), const char *const *path, size_t n, int out)
 {
     for (size_t i = 0; i < n; i++) {
-        int64_t bytes = measure(AT_FDCWD, path[i], 0);
+        int64_t bytes = fn(path[i]);
 
-        if (bytes == MEASURE_ABSENT && disk_is_bare(path[i])) {
-            bytes = MEASURE_UNKNOWN; /* active on another host, or at a server */
-        }
         if (write(out, &bytes, sizeof bytes) != (ssize_t)sizeof bytes) {
             _exit(1);
         }
@@ -96,7 +114,7 @@ static void look(const char *const *path, size_t n, int out)
     _exit(0);
 }
 
-void measure_files(const char *const *path, size_t n, int64_t *bytes)
+static void in_child(int64_t (*fn)(const char *path), const char *const *path, size_t n, int64_t *bytes)
 {
     struct pollfd p = {.events = POLLIN};
     int ends[2];
@@ -112,7 +130,7 @@ void measure_files(const char *const *path, size_t n, int64_t *bytes)
     (void)fflush(NULL);
     child = fork();
     if (child == 0) {
-        look(path, n, ends[1]);
+        look(fn, path, n, ends[1]);
     }
     (void)close(ends[1]);
     p.fd = ends[0];
@@ -125,4 +143,17 @@ void measure_files(const char *const *path, size_t n, int64_t *bytes)
         (void)kill(child, SIGKILL);
         (void)waitpid(child, NULL, i == n ? 0 : WNOHANG); /* one that hangs is left to init */
     }
+}
+
+void measure_files(const char *const *path, size_t n, int64_t *bytes)
+{
+    in_child(data_at, path, n, bytes);
+}
+
+int64_t measure_free_space(const char *mount_point)
+{
+    int64_t bytes;
+
+    in_child(free_at, &mount_point, 1, &bytes);
+    return bytes;
 }

@@ -14,5 +14,7 @@
 /* Bytes of data in each of n files, without the holes of sparse ones: what a copy has to read and write. A
  * folder has those of the files in it, a block device all that it has room for. */
 void measure_files(const char *const *path, size_t n, int64_t *bytes);
+/* The free bytes of a volume now; MEASURE_UNKNOWN if it is not mounted on this host. */
+int64_t measure_free_space(const char *mount_point);
 
 #endif
