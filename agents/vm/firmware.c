@@ -418,6 +418,45 @@ int firmware_restore(const struct domain *d)
     return begin_tpm(d, tpm, &e) == RC_OK ? OCF_SUCCESS : fail(&e);
 }
 
+/* The directory that a running domain's XML names. */
+static bool folder_of_running(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
+{
+    char state[FIRMWARE_PATH_SIZE];
+
+    return firmware_folder(firmware_variables(d), out) ||
+           (firmware_state(d, state) && firmware_folder(state, out));
+}
+
+int firmware_restore_xml(virConnectPtr conn, const char *file, char **xml)
+{
+    char from[FIRMWARE_PATH_SIZE], to[FIRMWARE_PATH_SIZE];
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    AUTO_FREE char *saved = NULL;
+    const char *text = *xml;
+    struct err e = ERR_INIT;
+
+    if (vm.domain.tree == NULL || !folder_of(&vm.domain, to)) {
+        return OCF_SUCCESS;
+    }
+    if (text == NULL) {
+        saved = virDomainSaveImageGetXMLDesc(conn, file, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
+        text = saved;
+    }
+    if (text == NULL) {
+        return vm_fail("read the domain XML in the saved state of");
+    }
+    if (domain_load(text, strlen(text), "the domain XML in the saved state", &d, &e) != RC_OK) {
+        return fail(&e);
+    }
+    if (!folder_of_running(&d, from) || strcmp(from, to) == 0 || !firmware_move(&d, from, to)) {
+        return OCF_SUCCESS;
+    }
+    firmware_write_at_once(firmware_variables(&vm.domain));
+    free(*xml);
+    *xml = domain_renew(&d) == RC_OK ? strdup(d.xml) : NULL;
+    return *xml != NULL ? OCF_SUCCESS : ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name);
+}
+
 static bool is_of_host(const char *path)
 {
     const char *volumes = ocf_get("volume_dir");
@@ -612,7 +651,7 @@ int firmware_folder_delete(const char *path, struct err *e)
 
 /* ---- live migration to another volume ---- */
 
-static char made[FIRMWARE_PATH_SIZE];
+static char made[FIRMWARE_PATH_SIZE], made_from[FIRMWARE_PATH_SIZE];
 
 static int copy_for_target(const char *from, const char *to, const char *name, struct err *e)
 {
@@ -679,6 +718,7 @@ int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e)
     if (rc == RC_OK && find_folder_pair(&p, &from, &to)) {
         rc = move_xml(dom, from, to, xml, e);
         (void)snprintf(made, sizeof made, "%s", *xml != NULL ? to : "");
+        (void)snprintf(made_from, sizeof made_from, "%s", from);
         rc = rc == RC_OK && *xml != NULL ? files_mkdirs(to, 0711, e) : rc;
         firmware_repair_modes(to);
         for (size_t i = 0; i < sizeof state_files / sizeof *state_files && *xml != NULL && rc == RC_OK; i++) {
@@ -690,6 +730,26 @@ int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e)
         free(STEAL(*xml));
     }
     return rc;
+}
+
+/* In place, because the target's QEMU has the file open. The target's swtpm has written the TPM state. */
+int firmware_move_finish(struct err *e)
+{
+    CLEANUP(buf_fini) struct buf data = BUF_INIT;
+    char source[PATH_MAX], target[PATH_MAX];
+    AUTO_CLOSE int fd = -1;
+    int rc;
+
+    (void)snprintf(source, sizeof source, "%s" FIRMWARE_VARIABLES, made_from);
+    (void)snprintf(target, sizeof target, "%s" FIRMWARE_VARIABLES, made);
+    rc = made[0] != '\0' ? files_read(source, FILE_MAX, &data, e) : RC_NOT_FOUND;
+    if (rc != RC_OK) {
+        return rc == RC_NOT_FOUND ? RC_OK : rc;
+    }
+    fd = open(target, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+    return fd >= 0 && pwrite(fd, data.data, data.len, 0) == (ssize_t)data.len && fsync(fd) == 0
+               ? RC_OK
+               : err_set(e, RC_IO, "cannot write '%s': %s", target, strerror(errno));
 }
 
 void firmware_move_undo(void)

@@ -26,6 +26,11 @@ int firmware_begin(struct domain *d);
  */
 int firmware_restore(const struct domain *d);
 /*
+ * D4: a VM is restored with the directory that its definition names, which may have moved since the save.
+ * *xml (owned by the caller) replaces the XML in the saved state `file`; NULL: nothing does. An OCF code.
+ */
+int firmware_restore_xml(virConnectPtr conn, const char *file, char **xml);
+/*
  * QEMU and swtpm run as other users, and must be able to enter a VM's directory and VOLUME/firmware. Earlier
  * releases created both with mode 0700 when they stored a snapshot list.
  */
@@ -71,6 +76,11 @@ int firmware_folder_delete(const char *path, struct err *e);
  * then.
  */
 int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e);
+/*
+ * The VM is paused on the target. QEMU writes the UEFI variables there only when the VM resumes, so changes
+ * made during the migration are copied before the definition names the new file.
+ */
+int firmware_move_finish(struct err *e);
 /* The VM has not moved: what was made is deleted. */
 void firmware_move_undo(void);
 

@@ -321,9 +321,9 @@ bool images_job_is_guarded(const struct state *s, const struct vm *vm, enum job_
 {
     const struct op *o = state_op(s, vm->op);
 
-    return (kind == JOB_STOP || kind == JOB_SAVE || kind == JOB_MIGRATE) && o != NULL && ends_qemu(o) &&
-           vm->claims > 0 && vm->claim[0].node == node && !vm->claim[0].half &&
-           (vm->claims == 1 || kind != JOB_STOP) && vm->claim[0].obs != OBS_INCOMING;
+    return (kind == JOB_STOP || kind == JOB_SAVE || kind == JOB_MIGRATE) && o != NULL &&
+           (ends_qemu(o) || o->kind == OP_STORAGE) && vm->claims > 0 && vm->claim[0].node == node &&
+           !vm->claim[0].half && (vm->claims == 1 || kind != JOB_STOP) && vm->claim[0].obs != OBS_INCOMING;
 }
 
 int images_check_job(struct apply *a, const struct vm *vm, enum job_kind kind)

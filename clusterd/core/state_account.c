@@ -2,6 +2,7 @@
  * state_account.c - what is derived from the state: what is spoken for on each node, who is where, who waits,
  * and whom core_decide has to look at. It follows what an entry has touched.
  */
+#include "core/op/storage_firmware.h"
 #include "core/processor.h"
 #include "core/state_edit.h"
 
@@ -46,6 +47,9 @@ static node_set reserves_on(const struct vm *vm, const struct op *o)
 
     if (o != NULL && o->to != 0 && (op_row(o->kind)->moves || o->kind == OP_START) && o->state < OPS_DONE) {
         set |= NODE_BIT(o->to);
+    }
+    if (o != NULL && o->kind == OP_STORAGE && (o->phase & FIRMWARE_SAVED) != 0) {
+        set |= NODE_BIT(o->from); /* it is restored there */
     }
     return set;
 }

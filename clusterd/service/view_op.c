@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "core/op/storage_firmware.h"
 #include "core/state_edit.h"
 #include "shell/progress.h"
 
@@ -69,6 +70,9 @@ static void put_live(const struct view *v, const struct op *op, struct json_obje
     bool runs = live != NULL && op->state == OPS_RUNNING && live->pass != 0;
     struct json_object *steps = json_object_new_array();
 
+    if (op->kind == OP_STORAGE) {
+        append_text(steps, op->why);
+    }
     for (unsigned i = 0; live != NULL && i < live->steps; i++) {
         append_text(steps, live->step[i]);
     }
@@ -298,7 +302,8 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     put_bytes(v, op, o);
     put_times(v, op, o);
     view_put_cancelling(v, op, o);
-    if (op->kind == OP_LIVE || op->kind == OP_QUICK) {
+    if (op->kind == OP_LIVE || op->kind == OP_QUICK ||
+        (op->kind == OP_STORAGE && (op->phase & FIRMWARE_NOTED) != 0)) {
         put_live(v, op, o);
     }
     put_results(op, o);

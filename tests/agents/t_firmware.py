@@ -1,6 +1,7 @@
 """What a VM's firmware keeps, UEFI's variables and a TPM's state, when its disks move to another volume."""
 
 import re
+import threading
 
 from hosts import LAB, QUICK_STOP, SECOND, VOLUME, Vm, definition, expect, host, test, until
 from lablib import guest
@@ -25,7 +26,7 @@ def keeper(name, **options):
     return vm, config, old, new
 
 
-def follow(vm, config, old, new):
+def follow(vm, config, old, new, while_paused):
     """It moves live to node 2, and its folder with it; the definition that it has then."""
     paths = f"{VOLUME}/{vm.name}/paths"
     host(1).file(paths).write_text(f"{old}\n{new}\n", encoding="utf-8")
@@ -38,6 +39,7 @@ def follow(vm, config, old, new):
     expect(new in live and old not in live, live)
     moved = f"{VOLUME}/{vm.name}/moved.xml"
     host(1).file(moved).write_text(text, encoding="utf-8")
+    while_paused()
     host(1).run("rm", "-r", old)
     vm.ok(2, "resume", config=moved)
     return moved
@@ -55,7 +57,14 @@ def a_tpm_follows_its_disks_live():
 
     before = len(words(1)), len(words(2))
     until("it has booted", lambda: len(words(1)) > before[0], 120)
-    moved = follow(vm, config, old, new)
+
+    def written_on_arrival():
+        """The copy from before the migration has the original's time."""
+        was, now = (host(2).file(f"{folder}/tpm/tpm2-00.permall").stat().st_mtime_ns for folder in (old, new))
+        expect(now not in (copied, was), "the target's swtpm has not stored the migrated state")
+
+    copied = host(1).file(f"{old}/tpm/tpm2-00.permall").stat().st_mtime_ns
+    moved = follow(vm, config, old, new, written_on_arrival)
     vm.ok(2, "stop", config=moved, **QUICK_STOP)
     vm.ok(2, "start", config=moved)
     until("it has booted again", lambda: len(words(2)) > before[1], 120)
@@ -67,7 +76,20 @@ def a_tpm_follows_its_disks_live():
 def uefi_variables_follow_their_disks_live():
     vm, config, old, new = keeper("uefi", uefi=True, memory_mib=256)
     size = host(1).file(f"{old}/variables.fd").stat().st_size
-    moved = follow(vm, config, old, new)
+    stamp = b"written during the migration"
+
+    def write():
+        until("the variables are copied", host(1).file(f"{new}/variables.fd").exists, 60)
+        with host(1).file(f"{old}/variables.fd").open("r+b") as variables:
+            variables.seek(size - len(stamp))
+            variables.write(stamp)
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    # A crash before the VM resumes must not lose the change.
+    moved = follow(vm, config, old, new,
+                   lambda: expect(host(2).file(f"{new}/variables.fd").read_bytes().endswith(stamp), "stale variables"))
+    writer.join()
     expect(host(2).file(f"{new}/variables.fd").stat().st_size == size)
     expect(not host(2).file(old).exists())
     vm.ok(2, "stop", config=moved, **QUICK_STOP)

@@ -231,6 +231,11 @@ static bool moves_disks(const struct agent *a)
     return strcmp(a->action, "mirror") == 0 || strcmp(a->action, "copy") == 0;
 }
 
+static bool moves_firmware(const struct agent *a)
+{
+    return strcmp(a->action, "migrate_to") == 0 || strcmp(a->action, "copy") == 0;
+}
+
 static void replace(char **text, const char *from, const char *to)
 {
     char **part = g_strsplit(*text, from, -1);
@@ -248,9 +253,15 @@ static void say_definition(const struct agent *a, GString *out)
 
     for (unsigned i = 0; vm != NULL && i < vm->disks; i++) {
         const char *disk = vm->disk[i];
+        char inside[PATH_SIZE];
 
-        for (unsigned k = 0; moves_disks(a) && path[k] != NULL && path[k + 1] != NULL; k += 2) {
-            disk = strcmp(path[k], disk) == 0 ? path[k + 1] : disk;
+        for (unsigned k = 0; path[k] != NULL && path[k + 1] != NULL; k += 2) {
+            if (moves_disks(a) && strcmp(path[k], disk) == 0) {
+                disk = path[k + 1];
+            } else if (moves_firmware(a) && g_str_has_prefix(vm->disk[i], path[k])) {
+                (void)g_snprintf(inside, sizeof inside, "%s%s", path[k + 1], vm->disk[i] + strlen(path[k]));
+                disk = inside;
+            }
         }
         replace(&xml, vm->disk[i], disk);
         g_string_append_printf(out, "image: %s\n", disk);
@@ -339,6 +350,9 @@ static void vm_action(const struct agent *a, GString *out)
     } else if (strcmp(a->action, "migrate_to") == 0) {
         g->node = a->target;
         g->paused = a->arrives_paused;
+        if (a->paths != NULL && a->paths[0] != '\0') {
+            say_definition(a, out);
+        }
     } else if (strcmp(a->action, "update") == 0) {
         g_string_append_printf(out, left[0] != '\0' ? "left: %s\n" : "%s", left);
         left[0] = '\0';

@@ -1,5 +1,6 @@
 /* result.c - what came of a job, or that nothing was heard of it in time. */
 #include "core/alert.h"
+#include "core/copy.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/images.h"
@@ -362,6 +363,10 @@ static bool late_success(struct apply *a)
     for (unsigned i = 0; i < vm->claims && strcmp(memory, "arrived") == 0; i++) {
         if (vm->claim[i].from == n->id && vm->claim[i].index == e->id) {
             vm->claim[i].half = false;
+            /* D4: the VM has new firmware files there, and its definition may still name the old ones. */
+            if (a->s->level >= 7 && vm->copy != NULL && copy_has_later(vm->copy)) {
+                vm->copy->unsettled = true;
+            }
             return true;
         }
     }

@@ -78,6 +78,9 @@ bool live_goes_not_to(const struct decide *d, const struct vm *vm, uint32_t node
     if ((d->live_closed & NODE_BIT(node)) == 0 || vm->claims != 1 || vm_claim(vm, node) != NULL) {
         return false;
     }
+    if (o != NULL && o->kind == OP_STORAGE) { /* D4: the cluster's own migration of the firmware state */
+        return o->to == 0 || o->to == o->from;
+    }
     drain = state_op(d->s, d->s->node[vm->claim[0].node].op);
     return o != NULL                                  ? o->kind == OP_LIVE
            : drain != NULL && drain->kind == OP_DRAIN ? drain_moves_live(d, vm, drain)

@@ -1,6 +1,7 @@
 /* stop.c - a VM is to end, or, with --save, to go on later from where it is (save.c). */
 #include "core/images.h"
 #include "core/op/op.h"
+#include "core/op/storage_firmware.h"
 
 /* S7: its saved state is consumed, and the memory that came of it stands paused. */
 static bool has_yet_to_run(const struct vm *vm)
@@ -36,7 +37,7 @@ static bool ends_a_copy(const struct apply *a, const struct vm *vm, const struct
     const struct job *j = state_job(a->s, vm->job);
 
     return o->kind == OP_STORAGE && vm->claims == 1 && (j == NULL || j->kind != JOB_MIGRATE) &&
-           (a->e->flags & EVF_SAVE) == 0;
+           (o->phase & FIRMWARE_SAVED) == 0 && (a->e->flags & EVF_SAVE) == 0;
 }
 
 static int begin(struct apply *a)

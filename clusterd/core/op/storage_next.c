@@ -1,6 +1,9 @@
 /* storage_next.c - the next step of a VM whose disks move, and what a move has left (D2, D3, D4). */
 #include "core/copy.h"
+#include "core/exclusive.h"
+#include "core/images.h"
 #include "core/op/op.h"
+#include "core/op/storage_firmware.h"
 #include "core/volume_identity.h"
 
 #include <string.h>
@@ -125,24 +128,84 @@ static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
     decide_op_end(d, o, OPS_FAILED, why);
 }
 
-/* L2: an exclusive volume stays on its node, so the copy does not wait for a node that cannot work. */
-static void await_node(struct decide *d, const struct vm *vm, const struct op *o)
+/* The node has verified the volume, or is about to. Otherwise why has the reason. */
+static bool gets_volume(const struct decide *d, const struct volume *v, uint32_t node, char why[TEXT_SIZE])
 {
-    char why[TEXT_SIZE];
+    bool soon = false;
 
+    if ((volume_verified(v) & NODE_BIT(node)) != 0) {
+        return true;
+    }
+    if (!volume_is_exclusive(v) || (v->online & NODE_BIT(node)) != 0) {
+        return volume_is_missing_briefly(v, node, why);
+    }
+    exclusive_say(d, v, node, &soon, why);
+    return soon && (v->held & v->wait) == 0 && d->s->node[node].mode == MODE_ACTIVE;
+}
+
+/* The node will be able to copy the stopped VM without an operator's help. Otherwise why has the reason. */
+static bool can_copy_soon(const struct decide *d, const struct vm *vm, const struct node *n,
+                          char why[TEXT_SIZE])
+{
+    const char *unheard = decide_unheard(d, n->id);
+
+    if (unheard != NULL) {
+        text_copy(why, TEXT_SIZE, unheard);
+        return false;
+    }
+    if (n->state == NODE_OFFLINE || n->state == NODE_UNCLEAN || node_is_leaving(d->s, n)) {
+        text_format(why, TEXT_SIZE, "the node is %s",
+                    node_is_leaving(d->s, n) ? "being removed" : node_state_text(d->s, n));
+        return false;
+    }
     for (unsigned i = 0; i < d->s->volumes; i++) {
-        const struct volume *v = d->s->volume[i];
-        uint32_t node = v->held != 0 ? (uint32_t)__builtin_ctzll(v->held) + 1 : 0;
-
-        if (node != 0 && copy_is_on(vm->copy, v) && decide_unheard(d, node) != NULL) {
-            text_format(why, sizeof why,
-                        "exclusive volume '%s' is mounted on node '%s', which cannot copy disks: %s", v->name,
-                        decide_node_name(d, node), decide_unheard(d, node));
-            decide_op_end(d, o, OPS_FAILED, why);
-            return;
+        if (copy_is_on(vm->copy, d->s->volume[i]) && !gets_volume(d, d->s->volume[i], n->id, why)) {
+            return false;
         }
     }
-    decide_note(d, "no healthy, online node can access all the volumes that this storage migration needs");
+    return copy_finds_devices(d->s, vm, n->id) || !vm_host_lacks(d->s, vm, n->id, why);
+}
+
+/* L2: the copy waits only for a node that is starting up, or mounting or verifying a volume. */
+static void await_node(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    char text[TEXT_SIZE] = "no node can copy the VM's disks", why[TEXT_SIZE];
+    const char *separator = ": ";
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(d->s, id);
+        size_t used = strlen(text);
+
+        if (n == NULL) {
+            continue;
+        }
+        if (can_copy_soon(d, vm, n, why)) {
+            decide_note(
+                d, "no healthy, online node can access all the volumes that this storage migration needs");
+            return;
+        }
+        text_format(text + used, sizeof text - used, "%s%s: %.150s", separator, n->name, why);
+        separator = "; ";
+    }
+    decide_op_end(d, o, OPS_FAILED, text);
+}
+
+/* D6, L2: an agent may still be changing one of the VM's volume groups, on a node that cannot report. */
+static bool group_is_stuck(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
+{
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *other = d->s->vm[i];
+        uint32_t node = other->copy != NULL ? other->copy->agent_on : 0;
+        const struct volume *v = node != 0 ? copy_same_group(d->s, vm, other) : NULL;
+
+        if (v != NULL && decide_unheard(d, node) != NULL) {
+            text_format(why, TEXT_SIZE,
+                        "node '%s' may still be modifying the LVM volume group of volume '%s': %s (D6)",
+                        decide_node_name(d, node), v->name, decide_unheard(d, node));
+            return true;
+        }
+    }
+    return false;
 }
 
 static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o)
@@ -171,7 +234,9 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
     } else if (!has_turn(d, vm, node)) {
         return;
     } else if (copy_needs_disks(d->s, vm->copy) && (o->phase & STORAGE_MADE) == 0) {
-        if (has_groups(d, vm)) {
+        if (group_is_stuck(d, vm, why)) {
+            decide_op_end(d, o, OPS_FAILED, why);
+        } else if (has_groups(d, vm)) {
             (void)decide_emit_job(d, vm, JOB_MAKE_DISKS, node,
                                   "the target disks must be created or checked before the copy (D6, D12)");
         }
@@ -189,13 +254,18 @@ static void go_on(struct decide *d, const struct vm *vm, const struct op *o)
     bool waste = vm->copy != NULL && (o->phase & STORAGE_DELETED) == 0 && vm->copy->agent_on == 0 &&
                  copy_waste(d->s, vm, NULL) > 0;
     uint32_t node = waste ? copy_node(d, vm, true) : 0;
+    char why[TEXT_SIZE], hint[TEXT_SIZE];
 
     if (node != 0 && has_groups(d, vm)) {
         (void)decide_emit_job(
             d, vm, JOB_DELETE, node,
             "the VM's definition now uses the new disk files, so the old ones can be deleted (D3)");
+    } else if (storage_firmware_next(d, vm, o)) {
+        return;
     } else if (o->to == 0 || o->to == at || o->cancel) {
         decide_op_end(d, o, OPS_DONE, "the VM's disks have been moved");
+    } else if (last_copy_say(d->s, vm, why, hint)) {
+        decide_op_end(d, o, OPS_FAILED, why);
     } else if (vm->claims != 0) {
         op_row(OP_LIVE)->driver->next_of_vm(d, vm, o);
     } else if (state_node(d->s, o->to) == NULL) {
@@ -211,6 +281,9 @@ void storage_next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     bool moved = vm->copy == NULL || copy_is_done(vm->copy);
 
+    if (storage_firmware_restores(d, vm, o)) {
+        return;
+    }
     if (vm->claims != 0 && vm->claim[0].obs == OBS_PAUSED && !vm->suspended) {
         /* D2: its definition names the files that it has. */
         if (o->tries >= DRAIN_TRIES) {

@@ -1,6 +1,7 @@
 /* volume_drain.c - all disks on a volume move to another one, VM by VM; it takes no new ones meanwhile. */
 #include "core/copy.h"
 #include "core/op/op.h"
+#include "core/op/storage_firmware.h"
 
 #include <string.h>
 
@@ -101,12 +102,13 @@ static void ended(struct apply *a, const struct op *o)
 
 /* ---- the VMs, one after the other ---- */
 
-/* Its disks have left, but what its firmware has open: that follows when the VM moves live (D4). */
-static bool only_firmware(const struct vm *vm, const struct volume *v)
+/* D4: the VM's disks have moved, and its open firmware files need a separate live migration. From
+ * STORAGE_FIRMWARE_LEVEL on, the storage migration moves them itself. */
+static bool only_firmware(const struct state *s, const struct vm *vm, const struct volume *v)
 {
     bool later = false;
 
-    for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
+    for (unsigned i = 0; s->level < STORAGE_FIRMWARE_LEVEL && vm->copy != NULL && i < vm->copy->files; i++) {
         later =
             later || (vm->copy->file[i].is == COPIED_LATER && path_is_below(vm->copy->file[i].from, v->path));
     }
@@ -120,7 +122,7 @@ void volume_drain_part_ends(const struct state *s, struct vm *vm, const struct o
         drain != NULL && drain->kind == OP_VOLUME_DRAIN ? state_volume(s, drain->subject) : NULL;
     bool goes_on = part->kind == OP_STORAGE && st == OPS_DONE && vm->claims != 0;
 
-    if (v != NULL && vm_is_on(vm, v) && !(goes_on && only_firmware(vm, v))) {
+    if (v != NULL && vm_is_on(vm, v) && !(goes_on && only_firmware(s, vm, v))) {
         vm->stays = drain->id; /* L2: once is enough */
     }
 }
@@ -146,7 +148,7 @@ static void begin_part(struct decide *d, const struct vm *vm, const struct volum
     uint32_t from = vm->claims != 0 ? vm->claim[0].node : vm->owner;
     struct event *e;
 
-    if (vm->claims != 0 && only_firmware(vm, v)) {
+    if (vm->claims != 0 && only_firmware(d->s, vm, v)) {
         (void)decide_emit_begin(
             d, vm, OP_LIVE, drain->id, from, 0,
             "a live migration is needed to move the VM's open firmware files to the new volume (D4)");

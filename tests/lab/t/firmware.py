@@ -17,3 +17,20 @@ def keeps(t, one, boots, deadline_s=90):
     check(len(set(words(t, one))) == 1 and any(len(word) == 16 for word in words(t, one)[0]),
           f"the same each time: {words(t, one)}")
     t.note(f"{one.name}, boot {boots}: {words(t, one)[-1]}")
+
+
+def only_on(t, one, volume, ask="node1"):
+    """The VM's definition and all its files on the volumes, its saved state included, are on VOLUME."""
+    left = t.host(ask).run("find", "/srv", "(", "-path", f"*/firmware/{one.name}-*", "-o", "-name", "*.save*", ")",
+                           "-not", "-path", f"/srv/{volume}/*").stdout.split()
+    return t.volumes_of(one.name, ask) == [volume] and not left
+
+
+def moves(t, one, volume, says, *command):
+    """The command prints SAYS. When it returns, all has moved to VOLUME and the VM runs where it ran."""
+    hosts = one.hosts()
+    printed = t.host("node1").run("clusterctl", "--yes", *command, deadline_s=200).stdout
+    t.note(printed)
+    check(says in printed, printed)
+    check(only_on(t, one, volume), f"all is on {volume}: {t.disks(one.name)}")
+    wait_until(f"{one.name} runs on {hosts}", lambda: one.hosts() == hosts, 5)

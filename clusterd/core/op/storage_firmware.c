@@ -1,0 +1,371 @@
+#include "core/op/storage_firmware.h"
+
+#include <string.h>
+
+#include "core/copy.h"
+#include "core/exclusive.h"
+#include "core/images.h"
+#include "core/lost_path.h"
+#include "core/site.h"
+#include "core/volume_identity.h"
+
+#define FIRMWARE "the UEFI variables and TPM state"
+
+/* ---- the method ---- */
+
+struct method {
+    enum { METHOD_NONE, METHOD_LIVE, METHOD_SAVE } kind;
+    uint32_t to;
+    bool soon; /* METHOD_NONE: the obstacle is temporary */
+    char why[TEXT_SIZE];
+};
+
+/* The VM's firmware directory, if it has yet to move. */
+static const struct vm_copied *pending(const struct state *s, const struct vm *vm)
+{
+    for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
+        const struct vm_copied *f = &vm->copy->file[i];
+        const struct volume *v = vm_volume(s, f->to);
+        char folder[PATH_SIZE];
+
+        if ((f->is == COPIED_NOT || f->is == COPIED_LATER) && v != NULL && copy_folder(vm, v->path, folder) &&
+            strcmp(folder, f->to) == 0) {
+            return f;
+        }
+    }
+    return NULL;
+}
+
+/* Why the VM must keep its QEMU process; NULL: it need not. */
+static const char *why_pinned(const struct state *s, const struct vm *vm)
+{
+    char why[TEXT_SIZE], hint[TEXT_SIZE];
+
+    return vm->set.migration == MIG_NONE     ? "the VM has migration=none"
+           : vm->fixed[0] != '\0'            ? vm->fixed
+           : vm->wanted != WANT_RUNNING      ? "the VM is about to stop"
+           : last_copy_say(s, vm, why, hint) ? "only the running VM has the data of a deleted image (D11)"
+           : vm_may_be_at_site(vm)           ? "the VM may be running at its replica site (H2)"
+           : vm_lost_volume(s, vm, vm->claim[0].node) != NULL ? "its node has lost access to a volume (D8)"
+                                                              : NULL;
+}
+
+/* Why the VM cannot be live-migrated to any node; NULL: it can. */
+static const char *why_not_live(const struct decide *d, const struct vm *vm)
+{
+    const char *pinned = why_pinned(d->s, vm);
+
+    for (unsigned i = 0; i < d->s->volumes && pinned == NULL; i++) {
+        const struct volume *v = d->s->volume[i];
+
+        if (volume_is_exclusive(v) && (vm_is_on(vm, v) || copy_is_on(vm->copy, v))) {
+            return "the VM uses an exclusive volume";
+        }
+    }
+    return pinned != NULL                             ? pinned
+           : vm_stuck_live(vm) != NULL                ? vm_stuck_live(vm)
+           : vm->claim[0].obs != OBS_RUNNING          ? "the VM is suspended"
+           : live_leads_nowhere(d, vm->claim[0].node) ? "it is disabled on the VM's node or on all others"
+                                                      : NULL;
+}
+
+/* L1: the VM is saved only if its node can restore it. An open CD-ROM image would be copied with the firmware
+ * state, and the saved state would still name the old one. */
+static bool can_save(const struct decide *d, const struct vm *vm, const struct vm_copied *f)
+{
+    const struct place p = {.need_room = true};
+    uint32_t at = vm->claim[0].node;
+    char why[TEXT_SIZE];
+    bool soon = false;
+
+    for (unsigned i = 0; i < vm->copy->files; i++) {
+        if (vm->copy->file[i].is == COPIED_LATER && &vm->copy->file[i] != f) {
+            return false;
+        }
+    }
+    return why_pinned(d->s, vm) == NULL && vm_moves_saved(d->s, vm) && vm->saved.tag == 0 &&
+           copy_unverified_volume(d->s, vm, at) == NULL && place_fits(d, vm, at, &p, &soon, why);
+}
+
+/* The node for the live migration; 0: none, and why says so. */
+static uint32_t live_target(const struct decide *d, const struct vm *vm, bool *soon, char why[TEXT_SIZE])
+{
+    struct place p = {.avoid = NODE_BIT(vm->claim[0].node), .need_room = true};
+    const char *never = why_not_live(d, vm);
+    const struct volume *missing = NULL;
+    uint32_t to;
+
+    if (never != NULL) {
+        text_copy(why, TEXT_SIZE, never);
+        return 0;
+    }
+    /* Placement knows only the volumes in the definition, which a dry run has not changed. */
+    while ((to = place_choose(d, vm, &p, soon, why)) != 0 && copy_unverified_volume(d->s, vm, to) != NULL) {
+        missing = copy_unverified_volume(d->s, vm, to);
+        *soon |= volume_is_missing_briefly(missing, to, why);
+        p.avoid |= NODE_BIT(to);
+    }
+    if (to == 0 && missing != NULL) {
+        text_format(why, TEXT_SIZE, "no other suitable node can access volume '%s'", missing->name);
+    } else if (to == 0 && (d->open & ~p.avoid) == 0) {
+        text_copy(why, TEXT_SIZE, "no other node is available");
+    }
+    return to;
+}
+
+/* --storage would move no disk that this operation leaves elsewhere. */
+static bool all_disks_go_to(const struct vm *vm, const struct volume *to)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        bool goes = path_is_below(vm->disk[i], to->path);
+
+        for (unsigned k = 0; k < vm->copy->files && !goes; k++) {
+            const struct vm_copied *f = &vm->copy->file[k];
+
+            goes = path_is_below(f->to, to->path) && copy_names(&vm->disk[i], 1, f->from);
+        }
+        if (!goes) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void choose(const struct decide *d, const struct vm *vm, const struct vm_copied *f, struct method *m)
+{
+    static const char stay[] = FIRMWARE " stay on the old volume, because they are open and live migration "
+                                        "is not possible: ";
+    const char *at = decide_node_name(d, vm->claim[0].node);
+    const struct volume *to = vm_volume(d->s, f->to);
+    bool savable = can_save(d, vm, f);
+    char reason[TEXT_SIZE], remedy[2 * NAME_SIZE + 80];
+
+    memset(m, 0, sizeof *m);
+    if (vm->copy->quick && savable) {
+        m->kind = METHOD_SAVE;
+        text_format(m->why, TEXT_SIZE,
+                    "QEMU keeps " FIRMWARE " open, so the VM is saved and restored on node '%s' to move "
+                    "them; the VM is paused meanwhile (--quick or migration=quick)",
+                    at);
+        return;
+    }
+    m->to = live_target(d, vm, &m->soon, reason);
+    if (m->to != 0) {
+        m->kind = METHOD_LIVE;
+        text_format(m->why, TEXT_SIZE,
+                    "QEMU keeps " FIRMWARE " open, so they move with a live migration to node '%s'; the VM "
+                    "then returns to node '%s'",
+                    decide_node_name(d, m->to), at);
+        return;
+    }
+    if (savable) {
+        text_format(remedy, sizeof remedy, "save and restore the VM: clusterctl vm migrate %s %s%s --quick",
+                    vm->name, all_disks_go_to(vm, to) ? "--storage " : "--disk DISK=", to->name);
+    } else {
+        text_format(remedy, sizeof remedy, "stop the VM: clusterctl vm stop %s", vm->name);
+    }
+    /* A long reason is shortened, so that the command stays complete. */
+    text_format(m->why, TEXT_SIZE, "%s%.*s; to move them, %s", stay,
+                (int)(TEXT_SIZE - sizeof stay - sizeof "; to move them, " - strlen(remedy)), reason, remedy);
+}
+
+void storage_firmware_explain(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
+{
+    const struct vm_copied *f = pending(d->s, vm);
+    struct method m = {.why = ""};
+
+    if (f != NULL) {
+        choose(d, vm, f, &m);
+    }
+    text_copy(why, TEXT_SIZE, m.why);
+}
+
+/* ---- the steps ---- */
+
+/* The operation as the code of a migration expects it: the cluster's own choice of a node, with a reason. */
+static struct op step_to(const struct op *o, uint32_t from, uint32_t to, const char *why)
+{
+    struct op step = *o;
+
+    step.from = from;
+    step.to = to;
+    step.by[0] = '\0';
+    text_copy(step.why, sizeof step.why, why);
+    return step;
+}
+
+static void migrate_live(struct decide *d, const struct vm *vm, const struct op *o, uint32_t to,
+                         const char *why)
+{
+    struct op step = step_to(o, vm->claim[0].node, to, why);
+
+    step.tries = 0;
+    op_row(OP_LIVE)->driver->next_of_vm(d, vm, &step);
+}
+
+static bool can_copy(const struct decide *d, const struct vm *vm, uint32_t node)
+{
+    return decide_ready(d, node) && core_ailment(d->w, node) == NULL && vm->copy->agent_on == 0 &&
+           copy_unverified_volume(d->s, vm, node) == NULL && copy_finds_devices(d->s, vm, node);
+}
+
+/* The VM is paused meanwhile, so the copy waits for nothing. The restore uses the directory that the
+ * definition names, whether or not the copy has succeeded. */
+bool storage_firmware_restores(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    struct op step;
+
+    if ((o->phase & FIRMWARE_SAVED) == 0 || vm->saved.tag == 0) {
+        return false;
+    }
+    if (vm->claims == 0 && vm_is_saved(vm) && (o->phase & FIRMWARE_COPIED) == 0 && !op_is_spent(o) &&
+        pending(d->s, vm) != NULL && can_copy(d, vm, o->from)) {
+        (void)decide_emit_job(d, vm, JOB_COPY, o->from,
+                              "the VM is saved, so " FIRMWARE " can be copied (D4)");
+        return true;
+    }
+    step = step_to(o, o->from, o->from, "the VM was saved on this node to move its firmware state (D4)");
+    bring_up(d, vm, &step);
+    return true;
+}
+
+static void begin(struct decide *d, const struct vm *vm, const struct op *o, const struct vm_copied *f)
+{
+    uint32_t busy = vm->copy->agent_on;
+    char why[TEXT_SIZE];
+    struct method m;
+
+    if (busy != 0) { /* it may be deleting the same directory, left by an earlier migration */
+        text_format(why, sizeof why,
+                    FIRMWARE " cannot be moved while node '%s' may still be deleting the VM's old files (D3)",
+                    decide_node_name(d, busy));
+        if (decide_unheard(d, busy) == NULL) {
+            decide_note(d, "%s", why);
+        } else {
+            decide_op_end(d, o, OPS_FAILED, why);
+        }
+        return;
+    }
+    choose(d, vm, f, &m);
+    if (m.kind == METHOD_LIVE) {
+        migrate_live(d, vm, o, m.to, m.why);
+    } else if (m.kind == METHOD_SAVE) {
+        (void)decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node, m.why);
+    } else if (m.soon) {
+        decide_note(d, "waiting for a node to which the VM can be live-migrated to move " FIRMWARE " (D4)");
+    } else { /* only a drain needs the old volume to be empty */
+        decide_op_end(d, o, o->parent != 0 ? OPS_FAILED : OPS_DONE, m.why);
+    }
+}
+
+static const char *why_failed(const struct op *o)
+{
+    return o->cancel             ? "cancelled by the operator"
+           : o->error[0] != '\0' ? o->error
+                                 : "the step was interrupted";
+}
+
+/* True: the VM is migrating back, or waits for that. Otherwise why says what keeps it away. */
+static bool returns(struct decide *d, const struct vm *vm, const struct op *o, char why[TEXT_SIZE])
+{
+    const struct place p = {.need_room = true};
+    const char *never = o->cancel || (o->phase & FIRMWARE_RETURNED) != 0 ? why_failed(o)
+                        : state_node(d->s, o->from) == NULL              ? "the node was removed"
+                                                                         : why_not_live(d, vm);
+    bool soon = false;
+
+    if (never != NULL) {
+        text_copy(why, TEXT_SIZE, never);
+        return false;
+    }
+    if (place_fits(d, vm, o->from, &p, &soon, why)) {
+        migrate_live(d, vm, o, o->from, "the VM left this node only to move its firmware state (D4)");
+        return true;
+    }
+    if (soon) {
+        decide_note(d, "the VM cannot return to node '%s' yet: %s", decide_node_name(d, o->from), why);
+    }
+    return soon;
+}
+
+static bool is_away(const struct vm *vm, const struct op *o)
+{
+    return (o->phase & FIRMWARE_SENT) != 0 && vm->claims != 0 && vm->claim[0].node != o->from;
+}
+
+bool storage_firmware_next(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    const struct vm_copied *f = d->s->level >= STORAGE_FIRMWARE_LEVEL ? pending(d->s, vm) : NULL;
+    bool begun = (o->phase & (FIRMWARE_SENT | FIRMWARE_SAVED)) != 0;
+    char reason[TEXT_SIZE] = "", why[TEXT_SIZE];
+
+    if (!begun && (f == NULL || vm->claims == 0 || (o->to != 0 && o->to != vm->claim[0].node))) {
+        return false;
+    }
+    if (!begun && !op_is_spent(o)) {
+        begin(d, vm, o, f);
+    } else if (is_away(vm, o) && returns(d, vm, o, reason)) {
+        return true;
+    } else if (f != NULL) {
+        text_format(why, sizeof why,
+                    "the VM's disks have been moved, but " FIRMWARE
+                    " have not (repeat the command to move them): %s",
+                    why_failed(o));
+        decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, why);
+    } else if (is_away(vm, o)) {
+        text_format(
+            why, sizeof why,
+            "all files have been moved, but the VM did not return from node '%s' to node '%s': %.300s",
+            decide_node_name(d, vm->claim[0].node), decide_node_name(d, o->from), reason);
+        decide_op_end(d, o, OPS_DONE, why);
+    } else {
+        decide_op_end(d, o, OPS_DONE, "the VM's disks and firmware state have been moved");
+    }
+    return true;
+}
+
+/* ---- events ---- */
+
+static void note(struct op *o, const char *text)
+{
+    o->phase |= FIRMWARE_NOTED;
+    text_copy(o->why, sizeof o->why, text);
+}
+
+bool storage_firmware_job_begins(struct apply *a, struct vm *vm, struct op *o, enum job_kind kind)
+{
+    const struct vm_copied *f = pending(a->s, vm);
+
+    if (a->s->level < STORAGE_FIRMWARE_LEVEL) {
+        return false;
+    }
+    if (kind == JOB_COPY || (a->e->flags & EVF_FOLLOWS) != 0) {
+        o->phase &= ~STORAGE_DELETED; /* the old directory is deleted before the operation ends */
+    }
+    if (kind == JOB_MIGRATE && (o->phase & FIRMWARE_SENT) != 0) {
+        o->phase |= FIRMWARE_RETURNED;
+    } else if (kind == JOB_MIGRATE && (o->to == 0 || o->to == a->e->node)) {
+        o->phase |= FIRMWARE_SENT;
+        o->limit = 0; /* a limit that suits the disks could keep the migration from converging */
+        note(o, a->e->why);
+    } else if (kind == JOB_SAVE && f != NULL) { /* the old volume may be full */
+        o->phase |= FIRMWARE_SAVED;
+        text_format(vm->saved.path, sizeof vm->saved.path, "%s/.clusterd/%s.save",
+                    vm_volume(a->s, f->to)->path, vm->uuid);
+        note(o, a->e->why);
+    } else if (kind == JOB_COPY && (o->phase & FIRMWARE_SAVED) != 0) {
+        o->phase |= FIRMWARE_COPIED;
+    }
+    return (o->phase & (FIRMWARE_SENT | FIRMWARE_SAVED)) != 0;
+}
+
+/* A successful operation has no error, so the reason for an incomplete result is stored as its note. */
+void storage_firmware_op_ended(struct apply *a, const struct op *o)
+{
+    const struct vm *vm = state_vm(a->s, o->subject);
+
+    if (a->s->level >= STORAGE_FIRMWARE_LEVEL && o->state == OPS_DONE && vm != NULL && vm->claims != 0 &&
+        (pending(a->s, vm) != NULL || is_away(vm, o))) {
+        note(state_op(a->s, o->id), a->e->why);
+    }
+}

@@ -1,0 +1,32 @@
+/*
+ * storage_firmware.h - the last part of a running VM's storage migration: its UEFI variables and TPM state.
+ *
+ * QEMU cannot reopen them, so the VM needs a new QEMU process (D4). It gets one from a live migration to
+ * another node and back. A save and restore pauses the VM for much longer, so the operator must ask for it.
+ */
+#ifndef CLUSTERD_CORE_OP_STORAGE_FIRMWARE_H
+#define CLUSTERD_CORE_OP_STORAGE_FIRMWARE_H
+
+#include "core/op/op.h"
+
+#define STORAGE_FIRMWARE_LEVEL 7
+
+/* In op->phase of OP_STORAGE: the steps that have begun. Each is tried once (L2). */
+#define FIRMWARE_SENT     0x100u /* the live migration to another node */
+#define FIRMWARE_RETURNED 0x200u /* the live migration back */
+#define FIRMWARE_SAVED    0x400u
+#define FIRMWARE_COPIED   0x800u  /* the copy while the VM is saved */
+#define FIRMWARE_NOTED    0x1000u /* op->why is a note for the operator */
+
+/* The method that the operation would use now, and the reason. */
+void storage_firmware_explain(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE]);
+/* The next step while the VM has a saved state from this operation. False: it has none. */
+bool storage_firmware_restores(struct decide *d, const struct vm *vm, const struct op *o);
+/* The next step, or the operation's end, after the disks have moved. False: there is nothing to do. */
+bool storage_firmware_next(struct decide *d, const struct vm *vm, const struct op *o);
+
+/* Records a job of an OP_STORAGE. True: it is one of these steps, which leave op->to unchanged. */
+bool storage_firmware_job_begins(struct apply *a, struct vm *vm, struct op *o, enum job_kind kind);
+void storage_firmware_op_ended(struct apply *a, const struct op *o);
+
+#endif
