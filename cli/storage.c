@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client.h"
+#include "config/model.h"
 #include "measure.h"
 #include "output/output.h"
 #include "plan_text.h"
@@ -101,6 +102,20 @@ static void add_needs(struct json_object *plan, struct json_object *room)
         put_json(v, "needed_bytes", known ? json_object_new_int64(sum) : NULL);
         put_json(v, "expected_s", known && timed ? json_object_new_int64((int64_t)(seconds + 0.999)) : NULL);
     }
+}
+
+/* The cluster's figure is from a periodic check. False: this host cannot measure a newer one. */
+static bool refresh_free(struct json_object *volume)
+{
+    char path[sizeof VOLUME_DIR + 64];
+    int64_t bytes;
+
+    (void)snprintf(path, sizeof path, VOLUME_DIR "/%.63s", out_text(volume, "volume"));
+    bytes = measure_free_space(path);
+    if (bytes >= 0) {
+        put_int(volume, "free_bytes", bytes);
+    }
+    return bytes >= 0;
 }
 
 static bool is_short(struct json_object *volume)
@@ -217,6 +232,7 @@ int storage_plan(struct cli *c, struct json_object *options)
     add_data(plan);
     add_needs(plan, room);
     for (size_t i = 0; i < out_length(room); i++) {
+        (void)refresh_free(json_object_array_get_idx(room, i));
         rc = is_short(json_object_array_get_idx(room, i)) ? RC_REFUSED : rc;
     }
     for (size_t i = 0; i < out_length(plan); i++) {
@@ -295,9 +311,8 @@ static void print_later(struct json_object *vm)
         struct json_object *f = json_object_array_get_idx(moving, i);
 
         if (strcmp(out_text(f, "state"), "later") == 0) {
-            printf("%s: '%s' is still open; it moves at the VM's next stop or live migration: clusterctl vm "
-                   "migrate %s --live\n",
-                   out_text(vm, "name"), out_clean(out_text(f, "from")), out_text(vm, "name"));
+            printf("%s: '%s' is still open; it moves at the VM's next stop or live migration\n",
+                   out_text(vm, "name"), out_clean(out_text(f, "from")));
         }
     }
 }
@@ -336,7 +351,8 @@ static struct json_object *needs_of(struct cli *c, const char *vm, struct json_o
     for (size_t i = 0; i < out_length(room); i++) {
         struct json_object *v = json_object_array_get_idx(room, i);
 
-        if (!out_is_null(v, "needed_bytes")) {
+        /* The cluster would refuse by its older figure. The agent checks the space again in any case. */
+        if (refresh_free(v) && is_short(v)) {
             put_text(needs, out_text(v, "volume"), out_text(v, "needed_bytes"));
         }
     }

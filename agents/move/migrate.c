@@ -716,8 +716,13 @@ static int take_firmware(void)
 static int say_firmware(void)
 {
     struct err e = ERR_INIT;
-    int rc = m.xml != NULL ? vm_tell_moved(m.xml, &e) : RC_OK;
+    int rc;
 
+    /* A failure here would have the VM stopped, although QEMU rewrites the file when the VM resumes. */
+    if (firmware_move_finish(&e) != RC_OK) {
+        ocf_say("note: the new copy of the UEFI variables may be outdated until the VM resumes: %s", e.msg);
+    }
+    rc = m.xml != NULL ? vm_tell_moved(m.xml, &e) : RC_OK;
     if (m.xml != NULL && rc == RC_OK) {
         ocf_say("settled: yes");
     }

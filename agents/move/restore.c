@@ -651,6 +651,7 @@ static int restore_file(virConnectPtr conn, const struct state *st)
     char *xml;
     int rc = renamed(conn, st, &xml);
 
+    rc = rc == OCF_SUCCESS ? firmware_restore_xml(conn, f.file, &xml) : rc;
     if (rc == OCF_SUCCESS && virDomainRestoreFlags(conn, f.file, xml, VIR_DOMAIN_SAVE_PAUSED) < 0) {
         rc = vm_fail_start("restore");
     }

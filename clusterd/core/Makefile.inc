@@ -98,6 +98,8 @@ libcore_a_SOURCES = \
 	clusterd/core/op/start.c \
 	clusterd/core/op/stop.c \
 	clusterd/core/op/storage.c \
+	clusterd/core/op/storage_firmware.c \
+	clusterd/core/op/storage_firmware.h \
 	clusterd/core/op/storage_next.c \
 	clusterd/core/op/together.c \
 	clusterd/core/op/update.c \

@@ -117,16 +117,9 @@ int check_groups(struct apply *a, const struct vm *vm)
 
 static int refuse_full(struct apply *a, const struct volume *v)
 {
-    if (a->s->level >= 7) {
-        (void)reject(
-            a, RC_REFUSED,
-            "volume '%s' has no free space for a logical volume: its whole capacity (%s) is allocated",
-            v->name, size_text(v->size_bytes).text);
-    } else {
-        /* released wording */
-        (void)reject(a, RC_REFUSED, "volume '%s' has no room for a logical volume: 0 of %llu MiB are free",
-                     v->name, (unsigned long long)(v->size_bytes >> 20));
-    }
+    /* released wording */
+    (void)reject(a, RC_REFUSED, "volume '%s' has no room for a logical volume: 0 of %llu MiB are free",
+                 v->name, (unsigned long long)(v->size_bytes >> 20));
     advise(a, "free up space in the LVM volume group (lvremove, vgextend), or choose another volume: "
               "clusterctl volume list");
     return RC_REFUSED;
@@ -138,7 +131,8 @@ int check_takes_disks(struct apply *a, const struct volume *v)
     const char *released = strcmp(v->type, "network") == 0 ? "a server's disks" : volume_has(v);
 
     if (storage_can(v, STORAGE_ACTIVATE)) {
-        if (v->free_bytes != 0) {
+        /* The stored figure may be outdated, so from level 7 on the agent checks the free space. */
+        if (v->free_bytes != 0 || (v->size_bytes != 0 && a->s->level >= TARGETS_LEVEL)) {
             return 0;
         }
         if (v->size_bytes != 0) {

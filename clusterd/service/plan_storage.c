@@ -8,6 +8,7 @@
 
 #include "common/net_disk.h"
 #include "core/copy.h"
+#include "core/op/storage_firmware.h"
 #include "core/state_edit.h"
 #include "core/storage_driver.h"
 #include "service/view_impl.h"
@@ -66,13 +67,21 @@ static const char *method(const struct vm_copied *f, const struct volume *to, ch
 }
 
 /* D4: QEMU cannot reopen these files. NULL: it is no firmware directory that the running VM uses. */
-static const char *firmware_method(const struct vm *vm, const struct op *o, const struct vm_copied *f)
+static const char *firmware_method(const struct plan *p, const struct vm *vm, const struct op *o,
+                                   const struct vm_copied *f, char out[TEXT_SIZE])
 {
     char inside[PATH_SIZE + 1];
+    struct decide d;
 
     (void)snprintf(inside, sizeof inside, "%s/", f->from);
     if (vm->claims == 0 || f->is != COPIED_NOT || disk_is_bare(f->from) || strstr(vm->xml, inside) == NULL) {
         return NULL;
+    }
+    if (p->s->level >= STORAGE_FIRMWARE_LEVEL && (o->to == 0 || o->to == vm->claim[0].node)) {
+        decide_init(&d, p->s, &p->world, NULL);
+        storage_firmware_explain(&d, vm, out);
+        decide_fini(&d);
+        return out;
     }
     return o->to != 0 && o->to != vm->claim[0].node
                ? "the UEFI variables and TPM state move with the live migration, because QEMU keeps them open"
@@ -81,16 +90,17 @@ static const char *firmware_method(const struct vm *vm, const struct op *o, cons
                  "keeps them open; to move them now, add --to NODE";
 }
 
-static struct json_object *files_of(const struct state *s, const struct vm *vm, const struct op *op)
+static struct json_object *files_of(const struct plan *p, const struct vm *vm, const struct op *op)
 {
+    const struct state *s = p->s;
     const struct vm_copy *c = vm->copy;
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < c->files; i++) {
         const struct volume *from = vm_volume(s, c->file[i].from), *to = vm_volume(s, c->file[i].to);
         struct json_object *o = json_object_new_object();
-        const char *firmware = firmware_method(vm, op, &c->file[i]);
         char how_to[PATH_SIZE + 16], text[TEXT_SIZE + PATH_SIZE];
+        const char *firmware = firmware_method(p, vm, op, &c->file[i], text);
 
         view_put_text(o, "path", c->file[i].from);
         view_put_text(o, "from", from != NULL ? from->name : NULL);
@@ -122,7 +132,7 @@ void plan_storage(struct plan *p, const char *name)
     view_put_bool(row, "refused", false);
     view_put_text(row, "hint", NULL);
     view_put_int(row, "limit", copy_limit(p->s, vm->copy));
-    view_put(row, "files", files_of(p->s, vm, o));
+    view_put(row, "files", files_of(p, vm, o));
     append_json(p->rows, row);
 }
 

@@ -11,6 +11,7 @@
 #include "core/images.h"
 #include "core/network.h"
 #include "core/op/op.h"
+#include "core/op/storage_firmware.h"
 #include "core/processor.h"
 #include "core/site.h"
 #include "core/volume_identity.h"
@@ -493,6 +494,9 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
         o->phase |= o->kind == OP_STORAGE && kind == JOB_DELETE ? STORAGE_DELETED : 0;
         if (o->kind == OP_STORAGE && (kind == JOB_MIRROR || kind == JOB_COPY)) {
             o->phase &= ~STORAGE_MADE; /* D3: another copy needs new names */
+        }
+        if (o->kind == OP_STORAGE && storage_firmware_job_begins(a, vm, o, kind)) {
+            return 0;
         }
         if (e->to != 0) {
             o->to = e->to;

@@ -55,8 +55,8 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
             d->alone |= vm != NULL && vm->nodes_lost_in_start > 0 ? NODE_BIT(j->node) : 0;
         }
         if (o != NULL && (op_row(o->kind)->moves || j->kind == JOB_MIGRATE)) {
-            d->leaving[o->from]++;
-            d->arriving[o->to]++;
+            d->leaving[o->kind == OP_STORAGE ? j->node : o->from]++;
+            d->arriving[o->kind == OP_STORAGE ? j->to : o->to]++;
         }
     }
     drain_look_ahead(d);

@@ -5,6 +5,7 @@
 #include "common/units.h"
 #include "core/copy.h"
 #include "core/op/op.h"
+#include "core/op/storage_firmware.h"
 #include "core/storage_driver.h"
 
 #include <stdio.h>
@@ -429,6 +430,14 @@ static int check_mounts(struct apply *a, const struct vm_copy *c)
     return 0;
 }
 
+/* D4: an earlier storage migration left the firmware directory behind, and it is not on that volume. */
+static bool leaves_firmware(const struct state *s, const struct vm *vm, const char *folder,
+                            const struct volume *to)
+{
+    return s->level >= STORAGE_FIRMWARE_LEVEL && to != NULL && volume_has_files(to) && folder[0] != '\0' &&
+           copy_names(vm->disk, vm->disks, folder) && !path_is_below(folder, to->path);
+}
+
 static int choose_files(struct apply *a, const struct vm *vm, struct vm_copy *c)
 {
     char folder[PATH_SIZE];
@@ -450,7 +459,7 @@ static int choose_files(struct apply *a, const struct vm *vm, struct vm_copy *c)
             to = name != NULL ? state_volume(a->s, name) : first;
         }
     }
-    if (c->files == before) {
+    if (c->files == before && !leaves_firmware(a->s, vm, folder, to)) {
         (void)reject(a, RC_REFUSED,
                      WORDING(a->s, "all movable disks of VM '%s' are already on the target volume",
                              "all disks of VM '%s' that can move are there already"),
@@ -540,5 +549,8 @@ static int decided(struct apply *a)
     return 0;
 }
 
-const struct op_driver op_storage = {
-    .command = EV_CMD_VM_STORAGE, .begin = begin, .decided = decided, .next_of_vm = storage_next};
+const struct op_driver op_storage = {.command = EV_CMD_VM_STORAGE,
+                                     .begin = begin,
+                                     .decided = decided,
+                                     .ended = storage_firmware_op_ended,
+                                     .next_of_vm = storage_next};
