@@ -2,6 +2,7 @@
 #include "host/configure.h"
 
 #include <arpa/inet.h>
+#include <corosync/cmap.h>
 #include <gnutls/gnutls.h>
 #include <ifaddrs.h>
 #include <stdarg.h>
@@ -414,6 +415,20 @@ static int disable_guests(struct json_object *result, struct err *err)
     return rc;
 }
 
+/* An interrupted setup can write the configuration and leave corosync running with the distribution's sample.
+ */
+static bool corosync_has_other_name(const char *cluster)
+{
+    AUTO_FREE char *name = NULL;
+    cmap_handle_t h;
+
+    if (cmap_initialize(&h) == CS_OK) {
+        (void)cmap_get_string(h, "totem.cluster_name", &name);
+        (void)cmap_finalize(h);
+    }
+    return name != NULL && strcmp(name, cluster) != 0;
+}
+
 static int start_corosync(bool changed, struct json_object *result, struct err *err)
 {
     int rc = start_unit("corosync.service", result, err);
@@ -474,5 +489,6 @@ int configure(struct json_object *request, struct json_object *result, struct er
     rc = rc != RC_OK ? rc : configure_firewall(request, result, err);
     rc = rc != RC_OK ? rc : configure_pki(request, result, err);
     rc = rc != RC_OK ? rc : configure_corosync(request, result, &changed, err);
+    changed = changed || (rc == RC_OK && corosync_has_other_name(get_text(request, "cluster")));
     return rc != RC_OK ? rc : configure_services(result, changed, err);
 }
