@@ -8,7 +8,8 @@ import os
 import pathlib
 import shutil
 
-from trial import run, wait_until
+from targets import IQN, ISCSI, serve_iscsi
+from trial import run
 
 from lablib import guest, net
 from lablib.loop import Disk
@@ -111,28 +112,14 @@ class Server(San):
 class Target(Server):
     """An iSCSI target on the lab's network, with one LUN: QEMU itself logs in."""
 
-    NAME = "iqn.2000-01.test.lab:disks"
-    SOURCE = f"<source protocol='iscsi' name='{NAME}/1'><host name='{net.COLLECTOR}'/></source>"
-    SERVE = f"""set -e
-mount --make-rprivate /
-mount -t tmpfs run /run
-tgtd --foreground --iscsi portal={net.COLLECTOR}:3260 &
-until tgtadm --lld iscsi --mode target --op new --tid 1 --targetname {NAME}; do sleep 0.1; done
-tgtadm --lld iscsi --mode logicalunit --op new --tid 1 --lun 1 --backing-store "$1"
-tgtadm --lld iscsi --mode target --op bind --tid 1 --initiator-address ALL
-touch "$2"
-wait"""
+    SOURCE = f"<source protocol='iscsi' name='{IQN}/1'><host name='{net.COLLECTOR}'/></source>"
 
     def __init__(self, trial):
         super().__init__(trial)
-        self.source = f"iscsi:{net.COLLECTOR}/{self.NAME}"
+        self.source = ISCSI
 
     def serve(self, name):
-        lab = self.trial.lab
-        ready = lab.dir / "iscsi.ready"
-        self.pid = lab.spawn_outside(["unshare", "--mount", "sh", "-c", self.SERVE, "sh", self.disks[name], ready],
-                                     lab.dir / "iscsi.log")
-        wait_until("the iSCSI target serves", ready.exists, 30)
+        self.pid = serve_iscsi(self.trial.lab, self.disks[name])
 
 
 # What LVM's programs print and do, with one group on one LUN. Each host has its own /dev/GROUP, as with device mappers.

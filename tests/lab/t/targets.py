@@ -22,6 +22,7 @@ printf '#!/bin/sh\\n' >/run/tools/modprobe
 chmod 755 /run/tools/modprobe
 mount --bind /run/tools /usr/local/sbin"""
 IQN = "iqn.2000-01.example.lab:vms"
+ISCSI = f"iscsi:{net.COLLECTOR}/{IQN}"
 TOOLS = Path(__file__).resolve().parents[3] / "build/tools"  # tests/prepare puts tgtd and tgtadm there
 TGT = f"""set -e
 PATH="$PATH:{TOOLS}"
@@ -31,8 +32,16 @@ tgtd --foreground --iscsi portal={net.COLLECTOR}:3260 &
 until tgtadm --lld iscsi --mode target --op new --tid 1 --targetname {IQN}; do sleep 0.2; done
 tgtadm --lld iscsi --mode logicalunit --op new --tid 1 --lun 1 --backing-store "$1"
 tgtadm --lld iscsi --mode target --op bind --tid 1 --initiator-address ALL
-touch "$1.ready"
+touch "$2"
 wait"""
+
+
+def serve_iscsi(lab, disk):
+    """Serves DISK as LUN 1 of the target IQN. Returns the server's pid."""
+    ready = lab.dir / "tgt.ready"
+    pid = lab.spawn_outside(["unshare", "--mount", "sh", "-c", TGT, "sh", disk, ready], lab.dir / "tgt.log")
+    wait_until("tgtd serves", ready.exists, 30)
+    return pid
 
 
 def digest(path):
@@ -62,9 +71,10 @@ class Targets(Disks):
         Disk(self.image("fs")).create(256, 256)
         fs = san.add("fs", self.image("fs"))
         self.serve_nbd(self.blank("nbd:disk"))
+        serve_iscsi(self.lab, self.blank("iscsi:1"))
         self.ctl("volume", "add", "san", "--type", "device", "--source", san.source / "luns")
         self.ctl("volume", "add", "nbd", "--type", "network", "--source", f"nbd:{net.COLLECTOR}")
-        self.ctl("volume", "add", "iscsi", "--type", "network", "--source", self.serve_iscsi(self.blank("iscsi:1")))
+        self.ctl("volume", "add", "iscsi", "--type", "network", "--source", ISCSI)
         self.ctl("volume", "add", "single", "--type", "exclusive", "--source", fs, "--agent",
                  "ocf:heartbeat:Filesystem", f"device={fs}", "fstype=ext4")
         node = self.first = self.ctl("volume", "show", "single")["owner"]
@@ -95,11 +105,6 @@ class Targets(Disks):
     def kill_nbd(self):
         os.kill(self.nbd, signal.SIGKILL)
 
-    def serve_iscsi(self, image):
-        self.lab.spawn_outside(["unshare", "--mount", "sh", "-c", TGT, "sh", image], self.lab.dir / "tgt.log")
-        wait_until("tgtd serves", lambda: os.path.exists(f"{image}.ready"), 30)
-        return f"iscsi:{net.COLLECTOR}/{IQN}"
-
     def disk(self):
         return self.disks("web1")[0]
 
@@ -117,6 +122,14 @@ class Targets(Disks):
         path = read(disk) if read else self.image(target) if ":" in target else self.host(self.first).file(disk)
         check(digest(path) == self.data, f"{target} has the disk's data")
         check(":" in target or os.path.getsize(path) == SIZE, "the disk has kept its size")
+
+    def migrate(self, method, node):
+        """The running VM migrates to NODE by METHOD, "live" or "quick", and keeps writing."""
+        lives = self.one.evidence()["lives"]
+        done = self.ctl("vm", "migrate", "web1", "--to", node, f"--{method}", deadline_s=120)["operation"]
+        check(done["kind"] == f"{method}-migrate" and self.one.hosts() == [node], f"{self.one.hosts()}: {done}")
+        self.keeps_all(self.one, lives)
+        self.note(f"{method} migration with the disk on {self.disk()}")
 
     def refused(self, target, reason):
         before = self.disk()
