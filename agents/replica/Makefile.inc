@@ -37,7 +37,7 @@ libreplica_a_SOURCES = \
 libreplica_a_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_CTL_PROGRAM='"$(sbindir)/clusterctl"'
 libreplica_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(GNUTLS_CFLAGS) $(VIRT_CFLAGS) $(XML_CFLAGS) $(XXHASH_CFLAGS) $(ZSTD_CFLAGS) $(NBD_CFLAGS) -pthread
 # Whoever links libreplica.a needs these, and libagents.a, libdomain.a, libpki.a and libcommon.a before them.
-replica_libs = $(JSON_LIBS) $(GNUTLS_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XML_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS) $(NBD_LIBS)
+replica_libs = $(JSON_LIBS) $(GNUTLS_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XML_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS) $(NBD_LIBS) $(QB_LIBS)
 
 # What `clusterctl replica` asks about the volumes of its host.
 pkglibexec_PROGRAMS += agents/replica/replicas
@@ -51,5 +51,5 @@ agents_replica_replicas_LDADD = libreplica.a libagents.a libdomain.a libpki.a li
 pkglibexec_PROGRAMS += agents/replica/replica
 agents_replica_replica_SOURCES = agents/replica/replica.c
 agents_replica_replica_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(GNUTLS_CFLAGS) $(VIRT_CFLAGS) $(QB_CFLAGS) -pthread
-agents_replica_replica_LDADD = libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs) $(QB_LIBS)
+agents_replica_replica_LDADD = libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs)
 EXTRA_DIST += agents/replica/README.md agents/replica/file-formats.md

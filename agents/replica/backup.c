@@ -18,6 +18,7 @@
 
 #include "base/files.h"
 #include "base/program.h"
+#include "common/call.h"
 #include "common/cleanup.h"
 #include "common/json.h"
 #include "common/json_access.h"
@@ -188,11 +189,37 @@ static void copy_text(char *out, size_t size, struct json_object *o, const char 
     (void)snprintf(out, size, "%s", message_text(o, key));
 }
 
+/* True if clusterd confirms that the VM is stopped, and that nothing has acted on it since the request. */
+static bool stayed_off(const struct sender *to)
+{
+    struct json_object *args = json_object_new_object();
+    AUTO_JSON struct json_object *answer = NULL;
+    struct client *client = NULL;
+    struct err e = ERR_INIT;
+    int rc;
+
+    put_text(args, "vm", to->vm->name);
+    rc = call_clusterd(&client, "replica scratch", args, &answer, &e);
+    call_free(client);
+    return rc == RC_OK && to->vm->changed != 0 && message_number(answer, "off_since") == to->vm->changed;
+}
+
+static int check_stayed_off(const struct backup *b, struct err *e)
+{
+    if (b->to.stayed_off == NULL || stayed_off(&b->to)) {
+        return RC_OK;
+    }
+    (void)err_set(e, RC_BUSY,
+                  "this node cannot confirm that the VM stays stopped while its block devices or network "
+                  "disks are read: the VM was started or changed, or the node has no quorum");
+    err_hint(e, "check the cluster and the VM, then repeat the backup: clusterctl status");
+    return RC_BUSY;
+}
+
 static int read_wish(struct backup *b, struct json_object *request, struct err *e)
 {
     const char *dir = message_text(request, "dir");
     struct stat st;
-    int rc;
 
     copy_text(b->vm.name, sizeof b->vm.name, request, "name");
     copy_text(b->vm.uuid, sizeof b->vm.uuid, request, "uuid");
@@ -209,8 +236,11 @@ static int read_wish(struct backup *b, struct json_object *request, struct err *
         err_hint(e, "mount the backup storage first; clusterd does not create this directory");
         return RC_NOT_FOUND;
     }
-    rc = b->to.definition != NULL ? source_check_offline_backup(b->to.definition, e) : RC_OK;
-    return rc == RC_OK ? folder_in(dir, b->vm.name, b->vm.uuid, b->site.folder, e) : rc;
+    if (b->to.definition != NULL && source_may_start_while_open(b->to.definition)) {
+        b->vm.changed = message_number(request, "off_since");
+        b->to.stayed_off = stayed_off;
+    }
+    return folder_in(dir, b->vm.name, b->vm.uuid, b->site.folder, e);
 }
 
 /* In turns with whoever else is at work on the VM. What has moved meanwhile begins the wait anew. */
@@ -218,8 +248,11 @@ static int run(struct backup *b, struct err *e)
 {
     char said[512] = "";
     int64_t until = monotonic_ms() + b->wait_ms;
-    int rc;
+    int rc = check_stayed_off(b, e);
 
+    if (rc != RC_OK) {
+        return rc;
+    }
     do {
         uint64_t before = now.news.bytes;
 
@@ -227,7 +260,7 @@ static int run(struct backup *b, struct err *e)
         now.news = (struct cycle_news){.may_copy = true};
         rc = cycle_run(&b->to, &now.news, e);
         until = now.news.bytes > before ? monotonic_ms() + b->wait_ms : until;
-    } while (rc == RC_BUSY && waits(e, until, said));
+    } while (rc == RC_BUSY && check_stayed_off(b, e) == RC_OK && waits(e, until, said));
     wipe();
     if (rc == RC_OK && now.news.omitted.rc != RC_OK) {
         (void)fprintf(stderr, "%s: warning: the backup is incomplete: %s\n", now.name, now.news.omitted.msg);

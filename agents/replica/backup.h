@@ -20,7 +20,8 @@
 
 /*
  * {"name", "uuid", "volume": for the spool, "dir": DIR, "keep": 0 as before, "settings",
- *  "definition": of a VM that is off, "wait_ms": for others who are at work on the VM, "quiet"}:
+ *  "definition": of a VM that is off, "off_since": from clusterd's answer to `replica scratch`,
+ *  "wait_ms": for others who are at work on the VM, "quiet"}:
  * {"folder", "time_ms", "quiesced", "copied": all was read, "points"}
  */
 int backup_make(struct json_object *request, struct json_object *result, struct err *e);

@@ -391,30 +391,29 @@ static int start_paused(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_
                : err_set(e, RC_BUSY, "cannot open the disks of the stopped VM: %s", virt_why());
 }
 
-int source_check_offline_backup(const char *definition, struct err *e)
+bool source_may_start_while_open(const char *definition)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
-    int rc = domain_load(definition, strlen(definition), "the VM's definition", &d, e);
     bool first = true;
 
-    for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
+    if (domain_load(definition, strlen(definition), "the VM's definition", &d, NULL) != RC_OK) {
+        return true;
+    }
+    for (size_t i = 0; i < d.n_disks; i++) {
         const struct domain_disk *disk = &d.disks[i];
 
         if (!is_guest_disk(disk) || !disk->writable) {
             continue;
         }
         if (!is_file(disk)) {
-            rc = err_set(e, RC_REFUSED,
-                         "the VM is stopped and disk %s is on block or network storage, so another node "
-                         "could start the VM and change the disk during the backup",
-                         disk->target);
-            err_hint(e, "start the VM, then repeat the backup on its node: clusterctl vm start %s", d.name);
-        } else if (first && xml_child(disk->node, "shareable", true) == NULL) {
+            return true;
+        }
+        if (first && xml_child(disk->node, "shareable", true) == NULL) {
             break; /* C7: the lock on this image keeps the VM from starting */
         }
         first = false;
     }
-    return rc;
+    return false;
 }
 
 int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,

@@ -44,8 +44,8 @@ int source_check_passthrough(const struct source *s, const char *only, struct er
  * that QEMU never writes to them, and the cycle is discarded if the VM has started (sender.stayed_off).
  */
 
-/* RC_REFUSED: no image lock is known to keep the VM off, and a backup has no sender.stayed_off. */
-int source_check_offline_backup(const char *definition, struct err *e);
+/* True if no image lock is known to keep the VM off, so that the cycle needs sender.stayed_off. */
+bool source_may_start_while_open(const char *definition);
 /* As source_open(), by the VM's definition. source_close() in any case: its QEMU ends with the connection. */
 int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,
                         struct err *e);

@@ -118,14 +118,16 @@ static int wait_settled(struct cli *c, struct json_object **vm)
 }
 
 static struct json_object *make_request(struct cli *c, struct json_object *vm, const char *dir,
-                                        const char *volume)
+                                        struct json_object *scratch)
 {
     const char *xml = get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml"),
                *keep = cli_value(c, "keep");
-    struct json_object *o = client_args("name", c->arg[0], "uuid", out_text(vm, "uuid"), "volume", volume,
-                                        "dir", dir, "definition", is_off(vm) ? xml : NULL, NULL);
+    struct json_object *o =
+        client_args("name", c->arg[0], "uuid", out_text(vm, "uuid"), "volume", out_text(scratch, "folder"),
+                    "dir", dir, "definition", is_off(vm) ? xml : NULL, NULL);
 
     put_int(o, "keep", keep != NULL ? strtol(keep, NULL, 10) : 0);
+    put_int(o, "off_since", out_int(scratch, "off_since"));
     put_int(o, "wait_ms", c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS);
     put_bool(o, "quiet", c->json || c->xml);
     put_json(o, "settings", json_object_get(out_get(vm, "settings")));
@@ -191,7 +193,7 @@ static int back_up(struct cli *c, struct json_object *volumes, const char *dir, 
     if (first) {
         warn_of_place(c, dir, volumes, out_get(vm, "disks"));
     }
-    request = make_request(c, vm, dir, out_text(scratch, "folder"));
+    request = make_request(c, vm, dir, scratch);
     rc = shown_run(c, "backup", request, is_off(vm) ? is_still_off : NULL, &result, &err);
     *again = rc == RC_BUSY && is_off(vm) && !is_still_off(c);
     if (rc != 0 && !*again) {

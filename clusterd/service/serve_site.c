@@ -321,6 +321,8 @@ static int q_replica_scratch(struct call *c, struct json_object **result)
         return RC_REFUSED;
     }
     *result = answer_wrap("folder", json_object_new_string(vm_scratch_path(v->s, vm, v->world.self)));
+    /* Without quorum, another node may have started the VM. */
+    view_put_int(*result, "off_since", v->quorate && is_at_rest(vm) && has_disks(v, vm) ? vm->changed : 0);
     return 0;
 }
 
