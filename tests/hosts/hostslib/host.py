@@ -155,6 +155,8 @@ class Container(Host):
 
 
 OWN_DISK = "256M"  # an empty one, /dev/vdb
+# QEMU 7.2's emulation of this instruction can corrupt the flags register, and Debian 13's kernel then panics.
+NO_CMPXCHG16B = "clearcpuid=cx16"
 
 
 class Machine(Host):
@@ -176,6 +178,7 @@ class Machine(Host):
                 "-kernel", self.hosts.image / "vmlinuz", "-initrd", self.hosts.image / "initrd.img",
                 "-append", "root=/dev/vda rw console=ttyS0 net.ifnames=0 no_timer_check mitigations=off "
                            "systemd.default_timeout_start_sec=900 systemd.show_status=0 "
+                           f"{NO_CMPXCHG16B} "
                            f"host={self.name},{self.address}/{net.PREFIX}",
                 "-drive", f"file={self.dir / 'disk.qcow2'},if=virtio,cache=unsafe",
                 "-drive", f"file={self.dir / 'own.raw'},if=virtio,format=raw,cache=unsafe",
