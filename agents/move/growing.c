@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "base/files.h"
 
@@ -64,7 +65,7 @@ int growing_create(const char *path, struct err *e)
     int fd;
 
     (void)unlink(path);
-    fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_DIRECT | O_DSYNC | O_CLOEXEC, 0600);
+    fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_DIRECT | O_DSYNC | O_CLOEXEC, 0600);
     return fd < 0 ? err_set(e, RC_IO, "cannot open '%s' for direct I/O: %s", path, strerror(errno)) : fd;
 }
 
@@ -98,6 +99,32 @@ int growing_ask(const char *path, struct growing *g, struct err *e)
     }
     (void)close(fd);
     return rc;
+}
+
+void growing_reply(const char *path, const char *tag, enum growing_is is)
+{
+    _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
+    AUTO_CLOSE int fd = files_open(path, O_WRONLY | O_DIRECT | O_NOFOLLOW | O_CLOEXEC);
+    struct growing reply = {.is = is};
+
+    if (fd >= 0) {
+        (void)snprintf(reply.tag, sizeof reply.tag, "%s", tag);
+        growing_format(&reply, block);
+        (void)!pwrite(fd, block, sizeof block, GROWING_BLOCK);
+    }
+}
+
+bool growing_read_reply(int fd, const char *tag, enum growing_is *is)
+{
+    _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
+    struct growing reply;
+
+    if (pread(fd, block, sizeof block, GROWING_BLOCK) != (ssize_t)sizeof block ||
+        growing_parse(block, &reply) != RC_OK || strcmp(reply.tag, tag) != 0) {
+        return false;
+    }
+    *is = reply.is;
+    return true;
 }
 
 /* ---- the checksum ---- */

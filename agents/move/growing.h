@@ -3,7 +3,8 @@
  *
  * Beside the file lies a block that says how far it is on the storage, and the checksum up to there. Nobody
  * reads further: NFS writes pages in any order, and a hole would be read as zeros. Both hosts go past their
- * page caches, where there may be older ones.
+ * page caches, where there may be older ones. A second block has the reader's reply, which affects only
+ * speed.
  */
 #ifndef CLUSTERD_AGENTS_GROWING_H
 #define CLUSTERD_AGENTS_GROWING_H
@@ -44,6 +45,10 @@ int growing_create(const char *path, struct err *e);
 int growing_tell(int fd, const struct growing *g, struct err *e);
 /* Reads it; RC_NOT_FOUND, RC_CORRUPT (for a moment, while it is written), RC_IO. */
 int growing_ask(const char *path, struct growing *g, struct err *e);
+/* The reader reports that its QEMU is loading the memory (GROWING_ON), or never will. Errors are ignored. */
+void growing_reply(const char *path, const char *tag, enum growing_is is);
+/* Reads the reply through the descriptor of growing_create(). False: there is none for this save yet. */
+bool growing_read_reply(int fd, const char *tag, enum growing_is *is);
 
 /* The file's checksum as far as it was added, as state_checksum() gives it for the whole one. */
 struct growing_sum;

@@ -72,7 +72,7 @@ static struct {
     struct buf head;  /* libvirt's part of the file, … */
     size_t head_size; /* … which is complete at this size */
     pthread_t restorer;
-    bool begun;
+    bool begun, replied;
     atomic_int restored; /* 0: at work; 1: it has; -1: it has failed */
     char why[512];
 } r = {.data = -1, .out = -1};
@@ -336,13 +336,22 @@ static int finish(const struct growing *g, ssize_t last, struct state *st, struc
     (void)close(r.out);
     r.out = -1;
     while (rc == RC_OK && r.restored == 0) {
-        ocf_sleep_ms(LOOK_MS);
+        ocf_sleep_ms(1);
         rc = stopped(e);
     }
     return rc == RC_OK ? stopped(e) : rc;
 }
 
 /* ---- the action receive ---- */
+
+/* The source slows its save until QEMU has started here, which it has once it takes data from the pipe. */
+static void reply_if_loading(void)
+{
+    if (!r.replied && r.at > r.head_size + PIPE_SIZE) {
+        growing_reply(f.told, f.tag, GROWING_ON);
+        r.replied = true;
+    }
+}
 
 static int receive(struct state *st, struct err *e)
 {
@@ -367,6 +376,9 @@ static int receive(struct state *st, struct err *e)
             if (rc == RC_OK && g.is == GROWING_WHOLE) {
                 return finish(&g, last, st, e);
             }
+        }
+        if (rc == RC_OK) {
+            reply_if_loading();
         }
         if (rc == RC_OK && r.at == before) {
             rc = ocf_now_ms() - heard > SILENT_MS
@@ -447,6 +459,7 @@ static int run_receive(struct action *a)
     if (rc == OCF_SUCCESS && (receive(&st, &e) != RC_OK || leave_note(&st, NULL, &e) != RC_OK)) {
         undo();
         (void)leave_note(&st, e.msg, NULL);
+        growing_reply(f.told, f.tag, GROWING_GIVEN_UP);
         rc = ocf_fail(OCF_ERR_GENERIC,
                       "cannot pre-copy the memory of running VM '%s' from the source node to this node: %s",
                       vm.name, e.msg);

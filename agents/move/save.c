@@ -198,6 +198,9 @@ static struct {
     bool followed; /* the target reads its memory meanwhile */
     long save_ms, fsync_ms, checksum_ms;
     char why[512];
+    bool stored;        /* store_state() has run */
+    const char *failed; /* the file that has the memory, if store_state() failed */
+    struct err error;
 } s;
 
 /* The memory is sent to another site while the guest runs (precopy.h). */
@@ -342,26 +345,41 @@ static int write_meta(struct err *e)
  * First the state gets its name, then the meta file; files_replace() syncs the folder, and with it both
  * names. A crash in between leaves a pair that does not fit, which restore refuses.
  */
-static int publish(void)
+static void store_state(void)
 {
-    struct err e = ERR_INIT;
-    char still[40];
     long t;
 
-    if (harden(&e) != RC_OK) {
-        return fail_ended(&e, files.tmp);
+    s.stored = true;
+    s.failed = files.tmp;
+    if (harden(&s.error) != RC_OK) {
+        return;
     }
     t = ocf_now_ms();
     if (rename(files.tmp, files.file) < 0) {
-        (void)err_set(&e, RC_IO, "cannot rename '%s': %s", files.tmp, strerror(errno));
-        return fail_ended(&e, files.tmp);
+        (void)err_set(&s.error, RC_IO, "cannot rename '%s': %s", files.tmp, strerror(errno));
+        return;
     }
+    s.failed = files.file;
     /* The storage may have stalled for long: who was to hear of this state may be gone since (S7). */
-    if (write_meta(&e) != RC_OK || not_cancelled(&e) != RC_OK) {
-        return fail_ended(&e, files.file);
+    if (write_meta(&s.error) != RC_OK || not_cancelled(&s.error) != RC_OK) {
+        return;
     }
+    s.failed = NULL;
     tell_target(true);
     s.fsync_ms += ocf_now_ms() - t;
+}
+
+/* libvirt has finished with the VM. */
+static int publish(void)
+{
+    char still[40];
+
+    if (!s.stored) {
+        store_state();
+    }
+    if (s.failed != NULL) {
+        return fail_ended(&s.error, s.failed);
+    }
     (void)snprintf(still, sizeof still, " still_ms=%ld", ocf_now_ms() - s.warm.stopped);
     ocf_say("saved: bytes=%llu save_ms=%ld fsync_ms=%ld checksum_ms=%ld%s", (unsigned long long)s.state.bytes,
             s.save_ms, s.fsync_ms, s.checksum_ms, s.warm.stopped != 0 ? still : "");
@@ -374,21 +392,28 @@ static int publish(void)
  */
 static int not_saved(enum job_end end, time_t since)
 {
+    AUTO_DOMAIN virDomainPtr defined = NULL;
     enum virt_state state;
     virConnectPtr conn;
+    bool saved;
 
     if (s.state.was_running && virt_state(s.dom) == VIRT_PAUSED && !bounded_cancelled()) {
         (void)virDomainResume(s.dom);
         (void)virt_note_halt(s.dom, false);
     }
     state = vm_state_afterwards();
-    if (state != VIRT_ABSENT ||
-        !ending_was(virDomainGetName(s.dom), s.warm.until != 0 ? "from snapshot" : "saved", since) ||
-        vm_open(&conn) != OCF_SUCCESS) {
+    /* A restarted libvirtd logs another reason after the real one. */
+    saved = s.warm.complete ||
+            ending_was(virDomainGetName(s.dom), s.warm.until != 0 ? "from snapshot" : "saved", since);
+    if (state != VIRT_ABSENT || !saved || vm_open(&conn) != OCF_SUCCESS) {
         return fail_running(end, state);
     }
     (void)virConnectClose(s.conn);
     s.conn = conn;
+    defined = virDomainLookupByUUIDString(conn, vm.uuid);
+    if (defined != NULL) { /* S1: the temporary definition of a warm save */
+        (void)vm_adopt(defined);
+    }
     return publish();
 }
 
@@ -544,6 +569,14 @@ static int check_room(void)
                           files.file, size_text(room).text, size_text(VOLUME_RESERVE).text);
 }
 
+/* Then the file may have the only copy of the memory. */
+static bool may_have_exited(void)
+{
+    enum virt_state state = virt_state(s.dom);
+
+    return state == VIRT_ABSENT || state == VIRT_UNKNOWN;
+}
+
 /*
  * The memory is written while the guest runs. False: it has to be done as ever, and the VM is as it was.
  */
@@ -553,7 +586,7 @@ static bool save_warm(enum job_end *end)
     struct err e = ERR_INIT;
     int rc = warm_check(&s.live, &e);
 
-    s.warm = (struct warm){.file = files.tmp, .most = used + used / 2};
+    s.warm = (struct warm){.file = files.tmp, .most = used + used / 2, .saved = store_state};
     s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* the rest is for the other way */
     if (rc == RC_OK && !has_room(s.warm.most, &room)) {
         rc = err_set(&e, RC_REFUSED,
@@ -563,7 +596,7 @@ static bool save_warm(enum job_end *end)
     if (rc == RC_OK) {
         *end = warm_save(s.dom, &s.live, &s.warm);
         (void)snprintf(s.why, sizeof s.why, "%s", s.warm.why);
-        if (*end != JOB_FAILED || virt_state(s.dom) == VIRT_ABSENT) {
+        if (*end != JOB_FAILED || s.warm.complete || may_have_exited()) {
             return true;
         }
         (void)err_set(&e, RC_FAILED, "%s", s.warm.why);

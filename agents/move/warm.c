@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libxml/tree.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -14,8 +15,11 @@
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
+#include "base/bounded.h"
 #include "base/ocf.h"
+#include "base/qemu.h"
 #include "base/virt.h"
+#include "vm/vm.h"
 #include "move/growing.h"
 
 #define X(s)      ((const xmlChar *)(s))
@@ -23,6 +27,10 @@
 #define PAUSE_MS  100   /* of the guest, for what is left when it stops */
 #define SLOWER_MS 10000 /* a guest that changes more than can be written meanwhile gets a longer one */
 #define PAUSE_MAX 1000
+
+#define SLOW_MIB_S      32
+#define UNLIMITED_MIB_S ((unsigned long)(INT64_MAX >> 20)) /* libvirt's maximum */
+#define SLOW_MAX_MS     3000                               /* a target of an older release never replies */
 
 #if LIBVIR_CHECK_VERSION(8, 9, 0)
 #define UNDEFINE                                                                                             \
@@ -49,7 +57,11 @@ static struct {
     atomic_long stopped; /* ocf_now_ms(); 0: the guest runs */
     uint64_t seen;
     long began, pause_ms;
-} t = {.file = -1, .told = -1};
+    atomic_bool copying; /* QEMU has begun to write the memory */
+    long slowed_at;      /* ocf_now_ms(); 0: not yet */
+    bool slow, replied, target_loads;
+    int qemu; /* a pidfd */
+} t = {.file = -1, .told = -1, .qemu = -1};
 
 int warm_check(const struct domain *live, struct err *e)
 {
@@ -152,6 +164,15 @@ static int on_change(virConnectPtr conn, virDomainPtr dom, int event, int detail
     return 0;
 }
 
+static void on_iteration(virConnectPtr conn, virDomainPtr dom, int iteration, void *arg)
+{
+    (void)conn;
+    (void)dom;
+    (void)iteration;
+    (void)arg;
+    t.copying = true;
+}
+
 /* Each thread gets a connection, and the moment is heard in which the guest stops. */
 static void connect_threads(virDomainPtr dom)
 {
@@ -161,6 +182,61 @@ static void connect_threads(virDomainPtr dom)
     (void)virConnectDomainEventRegisterAny(virDomainGetConnect(t.beside), t.beside,
                                            VIR_DOMAIN_EVENT_ID_LIFECYCLE,
                                            VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_change), NULL, NULL);
+    (void)virConnectDomainEventRegisterAny(
+        virDomainGetConnect(t.beside), t.beside, VIR_DOMAIN_EVENT_ID_MIGRATION_ITERATION,
+        VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_iteration), NULL, NULL);
+}
+
+static void end_slowing(void)
+{
+    t.slow = t.slow && virDomainMigrateSetMaxSpeed(t.beside, UNLIMITED_MIB_S, 0) < 0;
+}
+
+/*
+ * A small VM is saved in less time than the target needs to start QEMU, and would wait for that while paused.
+ * So the save is slow until the target replies. libvirt clears any limit that was set before the copy began.
+ */
+static void pace_for_target(void)
+{
+    enum growing_is reply;
+
+    if (!t.replied && growing_read_reply(t.told, t.g.tag, &reply)) {
+        t.replied = true;
+        t.target_loads = reply == GROWING_ON;
+    }
+    if (t.replied || t.failed || t.stopped != 0 ||
+        (t.slowed_at != 0 && ocf_now_ms() - t.slowed_at > SLOW_MAX_MS)) {
+        end_slowing();
+    } else if (t.copying && t.slowed_at == 0) {
+        t.slowed_at = ocf_now_ms();
+        t.slow = virDomainMigrateSetMaxSpeed(t.beside, SLOW_MIB_S, 0) == 0;
+    }
+}
+
+/* Waits that long at most for QEMU to exit. True, only once: it has exited after a complete save. */
+static bool await_completion(int ms)
+{
+    struct pollfd p = {t.qemu, POLLIN, 0};
+
+    if (poll(&p, 1, ms) <= 0) {
+        return false;
+    }
+    (void)close(t.qemu);
+    t.qemu = -1;
+    /* S7: libvirt logs this reason only if the file is complete and the guest has not run since. */
+    t.w->complete = ending_was(virDomainGetName(t.dom), "from snapshot", 0);
+    return t.w->complete;
+}
+
+/* The rest of the file, which nobody writes any more; and its head, which libvirt has written once more. */
+static void sum_up(void)
+{
+    uint8_t head[GROWING_BLOCK];
+
+    t.w->summed = !t.failed && look(true) && pread(t.file, head, sizeof head, 0) == (ssize_t)sizeof head &&
+                  memcmp(head, t.head, sizeof head) == 0;
+    t.w->bytes = t.g.bytes;
+    t.w->sum = t.g.sum;
 }
 
 static void *tell(void *unused)
@@ -168,6 +244,7 @@ static void *tell(void *unused)
     uint64_t before = 0;
 
     while (!t.ended) {
+        pace_for_target();
         if (!t.failed && !look(false)) {
             t.failed = true;
             say(GROWING_GIVEN_UP);
@@ -177,11 +254,14 @@ static void *tell(void *unused)
             say(GROWING_ON);
         }
         bring_to_end();
-        if (t.seen == before) {
-            ocf_sleep_ms(LOOK_MS);
+        if (await_completion(t.seen == before ? LOOK_MS : 0) && t.target_loads && !t.failed) {
+            sum_up();
+            t.w->saved();
+            return unused;
         }
         before = t.seen;
     }
+    end_slowing();
     return unused;
 }
 
@@ -264,17 +344,6 @@ static bool begin(const struct domain *live)
     return t.told >= 0 && t.xml != NULL && t.sum != NULL && t.chunk != NULL && define() == 0;
 }
 
-/* The rest of the file, which nobody writes any more; and its head, which libvirt has written once more. */
-static void sum_up(void)
-{
-    uint8_t head[GROWING_BLOCK];
-
-    t.w->summed = !t.failed && look(true) && pread(t.file, head, sizeof head, 0) == (ssize_t)sizeof head &&
-                  memcmp(head, t.head, sizeof head) == 0;
-    t.w->bytes = t.g.bytes;
-    t.w->sum = t.g.sum;
-}
-
 enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm *w)
 {
     pthread_t teller, undefiner;
@@ -290,6 +359,7 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
         return JOB_FAILED;
     }
     connect_threads(dom);
+    t.qemu = bounded_pidfd(qemu_find(vm.uuid));
     (void)virDomainMigrateSetMaxDowntime(dom, PAUSE_MS, 0);
     told = pthread_create(&teller, NULL, tell, NULL) == 0;
     undefined = pthread_create(&undefiner, NULL, undefine, NULL) == 0;
@@ -306,10 +376,11 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
     } else {
         (void)virDomainUndefineFlags(dom, UNDEFINE);
     }
+    cleanup_close(&t.qemu);
     w->stopped = t.stopped;
-    if (end == JOB_DONE) {
+    if (end == JOB_DONE && !w->summed) {
         sum_up();
-    } else if (t.suspended) {
+    } else if (end != JOB_DONE && t.suspended) {
         (void)virDomainResume(dom); /* as it was; libvirt would say that somebody has suspended it */
     }
     return end;

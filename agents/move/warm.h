@@ -22,10 +22,17 @@ struct warm {
     const char *file; /* what is written, and is not there yet */
     uint64_t most;    /* a file that gets larger is not worth it: the guest stands still from then on */
     long until;       /* ocf_now_ms() */
+    /*
+     * libvirt returns 200 ms after it has signalled QEMU. If the target is loading the memory, this is called
+     * as soon as QEMU has exited and the file is complete. It runs in another thread and must not call
+     * libvirt; warm_save() waits for it.
+     */
+    void (*saved)(void);
     /* What came of it: */
     char why[512];
-    long stopped; /* ocf_now_ms() when the guest did; 0: not known */
-    bool summed;  /* … and these are known */
+    bool complete; /* QEMU has exited and the file has all memory, even if libvirtd died afterwards */
+    long stopped;  /* ocf_now_ms() when the guest did; 0: not known */
+    bool summed;   /* … and these are known */
     uint64_t bytes;
     struct hash sum;
 };

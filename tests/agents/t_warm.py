@@ -53,6 +53,57 @@ def a_guest_is_received_while_it_is_saved():
 
 
 @test
+def a_save_is_slow_until_the_target_replies():
+    """Here it never does, like a node of an older release."""
+    vm = begun()
+    unlimited = host(1).run("virsh", "migrate-getspeed", vm.name).stdout
+    with vm.background(1, "save", warm="1") as (save, pid):
+        until("the save is slow", lambda: host(1).run("virsh", "migrate-getspeed", vm.name).stdout.split() == ["32"])
+        host(1).run("kill", pid)
+        expect(vm.finish(save).rc == 1)
+    vm.is_at(1)
+    expect(host(1).run("virsh", "migrate-getspeed", vm.name).stdout == unlimited, "no limit remains")
+    vm.ok(1, "stop", **QUICK_STOP)
+
+
+@contextlib.contextmanager
+def cleanup_blocked():
+    """libvirt on host 1 waits after a QEMU has exited. Yields a file that exists from then on."""
+    hook, waits = host(1).file("/etc/libvirt/hooks/qemu.d/wait"), host(1).file("/run/hook-waits")
+    hook.write_text('#!/bin/sh\n[ "$2" = stopped ] && [ ! -e /run/hook-waits ] || exit 0\n'
+                    'touch /run/hook-waits; while [ -e /run/hook-waits ]; do sleep 0.1; done\n')
+    hook.chmod(0o755)
+    try:
+        yield waits
+    finally:
+        hook.unlink()
+        waits.unlink(missing_ok=True)
+
+
+@test
+def a_complete_save_survives_the_death_of_libvirtd():
+    """S7: libvirtd dies between QEMU's exit and its reply. A target that is loading finishes before that."""
+    for received in (True, False):
+        vm = begun()
+        before = vm.evidence()
+        with receiving(vm) if received else contextlib.nullcontext((None, 0)) as (process, _), \
+                cleanup_blocked() as waits, vm.background(1, "save", warm="1") as (save, _):
+            until("QEMU has exited", waits.exists, 60)
+            expect(process is None or vm.finish(process).rc == 0, "the target has all of the memory")
+            expect(save.poll() is None, "the save waits for libvirt")
+            host(1).service("libvirtd", "kill")
+            host(1).service("libvirtd", "start")
+            answer = vm.finish(save)
+        expect(answer.rc == 0 and answer.out[-1] == "state: absent", answer)
+        expect(vm.name not in defined(1), "libvirt keeps no definition of it (S1)", defined(1))
+        expect(("restored: while it was written" in vm.ok(2, "restore", warm="1").out) == received)
+        vm.ok(2, "resume")
+        until("its ticks go on", lambda vm=vm, before=before: vm.evidence()["ticks"] > before["ticks"] + 50)
+        vm.kept_all(before)
+        vm.ok(2, "stop", **QUICK_STOP)
+
+
+@test
 def a_header_that_is_longer_than_one_read_is_received():
     vm = Vm("g1")
     notes = "".join(f"<note>{'x' * 1000}</note>" for _ in range(1000))  # with its padding, over 1 MiB
