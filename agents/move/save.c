@@ -602,6 +602,7 @@ static bool save_warm(enum job_end *end)
         (void)err_set(&e, RC_FAILED, "%s", s.warm.why);
     }
     ocf_say("cold: %s", e.msg);
+    s.warm.until = 0; /* not_saved() must look for the log line of a cold save */
     tell_target(false);
     (void)unlink(files.tmp);
     return false;

@@ -27,6 +27,7 @@
 #define PAUSE_MS  100   /* of the guest, for what is left when it stops */
 #define SLOWER_MS 10000 /* a guest that changes more than can be written meanwhile gets a longer one */
 #define PAUSE_MAX 1000
+#define EXIT_MS   2000 /* for a QEMU that libvirtd signalled before it died */
 
 #define SLOW_MIB_S      32
 #define UNLIMITED_MIB_S ((unsigned long)(INT64_MAX >> 20)) /* libvirt's maximum */
@@ -359,7 +360,10 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
         return JOB_FAILED;
     }
     connect_threads(dom);
-    t.qemu = bounded_pidfd(qemu_find(vm.uuid));
+    /* S7: the line is stale if libvirtd died in an earlier save after logging it, and QEMU ran on. */
+    if (!ending_was(virDomainGetName(dom), "from snapshot", 0)) {
+        t.qemu = bounded_pidfd(qemu_find(vm.uuid));
+    }
     (void)virDomainMigrateSetMaxDowntime(dom, PAUSE_MS, 0);
     told = pthread_create(&teller, NULL, tell, NULL) == 0;
     undefined = pthread_create(&undefiner, NULL, undefine, NULL) == 0;
@@ -375,6 +379,9 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
         (void)pthread_join(undefiner, NULL);
     } else {
         (void)virDomainUndefineFlags(dom, UNDEFINE);
+    }
+    if (end != JOB_DONE && t.qemu >= 0 && ending_was(virDomainGetName(dom), "from snapshot", 0)) {
+        (void)await_completion(EXIT_MS);
     }
     cleanup_close(&t.qemu);
     w->stopped = t.stopped;
