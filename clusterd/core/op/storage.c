@@ -241,7 +241,9 @@ static const struct volume *find_folder(const struct state *s, const struct vm *
         }
     }
     for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
-        if (vm->copy->file[i].is == COPIED_LATER) {
+        /* An open CD-ROM image also moves later, but it is not the firmware directory. */
+        if (vm->copy->file[i].is == COPIED_LATER &&
+            (s->level < STORAGE_FIRMWARE_LEVEL || !disks_have(vm->disk, vm->disks, vm->copy->file[i].from))) {
             text_copy(folder, PATH_SIZE, vm->copy->file[i].from);
         }
     }
