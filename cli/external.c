@@ -172,3 +172,15 @@ struct json_object *external_prepare_arrival(struct cli *c, const char *xml)
     return survey(c, c->arg[0], xml,
                   client_args("remote_uri", cli_value(c, "from"), "sources", sources, NULL));
 }
+
+int external_check_survey(struct cli *c, struct json_object *survey)
+{
+    struct json_object *errors = out_get(survey, "errors"), *first;
+
+    if (out_length(errors) == 0 || cli_flag(c, "keep")) {
+        return 0;
+    }
+    first = json_object_array_get_idx(errors, 0);
+    return cli_refuse(c, RC_REFUSED, out_text(first, "hint"), "cannot import VM '%s': %s", c->arg[0],
+                      out_text(first, "message"));
+}

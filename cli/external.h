@@ -22,4 +22,8 @@ void external_prepare_leaving(struct cli *c);
  */
 struct json_object *external_prepare_arrival(struct cli *c, const char *xml);
 
+/* Prints a refusal and returns its code if the survey could not tell whether a disk is shared (D1); else 0.
+ */
+int external_check_survey(struct cli *c, struct json_object *survey);
+
 #endif

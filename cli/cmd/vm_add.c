@@ -255,6 +255,10 @@ static void end_old_disks(struct cli *c, const struct addition *a)
                   cli_flag(c, "keep")
                       ? "old disks are kept because of --keep"
                       : "the VM's original disks were not deleted, because --no-wait was given");
+    } else if (a->survey == NULL) {
+        say_stays(
+            c, a, disks,
+            "the VM's original disks were not deleted, because the check for shared disks could not be run");
     } else if (client_call(c, "vm show", client_args("vm", a->name, NULL), &vm, &err) != 0 ||
                strcmp(out_text(vm, "state"), "running") != 0 || !out_is_null(vm, "abroad")) {
         say_stays(
@@ -417,6 +421,7 @@ static int run_add(struct cli *c)
     rc = rc != 0 || !local_disks_wanted(c) ? rc : local_disks_move(c, &a->xml, &a->len);
     if (rc == 0 && arrives(c) && cli_flag(c, "storage")) {
         a->survey = external_prepare_arrival(c, a->xml);
+        rc = external_check_survey(c, a->survey);
     }
     if (rc == 0) {
         bool is_xml = look_at(c, a);
