@@ -193,12 +193,14 @@ void progress_say_busy(struct progress *p, const char *vm)
 static void say_steps(struct progress *p, struct json_object *op, const char *indent)
 {
     struct json_object *list = out_get(op, "steps");
+    const char *kind = out_text(op, "kind");
+    /* The operator may have expected a live migration, or that no disk is left behind. */
+    bool surprising = strcmp(kind, "quick-migrate") == 0 || strcmp(kind, "hand-over") == 0;
 
     for (size_t i = 0; i < out_length(list); i++) {
         say_once(p, indent, out_text(op, "vm"), "step", text_at(list, i), 0);
     }
-    /* The operator may have expected a live migration. */
-    if (indent[0] == '\0' && strcmp(out_text(op, "kind"), "quick-migrate") == 0 && !out_is_null(op, "why")) {
+    if (indent[0] == '\0' && surprising && !out_is_null(op, "why")) {
         say_once(p, indent, out_text(op, "vm"), "note", out_text(op, "why"), 0);
     }
 }

@@ -13,15 +13,40 @@
  */
 #include "core/copy.h"
 #include "core/op/op.h"
+#include "core/storage_driver.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/net_disk.h"
 
 #define ASKS 4 /* in an operator's operation; those that the cluster begins ask once */
 
 /* phase of the operation */
 #define RELEASED 1u /* it runs there */
 #define DELETED  2u /* the old files were tried to be deleted: what is left of them keeps nobody waiting */
+
+/* D3: a block device or network disk that the cluster did not create is never deleted. */
+static bool is_kept(const struct state *s, const char *disk)
+{
+    const struct volume *v = vm_volume(s, disk);
+
+    return s->level >= TARGETS_LEVEL && v != NULL && !storage_can(v, STORAGE_FILES) &&
+           !(storage_can(v, STORAGE_CREATE) && disk_name_is_generated(disk));
+}
+
+/* Appends those disks to text. */
+static void list_kept(const struct state *s, const struct vm *vm, char text[TEXT_SIZE])
+{
+    const char *before = "; disks that the cluster did not create are left behind: ";
+
+    for (unsigned i = 0; i < vm->disks; i++) {
+        if (is_kept(s, vm->disk[i])) {
+            text_format(text + strlen(text), TEXT_SIZE - strlen(text), "%s'%s'", before, vm->disk[i]);
+            before = ", ";
+        }
+    }
+}
 
 /* ---- the command ---- */
 
@@ -84,7 +109,8 @@ static int check(struct apply *a, const struct vm *vm)
     if (vm->fixed[0] != '\0') {
         return reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
     }
-    if (vm_device(a->s, vm) != NULL) {
+    if (a->s->level < TARGETS_LEVEL &&
+        vm_device(a->s, vm) != NULL) { /* A13: an older agent would copy it blindly */
         (void)reject(a, RC_REFUSED,
                      "disk '%.200s' of VM '%s' is not an image file, and only image files can be migrated to "
                      "a host outside the cluster",
@@ -118,6 +144,11 @@ static int begin(struct apply *a)
     text_copy(vm->abroad_uri, sizeof vm->abroad_uri, event_get(a->e, "uri"));
     text_copy(vm->abroad_text, sizeof vm->abroad_text, "");
     o->from = vm->claim[0].node;
+    if (vm_device(a->s, vm) != NULL) {
+        text_copy(o->why, sizeof o->why,
+                  "block devices and network disks are copied, because only files can be verified as shared");
+        list_kept(a->s, vm, o->why);
+    }
     vm_begins_anew(vm);
     return 0;
 }
@@ -161,12 +192,19 @@ void away_begins(struct apply *a, struct vm *vm, enum job_kind kind)
     }
 }
 
-void away_has_deleted(struct apply *a, const struct vm *vm)
+void away_has_deleted(struct apply *a, struct vm *vm)
 {
     struct op *o = state_op(a->s, vm->op);
+    const char *stays = event_get(a->e, "stays");
 
-    if (o != NULL && o->kind == OP_LEAVE) {
-        o->phase |= DELETED;
+    if (o == NULL || o->kind != OP_LEAVE) {
+        return;
+    }
+    o->phase |= DELETED;
+    if (a->s->level >= TARGETS_LEVEL && stays != NULL) {
+        size_t used = strlen(vm->abroad_text);
+
+        text_format(vm->abroad_text + used, sizeof vm->abroad_text - used, "; not deleted: %s", stays);
     }
 }
 
@@ -179,18 +217,23 @@ static void forget(struct vm *vm)
     memset(vm->abroad_text, 0, sizeof vm->abroad_text);
 }
 
+static bool is_waste(const struct state *s, const struct kv *kv)
+{
+    return strcmp(kv->key, "behind") == 0 && !is_kept(s, kv->value);
+}
+
 /* D3: only what was copied is to be deleted; what both sides see as one file is that host's now. */
-static void leave_behind(struct apply *a, struct vm *vm)
+void away_note_waste(struct apply *a, struct vm *vm)
 {
     struct vm_copied *file;
     struct vm_copy *c;
     unsigned n = 0, had;
 
     for (unsigned i = 0; i < a->e->kvs; i++) {
-        n += strcmp(a->e->kv[i].key, "behind") == 0;
+        n += is_waste(a->s, &a->e->kv[i]);
     }
     had = vm->copy != NULL ? vm->copy->files : 0; /* of an earlier move */
-    if (n == 0 || had + n > COPIES_MAX || vm->away->keep) {
+    if (n == 0 || had + n > COPIES_MAX || (vm->away != NULL && vm->away->keep)) {
         return;
     }
     c = vm->copy != NULL ? vm->copy : calloc(1, sizeof *c);
@@ -204,7 +247,7 @@ static void leave_behind(struct apply *a, struct vm *vm)
     memset(file + had, 0, n * sizeof *file);
     c->file = file;
     for (unsigned i = 0; i < a->e->kvs; i++) {
-        if (strcmp(a->e->kv[i].key, "behind") == 0) {
+        if (is_waste(a->s, &a->e->kv[i])) {
             text_copy(c->file[c->files].from, PATH_SIZE, a->e->kv[i].value);
             c->file[c->files++].is = COPIED_WASTE;
         }
@@ -237,7 +280,7 @@ void away_result(struct apply *a, struct vm *vm, const struct job *j)
             WORDING(a->s,
                     "the VM now belongs to a host outside the cluster and is waiting to be resumed there",
                     "it is that host's, and is to run there"));
-        leave_behind(a, vm);
+        away_note_waste(a, vm);
     } else if (vm->abroad == ABROAD_GOES) {
         text_copy(
             vm->abroad_text, sizeof vm->abroad_text,
@@ -310,12 +353,17 @@ static void finish(struct decide *d, const struct vm *vm, const struct op *o)
 {
     bool waste = copy_waste(d->s, vm, NULL) > 0, soon = false;
     uint32_t node = waste ? who_deletes(d, vm, &soon) : 0;
+    int state_length = (int)strcspn(vm->abroad_text, ";"); /* away_has_deleted() may have added to it */
     char why[TEXT_SIZE];
 
     if (vm->copy != NULL &&
         vm->copy->agent_on != 0) { /* the cluster may not forget it before that has ended */
         decide_note(d, "node '%s' may still be deleting the VM's old disk files (D3)",
                     decide_node_name(d, vm->copy->agent_on));
+        return;
+    }
+    if ((o->phase & DELETED) == 0 && node != 0 && copy_group_is_busy(d->s, vm, why)) {
+        decide_note(d, "%s", why);
         return;
     }
     if ((o->phase & DELETED) == 0 && node != 0) {
@@ -328,9 +376,10 @@ static void finish(struct decide *d, const struct vm *vm, const struct op *o)
         decide_note(d, "no node is ready yet to delete the VM's old disk files (D3)");
         return;
     }
-    text_format(why, sizeof why, "migration out of the cluster is complete: %.200s ('%.250s')%s",
-                vm->abroad_text, vm->abroad_uri,
+    text_format(why, sizeof why, "migration out of the cluster is complete: %.*s ('%.250s')%s%s",
+                state_length, vm->abroad_text, vm->abroad_uri, vm->abroad_text + state_length,
                 waste ? "; some of its old disk files could not be deleted" : "");
+    list_kept(d->s, vm, why);
     decide_op_end(d, o, OPS_DONE, why);
 }
 

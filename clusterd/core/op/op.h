@@ -69,6 +69,9 @@ void vm_should_run(struct vm *vm);
 /* start.c: begins a start, on that node if it can be (0: any). */
 int vm_start(struct apply *a, struct vm *vm, uint32_t to);
 
+/* save.c: records an operator's pause that a job has found during a live migration to another site. */
+void save_note_suspended(const struct apply *a, struct vm *vm, enum obs_state seen);
+
 /* ---- arrive.c: a VM comes from a host outside of the cluster (H1) ---- */
 
 /* It was added with `from_uri`: begins to bring it. */
@@ -86,8 +89,10 @@ void result_take_over(struct apply *a, struct vm *vm);
 int check_away(struct apply *a, const struct vm *vm);
 void away_begins(struct apply *a, struct vm *vm, enum job_kind kind);
 void away_result(struct apply *a, struct vm *vm, const struct job *j);
+/* D3: the files that the job's result lists as "behind" are to be deleted. */
+void away_note_waste(struct apply *a, struct vm *vm);
 /* D3: its old files were tried to be deleted. */
-void away_has_deleted(struct apply *a, const struct vm *vm);
+void away_has_deleted(struct apply *a, struct vm *vm);
 /* An operator removes a VM that may be there, so its operation ends: his word that it is that host's. */
 void away_is_theirs(struct apply *a, struct vm *vm);
 /* Without an operation: that host may have it, and is asked again. False: it has not. */
