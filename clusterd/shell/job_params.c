@@ -289,6 +289,7 @@ static void put_take_over(struct vm_call *c)
     params_put(&c->param, VM_PARAM(limit), "%llu", (unsigned long long)c->vm->abroad_limit);
     params_put(&c->param, VM_PARAM(off), "%d", c->vm->wanted == WANT_STOPPED);
     params_put(&c->param, VM_PARAM(stays), "%d", has_flag(c, EVF_STAYS));
+    params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)c->vm->op);
 }
 
 /* H1: what the agents need to know of the host that a VM goes to. Both may see a volume under its source's
@@ -499,6 +500,8 @@ int job_run_look(struct jobs *js, struct run *r, const struct vm *vm)
     r->purpose = RUN_LOOK;
     if (r->job.kind == JOB_PROBE || r->job.kind == JOB_MIGRATE || r->job.kind == JOB_MIRROR) {
         params_put(&param, VM_PARAM(ended), "%s %s", vm->uuid, vm->name);
+        params_put(&param, VM_PARAM(detail), "1");
+    } else if (r->job.kind == JOB_SAVE) {
         params_put(&param, VM_PARAM(detail), "1");
     }
     return run_vm_agent(js->runs, r, vm, "inventory", AGENT_LOOK_MS, &param);

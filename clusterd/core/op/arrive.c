@@ -65,6 +65,9 @@ void result_take_over(struct apply *a, struct vm *vm)
         memset(vm->abroad_uri, 0, sizeof vm->abroad_uri);
         memset(vm->abroad_text, 0, sizeof vm->abroad_text);
         vm_begins_anew(vm); /* what has failed on its way here is over */
+        if (a->s->level >= 7) {
+            away_note_waste(a, vm); /* D3: the agent's receipt */
+        }
         if (o != NULL && o->kind == OP_ARRIVE) {
             o->tries = 0;
             o->tried = 0;
