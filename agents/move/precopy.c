@@ -145,6 +145,15 @@ static bool is_over(const char *status)
            strcmp(status, "cancelled") == 0 || strcmp(status, "none") == 0;
 }
 
+/* libvirt gives QEMU's own pause at the switchover another reason. */
+bool precopy_is_suspended(virDomainPtr dom)
+{
+    int state, reason;
+
+    return virDomainGetState(dom, &state, &reason, 0) == 0 && virt_is_by_hand(state, reason) &&
+           !virt_is_halted(dom);
+}
+
 void precopy_cancel(virDomainPtr dom)
 {
     long until = ocf_now_ms() + CANCEL_MS;
@@ -313,6 +322,16 @@ static int adjust(struct stream *t, struct err *e)
     return rc == RC_OK ? set_speed(t, e) : rc;
 }
 
+/* In this order, a pause that precedes the switchover is always noticed. */
+static int read_status(const struct stream *t, char status[32], struct err *e)
+{
+    int rc = monitor(t->p->dom, "query-migrate", "", status, e);
+
+    return rc == RC_OK && precopy_is_suspended(t->p->dom)
+               ? err_set(e, RC_REFUSED, "an operator paused the VM while its memory was being sent")
+               : rc;
+}
+
 /* Until QEMU has paused the guest. The file is at most half a second ahead of the link. */
 static int copy_while_running(struct stream *t, struct err *e)
 {
@@ -334,7 +353,7 @@ static int copy_while_running(struct stream *t, struct err *e)
         }
         if (rc == RC_OK && ocf_now_ms() - asked_ms >= STATUS_MS) {
             asked_ms = ocf_now_ms();
-            rc = monitor(t->p->dom, "query-migrate", "", status, e);
+            rc = read_status(t, status, e);
         }
         rc = rc == RC_OK && ocf_now_ms() - t->adjusted_ms >= ADJUST_MS ? adjust(t, e) : rc;
     }

@@ -57,6 +57,8 @@ int precopy_announce(struct precopy *p, struct err *e);
 int precopy_run(struct precopy *p, struct err *e);
 /* After precopy_announce(), whatever its result. */
 void precopy_end(struct precopy *p);
+/* True if an operator has paused the guest. Nothing may resume it then, at either site. */
+bool precopy_is_suspended(virDomainPtr dom);
 /* Ends a migration that libvirt does not know of. QEMU then resumes a guest that it has paused. */
 void precopy_cancel(virDomainPtr dom);
 

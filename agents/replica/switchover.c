@@ -131,10 +131,16 @@ static int64_t stands_still_ms(const struct work_vm *vm)
     return f.point_ms > 0 && ms > 0 ? ms : 0;
 }
 
+/* H1: its stop or save is over, and has failed. */
+static bool stays(const struct work_vm *vm)
+{
+    return (vm->running || vm->suspended) && !vm->busy;
+}
+
 /* For the operator there. */
 static const char *what_is_done(const struct work_vm *vm, bool whole)
 {
-    if (vm->running && !vm->busy) {
+    if (stays(vm)) {
         return vm->error[0] != '\0'
                    ? vm->error
                    : "the VM is still running at the primary site, because its stop failed or was cancelled";
@@ -158,7 +164,7 @@ int switchover_report(struct sender *to, bool whole, enum given *said, struct er
         .still_ms = vm->memory[0] != '\0' ? stands_still_ms(vm) : 0,
         .wish = vm->wish,
         .whole = whole && vm->off,
-        .refused = vm->running && !vm->busy,
+        .refused = stays(vm),
         .ran = vm->ran,
         .memory = vm->memory[0] != '\0',
         .text = to->precopy ? "the VM keeps running at the primary site while its memory is sent"
@@ -208,11 +214,16 @@ int switchover_send_memory(struct sender *to, struct err *e)
 
 void switchover_drop_memory(const struct work_vm *vm)
 {
-    static const char *const ends[] = {"", ".meta", ".told"};
+    static const char *const ends[] = {"", ".meta", ".told"}, *const unfinished[] = {".tmp", ".told"};
     char path[4200];
 
     for (size_t i = 0; i < sizeof ends / sizeof *ends && vm->memory[0] != '\0'; i++) {
         (void)snprintf(path, sizeof path, "%.4096s%s", vm->memory, ends[i]);
+        (void)unlink(path);
+    }
+    for (size_t i = 0; i < sizeof unfinished / sizeof *unfinished;
+         i++) { /* the host crashed during the save */
+        (void)snprintf(path, sizeof path, "%.4096s/.clusterd/%s.save%s", vm->folder, vm->uuid, unfinished[i]);
         (void)unlink(path);
     }
 }

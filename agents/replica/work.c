@@ -40,6 +40,7 @@ static bool read_vm(struct json_object *o, struct work_vm *v)
 {
     memset(v, 0, sizeof *v);
     v->running = message_flag(o, "running");
+    v->suspended = message_flag(o, "suspended");
     v->off = message_flag(o, "off");
     v->paused = message_flag(o, "paused");
     v->sync = message_number(o, "sync");

@@ -13,7 +13,7 @@
  *               "moves": false,                          its operators may move VMs here
  *               "prove": true}],                         copies are to be started here, now (boot_test.h)
  *    "vms": [{"name": "web1", "uuid": "…", "site": "berlin",
- *             "running": true,
+ *             "running": true, "suspended": false,
  *             "off": false,                              nothing is at work on it: its disks are whole
  *             "paused": false,
  *             "sync": 0,                                 grows when an operator wants a cycle at once
@@ -77,6 +77,7 @@ struct work_site {
 struct work_vm {
     char name[NAME_SIZE], uuid[40], site[NAME_SIZE];
     bool running, off, paused, busy, ran, leaving;
+    bool suspended; /* the guest is paused on this node; `paused` is about its replication */
     char memory[4096];
     uint64_t memory_tag;
     char error[300]; /* why it has not ended for the wish; "": nothing has failed */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/site.h"
 #include "shell/agent_output.h"
 #include "shell/alerting.h"
 #include "shell/fencing.h"
@@ -128,6 +129,10 @@ static void look_done(struct jobs *js, struct run *r, const struct run_result *r
         obs = list.reachable ? listing_obs(&list, r->uuid) : OBS_UNKNOWN;
         if (list.reachable && listing_shut_down(&list, r->uuid)) {
             base_put(js->base, &r->result, "ended", "shutdown");
+        }
+        if (list.reachable && vm != NULL && vm_goes_live(js->replica->st, vm) &&
+            listing_suspended(&list, r->uuid)) {
+            base_put(js->base, &r->result, "suspended", "yes");
         }
         if (end != NULL && js->replica->st->level >= 3 && !never_came(vm, js->base->cfg.self, end)) {
             base_put(js->base, &r->result, "cause", "%s", end->cause);

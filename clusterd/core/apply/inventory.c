@@ -65,7 +65,9 @@ static bool is_suspended(const struct apply *a, const struct vm *vm, const struc
     return a->s->level >= 3 && vm->claims == 1 && c->ran && !c->half && c->from == 0 &&
            c->placeholders == PLACEHOLDERS_NONE && /* D13: libvirt reports a paused arrival in the same way */
            (c->obs == OBS_RUNNING || (c->obs == OBS_UNKNOWN && c->arrived == 0)) && vm->saved.tag == 0 &&
-           vm->op == vm_move_waits(a->s, vm) && (vm->copy == NULL || !vm->copy->unsettled);
+           (vm->op == vm_move_waits(a->s, vm) ||
+            (a->s->level >= REPLICA_LIVE_LEVEL && vm_goes_live(a->s, vm))) &&
+           (vm->copy == NULL || !vm->copy->unsettled);
 }
 
 /* W5: its node had lost the quorum, and has paused it. */

@@ -1,6 +1,7 @@
 /* save.c - a running VM is to go on later from where it is: its memory is saved, and it ends. stop.c begins
  * it. */
 #include "core/op/op.h"
+#include "core/site.h"
 
 static int check(struct apply *a, const struct vm *vm)
 {
@@ -17,6 +18,15 @@ static void undone(struct vm *vm, bool cancelled)
     (void)cancelled;
     if (vm->claims != 0) {
         vm_should_run(vm);
+    }
+}
+
+/* QEMU itself pauses the guest in such a migration, so a pause by a libvirt client is an operator's. */
+void save_note_suspended(const struct apply *a, struct vm *vm, enum obs_state seen)
+{
+    if (a->s->level >= REPLICA_LIVE_LEVEL && vm_goes_live(a->s, vm) && seen == OBS_PAUSED &&
+        event_get(a->e, "suspended") != NULL) {
+        vm->suspended = true;
     }
 }
 
