@@ -357,6 +357,7 @@ static int take_data(struct receiver *r, const char *path, uint64_t at, uint64_t
                          "protocol error: the primary site sent an unexpected message while transferring "
                          "disk changes");
         }
+        errno = 0; /* a short write sets none */
         if (rc == RC_OK && write(fd, r->data, len) != (ssize_t)len) {
             rc = err_set(e, RC_IO, "cannot write '%s': %s", path,
                          errno != 0 ? strerror(errno) : "the volume is full");
