@@ -247,7 +247,8 @@ static bool resume(void)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
 
-    return virt_find(s.conn, vm.uuid, &dom) > 0 && virDomainResume(dom) == 0;
+    return virt_find(s.conn, vm.uuid, &dom) > 0 && !(is_precopy() && precopy_is_suspended(dom)) &&
+           virDomainResume(dom) == 0;
 }
 
 /* The VM runs again, so a later pause is not ours (W5). */
@@ -670,6 +671,7 @@ static int save_precopy(time_t since)
     if (virt_state(s.dom) == VIRT_RUNNING) {
         forget_halt();
     }
+    s.state.was_running = !precopy_is_suspended(s.dom);
     return not_saved(JOB_FAILED, since);
 }
 

@@ -258,6 +258,8 @@ static void put_work_vm(const struct view *v, const struct vm *vm, struct json_o
     view_put(o, "site", json_object_new_string(r->site));
     view_put_bool(o, "running",
                   vm->claims == 1 && claim != NULL && claim->obs == OBS_RUNNING && vm->job == 0);
+    view_put_bool(o, "suspended",
+                  vm->claims == 1 && claim != NULL && claim->obs == OBS_PAUSED && vm->job == 0);
     view_put_bool(o, "off", is_at_rest(vm) && has_disks(v, vm));
     view_put_bool(o, "leaving", is_leaving(v, vm));
     view_put(o, "memory", json_object_new_string(takes_memory(vm) ? vm->saved.path : ""));

@@ -260,6 +260,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
         definition_left(vm, event_get(a->e, "left"));
     }
     away_result(a, vm, j);
+    save_note_suspended(a, vm, late ? OBS_UNKNOWN : seen);
     c = vm_claim(vm, j->node); /* another one may have gone */
     if (c != NULL && j->kind == JOB_RESUME && a->e->num == 0 && seen == OBS_RUNNING) {
         c->placeholders = PLACEHOLDERS_NONE; /* D13: the agent has checked QEMU's images */
