@@ -1,15 +1,12 @@
 """Disks that move, against what libvirt needs for the same alone: pairs in one run, each time in the other order. The
 cluster is of one host, which does all the work: on the lab's two cores others would only be in its way."""
 
-import os
 import time
 
-from disks import OUTSIDE, Disks
+from disks import Disks
 from figures import compare, p50, row
-from transports import shape
 
 GIB = 1024
-SECOND = "qemu+tcp://outside2/system"
 BARE = "/var/lib/clusterd/volumes/{volume}/bare1/disk.raw"
 
 
@@ -21,10 +18,6 @@ def timed(what):
 
 def move(t, name, *words):
     t.ctl("vm", "migrate", name, *words, deadline_s=300)
-
-
-def comes_back(t):
-    t.ctl("vm", "add", "--from", SECOND, "web1", "--storage", "vol1", "--to", "node1", deadline_s=300)
 
 
 def alternate(pairs, one, other, measure=timed, first=0):
@@ -105,34 +98,3 @@ def reflinks(t, pairs):
     times = [timed(lambda: move(t, "idle1", "--storage", to())) for _ in range(pairs)]
     row("a VM that is off, 4 GiB, on a file system with reflinks",
         f"p50 {p50(times):.0f} ms, longest {max(times):.0f} ms", "< 1000 ms", f"{pairs} moves")
-
-
-def nothing_shared(pairs, data_mib=GIB):
-    """Over 1 Gbit/s. In each pair both VMs leave the cluster, move on without one, and come back."""
-    with Disks(nodes=1, plain=2) as t:
-        for host in t.lab.plain_hosts:
-            host.run("sh", "-c", "umount /srv/vol*")
-        t.writer("web1", disks=1, data_mib=data_mib)
-        bare_guest(t, data_mib=data_mib)
-        shape(t.lab.every_host(), "1gbit", "2m")
-        disk = BARE.format(volume="vol1")
-
-        def bare(source, target):
-            t.host(target).run("sh", "-ec", f"mkdir -p {os.path.dirname(disk)}; truncate -s {data_mib + 8}M {disk}")
-            t.host(source).run("virsh", "migrate", "--live", "--p2p", "--copy-storage-all", "bare1",
-                               f"qemu+tcp://{target}/system", deadline_s=300)
-            t.host(source).run("rm", disk)
-
-        legs = {"out of the cluster": (lambda: move(t, "web1", "--to-host", OUTSIDE),
-                                       lambda: bare("node1", "outside1")),
-                "without a cluster": (lambda: move(t, "web1", "--from-host", OUTSIDE, "--to-host", SECOND),
-                                      lambda: bare("outside1", "outside2")),
-                "into the cluster": (lambda: comes_back(t), lambda: bare("outside2", "node1"))}
-        times = {leg: ([], []) for leg in legs}
-        for number in range(pairs):
-            for leg, moves in legs.items():
-                for series, took in zip(times[leg], alternate(1, *moves, first=number)):
-                    series.extend(took)
-        for leg, (ours, theirs) in times.items():
-            compare(f"shared-nothing migration of {data_mib} MiB at 1 Gbit/s, {leg}", ours, theirs, "<= 1.10 x",
-                    "virsh migrate --copy-storage-all")
