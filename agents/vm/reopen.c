@@ -157,7 +157,7 @@ static bool is_listed(xmlNode *list, struct json_object *node)
  * blockdev-reopen needs all options that a node was opened with. They differ between libvirt versions, and
  * only QEMU's command line has them. A QEMU that has never run has no hotplugged disks.
  */
-static int read_nodes(xmlNode *list, pid_t qemu, struct json_object *nodes, struct err *e)
+static int read_nodes(pid_t qemu, struct json_object *nodes, struct err *e)
 {
     AUTO_FCLOSE FILE *f = NULL;
     AUTO_FREE char *argument = NULL;
@@ -173,12 +173,65 @@ static int read_nodes(xmlNode *list, pid_t qemu, struct json_object *nodes, stru
     while (getdelim(&argument, &size, '\0', f) > 0) {
         CLEANUP(cleanup_object) struct json_object *node = is_blockdev ? json_tokener_parse(argument) : NULL;
 
-        if (node != NULL && is_listed(list, node)) {
+        if (node != NULL) {
             (void)json_object_array_add(nodes, json_object_get(node));
         }
         is_blockdev = strcmp(argument, "-blockdev") == 0;
     }
     return RC_OK;
+}
+
+/* head: the arguments up to the last value. RC_NOT_FOUND: this QEMU does not have the command. */
+static int execute(virDomainPtr dom, const char *name, const char *head, struct json_object *value,
+                   struct err *e)
+{
+    CLEANUP(cleanup_object) struct json_object *reply = NULL;
+    AUTO_FREE char *command = NULL;
+    AUTO_FREE char *answer = NULL;
+
+    if (asprintf(&command, "{\"execute\":\"%s\",\"arguments\":{%s%s}}", name, head,
+                 json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN)) < 0) {
+        command = NULL;
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    if (virDomainQemuMonitorCommand(dom, command, &answer, 0) < 0) {
+        return err_set(e, RC_FAILED, "cannot send %s to QEMU: %s", name, virt_why());
+    }
+    reply = json_tokener_parse(answer);
+    if (json_object_object_get_ex(reply, "return", NULL)) {
+        return RC_OK;
+    }
+    return err_set(e, strstr(answer, "\"CommandNotFound\"") != NULL ? RC_NOT_FOUND : RC_FAILED,
+                   "QEMU's command %s failed: %.250s", name, answer);
+}
+
+/*
+ * With QEMU 10, libvirt activates the images of a VM that has arrived paused, so QEMU has read the
+ * placeholders' qcow2 tables. It reads the tables of an inactive image again when the VM resumes. The
+ * activation may have stopped halfway, so each node is deactivated, parents first: they come last on the
+ * command line.
+ */
+static int deactivate(virDomainPtr dom, struct json_object *nodes, struct err *e)
+{
+    int rc = RC_OK;
+
+    for (size_t i = json_object_array_length(nodes); i > 0 && rc == RC_OK; i--) {
+        rc = execute(dom, "blockdev-set-active", "\"active\":false,\"node-name\":",
+                     json_object_object_get(json_object_array_get_idx(nodes, i - 1), "node-name"), e);
+    }
+    return rc == RC_NOT_FOUND ? RC_OK : rc;
+}
+
+/* After deactivate(), the locks no longer show a manual resume. QEMU counts the guest's requests from its
+ * arrival. */
+static int check_unused(virDomainPtr dom, struct err *e)
+{
+    virDomainBlockStatsStruct all;
+
+    if (virDomainBlockStats(dom, "", &all, sizeof all) < 0) {
+        return err_set(e, RC_FAILED, "cannot read the VM's disk statistics: %s", virt_why());
+    }
+    return all.rd_req > 0 || all.wr_req > 0 ? err_set(e, RC_CORRUPT, RESUMED_EARLY) : RC_OK;
 }
 
 static void toggle_direct_io(struct json_object *node)
@@ -196,27 +249,19 @@ static void toggle_direct_io(struct json_object *node)
 }
 
 /* QEMU opens a file by its name again only if O_DIRECT changes. */
-static int reopen_toggled(virDomainPtr dom, struct json_object *nodes, struct err *e)
+static int reopen_toggled(virDomainPtr dom, xmlNode *list, struct json_object *nodes, struct err *e)
 {
-    CLEANUP(cleanup_object) struct json_object *reply = NULL;
-    AUTO_FREE char *command = NULL;
-    AUTO_FREE char *answer = NULL;
+    CLEANUP(cleanup_object) struct json_object *files = json_object_new_array();
 
-    for (size_t i = 0; i < json_object_array_length(nodes); i++) {
-        toggle_direct_io(json_object_array_get_idx(nodes, i));
+    for (size_t i = 0; files != NULL && i < json_object_array_length(nodes); i++) {
+        struct json_object *node = json_object_array_get_idx(nodes, i);
+
+        if (is_listed(list, node)) {
+            toggle_direct_io(node);
+            (void)json_object_array_add(files, json_object_get(node));
+        }
     }
-    if (asprintf(&command, "{\"execute\":\"blockdev-reopen\",\"arguments\":{\"options\":%s}}",
-                 json_object_to_json_string_ext(nodes, JSON_C_TO_STRING_PLAIN)) < 0) {
-        command = NULL;
-        return err_set(e, RC_NO_MEMORY, "out of memory");
-    }
-    if (virDomainQemuMonitorCommand(dom, command, &answer, 0) < 0) {
-        return err_set(e, RC_FAILED, "cannot send blockdev-reopen to QEMU: %s", virt_why());
-    }
-    reply = json_tokener_parse(answer);
-    return json_object_object_get_ex(reply, "return", NULL)
-               ? RC_OK
-               : err_set(e, RC_FAILED, "QEMU cannot reopen the images: %.250s", answer);
+    return execute(dom, "blockdev-reopen", "\"options\":", files, e);
 }
 
 static int reopen_listed(virDomainPtr dom, xmlNode *list, struct err *e)
@@ -228,9 +273,11 @@ static int reopen_listed(virDomainPtr dom, xmlNode *list, struct err *e)
     for (xmlNode *n = list->children; n != NULL && rc == RC_OK; n = n->next) {
         rc = is_image(n) ? take_file(n, qemu, e) : RC_OK;
     }
-    rc = rc == RC_OK ? read_nodes(list, qemu, nodes, e) : rc;
-    rc = rc == RC_OK ? reopen_toggled(dom, nodes, e) : rc;
-    rc = rc == RC_OK ? reopen_toggled(dom, nodes, e) : rc; /* C4: back to the VM's own cache mode */
+    rc = rc == RC_OK ? read_nodes(qemu, nodes, e) : rc;
+    rc = rc == RC_OK ? deactivate(dom, nodes, e) : rc;
+    rc = rc == RC_OK ? check_unused(dom, e) : rc;
+    rc = rc == RC_OK ? reopen_toggled(dom, list, nodes, e) : rc;
+    rc = rc == RC_OK ? reopen_toggled(dom, list, nodes, e) : rc; /* C4: back to the VM's own cache mode */
     return rc == RC_OK ? verify(list, qemu, e) : rc;
 }
 
