@@ -21,12 +21,13 @@
 #include "volume/driver.h"
 #include "volume/mounts.h"
 #include "volume/placeholder_file.h"
+#include "volume/volume.h"
 
 #define OCF_ROOT    "/usr/lib/ocf"
 #define PREFIX      "OCF_RESKEY_"
 #define WORDS_MAX   128
 #define RELEASE_MS  3000 /* udev looks at a device that was let go */
-#define RELEASE_TRY 50
+#define RELEASE_TRY 10
 #define NO_SUCH     127 /* program.c: this host has no such agent */
 
 /* One agent of the chain, and its parameters. */
@@ -202,20 +203,19 @@ static int say_in_use(const struct volume *v)
 }
 
 /* OCF_NOT_RUNNING only if nothing of the volume is left on this host. */
-static int monitor_agents(const struct volume *v)
+static int monitor_links(const struct volume *v, const struct links *l)
 {
     unsigned running = 0;
-    struct links l;
     struct err e = ERR_INIT;
-    int rc = read_links(v, &l);
+    int rc = OCF_SUCCESS;
 
-    for (unsigned i = 0; rc == OCF_SUCCESS && i < l.n; i++) {
-        int code = run(v, &l, &l.link[i], "monitor", &e);
+    for (unsigned i = 0; rc == OCF_SUCCESS && i < l->n; i++) {
+        int code = run(v, l, &l->link[i], "monitor", &e);
 
         running += code == OCF_SUCCESS;
         /* Without what it needs nothing of it runs, as Pacemaker has it: the device proves that below. */
         if (code != OCF_SUCCESS && code != OCF_NOT_RUNNING && code != OCF_ERR_INSTALLED && code != NO_SUCH) {
-            rc = fail(v, &l.link[i], "monitor", code, &e);
+            rc = fail(v, &l->link[i], "monitor", code, &e);
         }
     }
     if (rc != OCF_SUCCESS) {
@@ -224,11 +224,11 @@ static int monitor_agents(const struct volume *v)
     if (running == 0 && mounts_at(v->path) == 0) {
         return is_free(v) ? OCF_NOT_RUNNING : say_in_use(v);
     }
-    if (running < l.n || mounts_at(v->path) != 1) {
+    if (running < l->n || mounts_at(v->path) != 1) {
         return ocf_fail(OCF_ERR_GENERIC,
                         "volume '%s' on %s is only partly started: %u of its %u OCF agents are running, and "
                         "'%s' is %smounted",
-                        v->name, v->node, running, l.n, v->path, mounts_at(v->path) == 1 ? "" : "not ");
+                        v->name, v->node, running, l->n, v->path, mounts_at(v->path) == 1 ? "" : "not ");
     }
     return OCF_SUCCESS;
 }
@@ -276,6 +276,20 @@ static int stop_links(const struct volume *v, const struct links *l, const struc
     return code;
 }
 
+/*
+ * D13: VMs are paused while their volume moves. The Filesystem agent's stop and monitor actions take 0.2 s,
+ * and umount takes 10 ms. The agent is still needed to kill processes, and to remove further mounts.
+ */
+static bool unmounts_directly(const struct volume *v, const struct link *last)
+{
+    const char *const args[] = {"umount", "--", v->path, NULL};
+    CLEANUP(shared_fini) struct shared s = {.n = 0};
+    const struct shared_mount *own = shared_init(&s, 0, v->path) == RC_OK ? shared_at(&s, v->path) : NULL;
+
+    return strcmp(last->name, "ocf:heartbeat:Filesystem") == 0 && own != NULL &&
+           shared_elsewhere(&s, own) == NULL && program_run(args, NULL) == RC_OK && mounts_at(v->path) == 0;
+}
+
 static int stop_agents(const struct volume *v)
 {
     const struct link *failed = NULL;
@@ -286,11 +300,14 @@ static int stop_agents(const struct volume *v)
     if (rc != OCF_SUCCESS) {
         return rc;
     }
+    if (l.n > 0 && unmounts_directly(v, &l.link[l.n - 1])) {
+        l.n--;
+    }
     code = stop_links(v, &l, &failed, &e);
     if (failed != NULL) { /* one that lacks a program on this host has started nothing, and cannot stop it */
         return mounts_at(v->path) == 0 && is_free(v) ? OCF_SUCCESS : fail(v, failed, "stop", code, &e);
     }
-    rc = monitor_agents(v); /* their word is not enough: the next node mounts it at once */
+    rc = monitor_links(v, &l); /* their word is not enough: the next node mounts it at once */
     return rc == OCF_NOT_RUNNING ? OCF_SUCCESS
            : rc == OCF_SUCCESS
                ? ocf_fail(
@@ -317,8 +334,10 @@ static int start(const struct volume *v)
 
 static int monitor(const struct volume *v)
 {
-    int rc = monitor_agents(v);
+    struct links l;
+    int rc = read_links(v, &l);
 
+    rc = rc == OCF_SUCCESS ? monitor_links(v, &l) : rc;
     if (rc == OCF_NOT_RUNNING) {
         placeholders_remove(v->path); /* D13: a crash may have left some */
     }

@@ -105,14 +105,19 @@ static char *field(char **at)
     return end != NULL ? begin : NULL;
 }
 
-/* "36 35 98:0 /root /point options …" */
+/* "36 35 98:0 /root /point options … - type …" */
 static bool parse_line(char *line, struct shared_mount *m)
 {
-    const char *id = field(&line), *parent = field(&line);
+    const char *id = field(&line), *parent = field(&line), *word;
 
     m->dev = field(&line);
     m->root = field(&line);
     m->point = field(&line);
+    do { /* optional fields end with a dash */
+        word = field(&line);
+    } while (word != NULL && strcmp(word, "-") != 0);
+    word = field(&line);
+    m->type = word != NULL ? word : "";
     m->id = id != NULL ? (int)strtol(id, NULL, 10) : 0;
     return parent != NULL && m->dev != NULL && m->root != NULL && m->point != NULL;
 }
@@ -157,6 +162,29 @@ void shared_fini(struct shared *s)
     free(s->text);
     free(s->mount);
     *s = (struct shared){.n = 0};
+}
+
+const struct shared_mount *shared_at(const struct shared *s, const char *path)
+{
+    char real[PATH_MAX];
+
+    mounts_resolve(path, real, sizeof real);
+    for (size_t i = s->n; i-- > 0;) {
+        if (strcmp(s->mount[i].point, real) == 0) {
+            return &s->mount[i];
+        }
+    }
+    return NULL;
+}
+
+const struct shared_mount *shared_elsewhere(const struct shared *s, const struct shared_mount *m)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (strcmp(s->mount[i].dev, m->dev) == 0 && strcmp(s->mount[i].point, m->point) != 0) {
+            return &s->mount[i];
+        }
+    }
+    return NULL;
 }
 
 /* What of path is below folder: "" when it is that itself, NULL when it is elsewhere. */

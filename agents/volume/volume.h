@@ -44,6 +44,7 @@ struct shared {
     struct shared_mount {
         int id;
         const char *dev, *root, *point; /* "8:1", the part of it that is mounted, and where */
+        const char *type;               /* "ext4"; "" if unknown */
     } * mount;                          /* owned; in the order in which they were mounted */
     size_t n;
     char volumes[PATH_MAX]; /* VOLUME_DIR, without symbolic links */
@@ -54,6 +55,10 @@ int shared_init(struct shared *s, int pid, const char *volume_dir);
 /* The same for a text of that form. */
 int shared_parse(struct shared *s, const char *mountinfo, const char *volume_dir);
 void shared_fini(struct shared *s);
+/* The last mount at that very path; NULL: there is none. */
+const struct shared_mount *shared_at(const struct shared *s, const char *path);
+/* A mount of the same file system at another path; NULL: there is none. */
+const struct shared_mount *shared_elsewhere(const struct shared *s, const struct shared_mount *m);
 
 /*
  * Whether the file is on a volume: path has no symbolic links in it. place (may be NULL) gets its path there,

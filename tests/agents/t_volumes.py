@@ -78,6 +78,12 @@ def what_one_node_mounts_is_surely_unmounted():
             expect(answer.rc == 1 and "still in use on this host" in answer.reason, answer)
     for action, rc in (("stop", 0), ("monitor", 7), ("stop", 0)):
         expect(agent(1, "SharedVolume", action, **there).rc == rc, action)
+    for mount in (f"mkdir /run/second; mount --bind {path} /run/second",
+                  f"mkdir {path}/sub; mount -t tmpfs none {path}/sub"):
+        expect(agent(1, "SharedVolume", "start", **there).rc == 0)
+        host(1).run("sh", "-ec", mount)
+        answer = agent(1, "SharedVolume", "stop", **there)
+        expect(answer.rc == 0, "the Filesystem agent removes further mounts:", mount, answer)
     checked = {**there, "cluster_id": "0123456789abcdef" * 2, "cluster": "lab"}
     answer = agent(1, "SharedVolume", "start", **checked)
     expect(answer.rc == 0 and "has_nonce: yes" in answer.out, "D9: the volume can store a nonce:", answer)
