@@ -8,6 +8,7 @@
 #define CLUSTERD_AGENTS_PLACEHOLDER_H
 
 #include <libvirt/libvirt.h>
+#include <stdbool.h>
 
 #include "common/err.h"
 
@@ -17,6 +18,7 @@
 struct device_facts {
     unsigned long long bytes;
     char luns[DEVICE_LUNS_SIZE]; /* empty: unknown */
+    bool read_only;
 };
 
 /* Reads from the device, bypassing the page cache. */

@@ -4,9 +4,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/program.h"
@@ -14,62 +17,17 @@
 #include "vm/action.h"
 #include "vm/reopen.h"
 #include "volume/disk_id.h"
+#include "volume/mounts.h"
 #include "volume/placeholder_file.h"
+#include "volume/volume.h"
 
 #define BLOCK      4096
-#define OCF_AGENTS "/usr/lib/ocf/resource.d"
+#define OCF_ROOT   "/usr/lib/ocf"
+#define VALIDATE_S "5"
+#define NO_PROGRAM "couldn't find command: "
 #define RAW_OPEN_RW                                                                                          \
     9010000 /* from this version on, libvirt opens a writable raw image for writing at once                  \
              */
-
-/* ---- can this host mount the volume? ---- */
-
-int placeholder_probe_device(const char *device, struct device_facts *out, struct err *e)
-{
-    AUTO_CLOSE int fd = open(device, O_RDONLY | O_DIRECT | O_CLOEXEC);
-    _Alignas(BLOCK) char block[BLOCK];
-    struct stat st;
-    off_t end;
-
-    if (fd < 0 || fstat(fd, &st) < 0 || read(fd, block, sizeof block) < 0 ||
-        (end = lseek(fd, 0, SEEK_END)) < 0) {
-        return err_set(e, RC_IO, "cannot read device '%s': %s", device, strerror(errno));
-    }
-    out->bytes = (unsigned long long)end;
-    (void)luns_below("/sys", st.st_rdev, out->luns, sizeof out->luns);
-    return RC_OK;
-}
-
-/* names: "ocf:PROVIDER:TYPE …" */
-static int check_agents(const char *names, struct err *e)
-{
-    char provider[100], type[100], program[PATH_MAX];
-    int n = 0;
-
-    for (; sscanf(names, " ocf:%99[^: ]:%99s%n", provider, type, &n) == 2; names += n) {
-        (void)snprintf(program, sizeof program, OCF_AGENTS "/%s/%s", provider, type);
-        if (access(program, X_OK) < 0) {
-            return err_set(e, RC_NOT_FOUND, "OCF agent ocf:%s:%s is not installed", provider, type);
-        }
-    }
-    return RC_OK;
-}
-
-static int check_volume(const xmlNode *volume, struct err *e)
-{
-    const char *device = placeholder_attribute(volume, "device"),
-               *luns = placeholder_attribute(volume, "luns");
-    struct device_facts here = {.bytes = 0};
-    int rc = placeholder_probe_device(device, &here, e);
-
-    if (rc == RC_OK && (here.bytes != strtoull(placeholder_attribute(volume, "bytes"), NULL, 10) ||
-                        (*luns != '\0' && here.luns[0] != '\0' && strcmp(luns, here.luns) != 0))) {
-        return err_set(e, RC_REFUSED, "device '%s' has another size or WWN than on the source node", device);
-    }
-    return rc == RC_OK ? check_agents(placeholder_attribute(volume, "agents"), e) : rc;
-}
-
-/* ---- the files ---- */
 
 /* The part of the path that is below the directory; NULL: it is elsewhere. */
 static const char *relative_to(const char *directory, const char *path)
@@ -81,6 +39,129 @@ static const char *relative_to(const char *directory, const char *path)
                ? path + n + 1
                : NULL;
 }
+
+/* ---- can this host mount the volume? ---- */
+
+int placeholder_probe_device(const char *device, struct device_facts *out, struct err *e)
+{
+    AUTO_CLOSE int fd = open(device, O_RDONLY | O_DIRECT | O_CLOEXEC);
+    _Alignas(BLOCK) char block[BLOCK];
+    struct stat st;
+    int read_only = 0;
+    off_t end;
+
+    if (fd < 0 || fstat(fd, &st) < 0 || read(fd, block, sizeof block) < 0 ||
+        (end = lseek(fd, 0, SEEK_END)) < 0) {
+        return err_set(e, RC_IO, "cannot read device '%s': %s", device, strerror(errno));
+    }
+    out->bytes = (unsigned long long)end;
+    out->read_only = ioctl(fd, BLKROGET, &read_only) == 0 && read_only != 0;
+    (void)luns_below("/sys", st.st_rdev, out->luns, sizeof out->luns);
+    return RC_OK;
+}
+
+static int check_device(const xmlNode *volume, struct err *e)
+{
+    const char *device = placeholder_attribute(volume, "device"),
+               *luns = placeholder_attribute(volume, "luns");
+    struct device_facts here = {.bytes = 0};
+    int rc = placeholder_probe_device(device, &here, e);
+
+    if (rc == RC_OK && (here.bytes != strtoull(placeholder_attribute(volume, "bytes"), NULL, 10) ||
+                        (*luns != '\0' && here.luns[0] != '\0' && strcmp(luns, here.luns) != 0))) {
+        return err_set(e, RC_REFUSED, "device '%s' has another size or WWN than on the source node", device);
+    }
+    return rc == RC_OK && here.read_only
+               ? err_set(e, RC_REFUSED, "device '%s' is read-only; map it read-write to that node", device)
+               : rc;
+}
+
+/* fsopen() loads the kernel module if necessary. Other errors say nothing about the driver. */
+static int check_driver(const char *type, struct err *e)
+{
+    AUTO_CLOSE int fd = (int)syscall(SYS_fsopen, type, 0u);
+
+    return fd < 0 && errno == ENODEV && *type != '\0'
+               ? err_set(e, RC_NOT_FOUND,
+                         "its kernel has no driver for file system type '%s'; to see why, run on that node: "
+                         "modprobe %s",
+                         type, type)
+               : RC_OK;
+}
+
+/* The Filesystem agent refuses a mount point that has other mounts below it. */
+static int check_mount_point(const char *path, struct err *e)
+{
+    CLEANUP(shared_fini) struct shared s = {.n = 0};
+    char real[PATH_MAX];
+
+    if (relative_to(ocf_get("volume_dir"), path) == NULL) {
+        return err_set(e, RC_BAD_INPUT, "'%s' is not the path of a volume", path);
+    }
+    if (files_mkdirs(path, 0755, e) != RC_OK) {
+        return RC_IO;
+    }
+    if (shared_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
+        return err_set(e, RC_IO, "cannot read its mount table");
+    }
+    mounts_resolve(path, real, sizeof real);
+    for (size_t i = 0; i < s.n; i++) {
+        if (strcmp(s.mount[i].point, real) == 0 || relative_to(real, s.mount[i].point) != NULL) {
+            return err_set(e, RC_REFUSED, "something is already mounted at '%s' (D5)", s.mount[i].point);
+        }
+    }
+    return RC_OK;
+}
+
+/*
+ * The agent's parameters are unknown here, and the devices of lower agents are inactive. So the only result
+ * of validate-all that counts is a missing program, which all agents of resource-agents report in the same
+ * words.
+ */
+static int check_programs(const char *agent, const xmlNode *volume, struct err *e)
+{
+    const char *const args[] = {"timeout", VALIDATE_S, agent, "validate-all", NULL};
+    struct err said = ERR_INIT;
+    const char *missing;
+
+    if (setenv("OCF_ROOT", OCF_ROOT, 1) < 0 ||
+        setenv("OCF_RESKEY_device", placeholder_attribute(volume, "device"), 1) < 0 ||
+        setenv("OCF_RESKEY_directory", placeholder_attribute(volume, "path"), 1) < 0) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    missing = program_status(args, environ, &said) == OCF_ERR_INSTALLED ? strstr(said.msg, NO_PROGRAM) : NULL;
+    return missing == NULL ? RC_OK
+                           : err_set(e, RC_NOT_FOUND,
+                                     "OCF agent '%s' needs the program '%.100s'; install it on that node",
+                                     strrchr(agent, '/') + 1, missing + strlen(NO_PROGRAM));
+}
+
+static int check_agents(const xmlNode *volume, struct err *e)
+{
+    const char *names = placeholder_attribute(volume, "agents"); /* "ocf:PROVIDER:TYPE …" */
+    char provider[100], type[100], agent[PATH_MAX];
+    int n = 0, rc = RC_OK;
+
+    for (; rc == RC_OK && sscanf(names, " ocf:%99[^:/ ]:%99[^/ ]%n", provider, type, &n) == 2; names += n) {
+        (void)snprintf(agent, sizeof agent, OCF_ROOT "/resource.d/%s/%s", provider, type);
+        rc = access(agent, X_OK) == 0
+                 ? check_programs(agent, volume, e)
+                 : err_set(e, RC_NOT_FOUND, "OCF agent ocf:%s:%s is not installed", provider, type);
+    }
+    return rc;
+}
+
+/* A VM that has arrived loses its memory if the mount fails, so everything that can be checked is. */
+static int check_volume(const xmlNode *volume, struct err *e)
+{
+    int rc = check_device(volume, e);
+
+    rc = rc == RC_OK ? check_driver(placeholder_attribute(volume, "fstype"), e) : rc;
+    rc = rc == RC_OK ? check_mount_point(placeholder_attribute(volume, "path"), e) : rc;
+    return rc == RC_OK ? check_agents(volume, e) : rc;
+}
+
+/* ---- the files ---- */
 
 static bool make_parents(int root, const char *name)
 {
@@ -153,9 +234,6 @@ static int make_image(const xmlNode *image, struct err *e)
     if (name == NULL || relative_to(ocf_get("volume_dir"), volume) == NULL) {
         return err_set(e, RC_BAD_INPUT, "'%s' is not a plain path on a volume", path);
     }
-    if (files_mkdirs(volume, 0755, e) != RC_OK) {
-        return RC_IO;
-    }
     root = placeholder_open_root(volume);
     return root >= 0 ? make_file(root, name, image, e)
                      : err_set(e, RC_REFUSED, "something is already mounted at '%s' (D5)", volume);
@@ -195,8 +273,8 @@ const struct action_row action_make_placeholders = {
     .name = "make_placeholders",
     .timeout_s = 20,
     .description =
-        "prepares for a VM that arrives before its exclusive volume: checks that this node can read "
-        "the volume's device, and creates placeholders for the VM's images. Called by the libvirt hook.",
+        "prepares for a VM that arrives before its exclusive volume: checks that this node could "
+        "mount the volume, and creates placeholders for the VM's images. Called by the libvirt hook.",
     .hangs = "the volume's device",
     .run = make_placeholders,
 };

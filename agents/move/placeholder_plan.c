@@ -215,29 +215,6 @@ static int check_processes(virConnectPtr conn, const char *volume, struct err *e
     return rc;
 }
 
-/* A second mount keeps the device busy after the volume is unmounted. */
-static int check_mounts(const char *volume, struct err *e)
-{
-    CLEANUP(shared_fini) struct shared s = {.n = 0};
-    const struct shared_mount *own = NULL;
-    char real[PATH_MAX];
-
-    if (shared_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
-        return err_set(e, RC_IO, "cannot read the mount table of this host");
-    }
-    mounts_resolve(volume, real, sizeof real);
-    for (size_t i = 0; i < s.n; i++) {
-        own = strcmp(s.mount[i].point, real) == 0 ? &s.mount[i] : own;
-    }
-    for (size_t i = 0; i < s.n && own != NULL; i++) {
-        if (strcmp(s.mount[i].dev, own->dev) == 0 && strcmp(s.mount[i].point, real) != 0) {
-            return err_set(e, RC_BUSY, "the file system of '%s' is also mounted at '%.200s'", volume,
-                           s.mount[i].point);
-        }
-    }
-    return own != NULL ? RC_OK : err_set(e, RC_NOT_FOUND, "nothing is mounted at '%s'", volume);
-}
-
 static int check_users(virConnectPtr conn, const char *volume, struct err *e)
 {
     long until = ocf_now_ms() + USERS_WAIT_MS;
@@ -246,21 +223,46 @@ static int check_users(virConnectPtr conn, const char *volume, struct err *e)
     while ((rc = check_processes(conn, volume, e)) == RC_BUSY && ocf_now_ms() < until) {
         ocf_sleep_ms(USERS_POLL_MS);
     }
-    return rc == RC_OK ? check_mounts(volume, e) : rc;
+    return rc;
+}
+
+/* Otherwise the unmount writes the host's cached data while the VMs are paused. */
+static void flush_volume(const char *volume)
+{
+    AUTO_CLOSE int fd = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd >= 0) {
+        (void)syncfs(fd);
+    }
 }
 
 /* ---- the domain XML for the target ---- */
 
 static int list_volume(xmlNode *list, const char *path, const char *device, const char *agents, struct err *e)
 {
+    CLEANUP(shared_fini) struct shared s = {.n = 0};
     xmlNode *n = xmlNewChild(list, NULL, X("volume"), NULL);
+    const struct shared_mount *own;
     struct device_facts facts;
-    int rc = placeholder_probe_device(device, &facts, e);
+    int rc;
 
+    if (shared_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
+        return err_set(e, RC_IO, "cannot read the mount table of this host");
+    }
+    own = shared_at(&s, path);
+    if (own == NULL) {
+        return err_set(e, RC_NOT_FOUND, "nothing is mounted at '%s'", path);
+    }
+    if (shared_elsewhere(&s, own) != NULL) { /* it would keep the device busy */
+        return err_set(e, RC_BUSY, "the file system of '%s' is also mounted at '%.200s'", path,
+                       shared_elsewhere(&s, own)->point);
+    }
+    rc = placeholder_probe_device(device, &facts, e);
     if (rc == RC_OK &&
         (n == NULL || xmlNewProp(n, X("path"), X(path)) == NULL ||
          xmlNewProp(n, X("device"), X(device)) == NULL || !put_number(n, "bytes", facts.bytes) ||
-         xmlNewProp(n, X("luns"), X(facts.luns)) == NULL || xmlNewProp(n, X("agents"), X(agents)) == NULL)) {
+         xmlNewProp(n, X("luns"), X(facts.luns)) == NULL ||
+         xmlNewProp(n, X("fstype"), X(own->type)) == NULL || xmlNewProp(n, X("agents"), X(agents)) == NULL)) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     return rc;
@@ -319,6 +321,7 @@ static int list_all(virDomainPtr dom, const struct domain *d, struct err *e)
             rc = err_set(e, RC_USAGE, "parameter 'exclusive_volumes' must have three lines for each volume");
             break;
         }
+        flush_volume(path);
         rc = check_users(virDomainGetConnect(dom), path, e);
         rc = rc == RC_OK ? list_volume(list, path, device, agents, e) : rc;
         rc = rc == RC_OK ? list_images(d, path, qemu_find(vm.uuid), list, e) : rc;

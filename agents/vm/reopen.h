@@ -4,7 +4,7 @@
  * The source node describes the images in the metadata of the domain XML that it sends:
  *
  *   <placeholders>
- *     <volume path= device= bytes= luns= agents=/>
+ *     <volume path= device= bytes= luns= fstype= agents=/>
  *     <image path= volume= format= bytes= inode= writable=/>
  *   </placeholders>
  *
