@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "core/decide/decide.h"
+#include "core/exclusive_move.h"
 
 #define RETRY_RARE_MS  120000
 #define RETRY_FRESH_MS (RETRY_RARE_MS + 60000) /* what fails later than that has worked meanwhile */
@@ -38,6 +39,25 @@ static bool is_removed(const struct deadlines *dl, uint64_t id)
     return true;
 }
 
+/* D13: paused VMs wait for this volume, so its pauses do not grow. */
+static bool is_awaited(const struct deadlines *dl, uint64_t id)
+{
+    const struct state *s = dl->replica->st;
+    struct volume_group g;
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        volume_group_of(s, vm_is_on_placeholders(vm) ? vm_exclusive(s, vm) : NULL, &g);
+        for (unsigned k = 0; k < g.volumes; k++) {
+            if ((name_hash(g.volume[k]->name) ^ vm->claim[0].node) == id) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Out of memory it is tried as often as before. */
 static void note_retry(struct deadlines *dl, uint64_t id)
 {
@@ -66,6 +86,9 @@ static uint64_t retry_ms(const struct deadlines *dl, const struct deadline *d)
     const struct retried *r = d->kind == DL_VOLUME ? find_retried(dl, d->id) : NULL;
     uint64_t ms = d->ms;
 
+    if (r != NULL && is_awaited(dl, d->id)) {
+        return ms;
+    }
     for (unsigned n = r != NULL && dl->base->now <= r->at_ms + RETRY_FRESH_MS ? r->times : 0;
          n > 0 && ms < RETRY_RARE_MS; n--) {
         ms *= 2;

@@ -6,7 +6,8 @@
 
 #include <string.h>
 
-#define MOUNT_TRIES 3 /* on the target, before the memory of the VMs that wait there is given up */
+#define MOUNT_TRIES_MIN 3
+#define MOUNT_PAUSE_MS  10000 /* between two attempts, see deadline.c */
 
 bool exclusive_may_be_moving(const struct state *s)
 {
@@ -21,6 +22,14 @@ bool exclusive_may_be_moving(const struct state *s)
 }
 
 /* ---- VMs on placeholders ---- */
+
+/* Attempts on the target before the VMs that wait there lose their memory. They outlast a path failover. */
+static unsigned mount_tries(const struct state *s)
+{
+    unsigned tries = 1 + 2 * s->opt.storage_loss_ms / MOUNT_PAUSE_MS;
+
+    return tries > MOUNT_TRIES_MIN ? tries : MOUNT_TRIES_MIN;
+}
 
 /* The VM uses the group on another node than this one. */
 static bool is_left_behind(const struct volume_group *g, const struct vm *vm, uint32_t node)
@@ -64,7 +73,7 @@ static bool waits_in_vain(const struct decide *d, const struct volume_group *g, 
     for (unsigned i = 0; i < g->volumes; i++) {
         const struct volume *v = g->volume[i];
 
-        if ((c->mounts_failed >= MOUNT_TRIES && (v->online & NODE_BIT(c->node)) == 0) ||
+        if ((c->mounts_failed >= mount_tries(d->s) && (v->online & NODE_BIT(c->node)) == 0) ||
             (v->online & v->id.different & NODE_BIT(c->node)) != 0) {
             text_format(why, TEXT_SIZE, "node '%s' cannot mount exclusive volume '%s'%s%.170s", node, v->name,
                         v->error[0] ? ": " : "", v->error);
@@ -102,10 +111,10 @@ uint32_t exclusive_awaited_on(const struct decide *d, const struct volume_group 
 }
 
 /* Says what the VM waits for. *stalled: no operation may wait for that (L2). */
-static void say_wait(const struct decide *d, const struct volume *v, uint32_t node, bool *stalled,
+static void say_wait(const struct decide *d, const struct volume *v, const struct claim *c, bool *stalled,
                      char why[TEXT_SIZE])
 {
-    uint32_t holder = node_set_first(v->held & ~NODE_BIT(node));
+    uint32_t node = c->node, holder = node_set_first(v->held & ~NODE_BIT(node));
     const struct vm *user = holder != 0 ? exclusive_user(d->s, v, holder) : NULL;
     const char *name = decide_node_name(d, holder);
 
@@ -125,6 +134,11 @@ static void say_wait(const struct decide *d, const struct volume *v, uint32_t no
                     v->name);
     } else if ((v->online & NODE_BIT(node)) != 0) {
         *stalled = !volume_is_missing_briefly(v, node, why);
+    } else if (c->mounts_failed > 0) {
+        text_format(why, TEXT_SIZE,
+                    "the VM is paused until node '%s' has mounted volume '%s'; %u of %u attempts "
+                    "(storage_loss_ms) have failed: %.240s",
+                    decide_node_name(d, node), v->name, c->mounts_failed, mount_tries(d->s), v->error);
     } else {
         text_format(why, TEXT_SIZE, "the VM is paused until node '%s' has mounted volume '%s'%s%.200s",
                     decide_node_name(d, node), v->name, v->error[0] ? ": " : "", v->error);
@@ -178,7 +192,7 @@ enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm,
     if (missing != NULL && !volume_is_exclusive(missing)) {
         stalled = !volume_is_missing_briefly(missing, c->node, why);
     } else if (missing != NULL) {
-        say_wait(d, missing, c->node, &stalled, why);
+        say_wait(d, missing, c, &stalled, why);
     } else if (o != NULL) {
         return PLACEHOLDERS_PROCEED;
     } else {
