@@ -545,6 +545,28 @@ static bool ends_on_placeholders(struct decide *d, const struct op *o, struct vm
     return false;
 }
 
+/* D13: all have reached the target, but one of them had to boot again. That is no successful migration. */
+static bool ends_restarted(struct decide *d, const struct op *o, struct vm *const *group, unsigned n)
+{
+    char why[TEXT_SIZE];
+
+    for (unsigned i = 0; i < d->s->ops && takes_volume(o) && o->error[0] != '\0'; i++) {
+        const struct op *start = &d->s->op[i];
+
+        for (unsigned k = 0; k < n && start->id > o->id && start->kind == OP_START && start->recovery; k++) {
+            if (strcmp(start->subject, group[k]->name) == 0 && group[k]->claims == 1 &&
+                group[k]->claim[0].index > start->id) {
+                text_format(why, sizeof why,
+                            "the VMs are on node '%s', but VM '%s' had to be restarted; %.180s",
+                            decide_node_name(d, o->to), group[k]->name, o->error);
+                decide_op_end(d, o, OPS_FAILED, why);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void next(struct decide *d, const struct op *o)
 {
     struct vm *group[RULE_VMS_MAX];
@@ -585,7 +607,8 @@ static void next(struct decide *d, const struct op *o)
         o->tries < op_row(o->kind)->tries + TRIES_BACK &&
         (!back || (stuck == NULL && is_closed(d, to, reason) == NULL))) {
         go(d, o, group, n, to, back);
-    } else {
+    } else if (back || apart_from(d, group, n, to, false, reason) != NULL ||
+               !ends_restarted(d, o, group, n)) {
         end(d, o, stuck != NULL ? stuck : apart_from(d, group, n, to, false, reason), trouble);
     }
 }
