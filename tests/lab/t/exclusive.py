@@ -12,11 +12,16 @@ NAME = "lun7"
 PATH = f"/var/lib/clusterd/volumes/{NAME}"
 
 # This machine has no kmod, which the agent asks for: its file systems are in the kernel.
-# mount and umount fail on a host that has the file /run/no-mount or /run/no-umount.
+# mount and umount fail on a host that has the file /run/no-mount or /run/no-umount. With /run/slow-umount,
+# umount waits until that file is removed.
 TOOLS = """mkdir /run/tools
 printf '#!/bin/sh\\n' >/run/tools/modprobe
 for tool in mount umount; do
-    printf '#!/bin/sh\\n[ ! -e /run/no-%s ] && exec /bin/%s "$@"\\n' $tool $tool >/run/tools/$tool
+    cat >/run/tools/$tool <<END
+#!/bin/sh
+while [ -e /run/slow-$tool ]; do sleep 0.1; done
+[ ! -e /run/no-$tool ] && exec /bin/$tool "\\$@"
+END
 done
 chmod 755 /run/tools/*
 mount --bind /run/tools /usr/local/sbin"""
@@ -43,6 +48,19 @@ def mounted(t):
     """The hosts that have it mounted, according to their kernels."""
     return [host.name for host in t.lab.running_hosts()
             if f" {PATH} " in pathlib.Path(f"/proc/{host.pid()}/mountinfo").read_text(encoding="ascii")]
+
+
+def placeholders(t):
+    """Files below the mount point on any host, also where the mount hides them."""
+    script = f"/bin/mount --bind $(dirname {PATH}) /mnt; [ ! -d /mnt/{NAME} ] || find /mnt/{NAME} -mindepth 1"
+    return [(host.name, line) for host in t.lab.running_hosts()
+            for line in host.run("unshare", "-m", "sh", "-ec", script).stdout.split()]
+
+
+def say(t, node, *words):
+    done = t.host(node).run("clusterctl", *words, check=False, deadline_s=180)
+    t.note(f"clusterctl {' '.join(words)}\n{done.stdout}{done.stderr}")
+    return done.returncode, done.stdout + done.stderr
 
 
 def check_writes_on(t, name, node):
