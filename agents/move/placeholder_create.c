@@ -285,7 +285,7 @@ static int remove_placeholders(struct action *a)
 
     for (xmlNode *n = rc == RC_OK ? first_entry() : NULL; n != NULL; n = xmlNextElementSibling(n)) {
         if (is_volume(n) && relative_to(ocf_get("volume_dir"), placeholder_attribute(n, "path")) != NULL) {
-            placeholders_remove(placeholder_attribute(n, "path"));
+            (void)placeholders_remove(placeholder_attribute(n, "path"));
         }
     }
     return rc;

@@ -5,10 +5,12 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/bounded.h"
@@ -25,6 +27,7 @@
 
 #define OCF_ROOT    "/usr/lib/ocf"
 #define PREFIX      "OCF_RESKEY_"
+#define FILESYSTEM  "ocf:heartbeat:Filesystem"
 #define WORDS_MAX   128
 #define RELEASE_MS  3000 /* udev looks at a device that was let go */
 #define RELEASE_TRY 10
@@ -233,7 +236,39 @@ static int monitor_links(const struct volume *v, const struct links *l)
     return OCF_SUCCESS;
 }
 
-static int start_agents(const struct volume *v)
+/*
+ * D13: what the Filesystem agent would do with these parameters, without its 0.1 s of overhead. Other
+ * parameters and file system types may need fsck. The agent runs after any failure, and reports it.
+ */
+static bool mounts_directly(const struct volume *v, const struct links *l, const struct link *one)
+{
+    const char *device = "", *type = "", *options = "defaults";
+    AUTO_CLOSE int fd = -1;
+
+    for (unsigned i = one->from; i < one->to; i++) {
+        const char *word = l->text[i];
+        const char **value = strncmp(word, "device=", 7) == 0    ? &device
+                             : strncmp(word, "fstype=", 7) == 0  ? &type
+                             : strncmp(word, "options=", 8) == 0 ? &options
+                                                                 : NULL;
+
+        if (value == NULL) {
+            return false;
+        }
+        *value = strchr(word, '=') + 1;
+    }
+    if (strcmp(one->name, FILESYSTEM) != 0 || (strcmp(type, "ext4") != 0 && strcmp(type, "xfs") != 0)) {
+        return false;
+    }
+    fd = open(device, O_RDONLY | O_CLOEXEC);
+    /* This host may have cached blocks that another host has changed since. */
+    return fd >= 0 && ioctl(fd, BLKFLSBUF, 0) == 0 &&
+           program_run((const char *const[]){"mount", "-t", type, "-o", options, "--", device, v->path, NULL},
+                       NULL) == RC_OK;
+}
+
+/* awaited: paused VMs wait for the volume, and their arrival has checked this host. */
+static int start_agents(const struct volume *v, bool awaited)
 {
     struct links l;
     struct err e = ERR_INIT;
@@ -243,7 +278,10 @@ static int start_agents(const struct volume *v)
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     for (unsigned i = 0; rc == OCF_SUCCESS && i < l.n; i++) {
-        int code = bounded_cancelled() ? -1 : run(v, &l, &l.link[i], "start", &e);
+        int code = bounded_cancelled() ? -1
+                   : awaited && i == l.n - 1 && mounts_directly(v, &l, &l.link[i])
+                       ? OCF_SUCCESS
+                       : run(v, &l, &l.link[i], "start", &e);
 
         rc = code == OCF_SUCCESS ? OCF_SUCCESS : fail(v, &l.link[i], "start", code, &e);
     }
@@ -286,8 +324,8 @@ static bool unmounts_directly(const struct volume *v, const struct link *last)
     CLEANUP(shared_fini) struct shared s = {.n = 0};
     const struct shared_mount *own = shared_init(&s, 0, v->path) == RC_OK ? shared_at(&s, v->path) : NULL;
 
-    return strcmp(last->name, "ocf:heartbeat:Filesystem") == 0 && own != NULL &&
-           shared_elsewhere(&s, own) == NULL && program_run(args, NULL) == RC_OK && mounts_at(v->path) == 0;
+    return strcmp(last->name, FILESYSTEM) == 0 && own != NULL && shared_elsewhere(&s, own) == NULL &&
+           program_run(args, NULL) == RC_OK && mounts_at(v->path) == 0;
 }
 
 static int stop_agents(const struct volume *v)
@@ -320,10 +358,9 @@ static int stop_agents(const struct volume *v)
 /* What a failed start leaves is stopped before another node begins. */
 static int start(const struct volume *v)
 {
-    int rc;
+    bool awaited = placeholders_remove(v->path); /* D13: the mount would hide them */
+    int rc = start_agents(v, awaited);
 
-    placeholders_remove(v->path); /* D13: the mount would hide them */
-    rc = start_agents(v);
     rc = rc == OCF_SUCCESS ? verify_storage(v->path) : rc;
     rc = rc == OCF_SUCCESS ? filesystem_check(v) : rc;
     if (rc == OCF_SUCCESS) {
@@ -339,7 +376,7 @@ static int monitor(const struct volume *v)
 
     rc = rc == OCF_SUCCESS ? monitor_links(v, &l) : rc;
     if (rc == OCF_NOT_RUNNING) {
-        placeholders_remove(v->path); /* D13: a crash may have left some */
+        (void)placeholders_remove(v->path); /* D13: a crash may have left some */
     }
     return rc == OCF_SUCCESS ? filesystem_check(v) : rc;
 }

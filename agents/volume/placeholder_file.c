@@ -46,14 +46,15 @@ int placeholder_open_root(const char *volume)
 }
 
 /* Takes over the descriptor. */
-static void remove_below(int fd)
+static bool remove_below(int fd)
 {
     AUTO_CLOSEDIR DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
     const struct dirent *de;
     struct stat root, st;
+    bool found = false;
 
     if (dir == NULL || fstat(fd, &root) < 0) {
-        return;
+        return false;
     }
     while ((de = readdir(dir)) != NULL) {
         if (strcmp(de->d_name, ".") == 0 || strcmp(de->d_name, "..") == 0 ||
@@ -62,16 +63,18 @@ static void remove_below(int fd)
         }
         if (placeholder_is(&st)) {
             (void)unlinkat(fd, de->d_name, 0);
+            found = true;
         } else if (S_ISDIR(st.st_mode) && st.st_dev == root.st_dev) {
-            remove_below(openat(fd, de->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+            found |= remove_below(openat(fd, de->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
             if ((st.st_mode & S_ISVTX) != 0) {
                 (void)unlinkat(fd, de->d_name, AT_REMOVEDIR);
             }
         }
     }
+    return found;
 }
 
-void placeholders_remove(const char *volume)
+bool placeholders_remove(const char *volume)
 {
-    remove_below(placeholder_open_root(volume));
+    return remove_below(placeholder_open_root(volume));
 }

@@ -19,7 +19,8 @@ bool placeholder_is_open(pid_t pid);
  * descriptor never leads into the volume, even if that is mounted later.
  */
 int placeholder_open_root(const char *volume);
-/* Deletes all placeholders below a mount point. A QEMU that has them open does not need their names. */
-void placeholders_remove(const char *volume);
+/* Deletes all placeholders below a mount point, and returns whether there were any. A QEMU that has them open
+ * does not need their names. */
+bool placeholders_remove(const char *volume);
 
 #endif

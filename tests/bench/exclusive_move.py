@@ -26,7 +26,8 @@ def measure(pairs):
         def downtime_ms(name):
             since = time.time()
             t.ctl("vm", "migrate", name, "--live", "--to", targets[name](), deadline_s=120)
-            wait_until("it ticks", guests[name].ticking, 60)
+            ticks = guests[name].evidence()["ticks"]  # only the tick after a gap records it
+            wait_until("it ticks again", lambda: guests[name].evidence()["ticks"] > ticks, 60)
             return guests[name].evidence(since)["longest_gap_ms"]
 
         compare("live migration on an exclusive volume, downtime",
