@@ -611,7 +611,7 @@ const struct action_row action_resume = {
     .description =
         "resumes a paused VM. Refuses to resume an incomplete copy of the VM, left on the target node by an "
         "unfinished migration. If state_file is set, deletes that file after the VM resumes (S7).",
-    .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
+    .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
     .run = resume,
 };
 

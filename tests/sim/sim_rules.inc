@@ -675,6 +675,7 @@
 {"job stop: this copy of the VM does not have its disks open*", true},
 {"op-begin live-migrate: * together with its exclusive volume*", true},
 {"op-begin start: the VM's exclusive volume has arrived*", true},
+{"op-end operation: the VMs are on node _, but VM _ had to be restarted*", true},
 {"op-end operation: another VM that must move with this one could not be migrated", true},
 {"op-end operation: exclusive volume _ may be mounted on another node (D#)", true},
 {"op-end operation: VM _ has lost access to another volume|op-end operation: VM _ uses the same exclusive volume*", true},
