@@ -23,12 +23,15 @@ bool exclusive_may_be_moving(const struct state *s)
 
 /* ---- VMs on placeholders ---- */
 
-/* Attempts on the target before the VMs that wait there lose their memory. They outlast a path failover. */
-static unsigned mount_tries(const struct state *s)
+/*
+ * Attempts on the target before the VMs that wait there lose their memory. They outlast a path failover. A
+ * claim counts the attempts of all volumes of the group, and these may fail at the same time.
+ */
+static unsigned mount_tries(const struct state *s, const struct volume_group *g)
 {
     unsigned tries = 1 + 2 * s->opt.storage_loss_ms / MOUNT_PAUSE_MS;
 
-    return tries > MOUNT_TRIES_MIN ? tries : MOUNT_TRIES_MIN;
+    return g->volumes * (tries > MOUNT_TRIES_MIN ? tries : MOUNT_TRIES_MIN);
 }
 
 /* The VM uses the group on another node than this one. */
@@ -73,7 +76,7 @@ static bool waits_in_vain(const struct decide *d, const struct volume_group *g, 
     for (unsigned i = 0; i < g->volumes; i++) {
         const struct volume *v = g->volume[i];
 
-        if ((c->mounts_failed >= mount_tries(d->s) && (v->online & NODE_BIT(c->node)) == 0) ||
+        if ((c->mounts_failed >= mount_tries(d->s, g) && (v->online & NODE_BIT(c->node)) == 0) ||
             (v->online & v->id.different & NODE_BIT(c->node)) != 0) {
             text_format(why, TEXT_SIZE, "node '%s' cannot mount exclusive volume '%s'%s%.170s", node, v->name,
                         v->error[0] ? ": " : "", v->error);
@@ -135,10 +138,13 @@ static void say_wait(const struct decide *d, const struct volume *v, const struc
     } else if ((v->online & NODE_BIT(node)) != 0) {
         *stalled = !volume_is_missing_briefly(v, node, why);
     } else if (c->mounts_failed > 0) {
+        struct volume_group g;
+
+        volume_group_of(d->s, v, &g);
         text_format(why, TEXT_SIZE,
                     "the VM is paused until node '%s' has mounted volume '%s'; %u of %u attempts "
                     "(storage_loss_ms) have failed: %.240s",
-                    decide_node_name(d, node), v->name, c->mounts_failed, mount_tries(d->s), v->error);
+                    decide_node_name(d, node), v->name, c->mounts_failed, mount_tries(d->s, &g), v->error);
     } else {
         text_format(why, TEXT_SIZE, "the VM is paused until node '%s' has mounted volume '%s'%s%.200s",
                     decide_node_name(d, node), v->name, v->error[0] ? ": " : "", v->error);
