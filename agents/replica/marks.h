@@ -13,7 +13,7 @@
 #define CLUSTERD_REPLICA_MARKS_H
 
 #include "replica/delta.h"
-#include "replica/qmp.h"
+#include "base/qmp.h"
 
 #define MARKS_MAX 16 /* of one disk; more are leftovers that nothing of ours makes */
 

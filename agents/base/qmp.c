@@ -1,4 +1,4 @@
-#include "replica/qmp.h"
+#include "base/qmp.h"
 
 #include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>

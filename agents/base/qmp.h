@@ -3,8 +3,8 @@
  *
  * libvirt takes incremental backups of qcow2 images alone; QEMU itself counts the changes of any disk.
  */
-#ifndef CLUSTERD_REPLICA_QMP_H
-#define CLUSTERD_REPLICA_QMP_H
+#ifndef CLUSTERD_AGENTS_QMP_H
+#define CLUSTERD_AGENTS_QMP_H
 
 #include <json-c/json.h>
 #include <libvirt/libvirt.h>
