@@ -120,6 +120,9 @@ static void show(struct rig *r, char **w, unsigned n)
         printf("    vm %-10s %s on %u, wanted %s, owner %u%s%s\n", vm->name, vm_state_key(s, vm),
                vm_where(s, vm), vm_wanted_key(vm->wanted), vm->owner, vm->error[0] ? ", error: " : "",
                vm->error);
+        if (vm->targets > 0) {
+            printf("      may overwrite %u named target(s) without a check for data\n", vm->targets);
+        }
     }
     for (unsigned i = 0; i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
