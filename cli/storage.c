@@ -7,6 +7,7 @@
 
 #include "client.h"
 #include "config/model.h"
+#include "copy_method.h"
 #include "measure.h"
 #include "output/output.h"
 #include "plan_text.h"
@@ -58,13 +59,20 @@ static void add_data(struct json_object *plan)
     }
 }
 
+static void add_methods(struct json_object *plan)
+{
+    for (size_t i = 0; i < out_length(plan); i++) {
+        copy_method_add(json_object_array_get_idx(plan, i));
+    }
+}
+
 static int64_t lesser(int64_t a, int64_t b)
 {
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
-/* What goes to one volume of a row's files. False: not all is known. */
-static bool sum_of(struct json_object *row, const char *volume, int64_t *sum)
+/* What goes to one volume of a row's files, and the new space that it takes. False: not all is known. */
+static bool sum_of(struct json_object *row, const char *volume, int64_t *sum, int64_t *space)
 {
     struct json_object *files = out_get(row, "files");
     bool known = true;
@@ -73,7 +81,10 @@ static bool sum_of(struct json_object *row, const char *volume, int64_t *sum)
         struct json_object *f = json_object_array_get_idx(files, i);
 
         if (strcmp(out_text(f, "to"), volume) == 0) {
+            int64_t growth = out_int(f, "data_bytes") - out_int(f, "kept_bytes");
+
             known = known && !out_is_null(f, "data_bytes");
+            *space += growth > 0 ? growth : 0;
             *sum += out_int(f, "data_bytes");
         }
     }
@@ -93,11 +104,10 @@ static void add_needs(struct json_object *plan, struct json_object *room)
             struct json_object *row = json_object_array_get_idx(plan, k);
             int64_t part = 0;
 
-            known = sum_of(row, out_text(v, "volume"), &part) && known;
+            known = sum_of(row, out_text(v, "volume"), &part, &sum) && known;
             rate = lesser(out_int(v, "copy_rate"), out_int(row, "limit"));
             timed = timed && (rate != 0 || part == 0);
             seconds += rate != 0 ? (double)part / (double)rate : 0;
-            sum += part;
         }
         put_json(v, "needed_bytes", known ? json_object_new_int64(sum) : NULL);
         put_json(v, "expected_s", known && timed ? json_object_new_int64((int64_t)(seconds + 0.999)) : NULL);
@@ -230,6 +240,7 @@ int storage_plan(struct cli *c, struct json_object *options)
     plan = out_get(result, "plan");
     room = out_get(result, "room");
     add_data(plan);
+    add_methods(plan);
     add_needs(plan, room);
     for (size_t i = 0; i < out_length(room); i++) {
         (void)refresh_free(json_object_array_get_idx(room, i));
@@ -267,7 +278,33 @@ static void note_what_stays(struct json_object *plan, struct json_object *notes)
         if (!out_is_null(f, "stays")) {
             append_json(notes, client_args("vm", out_text(row, "vm"), "path", out_text(f, "path"), "stays",
                                            out_text(f, "stays"), NULL));
+        } else if (!out_is_null(f, "kept_file")) {
+            put_text(f, "vm", out_text(row, "vm"));
+            append_json(notes, json_object_get(f));
         }
+    }
+}
+
+/* A kept file that was reused has a new name. */
+static void print_reuse(struct json_object *file)
+{
+    const char *name = out_text(file, "vm"), *kept = get_text(file, "kept_file");
+    int64_t bytes;
+
+    if (out_is_null(file, "kept_bytes")) {
+        printf("%s: %s\n", name, out_text(file, "method"));
+        return;
+    }
+    measure_files(&kept, 1, &bytes);
+    if (bytes == MEASURE_ABSENT) {
+        printf(
+            "%s: only the changes were written; the kept file '%s' is now the VM's image, under a new name\n",
+            name, out_text(file, "kept_file"));
+    } else {
+        printf("%s: full copy, because the kept file '%s' could not be reused; for the reason: clusterctl "
+               "events "
+               "--vm %s\n",
+               name, out_text(file, "kept_file"), name);
     }
 }
 
@@ -276,6 +313,10 @@ static void print_notes(const struct cli *c, struct json_object *notes)
     for (size_t i = 0; i < out_length(notes) && !c->json && !c->xml && !c->no_wait; i++) {
         struct json_object *o = json_object_array_get_idx(notes, i);
 
+        if (out_is_null(o, "stays")) {
+            print_reuse(o);
+            continue;
+        }
         printf("%s: the old disk '%s' was not deleted; remove it when it is no longer needed: %s\n",
                out_text(o, "vm"), out_text(o, "path"), out_text(o, "stays"));
     }
@@ -345,8 +386,9 @@ static struct json_object *needs_of(struct cli *c, const char *vm, struct json_o
         return needs;
     }
     room = out_get(result, "room");
-    note_what_stays(out_get(result, "plan"), notes);
     add_data(out_get(result, "plan"));
+    add_methods(out_get(result, "plan"));
+    note_what_stays(out_get(result, "plan"), notes);
     add_needs(out_get(result, "plan"), room);
     for (size_t i = 0; i < out_length(room); i++) {
         struct json_object *v = json_object_array_get_idx(room, i);

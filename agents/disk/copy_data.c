@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -18,7 +19,6 @@
 #define CHUNK     (8u << 20)
 #define CHUNK_MIN (64u << 10)
 #define BLOCK     (64u << 10) /* zeros of that size stay a hole */
-#define ALIGN     4096
 #define SAY_MS    500
 #define PAUSE_MS  50
 
@@ -73,6 +73,15 @@ static void keep_pace(struct copy_pace *p)
         }
         ocf_sleep_ms(PAUSE_MS);
     }
+}
+
+static int next_chunk(struct copy *c)
+{
+    keep_pace(c->pace);
+    if (c->pace->qemu > 0 && kill(c->pace->qemu, 0) < 0 && errno == ESRCH) {
+        return err_set(c->e, RC_NOT_FOUND, "the VM stopped during the copy");
+    }
+    return bounded_cancelled() ? err_set(c->e, RC_FAILED, "the operation was cancelled") : RC_OK;
 }
 
 /* ---- writing ---- */
@@ -190,7 +199,7 @@ static ssize_t copy_some(struct copy *c, off_t at, size_t len)
     if (c->block == NULL && n < 0 && (errno == ENOSPC || errno == EDQUOT)) {
         return fail_write(c);
     }
-    if (c->block == NULL && posix_memalign((void **)&c->block, ALIGN, CHUNK) != 0) {
+    if (c->block == NULL && posix_memalign((void **)&c->block, COPY_ALIGN, CHUNK) != 0) {
         c->block = NULL;
         return err_set(c->e, RC_NO_MEMORY, "out of memory");
     }
@@ -218,9 +227,9 @@ static int copy_extent(struct copy *c, off_t at, off_t end)
         at += n;
         c->pace->done += (uint64_t)n;
         c->pace->copied += (uint64_t)n;
-        keep_pace(c->pace);
-        if (bounded_cancelled()) {
-            return err_set(c->e, RC_FAILED, "the operation was cancelled");
+        rc = next_chunk(c);
+        if (rc != RC_OK) {
+            return rc;
         }
     }
     return RC_OK;
@@ -277,4 +286,153 @@ int copy_data(struct copy_pace *p, int from, const char *from_name, int to, cons
     p->done = done + copy_data_size(&st);
     free(c.block);
     return rc;
+}
+
+/* ---- updating a copy ---- */
+
+enum difference { SAME, DATA, ZEROS };
+
+void copy_bypass_cache(int fd)
+{
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    (void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_DIRECT); /* where that fails, QEMU uses the cache too */
+}
+
+int copy_read(int fd, void *out, size_t len, uint64_t at)
+{
+    size_t got = 0;
+
+    while (got < len) {
+        ssize_t n = pread(fd, (char *)out + got, len - got, (off_t)(at + got));
+
+        if (n < 0 && errno != EINTR) {
+            return -1;
+        }
+        got += n > 0 ? (size_t)n : 0;
+        if (n == 0 || got % COPY_ALIGN != 0) { /* only the end of the file is not aligned */
+            break;
+        }
+    }
+    memset((char *)out + got, 0, len - got);
+    return 0;
+}
+
+static uint64_t align_up(uint64_t n)
+{
+    return (n + COPY_ALIGN - 1) / COPY_ALIGN * COPY_ALIGN;
+}
+
+/* The aligned start of the first data at or after `at`, which is aligned. */
+static uint64_t next_data(int fd, uint64_t at)
+{
+    off_t data = lseek(fd, (off_t)at, SEEK_DATA);
+
+    return data >= 0 ? (uint64_t)data / COPY_ALIGN * COPY_ALIGN : errno == ENXIO ? UINT64_MAX : at;
+}
+
+static int read_chunk(struct copy *c, int fd, char *out, size_t len, uint64_t at)
+{
+    if (next_data(fd, at) >= at + len) {
+        memset(out, 0, len);
+    } else if (copy_read(fd, out, len, at) < 0) {
+        return err_set(c->e, RC_IO, "cannot read '%s': %s", fd == c->from ? c->from_name : c->to_name,
+                       strerror(errno));
+    }
+    return RC_OK;
+}
+
+static int write_run(struct copy *c, enum difference kind, const char *data, size_t len, uint64_t at)
+{
+    int rc;
+
+    if (kind == SAME || (kind == ZEROS && fallocate(c->to, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+                                                    (off_t)at, (off_t)len) == 0)) {
+        return RC_OK;
+    }
+    c->pace->copied += len;
+    rc = check_room(c, len);
+    return rc == RC_OK ? write_all(c, data, len, (off_t)at) : rc;
+}
+
+static int update_chunk(struct copy *c, uint64_t at, size_t len)
+{
+    static _Alignas(COPY_ALIGN) char new[CHUNK], old[CHUNK];
+    enum difference run = SAME;
+    size_t begin = 0;
+    int rc = read_chunk(c, c->from, new, len, at);
+
+    rc = rc == RC_OK ? read_chunk(c, c->to, old, len, at) : rc;
+    for (size_t i = 0; i < len && rc == RC_OK; i += BLOCK) {
+        size_t part = len - i < BLOCK ? len - i : BLOCK;
+        bool zeros = is_zero(new + i, part);
+        enum difference kind = memcmp(new + i, old + i, part) == 0 ? SAME : zeros ? ZEROS : DATA;
+
+        c->pace->done += zeros ? 0 : part;
+        c->pace->unchanged += kind == SAME && !zeros ? part : 0;
+        if (kind != run) {
+            rc = write_run(c, run, new + begin, i - begin, at + begin);
+            run = kind;
+            begin = i;
+        }
+    }
+    return rc == RC_OK ? write_run(c, run, new + begin, len - begin, at + begin) : rc;
+}
+
+static struct copy copy_of(struct copy_pace *p, const struct copy_pair *f, struct err *e)
+{
+    return (struct copy){
+        .pace = p, .from = f->from, .to = f->to, .from_name = f->from_name, .to_name = f->to_name, .e = e};
+}
+
+int copy_changes(struct copy_pace *p, const struct copy_pair *f, uint64_t at, uint64_t end, struct err *e)
+{
+    struct copy c = copy_of(p, f, e);
+    size_t chunk = chunk_size(p) / BLOCK * BLOCK;
+    int rc = RC_OK;
+
+    p->began_ms = p->began_ms != 0 ? p->began_ms : ocf_now_ms();
+    end = align_up(end);
+    for (at = at / COPY_ALIGN * COPY_ALIGN; rc == RC_OK && at < end; at += chunk) {
+        uint64_t from = next_data(f->from, at), to = next_data(f->to, at);
+
+        at = from < to ? from : to;
+        if (at >= end) {
+            break;
+        }
+        rc = update_chunk(&c, at, end - at < chunk ? (size_t)(end - at) : chunk);
+        rc = rc == RC_OK ? next_chunk(&c) : rc;
+    }
+    return rc;
+}
+
+static int resize(struct copy *c, uint64_t *size)
+{
+    struct stat st;
+
+    if (fstat(c->from, &st) < 0) {
+        return err_set(c->e, RC_IO, "cannot access '%s': %s", c->from_name, strerror(errno));
+    }
+    *size = (uint64_t)st.st_size;
+    return ftruncate(c->to, st.st_size) == 0 ? RC_OK : fail_write(c);
+}
+
+int copy_finish(const struct copy_pair *f, struct err *e)
+{
+    struct copy c = copy_of(NULL, f, e);
+    uint64_t size;
+    int rc = resize(&c, &size);
+
+    return rc == RC_OK && fsync(f->to) < 0 ? fail_write(&c) : rc;
+}
+
+int copy_all_changes(struct copy_pace *p, const struct copy_pair *f, struct err *e)
+{
+    struct copy c = copy_of(p, f, e);
+    uint64_t size = 0;
+    int rc = resize(&c, &size);
+
+    copy_bypass_cache(f->from);
+    copy_bypass_cache(f->to);
+    rc = rc == RC_OK ? copy_changes(p, f, 0, size, e) : rc;
+    return rc == RC_OK ? copy_finish(f, e) : rc;
 }

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
+#include <sys/types.h>
 
 #include "common/err.h"
 
@@ -21,6 +22,16 @@ struct copy_pace {
     long began_ms;        /* since when the limit counts */
     uint64_t began_at;    /* `copied` then */
     long said_ms;
+    uint64_t unchanged; /* bytes that the target had already */
+    pid_t qemu;         /* if not 0, the copy fails once this process has exited */
+};
+
+#define COPY_ALIGN 4096 /* of offsets, lengths and buffers, for O_DIRECT */
+
+/* An original and its copy. */
+struct copy_pair {
+    int from, to;
+    const char *from_name, *to_name;
 };
 
 /* The bytes that a file takes on its volume, which are what there is to copy. */
@@ -32,5 +43,20 @@ uint64_t copy_data_size(const struct stat *st);
  */
 int copy_data(struct copy_pace *p, int from, const char *from_name, int to, const char *to_name,
               struct err *e);
+
+/* ---- updating a copy: the files are compared, and only the blocks that differ are written ---- */
+
+/* Like copy_data(), for a `to` with any contents. Both descriptors bypass the page cache afterwards. */
+int copy_all_changes(struct copy_pace *p, const struct copy_pair *f, struct err *e);
+/* After copy_all_changes(): the same for the bytes from `at` to `end`. Call copy_finish() after the last
+ * part. */
+int copy_changes(struct copy_pace *p, const struct copy_pair *f, uint64_t at, uint64_t end, struct err *e);
+/* Gives the copy the original's size, and syncs it. */
+int copy_finish(const struct copy_pair *f, struct err *e);
+
+/* The page cache may be stale if QEMU or another host writes the file. */
+void copy_bypass_cache(int fd);
+/* Reads an aligned range. Bytes after the end of the file are zeros. 0, or -1 with errno. */
+int copy_read(int fd, void *out, size_t len, uint64_t at);
 
 #endif

@@ -167,7 +167,9 @@ int image_put_below(const char *path, const char *below, struct err *e)
     if (fd < 0 || pread(fd, h, HEADER_MAX, 0) < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
     }
-    return write_word(fd, path, h, now.backing, below, e);
+    rc = write_word(fd, path, h, now.backing, below, e);
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* see read_start() */
+    return rc;
 }
 
 int image_read(const char *path, const char *format, struct image_below *out)

@@ -28,6 +28,7 @@
 #include "disk/image.h"
 #include "disk/image_set.h"
 #include "disk/state.h"
+#include "move/reuse.h"
 #include "move/target.h"
 #include "vm/action.h"
 #include "vm/definition.h"
@@ -187,6 +188,7 @@ struct copy_file {
     int in, out;                    /* open files; -1 */
     struct stat st;                 /* of the original */
     bool folder;                    /* it is that of the VM's firmware */
+    bool image;                     /* it is a disk or a backing file */
     bool below;                     /* it lies below an image: others may read it, too */
     bool made;                      /* the copy is ours */
     bool bare;                      /* it is no file, or becomes none: see copy_disk() */
@@ -303,6 +305,7 @@ static int look_below(struct copy_files *c, const char *path, const char *format
         }
         below = b.backing[0] != '\0' ? find(c, b.backing) : NULL;
         if (f != NULL) {
+            f->image = true;
             f->below = depth > 0;
             (void)snprintf(f->leads_to, sizeof f->leads_to, "%s", below != NULL ? below->to : b.backing);
         }
@@ -386,7 +389,11 @@ static int copy_files_open(struct copy_files *c, const char *const *names, size_
     rc = rc == RC_OK ? look_at_images(c, d, e) : rc;
     for (size_t i = 0; i < c->n && rc == RC_OK; i++) {
         rc = c->v[i].folder || c->v[i].bare ? RC_OK : lock_original(&c->v[i], e);
+        if (rc == RC_OK && c->v[i].image && !c->v[i].bare) {
+            (void)reuse_offer(c->v[i].from, c->v[i].to);
+        }
     }
+    reuse_confirm();
     return rc;
 }
 
@@ -405,24 +412,22 @@ static int take_after(const struct copy_file *f, struct err *e)
     return fsync(f->out) == 0 ? RC_OK : err_set(e, RC_IO, "cannot write '%s': %s", f->to, strerror(errno));
 }
 
-static int make_copy(struct copy_file *f, struct err *e)
+static int make_copy(struct copy_file *f, bool *reused, struct err *e)
 {
     int rc = volume_make_folders(f->to, e);
 
     if (rc != RC_OK) {
         return rc;
     }
-    f->out = open(f->to, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (f->out < 0) {
-        return err_set(e, RC_IO, "cannot create '%s': %s", f->to, strerror(errno));
-    }
-    f->made = true;
-    return RC_OK;
+    f->out = reuse_create(f->from, f->to, reused, e);
+    f->made = f->out >= 0;
+    return f->made ? RC_OK : f->out;
 }
 
 static int copy_bare(struct copy_files *c, struct copy_file *f, struct err *e)
 {
-    int rc = f->disk != NULL && !disk_is_bare(f->to) ? make_copy(f, e) : RC_OK;
+    bool reused;
+    int rc = f->disk != NULL && !disk_is_bare(f->to) ? make_copy(f, &reused, e) : RC_OK;
 
     if (rc == RC_OK && f->disk != NULL) {
         rc = copy_disk(&c->pace, f->disk, f->to, &c->described[f - c->v], e);
@@ -432,15 +437,20 @@ static int copy_bare(struct copy_files *c, struct copy_file *f, struct err *e)
 
 static int copy_image(struct copy_files *c, struct copy_file *f, struct err *e)
 {
-    int rc = make_copy(f, e);
+    bool reused = false;
+    int rc = make_copy(f, &reused, e);
 
     if (rc != RC_OK) {
         return rc;
     }
     (void)imagelock_take(f->out);
-    rc = copy_data(&c->pace, f->in, f->from, f->out, f->to, e);
+    rc = reused ? copy_all_changes(&c->pace, &(struct copy_pair){f->in, f->out, f->from, f->to}, e)
+                : copy_data(&c->pace, f->in, f->from, f->out, f->to, e);
     rc = rc == RC_OK && f->leads_to[0] != '\0' ? image_put_below(f->to, f->leads_to, e) : rc;
     rc = rc == RC_OK ? take_after(f, e) : rc;
+    if (rc == RC_OK && f->image) {
+        reuse_remember(f->from, f->to);
+    }
     return rc == RC_OK ? files_sync_folder(f->to, e) : rc;
 }
 
@@ -474,6 +484,7 @@ static void copy_files_drop(struct copy_files *c)
             (void)firmware_folder_delete(f->to, NULL);
         } else if (f->made) {
             (void)unlink(f->to);
+            reuse_forget(f->to);
         }
         if (f->made) {
             volume_drop_folders(f->to);
@@ -621,8 +632,10 @@ static int copy(struct action *a)
     c.pace.limit = (uint64_t)ocf_int("limit");
     rc = rc == RC_OK ? copy_all(&c, &a->paths, &e) : rc;
     if (rc == RC_OK) {
-        ocf_say("copied: bytes=%" PRIu64 " ms=%ld shared=%" PRIu64, c.pace.copied, ocf_now_ms() - began,
-                c.pace.done - c.pace.copied);
+        uint64_t bytes = c.pace.copied + c.pace.unchanged;
+
+        ocf_say("copied: bytes=%" PRIu64 " ms=%ld shared=%" PRIu64 " unchanged=%" PRIu64, bytes,
+                ocf_now_ms() - began, c.pace.done > bytes ? c.pace.done - bytes : 0, c.pace.unchanged);
     } else {
         copy_files_drop(&c);
     }

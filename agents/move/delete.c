@@ -15,8 +15,10 @@
 #include "volume/volume.h"
 #include "disk/image.h"
 #include "disk/image_set.h"
+#include "move/reuse.h"
 #include "move/target.h"
 #include "vm/action.h"
+#include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/vm.h"
 
@@ -213,11 +215,28 @@ static void drop(struct waste *w)
     if (rc == RC_OK && !disk_is_bare(w->path) &&
         snprintf(beside, sizeof beside, "%s.meta", w->path) < (int)sizeof beside) {
         (void)unlink(beside); /* of a saved state */
+        reuse_forget(w->path);
     }
     if (rc == RC_OK) {
         w->why.rc = RC_OK;
         volume_drop_folders(w->path);
         ocf_say("deleted: %s", w->path);
+    }
+}
+
+/* A host that crashed while it switched the VM to a copy leaves an overlay beside that copy. */
+static void list_waste(const struct paths *paths)
+{
+    static char *overlays[PATHS_MAX];
+
+    for (n_waste = 0; n_waste < paths->n; n_waste++) {
+        waste[n_waste].path = paths->v[n_waste];
+    }
+    for (size_t i = 0; i < paths->n && n_waste < PATHS_MAX; i++) {
+        if (!disk_is_bare(paths->v[i]) && asprintf(&overlays[i], "%s" SWITCH_SUFFIX, paths->v[i]) > 0 &&
+            access(overlays[i], F_OK) == 0) {
+            waste[n_waste++].path = overlays[i];
+        }
     }
 }
 
@@ -227,9 +246,8 @@ static int delete_files(struct action *a)
     bool has_files = false;
     size_t n = 0;
 
-    n_waste = a->paths.n;
+    list_waste(&a->paths);
     for (size_t i = 0; i < n_waste; i++) {
-        waste[i].path = a->paths.v[i];
         check(&waste[i]);
         has_files = has_files || (waste[i].there && S_ISREG(waste[i].st.st_mode));
         bases[i] = (struct base_image){.dev = waste[i].st.st_dev, .ino = waste[i].st.st_ino};

@@ -7,12 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/net_disk.h"
 #include "common/rc.h"
 #include "base/ocf.h"
 #include "vm/action.h"
 #include "vm/definition.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
+#include "move/reuse.h"
 
 #define LOOK_MS   100
 #define SWITCH_MS 5
@@ -91,7 +93,7 @@ static int copy(const struct mirror *v, const char *xml, virTypedParameterPtr pa
 static int begin(const struct mirror *v)
 {
     unsigned int flags = VIR_DOMAIN_BLOCK_COPY_REUSE_EXT | VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB |
-                         (v->below != NULL ? VIR_DOMAIN_BLOCK_COPY_SHALLOW : 0);
+                         (v->below != NULL || v->exact != NULL ? VIR_DOMAIN_BLOCK_COPY_SHALLOW : 0);
     unsigned long long limit = (unsigned long long)ocf_int("limit") / m.n;
     virTypedParameterPtr params = NULL;
     AUTO_FREE char *made = v->xml == NULL ? mirror_xml(&m, v, &why) : NULL;
@@ -113,12 +115,12 @@ static int begin(const struct mirror *v)
     return rc;
 }
 
-static int begin_all(void)
+static int begin_all(bool exact)
 {
     int rc = RC_OK;
 
     for (size_t i = 0; i < m.n && rc == RC_OK; i++) {
-        rc = m.v[i].switched ? RC_OK : begin(&m.v[i]);
+        rc = m.v[i].switched || (m.v[i].exact != NULL) != exact ? RC_OK : begin(&m.v[i]);
     }
     return rc;
 }
@@ -155,6 +157,16 @@ static bool any_switched(void)
     return false;
 }
 
+static bool is_done(void)
+{
+    for (size_t i = 0; i < m.n; i++) {
+        if (!m.v[i].switched) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Until that is no more so; false: it still is, or nobody knows. */
 static bool outlast(bool (*is)(void), long pause_ms)
 {
@@ -167,7 +179,7 @@ static bool outlast(bool (*is)(void), long pause_ms)
     return rc == RC_OK && !is();
 }
 
-/* The disks that have not switched keep their files. False: a job does not end. */
+/* The disks that have not switched keep their files. False: a job or an overlay remains. */
 static bool end_copies(void)
 {
     if (mirrors_look(&m, &why) != RC_OK) {
@@ -178,7 +190,7 @@ static bool end_copies(void)
             (void)virDomainBlockJobAbort(m.dom, m.v[i].disk, VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
         }
     }
-    return outlast(any_job, LOOK_MS);
+    return outlast(any_job, LOOK_MS) && exact_end(&m, &why) == RC_OK;
 }
 
 /* D2: the guest stands still, so old and new files are the same. RC_OK: all have the new ones. */
@@ -186,7 +198,6 @@ static int switch_all(void)
 {
     bool ended;
 
-    switching = true;
     for (size_t i = 0; i < m.n; i++) {
         const struct mirror *v = &m.v[i];
 
@@ -231,6 +242,49 @@ static int say_definition(void)
     return rc;
 }
 
+static void add_pair(const char **names, size_t *n, const char *from, const char *to)
+{
+    if (!disk_is_bare(from) && !disk_is_bare(to)) {
+        names[(*n)++] = from;
+        names[(*n)++] = to;
+    }
+}
+
+/* libvirt's snapshots name image files. before: all disks are about to switch; else some have not. */
+static int move_snapshots(bool before)
+{
+    const char *names[4 * MIRRORS_MAX];
+    struct err e = ERR_INIT;
+    size_t n = 0;
+
+    for (size_t i = 0; i < m.n; i++) {
+        if (before || m.v[i].switched) {
+            add_pair(names, &n, m.v[i].from, m.v[i].to);
+        }
+    }
+    for (size_t i = 0; i < m.n && !before; i++) {
+        if (!m.v[i].switched) {
+            add_pair(names, &n, m.v[i].to, m.v[i].from);
+        }
+    }
+    for (size_t i = 0; i < m.backings; i++) {
+        if (before || m.backing[i].disk->switched) {
+            add_pair(names, &n, m.backing[i].from, m.backing[i].to);
+        }
+    }
+    if (n == 0 || !has_definition() || snapshots_move(m.dom, names, n, &e) == RC_OK) {
+        return RC_OK;
+    }
+    return err_set(&why, RC_IO, "cannot move the VM's snapshot metadata: %s", e.msg);
+}
+
+static int report_files(void)
+{
+    int rc = any_switched() && !is_done() ? move_snapshots(false) : RC_OK;
+
+    return rc == RC_OK && has_definition() ? say_definition() : rc;
+}
+
 /* The VM is as it was, or says which of its disks have moved. */
 static int fail(bool suspended)
 {
@@ -242,55 +296,81 @@ static int fail(bool suspended)
     }
     mirrors_drop_files(&m);
     /* D2: where some have the new files, which are the same, that is what it goes on with. */
-    ocf_say("settled: %s", ended && (!has_definition() || say_definition() == RC_OK) ? "yes" : "no");
+    ocf_say("settled: %s", ended && report_files() == RC_OK ? "yes" : "no");
     state = virt_state(m.dom);
     ocf_say("state: %s", virt_state_word(state));
     return ocf_fail(
         OCF_ERR_GENERIC, "storage migration of VM '%s' failed%s: %s%s%s; state of the VM on this host: %s%s",
         vm.name, any_switched() ? " after some disks had moved" : "", why.msg, why.hint[0] ? "; " : "",
-        why.hint, virt_state_word(state), ended ? "" : "; a block copy is still active");
+        why.hint, virt_state_word(state), ended ? "" : "; a block copy or its overlay remains");
 }
 
-/* What libvirt knows of its snapshots and checkpoints is looked for beside its first disk. */
-static int copy_snapshots(void)
+/* Until little is left to copy. */
+static int copy_while_running(void)
 {
-    struct err e = ERR_INIT;
+    int rc = backing_copy(&m, &why);
 
-    if (m.folder == NULL || snapshots_move(m.dom, m.folder, &e) == RC_OK) {
-        return RC_OK;
+    rc = rc == RC_OK ? exact_copy(&m, &why) : rc;
+    rc = rc == RC_OK && m.pace.total > 0 ? mirrors_look(&m, &why) : rc; /* libvirtd may have restarted */
+    rc = rc == RC_OK ? begin_all(false) : rc;
+    rc = rc == RC_OK ? mirrors_watch(&m, false, &why) : rc;
+    rc = rc == RC_OK ? move_snapshots(true) : rc;
+    if (rc == RC_OK) {
+        mirrors_sync(&m);
     }
-    return err_set(&why, RC_IO, "cannot move the VM's snapshot metadata: %s", e.msg);
+    rc = rc == RC_OK ? exact_catch_up(&m, &why) : rc;
+    return rc == RC_OK ? mirrors_watch(&m, false, &why) : rc; /* the guest has written meanwhile */
+}
+
+static int switch_while_paused(void)
+{
+    int rc = mirrors_watch(&m, true, &why);
+
+    switching = rc == RC_OK;
+    rc = rc == RC_OK ? exact_complete(&m, &why) : rc;
+    if (rc == RC_OK && exact_any(&m)) {
+        rc = begin_all(true);
+        rc = rc == RC_OK ? mirrors_watch(&m, true, &why) : rc;
+    }
+    rc = rc == RC_OK ? switch_all() : rc;
+    return rc == RC_OK ? exact_end(&m, &why) : rc;
+}
+
+static void remember_old_files(void)
+{
+    for (size_t i = 0; i < m.n; i++) {
+        if (m.v[i].made) {
+            reuse_remember(m.v[i].from, m.v[i].to);
+        }
+    }
+    for (size_t i = 0; i < m.backings; i++) {
+        reuse_remember(m.backing[i].from, m.backing[i].to);
+    }
 }
 
 static int move(void)
 {
-    enum virt_state state = virt_state(m.dom);
     long began = ocf_now_ms(), stopped;
-    bool suspended = false;
-    int rc;
+    bool ran = virt_state(m.dom) != VIRT_PAUSED, suspended = false;
+    int rc = copy_while_running();
 
-    rc = mirrors_watch(&m, false, &why);
-    rc = rc == RC_OK ? copy_snapshots() : rc;
-    if (rc == RC_OK) {
-        mirrors_sync(&m);
-        rc = mirrors_watch(&m, false, &why); /* the guest has written meanwhile */
-    }
     mirrors_hurry(&m); /* what is left is not slowed down while the guest stands still */
     stopped = ocf_now_ms();
-    if (rc == RC_OK && state == VIRT_RUNNING) {
+    if (rc == RC_OK && (ran || virt_state(m.dom) != VIRT_PAUSED)) {
         suspended = virDomainSuspend(m.dom) == 0;
         rc = suspended ? RC_OK : err_set(&why, RC_FAILED, "cannot pause the VM: %s", virt_why());
     }
-    rc = rc == RC_OK ? mirrors_watch(&m, true, &why) : rc;
-    rc = rc == RC_OK ? switch_all() : rc;
-    rc = rc == RC_OK && has_definition() ? say_definition() : rc;
+    rc = rc == RC_OK ? switch_while_paused() : rc;
+    rc = rc == RC_OK ? report_files() : rc;
     if (rc != RC_OK) {
         return fail(suspended);
     }
+    remember_old_files();
     ocf_say("settled: yes");
     ocf_say("state: %s", virt_state_word(virt_state(m.dom)));
-    ocf_say("copied: bytes=%llu ms=%ld stopped_ms=%ld", mirrors_written(&m), stopped - began,
-            ocf_now_ms() - stopped);
+    ocf_say("copied: bytes=%llu ms=%ld stopped_ms=%ld unchanged=%" PRIu64,
+            mirrors_written(&m) + m.pace.copied + m.pace.unchanged, stopped - began, ocf_now_ms() - stopped,
+            m.pace.unchanged);
     return OCF_SUCCESS;
 }
 
@@ -311,7 +391,7 @@ static int settle(void)
                         : err_set(&why, RC_FAILED,
                                   "cannot stop a libvirt block job that copies one of the VM's disks");
     }
-    rc = rc == RC_OK ? say_definition() : rc;
+    rc = rc == RC_OK ? report_files() : rc;
     ocf_say("state: %s", virt_state_word(virt_state(m.dom)));
     if (rc == RC_OK) {
         ocf_say("settled: yes");
@@ -319,16 +399,6 @@ static int settle(void)
     }
     return ocf_fail(OCF_ERR_GENERIC, "cannot determine yet which disk files VM '%s' uses: %s", vm.name,
                     why.msg);
-}
-
-static bool is_done(void)
-{
-    for (size_t i = 0; i < m.n; i++) {
-        if (!m.v[i].switched) {
-            return false;
-        }
-    }
-    return true;
 }
 
 static int mirror(void)
@@ -350,7 +420,7 @@ static int mirror(void)
     if (rc != RC_OK) {
         return refuse();
     }
-    return begin_all() == RC_OK ? move() : fail(false);
+    return move();
 }
 
 static int read_and_settle(void)
@@ -379,18 +449,13 @@ static int run_mirror(struct action *a)
     return with_mirrors(a, mirror);
 }
 
-static int begin_and_move(void)
-{
-    return begin_all() == RC_OK ? move() : fail(false);
-}
-
 int mirror_prepared(struct action *a, const struct mirror *copies, size_t n)
 {
     for (m.n = 0; m.n < n; m.n++) {
         m.v[m.n] = copies[m.n];
         m.v[m.n].device = true; /* it is not a file of this host */
     }
-    return with_mirrors(a, begin_and_move);
+    return with_mirrors(a, move);
 }
 
 static int run_settle(struct action *a)

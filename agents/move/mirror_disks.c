@@ -16,14 +16,17 @@
 #include "base/bounded.h"
 #include "base/files.h"
 #include "base/ocf.h"
+#include "base/qemu.h"
 #include "base/virt.h"
 #include "volume/imagelock.h"
 #include "volume/volume.h"
 #include "disk/image.h"
 #include "disk/image_set.h"
+#include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/vm.h"
 #include "move/mirror.h"
+#include "move/reuse.h"
 
 #define LOOK_MS    100
 #define LIBVIRT_MS 40000 /* libvirtd ends within 30 s when it is restarted */
@@ -38,44 +41,7 @@ static bool is_file(const char *a, const char *b)
 
 /* ---- which disks ---- */
 
-/* Whether the image is one of those that go. */
-static bool goes(const struct paths *p, const char *image)
-{
-    for (size_t i = 0; i + 1 < p->n; i += 2) {
-        if (is_file(p->v[i], image)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static const char *format_of(struct domain *d, const xmlNode *image)
-{
-    const xmlNode *format = xml_child(image, "format", false);
-    AUTO_XML_TEXT xmlChar *type = format != NULL ? xmlGetNoNsProp(format, X("type")) : NULL;
-    const xmlChar *kept = xmlDictLookup(d->texts, type != NULL ? type : X("raw"), -1);
-
-    return kept != NULL ? (const char *)kept : "raw";
-}
-
-/* What is below a disk stays there, unless an image of it goes: then the new file gets all of it. */
-static void find_below(struct mirrors *m, size_t disk, struct mirror *out)
-{
-    const struct domain_disk *first = &m->live.disks[disk] + 1, *end = m->live.disks + m->live.n_disks;
-
-    if (first == end || first->below == 0) {
-        return;
-    }
-    for (const struct domain_disk *k = first; k < end && k->below > 0; k++) {
-        if (goes(&m->paths, k->source)) {
-            return;
-        }
-    }
-    out->below = first->source;
-    out->below_format = format_of(&m->live, first->node);
-}
-
-static int add(struct mirrors *m, size_t disk, const char *from, const char *to, struct err *e)
+static int add(struct mirrors *m, size_t disk, const char *from, const char *to, bool plans, struct err *e)
 {
     const struct domain_disk *k = &m->live.disks[disk];
     struct mirror *v = &m->v[m->n];
@@ -88,10 +54,13 @@ static int add(struct mirrors *m, size_t disk, const char *from, const char *to,
     v->device = disk_is_bare(to);
     (void)snprintf(v->disk, sizeof v->disk, "%s", k->target);
     v->switched = is_file(k->source, to);
+    if (!v->device) {
+        (void)snprintf(v->overlay, sizeof v->overlay, "%s" SWITCH_SUFFIX, to);
+    }
     if (v->device || from[0] != '/') { /* the header of a network disk cannot be read from here */
         v->format = "raw";             /* with all that is below it */
-    } else {
-        find_below(m, disk, v);
+    } else if (plans && !v->switched) {
+        backing_plan(m, k, v);
     }
     m->n++;
     return RC_OK;
@@ -109,19 +78,26 @@ static bool find_disk(const struct mirrors *m, const char *from, const char *to,
     return false;
 }
 
+static bool is_overlay_for(const struct domain_disk *k, const char *to)
+{
+    return strncmp(k->source, to, strlen(to)) == 0 && strcmp(k->source + strlen(to), SWITCH_SUFFIX) == 0;
+}
+
 int mirrors_init(struct mirrors *m, bool all, struct err *e)
 {
     size_t disk;
     int rc;
 
+    m->pace = (struct copy_pace){.limit = (uint64_t)ocf_int("limit"), .qemu = qemu_find(vm.uuid)};
     rc = paths_read(&m->paths, true, e);
     rc = rc == RC_OK ? vm_load_live(m->dom, &m->live, e) : rc;
     for (size_t i = 0; rc == RC_OK && i < m->paths.n; i += 2) {
         const char *from = m->paths.v[i], *to = m->paths.v[i + 1];
 
         if (firmware_folder_is(from)) {
-            m->folder = to;
-        } else if (!find_disk(m, from, to, &disk)) {
+            continue;
+        }
+        if (!find_disk(m, from, to, &disk)) {
             rc = all ? err_set(e, RC_NOT_FOUND,
                                "cannot move image '%s', because the running VM no longer uses it", from)
                      : RC_OK;
@@ -129,7 +105,9 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
             ocf_say("stays: %s",
                     from); /* another medium in its drive is nothing that a guest would not notice */
         } else if (m->live.disks[disk].below == 0) {
-            rc = add(m, disk, from, to, e);
+            rc = add(m, disk, from, to, all, e);
+        } else if (!all && is_overlay_for(&m->live.disks[disk - 1], to)) {
+            rc = add(m, disk - 1, from, to, false, e);
         }
     }
     return rc;
@@ -137,6 +115,7 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
 
 void mirrors_fini(struct mirrors *m)
 {
+    exact_fini(m);
     domain_fini(&m->live);
     paths_fini(&m->paths);
 }
@@ -218,6 +197,7 @@ static void look_at(struct mirrors *m, struct mirror *v, const struct domain *no
 
     v->state = k != NULL ? state_of(k, v) : MIRROR_NONE;
     v->switched = k != NULL && is_file(k->source, v->to);
+    v->on_overlay = k != NULL && is_overlay_for(k, v->to);
     if ((v->state == MIRROR_COPIES || v->state == MIRROR_READY) &&
         virDomainGetBlockJobInfo(m->dom, v->disk, &info, 0) == 1) {
         v->done = info.cur;
@@ -312,7 +292,9 @@ unsigned long long mirrors_written(const struct mirrors *m)
     unsigned long long sum = 0;
 
     for (size_t i = 0; i < m->n; i++) {
-        sum += m->v[i].made ? taken(m->v[i].to) : m->v[i].device ? m->v[i].done : 0;
+        const struct mirror *v = &m->v[i];
+
+        sum += v->made && v->exact == NULL ? taken(v->to) : v->device ? v->done : 0;
     }
     return sum;
 }
@@ -324,21 +306,32 @@ static bool is_same_volume(const char *a, const char *b)
     return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev;
 }
 
-/* What the guest sees of it, in bytes; 0: libvirt does not tell. */
-static unsigned long long size_of(const struct mirrors *m, const struct mirror *v)
+unsigned long long mirror_size(const struct mirrors *m, const struct mirror *v)
 {
     virDomainBlockInfo info;
 
     return virDomainGetBlockInfo(m->dom, v->disk, &info, 0) == 0 ? info.capacity : 0;
 }
 
+/* The space that the copy of a file needs, in addition to a kept file that it reuses. */
+static unsigned long long growth(const char *path)
+{
+    unsigned long long all = taken(path), kept = reuse_bytes(path);
+
+    return all > kept ? all - kept : 0;
+}
+
 /* A device does not tell what of it is data: all of it is copied. */
 static unsigned long long needed(const struct mirrors *m, const struct mirror *v)
 {
     struct stat st;
+    unsigned long long sum =
+        stat(v->from, &st) == 0 && S_ISREG(st.st_mode) ? growth(v->from) : mirror_size(m, v);
 
-    return stat(v->from, &st) == 0 && S_ISREG(st.st_mode) ? (unsigned long long)st.st_blocks * 512
-                                                          : size_of(m, v);
+    for (size_t i = 0; i < m->backings; i++) {
+        sum += m->backing[i].disk == v ? growth(m->backing[i].from) : 0;
+    }
+    return sum;
 }
 
 /* A full volume would pause every VM that writes there. */
@@ -369,7 +362,7 @@ static int check_room(const struct mirrors *m, const struct mirror *first, struc
 
 static int fill_raw(const struct mirrors *m, const struct mirror *v, int fd, struct err *e)
 {
-    unsigned long long size = size_of(m, v);
+    unsigned long long size = mirror_size(m, v);
 
     if (size == 0) {
         return err_set(e, RC_FAILED, "cannot get the size of disk %s from libvirt: %s", v->disk, virt_why());
@@ -392,7 +385,7 @@ static int fill_qcow2(const struct mirror *v, struct err *e)
 /* A job of its own has created or checked it (D6, D12). QEMU copies only between disks of the same size. */
 static int wake(const struct mirrors *m, struct mirror *v, struct err *e)
 {
-    unsigned long long size = size_of(m, v);
+    unsigned long long size = mirror_size(m, v);
     bool qcow2 = strcmp(v->old_format, "qcow2") == 0 && v->from[0] == '/', activated;
     struct qcow2 q = {0};
     int rc = qcow2 ? qcow2_read(v->from, &q, e) : RC_OK;
@@ -409,7 +402,8 @@ static int wake(const struct mirrors *m, struct mirror *v, struct err *e)
 static int make(struct mirrors *m, struct mirror *v, struct err *e)
 {
     struct stat st;
-    int fd, rc;
+    bool reused;
+    int fd, rc = RC_OK;
 
     if (strcmp(v->format, "raw") != 0 && strcmp(v->format, "qcow2") != 0) {
         return err_set(
@@ -417,23 +411,32 @@ static int make(struct mirrors *m, struct mirror *v, struct err *e)
             "disk %s (%s) has format %s; only raw and qcow2 images can be moved while the VM is running",
             v->disk, v->from, v->format);
     }
-    fd = open(v->to, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    fd = reuse_create(v->from, v->to, &reused, e);
     if (fd < 0) {
-        return err_set(e, RC_IO, "cannot create '%s': %s", v->to, strerror(errno));
+        return fd;
     }
     v->made = true;
     if (stat(v->from, &st) == 0 && S_ISREG(st.st_mode)) {
         (void)fchmod(fd, st.st_mode & 0777); /* libvirt hands it over to QEMU's user */
     }
-    rc = strcmp(v->format, "raw") == 0 ? fill_raw(m, v, fd, e) : fill_qcow2(v, e);
+    if (v->exact != NULL) {
+        m->pace.total += taken(v->from);
+    } else {
+        rc = strcmp(v->format, "raw") == 0 ? fill_raw(m, v, fd, e) : fill_qcow2(v, e);
+    }
     (void)close(fd);
     return rc == RC_OK ? files_sync_folder(v->to, e) : rc;
 }
 
 int mirrors_make_files(struct mirrors *m, struct err *e)
 {
-    int rc = RC_OK;
+    int rc = exact_choose(m, e);
 
+    for (size_t i = 0; i < m->backings; i++) {
+        (void)reuse_offer(m->backing[i].from, m->backing[i].to);
+        m->pace.total += taken(m->backing[i].from);
+    }
+    reuse_confirm();
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
         rc = m->v[i].device ? RC_OK : volume_make_folders(m->v[i].to, e);
         rc = rc == RC_OK && !m->v[i].device ? check_room(m, &m->v[i], e) : rc;
@@ -442,6 +445,7 @@ int mirrors_make_files(struct mirrors *m, struct err *e)
         rc = m->v[i].switched ? RC_OK : m->v[i].device ? wake(m, &m->v[i], e) : make(m, &m->v[i], e);
     }
     if (rc != RC_OK) {
+        bitmaps_end(m);
         mirrors_drop_files(m);
     }
     return rc;
@@ -487,6 +491,9 @@ bool mirror_is_full(const struct mirror *v)
 
 void mirrors_drop_files(struct mirrors *m)
 {
+    bool unused = true;
+
+    exact_fini(m);
     for (size_t i = 0; i < m->n; i++) {
         struct mirror *v = &m->v[i];
 
@@ -494,5 +501,9 @@ void mirrors_drop_files(struct mirrors *m)
         if (v->made && !v->switched && v->state == MIRROR_NONE && imagelock_is_written(v->to) != 1) {
             v->made = unlink(v->to) < 0;
         }
+        unused = unused && !v->made && !v->switched;
+    }
+    for (size_t i = 0; i < m->backings && unused; i++) {
+        m->backing[i].made = m->backing[i].made && unlink(m->backing[i].to) < 0;
     }
 }

@@ -99,10 +99,16 @@ static void steer(const struct mirrors *m)
     p.steered = done;
 }
 
+/* An exact copy gets its block copy only at the switch. */
+static bool needs_job(const struct mirror *v)
+{
+    return !v->switched && (v->exact == NULL || v->on_overlay);
+}
+
 static bool all_ready(const struct mirrors *m)
 {
     for (size_t i = 0; i < m->n; i++) {
-        if (!m->v[i].switched && m->v[i].state != MIRROR_READY) {
+        if (needs_job(&m->v[i]) && m->v[i].state != MIRROR_READY) {
             return false;
         }
     }
@@ -115,7 +121,7 @@ static int check_lost(const struct mirrors *m, struct err *e)
     for (size_t i = 0; i < m->n; i++) {
         const struct mirror *v = &m->v[i];
 
-        if (!v->switched && v->state == MIRROR_NONE) {
+        if (needs_job(v) && v->state == MIRROR_NONE) {
             return err_set(e, RC_FAILED, "the copy of disk %s to '%s' failed: %s", v->disk, v->to,
                            mirror_is_full(v) ? "the target volume is full"
                                              : "a write failed, or the block job was aborted");
@@ -124,16 +130,21 @@ static int check_lost(const struct mirrors *m, struct err *e)
     return RC_OK;
 }
 
+int mirrors_too_busy(unsigned long long left, struct err *e)
+{
+    (void)err_set(
+        e, RC_TIMED_OUT,
+        "the disk copy cannot catch up, because the guest writes as fast as the data is copied (%s left)",
+        size_text(left).text);
+    err_hint(e, "retry when the VM is less busy, %sadd --quick to pause the VM for the rest of the copy",
+             ocf_int("limit") > 0 ? "raise the bandwidth limit, or " : "or ");
+    return RC_TIMED_OUT;
+}
+
 static int stalled(struct err *e)
 {
     if (p.total - p.left > p.done + SMALL) {
-        (void)err_set(
-            e, RC_TIMED_OUT,
-            "the disk copy cannot catch up, because the guest writes as fast as the data is copied (%s left)",
-            size_text(p.left).text);
-        err_hint(e, "retry when the VM is less busy, %sadd --quick to pause the VM for the rest of the copy",
-                 ocf_int("limit") > 0 ? "raise the bandwidth limit, or " : "or ");
-        return RC_TIMED_OUT;
+        return mirrors_too_busy(p.left, e);
     }
     return err_set(e, RC_TIMED_OUT,
                    "the disk copy made no progress for %s (%s still to copy); check whether the target "

@@ -14,6 +14,10 @@
 
 /* ---- definition_compare.c ---- */
 
+/* Ends the name of the empty overlay that a paused VM has while it switches to a copy (move/mirror_exact.c).
+ */
+#define SWITCH_SUFFIX ".clusterd-switch"
+
 /*
  * A running VM may have been changed (a snapshot, an attached device): says "disks: as defined", or the
  * definition as it has to be from now on. RC_OK, or e says why it is not known.
@@ -31,8 +35,13 @@ void vm_tell_last_changes(virDomainPtr dom);
  * snapshots name the copies, too, once it has that definition. described: as for rename_disks().
  */
 int vm_tell_renamed(const char *const *names, size_t n, struct _xmlNode *const *described, struct err *e);
+/* Only the snapshots, for a running VM that is about to switch to the copies. */
+int snapshots_rename(const char *const *names, size_t n, struct err *e);
 /* Whether d is such a definition, and the file of its snapshots at path does not name the copies yet. */
 bool snapshots_have_moved(const char *path, const struct domain *d);
+/* The descriptions that count for d. kept_fini() in any case. */
+struct kept;
+int snapshots_read(const char *path, const struct domain *d, struct kept *k, struct err *e);
 /* Then the file becomes as it is to be. */
 int snapshots_take_moved(const char *path, const struct domain *d, struct err *e);
 

@@ -90,8 +90,8 @@ static int say_restart(const struct domain *d, const char *live, const struct bu
     return rc;
 }
 
-/* live: its XML; NULL if libvirt has failed to return it. */
-static int tell(const char *live, struct err *e)
+/* live: its XML; NULL if libvirt has failed to return it. runs: the guest may write to a switch's overlay. */
+static int tell(const char *live, bool runs, struct err *e)
 {
     CLEANUP(follow_fini)
     struct follow f = {.whole = ocf_bool("whole"), .balloon_kib = balloon_kib, .same = files_same};
@@ -103,6 +103,10 @@ static int tell(const char *live, struct err *e)
         return err_set(e, RC_FAILED, "cannot read the domain XML: %s", virt_why());
     }
     rc = definition_load(&d, &next, e);
+    if (rc == RC_OK && !runs && strstr(live, SWITCH_SUFFIX) != NULL && strstr(d.xml, SWITCH_SUFFIX) == NULL) {
+        ocf_say("again: the VM is switching to new disk files"); /* D2: the old files have every write */
+        return RC_OK;
+    }
     d.host_cache = ocf_bool("host_cache");
     if (rc == RC_OK) {
         rc = domain_follow(&d, next.tree != NULL ? &next : NULL, live, &f, e);
@@ -122,15 +126,20 @@ static int tell(const char *live, struct err *e)
 int vm_tell_changes(virDomainPtr dom, struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(dom, 0);
+    bool runs = live != NULL && strstr(live, SWITCH_SUFFIX) != NULL && virt_state(dom) == VIRT_RUNNING;
 
+    if (runs) { /* it was resumed by hand, or the switch has just finished */
+        free(live);
+        live = virDomainGetXMLDesc(dom, 0);
+    }
     compared = dom;
-    return tell(live, e);
+    return tell(live, runs, e);
 }
 
 int vm_tell_moved(const char *live, struct err *e)
 {
     compared = NULL;
-    return tell(live, e);
+    return tell(live, false, e);
 }
 
 void vm_tell_last_changes(virDomainPtr dom)

@@ -83,8 +83,7 @@ int snapshots_take_moved(const char *path, const struct domain *d, struct err *e
     return rc;
 }
 
-/* What the file of the VM's snapshots has, wherever it stands. */
-static int read_kept(const char *path, const struct domain *d, struct kept *k, struct err *e)
+int snapshots_read(const char *path, const struct domain *d, struct kept *k, struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     const char *rest;
@@ -169,12 +168,21 @@ static int snapshots_copy(const struct domain *next, const char *const *pairs, s
     if (copy == NULL || !place(next, to)) {
         return RC_OK;
     }
-    rc = place(&vm.domain, from) ? read_kept(from, &vm.domain, &k, e) : RC_OK;
+    rc = place(&vm.domain, from) ? snapshots_read(from, &vm.domain, &k, e) : RC_OK;
     rc = rc == RC_OK ? rename_items(&k, pairs, n, e) : rc;
     if (rc == RC_OK && (k.n > 0 || access(to, F_OK) == 0)) { /* what is there may be from an earlier stay */
         rc = write_moved(to, copy, &k, e);
     }
     return rc;
+}
+
+int snapshots_rename(const char *const *names, size_t n, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain next = {.n_disks = 0};
+    AUTO_FREE char *xml = rename_in_xml(vm.domain.xml, names, n, e);
+    int rc = xml != NULL ? domain_load(xml, strlen(xml), "the VM's definition", &next, e) : RC_NO_MEMORY;
+
+    return rc == RC_OK ? snapshots_copy(&next, names, n, e) : rc;
 }
 
 /* ---- the definition ---- */

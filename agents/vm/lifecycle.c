@@ -596,6 +596,9 @@ static int resume(struct action *a)
     if (*ocf_get("state_file") != '\0') {
         clock_set(a->dom);
     }
+    if (ocf_bool("disks_moved")) {
+        snapshots_tell(a->dom);
+    }
     say_moved();
     spent();
     if (io_error && watch_writes(a->dom) != OCF_SUCCESS) {

@@ -139,13 +139,38 @@ static int take_lock(struct sides *s, long ms, struct err *e)
     return s->lock < 0 ? s->lock : RC_OK;
 }
 
+static bool give_snapshot(const struct sides *s, const struct kept_item *item);
+
+/* A revert would start QEMU with the disk paths that libvirt has in the snapshot. */
+static int redefine_moved(const struct sides *s, const struct domain *d, struct err *e)
+{
+    CLEANUP(kept_fini) struct kept moved = {.n = 0};
+    int rc = snapshots_read(s->path, d, &moved, e);
+
+    for (size_t i = 0; rc == RC_OK && i < moved.n; i++) {
+        const struct kept_item *item = &moved.item[i];
+        virDomainSnapshotPtr known =
+            item->kind == KEPT_SNAPSHOT ? virDomainSnapshotLookupByName(s->dom, item->name, 0) : NULL;
+
+        if (known != NULL) {
+            (void)virDomainSnapshotFree(known);
+            rc = give_snapshot(s, item)
+                     ? RC_OK
+                     : err_set(e, RC_FAILED, "cannot update the disk paths of snapshot '%s': %s", item->name,
+                               virt_why());
+        }
+    }
+    return rc == RC_CORRUPT ? RC_OK : rc; /* read_file() reports that */
+}
+
 /* The VM's files have been copied: its snapshots name the copies from now on. */
 static int take_moved(struct sides *s, const struct domain *d, struct err *e)
 {
     int rc = take_lock(s, TAKE_MS, e);
 
     if (rc == RC_OK) {
-        rc = snapshots_take_moved(s->path, d, e);
+        rc = is_given_back(s) ? redefine_moved(s, d, e) : RC_OK;
+        rc = rc == RC_OK ? snapshots_take_moved(s->path, d, e) : rc;
         (void)close(s->lock);
     }
     s->lock = -1;
@@ -389,23 +414,11 @@ int snapshots_keep(virDomainPtr dom, struct err *e)
     return rc;
 }
 
-int snapshots_move(virDomainPtr dom, const char *folder, struct err *e)
+int snapshots_move(virDomainPtr dom, const char *const *names, size_t n, struct err *e)
 {
-    char path[PATH_MAX];
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    CLEANUP(end) struct sides s = {.lock = -1};
     int rc = snapshots_keep(dom, e);
 
-    if (rc != RC_OK) {
-        return rc == RC_NOT_FOUND ? RC_OK : rc; /* it has none */
-    }
-    rc = begin(&s, dom, e);
-    if (rc == RC_OK && s.path[0] != '\0' && (rc = files_read(s.path, KEPT_FILE_MAX, &b, e)) == RC_OK) {
-        (void)snprintf(path, sizeof path, "%s/snapshots", folder);
-        rc = files_mkdirs(folder, 0711, e);
-        rc = rc == RC_OK ? files_replace(path, b.data, b.len, 0600, e) : rc;
-    }
-    return rc == RC_NOT_FOUND ? RC_OK : rc;
+    return rc == RC_OK || rc == RC_NOT_FOUND ? snapshots_rename(names, n, e) : rc;
 }
 
 static int keep_last(void)

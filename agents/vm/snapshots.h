@@ -27,8 +27,11 @@ int snapshots_follow(virDomainPtr dom, struct err *e);
 void snapshots_tell(virDomainPtr dom);
 /* Before the domain ends: the file has what libvirt knows. RC_OK, or e says why not. */
 int snapshots_keep(virDomainPtr dom, struct err *e);
-/* Before its disks move: the folder that the VM will have gets the same file. RC_OK, or e says why not. */
-int snapshots_move(virDomainPtr dom, const char *folder, struct err *e);
+/*
+ * Before a running VM switches to copies of its images; names has FROM and TO in turns, n in all. Its
+ * snapshots name the copies as soon as its definition does. RC_OK, or e says why not.
+ */
+int snapshots_move(virDomainPtr dom, const char *const *names, size_t n, struct err *e);
 /* The same before a stop, which must wait for no volume that hangs (S2). */
 void snapshots_keep_last(virDomainPtr dom);
 /*

@@ -77,7 +77,8 @@ bool copy_group_is_busy(const struct state *s, const struct vm *vm, char why[TEX
 
 /* user: for messages, such as "VM 'web1'". */
 typedef void disk_user_fn(void *ctx, const char *path, const char *user);
-/* D12: visits each block device and network disk that the cluster uses, except the VM's own targets. */
+/* D3, D12: visits each block device and network disk that the cluster uses, except the VM's own targets, and
+ * each file in use on a volume of the VM's storage migration. */
 void copy_disk_users(const struct state *s, const struct vm *vm, disk_user_fn *visit, void *ctx);
 /* D12: something has begun to use one of the VM's named targets since its command. */
 bool copy_target_is_used(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);

@@ -19,13 +19,22 @@
 struct search {
     disk_user_fn *visit;
     void *ctx;
+    const struct state *s;
+    const struct vm_copy *copy; /* may be NULL */
 };
+
+static bool is_near(const struct search *w, const char *file)
+{
+    const struct volume *v = w->copy != NULL ? vm_volume(w->s, file) : NULL;
+
+    return v != NULL && copy_is_on(w->copy, v);
+}
 
 static void found(const struct search *w, const char *path, const char *kind, const char *name)
 {
     char user[NAME_SIZE + 40];
 
-    if (path[0] != '\0' && disk_is_bare(path)) {
+    if (path[0] != '\0' && (disk_is_bare(path) || is_near(w, path))) {
         (void)snprintf(user, sizeof user, name != NULL ? "%s '%s'" : "%s", kind, name);
         w->visit(w->ctx, path, user);
     }
@@ -62,7 +71,7 @@ static void search_fence_device(const struct search *w, const struct fence_devic
 
 void copy_disk_users(const struct state *s, const struct vm *vm, disk_user_fn *visit, void *ctx)
 {
-    const struct search w = {visit, ctx};
+    const struct search w = {visit, ctx, s, vm->copy};
 
     for (unsigned i = 0; i < s->vms; i++) {
         search_vm(&w, s->vm[i], s->vm[i] != vm);

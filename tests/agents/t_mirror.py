@@ -5,8 +5,9 @@ import json
 import random
 import re
 import threading
+from xml.etree import ElementTree
 
-from hosts import QUICK_STOP, SECOND, VOLUME, Vm, expect, host, hung_libvirtd, test, until, wait_progress
+from hosts import QUICK_STOP, SECOND, VOLUME, Vm, definition, expect, host, hung_libvirtd, test, until, wait_progress
 from lablib import guest
 
 MIB = 1 << 20
@@ -145,34 +146,137 @@ def all_disks_move_at_one_moment():
 
 
 @test
-def images_below_that_stay_are_kept_below():
+def backing_files_stay_or_are_copied():
     moving = Moving()
     kept = moving.add("below.qcow2", data="write -P 1 0 40M", moves=False)
-    goes = moving.add("gone.qcow2", data="write -P 2 0 40M", moves=False)
+    goes = moving.add("gone.qcow2", size="", options=f"backing_file={kept},backing_fmt=qcow2",
+                      data="write -P 2 0 20M", moves=False)
     moving.text, moving.disks = moving.vm.text(), 1
-    upper = moving.add("a.qcow2", size="", options=f"backing_file={kept},backing_fmt=qcow2", data="write -P 3 10M 10M")
-    lower = moving.add("b.qcow2", size="", options=f"backing_file={goes},backing_fmt=qcow2", data="write -P 4 10M 10M")
+    moving.add("a.qcow2", size="", options=f"backing_file={kept},backing_fmt=qcow2", data="write -P 3 10M 10M")
+    moving.add("b.qcow2", size="", options=f"backing_file={goes},backing_fmt=qcow2", data="write -P 4 10M 10M")
     moving.start()
-    moving.pairs.append((goes, f"{SECOND}/mirrored/unused"))
-    moving.mirror()
+    copy = f"{SECOND}/mirrored/gone-7.qcow2"
+    moving.pairs.append((goes, copy))
+    answer = moving.mirror()
+    moving.are_equal()
     moving.pairs.pop()
     moving.has_moved()
-    moving.are_equal()
     (_, a), (_, b) = moving.pairs[1:]
-    expect(info(a).get("backing-filename") == kept and mib(a) < 12, info(a), upper)
-    expect("backing-filename" not in info(b) and 40 <= mib(b) < 43, info(b), lower)
+    expect([info(image).get("backing-filename") for image in (a, b, copy)] == [kept, copy, kept], info(b), info(copy))
+    expect(mib(a) < 12 and mib(b) < 12 and f"below: {copy}" in answer.out, answer)
     moving.vm.ok(1, "resume", config=moving.config)
 
 
+def with_snapshot(moving):
+    """Adds vdb: an internal snapshot with pattern 1, partly overwritten since, on a backing file."""
+    base = f"{moving.folder}/more-base.raw"
+    host(1).run("qemu-img", "create", "-q", base, "1G")
+    moving.write(base, "raw", "write -P 7 100M 4M")
+    path = moving.add("a.qcow2", size="", options=f"backing_file={base},backing_fmt=raw", data="write -P 1 0 20M",
+                      more=" discard='unmap'")
+    host(1).run("qemu-img", "snapshot", "-c", "one", path)
+    moving.write(path, "qcow2", "write -P 2 10M 20M")
+    return path, base
+
+
+def no_remains(moving):
+    nodes = host(1).run("virsh", "qemu-monitor-command", "mirrored", '{"execute":"query-named-block-nodes"}').stdout
+    files = host(1).run("sh", "-c", "find /srv /run/clusterd -name '*.clusterd-switch' -o -name 'move-*'").stdout
+    expect("storage-migration" not in nodes and "clusterd-switch" not in nodes and not files, files, nodes)
+
+
 @test
-def what_a_copy_would_lose_is_refused():
+def internal_snapshots_move_and_move_back():
+    """vda is raw and gets a block copy first. On the way back, all files are only updated."""
     moving = Moving()
-    inside = moving.add("a.qcow2", size="20M")
-    host(1).run("qemu-img", "snapshot", "-c", "one", inside)
-    moving.start()
-    answer = moving.fails("internal snapshots", "vdb", "virsh snapshot-delete")
-    expect("begun: no" in answer.out, answer)
+    _, base = with_snapshot(moving)
+    before = moving.start().vm.evidence()
+    host(1).run("virsh", "checkpoint-create-as", "mirrored", "c1", "--diskspec", "vda,checkpoint=no",
+                "--diskspec", "vdb,checkpoint=bitmap")
+    moving.pairs.append((base, f"{SECOND}/mirrored/base-7.raw"))
+    with moving.vm.background(1, "mirror", **moving.parameters(limit=str(20 * MIB), keep="1")) as (process, _):
+        until("it copies", lambda: "progress: 0.5" <= process.stdout.readline() < "progress: 2")
+        for command in ("write -P 3 11M 1M", "write -P 4 1M 4k", "discard 20M 2M", "write -P 5 700M 12M"):
+            write(moving, "vdb", command)
+        answer = moving.vm.finish(process)
+    expect(answer.rc == 0 and figures(answer, "copied:")["stopped_ms"] < 3000, answer)
+    moving.are_equal()
+    no_remains(moving)
+    moving.goes_on(before)
+
+    write(moving, "vdb", "write -P 6 12M 1M")
+    host(1).file(moving.config).write_text(definition(answer), encoding="utf-8")
+    kept = [old for old, _ in moving.pairs]
+    moving.pairs = [(new, old + "-8") for old, new in moving.pairs]
+    back = moving.mirror(disk_users=f"{moving.folder}/paths")
+    vda, vdb, copy = (new for _, new in moving.pairs)
+    took = figures(back, "copied:")
+    expect(took["unchanged"] > 50 * MIB and took["bytes"] - took["unchanged"] < 4 * MIB, took)
+    expect(moving.files() == [vda, vdb] and not any(host(1).file(path).exists() for path in kept), moving.files())
+    host(1).run("cmp", *moving.pairs[0])
+    host(1).run("ln", vda, moving.vm.disk)  # the lab reads the guest's writes there
+    host(1).run("qemu-img", "compare", "-U", *moving.pairs[1])
+    no_remains(moving)
+    moving.goes_on(before)
+    size = host(1).run("virsh", "checkpoint-dumpxml", "mirrored", "c1", "--size", "--no-domain").stdout
+    expect(14 * MIB < int(re.search(r"size='(\d+)'", size)[1]) < 17 * MIB, "the checkpoint has every write:", size)
+    moving.vm.ok(1, "stop", **QUICK_STOP)
+    host(1).run("rm", vda)
+    host(1).run("rm", "-r", f"{SECOND}/mirrored")
+    host(1).run("qemu-img", "check", vdb)
+    expect(info(vdb)["backing-filename"] == copy, info(vdb))
+    moving.write(vdb, "qcow2", "read -P 5 700M 12M")
+    host(1).run("qemu-img", "bitmap", "--remove", vdb, "c1")
+    host(1).run("qemu-img", "snapshot", "-a", "one", vdb)
+    moving.write(vdb, "qcow2", "read -P 1 0 20M")
+    host(1).run("sh", "-c", "rm -rf /srv/vol*/firmware/mirrored-*")
+
+
+@test
+def a_failed_exact_copy_leaves_the_vm_as_it_was():
+    moving = Moving()
+    path, base = with_snapshot(moving)
+    before = moving.start().vm.evidence()
+    moving.pairs.append((base, moving.pairs[1][1]))  # a merge with the backing file would lose the snapshot
+    expect("begun: no" in moving.fails("internal snapshots", "vdb", "virsh snapshot-delete").out)
+    moving.pairs.pop()
+
+    def struck(strike, **more):
+        with moving.vm.background(1, "mirror", **moving.parameters(limit=str(20 * MIB), **more)) as (process, pid):
+            until("it copies", lambda: "progress" in process.stdout.readline())
+            strike(pid)
+            return moving.vm.finish(process)
+
+    def monitor(command):
+        host(1).run("virsh", "qemu-monitor-command", "mirrored", "--hmp", f"{command} {node_of('vdb')} two")
+
+    # With `quick`, the change is noticed only in the last pass, when the VM has its overlay.
+    for command, quick in (("snapshot_blkdev_internal", "0"), ("snapshot_delete_blkdev_internal", "1")):
+        answer = struck(lambda _, command=command: monitor(command), quick=quick)
+        expect("was created or deleted during the copy" in answer.reason and "settled: yes" in answer.out, answer)
+        moving.has_stayed()
+        no_remains(moving)
+
+    # The agent dies at the switch, and then an operator resumes the VM on the overlay.
+    struck(lambda pid: killed(moving, pid))
+    host(1).run("virsh", "suspend", "mirrored")
+    host(1).run("virsh", "snapshot-create-as", "mirrored", "--disk-only", "--no-metadata", "--diskspec",
+                "vda,snapshot=no", "--diskspec", f"vdb,file={moving.pairs[1][1]}.clusterd-switch")
+    expect(not definition(moving.vm.ok(1, "disks", config=moving.config)), "the empty overlay is not recorded")
+    host(1).run("virsh", "resume", "mirrored")
+    write(moving, "vdb", "write -P 9 5M 1M")
+    expect("clusterd-switch" in definition(moving.vm.ok(1, "disks", config=moving.config)))
+    expect("disks: as defined" in moving.vm.ok(1, "settle", **moving.parameters()).out)
+    no_remains(moving)
+    host(1).run("qemu-io", "-r", "-U", "-c", "read -P 9 5M 1M", path)
+    host(1).run("rm", "-r", f"{SECOND}/mirrored")
     moving.has_stayed()
+    moving.lives_on(before)
+
+
+def node_of(target):
+    xml = ElementTree.fromstring(host(1).run("virsh", "dumpxml", "mirrored").stdout)
+    return "libvirt-%s-format" % xml.find(f".//target[@dev='{target}']/../source").get("index")
 
 
 @test
@@ -358,7 +462,7 @@ def a_checkpoints_bitmap_comes_along():
     old, new = (f"{volume}/firmware/mirrored-{moving.vm.uuid}" for volume in (VOLUME, SECOND))
     moving.pairs.append((old, new))
     moving.mirror()
-    expect("c1" in host(1).file(f"{new}/snapshots").read_text(encoding="utf-8"), "its description has moved as well")
+    expect("c1" in host(1).file(f"{new}/snapshots.moved").read_text(encoding="utf-8"), "its description moves too")
     moving.vm.ok(1, "resume", config=moving.config)
     write(moving, "vdb", "write -P 9 15M 1M")
     host(1).file(f"{folder}/more-b.xml").write_text(

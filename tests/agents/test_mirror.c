@@ -3,14 +3,18 @@
 #include <stddef.h>
 #include <setjmp.h>
 #include <cmocka.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "agents/base/program.h"
+#include "agents/disk/copy_data.h"
 #include "agents/disk/image.h"
+#include "agents/disk/qcow2_walk.h"
 #include "common/rc.h"
+#include "tests/agents/shell.h"
 
 static char path[] = "/tmp/mirror.XXXXXX";
 
@@ -95,6 +99,82 @@ static void a_program_that_takes_too_long_has_timed_out(void **unused)
     assert_int_equal(program_run_within((const char *const[]){"true", NULL}, 60, NULL), RC_OK);
 }
 
+/* ---- the exact copy of a qcow2 image that is being written: $F to $F.copy ---- */
+
+#define MIB (UINT64_C(1) << 20)
+
+static struct {
+    struct copy_pace pace;
+    struct copy_pair files;
+    struct qcow2_walk walk;
+} exact;
+
+static int copy_part(void *ctx, struct range part, struct err *e)
+{
+    (void)ctx;
+    return copy_changes(&exact.pace, &exact.files, part.at, part.end, e);
+}
+
+static void begin_exact(const char *options)
+{
+    char copy[sizeof path + 8];
+
+    assert_int_equal(setenv("F", path, 1), 0);
+    assert_int_equal(setenv("OPTIONS", options, 1), 0);
+    make("qemu-img create -q -f qcow2 -o $OPTIONS $F 2G; qemu-io -c 'write -P 1 0 8M' $F; qemu-img snapshot "
+         "-c a $F;"
+         "qemu-io -c 'write -P 2 2M 4M' $F; head -c 1M /dev/urandom >$F.copy; truncate -s 40M $F.copy");
+    (void)snprintf(copy, sizeof copy, "%s.copy", path);
+    memset(&exact, 0, sizeof exact);
+    exact.files = (struct copy_pair){open(path, O_RDONLY), open(copy, O_RDWR), "original", "copy"};
+    exact.walk = (struct qcow2_walk){.fd = exact.files.from, .path = path, .visit = copy_part};
+    assert_int_equal(qcow2_walk(&exact.walk, NULL, 0, NULL), RC_OK);
+    assert_int_equal(copy_all_changes(&exact.pace, &exact.files, NULL), RC_OK);
+    make("cmp $F $F.copy");
+}
+
+static void end_exact(void)
+{
+    qcow2_walk_fini(&exact.walk);
+    (void)close(exact.files.from);
+    (void)close(exact.files.to);
+    make("rm $F.copy");
+}
+
+/* Only the overwrite in place is reported as written: the walk must find new mappings itself. */
+static void an_exact_copy_catches_up(void **unused)
+{
+    static const char *const options[] = {"cluster_size=64k", "cluster_size=512,refcount_bits=64",
+                                          "cluster_size=128k,extended_l2=on", "compat=0.10"};
+    const struct range written = {3 * MIB + 512, 3 * MIB + 1024};
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+        begin_exact(options[i]);
+        make("[ $OPTIONS = compat=0.10 ] || qemu-img bitmap --add $F b; qemu-io -c 'write -P 3 3146240 512' "
+             "-c 'write -P 4 1M 4k' -c 'discard 4M 1M' -c 'write -P 5 1500M 2M' -c 'write -c -P 6 1G 128k' "
+             "$F");
+        exact.pace.unchanged = 0;
+        assert_int_equal(qcow2_walk(&exact.walk, &written, 1, NULL), RC_OK);
+        assert_int_equal(copy_finish(&exact.files, NULL), RC_OK);
+        assert_true(exact.pace.unchanged < 6 * MIB);
+        make("qemu-img check -q $F.copy; qemu-img compare -q $F $F.copy;"
+             "[ $OPTIONS = compat=0.10 ] || qemu-img bitmap --remove $F.copy b; qemu-img snapshot -a a "
+             "$F.copy;"
+             "qemu-io -c 'read -P 1 0 8M' $F.copy; qemu-img check -q $F.copy");
+        end_exact();
+    }
+}
+
+static void an_exact_copy_notices_a_replaced_snapshot(void **unused)
+{
+    (void)unused;
+    begin_exact("cluster_size=64k");
+    make("qemu-img snapshot -d a $F; qemu-img snapshot -c a $F");
+    assert_int_equal(qcow2_walk(&exact.walk, NULL, 0, NULL), RC_REFUSED);
+    end_exact();
+}
+
 static int set_up(void **unused)
 {
     int fd = mkstemp(path);
@@ -114,6 +194,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_copy_keeps_the_options),
         cmocka_unit_test(what_is_no_qcow2_is_refused),
+        cmocka_unit_test(an_exact_copy_catches_up),
+        cmocka_unit_test(an_exact_copy_notices_a_replaced_snapshot),
         cmocka_unit_test(a_program_says_why_it_has_failed),
         cmocka_unit_test(a_program_that_takes_too_long_has_timed_out),
     };

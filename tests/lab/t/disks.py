@@ -17,6 +17,7 @@ __all__ = ["OUTSIDE", "Disks", "check", "wait_until", "why"]
 MOMENTS = {
     "copy": lambda text: "<mirror" in text and "ready='yes'" not in text,
     "switch": lambda text: "<domstatus state='paused'" in text and "<mirror" in text,
+    "overlay": lambda text: ".clusterd-switch" in text and "<domstatus state='paused'" in text,
     "commit": lambda text: "<domstatus state='paused'" in text and "<mirror" not in text,
     "sending": lambda text: "async='migration out'" in text and "migrating='yes'" in text
     and "migrating='no'" not in text,  # each disk has its connection

@@ -1,0 +1,279 @@
+/* The format is specified in QEMU's docs/interop/qcow2.txt. */
+#include "disk/qcow2_walk.h"
+
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "disk/copy_data.h"
+
+#define MAGIC         0x514649fbu
+#define HEADER_SIZE   104
+#define TABLE_MAX     (64u << 20) /* QEMU's limit for its largest table */
+#define SNAPSHOTS_MAX 65536
+#define SNAPSHOT_SIZE 40 /* the fixed part of an entry */
+#define BITMAP_SIZE   24 /* likewise */
+#define EXT_BITMAPS   0x23852875u
+#define OFFSET_MASK   UINT64_C(0x00fffffffffffe00)
+#define COMPRESSED    (UINT64_C(1) << 62)
+#define EXTENDED_L2   (UINT64_C(1) << 4)
+#define KNOWN_INCOMPATIBLE                                                                                   \
+    (UINT64_C(1) | UINT64_C(1) << 3 | EXTENDED_L2) /* with dirty and compression type */
+#define KNOWN_AUTOCLEAR UINT64_C(1)                /* bitmaps */
+
+struct pass {
+    struct qcow2_walk *w;
+    const struct range *written; /* the ranges that the walk has not passed yet */
+    size_t left;
+    uint64_t cluster;
+    unsigned entry_size;  /* in an L2 table */
+    struct range pending; /* adjacent parts are visited together */
+    struct err *e;
+};
+
+static uint64_t be(const uint8_t *p, unsigned bytes)
+{
+    uint64_t v = 0;
+
+    while (bytes-- > 0) {
+        v = v << 8 | *p++;
+    }
+    return v;
+}
+
+static uint64_t padded(uint64_t size)
+{
+    return (size + 7) & ~UINT64_C(7);
+}
+
+static int damaged(const struct pass *p)
+{
+    return err_set(p->e, RC_CORRUPT, "the qcow2 metadata of '%s' is invalid", p->w->path);
+}
+
+/* *out is owned by the caller, also after a failure. */
+static int load(const struct pass *p, uint64_t at, uint64_t len, uint8_t **out)
+{
+    uint64_t skip = at % COPY_ALIGN, size = (skip + len) / COPY_ALIGN * COPY_ALIGN + COPY_ALIGN;
+
+    *out = NULL;
+    if (len > TABLE_MAX || at > OFFSET_MASK) {
+        (void)damaged(p);
+        return RC_CORRUPT;
+    }
+    *out = aligned_alloc(COPY_ALIGN, size);
+    if (*out == NULL) {
+        (void)err_set(p->e, RC_NO_MEMORY, "out of memory");
+        return RC_NO_MEMORY;
+    }
+    if (copy_read(p->w->fd, *out, skip + len == size - COPY_ALIGN ? skip + len : size, at - skip) < 0) {
+        (void)err_set(p->e, RC_IO, "cannot read '%s': %s", p->w->path, strerror(errno));
+        return RC_IO;
+    }
+    memmove(*out, *out + skip, len);
+    return RC_OK;
+}
+
+static int flush(struct pass *p)
+{
+    struct range part = p->pending;
+
+    p->pending = (struct range){0, 0};
+    return p->w->begun && part.end > part.at ? p->w->visit(p->w->ctx, part, p->e) : RC_OK;
+}
+
+static int add(struct pass *p, uint64_t at, uint64_t len)
+{
+    int rc = RC_OK;
+
+    if (at != p->pending.end) {
+        rc = flush(p);
+        p->pending.at = at;
+    }
+    p->pending.end = at + len;
+    return rc;
+}
+
+/* A table of n cluster offsets, and those clusters. */
+static int add_table(struct pass *p, uint64_t at, uint64_t n)
+{
+    AUTO_FREE uint8_t *table = NULL;
+    int rc = load(p, at, n * 8, &table);
+
+    rc = rc == RC_OK ? add(p, at, n * 8) : rc;
+    for (uint64_t i = 0; rc == RC_OK && i < n; i++) {
+        uint64_t cluster = be(table + i * 8, 8) & OFFSET_MASK;
+
+        rc = cluster != 0 ? add(p, cluster, p->cluster) : RC_OK;
+    }
+    return rc;
+}
+
+/* ---- the guest's data ---- */
+
+static bool is_written(struct pass *p, uint64_t guest_at)
+{
+    while (p->left > 0 && p->written->end <= guest_at) {
+        p->written++;
+        p->left--;
+    }
+    return p->left > 0 && p->written->at < guest_at + p->cluster;
+}
+
+static int add_data(struct pass *p, uint64_t entry)
+{
+    if ((entry & COMPRESSED) != 0) { /* its size field allows up to two clusters */
+        return add(p, entry & ((UINT64_C(1) << (70 - p->w->cluster_bits)) - 1), 2 * p->cluster);
+    }
+    return (entry & OFFSET_MASK) != 0 ? add(p, entry & OFFSET_MASK, p->cluster) : RC_OK;
+}
+
+static int walk_l2(struct pass *p, size_t index, uint64_t at)
+{
+    uint64_t entries = p->cluster / p->entry_size;
+    AUTO_FREE uint8_t *before = STEAL(p->w->l2[index]);
+    int rc;
+
+    if (at == 0) {
+        return RC_OK;
+    }
+    rc = load(p, at, p->cluster, &p->w->l2[index]);
+    rc = rc == RC_OK ? add(p, at, p->cluster) : rc;
+    for (uint64_t i = 0; rc == RC_OK && i < entries; i++) {
+        const uint8_t *entry = p->w->l2[index] + i * p->entry_size;
+
+        if (is_written(p, (index * entries + i) * p->cluster) || before == NULL ||
+            memcmp(entry, before + i * p->entry_size, p->entry_size) != 0) {
+            rc = add_data(p, be(entry, 8));
+        }
+    }
+    return rc;
+}
+
+static int walk_l1(struct pass *p, uint64_t at, size_t n)
+{
+    struct qcow2_walk *w = p->w;
+    AUTO_FREE uint8_t *l1 = NULL;
+    int rc = load(p, at, (uint64_t)n * 8, &l1);
+
+    if (rc == RC_OK && n > w->tables) {
+        uint8_t **more = reallocarray(w->l2, n, sizeof *more);
+
+        if (more == NULL) {
+            return err_set(p->e, RC_NO_MEMORY, "out of memory");
+        }
+        memset(more + w->tables, 0, (n - w->tables) * sizeof *more);
+        w->l2 = more;
+        w->tables = n;
+    }
+    rc = rc == RC_OK ? add(p, at, (uint64_t)n * 8) : rc;
+    for (size_t i = 0; rc == RC_OK && i < w->tables; i++) {
+        rc = walk_l2(p, i, i < n ? be(l1 + i * 8, 8) & OFFSET_MASK : 0);
+    }
+    return rc;
+}
+
+/* ---- snapshots and bitmaps ---- */
+
+/* A new snapshot may own clusters that no walk has seen. */
+static int check_snapshots(struct pass *p, uint64_t at, uint64_t n)
+{
+    struct hash all = {0, 0};
+    int rc = n <= SNAPSHOTS_MAX ? RC_OK : damaged(p);
+
+    for (uint64_t i = 0; rc == RC_OK && i < n; i++) {
+        AUTO_FREE uint8_t *entry = NULL;
+
+        rc = load(p, at, SNAPSHOT_SIZE, &entry);
+        if (rc == RC_OK) {
+            uint64_t size = padded(SNAPSHOT_SIZE + be(entry + 12, 2) + be(entry + 14, 2) + be(entry + 36, 4));
+
+            all = hash_bytes(all, entry, SNAPSHOT_SIZE - 4); /* with its L1 table's offset and its time */
+            rc = add(p, at, size);
+            at += size;
+        }
+    }
+    if (rc == RC_OK && p->w->begun && !hash_eq(all, p->w->snapshots)) {
+        return err_set(p->e, RC_REFUSED, "a snapshot in '%s' was created or deleted during the copy",
+                       p->w->path);
+    }
+    p->w->snapshots = all;
+    return rc;
+}
+
+static int add_bitmaps(struct pass *p, uint64_t at, uint64_t size)
+{
+    AUTO_FREE uint8_t *directory = NULL;
+    int rc = load(p, at, size, &directory);
+
+    rc = rc == RC_OK ? add(p, at, size) : rc;
+    for (uint64_t i = 0; rc == RC_OK && i + BITMAP_SIZE <= size;) {
+        const uint8_t *entry = directory + i;
+
+        rc = add_table(p, be(entry, 8), be(entry + 8, 4));
+        i += padded(BITMAP_SIZE + be(entry + 18, 2) + be(entry + 20, 4));
+    }
+    return rc;
+}
+
+static int walk_extensions(struct pass *p, uint64_t at)
+{
+    AUTO_FREE uint8_t *first = NULL;
+    int rc = load(p, 0, p->cluster, &first);
+
+    for (; rc == RC_OK && at + 8 + 24 <= p->cluster && be(first + at, 4) != 0;
+         at += 8 + padded(be(first + at + 4, 4))) {
+        if (be(first + at, 4) == EXT_BITMAPS) {
+            return add_bitmaps(p, be(first + at + 24, 8), be(first + at + 16, 8));
+        }
+    }
+    return rc;
+}
+
+/* ---- the whole file ---- */
+
+static int check_header(struct pass *p, const uint8_t *h)
+{
+    uint64_t version = be(h + 4, 4), bits = be(h + 20, 4), incompatible = version == 3 ? be(h + 72, 8) : 0;
+
+    if (be(h, 4) != MAGIC || bits < 9 || bits > 21 || (p->w->begun && bits != p->w->cluster_bits)) {
+        (void)damaged(p);
+        return RC_CORRUPT;
+    }
+    p->w->cluster_bits = (unsigned)bits;
+    p->cluster = UINT64_C(1) << bits;
+    p->entry_size = (incompatible & EXTENDED_L2) != 0 ? 16 : 8;
+    if ((version != 2 && version != 3) || be(h + 32, 4) != 0 || (incompatible & ~KNOWN_INCOMPATIBLE) != 0 ||
+        (version == 3 && (be(h + 88, 8) & ~KNOWN_AUTOCLEAR) != 0)) {
+        return err_set(p->e, RC_REFUSED, "'%s' uses an unsupported qcow2 feature", p->w->path);
+    }
+    return RC_OK;
+}
+
+int qcow2_walk(struct qcow2_walk *w, const struct range *written, size_t n, struct err *e)
+{
+    struct pass p = {.w = w, .written = written, .left = n, .e = e};
+    AUTO_FREE uint8_t *h = NULL;
+    int rc = load(&p, 0, HEADER_SIZE, &h);
+
+    rc = rc == RC_OK ? check_header(&p, h) : rc;
+    rc = rc == RC_OK ? add(&p, 0, p.cluster) : rc;
+    rc = rc == RC_OK ? check_snapshots(&p, be(h + 64, 8), be(h + 60, 4)) : rc;
+    rc = rc == RC_OK ? walk_l1(&p, be(h + 40, 8), be(h + 36, 4)) : rc;
+    rc =
+        rc == RC_OK ? add_table(&p, be(h + 48, 8), be(h + 56, 4) * p.cluster / 8) : rc; /* reference counts */
+    rc = rc == RC_OK && be(h + 4, 4) == 3 ? walk_extensions(&p, be(h + 100, 4)) : rc;
+    rc = rc == RC_OK ? flush(&p) : rc;
+    w->begun = true;
+    return rc;
+}
+
+void qcow2_walk_fini(struct qcow2_walk *w)
+{
+    for (size_t i = 0; i < w->tables; i++) {
+        free(w->l2[i]);
+    }
+    free(w->l2);
+    w->l2 = NULL;
+    w->tables = 0;
+}

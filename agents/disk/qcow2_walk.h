@@ -1,0 +1,49 @@
+/*
+ * qcow2_walk.h - finds the parts of a qcow2 file that may have changed, given the guest's writes.
+ *
+ * These parts are all metadata, and the data clusters that the guest has written or whose mapping has
+ * changed. The clusters of internal snapshots never change. QEMU may be writing the file: a mapping that it
+ * has not flushed yet shows up as a change in a later walk. The last walk must be of a file that QEMU has
+ * closed for writing.
+ *
+ * QEMU cannot track writes to the file itself: with a dirty bitmap on the file, it aborts if an appending
+ * write fails.
+ */
+#ifndef CLUSTERD_AGENTS_QCOW2_WALK_H
+#define CLUSTERD_AGENTS_QCOW2_WALK_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/err.h"
+#include "common/hash.h"
+
+/* In bytes. */
+struct range {
+    uint64_t at, end;
+};
+
+/* Zero it, then set the first four members. */
+struct qcow2_walk {
+    int fd;
+    const char *path;
+    int (*visit)(void *ctx, struct range part, struct err *e);
+    void *ctx;
+
+    bool begun;
+    unsigned cluster_bits;
+    uint8_t **l2; /* owned: the L2 tables of the previous walk, by L1 index */
+    size_t tables;
+    struct hash snapshots;
+};
+
+/*
+ * The first call only records the mapping; copy the whole file after it. Each later call visits the parts to
+ * copy again. written: the sorted ranges of the disk that the guest has written since before the previous
+ * call. RC_REFUSED: the image has an unknown feature, or its snapshots have changed.
+ */
+int qcow2_walk(struct qcow2_walk *w, const struct range *written, size_t n, struct err *e);
+void qcow2_walk_fini(struct qcow2_walk *w);
+
+#endif

@@ -1,0 +1,196 @@
+/* mirror_backing.c - the backing files of a running VM. QEMU only reads them, so they are copied as files. */
+#include "move/mirror.h"
+
+#include <fcntl.h>
+#include <string.h>
+
+#include "common/net_disk.h"
+#include "common/rc.h"
+#include "domain/xml_read.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "volume/volume.h"
+#include "disk/image.h"
+#include "disk/image_set.h"
+#include "move/reuse.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+/* The backing file of an image of d; NULL: it has none. */
+static const struct domain_disk *next_below(const struct domain *d, const struct domain_disk *k)
+{
+    return k + 1 < d->disks + d->n_disks && k[1].below > 0 ? k + 1 : NULL;
+}
+
+static const char *format_of(const struct mirrors *m, const struct domain_disk *k)
+{
+    const xmlNode *format = xml_child(k->node, "format", false);
+    AUTO_XML_TEXT xmlChar *type = format != NULL ? xmlGetNoNsProp(format, X("type")) : NULL;
+    const xmlChar *kept = type != NULL ? xmlDictLookup(m->live.texts, type, -1) : NULL;
+
+    return k->below == 0 ? image_format(k) : kept != NULL ? (const char *)kept : "raw";
+}
+
+/* The new path of an image; NULL: it stays. */
+static const char *target_of(const struct mirrors *m, const char *image)
+{
+    for (size_t i = 0; i + 1 < m->paths.n; i += 2) {
+        if (strcmp(m->paths.v[i], image) == 0 || files_same(m->paths.v[i], image)) {
+            return m->paths.v[i + 1];
+        }
+    }
+    return NULL;
+}
+
+/* After the switch, libvirt knows only what the headers say. That must be all that it knows now. */
+static bool describes_itself(const struct mirrors *m, const struct domain_disk *k)
+{
+    const struct domain_disk *below = next_below(&m->live, k);
+    const char *format = format_of(m, k);
+    struct image_below header;
+    struct qcow2 q;
+
+    if (k->file[0] == '\0' || xml_child(k->source_node, "slices", false) != NULL ||
+        xml_child(k->source_node, "encryption", false) != NULL ||
+        xml_child(k->node, "encryption", false) != NULL) {
+        return false;
+    }
+    if (strcmp(format, "qcow2") != 0) {
+        return strcmp(format, "raw") == 0;
+    }
+    if (qcow2_read(k->source, &q, NULL) != RC_OK || q.encrypted || q.data_file ||
+        image_read(k->source, format, &header) != RC_OK) {
+        return false;
+    }
+    return below == NULL ? header.whole
+                         : header.by_path && files_same(header.backing, below->source) &&
+                               strcmp(header.format, format_of(m, below)) == 0;
+}
+
+static void add_file(struct mirrors *m, struct mirror *v, const struct domain_disk *k)
+{
+    const struct domain_disk *below = next_below(&m->live, k);
+    struct backing_file *f = &m->backing[m->backings];
+
+    *f = (struct backing_file){.from = k->source, .to = target_of(m, k->source), .disk = v};
+    if (below != NULL) {
+        f->below = target_of(m, below->source) != NULL ? target_of(m, below->source) : below->source;
+    }
+    for (size_t i = 0; i < m->backings; i++) {
+        if (m->backing[i].to == f->to) {
+            return; /* two disks share it */
+        }
+    }
+    m->backings++;
+}
+
+void backing_plan(struct mirrors *m, const struct domain_disk *disk, struct mirror *v)
+{
+    const struct domain_disk *first = next_below(&m->live, disk);
+    bool copyable = true;
+    size_t moving = 0;
+
+    if (first != NULL && target_of(m, first->source) != NULL &&
+        strcmp(target_of(m, first->source), v->to) == 0) {
+        return; /* the caller wants them merged */
+    }
+    for (const struct domain_disk *k = first; k != NULL; k = next_below(&m->live, k)) {
+        const char *to = target_of(m, k->source);
+
+        if (to != NULL) { /* an image that stays would keep its old backing file */
+            copyable = copyable && ++moving == k->below && !disk_is_bare(to) && describes_itself(m, k);
+        }
+    }
+    if (!copyable || m->backings + moving > MIRRORS_MAX) {
+        ocf_say("note: the backing files of disk %s cannot be copied separately, so they are merged into the "
+                "copy",
+                v->disk);
+        return;
+    }
+    for (size_t i = 0; i < moving; i++) {
+        add_file(m, v, first + i);
+    }
+    if (first != NULL) {
+        v->below = moving > 0 ? target_of(m, first->source) : first->source;
+        v->below_format = format_of(m, first);
+    }
+    v->can_be_exact = disk->writable && describes_itself(m, disk);
+}
+
+int mirror_open_source(const struct mirrors *m, const char *path, struct stat *st, struct err *e)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+    if (fd < 0) {
+        return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
+    }
+    if (fstat(fd, st) < 0 || qemu_has_open(m->pace.qemu, st) != 1) {
+        (void)close(fd);
+        return err_set(e, RC_REFUSED, "'%s' is not the file that the VM has open (D1)", path);
+    }
+    return fd;
+}
+
+static int copy_file(struct mirrors *m, struct backing_file *f, struct err *e)
+{
+    AUTO_CLOSE int from = mirror_open_source(m, f->from, &f->st, e);
+    AUTO_CLOSE int to = -1;
+    bool reused = false;
+    int rc = from < 0 ? from : volume_make_folders(f->to, e);
+
+    to = rc == RC_OK ? reuse_create(f->from, f->to, &reused, e) : rc;
+    if (to < 0) {
+        return to;
+    }
+    f->made = true;
+    (void)fchmod(to, f->st.st_mode & 0777);
+    rc = reused ? copy_all_changes(&m->pace, &(struct copy_pair){from, to, f->from, f->to}, e)
+                : copy_data(&m->pace, from, f->from, to, f->to, e);
+    rc = rc == RC_OK && f->below != NULL ? image_put_below(f->to, f->below, e) : rc;
+    return rc == RC_OK ? files_sync_folder(f->to, e) : rc;
+}
+
+int backing_copy(struct mirrors *m, struct err *e)
+{
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < m->backings && rc == RC_OK; i++) {
+        rc = copy_file(m, &m->backing[i], e);
+    }
+    return rc;
+}
+
+static bool is_same_chain(const struct domain *before, const struct domain *now, const char *disk)
+{
+    const struct domain_disk *a = domain_disk(before, disk), *b = domain_disk(now, disk);
+
+    while (a != NULL && b != NULL && strcmp(a->source, b->source) == 0) {
+        a = next_below(before, a);
+        b = next_below(now, b);
+    }
+    return a == NULL && b == NULL;
+}
+
+int backing_check(const struct mirrors *m, const struct domain *now, struct err *e)
+{
+    for (size_t i = 0; i < m->n; i++) {
+        if (!is_same_chain(&m->live, now, m->v[i].disk)) {
+            return err_set(e, RC_FAILED,
+                           "a snapshot or block job changed the images of disk %s during the copy",
+                           m->v[i].disk);
+        }
+    }
+    for (size_t i = 0; i < m->backings; i++) {
+        const struct backing_file *f = &m->backing[i];
+        struct stat st = {0};
+        AUTO_CLOSE int fd = mirror_open_source(m, f->from, &st, e);
+
+        if (fd < 0) {
+            return fd;
+        }
+        if (st.st_mtim.tv_sec != f->st.st_mtim.tv_sec || st.st_mtim.tv_nsec != f->st.st_mtim.tv_nsec) {
+            return err_set(e, RC_FAILED, "backing file '%s' was modified during the copy", f->from);
+        }
+    }
+    return RC_OK;
+}

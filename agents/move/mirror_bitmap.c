@@ -1,0 +1,203 @@
+/* mirror_bitmap.c - QEMU's record of the guest's writes during an exact copy, read through its NBD server. */
+#include "move/mirror.h"
+
+#include <libnbd.h>
+#include <string.h>
+
+#include "common/json_access.h"
+#include "common/rc.h"
+#include "base/bounded.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "base/qmp.h"
+#include "disk/qcow2_walk.h"
+#include "vm/vm.h"
+
+#define RECORDING "storage-migration"
+#define READING   "storage-migration-pass"
+#define CONTEXT   "qemu:dirty-bitmap:" READING
+#define SOCKETS   "/run/clusterd/replica" /* AppArmor lets QEMU create sockets there */
+#define PATH_SIZE 100
+#define ASK_MAX   (1u << 31)
+#define RETRY_MS  100
+
+DEFINE_CLEANUP(cleanup_nbd, struct nbd_handle *, nbd_close)
+
+/* The directory exists while QEMU may have our bitmaps, and the socket while QEMU's NBD server is ours. */
+static const char *run_path(const char *name, char out[PATH_SIZE])
+{
+    (void)snprintf(out, PATH_SIZE, SOCKETS "/move-%.40s%.8s", vm.uuid, name);
+    return out;
+}
+
+static int call(const struct mirrors *m, const char *command, struct json_object *args,
+                struct json_object **result, struct err *e)
+{
+    struct qmp q;
+
+    qmp_of_domain(&q, m->dom);
+    return qmp_call(&q, command, args, result, e);
+}
+
+static struct json_object *bitmap(const char *node, const char *name)
+{
+    return qmp_object("node:s name:s", node, name);
+}
+
+int bitmap_begin(const struct mirrors *m, const char *node, struct err *e)
+{
+    char folder[PATH_SIZE];
+    uid_t uid;
+    gid_t gid;
+    int rc = files_mkdirs(SOCKETS, 0711, e);
+
+    rc = rc == RC_OK ? files_mkdirs(run_path("", folder), 0700, e) : rc;
+    if (rc == RC_OK && (qemu_user(m->pace.qemu, &uid, &gid) != RC_OK || chown(folder, uid, gid) < 0)) {
+        rc = err_set(e, RC_IO, "cannot give the QEMU user ownership of '%s': %s", folder, strerror(errno));
+    }
+    return rc == RC_OK ? call(m, "block-dirty-bitmap-add", bitmap(node, RECORDING), NULL, e) : rc;
+}
+
+/* A replication cycle releases the server soon after it sees the VM's lock. */
+static int start_server(const struct mirrors *m, long wait_ms, struct err *e)
+{
+    long until = ocf_now_ms() + wait_ms;
+    char path[PATH_SIZE];
+
+    for (;;) {
+        struct json_object *data = qmp_object("path:s", run_path("/nbd", path));
+        struct err attempt = ERR_INIT;
+        int rc = call(m, "nbd-server-start", qmp_object("addr:o", qmp_object("type:s data:o", "unix", data)),
+                      NULL, &attempt);
+
+        if (rc == RC_OK) {
+            return RC_OK;
+        }
+        if (strstr(attempt.msg, "already running") == NULL) {
+            return err_set(e, rc, "%s", attempt.msg);
+        }
+        if (ocf_now_ms() >= until || bounded_cancelled()) {
+            return err_set(e, RC_BUSY, "a backup is using QEMU's NBD server; retry after the backup");
+        }
+        ocf_sleep_ms(RETRY_MS);
+    }
+}
+
+static void stop_server(const struct mirrors *m)
+{
+    char path[PATH_SIZE];
+
+    if (access(run_path("/nbd", path), F_OK) == 0 &&
+        call(m, "nbd-server-stop", NULL, NULL, NULL) == RC_OK) { /* this also removes the export */
+        (void)unlink(path);
+    }
+}
+
+/* Atomically moves the recorded writes to a second bitmap. */
+static int rotate(const struct mirrors *m, const char *node, struct err *e)
+{
+    struct json_object *steps = json_object_new_array(), *sources = json_object_new_array();
+
+    append_json(sources, json_object_new_string(RECORDING));
+    append_json(steps, qmp_action("block-dirty-bitmap-add",
+                                  qmp_object("node:s name:s disabled:b", node, READING, true)));
+    append_json(steps, qmp_action("block-dirty-bitmap-merge",
+                                  qmp_object("node:s target:s bitmaps:o", node, READING, sources)));
+    append_json(steps, qmp_action("block-dirty-bitmap-clear", bitmap(node, RECORDING)));
+    return call(m, "transaction", qmp_object("actions:o", steps), NULL, e);
+}
+
+static int export(const struct mirrors *m, const char *node, struct err *e)
+{
+    struct json_object *bitmaps = json_object_new_array();
+
+    append_json(bitmaps, json_object_new_string(READING));
+    return call(m, "block-export-add",
+                qmp_object("type:s id:s node-name:s name:s bitmaps:o", "nbd", READING, node, "", bitmaps),
+                NULL, e);
+}
+
+struct reading {
+    struct buf *written;
+    uint64_t at;
+};
+
+static int add_extents(void *arg, const char *context, uint64_t at, uint32_t *entries, size_t n, int *error)
+{
+    struct reading *r = arg;
+
+    (void)context;
+    (void)error;
+    for (size_t i = 0; i + 1 < n; i += 2) {
+        if ((entries[i + 1] & 1) != 0) {
+            buf_raw(r->written, &(struct range){at, at + entries[i]}, sizeof(struct range));
+        }
+        at += entries[i];
+    }
+    r->at = at;
+    return 0;
+}
+
+static int read_export(struct buf *written, struct err *e)
+{
+    CLEANUP(cleanup_nbd) struct nbd_handle *nbd = nbd_create();
+    struct reading r = {written, 0};
+    char path[PATH_SIZE];
+    int64_t size = -1;
+    bool ok = nbd != NULL && nbd_add_meta_context(nbd, CONTEXT) == 0 &&
+              nbd_connect_unix(nbd, run_path("/nbd", path)) == 0 && nbd_can_meta_context(nbd, CONTEXT) == 1 &&
+              (size = nbd_get_size(nbd)) >= 0;
+
+    while (ok && r.at < (uint64_t)size) {
+        uint64_t at = r.at, left = (uint64_t)size - at;
+
+        ok = nbd_block_status(nbd, left < ASK_MAX ? left : ASK_MAX, at,
+                              (nbd_extent_callback){.callback = add_extents, .user_data = &r}, 0) == 0 &&
+             r.at > at;
+    }
+    if (!ok) {
+        return err_set(e, RC_FAILED, "cannot read the changed blocks from QEMU: %s",
+                       nbd_get_error() != NULL ? nbd_get_error() : "it does not report them");
+    }
+    (void)nbd_shutdown(nbd, 0);
+    return written->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
+}
+
+int bitmap_take(const struct mirrors *m, const char *node, long wait_ms, struct buf *written, struct err *e)
+{
+    int rc = start_server(m, wait_ms, e);
+
+    rc = rc == RC_OK ? rotate(m, node, e) : rc;
+    rc = rc == RC_OK ? export(m, node, e) : rc;
+    rc = rc == RC_OK ? read_export(written, e) : rc;
+    stop_server(m);
+    return rc == RC_OK ? call(m, "block-dirty-bitmap-remove", bitmap(node, READING), NULL, e) : rc;
+}
+
+void bitmaps_end(const struct mirrors *m)
+{
+    AUTO_JSON struct json_object *nodes = NULL;
+    char folder[PATH_SIZE];
+
+    if (access(run_path("", folder), F_OK) < 0) {
+        return;
+    }
+    stop_server(m);
+    if (call(m, "query-named-block-nodes", qmp_object("flat:b", true), &nodes, NULL) != RC_OK) {
+        return;
+    }
+    for (size_t i = 0; i < json_object_array_length(nodes); i++) {
+        struct json_object *node = json_object_array_get_idx(nodes, i),
+                           *all = qmp_member(node, "dirty-bitmaps");
+
+        for (size_t k = 0; all != NULL && k < json_object_array_length(all); k++) {
+            const char *name = qmp_text(json_object_array_get_idx(all, k), "name");
+
+            if (strcmp(name, RECORDING) == 0 || strcmp(name, READING) == 0) {
+                (void)call(m, "block-dirty-bitmap-remove", bitmap(qmp_text(node, "node-name"), name), NULL,
+                           NULL);
+            }
+        }
+    }
+    (void)rmdir(folder);
+}

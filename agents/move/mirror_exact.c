@@ -1,0 +1,334 @@
+/*
+ * mirror_exact.c - the exact copy of a running VM's image, which keeps internal snapshots and can update a
+ * kept file. QEMU's block copy can do neither, so the agent copies the file, and then what the guest has
+ * written.
+ *
+ * libvirt switches files only at the end of a block copy. The paused VM therefore gets an empty overlay,
+ * whose shallow block copy has nothing to do. D2: the guest never runs on the overlay, so the old file has
+ * every write.
+ */
+#include "move/mirror.h"
+
+#include <fcntl.h>
+#include <string.h>
+
+#include "common/rc.h"
+#include "common/units.h"
+#include "domain/xml_read.h"
+#include "base/ocf.h"
+#include "base/virt.h"
+#include "disk/image.h"
+#include "disk/qcow2_walk.h"
+#include "vm/vm.h"
+#include "move/reuse.h"
+
+#define SERVER_MS 10000
+#define SMALL     (8u << 20) /* a pass of this size, or of SHORT_MS, can be done while the VM is paused */
+#define SHORT_MS  200
+#define UNDO_MS   15000
+#define POLL_MS   5
+#define X(text)   ((const xmlChar *)(text))
+
+struct exact {
+    char node[64]; /* QEMU's name for the image */
+    uint64_t size; /* of the guest's disk */
+    struct copy_pace *pace;
+    struct copy_pair files;
+    struct qcow2_walk walk;
+};
+
+static bool is_qcow2(const struct mirror *v)
+{
+    return strcmp(v->format, "qcow2") == 0;
+}
+
+static int copy_part(void *ctx, struct range part, struct err *e)
+{
+    struct exact *x = ctx;
+
+    return copy_changes(x->pace, &x->files, part.at, part.end, e);
+}
+
+/* ---- which disks ---- */
+
+static void release(struct mirror *v)
+{
+    struct exact *x = STEAL(v->exact);
+
+    if (x != NULL) {
+        cleanup_close(&x->files.from);
+        cleanup_close(&x->files.to);
+        qcow2_walk_fini(&x->walk);
+        free(x);
+    }
+}
+
+/* Since libvirt 10, a raw image has no format node. */
+static int begin_tracking(const struct mirrors *m, struct mirror *v, struct err *e)
+{
+    AUTO_XML_TEXT xmlChar *index = xmlGetNoNsProp(domain_disk(&m->live, v->disk)->source_node, X("index"));
+    const char *number = index != NULL ? (const char *)index : "";
+    struct exact *x = v->exact;
+
+    (void)snprintf(x->node, sizeof x->node, "libvirt-%.20s-format", number);
+    if (is_qcow2(v)) {
+        return bitmap_begin(m, x->node, e);
+    }
+    if (bitmap_begin(m, x->node, &(struct err)ERR_INIT) == RC_OK) {
+        return RC_OK;
+    }
+    (void)snprintf(x->node, sizeof x->node, "libvirt-%.20s-storage", number);
+    return bitmap_begin(m, x->node, e);
+}
+
+/* Tries each step of a pass, so that an obstacle shows before anything is copied. */
+static int prepare(struct mirrors *m, struct mirror *v, struct err *e)
+{
+    CLEANUP(buf_fini) struct buf written = BUF_INIT;
+    struct exact *x = calloc(1, sizeof *x);
+    struct stat st;
+    int rc;
+
+    if (x == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    v->exact = x;
+    x->size = mirror_size(m, v);
+    x->pace = &m->pace;
+    x->files = (struct copy_pair){mirror_open_source(m, v->from, &st, e), -1, v->from, v->to};
+    x->walk = (struct qcow2_walk){.fd = x->files.from, .path = v->from, .visit = copy_part, .ctx = x};
+    if (x->files.from < 0) {
+        return x->files.from;
+    }
+    copy_bypass_cache(x->files.from);
+    rc = begin_tracking(m, v, e);
+    rc = rc == RC_OK ? bitmap_take(m, x->node, SERVER_MS, &written, e) : rc;
+    return rc == RC_OK && is_qcow2(v) ? qcow2_walk(&x->walk, NULL, 0, e) : rc;
+}
+
+/* A block copy rearranges a qcow2 file, so that a kept file would differ from the copy everywhere. */
+static int choose(struct mirrors *m, struct mirror *v, struct err *e)
+{
+    struct qcow2 q = {0};
+    struct err why = ERR_INIT;
+    bool needed = is_qcow2(v) && qcow2_read(v->from, &q, NULL) == RC_OK && q.snapshots > 0;
+    bool useful = reuse_offer(v->from, v->to) || (is_qcow2(v) && ocf_bool("keep"));
+
+    if ((!needed && !useful) || prepare(m, v, &why) == RC_OK) {
+        return RC_OK;
+    }
+    release(v);
+    reuse_withdraw(v->from, why.msg);
+    return needed ? err_set(e, why.rc, "cannot copy the internal snapshots of disk %s: %s", v->disk, why.msg)
+                  : RC_OK;
+}
+
+int exact_choose(struct mirrors *m, struct err *e)
+{
+    int rc = RC_OK;
+
+    bitmaps_end(m);
+    for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
+        rc = m->v[i].can_be_exact ? choose(m, &m->v[i], e) : RC_OK;
+    }
+    return rc;
+}
+
+bool exact_any(const struct mirrors *m)
+{
+    for (size_t i = 0; i < m->n; i++) {
+        if (m->v[i].exact != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- copying ---- */
+
+int exact_copy(struct mirrors *m, struct err *e)
+{
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
+        struct exact *x = m->v[i].exact;
+
+        if (x != NULL) {
+            x->files.to = open(x->files.to_name, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+            rc = x->files.to >= 0
+                     ? copy_all_changes(x->pace, &x->files, e)
+                     : err_set(e, RC_IO, "cannot open '%s': %s", x->files.to_name, strerror(errno));
+        }
+    }
+    return rc;
+}
+
+static int copy_written(const struct mirrors *m, const struct mirror *v, struct err *e)
+{
+    CLEANUP(buf_fini) struct buf list = BUF_INIT;
+    struct exact *x = v->exact;
+    int rc = bitmap_take(m, x->node, 0, &list, e);
+    const struct range *written = (const void *)list.data;
+    size_t n = list.len / sizeof *written;
+
+    for (size_t i = 0; i < n; i++) {
+        x->pace->total += written[i].end - written[i].at;
+    }
+    rc = rc == RC_OK && is_qcow2(v) ? qcow2_walk(&x->walk, written, n, e) : rc;
+    for (size_t i = 0; i < n && rc == RC_OK && !is_qcow2(v); i++) {
+        rc = copy_part(x, written[i], e);
+    }
+    return rc == RC_OK ? copy_finish(&x->files, e) : rc;
+}
+
+static int pass(struct mirrors *m, struct err *e)
+{
+    int rc = mirrors_look(m, e);
+
+    for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
+        rc = m->v[i].exact != NULL ? copy_written(m, &m->v[i], e) : RC_OK;
+    }
+    return rc;
+}
+
+int exact_catch_up(struct mirrors *m, struct err *e)
+{
+    uint64_t least = UINT64_MAX;
+    long better_ms = 0;
+
+    while (exact_any(m) && !ocf_bool("quick")) {
+        uint64_t before = m->pace.total, written;
+        long began = ocf_now_ms();
+        int rc = pass(m, e);
+
+        written = m->pace.total - before;
+        if (rc != RC_OK || written <= SMALL || ocf_now_ms() - began <= SHORT_MS) {
+            return rc;
+        }
+        if (written < least) {
+            least = written - written / 8;
+            better_ms = ocf_now_ms();
+        } else if (ocf_now_ms() - better_ms > ocf_int("stall_ms")) {
+            return mirrors_too_busy(written, e);
+        }
+    }
+    return RC_OK;
+}
+
+/* ---- the overlay ---- */
+
+static void describe_disk(const struct mirrors *m, const char *name, xmlNode *list)
+{
+    xmlNode *disk = xmlNewChild(list, NULL, X("disk"), NULL);
+
+    (void)xmlSetProp(disk, X("name"), X(name));
+    (void)xmlSetProp(disk, X("snapshot"), X("no"));
+    for (size_t i = 0; i < m->n; i++) {
+        if (m->v[i].exact != NULL && strcmp(m->v[i].disk, name) == 0) {
+            (void)xmlSetProp(disk, X("snapshot"), X("external"));
+            (void)xmlSetProp(xmlNewChild(disk, NULL, X("source"), NULL), X("file"), X(m->v[i].overlay));
+        }
+    }
+}
+
+/* QEMU then writes out the old images' metadata and bitmaps, and keeps them open only for reading. */
+static int add_overlays(const struct mirrors *m, const struct domain *now, struct err *e)
+{
+    static const char empty[] = "<domainsnapshot><name>clusterd-switch</name><disks/></domainsnapshot>";
+    AUTO_XML_DOC xmlDoc *doc = xml_read(empty, sizeof empty - 1, "the description of a snapshot", e);
+    AUTO_XML_TEXT xmlChar *text = NULL;
+    virDomainSnapshotPtr snapshot;
+    int len;
+
+    for (size_t i = 0; doc != NULL && i < now->n_disks; i++) {
+        if (now->disks[i].below == 0 && now->disks[i].target[0] != '\0') {
+            describe_disk(m, now->disks[i].target, xml_child(xmlDocGetRootElement(doc), "disks", false));
+        }
+    }
+    if (doc != NULL) {
+        xmlDocDumpMemory(doc, &text, &len);
+    }
+    if (text == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    snapshot =
+        virDomainSnapshotCreateXML(m->dom, (const char *)text,
+                                   VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY | VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC |
+                                       VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA);
+    if (snapshot == NULL) {
+        return err_set(e, RC_FAILED, "cannot create a temporary overlay for the switch: %s", virt_why());
+    }
+    (void)virDomainSnapshotFree(snapshot);
+    return RC_OK;
+}
+
+int exact_complete(struct mirrors *m, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
+    int rc;
+
+    if (!exact_any(m) && m->backings == 0) {
+        return RC_OK;
+    }
+    rc = vm_load_live(m->dom, &now, e);
+    rc = rc == RC_OK ? backing_check(m, &now, e) : rc;
+    for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
+        if (m->v[i].exact != NULL && mirror_size(m, &m->v[i]) != m->v[i].exact->size) {
+            rc = err_set(e, RC_FAILED, "disk %s was resized during the copy", m->v[i].disk);
+        }
+    }
+    m->pace.limit = 0;
+    rc = rc == RC_OK && exact_any(m) ? add_overlays(m, &now, e) : rc;
+    rc = rc == RC_OK ? pass(m, e) : rc;
+    for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
+        const struct mirror *v = &m->v[i];
+
+        rc = v->exact != NULL && v->below != NULL ? image_put_below(v->to, v->below, e) : RC_OK;
+    }
+    return rc;
+}
+
+/* A commit, because somebody may have resumed the VM by hand. libvirt refuses the pivot until it is ready. */
+static int remove_overlay(struct mirrors *m, const struct mirror *v, struct err *e)
+{
+    long until = ocf_now_ms() + UNDO_MS;
+    virDomainBlockJobInfo job;
+    int rc = RC_OK;
+
+    while (rc == RC_OK && v->on_overlay) {
+        if (virDomainGetBlockJobInfo(m->dom, v->disk, &job, 0) == 1) {
+            (void)virDomainBlockJobAbort(m->dom, v->disk, VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT);
+        } else {
+            (void)virDomainBlockCommit(m->dom, v->disk, NULL, NULL, 0,
+                                       VIR_DOMAIN_BLOCK_COMMIT_ACTIVE | VIR_DOMAIN_BLOCK_COMMIT_SHALLOW);
+        }
+        if (ocf_now_ms() >= until) {
+            return err_set(e, RC_TIMED_OUT, "cannot remove the temporary overlay '%s' from disk %s: %s",
+                           v->overlay, v->disk, virt_why());
+        }
+        ocf_sleep_ms(POLL_MS);
+        rc = mirrors_look(m, e);
+    }
+    return rc;
+}
+
+int exact_end(struct mirrors *m, struct err *e)
+{
+    int rc = RC_OK;
+
+    bitmaps_end(m);
+    for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
+        rc = remove_overlay(m, &m->v[i], e);
+        if (rc == RC_OK && access(m->v[i].overlay, F_OK) == 0 && unlink(m->v[i].overlay) == 0) {
+            (void)files_sync_folder(m->v[i].overlay, NULL);
+        }
+    }
+    return rc;
+}
+
+void exact_fini(struct mirrors *m)
+{
+    for (size_t i = 0; i < m->n; i++) {
+        release(&m->v[i]);
+    }
+}

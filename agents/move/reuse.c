@@ -1,0 +1,190 @@
+#include "move/reuse.h"
+
+#include <fcntl.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/origin.h"
+#include "common/rc.h"
+#include "base/files.h"
+#include "base/ocf.h"
+#include "volume/imagelock.h"
+#include "volume/volume.h"
+#include "disk/copy_data.h"
+#include "disk/image_set.h"
+
+#define OFFERS_MAX 128
+#define USERS_MAX  (16u << 20)
+
+static struct offer {
+    const char *from;
+    struct origin kept;
+} offers[OFFERS_MAX];
+static size_t n_offers;
+
+static struct offer *find(const char *from)
+{
+    for (size_t i = 0; i < n_offers; i++) {
+        if (strcmp(offers[i].from, from) == 0) {
+            return &offers[i];
+        }
+    }
+    return NULL;
+}
+
+/* Only the first reason is reported, because it may cause the others. */
+static void decline(const struct origin *kept, const char *obstacle, const char *detail)
+{
+    static bool reported;
+
+    if (!reported) {
+        (void)ocf_fail(OCF_SUCCESS, "a full copy was needed, because the kept file '%.150s' %s%.150s",
+                       kept->path, obstacle, detail);
+    }
+    reported = true;
+}
+
+/* A stopped VM holds no lock, so only the cluster knows that it uses the file. */
+static bool is_named(const struct origin *kept)
+{
+    CLEANUP(buf_fini) struct buf list = BUF_INIT;
+    struct err e = ERR_INIT;
+    char *rest, *user;
+
+    if (*ocf_get("disk_users") == '\0' || files_read(ocf_get("disk_users"), USERS_MAX, &list, &e) != RC_OK) {
+        decline(kept, "may be in use by another VM", "");
+        return true;
+    }
+    for (rest = (char *)list.data; (user = strsep(&rest, "\n")) != NULL;) {
+        const char *path = strsep(&user, "\t");
+
+        if (user != NULL && files_same(path, kept->path)) {
+            decline(kept, "is in use by ", user);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool reuse_offer(const char *from, const char *to)
+{
+    char volume[PATH_MAX];
+    struct origin kept;
+
+    if (n_offers == OFFERS_MAX || !volume_of(to, volume) || !origin_find(from, volume, &kept)) {
+        return false;
+    }
+    if (kept.obstacle == NULL && imagelock_is_used(kept.path) != 0) {
+        kept.obstacle = "is open in another process";
+    }
+    if (kept.obstacle != NULL) {
+        decline(&kept, kept.obstacle, "");
+        return false;
+    }
+    if (is_named(&kept)) {
+        return false;
+    }
+    offers[n_offers++] = (struct offer){from, kept};
+    return true;
+}
+
+void reuse_withdraw(const char *from, const char *reason)
+{
+    struct offer *o = find(from);
+
+    if (o != NULL) {
+        decline(&o->kept, "cannot be updated: ", reason);
+        *o = offers[--n_offers];
+    }
+}
+
+/* All or none, because the kept files may be each other's backing files. */
+void reuse_confirm(void)
+{
+    static struct base_image bases[OFFERS_MAX];
+    struct err e = ERR_INIT;
+
+    for (size_t i = 0; i < n_offers; i++) {
+        bases[i] = (struct base_image){.dev = offers[i].kept.st.st_dev, .ino = offers[i].kept.st.st_ino};
+    }
+    if (n_offers > 0 && image_scan_volumes(bases, n_offers, ocf_get("volume_dir"), &e) != RC_OK) {
+        decline(&offers[0].kept, "may be the backing file of another image: ", e.msg);
+        n_offers = 0;
+    }
+    for (size_t i = 0; i < n_offers; i++) {
+        if (bases[i].above[0] != '\0') {
+            decline(&offers[i].kept, "is the backing file of ", bases[i].above);
+            n_offers = 0;
+        }
+    }
+}
+
+uint64_t reuse_bytes(const char *from)
+{
+    const struct offer *o = find(from);
+
+    return o != NULL ? copy_data_size(&o->kept.st) : 0;
+}
+
+/* Returns a descriptor, or -1. An earlier copy may have taken hours, so the file is checked again. */
+static int take(const struct offer *o, const char *to)
+{
+    const char *path = o->kept.path;
+    int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+    char before[ORIGIN_SIZE], now[ORIGIN_SIZE] = "";
+    struct stat st;
+
+    origin_format(path, &o->kept.st, before);
+    if (fd >= 0 && imagelock_take(fd) == 1 && fstat(fd, &st) == 0) {
+        origin_format(path, &st, now);
+    }
+    if (strcmp(before, now) == 0 && access(to, F_OK) < 0 && rename(path, to) == 0) {
+        reuse_forget(path);
+        reuse_forget(o->from);
+        return fd;
+    }
+    decline(&o->kept, "is in use, or cannot be renamed", "");
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return -1;
+}
+
+int reuse_create(const char *from, const char *to, bool *reused, struct err *e)
+{
+    const struct offer *o = find(from);
+    int fd = o != NULL ? take(o, to) : -1;
+
+    *reused = fd >= 0;
+    fd = *reused ? fd : open(to, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    return fd >= 0 ? fd : err_set(e, RC_IO, "cannot create '%s': %s", to, strerror(errno));
+}
+
+static bool record_path(const char *image, char out[PATH_MAX])
+{
+    return snprintf(out, PATH_MAX, "%s" ORIGIN_SUFFIX, image) < PATH_MAX;
+}
+
+void reuse_remember(const char *from, const char *to)
+{
+    AUTO_CLOSE int fd = ocf_bool("keep") ? open(from, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+    char path[PATH_MAX], record[ORIGIN_SIZE];
+    struct err e = ERR_INIT;
+    struct stat st;
+
+    if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && record_path(to, path)) {
+        origin_format(from, &st, record);
+        if (files_replace(path, record, strlen(record), 0644, &e) != RC_OK) {
+            ocf_say("note: a move back to '%s' will need a full copy: %s", from, e.msg);
+        }
+    }
+}
+
+void reuse_forget(const char *image)
+{
+    char path[PATH_MAX];
+
+    if (record_path(image, path)) {
+        (void)unlink(path);
+    }
+}

@@ -1,0 +1,29 @@
+/*
+ * origin.h - the record of the file that a storage migration with --keep has left on the old volume.
+ *
+ * The record is stored beside the new file. It only shows that nobody has changed the kept file, so that the
+ * file may be overwritten. A move back compares every block, and does not rely on the record.
+ */
+#ifndef CLUSTERD_COMMON_ORIGIN_H
+#define CLUSTERD_COMMON_ORIGIN_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <sys/stat.h>
+
+#define ORIGIN_SUFFIX ".origin"
+#define ORIGIN_SIZE   (PATH_MAX + 100)
+
+struct origin {
+    char path[PATH_MAX];
+    struct stat st;
+    const char *obstacle; /* why it cannot be reused, such as "has been modified"; NULL: it can */
+};
+
+/* The record for a kept file. */
+void origin_format(const char *path, const struct stat *st, char out[ORIGIN_SIZE]);
+/* False if `image` has no kept file on the volume that is mounted at `volume`. Blocks if the storage hangs.
+ */
+bool origin_find(const char *image, const char *volume, struct origin *out);
+
+#endif
