@@ -23,6 +23,7 @@
 #include "vm/vm.h"
 
 #define SILENT_MS 300000 /* a large file takes its time, and says nothing */
+#define STATE_MS  1000
 
 /* What is to go. */
 struct waste {
@@ -224,6 +225,28 @@ static void drop(struct waste *w)
     }
 }
 
+static int check_running(void)
+{
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+    struct err e = ERR_INIT;
+
+    return virt_open(ocf_get("hypervisor"), true, &conn, &e) == RC_OK && virt_find(conn, vm.uuid, &dom) > 0 &&
+                   virt_state(dom) == VIRT_RUNNING
+               ? OCF_SUCCESS
+               : OCF_NOT_RUNNING;
+}
+
+/* Without a state, clusterd runs a second agent to find it, and the storage migration waits for that. */
+static void say_running(void)
+{
+    CLEANUP(buf_fini) struct buf ignored = BUF_INIT;
+
+    if (qemu_find(vm.uuid) > 0 && bounded_ask(check_running, STATE_MS, &ignored) == OCF_SUCCESS) {
+        ocf_say("state: %s", virt_state_word(VIRT_RUNNING));
+    }
+}
+
 /* A host that crashed while it switched the VM to a copy leaves an overlay beside that copy. */
 static void list_waste(const struct paths *paths)
 {
@@ -269,6 +292,7 @@ static int delete_files(struct action *a)
         }
     }
     if (first == NULL || first->why.rc == RC_REFUSED) {
+        say_running();
         return OCF_SUCCESS; /* that will not change */
     }
     return ocf_fail(OCF_ERR_GENERIC, "VM '%s': %zu old file%s could not be deleted: '%s': %s", vm.name, n,

@@ -1,6 +1,8 @@
 """Disks that move, against what libvirt needs for the same alone: pairs in one run, each time in the other order. The
 cluster is of one host, which does all the work: on the lab's two cores others would only be in its way."""
 
+import os
+import re
 import time
 
 from disks import Disks
@@ -48,8 +50,23 @@ def bare_guest(t, **options):
     one.wait_boots(1, 200)
 
 
+def job_times(t):
+    """{action: [ms of each run]}, from the node's log."""
+    began, took = {}, {}
+    log = t.host("node1").run("cat", "/var/log/clusterd.log").stdout
+    for h, m, s, edge, job, action in re.findall(r"(\d+):(\d+):([\d.]+) .*?(started job|action) (\d+) \((\S+) 'web1'\)",
+                                                 log):
+        ms = ((int(h) * 60 + int(m)) * 60 + float(s)) * 1000
+        if edge == "started job":
+            began[job] = ms
+        elif job in began:
+            took.setdefault(action, []).append(ms - began[job])
+    return took
+
+
 def storage(pairs):
-    with Disks(nodes=1, volumes=["ext4", "ext4", "xfs"]) as t:
+    """Both sides copy 1 GiB, switch to the copy and delete the old file."""
+    with Disks(nodes=1, volumes=["ext4", "ext4"]) as t:
         t.writer("web1", disks=1, data_mib=GIB)
         bare_guest(t, data_mib=GIB)
         t.host("node1").run("mkdir", "-p", "/srv/vol2/bare1")
@@ -66,8 +83,13 @@ def storage(pairs):
         stops = t.stops_ms("web1", since)
         row("storage live migration, the guest's stop", f"p50 {p50(stops):.0f} ms, longest {max(stops)} ms",
             "<= 300 ms", f"{len(stops)} moves")
-        t.ctl("vm", "stop", "web1", "--force")
-        t.host("node1").run("virsh", "destroy", "bare1")
+        took = job_times(t)
+        row("storage live migration, its actions",
+            ", ".join(f"{action} {p50(took[action]):.0f} ms" for action in ("mirror", "resume", "delete")), "", "p50")
+
+
+def sparse_and_reflinks(pairs):
+    with Disks(nodes=1, volumes=["ext4", "ext4", "xfs"]) as t:
         reflinks(t, pairs)
         sparse(t, pairs)
 
