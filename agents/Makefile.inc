@@ -9,11 +9,11 @@ dist_pkglibexec_SCRIPTS = agents/drbd-fence-peer
 
 noinst_LIBRARIES += libagents.a
 libagents_a_SOURCES =
-libagents_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(XXHASH_CFLAGS) -pthread
+libagents_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(XXHASH_CFLAGS) -pthread
 
 agents_VirtualMachine_SOURCES = agents/VirtualMachine.c
-agents_VirtualMachine_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) -pthread
-agents_VirtualMachine_LDADD = libagents.a libjson.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XXHASH_LIBS)
+agents_VirtualMachine_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(NBD_CFLAGS) -pthread
+agents_VirtualMachine_LDADD = libagents.a libjson.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XXHASH_LIBS) $(NBD_LIBS)
 
 agents_SharedVolume_SOURCES = agents/SharedVolume.c
 agents_SharedVolume_LDADD = libagents.a libcommon.a

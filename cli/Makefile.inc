@@ -74,6 +74,7 @@ libcli_a_SOURCES = \
 	cli/lists.c cli/lists.h \
 	cli/local_disks.c cli/local_disks.h \
 	cli/manual.c \
+	cli/copy_method.c cli/copy_method.h \
 	cli/measure.c cli/measure.h \
 	cli/metrics.c cli/metrics.h \
 	cli/names.c cli/names.h \

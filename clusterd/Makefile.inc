@@ -9,6 +9,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/ipc.h \
 	clusterd/common/name.c clusterd/common/name.h \
 	clusterd/common/net_disk.c clusterd/common/net_disk.h \
+	clusterd/common/origin.c clusterd/common/origin.h \
 	clusterd/common/rate.c clusterd/common/rate.h \
 	clusterd/common/units.c clusterd/common/units.h \
 	clusterd/common/rate_hours.c clusterd/common/rate_hours.h \

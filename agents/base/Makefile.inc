@@ -5,4 +5,5 @@ libagents_a_SOURCES += \
 	agents/base/ocf.c agents/base/ocf.h \
 	agents/base/program.c agents/base/program.h \
 	agents/base/qemu.c agents/base/qemu.h \
+	agents/base/qmp.c agents/base/qmp.h \
 	agents/base/virt.c agents/base/virt.h

@@ -4,4 +4,5 @@ libagents_a_SOURCES += \
 	agents/disk/disk_lock.c agents/disk/disk_lock.h \
 	agents/disk/image.c agents/disk/image.h \
 	agents/disk/image_set.c agents/disk/image_set.h \
+	agents/disk/qcow2_walk.c agents/disk/qcow2_walk.h \
 	agents/disk/state.c agents/disk/state.h

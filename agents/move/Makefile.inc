@@ -9,13 +9,17 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/delete.c \
 	agents/move/migrate.c agents/move/migrate.h \
 	agents/move/mirror.c agents/move/mirror.h \
+	agents/move/mirror_backing.c \
+	agents/move/mirror_bitmap.c \
 	agents/move/mirror_disks.c \
+	agents/move/mirror_exact.c \
 	agents/move/mirror_watch.c \
 	agents/move/placeholder.h \
 	agents/move/placeholder_create.c \
 	agents/move/placeholder_plan.c \
 	agents/move/relocate.c agents/move/relocate.h \
 	agents/move/restore.c \
+	agents/move/reuse.c agents/move/reuse.h \
 	agents/move/route.c agents/move/route.h \
 	agents/move/save.c agents/move/save.h \
 	agents/move/steer.c agents/move/steer.h \

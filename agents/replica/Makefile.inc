@@ -18,7 +18,6 @@ libreplica_a_SOURCES = \
 	agents/replica/marks.c agents/replica/marks.h \
 	agents/replica/message.c agents/replica/message.h \
 	agents/replica/notes.c agents/replica/notes.h \
-	agents/replica/qmp.c agents/replica/qmp.h \
 	agents/replica/receive.c agents/replica/receive.h \
 	agents/replica/schedule.c agents/replica/schedule.h \
 	agents/replica/send.c agents/replica/send.h \

@@ -135,7 +135,7 @@
       "Space-separated numbers, as printed by the 'make_disks' action. That action accepts such a disk "      \
       "even if it holds a partial copy. If set, 'mirror' and 'copy' write to no other existing disk.")        \
     X(disk_users, OCF_STRING, "", false, false, "path of a list of the disks that are in use",                \
-      "Each line has a block device or network disk, a tab, and its user. No such disk is overwritten.")      \
+      "Each line has a disk or file, a tab, and its user. No such disk or file is overwritten.")              \
     X(gone, OCF_BOOLEAN, "0", false, false, "the VM has permanently moved to a host outside the cluster",     \
       "Set if the VM and its disks moved to a host outside the cluster. The 'delete' action may then also "   \
       "delete the VM's own disks. The disks must be listed in the file given by the 'paths' parameter.")      \
@@ -146,6 +146,8 @@
     X(quick, OCF_BOOLEAN, "0", false, false, "pause the VM to finish copying its disks",                      \
       "Copy the disks in one pass while the VM runs. Then pause the VM and copy the blocks that changed "     \
       "meanwhile.")                                                                                           \
+    X(disks_moved, OCF_BOOLEAN, "0", false, false, "the VM has just switched to new disk files",              \
+      "The 'resume' action then also updates the paths in libvirt's snapshot metadata.")                      \
     X(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of a host outside the cluster",                \
       "libvirt URI of the host outside the cluster, in the form qemu+ssh://HOST/system. The 'hand_over', "    \
       "'ask' and 'release' actions connect to this host.")                                                    \
@@ -166,7 +168,8 @@
       "If set, the 'hand_over' action does not move the VM out of the cluster. It only reports what would "   \
       "prevent the migration, and how many bytes it would copy.")                                             \
     X(keep, OCF_BOOLEAN, "0", false, false, "keep the old disks",                                             \
-      "If set, the 'transfer' action does not delete the old disks after copying them.")                      \
+      "If set, the 'transfer' action does not delete the old disks after copying them. The 'mirror' and "     \
+      "'copy' actions record the old files, so that a move back can reuse them.")                             \
     X(cluster_vm, OCF_STRING, "", false, false, "UUID of a VM that a cluster manages",                        \
       "The 'transfer' action refuses to move the VM with this UUID.")                                         \
     X(marks, OCF_BOOLEAN, "0", false, false, "report which VMs clusterd has started",                         \

@@ -149,7 +149,12 @@ static void put_restore(struct vm_call *c)
 
 static void put_resume(struct vm_call *c)
 {
+    const struct op *o = state_op(c->st, c->r->job.op);
+
     c->spec.urgent = true; /* a guest stands still until it is resumed */
+    if (o != NULL && o->kind == OP_STORAGE) {
+        params_put(&c->param, VM_PARAM(disks_moved), "1");
+    }
     if (c->vm->saved.consumed) {
         params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path); /* spent once it runs */
         if (has_flag(c, EVF_PAUSED)) {
@@ -368,6 +373,7 @@ static void put_copy(struct vm_call *c)
     if (c->vm->copy != NULL) {
         params_put(&c->param, VM_PARAM(limit), "%llu", (unsigned long long)copy_limit(c->st, c->vm->copy));
         params_put(&c->param, VM_PARAM(quick), "%d", c->vm->copy->quick);
+        params_put(&c->param, VM_PARAM(keep), "%d", c->vm->copy->keep && c->st->level >= TARGETS_LEVEL);
     }
 }
 
@@ -396,19 +402,17 @@ static void put_user(void *ctx, const char *path, const char *user)
     buf_u8(ctx, '\n');
 }
 
-/* D12: the disks that a named target must not be. False: the job writes to no such target. */
+/* D3, D12: the disks and files that the job must not overwrite. False: the job copies nothing. */
 static bool list_disk_users(const struct state *st, const struct run *r, const struct vm *vm, struct buf *b)
 {
     bool copies = r->job.kind == JOB_MAKE_DISKS || r->job.kind == JOB_MIRROR || r->job.kind == JOB_COPY;
 
-    for (unsigned i = 0; copies && vm->copy != NULL && i < vm->copy->files; i++) {
-        if (disk_is_named_target(vm->copy->file[i].to)) {
-            copy_disk_users(st, vm, put_user, b);
-            buf_u8(b, 0);
-            return true;
-        }
+    if (!copies || vm->copy == NULL) {
+        return false;
     }
-    return false;
+    copy_disk_users(st, vm, put_user, b);
+    buf_u8(b, 0);
+    return true;
 }
 
 /* D10, D11: what the agent checks before a start or a stop. False: the job has nothing to do with that. */

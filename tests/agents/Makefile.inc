@@ -21,7 +21,7 @@ tests_agents_test_causes_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_causes_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/agents/test_mirror
-tests_agents_test_mirror_SOURCES = tests/agents/test_mirror.c
+tests_agents_test_mirror_SOURCES = tests/agents/test_mirror.c tests/agents/shell.h
 tests_agents_test_mirror_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_mirror_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 
@@ -41,7 +41,7 @@ tests_agents_test_channel_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(VIRT_CFLAGS)
 tests_agents_test_channel_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
 
 agent_fuzzers = tests/agents/fuzz_state tests/agents/fuzz_kept tests/agents/fuzz_qemu tests/agents/fuzz_drbd \
-	tests/agents/fuzz_growing tests/agents/fuzz_volume_id tests/agents/fuzz_rbd_lock
+	tests/agents/fuzz_growing tests/agents/fuzz_volume_id tests/agents/fuzz_rbd_lock tests/agents/fuzz_qcow2
 noinst_PROGRAMS += $(agent_fuzzers)
 EXTRA_DIST += tests/agents/run tests/agents/corpus tests/agents/hosts.py \
 	tests/agents/t_contract.py \
@@ -63,6 +63,10 @@ tests_agents_fuzz_growing_SOURCES = tests/agents/fuzz_growing.c $(FUZZ_MAIN)
 tests_agents_fuzz_growing_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_growing_LDFLAGS = $(FUZZ_FLAGS)
 tests_agents_fuzz_growing_LDADD = libagents.a libdomain.a libcommon.a $(XML_LIBS) $(XXHASH_LIBS)
+tests_agents_fuzz_qcow2_SOURCES = tests/agents/fuzz_qcow2.c $(FUZZ_MAIN)
+tests_agents_fuzz_qcow2_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_agents_fuzz_qcow2_LDFLAGS = $(FUZZ_FLAGS)
+tests_agents_fuzz_qcow2_LDADD = libagents.a libcommon.a
 tests_agents_fuzz_volume_id_SOURCES = tests/agents/fuzz_volume_id.c $(FUZZ_MAIN)
 tests_agents_fuzz_volume_id_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_volume_id_LDFLAGS = $(FUZZ_FLAGS)

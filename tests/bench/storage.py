@@ -1,7 +1,6 @@
 """Disks that move, against what libvirt needs for the same alone: pairs in one run, each time in the other order. The
 cluster is of one host, which does all the work: on the lab's two cores others would only be in its way."""
 
-import os
 import re
 import time
 
@@ -78,7 +77,14 @@ def storage(pairs):
                                 "--transient-job", "--wait", "--pivot", deadline_s=300)
             t.host("node1").run("rm", BARE.format(volume="vol1" if to == "vol2" else "vol2"))
 
-        ours, theirs = alternate(pairs, lambda: move(t, "web1", "--storage", goes()), bare)
+        def clusterd():
+            move(t, "web1", "--storage", goes())
+
+        alternate(2, clusterd, bare)  # not counted: the first writes to a lab's volume also allocate its loop file
+        ours, theirs = [], []
+        for number in range(pairs):  # the direction changes with each pair, so the order changes with every second
+            for series, took in zip((ours, theirs), alternate(1, clusterd, bare, first=number // 2)):
+                series.extend(took)
         compare("storage live migration of 1 GiB, total", ours, theirs, "<= 1.10 x", "virsh blockcopy --pivot")
         stops = t.stops_ms("web1", since)
         row("storage live migration, the guest's stop", f"p50 {p50(stops):.0f} ms, longest {max(stops)} ms",
