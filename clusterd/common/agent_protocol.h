@@ -168,7 +168,7 @@
       "If set, the 'hand_over' action does not move the VM out of the cluster. It only reports what would "   \
       "prevent the migration, and how many bytes it would copy.")                                             \
     X(keep, OCF_BOOLEAN, "0", false, false, "keep the old disks",                                             \
-      "If set, the 'transfer' action does not delete the old disks after copying them. The 'mirror' and "     \
+      "If set, the 'transfer' and 'hand_over' actions do not delete the old disks. The 'mirror' and "         \
       "'copy' actions record the old files, so that a move back can reuse them.")                             \
     X(cluster_vm, OCF_STRING, "", false, false, "UUID of a VM that a cluster manages",                        \
       "The 'transfer' action refuses to move the VM with this UUID.")                                         \

@@ -326,6 +326,7 @@ static void put_away(struct vm_call *c)
     params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)w->tag);
     params_put(&c->param, VM_PARAM(sources), "%s", sources);
     params_put(&c->param, VM_PARAM(check), "%d", w->check);
+    params_put(&c->param, VM_PARAM(keep), "%d", w->keep);
     params_put(&c->param, VM_PARAM(force), "%d", has_flag(c, EVF_FORCE));
 }
 
