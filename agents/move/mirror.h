@@ -128,6 +128,8 @@ void exact_fini(struct mirrors *m);
 int bitmap_begin(const struct mirrors *m, const char *node, struct err *e);
 /* Appends the sorted `struct range`s written since the previous call. Waits up to wait_ms for a backup. */
 int bitmap_take(const struct mirrors *m, const char *node, long wait_ms, struct buf *written, struct err *e);
+/* D2: fails if QEMU has the disk on its overlay, which a libvirtd that crashed may not have recorded. */
+int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct err *e);
 /* Removes all these bitmaps, even those of a dead agent. */
 void bitmaps_end(const struct mirrors *m);
 

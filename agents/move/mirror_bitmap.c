@@ -174,6 +174,27 @@ int bitmap_take(const struct mirrors *m, const char *node, long wait_ms, struct 
     return rc == RC_OK ? call(m, "block-dirty-bitmap-remove", bitmap(node, READING), NULL, e) : rc;
 }
 
+int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct err *e)
+{
+    AUTO_JSON struct json_object *disks = NULL;
+    struct stat st;
+    int rc;
+
+    if (v->switched || stat(v->overlay, &st) < 0 || qemu_has_open(m->pace.qemu, &st) != 1) {
+        return RC_OK;
+    }
+    rc = call(m, "query-block", NULL, &disks, e);
+    for (size_t i = 0; rc == RC_OK && i < json_object_array_length(disks); i++) {
+        if (strstr(qmp_text(json_object_array_get_idx(disks, i), "inserted.file"), v->overlay) != NULL) {
+            rc = err_set(e, RC_FAILED,
+                         "QEMU uses the temporary overlay '%s' for disk %s, but libvirt does not know it; "
+                         "do not resume the VM, but stop it with --force and start it again",
+                         v->overlay, v->disk);
+        }
+    }
+    return rc;
+}
+
 void bitmaps_end(const struct mirrors *m)
 {
     AUTO_JSON struct json_object *nodes = NULL;

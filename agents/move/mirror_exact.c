@@ -262,6 +262,18 @@ static int add_overlays(const struct mirrors *m, const struct domain *now, struc
     return RC_OK;
 }
 
+/* libvirt refuses snapshots during a block copy, but that starts only after the agent's own copies. */
+static int check_no_snapshots(const struct mirror *v, struct err *e)
+{
+    struct qcow2 q = {0};
+    bool qcow2 = strcmp(v->old_format, "qcow2") == 0 && v->from[0] == '/';
+    int rc = qcow2 && v->exact == NULL && !v->switched ? qcow2_read(v->from, &q, e) : RC_OK;
+
+    return rc == RC_OK && q.snapshots > 0
+               ? err_set(e, RC_FAILED, "a snapshot of disk %s was created during the copy", v->disk)
+               : rc;
+}
+
 int exact_complete(struct mirrors *m, struct err *e)
 {
     CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
@@ -276,6 +288,7 @@ int exact_complete(struct mirrors *m, struct err *e)
         if (m->v[i].exact != NULL && mirror_size(m, &m->v[i]) != m->v[i].exact->size) {
             rc = err_set(e, RC_FAILED, "disk %s was resized during the copy", m->v[i].disk);
         }
+        rc = rc == RC_OK ? check_no_snapshots(&m->v[i], e) : rc;
     }
     m->pace.limit = 0;
     rc = rc == RC_OK && exact_any(m) ? add_overlays(m, &now, e) : rc;
@@ -319,6 +332,7 @@ int exact_end(struct mirrors *m, struct err *e)
     bitmaps_end(m);
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
         rc = remove_overlay(m, &m->v[i], e);
+        rc = rc == RC_OK ? overlay_check_unused(m, &m->v[i], e) : rc;
         if (rc == RC_OK && access(m->v[i].overlay, F_OK) == 0 && unlink(m->v[i].overlay) == 0) {
             (void)files_sync_folder(m->v[i].overlay, NULL);
         }

@@ -144,6 +144,7 @@ static int take(const struct offer *o, const char *to)
         return fd;
     }
     decline(&o->kept, "is in use, or cannot be renamed", "");
+    n_offers = 0; /* this file stays, and the other kept files may be its backing files */
     if (fd >= 0) {
         (void)close(fd);
     }
