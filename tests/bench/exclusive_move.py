@@ -1,12 +1,11 @@
 """The downtime of a live migration on an exclusive volume, against that of a VM that arrives paused on a shared one."""
 
-import time
-
+from downtimes import downtime_ms
 from exclusive import add_volume, put_disk
 from figures import compare
 from san import San
-from storage import alternate, turns
-from vms import Cluster, wait_until
+from storage import alternate, move, turns
+from vms import Cluster
 
 
 def measure(pairs):
@@ -23,13 +22,9 @@ def measure(pairs):
             one.wait_boots(1)
         targets = {name: turns(second, first) for name in guests}
 
-        def downtime_ms(name):
-            since = time.time()
-            t.ctl("vm", "migrate", name, "--live", "--to", targets[name](), deadline_s=120)
-            ticks = guests[name].evidence()["ticks"]  # only the tick after a gap records it
-            wait_until("it ticks again", lambda: guests[name].evidence()["ticks"] > ticks, 60)
-            return guests[name].evidence(since)["longest_gap_ms"]
+        def migrate(name):
+            return downtime_ms(guests[name], lambda: move(t, name, "--live", "--to", targets[name]()))
 
         compare("live migration on an exclusive volume, downtime",
-                *alternate(pairs, "exclusive", "shared", downtime_ms),
+                *alternate(pairs, "exclusive", "shared", migrate),
                 "<= 1.5 x", "arriving paused on a shared volume")

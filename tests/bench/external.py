@@ -4,9 +4,11 @@ import os
 import time
 
 from disks import OUTSIDE, Disks
+from downtimes import downtime_ms
 from figures import compare, p50, row
 from site_moves import allow_live, move
 from sites import PORT, Command, arrived, check, sites, wait_until
+from storage import timed
 from transports import shape
 
 from lablib.relay import Relay
@@ -18,11 +20,9 @@ DISK = "/var/lib/clusterd/volumes/vol1/bare1/disk.raw"
 def measure(one, migrate):
     """The command's duration and the guest's longest silence, in ms."""
     time.sleep(0.5)  # the previous move's last writes are no part of this one
-    since = time.time()
-    migrate()
-    took = (time.time() - since) * 1000
-    wait_until("it ticks", one.ticking, 20)
-    return took, one.evidence(since)["longest_gap_ms"]
+    took = []
+    gap = downtime_ms(one, lambda: took.append(timed(migrate)))
+    return took[0], gap
 
 
 def nothing_shared(pairs, data_mib=1024):

@@ -63,11 +63,11 @@ def job_times(t):
     return took
 
 
-def storage(pairs):
-    """Both sides copy 1 GiB, switch to the copy and delete the old file."""
+def storage(pairs, gib):
+    """Both sides copy the data, switch to the copy and delete the old file."""
     with Disks(nodes=1, volumes=["ext4", "ext4"]) as t:
-        t.writer("web1", disks=1, data_mib=GIB)
-        bare_guest(t, data_mib=GIB)
+        t.writer("web1", disks=1, data_mib=gib * GIB)
+        bare_guest(t, data_mib=gib * GIB)
         t.host("node1").run("mkdir", "-p", "/srv/vol2/bare1")
         goes, follows, since = turns("vol2", "vol1"), turns("vol2", "vol1"), time.time()
 
@@ -85,7 +85,7 @@ def storage(pairs):
         for number in range(pairs):  # the direction changes with each pair, so the order changes with every second
             for series, took in zip((ours, theirs), alternate(1, clusterd, bare, first=number // 2)):
                 series.extend(took)
-        compare("storage live migration of 1 GiB, total", ours, theirs, "<= 1.10 x", "virsh blockcopy --pivot")
+        compare(f"storage live migration of {gib} GiB, total", ours, theirs, "<= 1.10 x", "virsh blockcopy --pivot")
         stops = t.stops_ms("web1", since)
         row("storage live migration, the guest's stop", f"p50 {p50(stops):.0f} ms, longest {max(stops)} ms",
             "<= 300 ms", f"{len(stops)} moves")
