@@ -376,10 +376,11 @@ static int detached(struct watch *w, const char *why)
     return RC_TIMED_OUT;
 }
 
-/* Polling adds at most half a percent to an operation's duration. */
+/* A short operation is not made much longer by waiting for it: the end is seen at most a fortieth too late.
+ */
 static int pause_ms(const struct watch *w)
 {
-    int64_t ms = (client_now_ms() - w->begin_ms) / 200;
+    int64_t ms = (client_now_ms() - w->begin_ms) / 40;
 
     return (int)(ms < POLL_MIN_MS ? POLL_MIN_MS : ms > POLL_MAX_MS ? POLL_MAX_MS : ms);
 }
