@@ -361,8 +361,8 @@ static bool one_fits(struct decide *d, const struct vm *vm, uint32_t node, bool 
 }
 
 /* All at once. */
-static bool all_fit(struct decide *d, struct vm **group, unsigned n, uint32_t node, bool *soon,
-                    char why[TEXT_SIZE])
+static bool all_fit(struct decide *d, const struct op *o, struct vm **group, unsigned n, uint32_t node,
+                    bool *soon, char why[TEXT_SIZE])
 {
     char reason[TEXT_SIZE];
     bool fit = true;
@@ -373,9 +373,9 @@ static bool all_fit(struct decide *d, struct vm **group, unsigned n, uint32_t no
     for (unsigned i = 0; i < n && fit; i++) {
         fit = one_fits(d, group[i], node, soon, reason);
         if (!fit) {
-            text_format(
-                why, TEXT_SIZE, "no node can run all VMs of the %s; on node '%s', VM '%s' is blocked: %.200s",
-                group_name(together_of(d->s, group[0])), decide_node_name(d, node), group[i]->name, reason);
+            text_format(why, TEXT_SIZE,
+                        "no node can run all VMs of the %s; on node '%s', VM '%s' is blocked: %.200s",
+                        group_name(o), decide_node_name(d, node), group[i]->name, reason);
         }
     }
     for (unsigned i = 0; i < n; i++) {
@@ -385,7 +385,7 @@ static bool all_fit(struct decide *d, struct vm **group, unsigned n, uint32_t no
 }
 
 /* 0: none can take them; why says so. */
-static uint32_t choose(struct decide *d, struct vm **group, unsigned n, uint32_t from, bool *soon,
+static uint32_t choose(struct decide *d, const struct op *o, struct vm **group, unsigned n, bool *soon,
                        char why[TEXT_SIZE])
 {
     node_set fit = 0, preferred = 0;
@@ -397,11 +397,11 @@ static uint32_t choose(struct decide *d, struct vm **group, unsigned n, uint32_t
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool is_open = (d->open & NODE_BIT(id)) != 0; /* why not there says more than that others are off */
 
-        if (d->s->node[id].id == 0 || id == from) {
+        if (d->s->node[id].id == 0 || id == o->from) {
             continue;
         }
         text_copy(reason, sizeof reason, "no other node is available");
-        fit |= all_fit(d, group, n, id, soon, reason) && is_open ? NODE_BIT(id) : 0;
+        fit |= all_fit(d, o, group, n, id, soon, reason) && is_open ? NODE_BIT(id) : 0;
         if ((fit & NODE_BIT(id)) == 0 && is_open >= open) {
             open = is_open;
             text_format(why, TEXT_SIZE, "%s", reason);
@@ -586,7 +586,7 @@ static void next(struct decide *d, const struct op *o)
         return;
     }
     if (n > 0 && to == 0 && !back) {
-        to = choose(d, group, n, o->from, &soon, why);
+        to = choose(d, o, group, n, &soon, why);
         if (to == 0 && !soon) {
             decide_op_end(d, o, OPS_FAILED, why);
         }
