@@ -23,6 +23,7 @@
 #include "base/program.h"
 #include "volume/drbd.h"
 #include "disk/image.h"
+#include "volume/lvm.h"
 
 #define MAGIC     "clusterd-saved-state 1"
 #define CHUNK     (256u << 10)
@@ -320,7 +321,7 @@ static int look_at_served(const char *disk, struct state_disk *d, struct err *e)
 }
 
 /* Opens the file, which makes NFS look at the server again (close to open), then asks for its times. */
-static int look(const char *path, struct state_disk *d, struct err *e)
+static int look_at_path(const char *path, struct state_disk *d, struct err *e)
 {
     bool raised;
     int fd = drbd_open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK, &raised), rc = RC_OK, why = 0;
@@ -353,6 +354,24 @@ static int look(const char *path, struct state_disk *d, struct err *e)
         (void)close(fd);
     }
     drbd_lower(path, raised);
+    return rc;
+}
+
+/* D6: a logical volume is inactive while no QEMU on this host uses it, so activate it just for the read. */
+static int look(const char *path, struct state_disk *d, struct err *e)
+{
+    bool inactive = lvm_volume_is(path) && access(path, F_OK) != 0;
+    struct err ignored = ERR_INIT;
+    int rc;
+
+    if (inactive && lvm_volume_activate(path, true, e) != RC_OK) {
+        err_wrap(e, "cannot access disk '%s'", path);
+        return RC_IO;
+    }
+    rc = look_at_path(path, d, e);
+    if (inactive) {
+        (void)lvm_volume_activate(path, false, &ignored);
+    }
     return rc;
 }
 
