@@ -171,14 +171,16 @@ class Machine(Host):
         self.hosts.network.ip("link", "set", self.name, "master", net.BRIDGE, "up")
 
     def command(self):
-        memory = 512 if self.name == "storage" else 1536
+        memory = 1024 if self.name == "storage" else 1536
+        cpus, apparmor = (1, 0) if self.hosts.lean else (2, 1)
         mac = f"02:77:00:00:00:{self.number:02x}"
-        return ["qemu-system-x86_64", "-name", self.name, "-accel", "tcg,thread=multi,tb-size=256", "-cpu", "max",
-                "-smp", 2, "-m", memory, "-nodefaults", "-no-user-config", "-display", "none",
+        return ["qemu-system-x86_64", "-name", self.name, "-accel", "tcg,thread=multi,tb-size=256",
+                "-cpu", "max,la57=off", "-smp", cpus, "-m", memory,
+                "-nodefaults", "-no-user-config", "-display", "none",
                 "-kernel", self.hosts.image / "vmlinuz", "-initrd", self.hosts.image / "initrd.img",
                 "-append", "root=/dev/vda rw console=ttyS0 net.ifnames=0 no_timer_check mitigations=off "
                            "systemd.default_timeout_start_sec=900 systemd.show_status=0 "
-                           f"{NO_CMPXCHG16B} "
+                           f"{NO_CMPXCHG16B} apparmor={apparmor} "
                            f"host={self.name},{self.address}/{net.PREFIX}",
                 "-drive", f"file={self.dir / 'disk.qcow2'},if=virtio,cache=unsafe",
                 "-drive", f"file={self.dir / 'own.raw'},if=virtio,format=raw,cache=unsafe",

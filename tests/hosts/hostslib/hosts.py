@@ -36,7 +36,7 @@ class Hosts:
         self.release, self.agent = DEFAULT_RELEASE, self.dir / "agent"
         self.network = net.Network(self.id)
         self.cgroup, self.outside = Cgroup(self.id), Cgroup(f"{self.id}/outside")
-        self.hosts = []
+        self.hosts, self.lean = [], False
         if (self.dir / "hosts.json").exists():
             self._configure(json.loads((self.dir / "hosts.json").read_text(encoding="ascii")))
 
@@ -45,7 +45,7 @@ class Hosts:
         return pathlib.Path(os.environ.get("HOSTS_IMAGE", f"/var/cache/clusterd-hosts-{self.release}"))
 
     def _configure(self, settings):
-        self.release = settings["release"]
+        self.release, self.lean = settings["release"], settings.get("lean", False)
         kind = Machine if settings["machines"] else Container
         self.hosts = [kind(self, f"node{number}", number) for number in range(1, settings["nodes"] + 1)]
         if settings["storage"]:
@@ -64,7 +64,8 @@ class Hosts:
                 raise LabError(f"no host '{name}'; there are {', '.join(known)}")
         return [known[name] for name in names] or self.hosts
 
-    def up(self, nodes, machines, storage, release=DEFAULT_RELEASE):
+    def up(self, nodes, machines, storage, release=DEFAULT_RELEASE, lean=False):
+        """LEAN: machines have one CPU and no AppArmor, which makes them much cheaper to emulate."""
         if self.dir.exists() or self.network.path.exists():
             raise LabError(f"there are hosts '{self.name}' already, or something of them was left (hosts down)")
         if not 1 <= nodes <= NODES_MAX:
@@ -72,7 +73,7 @@ class Hosts:
         self.release = release
         self._provide_image(machines)
         (self.dir / "shared").mkdir(parents=True)
-        self._keep({"nodes": nodes, "machines": machines, "storage": storage, "release": release})
+        self._keep({"nodes": nodes, "machines": machines, "storage": storage, "release": release, "lean": lean})
         self.cgroup.create()
         self.outside.create()
         self.network.create(0)

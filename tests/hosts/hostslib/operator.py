@@ -1,5 +1,6 @@
 """An operator's hands: what docs/install.md says, typed on whole hosts, and what clusterctl answers."""
 
+import argparse
 import concurrent.futures
 import json
 import subprocess
@@ -9,6 +10,7 @@ from lablib import bmc
 from lablib.shell import LabError, wait_until
 
 from . import page
+from .hosts import DEFAULT_RELEASE, RELEASES
 
 # Under emulation nothing is in time: corosync's token and clusterd's elections wait longer there.
 PATIENT = "election_ms = 3000\\nheartbeat_ms = 500\\ncommit_ms = 20000\\n"
@@ -32,6 +34,10 @@ def check(true, what):
 
 
 class Operator:
+    TOKEN_MS = 5000  # corosync's token timeout on whole machines
+    LEAN = False  # see Hosts.up()
+    STEPS = []
+
     def __init__(self, hosts, machines):
         self.hosts, self.machines = hosts, machines
         self.slow = 10 if machines else 1
@@ -57,6 +63,20 @@ class Operator:
                 self.hosts.down()
         print(f"{passed} passed, {failed} failed, {len(steps) - passed - failed} skipped")
         return failed
+
+    def main(self, description):
+        """The command line of a test that runs STEPS on two machines and the host 'storage'."""
+        parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+        parser.add_argument("--release", choices=RELEASES, default=DEFAULT_RELEASE, help="default: %(default)s")
+        parser.add_argument("--keep", action="store_true", help="leave the machines running")
+        parser.add_argument("step", nargs="*", help="run only the steps whose names contain one of these words, on "
+                                                    "machines that an earlier run has left running")
+        args = parser.parse_args()
+        steps = [step for step in self.STEPS if not args.step or any(word in step.__name__ for word in args.step)]
+        if not steps:
+            parser.error(f"no such step; the steps are: {', '.join(step.__name__ for step in self.STEPS)}")
+        return self.play(lambda: args.step or self.hosts.up(2, True, True, args.release, self.LEAN), steps,
+                         args.keep or args.step)
 
     def on(self, name, command):
         return self.hosts.host(name).run(command, deadline_s=120 * self.slow).stdout
@@ -147,7 +167,9 @@ class Operator:
 
     def await_the_cluster(self, hosts):
         if self.machines:
-            self.everywhere("sed -i 's/token: 1000/token: 5000/' /etc/corosync/corosync.conf", hosts)
+            self.everywhere(f"sed -i 's/token: 1000$/token: {self.TOKEN_MS}/; s/knet_ping_timeout: 2000$/"
+                            f"knet_ping_timeout: {self.TOKEN_MS * 2 // 5}/; s/knet_ping_interval: 200$/"
+                            f"knet_ping_interval: {self.TOKEN_MS // 25}/' /etc/corosync/corosync.conf", hosts)
             self.on("node1", "corosync-cfgtool -R")
         self.wait("all nodes are online", self.online)
 
@@ -158,6 +180,25 @@ class Operator:
         others = " ".join(host.name for host in hosts[1:])
         print(self.on("node1", f"clusterctl cluster setup prod {others} --force --timeout {180 * self.slow}"))
         self.await_the_cluster(hosts)
+
+    def shared(self, name, addresses=""):
+        """Both hosts log in to the iSCSI LUN (../lun). Returns its path, which is the same on both."""
+        first, second = self.everywhere(f"./lun use {name} {addresses}")
+        check(first == second, f"one disk, not '{first}' and '{second}'")
+        return first.strip()
+
+    def active(self, logical_volume):
+        """The hosts where the logical volume is active."""
+        said = self.everywhere(f"lvs --noheadings -o lv_active {logical_volume}")
+        return [host.name for host, text in zip(self.nodes(), said) if text.strip() == "active"]
+
+    def mounted(self, path):
+        """The hosts where PATH is a mount point."""
+        said = self.everywhere(f"mountpoint -q {path} && echo yes || :")
+        return [host.name for host, text in zip(self.nodes(), said) if text]
+
+    def other(self, name):
+        return next(host.name for host in self.nodes() if host.name != name)
 
     def add_fence_devices(self):
         for host in self.nodes():
