@@ -9,7 +9,6 @@ libcommon_a_SOURCES = \
 	clusterd/common/ipc.h \
 	clusterd/common/name.c clusterd/common/name.h \
 	clusterd/common/net_disk.c clusterd/common/net_disk.h \
-	clusterd/common/origin.c clusterd/common/origin.h \
 	clusterd/common/rate.c clusterd/common/rate.h \
 	clusterd/common/units.c clusterd/common/units.h \
 	clusterd/common/rate_hours.c clusterd/common/rate_hours.h \
@@ -22,11 +21,12 @@ libcommon_a_SOURCES = \
 	clusterd/common/subnet.c clusterd/common/subnet.h \
 	clusterd/common/why.c clusterd/common/why.h
 
-# What daemon, clusterctl and agents share about JSON; the core is without it.
+# What daemon, clusterctl and agents share, but the core must not use: JSON, and code that does I/O.
 noinst_LIBRARIES += libjson.a
 libjson_a_SOURCES = \
 	clusterd/common/call.c clusterd/common/call.h \
-	clusterd/common/json.c clusterd/common/json.h clusterd/common/json_access.h
+	clusterd/common/json.c clusterd/common/json.h clusterd/common/json_access.h \
+	clusterd/common/origin.c clusterd/common/origin.h
 libjson_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS)
 
 include clusterd/journal/Makefile.inc
