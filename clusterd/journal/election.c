@@ -94,13 +94,14 @@ void jelect_hello(struct journal *j)
         }
     }
     journal_send(j, &m);
-    j->hello_ms = j->now_ms + j->config.heartbeat_ms;
+    j->hello_ms = j->now_ms + jtime_round_ms(j);
 }
 
 /* Only a HELLO of about now tells what its sender is after. */
 bool jelect_heard(const struct journal *j, const struct jpeer *p)
 {
-    return p != NULL && p->hello_ms > 0 && j->now_ms - p->hello_ms <= j->config.election_ms;
+    return p != NULL && p->hello_ms > 0 &&
+           j->now_ms - p->hello_ms <= journal_allow_ms(j, j->config.election_ms) + 2 * journal_slack_ms(j);
 }
 
 void jelect_stand(struct journal *j, uint64_t term)
@@ -116,11 +117,17 @@ void jelect_stand(struct journal *j, uint64_t term)
     j->candidate_ms = j->now_ms + journal_random_ms(j, patience_ms(j), 2 * patience_ms(j));
 }
 
+/* Nodes stand one after the other. If many stood at once, each would get only its own vote. */
+static bool has_turn(const struct journal *j, unsigned ahead)
+{
+    return ahead <= 1 || j->now_ms >= j->fallback_ms + (ahead - 1) * patience_ms(j) / 2;
+}
+
 /* A3: the best log stands at once when all voters in the view were heard, any grantable one after a while. */
 void jelect_consider(struct journal *j)
 {
-    bool fallback = j->now_ms >= j->fallback_ms, best = true, all = true, voter = jvoters_may_stand(j);
-    unsigned votes = 0;
+    bool fallback = j->now_ms >= j->fallback_ms, all = true, voter = jvoters_may_stand(j), may;
+    unsigned votes = 0, ahead = 0; /* ahead: the nodes that should stand before this one */
 
     if (j->role != JOURNAL_SEARCH || (!voter && !jvoters_learns(j)) || !j->quorate ||
         j->now_ms < j->hold_ms) {
@@ -157,13 +164,13 @@ void jelect_consider(struct journal *j)
         }
         first = p->node < j->config.node;
         if (p->willing && (better > 0 || (better == 0 && (first || !voter)))) {
-            best = false;
+            ahead++;
         }
     }
-    if (votes >= jvoters_majority(&j->members) &&
-        ((best && all && !j->yielded && voter) || (fallback && (best || voter)))) {
+    may = votes >= jvoters_majority(&j->members) && (ahead == 0 || voter);
+    if (may && ((ahead == 0 && all && !j->yielded && voter) || (fallback && has_turn(j, ahead)))) {
         jelect_stand(j, j->promise.term + 1);
-    } else if (fallback) {
+    } else if (fallback && !may) {
         set_fallback(j, patience_ms(j) / 2, patience_ms(j));
     }
 }
@@ -171,11 +178,14 @@ void jelect_consider(struct journal *j)
 /* A1: a view triggers, and decides nothing. */
 void jelect_view(struct journal *j, const struct journal_event *event)
 {
+    /* When nodes join a large cluster one by one, the next round of messages serves them all. */
+    bool urgent = event->view.n <= j->n_view || journal_slack_ms(j) == 0;
     unsigned votes = 0;
 
     j->quorate_ms = j->quorate || event->view.quorate ? j->now_ms : j->quorate_ms;
     j->quorate = event->view.quorate;
     j->wit.look_due = true; /* whose heart beats there? */
+    j->suspect.session = 0; /* corosync delivers nothing while it forms a ring */
     j->n_view = 0;
     for (size_t i = 0; i < event->view.n && j->n_view < JOURNAL_NODES_MAX; i++) {
         j->view[j->n_view++] = event->view.nodes[i];
@@ -197,11 +207,13 @@ void jelect_view(struct journal *j, const struct journal_event *event)
         jrepl_resign(j, false,
                      "the members that this node can still reach do not have a majority of the votes");
     } else if (j->role == JOURNAL_LEADER) {
-        jrepl_heartbeat(j, 0);
+        if (urgent) {
+            jrepl_heartbeat(j, 0);
+        }
     } else if (j->role == JOURNAL_FOLLOWER && !journal_in_view(j, j->coordinator)) {
         jelect_search(j, "the coordinator has left the corosync membership");
     } else {
-        j->hello_ms = j->now_ms;
+        j->hello_ms = urgent ? j->now_ms : j->hello_ms;
         if (j->role == JOURNAL_SEARCH) {
             /* Those who searched before the view came would all stand at once on their old fallbacks and
              * split the votes: the best log gets its turn first. */
@@ -328,7 +340,9 @@ void jelect_on_hello(struct journal *j, const struct jmsg *m)
     if (j->role == JOURNAL_LEADER && (p->searching || p->empty)) {
         struct jprogress *progress = jrepl_progress(j, m->from, m->incarnation);
 
-        jrepl_heartbeat(j, m->from);
+        if (jtime_delay_ms(j) <= j->config.heartbeat_ms) { /* else the next heartbeat is soon enough */
+            jrepl_heartbeat(j, m->from);
+        }
         if (p->empty && progress != NULL && progress->feed != FEED_SNAPSHOT) {
             jsnap_feed(j, progress); /* it says so again and again until it has all of it */
         }
@@ -425,9 +439,19 @@ void jelect_on_recall(struct journal *j, const struct jmsg *m)
                             "removed from the cluster, or the database is an outdated copy");
 }
 
+void jelect_acquit(struct journal *j, const struct jmsg *m)
+{
+    if (m->session == j->suspect.session) {
+        jtime_note_delay(j, (j->now_ms - j->suspect.heard_ms) / 2);
+        j->suspect.session = 0;
+    }
+}
+
 void jelect_timers(struct journal *j)
 {
     if (j->role == JOURNAL_FOLLOWER && j->now_ms - j->heard_ms > journal_allow_ms(j, j->config.election_ms)) {
+        j->suspect.session = j->coordinator_session;
+        j->suspect.heard_ms = j->heard_ms;
         jelect_search(j, "timed out waiting for the coordinator's heartbeat");
     }
     if (j->role == JOURNAL_CANDIDATE && j->now_ms >= j->candidate_ms) {
@@ -450,6 +474,7 @@ static void send_stand(struct journal *j)
     m.stand.last_term = jlog_last_term(&j->log);
     m.stand.last_index = jlog_last(&j->log);
     journal_send(j, &m);
+    j->hello_ms = j->now_ms + jtime_round_ms(j);
 }
 
 void jelect_flush(struct journal *j)
@@ -459,7 +484,6 @@ void jelect_flush(struct journal *j)
     if (j->role == JOURNAL_CANDIDATE && j->stand_due && jstore_promised(j)) {
         j->stand_due = false;
         send_stand(j);
-        j->hello_ms = j->now_ms + j->config.heartbeat_ms;
         count_votes(j); /* alone in the set, it has won */
     }
     if (j->vote_due && jstore_promised(j)) {
@@ -474,7 +498,6 @@ void jelect_flush(struct journal *j)
     }
     if (j->role == JOURNAL_CANDIDATE && !j->stand_due && j->now_ms >= j->hello_ms) {
         send_stand(j); /* it may have fallen into a hole */
-        j->hello_ms = j->now_ms + j->config.heartbeat_ms;
     }
 }
 

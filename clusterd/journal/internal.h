@@ -4,7 +4,7 @@
  * Who owns what: journal.c the step and the actions; load.c and store.c what was and what is (to be) on the
  * disk; log.c the entries; voters.c the members; election.c views, HELLO, STAND and VOTE; replication.c
  * APPEND and ACK; snapshot.c first creation and snapshots; message.c the bytes; status.c the looking;
- * witness.h, with its files, the disk witness.
+ * timing.c the intervals and timeouts; witness.h, with its files, the disk witness.
  */
 #ifndef CLUSTERD_JOURNAL_INTERNAL_H
 #define CLUSTERD_JOURNAL_INTERNAL_H
@@ -217,6 +217,15 @@ struct journal {
     uint64_t configured_hash, rng, now_ms;
     uint64_t stood_ms;    /* so long this daemon lately stood still to wait for its disk, … */
     uint64_t stood_at_ms; /* … and when */
+    struct {
+        uint64_t ms, confirmed_ms;      /* the longest recent delay, and when a similar one was last seen */
+        uint64_t incident_ms, limit_ms; /* delays that began before this time count at most this much */
+    } delay;
+    struct {
+        uint64_t message_ms; /* the last message of any node, including this one */
+        uint64_t seen_ms,
+            ring_ms; /* when corosync was last seen to deliver nothing, and its time for a ring */
+    } stall;
     enum journal_role role;
     bool oom;
     bool loaded, starting;            /* journal_load was called; START waits for the identity to be stored */
@@ -277,6 +286,10 @@ struct journal {
     /* Without a coordinator. */
     uint64_t hello_ms, fallback_ms; /* when the next HELLO is due; when the second best may stand */
     uint64_t hold_ms;               /* do not stand before (after a resignation, a failed write) */
+    uint64_t bootstrap_ms;          /* do not send a BOOTSTRAP before */
+    struct {
+        uint64_t session, heard_ms; /* of the coordinator that timed out in this view; session 0: none */
+    } suspect;
     bool vote_due, stand_due, bootstrap_due;
     bool lost;          /* a journal of this node was set aside once */
     uint64_t leaves_ms; /* coordinator: since when this daemon wants to end; 0: it does not */
@@ -294,6 +307,7 @@ struct journal {
     uint64_t announced;               /* the commit mark that was multicast last */
     uint64_t lead_ms;                 /* since when */
     uint64_t heartbeat_ms;            /* the next one is due */
+    uint64_t asked_ms;                /* of the last one that all nodes were to answer */
     uint64_t kept;                    /* the commit mark at the last one */
     uint64_t commit_ms;               /* since when the oldest uncommitted entry waits */
     uint64_t open_index;              /* of this term's OPEN */
@@ -345,12 +359,16 @@ bool journal_said_twice(struct journal *j, enum jdoubt what, uint32_t from, uint
 /* So long what was said once is remembered. */
 uint64_t journal_doubt_ms(const struct journal *j);
 
-/*
- * So long others may be silent that are given `ms`: their daemons stand still while they wait for their
- * disks. How slow those are is not known, but that of ours, which has kept us from hearing them, too: it
- * counts twice.
- */
-uint64_t journal_allow_ms(const struct journal *j, uint64_t ms);
+/* timing.c */
+/* Sets the clock to the event's time, and notes the delays that the event shows. */
+void jtime_advance(struct journal *j, const struct journal_event *event);
+void jtime_note_delay(struct journal *j, uint64_t ms);
+/* The longest recent delay of a message, of this daemon or of the coordinator. */
+uint64_t jtime_delay_ms(const struct journal *j);
+/* A8: the coordinator resigns if it has no commit, or no answers, for this long. */
+uint64_t jtime_commit_ms(const struct journal *j);
+/* The interval of periodic messages that every node sends: H in a small cluster, longer in a large one. */
+uint64_t jtime_round_ms(const struct journal *j);
 
 /* store.c */
 /* Emits a PERSIST if there is something to store and none is under way. */
@@ -416,6 +434,8 @@ void jelect_note(struct jpeer *p, const struct jmsg *m, uint64_t index);
  * its place is another's. True for the former: nothing that it says may count. */
 bool jelect_recall(struct journal *j, const struct jmsg *m);
 void jelect_on_recall(struct journal *j, const struct jmsg *m);
+/* If the sender is the coordinator that timed out, it was only slow, and timeouts grow. */
+void jelect_acquit(struct journal *j, const struct jmsg *m);
 void jelect_timers(struct journal *j);
 /* Sends what had to wait for the disk; counts one's own vote. */
 void jelect_flush(struct journal *j);

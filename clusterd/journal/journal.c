@@ -7,9 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PEERS_MAX     (2 * JOURNAL_NODES_MAX + 1) /* whom we remember: the view, the members, and somebody */
-#define STOOD_MAX     5     /* times E: others are not excused for longer disks, for they may as well hang */
-#define STOOD_KEPT_MS 10000 /* without a write, as in a cluster at rest */
+#define PEERS_MAX (2 * JOURNAL_NODES_MAX + 1) /* whom we remember: the view, the members, and somebody */
 
 /* ------------------------------------------------------------------------------- what the files share */
 
@@ -205,11 +203,6 @@ bool journal_said_twice(struct journal *j, enum jdoubt what, uint32_t from, uint
     j->doubt[what].from = from;
     j->doubt[what].value = value;
     return twice;
-}
-
-uint64_t journal_allow_ms(const struct journal *j, uint64_t ms)
-{
-    return j->now_ms > j->stood_at_ms + STOOD_KEPT_MS ? ms : ms + 2 * j->stood_ms;
 }
 
 /* ------------------------------------------------------------------------------------------ new and free */
@@ -468,7 +461,8 @@ static void dispatch(struct journal *j, const struct jmsg *m)
         }
         break;
     case JMSG_BOOTSTRAP:
-        break; /* we have a base */
+        jsnap_on_bootstrap(j, m);
+        break;
     }
 }
 
@@ -524,6 +518,7 @@ static void on_message(struct journal *j, const struct journal_event *event)
         jelect_session(p, m.session);
         p->ends = m.ends;
     }
+    jelect_acquit(j, &m);
     if (m.term > j->promise.term + JOURNAL_TERM_STEP_MAX) {
         j->dropped_garbage++; /* taken over, it could leave no terms for elections to come */
         return;
@@ -675,29 +670,6 @@ static void actions_finish(struct journal *j, struct journal_actions *out)
     out->index = j->proposal_index;
 }
 
-/*
- * The caller may wait for its disk in its only thread: then this is the first event since, and what was said
- * to us meanwhile waits behind it. That time is not the others' silence. What the disk took is forgotten over
- * its next few answers, or after a while without any.
- */
-static void note_disk(struct journal *j, const struct journal_event *event)
-{
-    uint64_t stood = event->now_ms > j->now_ms ? event->now_ms - j->now_ms : 0;
-    uint64_t most = STOOD_MAX * (uint64_t)j->config.election_ms;
-
-    if (event->type != JOURNAL_EV_PERSISTED && event->type != JOURNAL_EV_SNAPSHOT_TAKEN &&
-        event->type != JOURNAL_EV_SNAPSHOT_DATA) {
-        return;
-    }
-    j->candidate_ms += stood;
-    j->fallback_ms += stood;
-    j->stood_ms -= j->stood_ms / 4;
-    if (stood >= j->stood_ms) {
-        j->stood_ms = stood < most ? stood : most;
-        j->stood_at_ms = event->now_ms;
-    }
-}
-
 int journal_step(struct journal *j, const struct journal_event *event, struct journal_actions *out)
 {
     int rc;
@@ -706,10 +678,7 @@ int journal_step(struct journal *j, const struct journal_event *event, struct jo
     j->n_actions = 0;
     buf_reset(&j->sends);
     j->proposal_term = j->proposal_index = 0;
-    note_disk(j, event);
-    if (event->now_ms > j->now_ms) {
-        j->now_ms = event->now_ms;
-    }
+    jtime_advance(j, event);
     timers(j);
     rc = on_event(j, event);
     flush(j, event->more);

@@ -257,8 +257,14 @@ enum journal_persisted {
 struct journal_event {
     enum journal_event_type type;
     uint64_t now_ms; /* set it in every event; a step back is taken as standing still */
-    bool more;       /* another event follows at once: one write serves all that wait (group commit) */
+    /* A delay that the caller has just measured, or 0: how long a message of its own took to come back, or
+     * how late it is for the last step's deadline. */
+    uint64_t delay_ms;
+    bool more; /* another event follows at once: one write serves all that wait (group commit) */
     union {
+        struct {
+            uint32_t ring_ms; /* corosync needs this long to exclude a dead host */
+        } tick;
         struct {
             const uint32_t *nodes; /* node ids in the cpg group (one daemon each), any order */
             size_t n;
@@ -439,6 +445,10 @@ bool journal_is_coordinator(const struct journal *j);
  * append that a majority of votes has answered). 0: never. It is heard while the store fails, too. S2 and W1
  * build on it. */
 uint64_t journal_heard_ms(const struct journal *j);
+/* A timeout of `ms`, extended for recent delays and for this node's slow disk. Never use it for safety. */
+uint64_t journal_allow_ms(const struct journal *j, uint64_t ms);
+/* In a large cluster, the coordinator hears from the others this much less often than once a heartbeat. */
+uint64_t journal_slack_ms(const struct journal *j);
 /* The daemon of this node is here and belongs to another cluster: neither listens to the other (A10). */
 bool journal_is_foreign(const struct journal *j, uint32_t node);
 /* The newest commit mark that this node has heard of (as coordinator: has reached), though its entries may

@@ -31,7 +31,8 @@ struct jprogress *jrepl_progress(struct journal *j, uint32_t node, uint64_t inca
 
 bool jrepl_live(const struct journal *j, const struct jprogress *p)
 {
-    return p->stamp_ms > 0 && j->now_ms - p->stamp_ms <= j->config.election_ms;
+    return p->stamp_ms > 0 &&
+           j->now_ms - p->stamp_ms <= journal_allow_ms(j, j->config.election_ms) + journal_slack_ms(j);
 }
 
 void jrepl_members_changed(struct journal *j)
@@ -112,7 +113,7 @@ void jrepl_lead(struct journal *j)
     j->members_due = true;
     j->opened = false;
     j->commit_ms = j->now_ms;
-    j->lead_ms = j->now_ms;
+    j->lead_ms = j->asked_ms = j->now_ms;
     a = journal_act(j, JOURNAL_COORDINATOR);
     if (a != NULL) {
         a->role.node = j->config.node;
@@ -181,6 +182,7 @@ void jrepl_heartbeat(struct journal *j, uint32_t to)
     (void)send_append(j, to, j->sent, j->sent, j->now_ms);
     if (to == 0) {
         j->heartbeat_ms = j->now_ms + j->config.heartbeat_ms;
+        j->asked_ms = j->now_ms;
     }
 }
 
@@ -208,7 +210,7 @@ static void feed_log(struct journal *j, struct jprogress *p)
 /* Something was sent to it a short while ago: its complaints are about what came before. */
 static bool fed_lately(const struct journal *j, const struct jprogress *p)
 {
-    return p->fed_ms > 0 && j->now_ms - p->fed_ms < j->config.election_ms / 2;
+    return p->fed_ms > 0 && j->now_ms - p->fed_ms < j->config.election_ms / 2 + 2 * jtime_delay_ms(j);
 }
 
 static bool chain_is(const struct journal *j, uint64_t index, struct hash chain)
@@ -347,12 +349,13 @@ void jrepl_on_ack(struct journal *j, const struct jmsg *m)
     if (m->ack.ok) {
         jelect_note(peer, m, m->ack.index);
     }
+    peer->searching = false; /* its last HELLO is outdated */
     p = jrepl_progress(j, m->from, m->incarnation);
     if (j->role != JOURNAL_LEADER || m->to != j->config.node || m->term != j->promise.term || p == NULL ||
         m->ack.stamp > j->now_ms || (m->ack.ok && m->ack.index > jlog_last(&j->log))) {
         return;
     }
-    peer->empty = peer->searching = false;
+    peer->empty = false;
     if (m->ack.stamp > p->stamp_ms) {
         p->stamp_ms = m->ack.stamp;
     }
@@ -389,7 +392,7 @@ uint64_t jrepl_answered_ms(const struct journal *j)
 
 void jrepl_timers(struct journal *j)
 {
-    uint64_t allowed = journal_allow_ms(j, j->config.commit_ms);
+    uint64_t allowed = jtime_commit_ms(j);
 
     if (j->role != JOURNAL_LEADER) {
         return;
@@ -400,16 +403,36 @@ void jrepl_timers(struct journal *j)
         jrepl_resign(j, true, "timed out committing journal entries");
     } else if (j->now_ms - jrepl_answered_ms(j) > allowed) {
         jrepl_resign(j, true, "timed out waiting for replies from a majority of the voters");
-    } else if (!j->quorate && j->now_ms > j->quorate_ms + allowed && jwitness_decides(j)) {
+    } else if (!j->quorate && j->now_ms > j->quorate_ms + journal_allow_ms(j, j->config.commit_ms) &&
+               jwitness_decides(j)) {
         jrepl_resign(
             j, true,
             "this node has no corosync quorum, and another node could gain quorum with the witness's vote");
     }
 }
 
+/*
+ * Every node receives every answer, so answers are the main cost of a large cluster. A heartbeat asks for
+ * them once a round, and later while the previous ones are still on their way. A vote that is to rest cannot
+ * wait (A9).
+ */
+static bool asks_for_answers(const struct journal *j)
+{
+    uint64_t due = j->asked_ms + jtime_round_ms(j);
+
+    return j->now_ms >= due + (jrepl_quorum_ms(j) >= j->asked_ms ? 0 : jtime_delay_ms(j)) ||
+           j->left_ms > j->asked_ms || j->rest_ms > j->asked_ms;
+}
+
+/* For the same reason, a large cluster collects new entries until the previous ones are committed. */
+static bool collects_entries(const struct journal *j)
+{
+    return journal_slack_ms(j) > 0 && j->sent >= j->open_index && j->commit < j->sent && !asks_for_answers(j);
+}
+
 static void coordinator_flush(struct journal *j, bool more)
 {
-    uint64_t last = jlog_last(&j->log);
+    uint64_t last;
 
     advance_commit(j);
     jforce_committed(j); /* A16: the very message that announces the set claims its line */
@@ -417,10 +440,14 @@ static void coordinator_flush(struct journal *j, bool more)
         return; /* what it causes goes out with this */
     }
     /* Group commit: what comes while the disk is busy goes out together, before our own fsync. */
+    last = collects_entries(j) ? j->sent : jlog_last(&j->log);
     while (!j->store.busy && j->sent < last && !j->oom) {
         j->sent = send_append(j, 0, j->sent, last, j->now_ms);
     }
-    if (j->now_ms >= j->heartbeat_ms) {
+    if (j->now_ms >= j->heartbeat_ms && !asks_for_answers(j)) {
+        (void)send_append(j, 0, j->sent, j->sent, 0);
+        j->heartbeat_ms = j->now_ms + j->config.heartbeat_ms;
+    } else if (j->now_ms >= j->heartbeat_ms) {
         j->members_due = true;
         for (size_t i = 0; i < j->n_progress; i++) {
             struct jprogress *p = &j->progress[i];
@@ -712,7 +739,7 @@ void jrepl_flush(struct journal *j, bool more)
 
 uint64_t jrepl_deadline(struct journal *j)
 {
-    uint64_t at = j->heartbeat_ms, other, allowed = journal_allow_ms(j, j->config.commit_ms);
+    uint64_t at = j->heartbeat_ms, other, allowed = jtime_commit_ms(j);
 
     if (j->role != JOURNAL_LEADER) {
         return UINT64_MAX;

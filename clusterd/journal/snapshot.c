@@ -68,8 +68,7 @@ static bool first_members(const struct journal *j, bool without_vote, struct jou
         const struct jpeer *p = journal_peer_find(j, node);
         bool self = node == j->config.node;
         bool here =
-            self || (p != NULL && p->present && p->hello_ms > 0 && p->empty &&
-                     p->configured == j->configured_hash && j->now_ms - p->hello_ms <= j->config.election_ms);
+            self || (jelect_heard(j, p) && p->present && p->empty && p->configured == j->configured_hash);
 
         if (!without_vote && (!here || (self ? j->lost : p->lost))) {
             return false;
@@ -138,16 +137,19 @@ static void send_bootstrap(struct journal *j, uint32_t to)
 
     journal_message_init(j, &m, JMSG_BOOTSTRAP, to);
     m.bootstrap = j->snapshot.members;
+    j->bootstrap_ms = j->now_ms + journal_slack_ms(j) / 2;
     journal_send(j, &m);
 }
 
-/* An empty node whose very journal belongs to the first members has missed the BOOTSTRAP. */
+/* An empty node whose very journal belongs to the first members has missed the BOOTSTRAP. All empty nodes
+ * take the same one, so a recent one answers this node too. */
 void jsnap_send_bootstrap(struct journal *j, uint32_t to)
 {
     const struct journal_member *m = jvoters_find(&j->snapshot.members, to);
     const struct jpeer *p = journal_peer_find(j, to);
 
-    if (base_durable(j) && m != NULL && m->votes > 0 && p != NULL && p->incarnation == m->incarnation) {
+    if (j->now_ms >= j->bootstrap_ms && base_durable(j) && m != NULL && m->votes > 0 && p != NULL &&
+        p->incarnation == m->incarnation) {
         send_bootstrap(j, to);
     }
 }
@@ -157,6 +159,7 @@ void jsnap_on_bootstrap(struct journal *j, const struct jmsg *m)
     const struct journal_member *self = jvoters_find(&m->bootstrap, j->config.node);
     struct hash chain;
 
+    j->bootstrap_ms = j->now_ms + journal_allow_ms(j, journal_slack_ms(j)); /* its sender goes on answering */
     if (j->role != JOURNAL_EMPTY || self == NULL || self->votes == 0 || self->incarnation != j->incarnation) {
         return;
     }

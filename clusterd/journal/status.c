@@ -181,6 +181,7 @@ bool journal_others_went_on(const struct journal *j)
 static void status_why(const struct journal *j, struct journal_status *s)
 {
     unsigned votes = 0;
+    uint64_t recent_ms = j->config.election_ms + 2 * journal_slack_ms(j);
     const char *why = "a coordinator election is in progress";
 
     for (size_t i = 0; i < s->n_peers; i++) {
@@ -214,11 +215,11 @@ static void status_why(const struct journal *j, struct journal_status *s)
         s->counted_votes = votes;
         missing_nodes(s, votes, s->why, sizeof s->why);
         return;
-    } else if (j->role == JOURNAL_SEARCH && waits_with(j, j->config.election_ms) != 0) {
+    } else if (j->role == JOURNAL_SEARCH && waits_with(j, recent_ms) != 0) {
         (void)snprintf(s->why, sizeof s->why,
                        "waiting for node %u: it has a newer cluster database (journal), but cannot vote "
                        "until missing nodes return; to list those, run on that node: clusterctl quorum",
-                       (unsigned)waits_with(j, j->config.election_ms));
+                       (unsigned)waits_with(j, recent_ms));
         return;
     } else if (!j->quorate && jwitness_decides(j)) { /* its disk is reached from both sides */
         why = "corosync has no quorum because the witness has not voted for this partition";

@@ -183,9 +183,28 @@ static void tell(struct digest *d)
     judge(d, r.term, r.index);
 }
 
+/* When many daemons start together, the digest after the last one's announcement checks them all. */
+static bool announcement_follows(const struct replica *r)
+{
+    const struct journal_entry *entry;
+    bool found = false;
+
+    for (uint64_t i = r->st->index + 1;
+         !found && i <= journal_heard_commit(r->j) && (entry = journal_entry_at(r->j, i)) != NULL; i++) {
+        struct event e;
+
+        if (entry->kind == JOURNAL_DATA && event_decode(&e, entry->payload, entry->len, NULL) == 0) {
+            found = e.kind == EV_NODE_UP;
+            event_fini(&e);
+        }
+    }
+    return found;
+}
+
 void digest_applied(struct digest *d, const struct event *e)
 {
-    if (d->replica->st->index > d->replica->replayed && is_point(d->replica->st, e)) {
+    if (d->replica->st->index > d->replica->replayed && is_point(d->replica->st, e) &&
+        !(e->kind == EV_NODE_UP && announcement_follows(d->replica))) {
         tell(d);
     }
 }

@@ -171,7 +171,7 @@ static void carry_out(struct driver *d, const struct journal_action *a)
 {
     switch (a->type) {
     case JOURNAL_SEND:
-        outbox_send(d->outbox, a->send.data, a->send.len);
+        outbox_repeat(d->outbox, a->send.data, a->send.len);
         break;
     case JOURNAL_PERSIST:
         persist_write(d->persist, &a->persist);
@@ -225,6 +225,10 @@ int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actio
         out = &actions;
     }
     ev->now_ms = d->base->now;
+    if ((ev->type == JOURNAL_EV_TICK || ev->type == JOURNAL_EV_MESSAGE) && ev->now_ms > d->journal_ms &&
+        ev->now_ms - d->journal_ms > ev->delay_ms) {
+        ev->delay_ms = ev->now_ms - d->journal_ms; /* this daemon was busy, or did not get the CPU */
+    }
     d->unsettled = d->unsettled || ev->more;
     rc = journal_step(d->replica->j, ev, out);
     if (rc == RC_NO_MEMORY) {
@@ -244,6 +248,7 @@ void driver_tick(struct driver *d)
 
     if (d->unsettled || d->base->now >= d->journal_ms) {
         d->unsettled = false;
+        tick.tick.ring_ms = d->base->p.msg.ring_ms(d->base->p.msg.ctx);
         driver_feed(d, &tick, NULL);
     }
 }

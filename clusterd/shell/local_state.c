@@ -24,7 +24,9 @@ bool replica_is_current(const struct replica *r)
 
 bool replica_is_led(const struct replica *r)
 {
-    return journal_is_open(r->j) && r->base->now < journal_heard_ms(r->j) + WELL_MS;
+    uint64_t slack = journal_is_coordinator(r->j) ? journal_slack_ms(r->j) : 0;
+
+    return journal_is_open(r->j) && r->base->now < journal_heard_ms(r->j) + WELL_MS + slack;
 }
 
 bool replica_leads(const struct replica *r)

@@ -24,12 +24,17 @@ enum shell_message_type {
 
 #define OUTGOING_MAX      1024 /* messages that wait for flow control */
 #define OUTGOING_RETRY_MS 5
+#define IN_FLIGHT_MAX     256 /* of more messages, only the newest are tracked */
 
 struct outbox {
     struct base *base;
     struct outgoing *first, **end; /* messages that wait for flow control */
     unsigned n;
     uint64_t retry_ms;
+    struct in_flight { /* sent, and not back yet; a ring buffer, oldest first */
+        uint64_t hash, sent_ms;
+    } in_flight[IN_FLIGHT_MAX];
+    unsigned oldest, in_flights;
 };
 
 void outbox_init(struct outbox *out, struct base *base);
@@ -37,6 +42,13 @@ void outbox_fini(struct outbox *out);
 /* Flow control: what cannot be sent now waits in order. Past the bound, and where corosync is gone, it is
  * dropped; everything that we send is repeated by whoever needs it. */
 void outbox_send(struct outbox *out, const void *data, size_t len);
+/* For messages that are sent again and again. Nothing is sent while an identical message has not come back:
+ * all nodes have yet to receive that one, and copies would only lengthen the queue of a slow cluster. */
+void outbox_repeat(struct outbox *out, const void *data, size_t len);
 void outbox_flush(struct outbox *out);
+/* A message of this node has come back. Returns how long that took, or 0 if the message was not tracked. */
+uint64_t outbox_returned(struct outbox *out, const void *data, size_t len);
+/* corosync's ring has changed: messages in flight may be lost, or have waited for a dead host. */
+void outbox_forget(struct outbox *out);
 
 #endif

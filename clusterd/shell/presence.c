@@ -37,7 +37,7 @@ static void say_ailments(struct presence *p, bool blind, bool unstored)
     }
     /* Where the journal says nothing: does it come back? (S2) */
     if (text[2] != 0 || !replica_is_led(p->replica)) {
-        outbox_send(p->outbox, text, sizeof text);
+        outbox_repeat(p->outbox, text, sizeof text);
     }
 }
 
@@ -226,7 +226,10 @@ void presence_view(struct presence *p, node_set group, node_set ring, bool quora
     p->ring = ring;
     p->quorate = quorate;
     p->formed_ms = p->base->now;
-    p->look_ms = p->said_ms = 0; /* a new ring wants to hear of everybody */
+    p->look_ms = 0;
+    if (journal_slack_ms(p->replica->j) == 0) { /* a large cluster can have many changes in a row */
+        p->said_ms = 0;                         /* a new ring wants to hear of everybody */
+    }
 }
 
 void presence_heard(struct presence *p, uint32_t node)

@@ -278,6 +278,11 @@ static void announce_address(struct proposals *q)
 
 /* ---- sending ---- */
 
+static uint64_t resend_ms(const struct proposals *q)
+{
+    return q->sent_ms + journal_allow_ms(q->replica->j, RESEND_MS);
+}
+
 static void send_proposal(struct proposals *q, const struct proposal *p)
 {
     struct buf b = BUF_INIT;
@@ -287,7 +292,7 @@ static void send_proposal(struct proposals *q, const struct proposal *p)
     buf_u32(&b, q->replica->coordinator);
     buf_blob(&b, p->data, p->len);
     if (!b.failed) {
-        outbox_send(q->outbox, b.data, b.len);
+        outbox_repeat(q->outbox, b.data, b.len);
     }
     buf_fini(&b);
 }
@@ -302,7 +307,7 @@ bool proposals_flush(struct proposals *q)
     if (q->queue == NULL || q->replica->coordinator == 0 || !journal_is_open(q->replica->j)) {
         return false;
     }
-    if (q->sent_term != q->replica->term || q->base->now >= q->sent_ms + RESEND_MS) {
+    if (q->sent_term != q->replica->term || q->base->now >= resend_ms(q)) {
         q->sent_term = q->replica->term;
         q->sent_seq = 0;
     }
@@ -339,8 +344,8 @@ uint64_t proposals_next_ms(const struct proposals *q)
     uint64_t next = q->outbox->retry_ms;
 
     if (q->queue != NULL && q->replica->coordinator != 0 && journal_is_open(q->replica->j) &&
-        q->sent_ms + RESEND_MS < next) {
-        next = q->sent_ms + RESEND_MS;
+        resend_ms(q) < next) {
+        next = resend_ms(q);
     }
     for (const struct proposal *p = q->queue; p != NULL; p = p->next) {
         next = p->expires_ms < next ? p->expires_ms : next;

@@ -26,6 +26,9 @@ void shell_view(struct shell *sh, node_set present, node_set ring, bool quorate,
     ev.view.nodes = nodes;
     ev.view.quorate = quorate;
     ev.view.counter = view;
+    if (ring != sh->presence.ring) {
+        outbox_forget(&sh->outbox);
+    }
     presence_view(&sh->presence, present, ring, quorate);
     sh->members.seen = 0;
     decider_anew(&sh->decider);
@@ -167,6 +170,9 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
         return;
     }
     presence_heard(&sh->presence, from);
+    if (from == sh->base.cfg.self) {
+        ev.delay_ms = outbox_returned(&sh->outbox, data, len);
+    }
     if (journal_message_peek(data, len)) {
         ev.message.from = from;
         ev.message.data = data;

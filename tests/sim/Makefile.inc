@@ -20,8 +20,10 @@ TESTS += tests/sim/check_journal
 EXTRA_DIST += tests/sim/check_journal
 
 # The whole: shell, journal and core in a world of faults.
-noinst_PROGRAMS += tests/sim/sim
-tests_sim_sim_SOURCES = \
+noinst_PROGRAMS += tests/sim/sim tests/sim/elections
+tests_sim_sim_SOURCES = $(simulated_world) tests/sim/sim_range.c tests/sim/sim_shrink.c
+tests_sim_elections_SOURCES = $(simulated_world) tests/sim/elections.c
+simulated_world = \
 	tests/sim/sim.c tests/sim/sim.h tests/sim/sim_model.h tests/sim/sim_stats.h tests/sim/stored.h \
 	tests/sim/sim_abroad.c \
 	tests/sim/sim_agent.c \
@@ -45,11 +47,9 @@ tests_sim_sim_SOURCES = \
 	tests/sim/sim_quorum.c \
 	tests/sim/sim_raft.c \
 	tests/sim/sim_reboot.c \
-	tests/sim/sim_range.c \
 	tests/sim/sim_rules.inc \
 	tests/sim/sim_served.c tests/sim/sim_settled.c \
 	tests/sim/sim_site.c \
-	tests/sim/sim_shrink.c \
 	tests/sim/sim_effect.c tests/sim/sim_effect.h \
 	tests/sim/sim_known.c \
 	tests/sim/sim_witness.c \
@@ -58,5 +58,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/sim_world.c
 tests_sim_sim_LDFLAGS = -Wl,--wrap=node_become,--wrap=op_become
 tests_sim_sim_LDADD = libshell.a libjournal.a libcore.a libcommon.a
-TESTS += tests/sim/check tests/sim/check_paths
+tests_sim_elections_LDFLAGS = $(tests_sim_sim_LDFLAGS)
+tests_sim_elections_LDADD = $(tests_sim_sim_LDADD)
+TESTS += tests/sim/check tests/sim/check_paths tests/sim/elections
 EXTRA_DIST += tests/sim/README.md tests/sim/check tests/sim/check_paths tests/sim/soak tests/sim/RECORD

@@ -117,6 +117,12 @@ struct sim {
     bool clash;        /* some corosyncs that hear each other are in different rings */
     uint64_t ring_us;  /* corosync takes so long at most to take a dead host out of a ring */
     uint64_t fsync_us; /* about so long each takes from the first fault on, to the end; 0: nothing */
+    struct slowness {
+        uint64_t until;
+        uint64_t delivery_us; /* each message takes this long for each receiver, on one shared processor */
+        uint64_t late_us;     /* it then travels for this long */
+    } slow;
+    uint64_t processor_free_at;
 
     /* What was drawn and happened, in order: (stream, number); a run can be repeated without some of it. */
     uint64_t *happened;

@@ -269,6 +269,23 @@ static void disk_slow(struct host *h)
     h->disk_slow_until = sim.now + between(100 * MS, 10 * SECOND);
 }
 
+/* All hosts share one overloaded processor, or their network is congested. */
+static void messages_slow(void)
+{
+    sim.slow = (struct slowness){.until = sim.now + between(SECOND, 15 * SECOND)};
+    sim.processor_free_at = 0;
+    if (chance(500)) {
+        sim.stats.slow_processors++;
+        sim.slow.delivery_us = between(200, 10 * MS);
+    } else {
+        sim.stats.late_messages++;
+        sim.slow.late_us = between(50 * MS, 1500 * MS);
+    }
+    trace("messages are slow for %llu ms: %llu us for each delivery, and %llu ms late",
+          (unsigned long long)((sim.slow.until - sim.now) / MS), (unsigned long long)sim.slow.delivery_us,
+          (unsigned long long)(sim.slow.late_us / MS));
+}
+
 /* Once: a majority that lost its memory stays dead, and where votes rest that may be a single node. And not
  * before there is a cluster: a creation that is cut short by it waits for the operator's word (A10). */
 static bool may_lose_a_store(void)
@@ -439,6 +456,9 @@ void drive_fault(void)
         if (chance(150)) {
             loss_fault();
         }
+        if (chance(30)) {
+            messages_slow();
+        }
     }
     stream_use(NULL);
 }
@@ -511,7 +531,7 @@ void drive_liveness(void)
 
     trace("liveness: faults end");
     sim.phase = PHASE_LIVENESS;
-    sim.healed_at = sim.now;
+    sim.healed_at = sim.slow.until = sim.now;
     sim.loses = (sim.changes > 0 || sim.witness.wanted) && !sim.store_lost && chance(700);
     lun_heal();
     loss_heal();

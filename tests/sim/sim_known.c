@@ -240,7 +240,8 @@ static bool is_ordered(const struct state *st, uint32_t node)
 }
 
 /* N2: a node whose corosync is there gets its time to come back, whoever it is that takes it for lost. Its
- * coordinator's own word only: others may have seen another ring. */
+ * coordinator's own word only: others may have seen another ring. So has an entry from before this ring,
+ * which may be committed late. */
 static void check_grace(const struct host *h, const struct node *n)
 {
     const struct journal_entry *lost = journal_entry_at(h->sh->replica.j, n->loss);
@@ -250,7 +251,8 @@ static void check_grace(const struct host *h, const struct node *n)
 
     if (n->state != NODE_UNCLEAN || is_ordered(h->sh->replica.st, n->id) || n->outcast ||
         !journal_is_coordinator(h->sh->replica.j) || lost == NULL || lost->term != h->sh->replica.term ||
-        (h->net.members & NODE_BIT(n->id)) == 0 || sim.effects->now - h->net.told_at < 3 * SECOND) {
+        n->loss <= h->net.told_index || (h->net.members & NODE_BIT(n->id)) == 0 ||
+        sim.effects->now - h->net.told_at < 3 * SECOND) {
         return;
     }
     if (was == NODE_ONLINE || was == NODE_JOINING ||

@@ -94,6 +94,7 @@ struct net {
     bool joined;                   /* its daemon is in the group */
     node_set present, members;     /* as last told to the daemon, */
     uint64_t told_at;              /* and when they changed */
+    uint64_t told_index;           /* the last entry of its journal at that time */
     uint64_t told_ring, quorum_at; /* quorum_at: of the newest notice */
     bool quorate;
     uint64_t views;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "journal/internal.h"
 #include "sim.h"
 
 bool net_reaches(const struct host *a, const struct host *b)
@@ -120,16 +121,29 @@ static uint64_t latency(void)
     return between(150, 600);
 }
 
+/* When a message that is ordered now can be delivered. On a slow processor it waits for all earlier ones. */
+static uint64_t arrival(const struct ring *r)
+{
+    if (sim.now >= sim.slow.until) {
+        return sim.now;
+    }
+    sim.processor_free_at = (sim.processor_free_at > sim.now ? sim.processor_free_at : sim.now) +
+                            sim.slow.delivery_us * (uint64_t)__builtin_popcountll(r->members);
+    return (sim.processor_free_at < sim.slow.until ? sim.processor_free_at : sim.slow.until) +
+           sim.slow.late_us;
+}
+
 /* Orders m in its sender's ring: all members that have a daemon in the group will see it. */
 static void order(struct host *h, struct message *m)
 {
     struct ring *r = h->net.ring;
     struct delivery d = {.m = m, .seq = ++r->seq, .ring = r->serial, .sender = h->id};
+    uint64_t earliest = arrival(r);
 
     for (int i = 0; i < sim.n; i++) {
         if (sim.hosts[i].net.ring == r && sim.hosts[i].net.joined) {
             m->to |= NODE_BIT(i + 1);
-            d.at = sim.now + latency();
+            d.at = earliest + latency();
             push(&sim.hosts[i], d);
         }
     }
@@ -205,7 +219,10 @@ static void conf(struct host *h, struct delivery *d)
 {
     struct net *net = &h->net;
 
-    net->told_at = net->members != d->members ? sim.now : net->told_at;
+    if (net->members != d->members) {
+        net->told_at = sim.now;
+        net->told_index = jlog_last(&h->sh->replica.j->log);
+    }
     net->present = d->present;
     net->members = d->members;
     if (net->told_ring != d->id) {

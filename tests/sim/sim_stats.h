@@ -48,6 +48,8 @@
     X(holes)                                                                                                 \
     X(holes_passed)                                                                                          \
     X(self_only)                                                                                             \
+    X(slow_processors)                                                                                       \
+    X(late_messages)                                                                                         \
     X(late_views)                                                                                            \
     X(next_view)                                                                                             \
     X(late_quorum)                                                                                           \

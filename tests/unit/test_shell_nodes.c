@@ -1236,6 +1236,48 @@ static void ask_option(struct kit *k)
     shell_command(k->sh, 1, &e);
 }
 
+/* corosync hands back to this node what it has sent. */
+static void return_sent(struct kit *k)
+{
+    struct buf sent = k->sent;
+    struct rd r;
+
+    k->sent = (struct buf)BUF_INIT;
+    rd_init(&r, sent.data, sent.len);
+    while (rd_left(&r) > 0) {
+        size_t len;
+        const uint8_t *data = rd_blob(&r, &len);
+
+        shell_message(k->sh, 1, data, len);
+    }
+    buf_fini(&sent);
+}
+
+static bool first_proposal_was_sent(const struct kit *k)
+{
+    const struct proposal *p = k->sh->proposals.queue;
+
+    return k->sent.len > 0 && memmem(k->sent.data, k->sent.len, p->data, p->len) != NULL;
+}
+
+static void a_message_in_flight_is_not_repeated(void **state)
+{
+    struct journal_load l = kit_stored(3, FEATURE_LEVEL);
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    shell_view(k.sh, 7, 7, true, 2);
+    node_2_leads(&k);
+    ask_option(&k);
+    assert_true(first_proposal_was_sent(&k));
+    k.sent.len = 0;
+    k.now += 350;
+    shell_tick(k.sh);
+    assert_false(first_proposal_was_sent(&k));
+    kit_close(&k);
+}
+
 /* A command that was lost on its way would time out, and all that follow with it, on a node where there is
  * always another one. */
 static void what_was_lost_is_said_again_though_more_follows(void **state)
@@ -1251,11 +1293,11 @@ static void what_was_lost_is_said_again_though_more_follows(void **state)
     assert_non_null(k.sh->proposals.queue);
     assert_int_equal(k.sh->proposals.sent_seq, 2);
     for (unsigned ms = 0; ms < 400; ms += 200) {
-        k.sent.len = 0;
+        return_sent(&k);
         k.now += 200;
         ask_option(&k);
     }
-    assert_non_null(memmem(k.sent.data, k.sent.len, k.sh->proposals.queue->data, k.sh->proposals.queue->len));
+    assert_true(first_proposal_was_sent(&k));
     kit_close(&k);
 }
 
@@ -1343,6 +1385,7 @@ int main(void)
         cmocka_unit_test(who_is_stopped_takes_no_vote_along),
         cmocka_unit_test(in_a_dispute_no_vote_rests),
         cmocka_unit_test(what_is_answered_waits_no_more),
+        cmocka_unit_test(a_message_in_flight_is_not_repeated),
         cmocka_unit_test(what_was_lost_is_said_again_though_more_follows),
         cmocka_unit_test(what_cannot_be_sent_is_bounded),
         cmocka_unit_test(what_found_no_room_is_taken_later),

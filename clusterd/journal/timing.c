@@ -1,0 +1,123 @@
+/*
+ * timing.c - the journal's intervals and timeouts.
+ *
+ * The configured values suit a small, fast cluster. Messages that every node must send become rarer as the
+ * cluster grows, and timeouts grow with the delays that this node has seen. Therefore some election succeeds
+ * at any size and speed (A3). No safety rule uses these times.
+ */
+#include "journal/internal.h"
+
+#define NODES_PER_HEARTBEAT 8 /* this many nodes may send a periodic message in one heartbeat interval */
+
+#define STOOD_MAX     5     /* times E: others are not excused for longer disks, for they may as well hang */
+#define STOOD_KEPT_MS 10000 /* without a write, as in a cluster at rest */
+
+#define DELAYS_ALLOWED 4 /* an election has three steps: STAND, VOTE and APPEND */
+#define DELAY_MAX_MS   15000
+#define DELAY_HALF_MS  10000 /* a delay that does not recur counts half after about this time */
+
+/* ---- intervals ---- */
+
+uint64_t jtime_round_ms(const struct journal *j)
+{
+    uint64_t heartbeat = j->config.heartbeat_ms, most = (uint64_t)j->config.commit_ms * 2 / 5;
+    uint64_t round = (j->n_view + NODES_PER_HEARTBEAT - 1) / NODES_PER_HEARTBEAT * heartbeat;
+
+    round = round < most ? round : most; /* A8: two rounds fit into the coordinator's deadline */
+    return round > heartbeat ? round : heartbeat;
+}
+
+uint64_t journal_slack_ms(const struct journal *j)
+{
+    return jtime_round_ms(j) - j->config.heartbeat_ms;
+}
+
+/* ---- timeouts ---- */
+
+uint64_t jtime_delay_ms(const struct journal *j)
+{
+    uint64_t halvings = (j->now_ms - j->delay.confirmed_ms) / (DELAY_HALF_MS + 2 * j->delay.ms);
+
+    return halvings < 64 ? j->delay.ms >> halvings : 0;
+}
+
+uint64_t journal_allow_ms(const struct journal *j, uint64_t ms)
+{
+    uint64_t disk = j->now_ms > j->stood_at_ms + STOOD_KEPT_MS ? 0 : 2 * j->stood_ms;
+
+    return ms + disk + DELAYS_ALLOWED * jtime_delay_ms(j);
+}
+
+/* After a host crash, corosync delivers nothing until it has formed a new ring. Nobody else can be elected in
+ * that time, so resigning would only add an election to the failover. */
+uint64_t jtime_commit_ms(const struct journal *j)
+{
+    bool stalled = j->now_ms <= j->stall.seen_ms + journal_allow_ms(j, j->config.election_ms);
+
+    return journal_allow_ms(j, j->config.commit_ms) + (stalled ? j->stall.ring_ms : 0);
+}
+
+static void note_stall(struct journal *j, const struct journal_event *event)
+{
+    if (event->type == JOURNAL_EV_MESSAGE) {
+        j->stall.message_ms = j->now_ms;
+    } else if (event->type == JOURNAL_EV_TICK && j->now_ms > j->stall.message_ms + j->config.election_ms) {
+        j->stall.seen_ms = j->now_ms;
+        j->stall.ring_ms = event->tick.ring_ms;
+    }
+}
+
+/*
+ * One incident raises the estimate only once, and by a bounded factor. Otherwise a single long freeze would
+ * keep a hung coordinator in place for a minute.
+ */
+void jtime_note_delay(struct journal *j, uint64_t ms)
+{
+    uint64_t before = jtime_delay_ms(j), most = 2 * (j->config.election_ms + DELAYS_ALLOWED * before);
+
+    if (ms <= before / 2) {
+        return;
+    }
+    if (j->delay.limit_ms == 0 || j->now_ms - j->delay.incident_ms >= ms) {
+        j->delay.incident_ms = j->now_ms;
+        j->delay.limit_ms = most < DELAY_MAX_MS ? most : DELAY_MAX_MS;
+    }
+    ms = ms < j->delay.limit_ms ? ms : j->delay.limit_ms;
+    j->delay.ms = ms > before ? ms : before;
+    j->delay.confirmed_ms = j->now_ms;
+    j->candidate_ms += DELAYS_ALLOWED * (j->delay.ms - before);
+    j->fallback_ms += DELAYS_ALLOWED * (j->delay.ms - before);
+}
+
+/*
+ * The caller may wait for its disk in its only thread: then this is the first event since, and what was said
+ * to us meanwhile waits behind it. That time is not the others' silence. What the disk took is forgotten over
+ * its next few answers, or after a while without any.
+ */
+static void note_disk(struct journal *j, const struct journal_event *event)
+{
+    uint64_t stood = event->now_ms > j->now_ms ? event->now_ms - j->now_ms : 0;
+    uint64_t most = STOOD_MAX * (uint64_t)j->config.election_ms;
+
+    if (event->type != JOURNAL_EV_PERSISTED && event->type != JOURNAL_EV_SNAPSHOT_TAKEN &&
+        event->type != JOURNAL_EV_SNAPSHOT_DATA) {
+        return;
+    }
+    j->candidate_ms += stood;
+    j->fallback_ms += stood;
+    j->stood_ms -= j->stood_ms / 4;
+    if (stood >= j->stood_ms) {
+        j->stood_ms = stood < most ? stood : most;
+        j->stood_at_ms = event->now_ms;
+    }
+}
+
+void jtime_advance(struct journal *j, const struct journal_event *event)
+{
+    note_disk(j, event);
+    if (event->now_ms > j->now_ms) {
+        j->now_ms = event->now_ms;
+    }
+    jtime_note_delay(j, event->delay_ms);
+    note_stall(j, event);
+}
