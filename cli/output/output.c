@@ -49,8 +49,9 @@ void cli_reason(char *msg, size_t size, const char *reason)
     if (reason[subject] == '\'') {
         subject += 1 + strcspn(reason + subject + 1, "'") + 1;
     }
-    if (len > subject && subject < strlen(reason) && memcmp(msg + len - subject, reason, subject) == 0) {
-        (void)snprintf(msg + len, size - len, ": it%s", reason + subject);
+    if (len > subject && subject < strlen(reason) && strchr(" :", reason[subject]) != NULL &&
+        memcmp(msg + len - subject, reason, subject) == 0) {
+        (void)snprintf(msg + len, size - len, "%s%s", reason[subject] == ' ' ? ": it" : "", reason + subject);
     } else {
         (void)snprintf(msg + len, size - len, "%s%s", len ? ": " : "", reason);
     }

@@ -250,6 +250,23 @@ static void a_field_is_stored_from_its_level_on(void **unused)
     }
 }
 
+static void a_reason_does_not_repeat_its_object(void **unused)
+{
+    static const char *const rows[][2] = {
+        {"VM 'a' is running", "cannot add VM 'a': it is running"},
+        {"VM 'a': no such disk", "cannot add VM 'a': no such disk"},
+        {"VM 'a', which runs, is busy", "cannot add VM 'a': VM 'a', which runs, is busy"},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char msg[100] = "cannot add VM 'a'";
+
+        cli_reason(msg, sizeof msg, rows[i][0]);
+        assert_string_equal(msg, rows[i][1]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -260,6 +277,7 @@ int main(void)
         cmocka_unit_test(a_request_is_checked_by_its_rows),
         cmocka_unit_test(a_field_is_applied_from_its_level_on),
         cmocka_unit_test(a_field_is_stored_from_its_level_on),
+        cmocka_unit_test(a_reason_does_not_repeat_its_object),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
