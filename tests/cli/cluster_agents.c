@@ -1,0 +1,346 @@
+/* cluster_agents.c - the simulated agents of the test cluster. They do what they are asked, after a delay. */
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/cli/cluster.h"
+
+#define MIGRATION_STEPS 4
+#define COPY_BYTES      104857600u /* of each VM whose disks move */
+
+struct agent {
+    struct host *host;
+    uint64_t id;
+    char name[64], action[32], uuid[40];
+    uint32_t target;
+    bool arrives_paused, fence, exclusive;
+    int step;
+    char *xml, *paths; /* owned: the VM's definition; its files that move, FROM and TO in turns */
+};
+
+static uint32_t mounts; /* the node that has mounted the exclusive volume (D5) */
+
+static const char *param(const struct run_spec *spec, const char *key)
+{
+    for (unsigned i = 0; i < spec->params; i++) {
+        if (strcmp(spec->param[i].key, key) == 0) {
+            return spec->param[i].value;
+        }
+    }
+    return "";
+}
+
+struct guest *guest_of(const char *uuid)
+{
+    struct guest *g = g_hash_table_lookup(guests, uuid);
+
+    if (g == NULL) {
+        g = g_new0(struct guest, 1);
+        (void)g_hash_table_insert(guests, g_strdup(uuid), g);
+    }
+    return g;
+}
+
+static void inventory(const struct agent *a, GString *out)
+{
+    GHashTableIter it;
+    gpointer uuid, value;
+    unsigned n = 0;
+
+    g_string_append(out, "libvirt: ok\n");
+    g_hash_table_iter_init(&it, guests);
+    while (g_hash_table_iter_next(&it, &uuid, &value)) {
+        const struct guest *g = value;
+
+        if (g->node == a->host->id) {
+            g_string_append_printf(out, "vm %s %s x pid=7 lock=free\n", (const char *)uuid,
+                                   g->suspended ? "suspended"
+                                   : g->paused  ? "paused"
+                                                : "running");
+            n++;
+        } else if (g->node == 0 && g->ended_on == a->host->id) {
+            g_string_append_printf(out, "vm %s absent x pid=0 lock=free cause=%s why=%s\n",
+                                   (const char *)uuid, g->cause, g->why);
+            n++;
+        }
+    }
+    g_string_append_printf(out, "end %u\n", n);
+}
+
+static bool moves_disks(const struct agent *a)
+{
+    return strcmp(a->action, "mirror") == 0 || strcmp(a->action, "copy") == 0;
+}
+
+static bool moves_firmware(const struct agent *a)
+{
+    return strcmp(a->action, "migrate_to") == 0 || strcmp(a->action, "copy") == 0;
+}
+
+static void replace(char **text, const char *from, const char *to)
+{
+    char **part = g_strsplit(*text, from, -1);
+
+    g_free(*text);
+    *text = g_strjoinv(to, part);
+    g_strfreev(part);
+}
+
+/* The definition that the VM has from now on, as the agents tell it. */
+static void say_definition(const struct agent *a, GString *out)
+{
+    const struct vm *vm = state_vm_by_uuid(shell_state(a->host->sh), a->uuid);
+    char **path = g_strsplit(a->paths != NULL ? a->paths : "", "\n", -1), *xml = g_strdup(a->xml);
+
+    for (unsigned i = 0; vm != NULL && i < vm->disks; i++) {
+        const char *disk = vm->disk[i];
+        char inside[PATH_SIZE];
+
+        for (unsigned k = 0; path[k] != NULL && path[k + 1] != NULL; k += 2) {
+            if (moves_disks(a) && strcmp(path[k], disk) == 0) {
+                disk = path[k + 1];
+            } else if (moves_firmware(a) && g_str_has_prefix(vm->disk[i], path[k])) {
+                (void)g_snprintf(inside, sizeof inside, "%s%s", path[k + 1], vm->disk[i] + strlen(path[k]));
+                disk = inside;
+            }
+        }
+        replace(&xml, vm->disk[i], disk);
+        g_string_append_printf(out, "image: %s\n", disk);
+    }
+    if (vm != NULL) {
+        g_string_append_printf(out, "memory_mib: %u\ncpus: %u\n", (unsigned)vm->memory_mib, vm->cpus);
+        for (unsigned i = 0; i < vm->networks; i++) {
+            g_string_append_printf(out, "network: %s\n", vm->network[i]);
+        }
+    }
+    g_string_append(out, "xml: ");
+    for (const char *c = xml; *c != '\0'; c++) {
+        g_string_append_printf(out, *c == '\n' || *c == '%' ? "%%%02x" : "%c", *c);
+    }
+    g_string_append_printf(out, "\ndisks: %zu bytes\nsettled: yes\n", strlen(xml));
+    g_free(xml);
+    g_strfreev(path);
+}
+
+static void disk_action(const struct agent *a, GString *out)
+{
+    struct guest *g = guest_of(a->uuid);
+
+    if (strcmp(a->action, "delete") != 0) {
+        say_definition(a, out);
+    }
+    if (moves_disks(a)) {
+        g_string_append_printf(out, "copied: bytes=%u ms=1000\n", COPY_BYTES);
+    }
+    g->paused = g->paused || strcmp(a->action, "mirror") == 0;
+    g_string_append_printf(out, "state: %s\n",
+                           g->node != a->host->id ? "absent"
+                           : g->paused            ? "paused"
+                                                  : "running");
+}
+
+/* `start` resolves a machine type alias as libvirt does; `needs` compares the VM with the host's offers. */
+static void feature_action(const struct agent *a, GString *out)
+{
+    const char *offered = script.offers[a->host->id];
+    struct guest *g;
+    char text[TEXT_SIZE];
+    struct domain d;
+
+    if (offered[0] == '\0' || domain_load(a->xml, strlen(a->xml), "the VM", &d, NULL) != 0) {
+        return;
+    }
+    g = guest_of(a->uuid);
+    if (strcmp(a->action, "start") == 0) {
+        machine_of(d.tree, g->machine);
+        if (machine_is_alias(g->machine)) {
+            (void)machine_newest(&d, machine_alias(g->machine), &offered, 1, g->machine);
+        }
+    } else if (strcmp(a->action, "needs") == 0 && g->node != a->host->id &&
+               features_missing(&d, offered, text, sizeof text)) {
+        g_string_append_printf(out, "feature: yes\nlacks: %s\n", text);
+    }
+    domain_fini(&d);
+}
+
+static void say_offers(const struct agent *a, GString *out)
+{
+    GHashTableIter it;
+    gpointer uuid, value;
+
+    g_string_append_printf(out, "offers: %s\nend: yes\n", script.offers[a->host->id]);
+    g_hash_table_iter_init(&it, guests);
+    while (g_hash_table_iter_next(&it, &uuid, &value)) {
+        const struct guest *g = value;
+
+        if (g->node == a->host->id) {
+            g_string_append_printf(out, "machine: %s %s\n", (const char *)uuid, g->machine);
+        }
+    }
+}
+
+static void vm_action(const struct agent *a, GString *out)
+{
+    struct guest *g = guest_of(a->uuid);
+
+    feature_action(a, out);
+    g->suspended = false;
+    g->ended_on = 0;
+    if (strcmp(a->action, "stop") == 0 || strcmp(a->action, "save") == 0) {
+        g->node = 0;
+    } else if (strcmp(a->action, "migrate_to") == 0) {
+        g->node = a->target;
+        g->paused = a->arrives_paused;
+        if (a->paths != NULL && a->paths[0] != '\0') {
+            say_definition(a, out);
+        }
+    } else if (strcmp(a->action, "update") == 0) {
+        g_string_append_printf(out, script.left[0] != '\0' ? "left: %s\n" : "%s", script.left);
+        script.left[0] = '\0';
+    } else if (strcmp(a->action, "reset") != 0 && strcmp(a->action, "adopt") != 0 &&
+               strcmp(a->action, "firmware") != 0) {
+        g->node = a->host->id;
+        g->paused = strcmp(a->action, "restore") == 0 || a->arrives_paused;
+    }
+    g_string_append_printf(out, "state: %s\n",
+                           g->node != a->host->id ? "absent"
+                           : g->paused            ? "paused"
+                                                  : "running");
+}
+
+static int fence_action(const struct agent *a)
+{
+    struct host *t = &hosts[a->target];
+
+    if (strcmp(a->action, "status") == 0) {
+        return t->off ? 2 : 0;
+    }
+    t->off = true;
+    (void)g_idle_add(tell_views, NULL);
+    return 0;
+}
+
+/* D5: its monitor finds it where it was started. */
+static int exclusive_action(const struct agent *a)
+{
+    if (strcmp(a->action, "monitor") == 0) {
+        return mounts == a->host->id ? 0 : VOLUME_ABSENT;
+    }
+    mounts = strcmp(a->action, "start") == 0 ? a->host->id : 0;
+    return 0;
+}
+
+static bool cannot_leave(const struct agent *a)
+{
+    const struct vm *vm = state_vm(shell_state(a->host->sh), script.stays);
+
+    return strcmp(a->action, "migrate_to") == 0 && vm != NULL && strcmp(vm->uuid, a->uuid) == 0;
+}
+
+static void act(struct agent *a, struct run_result *r, GString *out)
+{
+    r->started = true;
+    if (strcmp(script.fail_action, a->action) == 0) {
+        r->code = 1;
+        (void)snprintf(r->reason, sizeof r->reason, "%s", script.fail_reason);
+        script.fail_action[0] = script.keeps_failing ? script.fail_action[0] : '\0';
+    } else if (cannot_leave(a)) {
+        r->code = 1;
+        (void)snprintf(r->reason, sizeof r->reason, "there is no way for it");
+    } else if (script.lacks == a->host->id && strcmp(a->name, "SharedVolume") == 0 &&
+               strcmp(a->action, "start") == 0) {
+        r->code = 5;
+        (void)snprintf(r->reason, sizeof r->reason, "its storage is not there");
+    } else if (strcmp(a->action, "processors") == 0 && script.offers[a->host->id][0] != '\0') {
+        say_offers(a, out);
+    } else if (strcmp(a->action, "certificates") == 0 || strcmp(a->action, "processors") == 0 ||
+               strcmp(a->action, "images") == 0) {
+        g_string_append(out, "trouble: \n"); /* nothing new */
+    } else if (script.garbage && strcmp(a->action, "inventory") != 0) {
+        r->code = 1;
+        (void)snprintf(r->reason, sizeof r->reason, "\x1b[31m\xff\xfe <garbage> \x01");
+        script.garbage = false;
+    } else if (strcmp(a->name, "host") == 0) {
+        g_string_append_printf(out,
+                               "{\"rc\": 0, \"result\": {\"name\": \"node%u\", \"more\": \"%01000000u\"}}\n",
+                               a->host->id, 0);
+    } else if (a->fence) {
+        r->code = fence_action(a);
+        g_string_append(out, r->code == 2 ? "Status: OFF\n" : "");
+    } else if (strcmp(a->name, "SharedVolume") == 0) {
+        r->code = a->exclusive ? exclusive_action(a) : 0;
+        g_string_append_printf(out, "size_bytes: 1000000000\nfree_bytes: %u\n", script.room);
+    } else if (strcmp(a->action, "inventory") == 0) {
+        inventory(a, out);
+    } else if (strcmp(a->action, "needs") == 0) {
+        feature_action(a, out);
+        g_string_append_printf(out, "%s\nneeds: 1\n", script.needs[a->host->id]);
+    } else if (moves_disks(a) || strcmp(a->action, "settle") == 0 || strcmp(a->action, "delete") == 0) {
+        disk_action(a, out);
+    } else {
+        vm_action(a, out);
+    }
+}
+
+/* What copies tells how far it is. */
+static gboolean agent_step(gpointer data)
+{
+    struct agent *a = data;
+    struct run_result r = {0};
+    GString *out;
+
+    if (script.late == a->host->id && strcmp(a->name, "SharedVolume") == 0) {
+        return G_SOURCE_CONTINUE;
+    }
+    if ((strcmp(a->action, "migrate_to") == 0 || moves_disks(a)) && ++a->step < MIGRATION_STEPS &&
+        !a->host->off) {
+        char line[100];
+
+        (void)snprintf(line, sizeof line,
+                       moves_disks(a) ? "progress: %.2f remaining=%u total=%u" : "progress: %.2f",
+                       (double)a->step / MIGRATION_STEPS,
+                       COPY_BYTES / MIGRATION_STEPS * (unsigned)(MIGRATION_STEPS - a->step), COPY_BYTES);
+        shell_run_line(a->host->sh, a->id, line);
+        rearm(a->host);
+        return G_SOURCE_CONTINUE;
+    }
+    out = g_string_new(NULL);
+    if (!a->host->off) {
+        act(a, &r, out);
+        r.output = out->str;
+        shell_run_done(a->host->sh, a->id, &r);
+        rearm(a->host);
+    }
+    (void)g_string_free(out, TRUE);
+    g_free(a->xml);
+    g_free(a->paths);
+    g_free(a);
+    return G_SOURCE_REMOVE;
+}
+
+uint32_t node_of(const char *name)
+{
+    return strncmp(name, "node", 4) == 0 && name[4] >= '1' && name[4] <= '0' + HOSTS_MAX
+               ? (uint32_t)(name[4] - '0')
+               : 0;
+}
+
+int begin_agent(void *self, const struct run_spec *spec)
+{
+    struct agent *a = g_new0(struct agent, 1);
+    bool quick = strcmp(spec->action, "inventory") == 0 || strcmp(spec->action, "needs") == 0;
+
+    a->host = self;
+    a->id = spec->id;
+    a->fence = spec->fence;
+    a->xml = g_strdup(spec->xml != NULL ? spec->xml : "");
+    a->paths = g_strdup(spec->paths);
+    (void)snprintf(a->name, sizeof a->name, "%s", spec->agent);
+    (void)snprintf(a->action, sizeof a->action, "%s", spec->action);
+    (void)snprintf(a->uuid, sizeof a->uuid, "%s", param(spec, "uuid"));
+    a->exclusive = strcmp(param(spec, "type"), "exclusive") == 0;
+    a->target = node_of(param(spec, spec->fence ? "host" : "CRM_meta_migrate_target"));
+    a->arrives_paused =
+        strcmp(param(spec, "migrate_paused"), "1") == 0 || strcmp(param(spec, "stay_paused"), "1") == 0;
+    (void)g_timeout_add(quick ? 2 : script.slow_ms, agent_step, a);
+    return 0;
+}
