@@ -14,7 +14,7 @@
  *   sim_site.c   … and another site, which may start their replicas
  *   sim_copy.c   … and what the agents do to move them
  *   sim_agent.c  agents and fence agents: launch, lock, effect, answer, and how they fail
- *   sim_operator.c  the operator
+ *   sim_operator.c  the operator: setup (sim_setup.c), commands (sim_commands.c), repairs (sim_repair.c)
  *   sim_member.c    … and what he wants of who belongs to the cluster
  *   sim_fault.c  the faults, and their end
  *   sim_check.c  what must be true after every step;
@@ -485,7 +485,7 @@ void nodelist_look(struct host *h);
 bool reboot_begins(void); /* all has converged; false: it is over */
 void reboot_look(void);
 
-/* sim_operator.c */
+/* sim_operator.c, sim_setup.c, sim_commands.c */
 void drive_operator(void);
 void operator_asks(struct host *h, struct event *e); /* takes the event over */
 struct images operator_images(int vm);               /* for `vm add` */

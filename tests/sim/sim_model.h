@@ -304,14 +304,14 @@ struct vm_world {
     node_set unmarked;     /* an operator started it there himself: no agent has marked it as clusterd's */
     node_set by_hand;      /* an operator started it there himself, and that state has no claim for it yet */
     node_set shut_down;    /* its last QEMU there ended because the guest shut itself down */
-    node_set crashed;      /* … or by itself */
+    node_set crashed;      /* hosts on which the VM's last QEMU process crashed */
     node_set suspended;    /* an operator has suspended it there himself */
     node_set halted;       /* W5: its node has paused it there, for want of a quorum */
     node_set placeholders; /* D13: its QEMU there has not reopened its images */
     node_set io_error;     /* D8: its disk has failed there, and QEMU has paused it */
     node_set in_kernel;    /* … its QEMU has ended there, and what it wrote may not have arrived */
     uint64_t lockless;     /* the life of a QEMU whose open files fail for good; 0: none */
-    bool hangs;            /* its guest, until it is reset or starts anew */
+    bool hangs;            /* the guest is unresponsive until the VM is reset or restarted */
 
     unsigned disks, n_files;
     struct image *files;            /* owned; by number, newer ones have higher ones */

@@ -1,0 +1,375 @@
+/* The random commands that the operator gives while faults occur. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "sim_network.h"
+#include "sim_operator.h"
+
+/* One that was removed comes back; it may run already (REQ-F7). */
+static void op_add(struct event *e, const struct state *st, int vm)
+{
+    uint32_t node = (uint32_t)between(1, (uint64_t)sim.n);
+    const struct node *n = state_node(st, node);
+
+    if (chance(500) && n != NULL && n->state != NODE_OFFLINE &&
+        !abroad_has(&sim.vm[vm])) { /* one that is cut off, too */
+        world_start_by_hand(vm, (int)node - 1);
+    }
+    setup_vm(e, vm);
+}
+
+/* He changes the definition as he sees it: its disk is where it was, whatever has moved since he looked. */
+static void op_edit(struct event *e, const struct vm *vm)
+{
+    bool next = vm->next != NULL && hash_eq(vm->next->based_on, vm->xml_hash);
+    uint64_t memory = between(256, 2048);
+    char xml[96], was[33];
+
+    e->kind = EV_CMD_VM_EDIT;
+    hash_hex(next ? vm->next->xml_hash : vm->xml_hash, was);
+    images_define(xml, sizeof xml, images_defined(next ? vm->next->xml : vm->xml), memory);
+    event_set_text(e, xml);
+    event_put(e, "was", was);
+    event_put(e, "uuid", vm->uuid);
+    event_put(e, "left", "memory");
+    event_putf(e, "memory_mib", "%llu", (unsigned long long)memory);
+    for (unsigned i = 0; i < (next ? vm->next->disks : vm->disks); i++) {
+        event_put(e, "disk", next ? vm->next->disk[i] : vm->disk[i]);
+    }
+    sim.stats.edits++;
+}
+
+/* Its disks go to other volumes, all or one of them; maybe it goes as well. */
+static void op_storage(struct event *e, const struct vm *vm)
+{
+    e->kind = EV_CMD_VM_STORAGE;
+    e->to = chance(300) ? (uint32_t)between(1, (uint64_t)sim.n) : 0;
+    if (served_wish(e, vm)) {
+        return;
+    }
+    event_putf(e, "volume", "vol%d", (int)draw((uint64_t)sim.volumes));
+    if (vm->disks > 1 && chance(400)) {
+        event_put(e, "disk", vm->disk[draw(vm->disks)]);
+    }
+    if (chance(200)) {
+        event_put(e, "mode", chance(500) ? "quick" : "live");
+    }
+    if (chance(100)) {
+        event_put(e, "keep", "yes");
+    }
+    if (chance(100)) {
+        event_put(e, "limit", "1000000");
+    }
+}
+
+/* It starts after one or two others, or after none; a circle is refused. */
+static void op_order(struct event *e)
+{
+    const char *one = sim.vm[draw((uint64_t)sim.vms)].name, *other = sim.vm[draw((uint64_t)sim.vms)].name;
+
+    e->kind = EV_CMD_VM_SET;
+    if (chance(200)) {
+        event_put(e, "start_after", "");
+    } else if (one == other || chance(600)) {
+        event_put(e, "start_after", one);
+    } else {
+        event_putf(e, "start_after", "%s,%s", one, other);
+    }
+}
+
+static void op_vm(struct event *e, const struct state *st)
+{
+    int vm = (int)draw((uint64_t)sim.vms);
+    const struct vm *there = state_vm(st, sim.vm[vm].name);
+
+    snprintf(e->subject, sizeof e->subject, "%s", sim.vm[vm].name);
+    if (sim.alone && chance(400) && alone_migrates(e, st)) {
+        return;
+    } else if (there == NULL && chance(500)) {
+        op_add(e, st, vm);
+    } else if (there != NULL && there->claims == 0 && there->op == 0 && chance(150)) {
+        e->kind = EV_CMD_VM_REMOVE;
+    } else if (FEATURE_LEVEL >= 3 && there != NULL && chance(150)) {
+        op_edit(e, there);
+    } else if (there != NULL && chance(150)) {
+        op_storage(e, there);
+    } else if (there != NULL && chance(60)) {
+        e->kind = EV_CMD_VM_LEAVE;
+        event_put(e, "uri", "qemu+ssh://other/system");
+    } else if (chance(100) && st->ops > 0) {
+        e->kind = EV_CMD_OP_CANCEL;
+        e->id = st->op[draw(st->ops)].id;
+    } else if (chance(300)) {
+        e->kind = EV_CMD_VM_START;
+        e->to = chance(300) ? (uint32_t)between(1, (uint64_t)sim.n) : 0;
+    } else if (chance(250)) {
+        e->kind = EV_CMD_VM_STOP;
+        e->flags = chance(300) ? EVF_FORCE : chance(500) ? EVF_SAVE : 0;
+    } else if (chance(30)) {
+        e->kind = EV_CMD_VM_REMOVE;
+    } else if (chance(80)) {
+        e->kind = EV_CMD_VM_RESET;
+    } else if (FEATURE_LEVEL >= 6 && chance(150)) {
+        op_order(e);
+    } else if (chance(150)) {
+        e->kind = EV_CMD_VM_SET;
+        event_put(e, chance(500) ? "priority" : "migration", "none");
+        if (chance(800)) {
+            free(e->kv[0].value);
+            e->kv[0].value = strdup(strcmp(e->kv[0].key, "priority") == 0 ? "medium" : "auto");
+        }
+        if (st->level >= 6 && chance(800)) {
+            event_put(e, "on_hang", "reset");
+            event_put(e, "storage_loss", chance(300) ? "wait" : chance(500) ? "move" : "default");
+        }
+    } else {
+        e->kind = EV_CMD_VM_MIGRATE;
+        e->to = chance(500) ? (uint32_t)between(1, (uint64_t)sim.n) : 0;
+        if (chance(600)) {
+            event_put(e, "mode", chance(500) ? "live" : "quick");
+        } else if (chance(800)) {
+            event_put(e, "restart", "yes");
+        }
+    }
+}
+
+/* His word is true: he has pulled the plug. */
+static bool op_confirm(struct event *e, const struct state *st)
+{
+    for (uint32_t id = 1; id <= (uint32_t)sim.n; id++) { /* N3: … or he has not looked */
+        const struct node *n = state_node(st, id);
+
+        if (n != NULL && n->state == NODE_UNCLEAN && chance(120)) {
+            e->kind = EV_CMD_NODE_CONFIRM_DOWN;
+            e->node = id;
+            e->flags = chance(250) ? EVF_FORCE : 0;
+            sim.stats.confirmed_blindly++;
+            return true;
+        }
+    }
+    for (int i = 0; i < sim.n; i++) {
+        struct host *t = &sim.hosts[i];
+
+        if (!t->on && chance(700)) {
+            t->power = false;
+            world_returned(t);
+            e->kind = EV_CMD_NODE_CONFIRM_DOWN;
+            e->node = (uint32_t)i + 1;
+            e->flags = chance(500) ? EVF_FORCE : 0;
+            sim.stats.confirmed_down++;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Who is told comes and goes, too. */
+static void op_alert(struct event *e, const struct state *st)
+{
+    static const char *const kinds[] = {"problem", "vm", "node", "job", "node-up"};
+
+    snprintf(e->subject, sizeof e->subject, "alert%d", (int)draw(2));
+    e->node = 0;
+    if (st->alerts > 0 && chance(300)) {
+        e->kind = chance(500) ? EV_CMD_ALERT_TEST : EV_CMD_ALERT_REMOVE;
+        return;
+    }
+    e->kind = EV_CMD_ALERT_ADD;
+    e->flags = chance(500) ? EVF_FORCE : 0;
+    event_put(e, "program", "/bin/true");
+    event_put(e, "kind", kinds[draw(5)]);
+}
+
+/* Things come and go: a volume without VMs, a fence device. */
+static void op_device(struct event *e, const struct state *st)
+{
+    if (sim.volumes > 1 && chance(300)) {
+        int from = (int)draw((uint64_t)sim.volumes);
+
+        e->kind = chance(700) ? EV_CMD_VOLUME_DRAIN : EV_CMD_VOLUME_SET;
+        snprintf(e->subject, sizeof e->subject, "vol%d", from);
+        if (e->kind == EV_CMD_VOLUME_DRAIN) {
+            event_putf(e, "to", "vol%d", (from + 1) % sim.volumes);
+        } else {
+            event_put(e, "limit", "1000000");
+        }
+    } else if (chance(500)) {
+        setup_volume(e, sim.volumes);
+        e->kind = chance(500) ? EV_CMD_VOLUME_ADD : EV_CMD_VOLUME_REMOVE;
+    } else {
+        setup_fence(e, st, (int)e->node - 1, sim.n);
+        e->flags = chance(300) ? EVF_FORCE : 0;
+        e->kind = chance(400) ? EV_CMD_FENCE_REMOVE : EV_CMD_FENCE_ADD;
+        setup_mistype_plug(e, st, 300);
+    }
+}
+
+static void op_node(struct event *e, const struct state *st)
+{
+    e->node = (uint32_t)between(1, (uint64_t)sim.n);
+    if (stale_accept(e, st) || (chance(300) && op_confirm(e, st))) {
+        return;
+    }
+    if (chance(100)) {
+        op_alert(e, st);
+    } else if (chance(100)) {
+        e->kind = chance(600) ? EV_CMD_DISARM : EV_CMD_ARM; /* N4 */
+        if (e->kind == EV_CMD_DISARM && chance(500)) {
+            event_putf(e, "for_ms", "%u", (unsigned)between(100, 20000));
+        }
+    } else if (FEATURE_LEVEL >= 6 && chance(60)) {
+        e->kind = EV_CMD_NODE_SET;
+        event_put(e, "migration", chance(400) ? "off" : "auto");
+    } else if (chance(150)) {
+        op_device(e, st);
+    } else if (chance(450)) {
+        e->kind = EV_CMD_NODE_DRAIN;
+        if (chance(700)) {
+            event_put(e, "mode", chance(500) ? "live" : "quick");
+        }
+        event_put(e, "blocked", chance(300) ? "shutdown" : chance(500) ? "quick" : "wait");
+        if (chance(200)) {
+            event_put(e, "until", "boot");
+        }
+        if (FEATURE_LEVEL >= 6 && chance(400)) {
+            event_putf(e, "by_ms", "%u", (unsigned)between(100, 60000));
+        }
+    } else if (chance(850)) {
+        e->kind = EV_CMD_NODE_RESUME;
+        event_put(e, "failback", chance(500) ? "now" : FEATURE_LEVEL >= 6 && chance(400) ? "later" : "no");
+    } else if (chance(500) || sim.hosts[e->node - 1].begins_anew || sim.hosts[e->node - 1].gone) {
+        /* Not of one that has just lost its journal: while a third is away the votes of the others would come
+         * to rest on what it had, for good (A9), and he would have to force the quorum. Nor of one that has
+         * burnt down: its vote would rest, and what he has to force goes on by itself. */
+        e->kind = EV_CMD_FENCE_TEST;
+        snprintf(e->subject, sizeof e->subject, "bmc%u", e->node);
+    } else {
+        e->kind = EV_CMD_NODE_FENCE;
+    }
+}
+
+/* What runs goes elsewhere: of all work that has most steps at which something can break. */
+static void move(struct host *h)
+{
+    const struct state *st = shell_state(h->sh);
+    struct event e;
+    unsigned n = 0;
+
+    event_init(&e, EV_CMD_VM_MIGRATE);
+    for (unsigned i = 0; i < st->vms; i++) {
+        const struct vm *vm = st->vm[i];
+
+        if (vm->op == 0 && vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && draw(++n) == 0) {
+            snprintf(e.subject, sizeof e.subject, "%s", vm->name);
+        }
+    }
+    if (n > 0) {
+        event_put(&e, "mode", chance(700) ? "live" : "quick");
+        operator_asks(h, &e);
+    }
+}
+
+/* The same of disks. */
+static void move_disks(struct host *h)
+{
+    const struct state *st = shell_state(h->sh);
+    int vm = (int)draw((uint64_t)sim.vms);
+    const struct vm *there = state_vm(st, sim.vm[vm].name);
+    struct event e;
+
+    if (st->level >= event_level(EV_CMD_VM_STORAGE) && there != NULL && there->op == 0) {
+        event_init(&e, EV_NONE);
+        snprintf(e.subject, sizeof e.subject, "%s", there->name);
+        op_storage(&e, there);
+        operator_asks(h, &e);
+    }
+}
+
+static void one_wish(struct host *h)
+{
+    struct event e;
+
+    event_init(&e, EV_NONE);
+    if (served_setup(&e, shell_state(h->sh)) || abroad_wish(&e, shell_state(h->sh)) ||
+        (sim.witness.wanted && chance(8) && lun_wish(&e, shell_state(h->sh))) ||
+        (chance(sim.grows ? 200 : 0) && member_wish(&e, shell_state(h->sh))) ||
+        (chance(150) && site_wish(&e, shell_state(h->sh))) ||
+        (chance(30) && network_wish(&e, shell_state(h->sh)))) {
+        ; /* that is it */
+    } else if (chance(60)) {
+        place_wish(&e, shell_state(h->sh));
+    } else if (chance(800)) {
+        op_vm(&e, shell_state(h->sh));
+    } else {
+        op_node(&e, shell_state(h->sh));
+    }
+    operator_asks(h, &e);
+}
+
+/* VMs that belong together move as one. */
+static void move_mates(struct host *h)
+{
+    struct event e;
+
+    event_init(&e, EV_NONE);
+    if (place_mates(&e, shell_state(h->sh))) {
+        operator_asks(h, &e);
+    }
+}
+
+/* Scripts and several operators ask for much at once: what was decided before the first of it is applied
+ * after it. */
+void commands_draw(struct host *h)
+{
+    for (uint64_t n = chance(150) ? between(2, 5) : 1; n > 0 && h != NULL; n--) {
+        one_wish(h);
+        h = operator_host();
+    }
+    if (h != NULL && chance(200)) {
+        move(h);
+        h = operator_host();
+    }
+    if (h != NULL && chance(150)) {
+        move_disks(h);
+        h = operator_host();
+    }
+    if (h != NULL && chance(150)) {
+        move_mates(h);
+    }
+}
+
+void operator_together(struct host *h, int vm)
+{
+    struct event e;
+
+    if (h->sh == NULL || h->inside || sim.phase != PHASE_CHAOS) {
+        return;
+    }
+    if (chance(600)) {
+        one_wish(h);
+        return;
+    }
+    event_init(&e, EV_CMD_DISARM);
+    if (vm >= 0 && chance(500)) {
+        e.kind = chance(500) ? EV_CMD_VM_STOP : EV_CMD_VM_REMOVE;
+        snprintf(e.subject, sizeof e.subject, "%s", sim.vm[vm].name);
+    } else {
+        event_putf(&e, "for_ms", "%u", (unsigned)between(100, 5000));
+    }
+    operator_asks(h, &e);
+}
+
+void operator_drains(uint32_t node)
+{
+    struct host *h = operator_host();
+    struct event e;
+
+    if (h != NULL) {
+        event_init(&e, EV_CMD_NODE_DRAIN);
+        e.node = node;
+        event_put(&e, "until", "boot");
+        event_put(&e, "blocked", "shutdown");
+        operator_asks(h, &e);
+    }
+}
