@@ -17,6 +17,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "base/program.h"
+#include "common/rc.h"
 #include "disk/disk_keeper.h"
 #include "volume/driver.h"
 #include "volume/mounts.h"
@@ -138,13 +139,24 @@ static int run_in_child(volume_operation *operation, enum bounded_late late)
     return bounded_run(child_main, late, STORAGE, NULL);
 }
 
+/* A check that could not finish does not show that a mounted volume is broken. */
+static void say_unfinished(volume_operation *operation)
+{
+    if (operation == exclusive_driver.monitor && mounts_at(v.path) == 1) {
+        ocf_say("unfinished: yes");
+    }
+}
+
 /* One action on the volume at a time; the lock goes on for as long as a child of ours hangs. */
 static int locked(volume_operation *operation, enum bounded_late late)
 {
     long wait_ms = ocf_left_ms() / 2 < LOCK_WAIT_MS ? ocf_left_ms() / 2 : LOCK_WAIT_MS;
     struct err e = ERR_INIT;
-    int fd = lock_take(ocf_get("lock_dir"), v.name, wait_ms, &e);
+    int fd = lock_take(ocf_get("lock_dir"), v.name, wait_ms, &e), rc;
 
+    if (fd == RC_BUSY) {
+        say_unfinished(operation);
+    }
     if (fd < 0) {
         err_wrap(&e, "%s of volume '%s' on %s failed", ocf_action(), v.name, v.node);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
@@ -158,7 +170,11 @@ static int locked(volume_operation *operation, enum bounded_late late)
                         ocf_action(), v.name, ocf_int("launcher"));
     }
     program_hold(fd);
-    return run_in_child(operation, late);
+    rc = run_in_child(operation, late);
+    if (rc != OCF_SUCCESS && ocf_left_ms() <= 0) {
+        say_unfinished(operation);
+    }
+    return rc;
 }
 
 /* ---- actions ---- */

@@ -32,6 +32,7 @@
 #define RELEASE_MS  3000 /* udev looks at a device that was let go */
 #define RELEASE_TRY 10
 #define NO_SUCH     127 /* program.c: this host has no such agent */
+#define TIMED_OUT   124 /* from timeout(1) */
 
 /* One agent of the chain, and its parameters. */
 struct link {
@@ -147,23 +148,24 @@ static void environment_fill(struct environment *env, const struct volume *v, co
     }
 }
 
-/* Its exit status, an OCF code; -1: it did not end by itself. */
+/* Returns the agent's OCF code, or -1 if it was killed. limit_ms: 0, or the time until it is terminated. */
 static int run(const struct volume *v, const struct links *l, const struct link *one, const char *action,
-               struct err *e)
+               long limit_ms, struct err *e)
 {
     const char *provider = one->name + 4, *type = strchr(provider, ':') + 1;
-    char program[300];
-    const char *args[] = {program, action, NULL};
+    char program[300], limit[48];
+    const char *args[] = {"timeout", "--kill-after=1", limit, program, action, NULL};
     CLEANUP(environment_fini) struct environment env = {.v = NULL};
 
     (void)snprintf(program, sizeof program, OCF_ROOT "/resource.d/%.*s/%s", (int)(type - 1 - provider),
                    provider, type);
+    (void)snprintf(limit, sizeof limit, "%ld.%03ld", limit_ms / 1000, limit_ms % 1000);
     environment_fill(&env, v, l, one);
     if (env.failed) {
         (void)err_set(e, RC_NO_MEMORY, "out of memory");
         return -1;
     }
-    return program_status(args, env.v, e);
+    return program_status(limit_ms != 0 ? args : args + 3, env.v, e);
 }
 
 static int fail(const struct volume *v, const struct link *one, const char *action, int code,
@@ -205,15 +207,30 @@ static int say_in_use(const struct volume *v)
                     v->name, v->node, v->source, v->source);
 }
 
-/* OCF_NOT_RUNNING only if nothing of the volume is left on this host. */
-static int monitor_links(const struct volume *v, const struct links *l)
+/* A monitor changes nothing, so it can be terminated. An agent that is too slow counts as running. */
+static int monitor_until(const struct volume *v, const struct links *l, const struct link *one, long until,
+                         struct err *e)
+{
+    long ms = until - ocf_now_ms();
+    int code = ms > 0 ? run(v, l, one, "monitor", ms, e) : TIMED_OUT;
+
+    if (code != TIMED_OUT && (code != -1 || ocf_now_ms() < until)) {
+        return code;
+    }
+    ocf_say("note: the monitor action of agent %s was too slow and was skipped", one->name);
+    return OCF_SUCCESS;
+}
+
+/* OCF_NOT_RUNNING only if nothing of the volume is left on this host. until: 0 waits for every agent. */
+static int monitor_links(const struct volume *v, const struct links *l, long until)
 {
     unsigned running = 0;
     struct err e = ERR_INIT;
     int rc = OCF_SUCCESS;
 
     for (unsigned i = 0; rc == OCF_SUCCESS && i < l->n; i++) {
-        int code = run(v, l, &l->link[i], "monitor", &e);
+        int code = until != 0 ? monitor_until(v, l, &l->link[i], until, &e)
+                              : run(v, l, &l->link[i], "monitor", 0, &e);
 
         running += code == OCF_SUCCESS;
         /* Without what it needs nothing of it runs, as Pacemaker has it: the device proves that below. */
@@ -281,7 +298,7 @@ static int start_agents(const struct volume *v, bool awaited)
         int code = bounded_cancelled() ? -1
                    : awaited && i == l.n - 1 && mounts_directly(v, &l, &l.link[i])
                        ? OCF_SUCCESS
-                       : run(v, &l, &l.link[i], "start", &e);
+                       : run(v, &l, &l.link[i], "start", 0, &e);
 
         rc = code == OCF_SUCCESS ? OCF_SUCCESS : fail(v, &l.link[i], "start", code, &e);
     }
@@ -303,7 +320,7 @@ static int stop_links(const struct volume *v, const struct links *l, const struc
 
     for (unsigned i = l->n; i > 0 && (*failed == NULL || mounts_at(v->path) == 0); i--) {
         struct err why = ERR_INIT;
-        int one = run(v, l, &l->link[i - 1], "stop", &why);
+        int one = run(v, l, &l->link[i - 1], "stop", 0, &why);
 
         if (one != OCF_SUCCESS && *failed == NULL) {
             *failed = &l->link[i - 1];
@@ -345,7 +362,7 @@ static int stop_agents(const struct volume *v)
     if (failed != NULL) { /* one that lacks a program on this host has started nothing, and cannot stop it */
         return mounts_at(v->path) == 0 && is_free(v) ? OCF_SUCCESS : fail(v, failed, "stop", code, &e);
     }
-    rc = monitor_links(v, &l); /* their word is not enough: the next node mounts it at once */
+    rc = monitor_links(v, &l, 0); /* their word is not enough: the next node mounts it at once */
     return rc == OCF_NOT_RUNNING ? OCF_SUCCESS
            : rc == OCF_SUCCESS
                ? ocf_fail(
@@ -371,10 +388,12 @@ static int start(const struct volume *v)
 
 static int monitor(const struct volume *v)
 {
+    /* A write shows that a mounted volume works. D5: only the agents can confirm that it is released. */
+    long until = mounts_at(v->path) == 1 ? ocf_now_ms() + ocf_left_ms() / 2 : 0;
     struct links l;
     int rc = read_links(v, &l);
 
-    rc = rc == OCF_SUCCESS ? monitor_links(v, &l) : rc;
+    rc = rc == OCF_SUCCESS ? monitor_links(v, &l, until) : rc;
     if (rc == OCF_NOT_RUNNING) {
         (void)placeholders_remove(v->path); /* D13: a crash may have left some */
     }

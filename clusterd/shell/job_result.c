@@ -81,6 +81,9 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
     }
     run_keep_output(js->runs, r, res);
     log_output(js, r, res->output);
+    if (r->job.kind == JOB_VOLUME_LOOK && (!res->started || res->timed_out) && js->replica->st->level >= 7) {
+        base_put(js->base, &r->result, "unfinished", "yes");
+    }
     if (res->started && !res->timed_out && res->code != 0 &&
         output_value(res->output, RESULT_begun, begun, sizeof begun) && strcmp(begun, "no") == 0) {
         obs = job_untouched(&r->job);

@@ -96,6 +96,37 @@ def what_one_node_mounts_is_surely_unmounted():
 
 
 @test
+def a_slow_check_is_not_a_fault():
+    """A slow OCF agent does not decide whether a mounted volume works, but must confirm an unmount (D5)."""
+    disk = Disk(LAB.dir / "lun8.img")
+    disk.create(64, 64)
+    device = disk.device()
+    there = {"name": "lun8", "type": "exclusive", "source": device, "agents": "ocf:heartbeat:Dummy\n",
+             "CRM_meta_timeout": "4000"}
+    path, dummy = "/var/lib/clusterd/volumes/lun8", "/usr/lib/ocf/resource.d/heartbeat/Dummy"
+    host(1).run("sh", "-ec", f"""printf '#!/bin/sh\\n[ ! -e /run/slow ] || sleep 6\\n' >/run/agent
+        chmod 755 /run/agent; mount --bind /run/agent {dummy}; mkdir -p {path}; mount {device} {path}""")
+
+    def monitor(rc, unfinished):
+        answer = agent(1, "SharedVolume", "monitor", **there)
+        expect(answer.rc == rc and ("unfinished: yes" in answer.out) == unfinished, answer)
+
+    host(1).run("fsfreeze", "--freeze", path)
+    try:
+        monitor(1, True)
+        monitor(1, True)  # the first one still holds the lock
+    finally:
+        host(1).run("fsfreeze", "--unfreeze", path)
+    host(1).run("touch", "/run/slow")
+    monitor(0, False)
+    host(1).run("mount", "-o", "remount,ro", path)
+    monitor(1, False)
+    host(1).run("umount", path)
+    monitor(1, False)
+    host(1).run("umount", "--lazy", dummy)
+
+
+@test
 def storage_that_comes_later_is_mounted():
     """Its server boots later than the host, whose boot has given up; /etc/fstab says how."""
     comes = {"name": "comes", "source": "/run/comes"}

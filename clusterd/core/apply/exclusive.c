@@ -123,6 +123,14 @@ static void is_unmounted(struct volume *v, uint32_t node)
     v->wait &= others | v->failed; /* where it could not be mounted that is tried again after a pause */
 }
 
+/* A check without a result is repeated, unless the volume has to leave the node anyway. */
+static bool is_checked_again(const struct apply *a, const struct volume *v, const struct job *j)
+{
+    return a->s->level >= 7 && j->kind == JOB_VOLUME_LOOK && !v->removing &&
+           a->s->node[j->node].mode == MODE_ACTIVE &&
+           (a->e->kind == EV_DEADLINE || event_get(a->e, "unfinished") != NULL);
+}
+
 void exclusive_result(struct apply *a, struct volume *v, const struct job *j)
 {
     node_set bit = NODE_BIT(j->node);
@@ -139,7 +147,7 @@ void exclusive_result(struct apply *a, struct volume *v, const struct job *j)
     } else if (code == 0) {
         is_mounted(a, v, j->node);
     } else {
-        v->failed |= bit; /* it is stopped there next, whatever has come of it */
+        v->failed |= is_checked_again(a, v, j) ? 0 : bit; /* where it has failed, it is unmounted next */
         v->wait |= bit;
         text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, why);

@@ -122,7 +122,7 @@ static void say_wait(const struct decide *d, const struct volume *v, const struc
     const char *name = decide_node_name(d, holder);
 
     *stalled = holder != 0 && decide_unheard(d, holder) != NULL;
-    if (holder != 0 && (*stalled || (v->failed & NODE_BIT(holder)) != 0)) {
+    if (holder != 0 && (*stalled || ((v->failed | v->wait) & NODE_BIT(holder)) != 0)) {
         text_format(why, TEXT_SIZE,
                     "the VM is paused until node '%s' releases volume '%s' (to force that: clusterctl node "
                     "fence %s): %.150s",
