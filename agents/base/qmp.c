@@ -43,8 +43,10 @@ static int read_answer(const char *command, const char *text, struct json_object
             *result = json_object_get(value);
         }
     } else {
+        bool unknown = strcmp(qmp_text(answer, "error.class"), "CommandNotFound") == 0;
+
         value = qmp_member(answer, "error.desc");
-        rc = err_set(e, RC_FAILED, "QEMU rejected command '%s': %s", command,
+        rc = err_set(e, unknown ? RC_USAGE : RC_FAILED, "QEMU rejected command '%s': %s", command,
                      value != NULL ? json_object_get_string(value) : "no reason given");
     }
     return rc;

@@ -21,7 +21,7 @@ struct qmp {
 void qmp_of_domain(struct qmp *q, virDomainPtr dom);
 /*
  * args is taken over, NULL for none. RC_OK and *result (owned by the caller; result may be NULL when it is
- * not wanted); RC_FAILED: e has QEMU's own words.
+ * not wanted); RC_USAGE: this QEMU does not have the command; RC_FAILED: e has QEMU's own words.
  */
 int qmp_call(const struct qmp *q, const char *command, struct json_object *args, struct json_object **result,
              struct err *e);

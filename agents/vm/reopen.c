@@ -3,7 +3,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <json.h>
-#include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>
 #include <limits.h>
 #include <stdio.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
+#include "base/qmp.h"
 #include "domain/xml_read.h"
 #include "vm/vm.h"
 #include "volume/mounts.h"
@@ -181,45 +181,22 @@ static int read_nodes(pid_t qemu, struct json_object *nodes, struct err *e)
     return RC_OK;
 }
 
-/* head: the arguments up to the last value. RC_NOT_FOUND: this QEMU does not have the command. */
-static int execute(virDomainPtr dom, const char *name, const char *head, struct json_object *value,
-                   struct err *e)
-{
-    CLEANUP(cleanup_object) struct json_object *reply = NULL;
-    AUTO_FREE char *command = NULL;
-    AUTO_FREE char *answer = NULL;
-
-    if (asprintf(&command, "{\"execute\":\"%s\",\"arguments\":{%s%s}}", name, head,
-                 json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN)) < 0) {
-        command = NULL;
-        return err_set(e, RC_NO_MEMORY, "out of memory");
-    }
-    if (virDomainQemuMonitorCommand(dom, command, &answer, 0) < 0) {
-        return err_set(e, RC_FAILED, "cannot send %s to QEMU: %s", name, virt_why());
-    }
-    reply = json_tokener_parse(answer);
-    if (json_object_object_get_ex(reply, "return", NULL)) {
-        return RC_OK;
-    }
-    return err_set(e, strstr(answer, "\"CommandNotFound\"") != NULL ? RC_NOT_FOUND : RC_FAILED,
-                   "QEMU's command %s failed: %.250s", name, answer);
-}
-
 /*
  * With QEMU 10, libvirt activates the images of a VM that has arrived paused, so QEMU has read the
  * placeholders' qcow2 tables. It reads the tables of an inactive image again when the VM resumes. The
  * activation may have stopped halfway, so each node is deactivated, parents first: they come last on the
  * command line.
  */
-static int deactivate(virDomainPtr dom, struct json_object *nodes, struct err *e)
+static int deactivate(const struct qmp *q, struct json_object *nodes, struct err *e)
 {
     int rc = RC_OK;
 
     for (size_t i = json_object_array_length(nodes); i > 0 && rc == RC_OK; i--) {
-        rc = execute(dom, "blockdev-set-active", "\"active\":false,\"node-name\":",
-                     json_object_object_get(json_object_array_get_idx(nodes, i - 1), "node-name"), e);
+        const char *name = qmp_text(json_object_array_get_idx(nodes, i - 1), "node-name");
+
+        rc = qmp_call(q, "blockdev-set-active", qmp_object("active:b node-name:s", false, name), NULL, e);
     }
-    return rc == RC_NOT_FOUND ? RC_OK : rc;
+    return rc == RC_USAGE ? RC_OK : rc; /* older QEMU versions do not activate the images */
 }
 
 /* After deactivate(), the locks no longer show a manual resume. QEMU counts the guest's requests from its
@@ -249,9 +226,9 @@ static void toggle_direct_io(struct json_object *node)
 }
 
 /* QEMU opens a file by its name again only if O_DIRECT changes. */
-static int reopen_toggled(virDomainPtr dom, xmlNode *list, struct json_object *nodes, struct err *e)
+static int reopen_toggled(const struct qmp *q, xmlNode *list, struct json_object *nodes, struct err *e)
 {
-    CLEANUP(cleanup_object) struct json_object *files = json_object_new_array();
+    struct json_object *files = json_object_new_array();
 
     for (size_t i = 0; files != NULL && i < json_object_array_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
@@ -261,7 +238,7 @@ static int reopen_toggled(virDomainPtr dom, xmlNode *list, struct json_object *n
             (void)json_object_array_add(files, json_object_get(node));
         }
     }
-    return execute(dom, "blockdev-reopen", "\"options\":", files, e);
+    return qmp_call(q, "blockdev-reopen", qmp_object("options:o", files), NULL, e);
 }
 
 static int reopen_listed(virDomainPtr dom, xmlNode *list, struct err *e)
@@ -269,15 +246,17 @@ static int reopen_listed(virDomainPtr dom, xmlNode *list, struct err *e)
     CLEANUP(cleanup_object) struct json_object *nodes = json_object_new_array();
     int qemu = qemu_find(vm.uuid);
     int rc = qemu > 0 && nodes != NULL ? RC_OK : err_set(e, RC_FAILED, "cannot find the VM's QEMU process");
+    struct qmp q;
 
+    qmp_of_domain(&q, dom);
     for (xmlNode *n = list->children; n != NULL && rc == RC_OK; n = n->next) {
         rc = is_image(n) ? take_file(n, qemu, e) : RC_OK;
     }
     rc = rc == RC_OK ? read_nodes(qemu, nodes, e) : rc;
-    rc = rc == RC_OK ? deactivate(dom, nodes, e) : rc;
+    rc = rc == RC_OK ? deactivate(&q, nodes, e) : rc;
     rc = rc == RC_OK ? check_unused(dom, e) : rc;
-    rc = rc == RC_OK ? reopen_toggled(dom, list, nodes, e) : rc;
-    rc = rc == RC_OK ? reopen_toggled(dom, list, nodes, e) : rc; /* C4: back to the VM's own cache mode */
+    rc = rc == RC_OK ? reopen_toggled(&q, list, nodes, e) : rc;
+    rc = rc == RC_OK ? reopen_toggled(&q, list, nodes, e) : rc; /* C4: back to the VM's own cache mode */
     return rc == RC_OK ? verify(list, qemu, e) : rc;
 }
 
