@@ -33,7 +33,7 @@
 #include "vm/tpm.h"
 #include "vm/vm.h"
 #include "move/growing.h"
-#include "move/save.h"
+#include "move/save_files.h"
 
 #define LOOK_MS   10
 #define WAIT_MS   100

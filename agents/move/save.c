@@ -1,6 +1,4 @@
 /* save.c - the first half of a quick migration (C6, S7); restore.c has the other one. */
-#include "move/save.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -12,7 +10,6 @@
 #include <unistd.h>
 
 #include "common/buf.h"
-#include "common/json.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "base/bounded.h"
@@ -29,161 +26,15 @@
 #include "vm/snapshots.h"
 #include "vm/vm.h"
 #include "move/growing.h"
-#include "move/migrate.h"
+#include "move/last_cycle.h"
+#include "move/media.h"
 #include "move/precopy.h"
+#include "move/save_files.h"
 #include "move/warm.h"
 
-#define FIGURES       "state.json"
-#define FIGURES_MAX   65536
-#define CYCLE_POLL_MS 50
-#define SHORT_MS      2000  /* a cycle of so long is worth the VM's standing still */
-#define CYCLES_MAX    8     /* … or the last of so many: it will not get shorter */
-#define STILL_MS      60000 /* no VM stands still for longer than that for its last changes */
-#define ABORTED_MS    200   /* libvirt goes back to what was before */
-#define CALL_OFF_MS   5000
-#define LOOK_MS       10
-
-/* ---- the files of a save ---- */
-
-static bool name_all(struct save_files *f, const char *file)
-{
-    return *file == '/' && snprintf(f->file, sizeof f->file, "%s", file) < PATH_MAX &&
-           snprintf(f->tmp, sizeof f->tmp, "%s.tmp", file) < PATH_MAX &&
-           snprintf(f->meta, sizeof f->meta, "%s.meta", file) < PATH_MAX &&
-           snprintf(f->told, sizeof f->told, "%s.told", file) < PATH_MAX;
-}
-
-int save_files_find(struct save_files *f)
-{
-    f->tag = ocf_get("tag");
-    if (!state_tag_ok(f->tag)) {
-        return ocf_fail(
-            OCF_ERR_CONFIGURED,
-            "invalid parameter 'tag' ('%.100s'): expected 1 to %d printable characters without spaces",
-            f->tag, STATE_TAG_MAX - 1);
-    }
-    if (!name_all(f, ocf_get("state_file"))) {
-        return ocf_fail(OCF_ERR_CONFIGURED,
-                        "invalid parameter 'state_file' ('%.100s'): expected an absolute path",
-                        ocf_get("state_file"));
-    }
-    files_look_anew(f->file); /* libvirt opens it by its name */
-    return OCF_SUCCESS;
-}
-
-/* ---- the last replication cycle ---- */
-
-struct figures {
-    uint64_t done, last_ms, still;
-};
-
-static uint64_t number(struct json_object *o, const char *key)
-{
-    struct json_object *n = NULL;
-
-    return json_object_is_type(o, json_type_object) && json_object_object_get_ex(o, key, &n)
-               ? json_object_get_uint64(n)
-               : 0;
-}
-
-/* What the replicator says of its cycles (docs/formats.md). */
-static void read_figures(const char *folder, struct figures *figures)
-{
-    AUTO_JSON struct json_object *o = NULL;
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    char path[PATH_MAX];
-
-    (void)snprintf(path, sizeof path, "%.4000s/" FIGURES, folder);
-    if (files_read(path, FIGURES_MAX, &b, NULL) == RC_OK) {
-        o = json_tokener_parse((const char *)b.data);
-    }
-    *figures = (struct figures){number(o, "cycles_done"), number(o, "last_ms"), number(o, LAST_CYCLE_STILL)};
-}
-
-static bool may_wait(long until)
-{
-    return !bounded_cancelled() && ocf_now_ms() < until;
-}
-
-/* The VM runs. */
-static int bring_up_to_date(const char *folder, long until, struct err *e)
-{
-    struct figures first, figures;
-
-    read_figures(folder, &first);
-    figures = first;
-    while (may_wait(until) && (figures.done == first.done || figures.last_ms > SHORT_MS) &&
-           figures.done < first.done + CYCLES_MAX) {
-        ocf_sleep_ms(CYCLE_POLL_MS);
-        read_figures(folder, &figures);
-    }
-    return figures.done > first.done
-               ? RC_OK
-               : err_set(e, RC_TIMED_OUT, "timed out waiting for the replica to catch up");
-}
-
-static int await_last(const char *folder, uint64_t tag, long until, struct err *e)
-{
-    struct figures figures;
-
-    for (read_figures(folder, &figures); figures.still != tag && may_wait(until);
-         read_figures(folder, &figures)) {
-        ocf_sleep_ms(CYCLE_POLL_MS);
-    }
-    return figures.still == tag ? RC_OK
-                                : err_set(e, RC_TIMED_OUT,
-                                          "the VM's last writes did not reach the other site within %d s, "
-                                          "because the VM writes faster than the network link can transfer",
-                                          STILL_MS / 1000);
-}
-
-static int stand_still(virDomainPtr dom, struct err *e)
-{
-    /* Whoever finds it so, should this process die, lets it go on (W5). */
-    if (virt_state(dom) == VIRT_RUNNING && (!virt_note_halt(dom, true) || virDomainSuspend(dom) < 0)) {
-        return err_set(e, RC_FAILED, "cannot pause the VM: %s", virt_why());
-    }
-    return RC_OK;
-}
-
-/* A VM that was suspended for it goes on. */
-static void last_cycle_undo(virDomainPtr dom)
-{
-    if (virt_is_halted(dom) && !bounded_cancelled()) {
-        (void)virDomainResume(dom);
-        (void)virt_note_halt(dom, false);
-    }
-}
-
-/* A cycle that finds this and a paused VM has all disk writes. */
-static int mark_still(const char *folder, const char *tag, struct err *e)
-{
-    char path[PATH_MAX];
-
-    (void)snprintf(path, sizeof path, "%.4000s/" LAST_CYCLE_STILL, folder);
-    return files_replace(path, tag, strlen(tag), 0600, e);
-}
-
-/* RC_OK: the VM stands still, and the other site has all of it; else it runs as before, and e says why. */
-static int last_cycle(virDomainPtr dom, const char *folder, const char *tag, struct err *e)
-{
-    long now = ocf_now_ms(), third = ocf_left_ms() / 3;
-    int rc = bring_up_to_date(folder, now + third, e);
-
-    if (rc != RC_OK) {
-        return rc;
-    }
-    rc = mark_still(folder, tag, e);
-    rc = rc == RC_OK ? stand_still(dom, e) : rc;
-    now = ocf_now_ms();
-    rc = rc == RC_OK
-             ? await_last(folder, strtoull(tag, NULL, 10), now + (third < STILL_MS ? third : STILL_MS), e)
-             : rc;
-    if (rc != RC_OK) {
-        last_cycle_undo(dom);
-    }
-    return rc;
-}
+#define ABORTED_MS  200 /* libvirt goes back to what was before */
+#define CALL_OFF_MS 5000
+#define LOOK_MS     10
 
 /* ---- saving ---- */
 
@@ -622,10 +473,7 @@ static void begin_files(void)
 
 static int flush_disks(struct err *e)
 {
-    const char *folder = ocf_get("last_cycle");
-    int rc = mark_still(folder, files.tag, e);
-
-    return rc == RC_OK ? await_last(folder, strtoull(files.tag, NULL, 10), ocf_now_ms() + STILL_MS, e) : rc;
+    return last_cycle_flush(ocf_get("last_cycle"), files.tag, e);
 }
 
 /* RC_OK: QEMU has exited, and files.tmp has the VM's memory. */
@@ -634,8 +482,8 @@ static int run_precopy(struct precopy *p, struct err *e)
     const char *folder = ocf_get("last_cycle");
     int rc = precopy_announce(p, e);
 
-    rc = rc == RC_OK ? bring_up_to_date(folder, ocf_now_ms() + ocf_left_ms() / 3, e) : rc;
-    rc = rc == RC_OK ? mark_still(folder, "0", e) : rc; /* H1: only QEMU's own pause is final */
+    rc = rc == RC_OK ? last_cycle_catch_up(folder, ocf_now_ms() + ocf_left_ms() / 3, e) : rc;
+    rc = rc == RC_OK ? last_cycle_mark(folder, "0", e) : rc; /* H1: only QEMU's own pause is final */
     rc = rc == RC_OK ? precopy_run(p, e) : rc;
     if (rc != RC_OK) {
         return rc;
@@ -707,7 +555,7 @@ static int save_domain(void)
     if (is_precopy()) {
         return save_precopy(since);
     }
-    if (*ocf_get("last_cycle") && last_cycle(s.dom, ocf_get("last_cycle"), files.tag, &e) != RC_OK) {
+    if (*ocf_get("last_cycle") && last_cycle_run(s.dom, ocf_get("last_cycle"), files.tag, &e) != RC_OK) {
         err_wrap(&e, "cannot move VM '%s' to the other site", vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
@@ -742,7 +590,7 @@ static int save_or_take_up(struct action *a)
     }
     (void)vm_adopt(s.dom);
     vm_tell_last_changes(s.dom);
-    migrate_make_media_optional(s.dom);
+    media_make_optional(s.dom);
     return save_domain();
 }
 

@@ -13,7 +13,7 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "common/units.h"
-#include "move/save.h"
+#include "move/last_cycle.h"
 #include "replica/clock.h"
 #include "replica/cycle_impl.h"
 #include "replica/source.h"

@@ -23,7 +23,7 @@ struct source {
 /*
  * uuid: of the VM. only: the targets of its disks that are wanted, as in "vda vdb"; "": all that it writes
  * to. folder: the spool's, for what QEMU puts aside. leaving: the agent that is at work on the VM waits for
- * this (agents/move/save.h). RC_OK; RC_NOT_FOUND: it does not run here; RC_BUSY: an
+ * this (agents/move/last_cycle.h). RC_OK; RC_NOT_FOUND: it does not run here; RC_BUSY: an
  * agent is at work on it; RC_REFUSED: a disk of it cannot be replicated. source_close() in any case.
  */
 int source_open(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,

@@ -234,7 +234,7 @@ static bool has_disks(const struct view *v, const struct vm *vm)
     return vm_exclusive(v->s, vm) == NULL || (vm_volumes_online(v->s, vm) & NODE_BIT(v->world.self)) != 0;
 }
 
-/* H1: its agent saves it, and waits for the last changes to be at the other site (agents/move/save.h).
+/* H1: its agent saves it, and waits for the last changes to be at the other site (agents/move/last_cycle.h).
  */
 static bool is_leaving(const struct view *v, const struct vm *vm)
 {

@@ -1,0 +1,370 @@
+#include "move/copying.h"
+
+#include <libvirt/virterror.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/rc.h"
+#include "common/units.h"
+#include "base/ocf.h"
+#include "vm/vm.h"
+
+#define STOP_MS      300   /* QEMU's own default */
+#define STALLED_MS   15000 /* without a byte; then another network is tried, if there is one */
+#define FIGURES_MS   500   /* for the last ones to come, once the VM has left */
+#define BUSY_PERCENT 40
+
+/* QEMU has to know from the beginning that it may slow the guest. So it begins with one percent, until
+ * steer.h wants more. */
+static int add_slow(virTypedParameterPtr *params, int *n, int *max)
+{
+    int rc = virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_AUTO_CONVERGE_INITIAL, 1);
+
+    return rc == 0 ? virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_AUTO_CONVERGE_INCREMENT, 1) : rc;
+}
+
+static int add_limit(const struct copying *c, unsigned long long mib_s, virTypedParameterPtr *params, int *n,
+                     int *max)
+{
+    int rc = virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_BANDWIDTH, mib_s);
+
+    return rc == 0 && c->steer.may_post_copy
+               ? virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_BANDWIDTH_POSTCOPY, mib_s)
+               : rc;
+}
+
+static unsigned flags_of(const struct copying *c)
+{
+    unsigned flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER;
+
+    flags |= c->stands_still ? 0 : VIR_MIGRATE_ABORT_ON_ERROR;
+    flags |= ocf_bool("migrate_paused") ? VIR_MIGRATE_PAUSED
+                                        : 0; /* C5: it resumes after "source ended" is committed */
+    flags |=
+        ocf_bool("migrate_unsafe") ? VIR_MIGRATE_UNSAFE : 0; /* only where the cluster itself knows: shared */
+    flags |= c->steer.may_slow ? VIR_MIGRATE_AUTO_CONVERGE : 0;
+    flags |= c->steer.may_post_copy ? VIR_MIGRATE_POSTCOPY : 0;
+    flags |= c->resumes ? post_copy_resume_flag() : 0;
+    flags |= c->route.tls && c->method != METHOD_RDMA ? VIR_MIGRATE_TLS : 0;
+    flags |= c->route.tunnelled ? VIR_MIGRATE_TUNNELLED : 0;
+    return flags;
+}
+
+/* Where the memory is sent; "": libvirt decides. */
+static void find_data_uri(const struct copying *c, char out[600])
+{
+    char lane[80];
+    const char *uri = lanes_uri(&c->lanes, lane, sizeof lane) ? lane
+                      : c->data_uri[0] != '\0'                ? c->data_uri
+                                                              : c->route.data_uri;
+
+    if (c->method == METHOD_RDMA) {
+        const char *host = strstr(uri, "://");
+
+        (void)snprintf(out, 600, "rdma://%s", host != NULL ? host + 3 : c->target);
+    } else {
+        (void)snprintf(out, 600, "%s", uri);
+    }
+}
+
+/* If the target's hook has refused the VM, libvirt puts the hook's whole command line before its reason. */
+static void keep_reason(struct copying *c)
+{
+    static const char mark[] = "ocf-exit-reason:";
+    const char *why = virt_why(), *own = strstr(why, mark);
+
+    if (own == NULL) {
+        (void)snprintf(c->why, sizeof c->why, "%s", why);
+        return;
+    }
+    own += sizeof mark - 1;
+    (void)snprintf(c->why, sizeof c->why, "%.*s", (int)strcspn(own, "\n"), own);
+}
+
+static int perform(void *arg)
+{
+    struct copying *c = arg;
+    unsigned flags = flags_of(c);
+    virTypedParameterPtr params = NULL;
+    int n = 0, max = 0, rc = 0;
+    char uri[600];
+
+    find_data_uri(c, uri);
+    if (uri[0] != '\0' && !c->route.tunnelled) {
+        rc = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_URI, uri);
+    }
+    rc = rc == 0 ? lanes_put_host(&c->lanes, &c->route, &params, &n, &max) : rc;
+    if (rc == 0 && c->xml != NULL) {
+        rc = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_DEST_XML, c->xml);
+    }
+    if (rc == 0 && c->limit_mib != 0) {
+        rc = add_limit(c, c->limit_mib, &params, &n, &max);
+    }
+    if (rc == 0 && c->steer.may_slow) {
+        rc = add_slow(&params, &n, &max);
+    }
+    if (rc == 0) {
+        rc = method_add(c->method, &flags, &params, &n, &max);
+    }
+    if (rc == 0 && !c->resumes) { /* else it is what the last migration has left */
+        rc = virDomainMigrateSetMaxDowntime(c->dom, c->steer.stop_ms, 0);
+    }
+    if (rc == 0) {
+        rc = virDomainMigrateToURI3(c->dom, c->route.uri, params, (unsigned)n, flags);
+    }
+    if (rc < 0) {
+        c->code = virGetLastErrorCode();
+        keep_reason(c);
+    }
+    virTypedParamsFree(params, n);
+    return rc;
+}
+
+/* C5: what arrives paused cannot go on there before all of its memory has come. Nor does libvirt do post-copy
+ * through a tunnel. */
+static bool wants_post_copy(const struct copying *c)
+{
+    return ocf_bool("migrate_post_copy") && !c->no_post_copy && !ocf_bool("migrate_paused") &&
+           !c->route.tunnelled;
+}
+
+/* QEMU does not survive post-copy with several streams. */
+static void steer_begin(struct copying *c, virDomainPtr dom, long until)
+{
+    c->steer = (struct steer){.dom = dom, .until = until};
+    c->steer.stop_ms = (uint32_t)ocf_int("migrate_max_downtime_ms");
+    c->steer.stop_ms = c->steer.stop_ms != 0 ? c->steer.stop_ms : STOP_MS;
+    c->steer.stop_max_ms = (uint32_t)ocf_int("migrate_stop_max_ms");
+    c->steer.may_slow = ocf_bool("migrate_auto_converge");
+    c->steer.may_post_copy = wants_post_copy(c) && !method_is_parallel(c->method) && c->method != METHOD_RDMA;
+    c->steer.may_pack = c->may_pack;
+    c->steer.compresses = method_compresses(c->method);
+    share_begin(&c->steer.share, &c->lanes, dom);
+    c->limit_mib = c->steer.share.mib;
+}
+
+int copying_check(struct copying *c, virDomainPtr dom, struct err *e)
+{
+    c->transport = transport_from(ocf_get("migrate_method"));
+    if (c->transport == TRANSPORT_COUNT) {
+        return err_set(e, RC_USAGE, "invalid parameter 'migrate_method' ('%.100s'): expected %s",
+                       ocf_get("migrate_method"), TRANSPORT_WORDS);
+    }
+    if (channel_check(c->channel, c->transport == TRANSPORT_RDMA, c->transport == TRANSPORT_PARALLEL, e) !=
+        RC_OK) {
+        return RC_REFUSED;
+    }
+    return c->transport == TRANSPORT_RDMA ? transport_check_rdma(dom, c->route.uri, e) : RC_OK;
+}
+
+/* What the guest has touched of its memory, in KiB; 0: not known. */
+static unsigned long long used_kib(virDomainPtr dom)
+{
+    virDomainMemoryStatStruct stats[VIR_DOMAIN_MEMORY_STAT_NR];
+    int n = virDomainMemoryStats(dom, stats, VIR_DOMAIN_MEMORY_STAT_NR, 0);
+
+    for (int i = 0; i < n; i++) {
+        if (stats[i].tag == VIR_DOMAIN_MEMORY_STAT_RSS) {
+            return stats[i].val;
+        }
+    }
+    return 0;
+}
+
+/* Memory that is packed waits for them, with its guest: the last stop would be many times as long. Linux says
+ * for how much of the last ten seconds something had to wait for a CPU. */
+static bool cpus_are_busy(void)
+{
+    AUTO_FCLOSE FILE *f = fopen("/proc/pressure/cpu", "re");
+    char line[120] = "";
+    double percent = 0, load;
+
+    if (f == NULL) {
+        return getloadavg(&load, 1) == 1 && load > (double)sysconf(_SC_NPROCESSORS_ONLN);
+    }
+    if (fgets(line, sizeof line, f) != NULL && strncmp(line, "some avg10=", 11) == 0) {
+        percent = strtod(line + 11, NULL);
+    }
+    return percent > BUSY_PERCENT;
+}
+
+/* The target's QEMU does not run yet, so only its refusal tells what it lacks. */
+static struct method_facts method_facts(const struct copying *c)
+{
+    return (struct method_facts){.mt = steer_qemu_offers(c->dom, "compress"),
+                                 .streams = !c->route.tunnelled && !wants_post_copy(c)};
+}
+
+static void use_slow_link_method(struct copying *c)
+{
+    struct method_facts facts = method_facts(c);
+
+    c->method = method_for_slow_link(&facts);
+    c->may_pack = false;
+}
+
+/* Earlier migrations have shown that the line is slow; else steer.h sees it when something has crossed it. */
+static void pack_from_the_beginning(struct copying *c, virDomainPtr dom)
+{
+    unsigned long long kib_s = (unsigned long long)ocf_int("migrate_line_kib_s");
+
+    if (kib_s != 0 && transport_should_pack(kib_s * 1024, used_kib(dom) * 1000 / kib_s)) {
+        use_slow_link_method(c);
+        ocf_say("progress: step: compressing memory because the network link is slow (%.1f MiB/s)",
+                (double)kib_s / 1024);
+    }
+}
+
+static void choose_method(struct copying *c, virDomainPtr dom)
+{
+    struct transport_facts facts = {.memory = virDomainGetMaxMemory(dom) * 1024ull,
+                                    .tls = c->route.tls,
+                                    .post_copy = ocf_bool("migrate_post_copy")};
+
+    c->may_pack =
+        c->transport == TRANSPORT_COMPRESSED || (c->transport == TRANSPORT_AUTO && !cpus_are_busy());
+    c->method = method_of(c->transport == TRANSPORT_AUTO ? transport_choose(&facts) : c->transport);
+    if (c->may_pack) {
+        pack_from_the_beginning(c, dom);
+    }
+}
+
+static bool goes_by_next_method(struct copying *c)
+{
+    enum method refused = c->method;
+    struct method_facts facts;
+
+    if (refused == METHOD_SINGLE || !method_is_refusal(c->code, c->why)) {
+        return false;
+    }
+    facts = method_facts(c);
+    c->method = method_next(refused, &facts);
+    ocf_say("progress: step: continuing with %s, because libvirt or QEMU refused %s: %.150s",
+            method_text(c->method), method_text(refused), c->why);
+    return true;
+}
+
+/* Linux lets only root wait for memory that is still to come, unless it is told otherwise. */
+static bool goes_without_post_copy(struct copying *c)
+{
+    if (!c->steer.may_post_copy || strstr(c->why, "Postcopy is not supported") == NULL) {
+        return false;
+    }
+    c->no_post_copy = true;
+    ocf_say("progress: step: continuing without post-copy, because the kernel on %s does not allow it; to "
+            "allow it, run on that node: sysctl vm.unprivileged_userfaultfd=1",
+            c->target);
+    return true;
+}
+
+/* Before anything has switched another try may do: without post-copy, by another method, or by another
+ * network. C5: the VM runs here, and is certainly not there. */
+static bool tries_again(struct copying *c, enum job_end end, long until)
+{
+    bool stalled = end == JOB_TIMED_OUT && c->steer.why[0] == '\0' && !c->steer.slow_line;
+
+    if (end == JOB_TIMED_OUT && c->steer.slow_line) { /* QEMU cannot change its method during a migration */
+        use_slow_link_method(c);
+        return true;
+    }
+    return (end == JOB_FAILED || stalled) && !c->steer.switched && ocf_now_ms() < until &&
+           vm_state_afterwards() == VIRT_RUNNING && vm_state_at(c->route.uri) == VIRT_ABSENT &&
+           (goes_without_post_copy(c) || (!stalled && goes_by_next_method(c)) ||
+            lanes_next(&c->lanes, stalled ? "stopped transferring data" : c->why));
+}
+
+/* C5: the link has failed after the switch to post-copy. Each failed attempt moves on to the next network. */
+static enum job_end resume(struct copying *c, const struct job_watch *watch, enum job_end end,
+                           long long *remaining)
+{
+    char given_up[100] = "", last[sizeof c->why];
+
+    while (end != JOB_DONE && c->steer.switched &&
+           post_copy_await(&c->steer, c->route.uri, given_up, sizeof given_up)) {
+        if (!c->resumes) {
+            ocf_say("progress: step: the network link failed during post-copy; the guest may freeze for up "
+                    "to %s until the migration resumes",
+                    duration_text(POST_COPY_STALL_MS).text);
+        }
+        c->resumes = true;
+        end = job_run_watched(c->steer.dom, perform, c, watch, remaining);
+        if (end == JOB_DONE) {
+            ocf_say("progress: step: the migration resumed after the network failure, and all memory has "
+                    "been transferred");
+        } else if (lanes_next(&c->lanes, c->why)) {
+            share_begin(&c->steer.share, &c->lanes, c->steer.dom);
+            c->limit_mib = c->steer.share.mib;
+        }
+    }
+    if (given_up[0] != '\0') {
+        (void)snprintf(last, sizeof last, "%s", c->why);
+        (void)snprintf(c->why, sizeof c->why, "%s; libvirt reported: %.380s", given_up, last);
+    }
+    return end;
+}
+
+enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target, long until,
+                         long long *remaining)
+{
+    struct job_watch watch = {.until = until,
+                              .lost = post_copy_stalled,
+                              .free = post_copy_pause,
+                              .gets_on = steer,
+                              .arg = &c->steer};
+    virDomainPtr beside;
+
+    enum job_end end;
+
+    c->dom = dom;
+    c->target = target;
+    (void)snprintf(c->why, sizeof c->why, "cannot start a thread");
+    (void)virt_run_events();
+    beside = virt_beside(dom);
+    pace_await_last(beside);
+    choose_method(c, dom);
+    lanes_read(&c->lanes, c->data_uri[0] != '\0' || c->route.tunnelled ? "" : ocf_get("migration_networks"));
+    lanes_try(&c->lanes);
+    do {
+        watch.stalled_ms = lanes_are_left(&c->lanes) ? STALLED_MS : 0;
+        steer_begin(c, beside, until);
+        end = job_run_watched(beside, perform, c, &watch, remaining);
+        if (!method_packs(c->method) && c->steer.rate_max != 0) {
+            c->line = c->steer.rate_max;
+        }
+    } while (tries_again(c, end, until));
+    return resume(c, &watch, end, remaining);
+}
+
+static void end_half(virConnectPtr conn)
+{
+    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, vm.uuid);
+
+    if (dom != NULL && virt_state(dom) == VIRT_CRASHED) {
+        (void)virDomainDestroy(dom);
+    }
+}
+
+/*
+ * C5: it has failed after the switch to post-copy, and could not be resumed. What is at either end lacks a
+ * part of its memory, or is older than the disks: both are ended, so that the VM starts anew. The other one
+ * only if its host answers; else its claim waits for the fence.
+ */
+void copying_end_halves(struct copying *c)
+{
+    AUTO_CONNECTION virConnectPtr there = NULL;
+
+    end_half(virDomainGetConnect(c->dom));
+    if (virt_open(c->route.uri, false, &there, NULL) == RC_OK) {
+        end_half(there);
+    }
+}
+
+void copying_say_moved(struct copying *c, long began)
+{
+    ocf_say("transport: %s", channel_taken(&c->route, c->method == METHOD_RDMA));
+    lanes_say(&c->lanes);
+    pace_take_last(&c->steer.pace, FIGURES_MS);
+    pace_say_moved(&c->steer.pace, ocf_now_ms() - began, c->line, method_packs(c->method));
+}

@@ -1,0 +1,138 @@
+#include "move/last_cycle.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/buf.h"
+#include "common/cleanup.h"
+#include "common/json.h"
+#include "common/rc.h"
+#include "base/bounded.h"
+#include "base/files.h"
+#include "base/ocf.h"
+#include "base/virt.h"
+
+#define FIGURES       "state.json"
+#define FIGURES_MAX   65536
+#define CYCLE_POLL_MS 50
+#define SHORT_MS      2000  /* a cycle of so long is worth the VM's standing still */
+#define CYCLES_MAX    8     /* … or the last of so many: it will not get shorter */
+#define STILL_MS      60000 /* no VM stands still for longer than that for its last changes */
+
+struct figures {
+    uint64_t done, last_ms, still;
+};
+
+static uint64_t number(struct json_object *o, const char *key)
+{
+    struct json_object *n = NULL;
+
+    return json_object_is_type(o, json_type_object) && json_object_object_get_ex(o, key, &n)
+               ? json_object_get_uint64(n)
+               : 0;
+}
+
+/* What the replicator says of its cycles (docs/formats.md). */
+static void read_figures(const char *folder, struct figures *figures)
+{
+    AUTO_JSON struct json_object *o = NULL;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%.4000s/" FIGURES, folder);
+    if (files_read(path, FIGURES_MAX, &b, NULL) == RC_OK) {
+        o = json_tokener_parse((const char *)b.data);
+    }
+    *figures = (struct figures){number(o, "cycles_done"), number(o, "last_ms"), number(o, LAST_CYCLE_STILL)};
+}
+
+static bool may_wait(long until)
+{
+    return !bounded_cancelled() && ocf_now_ms() < until;
+}
+
+int last_cycle_catch_up(const char *folder, long until, struct err *e)
+{
+    struct figures first, figures;
+
+    read_figures(folder, &first);
+    figures = first;
+    while (may_wait(until) && (figures.done == first.done || figures.last_ms > SHORT_MS) &&
+           figures.done < first.done + CYCLES_MAX) {
+        ocf_sleep_ms(CYCLE_POLL_MS);
+        read_figures(folder, &figures);
+    }
+    return figures.done > first.done
+               ? RC_OK
+               : err_set(e, RC_TIMED_OUT, "timed out waiting for the replica to catch up");
+}
+
+static int await_last(const char *folder, uint64_t tag, long until, struct err *e)
+{
+    struct figures figures;
+
+    for (read_figures(folder, &figures); figures.still != tag && may_wait(until);
+         read_figures(folder, &figures)) {
+        ocf_sleep_ms(CYCLE_POLL_MS);
+    }
+    return figures.still == tag ? RC_OK
+                                : err_set(e, RC_TIMED_OUT,
+                                          "the VM's last writes did not reach the other site within %d s, "
+                                          "because the VM writes faster than the network link can transfer",
+                                          STILL_MS / 1000);
+}
+
+static int stand_still(virDomainPtr dom, struct err *e)
+{
+    /* Whoever finds it so, should this process die, lets it go on (W5). */
+    if (virt_state(dom) == VIRT_RUNNING && (!virt_note_halt(dom, true) || virDomainSuspend(dom) < 0)) {
+        return err_set(e, RC_FAILED, "cannot pause the VM: %s", virt_why());
+    }
+    return RC_OK;
+}
+
+/* A VM that was suspended for it goes on. */
+static void last_cycle_undo(virDomainPtr dom)
+{
+    if (virt_is_halted(dom) && !bounded_cancelled()) {
+        (void)virDomainResume(dom);
+        (void)virt_note_halt(dom, false);
+    }
+}
+
+int last_cycle_mark(const char *folder, const char *tag, struct err *e)
+{
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%.4000s/" LAST_CYCLE_STILL, folder);
+    return files_replace(path, tag, strlen(tag), 0600, e);
+}
+
+int last_cycle_run(virDomainPtr dom, const char *folder, const char *tag, struct err *e)
+{
+    long now = ocf_now_ms(), third = ocf_left_ms() / 3;
+    int rc = last_cycle_catch_up(folder, now + third, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = last_cycle_mark(folder, tag, e);
+    rc = rc == RC_OK ? stand_still(dom, e) : rc;
+    now = ocf_now_ms();
+    rc = rc == RC_OK
+             ? await_last(folder, strtoull(tag, NULL, 10), now + (third < STILL_MS ? third : STILL_MS), e)
+             : rc;
+    if (rc != RC_OK) {
+        last_cycle_undo(dom);
+    }
+    return rc;
+}
+
+int last_cycle_flush(const char *folder, const char *tag, struct err *e)
+{
+    int rc = last_cycle_mark(folder, tag, e);
+
+    return rc == RC_OK ? await_last(folder, strtoull(tag, NULL, 10), ocf_now_ms() + STILL_MS, e) : rc;
+}

@@ -1,0 +1,32 @@
+#include "move/save_files.h"
+
+#include <stdio.h>
+
+#include "base/files.h"
+#include "base/ocf.h"
+
+static bool name_all(struct save_files *f, const char *file)
+{
+    return *file == '/' && snprintf(f->file, sizeof f->file, "%s", file) < PATH_MAX &&
+           snprintf(f->tmp, sizeof f->tmp, "%s.tmp", file) < PATH_MAX &&
+           snprintf(f->meta, sizeof f->meta, "%s.meta", file) < PATH_MAX &&
+           snprintf(f->told, sizeof f->told, "%s.told", file) < PATH_MAX;
+}
+
+int save_files_find(struct save_files *f)
+{
+    f->tag = ocf_get("tag");
+    if (!state_tag_ok(f->tag)) {
+        return ocf_fail(
+            OCF_ERR_CONFIGURED,
+            "invalid parameter 'tag' ('%.100s'): expected 1 to %d printable characters without spaces",
+            f->tag, STATE_TAG_MAX - 1);
+    }
+    if (!name_all(f, ocf_get("state_file"))) {
+        return ocf_fail(OCF_ERR_CONFIGURED,
+                        "invalid parameter 'state_file' ('%.100s'): expected an absolute path",
+                        ocf_get("state_file"));
+    }
+    files_look_anew(f->file); /* libvirt opens it by its name */
+    return OCF_SUCCESS;
+}
