@@ -268,7 +268,7 @@ static int move_snapshots(bool before)
         }
     }
     for (size_t i = 0; i < m.backings; i++) {
-        if (before || m.backing[i].disk->switched) {
+        if (before || m.backing[i].disk == NULL || m.backing[i].disk->switched) {
             add_pair(names, &n, m.backing[i].from, m.backing[i].to);
         }
     }

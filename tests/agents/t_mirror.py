@@ -378,6 +378,27 @@ def a_mix_of_old_and_new_files_is_told():
 
 
 @test
+def snapshots_follow_a_backing_file_in_a_mix():
+    """The agent has died after vdb switched to copies of its overlay and its backing file; vda has not switched."""
+    moving = Moving()
+    base = moving.add("a.qcow2", size="10M", moves=False)
+    moving.start()
+    top, new_top, new_base = base + "-top", f"{SECOND}/mirrored/top-7.qcow2", f"{SECOND}/mirrored/base-7.qcow2"
+    host(1).run("sh", "-ec", f"""
+        virsh snapshot-create-as mirrored s1 --disk-only --diskspec vda,snapshot=no --diskspec vdb,file={top}
+        mkdir -p {SECOND}/mirrored; cp {base} {new_base}; qemu-img create -q -f qcow2 -b {new_base} -F qcow2 {new_top}
+        virsh blockcopy mirrored vdb --dest {new_top} --format qcow2 --shallow --reuse-external --transient-job \\
+            --wait --pivot""")
+    host(1).file(moving.config).write_text(moving.text.replace(base, top), encoding="utf-8")
+    moving.pairs += [(top, new_top), (base, new_base)]
+    moving.vm.ok(1, "settle", **moving.parameters())
+    kept = host(1).run("sh", "-c", "cat /srv/vol*/firmware/mirrored-*/snapshots.moved").stdout
+    moving.vm.ok(1, "stop", **QUICK_STOP)
+    host(1).run("sh", "-c", "rm -rf /srv/vol*/firmware/mirrored-*")
+    expect(new_top in kept and new_base in kept and base not in kept, kept)
+
+
+@test
 def copies_outlive_a_restart_of_libvirtd():
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 100M")
