@@ -6,8 +6,11 @@ libagents_a_SOURCES += \
 
 agents_VirtualMachine_SOURCES += \
 	agents/move/copy.c \
+	agents/move/copying.c agents/move/copying.h \
 	agents/move/delete.c \
-	agents/move/migrate.c agents/move/migrate.h \
+	agents/move/last_cycle.c agents/move/last_cycle.h \
+	agents/move/media.c agents/move/media.h \
+	agents/move/migrate.c \
 	agents/move/mirror.c agents/move/mirror.h \
 	agents/move/mirror_backing.c \
 	agents/move/mirror_bitmap.c \
@@ -21,7 +24,8 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/restore.c \
 	agents/move/reuse.c agents/move/reuse.h \
 	agents/move/route.c agents/move/route.h \
-	agents/move/save.c agents/move/save.h \
+	agents/move/save.c \
+	agents/move/save_files.c agents/move/save_files.h \
 	agents/move/steer.c agents/move/steer.h \
 	agents/move/target.c agents/move/target.h \
 	agents/move/target_drivers.c \

@@ -49,7 +49,7 @@ struct mirror {
 struct backing_file {
     const char *from, *to;
     const char *below;         /* the copy's backing file; NULL: it has none */
-    const struct mirror *disk; /* the first disk that needs it */
+    const struct mirror *disk; /* the first disk that needs it; NULL: the VM already uses the copy */
     struct stat st;            /* of the original, before the copy */
     bool made;
 };

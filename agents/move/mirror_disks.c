@@ -108,6 +108,8 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
             rc = add(m, disk, from, to, all, e);
         } else if (!all && is_overlay_for(&m->live.disks[disk - 1], to)) {
             rc = add(m, disk - 1, from, to, false, e);
+        } else if (!all && is_file(m->live.disks[disk].source, to) && m->backings < MIRRORS_MAX) {
+            m->backing[m->backings++] = (struct backing_file){.from = from, .to = to};
         }
     }
     return rc;

@@ -381,6 +381,7 @@ struct result_row {
     X(busy, .to = TO_JOB, .level = 6, .size = 8) /* a live migration did not converge */                     \
     X(stayed, .to = TO_JOB, .level = 7)          /* it has ended, and the VM runs on the source */           \
     X(checked, .to = TO_JOB, .level = 7, .repeats = true) /* D12: ID:PATH of an empty target disk */         \
+    X(unfinished, .to = TO_JOB, .level = 7)               /* the check of a volume has no result */          \
     X(state, .to = TO_SHELL)                              /* of the VM after the action */                   \
     X(cold, .to = TO_SHELL)                               /* why a warm save was not possible */             \
     X(progress, .to = TO_SHELL)                           /* read while the action runs */                   \
