@@ -133,6 +133,11 @@ void action_note_lock(void)
     lock_note(lock_fd, ocf_action());
 }
 
+void action_note_stop(void)
+{
+    lock_note(lock_fd, "stop");
+}
+
 /*
  * Before a VM is moved: one that was asked to shut down, by a stop that was called off since (S2), may do so
  * all the same. Of its end the other host would know only that the guest shut down, as if its owner had

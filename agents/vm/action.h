@@ -134,5 +134,7 @@ int action_unmet_launch(struct action *a, enum action_unmet what);
 
 /* Records in the VM's lock that this action is working now, for NEEDS_NO_PENDING_STOP and cause.h. */
 void action_note_lock(void);
+/* Records that this action has stopped the VM, so that cause.h does not blame an operator. */
+void action_note_stop(void);
 
 #endif

@@ -539,6 +539,7 @@ static int leave_placeholders(struct action *a)
     int rc = reopen_images(a->dom, &a->error);
 
     if (rc == RC_CORRUPT && virDomainDestroy(a->dom) == 0) {
+        action_note_stop();
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s' was stopped and must boot again, because %s (D13)", vm.name,
                         a->error.msg);
     }
