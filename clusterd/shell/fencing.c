@@ -48,6 +48,23 @@ static bool put_fence_params(const struct fence_device *f, const char *target, s
     return told;
 }
 
+/*
+ * By default, fence_ipmilan sleeps for 2 s after its power-off command. S3 does not depend on that sleep: the
+ * agent polls until the BMC reports OFF, and a separate status query must confirm it.
+ */
+static void put_power_wait(const struct fence_device *f, const char *target, struct params *param)
+{
+    static const char key[] = "power_wait";
+    bool is_set = fence_own(f->param, f->params, key, strlen(key), target) != NULL;
+
+    for (unsigned i = 0; i < f->params; i++) {
+        is_set = is_set || strcmp(f->param[i].key, key) == 0;
+    }
+    if (!is_set && strcmp(f->agent, "fence_ipmilan") == 0) {
+        params_put(param, key, "0");
+    }
+}
+
 int fencing_run(struct jobs *js, struct run *r, const char *action)
 {
     const struct fence_device *f = state_fence(js->replica->st, r->device);
@@ -67,6 +84,7 @@ int fencing_run(struct jobs *js, struct run *r, const char *action)
         params_fini(&param);
         return RC_REFUSED;
     }
+    put_power_wait(f, replica_node_name(js->replica, target), &param);
     spec.agent = f->agent;
     spec.serial = f->name;
     spec.goes_on = r->job.kind == JOB_FENCE && strcmp(action, "status") == 0;
