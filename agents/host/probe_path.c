@@ -95,6 +95,8 @@ void path_find_way(struct path *path)
 #define EACH_MS     40
 #define LAST_MS     1000 /* for the answers that are late */
 #define SMALL_BYTES 64
+#define WARM_UP     (SMALL + FULL) /* the number of a ping that is not counted */
+#define WARM_UP_MS  2200           /* two lost ARP requests */
 #define BYTES_MAX   65536
 #define IP6_HEADER  40
 
@@ -108,8 +110,8 @@ struct round {
     int fd;
     bool v6;
     uint64_t id;
-    uint8_t *packet;                                      /* owned */
-    int64_t sent_us[SMALL + FULL], took_us[SMALL + FULL]; /* took 0: no answer */
+    uint8_t *packet;                                    /* owned */
+    int64_t sent_us[WARM_UP + 1], took_us[WARM_UP + 1]; /* took 0: no answer */
 };
 
 static uint16_t checksum(const uint8_t *data, size_t len)
@@ -185,7 +187,7 @@ static void hear_one(struct round *r)
     }
     memcpy(&echo, packet + head, sizeof echo);
     number = ntohs(echo.head.un.echo.sequence);
-    if (echo.id == r->id && number < SMALL + FULL && r->took_us[number] == 0) {
+    if (echo.id == r->id && number <= WARM_UP && r->took_us[number] == 0) {
         r->took_us[number] = monotonic_us() - r->sent_us[number] + 1;
     }
 }
@@ -209,6 +211,17 @@ static void hear_until(struct round *r, int64_t until_us)
         if (poll(&p, 1, (int)(left / 1000) + 1) > 0) {
             hear_one(r);
         }
+    }
+}
+
+/* If an ARP request is lost, the kernel holds all pings back for a second. That is not the round trip. */
+static void warm_up(struct round *r)
+{
+    for (unsigned ms = 0; ms < WARM_UP_MS && r->took_us[WARM_UP] == 0; ms += EACH_MS) {
+        if (send_one(r, WARM_UP, SMALL_BYTES) != 0) {
+            return;
+        }
+        hear_until(r, monotonic_us() + (int64_t)EACH_MS * 1000);
     }
 }
 
@@ -237,13 +250,16 @@ void probe_ping(const struct probe *p, struct path *path)
     bool v6 = path->to.any.sa_family == AF_INET6;
     size_t full = path->mtu > SMALL_BYTES && path->mtu < BYTES_MAX ? (size_t)path->mtu : BYTES_MAX - 1;
     struct round r = {.fd = open_socket(&path->to, v6), .v6 = v6, .packet = calloc(1, full)};
-    int64_t next = monotonic_us();
+    int64_t next;
 
     /* Until it is connected, the socket hears answers to the other threads as well. */
     r.id = p->id ^ (uint64_t)(uintptr_t)path;
     if (r.fd < 0 || r.packet == NULL) {
         path->pings.error = r.fd < 0 ? errno : ENOMEM;
+    } else {
+        warm_up(&r);
     }
+    next = monotonic_us();
     for (unsigned i = 0; i < SMALL + FULL && path->pings.error == 0; i++) {
         path->pings.error = send_one(&r, i, i < SMALL ? SMALL_BYTES : full);
         *(i < SMALL ? &path->pings.sent : &path->pings.full_sent) += 1;
