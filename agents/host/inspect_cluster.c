@@ -349,6 +349,8 @@ void inspect_timing(struct json_object *request, struct json_object *facts)
     if (cmap_initialize(&h) == CS_OK) {
         put_running(facts, h, "token_ms", "runtime.config.totem.token");
         put_running(facts, h, "consensus_ms", "runtime.config.totem.consensus");
+        put_running(facts, h, "join_ms", "runtime.config.totem.join");
+        put_running(facts, h, "send_join_ms", "runtime.config.totem.send_join");
         put_link_timeout(facts, h);
         (void)cmap_finalize(h);
     }

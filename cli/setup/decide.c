@@ -3,6 +3,7 @@
 #include "common/rc.h"
 #include "links.h"
 #include "output/output.h"
+#include "validate/ring.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -359,25 +360,30 @@ static void put(struct buf *b, const char *fmt, ...)
     buf_raw(b, line, strlen(line));
 }
 
+void setup_measure(struct setup_plan *plan, const struct inspection *in)
+{
+    AUTO_JSON struct json_object *addresses = json_object_new_array();
+
+    for (unsigned i = 0; i < plan->nodes; i++) {
+        for (unsigned k = 0; k < plan->links; k++) {
+            append_text(addresses, plan->node[i].address[k]);
+        }
+    }
+    plan->network = ring_measure(in, addresses);
+}
+
 void setup_conf(const struct setup_plan *plan, struct buf *out)
 {
-    /* corosync uses a dead link until this timeout. With a second link it has to change over well before the
-     * token is lost. The only link is better not given up early. */
-    unsigned ping_timeout_ms = plan->links > 1 ? 400 : 2000;
+    struct totem totem = totem_derive(plan->nodes, plan->links, &plan->network);
 
     put(out,
-        "# The same on all nodes. clusterd keeps the nodelist in step with the cluster's members.\ntotem {\n "
-        " version: 2\n  cluster_name: %s\n  transport: knet\n  crypto_cipher: aes256\n  crypto_hash: "
-        "sha256\n  # a dead host is noticed after two seconds, however many hosts there are\n  token: 1000\n "
-        " token_coefficient: 0\n  # let corosync hold the idle token between clusterd's heartbeats\n  "
-        "seqno_unchanged_const: 10\n",
+        "# The same on all nodes. clusterd keeps the nodelist in step with the cluster's members.\n"
+        "totem {\n  version: 2\n  cluster_name: %s\n  transport: knet\n"
+        "  crypto_cipher: aes256\n  crypto_hash: sha256\n"
+        "  # let corosync hold the idle token between clusterd's heartbeats\n  seqno_unchanged_const: 10\n"
+        "  # derived from the measured network; to check these settings, run: clusterctl validate\n",
         plan->cluster);
-    for (unsigned i = 0; i < plan->links; i++) {
-        put(out,
-            "  interface {\n    linknumber: %u\n    knet_ping_interval: 200\n    knet_ping_timeout: %u\n"
-            "    knet_pong_count: 1\n  }\n",
-            i, ping_timeout_ms);
-    }
+    totem_write(&totem, plan->links, out);
     put(out, "}\nquorum {\n  provider: corosync_votequorum\n}\nlogging {\n  to_syslog: yes\n}\nnodelist {\n");
     for (unsigned i = 0; i < plan->nodes; i++) {
         put(out, "  node {\n    name: %s\n    nodeid: %u\n", plan->node[i].name, plan->node[i].id);

@@ -7,6 +7,7 @@
 #include "common/buf.h"
 #include "common/err.h"
 #include "common/name.h"
+#include "totem.h"
 #include "validate/judge.h"
 
 #include <stdbool.h>
@@ -33,6 +34,7 @@ struct setup_plan {
     bool empty;  /* no host has a journal: the cluster has never had anything */
     unsigned links, nodes;
     struct setup_node node[SETUP_NODES];
+    struct totem_network network; /* setup_measure() */
 };
 
 /*
@@ -57,6 +59,9 @@ bool setup_renew(struct setup_plan *plan);
  */
 int setup_decide_join(const char *address, const struct inspection *in, struct setup_plan *plan,
                       struct errs *all);
+
+/* Fills plan->network from the probes of the plan's links. */
+void setup_measure(struct setup_plan *plan, const struct inspection *in);
 
 /* The text of corosync.conf of a new cluster. */
 void setup_conf(const struct setup_plan *plan, struct buf *out);

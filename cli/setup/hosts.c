@@ -3,6 +3,7 @@
 
 #include "ask.h"
 #include "client.h"
+#include "forecast.h"
 #include "next.h"
 #include "output/output.h"
 #include "validate/report.h"
@@ -233,6 +234,7 @@ void setup_end(struct cli *c, const struct setup_plan *plan, const struct inspec
 {
     AUTO_JSON struct json_object *document = json_object_new_object(), *status = NULL, *fences = NULL;
     struct json_object *names = json_object_new_array();
+    struct forecast forecast = {0};
 
     for (unsigned i = 0; i < plan->nodes; i++) {
         append_text(names, plan->node[i].name);
@@ -240,9 +242,14 @@ void setup_end(struct cli *c, const struct setup_plan *plan, const struct inspec
     put_text(document, "name", plan->cluster);
     put_json(document, "nodes", names);
     put_json(document, "hosts", json_object_get(report));
+    if (plan->nodes > 1) {
+        forecast_init(&forecast, c, in);
+        put_json(document, "failover", forecast_document(&forecast));
+    }
     if (!output_document(c, document, "setup")) {
         printf("cluster '%s' is running on %s: %" PRId64 " of %" PRId64 " votes present\n", plan->cluster,
                out_join(names), out_int(quorum, "votes"), out_int(quorum, "expected_votes"));
+        forecast_print(&forecast);
         (void)client_call(c, "status", NULL, &status, NULL);
         (void)client_call(c, "fence list", NULL, &fences, NULL);
         next_print(plan, in, status, out_get(fences, "fences"));

@@ -47,7 +47,7 @@ static void print_fences(const struct setup_plan *plan, const struct inspection 
                    ++*step);
         }
         printf("   clusterctl fence add ipmi-%s --agent fence_ipmilan --nodes %s lanplus=1 cipher=3 "
-               "power_wait=0 ip=%s username=USER --from-file password=-\n",
+               "ip=%s username=USER --from-file password=-\n",
                n->name, n->name, out_is_null(own, "bmc") ? "ADDRESS" : out_text(own, "bmc"));
     }
     if (said > 0) {

@@ -107,12 +107,32 @@ static int give(struct cli *c, struct setup *s)
     return rc == 0 && (plan->renews || plan->two) ? setup_trust(c, plan, "", s->report) : rc;
 }
 
+/* An existing cluster keeps its corosync.conf. */
+static void measure(struct cli *c, struct setup *s)
+{
+    const struct totem_network *n = &s->plan.network;
+
+    if (s->plan.exists) {
+        return;
+    }
+    setup_measure(&s->plan, &s->v.in);
+    if (n->round_trip_us == 0) {
+        cli_note(c,
+                 "no round trip between hosts was measured, so corosync is configured for a local network");
+    } else {
+        cli_note(c, "configuring corosync for %u hosts: round trip %.2f ms, packet loss %u %%, MTU %u",
+                 s->plan.nodes, n->round_trip_us / 1e3, n->loss_percent, n->mtu);
+    }
+}
+
 static int configure(struct cli *c, struct setup *s)
 {
     struct err err = ERR_INIT;
     struct json_object *quorum = NULL;
-    int rc = secrets_init(&s->secrets, &s->plan, &err);
+    int rc;
 
+    measure(c, s);
+    rc = secrets_init(&s->secrets, &s->plan, &err);
     rc = rc != 0 ? cli_fail(c, &err, "cannot set up cluster '%s'", s->plan.cluster) : give(c, s);
     if (rc != 0) {
         cli_note(c, "repeat the same command to continue the setup from this point");
@@ -136,6 +156,7 @@ int setup_cluster(struct cli *c)
 
     if (rc == 0) {
         validate_inspect(c, &s.v, s.host, s.hosts);
+        validate_inspect_silent(&s.v);
         rc = decide(c, &s);
         rc = rc != 0 ? rc : configure(c, &s);
         validate_fini(&s.v);

@@ -24,6 +24,19 @@ struct json_object *cluster_status(struct cli *c)
     return status;
 }
 
+void cluster_add_takeovers(struct cli *c, struct json_object *nodes)
+{
+    for (size_t i = 0; i < out_length(nodes); i++) {
+        struct json_object *node = json_object_array_get_idx(nodes, i);
+        AUTO_JSON struct json_object *full = NULL;
+
+        if (client_call(c, "node show", client_args("node", out_text(node, "name"), NULL), &full, NULL) ==
+            0) {
+            put_json(node, "takeover_ms", json_object_get(out_get(full, "takeover_ms")));
+        }
+    }
+}
+
 /* ---- fence devices ---- */
 
 /* Begins the test of one: its operation, or why it cannot be tested, becomes a member. */
@@ -96,6 +109,18 @@ static void test_fences(struct cli *c, struct json_object *fences)
             client_pause(c, LOOK_MS);
         }
     }
+}
+
+struct json_object *cluster_test_fences(struct cli *c)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    struct json_object *fences;
+
+    (void)client_call(c, "fence list", NULL, &result, NULL);
+    fences = json_object_get(out_get(result, "fences"));
+    test_fences(c, fences);
+    update_unverified(c, fences);
+    return fences;
 }
 
 /* ---- places ---- */
@@ -200,17 +225,12 @@ void cluster_look(struct cli *c, struct inspection *in)
     struct json_object *result = NULL;
     struct err err = ERR_INIT;
 
-    if (client_call(c, "fence list", NULL, &result, &err) == 0) {
-        in->fences = json_object_get(out_get(result, "fences"));
-    }
-    json_object_put(result);
-    result = NULL;
     if (client_call(c, "option list", NULL, &result, &err) == 0) {
         in->options = json_object_get(out_get(result, "options"));
     }
     json_object_put(result);
-    test_fences(c, in->fences);
-    update_unverified(c, in->fences);
+    in->fences = cluster_test_fences(c);
+    cluster_add_takeovers(c, out_get(in->status, "nodes"));
     show_volumes(c, out_get(in->status, "volumes"));
     in->plans = plans(c, out_get(in->status, "nodes"));
     show_vms(c, in);

@@ -7,8 +7,7 @@
 #include "common/json.h"
 #include "compare.h"
 #include "output/output.h"
-
-#define TOKEN_MOST_MS 2500
+#include "ring.h"
 
 static const struct version {
     const char *key, *least; /* least NULL: any */
@@ -103,10 +102,11 @@ static void judge_state(const struct inspected *h, struct json_object *facts, st
 }
 
 /* What a hand-made corosync.conf gets wrong without corosync saying a word. */
-static void judge_corosync(const struct inspected *h, struct findings *f)
+static void judge_corosync(const struct inspected *h, const struct ring *ring, struct findings *f)
 {
     struct json_object *conf = out_get(judge_facts(h, "membership"), "corosync");
-    int64_t token_ms = out_int(conf, "token_ms");
+    struct json_object *running = judge_facts(h, "timing");
+    int64_t token_ms = out_int(out_is_null(running, "token_ms") ? conf : running, "token_ms");
 
     if (conf == NULL || out_bool(conf, "free")) {
         return; /* setup writes one */
@@ -119,11 +119,10 @@ static void judge_corosync(const struct inspected *h, struct findings *f)
                      "interface subsection: %s",
                      out_text(conf, "ignored"));
     }
-    if (token_ms > TOKEN_MOST_MS) { /* the token is lost, then the others agree on that: 1.2 times as long */
-        findings_add(f, WARNING, h->host, "token",
-                     "on all hosts, set token: 1000 and token_coefficient: 0 in the totem section of "
-                     "corosync.conf, then run: corosync-cfgtool -R",
-                     "corosync needs %.0f s to detect a failed host", (double)token_ms * 2.2 / 1000);
+    if (token_ms > ring->proposed.most_ms) { /* detection is the token timeout plus 1.2 times as long */
+        findings_add(f, WARNING, h->host, "token", ring->remedy,
+                     "corosync needs %.0f s to detect a failed host; %.1f s is enough for this cluster",
+                     (double)token_ms * 2.2 / 1000, ring->proposed.timeout_ms * 2.2 / 1000);
     }
 }
 
@@ -181,6 +180,9 @@ static void judge_identities(const struct inspection *in, struct findings *f)
 
 void judge_system(const struct inspection *in, struct findings *f)
 {
+    struct ring ring;
+
+    ring_init(&ring, in);
     for (unsigned i = 0; i < in->hosts; i++) {
         const struct inspected *h = &in->host[i];
         struct json_object *facts = judge_facts(h, "system");
@@ -191,7 +193,7 @@ void judge_system(const struct inspection *in, struct findings *f)
         } else if (facts != NULL) {
             findings_add(f, PASSED, h->host, "answer", NULL, "clusterd %s", judge_text(facts, "clusterd"));
             judge_state(h, facts, f);
-            judge_corosync(h, f);
+            judge_corosync(h, &ring, f);
         }
     }
     for (size_t i = 0; i < sizeof versions / sizeof *versions; i++) {

@@ -12,6 +12,7 @@
 #include "core/options.h"
 #include "core/timing.h"
 #include "output/output.h"
+#include "ring.h"
 
 #define CLUSTERD "/etc/clusterd/clusterd.conf"
 #define COROSYNC "/etc/corosync/corosync.conf"
@@ -101,10 +102,10 @@ static int64_t greatest(const struct inspection *in, const char *key, int64_t df
     return most;
 }
 
-static int64_t option(const struct inspection *in, const char *key)
+int64_t timing_option(struct json_object *options, const char *key)
 {
-    for (size_t i = 0; i < out_length(in->options); i++) {
-        struct json_object *o = json_object_array_get_idx(in->options, i);
+    for (size_t i = 0; i < out_length(options); i++) {
+        struct json_object *o = json_object_array_get_idx(options, i);
 
         if (strcmp(judge_text(o, "key"), key) == 0) {
             return number(o, "value");
@@ -158,6 +159,39 @@ static void look_at_links(const struct inspection *in, struct times *t)
          "at most half of token (%s)", duration_text(token).text);
 }
 
+/* The token passes through every node, so its timeout must suit the node count and the network. */
+static void look_at_rotation(const struct inspection *in, const struct ring *r, struct times *t)
+{
+    int64_t token = greatest(in, "token_ms", 0);
+
+    if (token != 0 && r->nodes > 1) {
+        must(add(t, token, COROSYNC, "token for this network"), token >= r->proposed.least_ms, r->remedy,
+             "if the token timeout is too short, corosync drops healthy nodes, and they are fenced",
+             "at least %s (%u nodes, round trip %.2f ms, packet loss %u %%)",
+             duration_text(r->proposed.least_ms).text, r->nodes, r->network.round_trip_us / 1e3,
+             r->network.loss_percent);
+    }
+}
+
+/* Unlike the token timeout, send_join does not grow when nodes are added. */
+static void look_at_joins(const struct inspection *in, const struct ring *r, struct times *t)
+{
+    int64_t send_join = greatest(in, "send_join_ms", 0);
+    char remedy[200];
+
+    if (r->proposed.send_join == 0 || greatest(in, "join_ms", 0) == 0) {
+        return; /* not needed, or not reported by an older node */
+    }
+    (void)snprintf(remedy, sizeof remedy,
+                   "on all hosts, set join: %u and send_join: %u in the totem section of corosync.conf, then "
+                   "run: corosync-cfgtool -R",
+                   r->proposed.join, r->proposed.send_join);
+    must(add(t, send_join, COROSYNC, "send_join"), send_join > 0, remedy,
+         "if all nodes of a large cluster send their join messages simultaneously, some are lost and the "
+         "membership forms slowly",
+         "more than 0 with %u nodes", r->nodes);
+}
+
 static void look_at_journal(const struct inspection *in, struct times *t)
 {
     int64_t election = greatest(in, "election_ms", ELECTION_MS),
@@ -176,7 +210,7 @@ static void look_at_journal(const struct inspection *in, struct times *t)
 
 static void look_at_quorum(const struct inspection *in, struct times *t, int64_t ring)
 {
-    int64_t all = option(in, "no_quorum_timeout_ms");
+    int64_t all = timing_option(in->options, "no_quorum_timeout_ms");
     struct time_order o;
 
     if (all != 0 && ring != 0) {
@@ -188,7 +222,8 @@ static void look_at_quorum(const struct inspection *in, struct times *t, int64_t
 /* A guest that was given more time than others to shut down, and would be killed. */
 static void look_at_stops(const struct inspection *in, struct times *t)
 {
-    int64_t share = FORCE_PERCENT - BEGIN_PERCENT, room = option(in, "no_quorum_timeout_ms") * share / 100;
+    int64_t share = FORCE_PERCENT - BEGIN_PERCENT,
+            room = timing_option(in->options, "no_quorum_timeout_ms") * share / 100;
     struct vm_settings dflt;
     char remedy[120];
 
@@ -214,7 +249,7 @@ static void look_at_grace(const struct inspection *in, struct times *t)
     struct time_order o;
 
     if (out_length(in->options) > 0) {
-        timing_grace(&o, option(in, "restart_grace_ms"));
+        timing_grace(&o, timing_option(in->options, "restart_grace_ms"));
         put(t, "cluster option", &o);
     }
 }
@@ -258,7 +293,7 @@ static void look_at_watchdogs(const struct inspection *in, struct times *t)
         struct json_object *n = json_object_array_get_idx(nodes, i);
         const char *name = judge_text(n, "name");
         int64_t takeover = number(n, "takeover_ms"), dog = watchdog_ms(in, name),
-                least = option(in, "no_quorum_timeout_ms") + dog;
+                least = timing_option(in->options, "no_quorum_timeout_ms") + dog;
 
         if (takeover > 0) {
             must(titled(add(t, takeover, "computed", "takeover from %s without a fence", name),
@@ -284,18 +319,25 @@ static int64_t look_ms(struct json_object *fence)
                : (out_time_ms(judge_text(test, "ended")) - out_time_ms(judge_text(test, "started"))) / nodes;
 }
 
+int64_t timing_fence_ms(struct json_object *fence)
+{
+    struct json_object *parameters = out_get(fence, "parameters");
+    int64_t look = look_ms(fence), waits_s = number(parameters, "power_wait") + number(parameters, "delay");
+
+    return look > 0 ? LOOKS * look + 1000 * waits_s : 0;
+}
+
 /* What each device needs to switch off. */
 static void look_at_fences(const struct inspection *in, struct times *t)
 {
-    int64_t all = option(in, "fence_timeout_ms");
+    int64_t all = timing_option(in->options, "fence_timeout_ms");
     char remedy[120];
 
     for (size_t i = 0; i < out_length(in->fences); i++) {
         struct json_object *fence = json_object_array_get_idx(in->fences, i);
-        int64_t look = look_ms(fence),
-                needs = LOOKS * look + 1000 * number(out_get(fence, "parameters"), "power_wait");
+        int64_t needs = timing_fence_ms(fence);
 
-        if (look > 0 && all != 0) {
+        if (needs > 0 && all != 0) {
             (void)snprintf(remedy, sizeof remedy, "clusterctl option set fence_timeout_ms=%" PRId64,
                            2 * needs);
             /* released wording: the name is the test's id */
@@ -342,10 +384,14 @@ static void look_at_leases(struct json_object *mounts, struct times *t)
 
 void timing_look(const struct inspection *in, struct times *t)
 {
+    struct ring measured;
     int64_t ring;
 
     t->n = 0;
+    ring_init(&measured, in);
     ring = look_at_ring(in, t);
+    look_at_rotation(in, &measured, t);
+    look_at_joins(in, &measured, t);
     look_at_links(in, t);
     look_at_journal(in, t);
     look_at_quorum(in, t, ring);

@@ -7,7 +7,7 @@
 
 #include "judge.h"
 
-#define TIMES_MAX 64
+#define TIMES_MAX 256 /* 64 nodes have a watchdog and one or two fence devices each */
 
 struct time_row {
     enum verdict verdict;
@@ -24,6 +24,10 @@ struct times {
 };
 
 void timing_look(const struct inspection *in, struct times *t);
+/* A cluster option's value in the answer of `option list`; 0 if it is missing. */
+int64_t timing_option(struct json_object *options, const char *key);
+/* Estimates a power-off from the device's status query; 0 if it was not queried. */
+int64_t timing_fence_ms(struct json_object *fence);
 /* As a table, for people. */
 void timing_print(const struct times *t);
 

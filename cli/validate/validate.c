@@ -196,6 +196,22 @@ void validate_inspect_join(struct cli *c, struct validation *v, char *const host
     inspect(c, v, host, 2, host[1]);
 }
 
+void validate_inspect_silent(struct validation *v)
+{
+    AUTO_JSON struct json_object *request = sources_request(v->in.volumes);
+
+    for (unsigned i = 0; i < v->in.hosts; i++) {
+        struct inspected *host = &v->in.host[i];
+        struct asked asked = {.host = host->host, .way = ASK_SSH, .request = request};
+
+        if (host->facts == NULL && way(&v->in, host->host) == ASK_CLUSTER) {
+            ask_hosts("inspect", &asked, 1, INSPECT_MS);
+            host->facts = without_nulls(asked.result);
+            host->err = asked.err;
+        }
+    }
+}
+
 /* ---- what they reach of each other ---- */
 
 static void probe(struct cli *c, struct inspection *in)

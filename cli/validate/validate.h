@@ -24,6 +24,8 @@ struct validation {
 void validate_inspect(struct cli *c, struct validation *v, char *const *host, unsigned hosts);
 /* The same for this node and a host that joins its cluster. */
 void validate_inspect_join(struct cli *c, struct validation *v, char *const host[2]);
+/* Asks nodes over SSH that did not answer through clusterd. For `cluster setup`, which starts clusterd. */
+void validate_inspect_silent(struct validation *v);
 void validate_probe(struct cli *c, struct validation *v);
 /* … of which this is what clusterd has to say. */
 void validate_cluster(struct cli *c, struct validation *v);

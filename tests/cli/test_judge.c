@@ -122,7 +122,7 @@ static void test_a_corosync_conf_that_is_slow_and_partly_ignored(void **state)
         "'fresh': {'system': {'root': true}, 'membership': {'corosync': {'free': true, 'token_ms': 3000}}}}",
         NULL, judge_system);
     assert_string_equal(judged_seen(&j, WARNING, "slow", "token"),
-                        "corosync needs 8 s to detect a failed host");
+                        "corosync needs 8 s to detect a failed host; 2.2 s is enough for this cluster");
     assert_non_null(strstr(judged_seen(&j, WARNING, "slow", "corosync.conf"), "knet_ping_interval"));
     assert_null(judged_seen(&j, WARNING, "fresh", "token"));
     judged_fini(&j);

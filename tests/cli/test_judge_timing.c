@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include <stdio.h>
 #include <string.h>
 
 #include "judged.h"
@@ -129,6 +130,56 @@ static void test_a_dead_link_that_outlasts_the_token(void **state)
     judged_fini(&j);
 }
 
+static void judge_ring(struct judged *j, unsigned nodes, unsigned round_trip_us, const char *timing,
+                       void (*fn)(const struct inspection *in, struct findings *f))
+{
+    char hosts[1024], list[512] = "";
+
+    for (unsigned i = 0; i < nodes; i++) {
+        (void)snprintf(list + strlen(list), sizeof list - strlen(list), "%s{}", i > 0 ? "," : "");
+    }
+    (void)snprintf(hosts, sizeof hosts,
+                   "{'node1': {'system': {'root': true}, 'membership': {'corosync': {'nodes': [%s]}}, "
+                   "'network': {'links': [{'connected': true, 'latency_us': %u}]}, 'timing': {%s}}}",
+                   list, round_trip_us, timing);
+    judged_init(j, hosts, NULL, fn);
+}
+
+static void test_a_token_timeout_that_does_not_suit_the_ring(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judge_ring(&j, 16, 200, "'token_ms': 1000, 'join_ms': 50", judge_timing);
+    assert_int_equal(findings_verdict(&j.f), PASSED);
+    judged_fini(&j);
+    judge_ring(&j, 16, 50000, "'token_ms': 1000", judge_timing);
+    assert_non_null(strstr(judged_remedy(&j, WARNING, NULL, "token for this network"),
+                           "token: 1250 and token_coefficient: 140 "));
+    judged_fini(&j);
+    judge_ring(&j, 16, 50000, "'token_ms': 3210", judge_system);
+    assert_null(judged_seen(&j, WARNING, "node1", "token"));
+    judged_fini(&j);
+    judge_ring(&j, 16, 200, "'token_ms': 3210", judge_system);
+    assert_non_null(
+        strstr(judged_remedy(&j, WARNING, "node1", "token"), "token: 1000 and token_coefficient: 20 "));
+    judged_fini(&j);
+}
+
+static void test_a_cluster_that_has_grown_needs_send_join(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judge_ring(&j, 64, 200, "'token_ms': 2240, 'join_ms': 50, 'send_join_ms': 0", judge_timing);
+    assert_int_equal(j.f.count[WARNING], 1);
+    assert_non_null(strstr(judged_remedy(&j, WARNING, NULL, "send_join"), "join: 130 and send_join: 40 "));
+    judged_fini(&j);
+    judge_ring(&j, 64, 200, "'token_ms': 2240, 'join_ms': 130, 'send_join_ms': 40", judge_timing);
+    assert_int_equal(findings_verdict(&j.f), PASSED);
+    judged_fini(&j);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +188,8 @@ int main(void)
         cmocka_unit_test(test_a_watchdog_that_has_another_time),
         cmocka_unit_test(test_a_takeover_that_is_too_early_for_itco),
         cmocka_unit_test(test_a_dead_link_that_outlasts_the_token),
+        cmocka_unit_test(test_a_token_timeout_that_does_not_suit_the_ring),
+        cmocka_unit_test(test_a_cluster_that_has_grown_needs_send_join),
         cmocka_unit_test(test_leases_of_storage),
     };
 

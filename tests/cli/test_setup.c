@@ -83,6 +83,113 @@ static void bare_hosts_become_a_cluster(void **unused)
     buf_fini(&b);
 }
 
+#define PINGS         " interface { linknumber: 0 knet_ping_interval: 200"
+#define LINK(timeout) PINGS " knet_ping_timeout: " #timeout " knet_pong_count: 1 }"
+#define LARGE(join)   " join: " #join " send_join: 40"
+
+static void settings_follow_the_network_and_the_node_count(void **unused)
+{
+    static const struct {
+        unsigned nodes, links;
+        struct totem_network network;
+        unsigned timeout_ms;
+        const char *text; /* with the first link only */
+    } rows[] = {
+        {1, 1, {0, 0, 0}, 1000, " token: 1000 token_coefficient: 20" LINK(2000)},
+        {2, 1, {200, 0, 1500}, 1000, " token: 1000 token_coefficient: 20" LINK(2000)},
+        {3, 2, {200, 0, 9000}, 1020, " token: 1000 token_coefficient: 20" LINK(400)},
+        {16, 1, {200, 0, 1500}, 1280, " token: 1000 token_coefficient: 20" LINK(2000)},
+        {32, 1, {200, 0, 1500}, 1600, " token: 1000 token_coefficient: 20" LARGE(130) LINK(2000)},
+        {64, 2, {200, 0, 1500}, 2240, " token: 1000 token_coefficient: 20" LARGE(130) LINK(400)},
+        {3, 1, {5000, 0, 1500}, 1030, " token: 1000 token_coefficient: 30" LINK(2000)},
+        {64, 2, {5000, 0, 1500}, 2860, " token: 1000 token_coefficient: 30" LARGE(130) LINK(400)},
+        {2, 2, {50000, 0, 1500}, 1250, " token: 1250 token_coefficient: 140 join: 100" LINK(500)},
+        {16, 1, {50000, 0, 1500}, 3210, " token: 1250 token_coefficient: 140 join: 100" LINK(2000)},
+        {64, 1, {50000, 0, 1500}, 9930, " token: 1250 token_coefficient: 140" LARGE(180) LINK(2000)},
+        {3, 1, {200, 0, 1280}, 1020, " token: 1000 token_coefficient: 20 netmtu: 54240" LINK(2000)},
+        {3,
+         2,
+         {200, 2, 9000},
+         2520,
+         " token: 2500 token_coefficient: 20 token_retransmits_before_loss_const: 14"
+         " netmtu: 1350 window_size: 189 max_messages: 63" LINK(1000)},
+        {3,
+         1,
+         {200, 60, 68},
+         2520,
+         " token: 2500 token_coefficient: 20 token_retransmits_before_loss_const: 30"
+         " netmtu: 426 window_size: 300 max_messages: 100" LINK(2000)},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct totem t = totem_derive(rows[i].nodes, rows[i].links, &rows[i].network);
+        struct buf b = BUF_INIT;
+        char text[512] = "";
+
+        totem_write(&t, 1, &b);
+        buf_u8(&b, '\0');
+        for (char *word = strtok((char *)b.data, " \n"); word != NULL; word = strtok(NULL, " \n")) {
+            (void)snprintf(text + strlen(text), sizeof text - strlen(text), " %s", word);
+        }
+        assert_string_equal(text, rows[i].text);
+        assert_int_equal(t.timeout_ms, rows[i].timeout_ms);
+        buf_fini(&b);
+    }
+}
+
+static void the_token_timeout_stays_right_as_the_cluster_grows(void **unused)
+{
+    static const struct totem_network networks[] = {
+        {200, 0, 1500}, {5000, 3, 1280}, {50000, 0, 1500}, {900000, 0, 0}};
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof networks / sizeof *networks; i++) {
+        struct totem first = totem_derive(3, 2, &networks[i]);
+
+        for (unsigned nodes = 2; nodes <= SETUP_NODES; nodes++) {
+            struct totem grown = totem_derive(nodes, 2, &networks[i]);
+
+            assert_in_range(first.token + (nodes - 2) * first.token_coefficient, grown.least_ms,
+                            grown.most_ms);
+            assert_true(2 * grown.knet_ping_timeout <= grown.timeout_ms);
+            assert_int_equal(first.netmtu, grown.netmtu);
+        }
+    }
+}
+
+static void measure(unsigned received, unsigned full_received)
+{
+    const struct inspection in = {.host = host, .hosts = 2};
+    char text[512];
+
+    (void)snprintf(text, sizeof text,
+                   "{'peers': [{'address': '10.0.0.12', 'sent': 40, 'received': %u, 'median_us': 300, "
+                   "'mtu': 9000, 'full_received': %u}, "
+                   "{'address': '10.9.0.12', 'sent': 40, 'received': 20, 'median_us': 90000, 'mtu': 600}]}",
+                   received, full_received);
+    host[0].probed = json_tokener_parse(text);
+    setup_measure(&plan, &in);
+    json_object_put(host[0].probed);
+}
+
+static void only_the_cluster_links_are_measured(void **unused)
+{
+    (void)unused;
+    is(0, NO_CONF);
+    is(1, NO_CONF);
+    assert_int_equal(decide(2, NULL), 0);
+    measure(39, 5);
+    assert_int_equal(plan.network.round_trip_us, 300);
+    assert_int_equal(plan.network.loss_percent, 0);
+    assert_int_equal(plan.network.mtu, 9000);
+    measure(38, 0);
+    assert_int_equal(plan.network.loss_percent, 5);
+    assert_int_equal(plan.network.mtu, 1280);
+    measure(0, 0); /* a firewall drops pings */
+    assert_int_equal(plan.network.round_trip_us + plan.network.loss_percent + plan.network.mtu, 0);
+}
+
 static void an_interrupted_setup_goes_on(void **unused)
 {
     (void)unused;
@@ -280,6 +387,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(the_cluster_address_must_fit_every_host, forget),
         cmocka_unit_test_teardown(bare_hosts_become_a_cluster, forget),
+        cmocka_unit_test(settings_follow_the_network_and_the_node_count),
+        cmocka_unit_test(the_token_timeout_stays_right_as_the_cluster_grows),
+        cmocka_unit_test_teardown(only_the_cluster_links_are_measured, forget),
         cmocka_unit_test_teardown(an_interrupted_setup_goes_on, forget),
         cmocka_unit_test_teardown(an_authority_is_renewed_where_all_have_the_same, forget),
         cmocka_unit_test_teardown(an_authority_of_an_earlier_cluster_is_not_used, forget),

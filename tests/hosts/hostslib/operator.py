@@ -167,7 +167,7 @@ class Operator:
 
     def await_the_cluster(self, hosts):
         if self.machines:
-            self.everywhere(f"sed -i 's/token: 1000$/token: {self.TOKEN_MS}/; s/knet_ping_timeout: 2000$/"
+            self.everywhere(f"sed -i 's/token: .*/token: {self.TOKEN_MS}/; s/knet_ping_timeout: .*/"
                             f"knet_ping_timeout: {self.TOKEN_MS * 2 // 5}/; s/knet_ping_interval: 200$/"
                             f"knet_ping_interval: {self.TOKEN_MS // 25}/' /etc/corosync/corosync.conf", hosts)
             self.on("node1", "corosync-cfgtool -R")

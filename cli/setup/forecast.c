@@ -1,0 +1,157 @@
+#include "forecast.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "ask.h"
+#include "client.h"
+#include "common/units.h"
+#include "output/output.h"
+#include "validate/cluster.h"
+#include "validate/timing.h"
+
+#define START_MS   700 /* libvirt starts a QEMU (docs/limits.md) */
+#define INSPECT_MS 20000
+#define ARMING_MS  5000 /* a node announces its watchdog about 2 s after it joins */
+#define POLL_MS    300
+
+/* The validation's figures are out of date: corosync has been started or has got another node since. */
+static void ask_corosync(struct forecast *f)
+{
+    AUTO_JSON struct json_object *request = json_tokener_parse("{\"topics\": [\"timing\"]}");
+    struct asked here = {.host = "this host", .way = ASK_HERE, .request = request};
+
+    ask_hosts("inspect", &here, 1, INSPECT_MS);
+    f->token_ms = out_int(out_get(here.result, "timing"), "token_ms");
+    f->detection_ms = f->token_ms + out_int(out_get(here.result, "timing"), "consensus_ms");
+    json_object_put(here.result);
+}
+
+static void ask_fences(struct forecast *f, struct cli *c)
+{
+    AUTO_JSON struct json_object *fences = cluster_test_fences(c);
+
+    for (size_t i = 0; i < out_length(fences); i++) {
+        struct json_object *fence = json_object_array_get_idx(fences, i);
+        bool works = strcmp(judge_text(out_get(fence, "test"), "state"), "done") == 0;
+        bool cuts_power = out_is_null(out_get(fence, "parameters"), "devices");
+
+        if (works && cuts_power && timing_fence_ms(fence) > f->fence_ms) {
+            f->fence_ms = timing_fence_ms(fence);
+            (void)snprintf(f->fence, sizeof f->fence, "%s", judge_text(fence, "name"));
+        }
+    }
+}
+
+static bool has_watchdog_setting(const struct inspection *in, const char *node)
+{
+    for (unsigned i = 0; i < in->hosts; i++) {
+        if (strcmp(judge_text(judge_facts(&in->host[i], "system"), "name"), node) == 0) {
+            return !out_is_null(judge_facts(&in->host[i], "timing"), "watchdog");
+        }
+    }
+    return false;
+}
+
+/* Returns false if a node may still be about to announce its watchdog. */
+static bool ask_watchdogs(struct forecast *f, struct cli *c, const struct inspection *in)
+{
+    AUTO_JSON struct json_object *status = cluster_status(c);
+    struct json_object *nodes = out_get(status, "nodes");
+    bool complete = status != NULL;
+
+    cluster_add_takeovers(c, nodes);
+    f->unguarded = (struct listing)LISTING_INIT;
+    for (size_t i = 0; i < out_length(nodes); i++) {
+        struct json_object *node = json_object_array_get_idx(nodes, i);
+        int64_t ms = out_int(node, "takeover_ms");
+
+        f->takeover_ms = ms > f->takeover_ms ? ms : f->takeover_ms;
+        if (ms == 0) {
+            listing_add(&f->unguarded, "%s", judge_text(node, "name"));
+            complete = complete && !has_watchdog_setting(in, judge_text(node, "name"));
+        }
+    }
+    return complete;
+}
+
+void forecast_init(struct forecast *f, struct cli *c, const struct inspection *in)
+{
+    AUTO_JSON struct json_object *answer = NULL;
+    int64_t until = client_now_ms() + ARMING_MS, no_quorum_ms;
+
+    *f = (struct forecast){.quorum = {.holds = true}};
+    ask_corosync(f);
+    ask_fences(f, c);
+    while (!ask_watchdogs(f, c, in) && client_now_ms() < until) {
+        client_pause(c, POLL_MS);
+    }
+    (void)client_call(c, "option list", NULL, &answer, NULL);
+    no_quorum_ms = timing_option(out_get(answer, "options"), "no_quorum_timeout_ms");
+    if (no_quorum_ms != 0 && f->detection_ms != 0) {
+        timing_quorum(&f->quorum, no_quorum_ms, f->detection_ms);
+    }
+}
+
+/* From a host's failure until its first VM runs elsewhere, if making sure that it is off takes `off_ms`. */
+static int64_t failover_ms(const struct forecast *f, int64_t off_ms)
+{
+    return f->detection_ms + off_ms + START_MS;
+}
+
+static void put_time(struct json_object *o, const char *key, bool known, int64_t ms)
+{
+    put_json(o, key, known ? json_object_new_int64(ms) : NULL);
+}
+
+struct json_object *forecast_document(const struct forecast *f)
+{
+    struct json_object *o = json_object_new_object();
+    bool known = f->detection_ms != 0;
+
+    put_time(o, "detection_ms", known, f->detection_ms);
+    put_time(o, "fence_ms", f->fence_ms != 0, f->fence_ms);
+    put_time(o, "failover_ms", known, failover_ms(f, f->fence_ms));
+    put_time(o, "watchdog_failover_ms", known && f->takeover_ms != 0, failover_ms(f, f->takeover_ms));
+    return o;
+}
+
+static void print_watchdog(struct forecast *f)
+{
+    printf("\nIf a BMC loses power with its host, only the host's watchdog allows an automatic failover.\n");
+    if (f->takeover_ms != 0) {
+        printf("With the watchdog, the first VM runs on another host after about %s.\n",
+               duration_text(failover_ms(f, f->takeover_ms)).text);
+    }
+    if (f->unguarded.n > 0) {
+        printf("There is no usable watchdog on %s; to enable one, see docs/fencing.md.\n"
+               "Without it, the host's VMs stay off until you run: clusterctl node confirm-down NODE\n",
+               out_clean(listing_text(&f->unguarded)));
+    }
+}
+
+void forecast_print(struct forecast *f)
+{
+    if (f->detection_ms == 0) {
+        return;
+    }
+    printf("\nExpected failover time, from a host's failure until its first VM runs on another host:\n\n");
+    printf("   detection   %s (corosync's token timeout is %s)\n", duration_text(f->detection_ms).text,
+           duration_text(f->token_ms).text);
+    if (f->fence_ms != 0) {
+        printf("   fencing     %s (estimated from a status query of the slowest device, '%s')\n",
+               duration_text(f->fence_ms).text, out_clean(f->fence));
+    } else {
+        printf(
+            "   fencing     unknown; after you add the fence devices, run: clusterctl validate --timing\n");
+    }
+    printf("   VM start    %s (typical; waiting for NFS locks and the guest's boot are additional)\n",
+           duration_text(START_MS).text);
+    printf("   total       about %s%s\n", duration_text(failover_ms(f, f->fence_ms)).text,
+           f->fence_ms != 0 ? "" : " plus fencing");
+    print_watchdog(f);
+    if (!f->quorum.holds) {
+        printf("\nWARNING: with this detection time, %s must be %s. Run:\n\n   %s\n", f->quorum.name,
+               f->quorum.bound, f->quorum.remedy);
+    }
+}

@@ -1,0 +1,28 @@
+/*
+ * forecast.h - how long a failover is expected to take in a cluster that was just set up or extended.
+ */
+#ifndef CLI_SETUP_FORECAST_H
+#define CLI_SETUP_FORECAST_H
+
+#include "cli.h"
+#include "core/timing.h"
+#include "validate/listing.h"
+#include "validate/judge.h"
+
+/* Times are in ms, and 0 is unknown. */
+struct forecast {
+    int64_t token_ms, detection_ms; /* of the running corosync */
+    int64_t fence_ms;               /* of the slowest power device */
+    char fence[80];                 /* its name */
+    int64_t takeover_ms;            /* W2: the longest wait for a node's watchdog */
+    struct listing unguarded;       /* the nodes without a usable watchdog */
+    struct time_order quorum;       /* whether no_quorum_timeout_ms suits detection_ms */
+};
+
+/* Asks corosync and clusterd on this host, and queries the power state from each fence device. */
+void forecast_init(struct forecast *f, struct cli *c, const struct inspection *in);
+/* Owned by the caller. */
+struct json_object *forecast_document(const struct forecast *f);
+void forecast_print(struct forecast *f);
+
+#endif

@@ -1,0 +1,127 @@
+#include "totem.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define TOKEN_MS  1000 /* outlasts the stalls of a busy host */
+#define NODE_MS   3    /* allowance for one node to handle the token */
+#define ROTATIONS 5    /* per token timeout; a rotation then ends before corosync retransmits the token */
+
+#define PING_MS         200
+#define ONLY_LINK_MS    2000
+#define LARGE_NODES     32 /* corosync.conf(5) asks for send_join from this size */
+#define SEND_JOIN_MS    40
+#define JOIN_MS         50 /* corosync's default */
+#define RETRANSMITS_MAX 30
+
+#define ETHERNET_MTU 1500
+#define SMALLEST_MTU 576
+#define HEADER_BYTES 150    /* IPv6, UDP, knet and its encryption */
+#define PACKETS      48     /* in a message of corosync's default size, on Ethernet */
+#define WINDOW_BYTES 256000 /* corosync.conf(5), window_size */
+#define WINDOW       50     /* corosync's default */
+#define WINDOW_MAX   300
+
+/* knet gives a link up when no reply to its pings has arrived for this long. */
+static unsigned link_timeout_ms(const struct totem_network *network)
+{
+    unsigned pings = network->loss_percent > 0 ? 5 : 2;
+
+    return pings * PING_MS + 2 * (network->round_trip_us / 1000) / 100 * 100;
+}
+
+/*
+ * corosync adds token_coefficient for each node after the second, so the timeout grows with the node list.
+ * The consensus timeout is not set, because only its default (1.2 times the token timeout) grows as well.
+ */
+static void derive_token(struct totem *t, unsigned nodes, const struct totem_network *network)
+{
+    unsigned hop_ms = MAX(1, howmany(network->round_trip_us / 2, 1000)) + NODE_MS;
+
+    /* The token must survive the change to another link, even if that link is added later. */
+    t->token = MAX(TOKEN_MS, link_timeout_ms(network) * 5 / 2);
+    t->token_coefficient = ROTATIONS * hop_ms;
+    t->timeout_ms = t->token + (MAX(nodes, 2) - 2) * t->token_coefficient;
+    t->least_ms = nodes * t->token_coefficient;
+    t->most_ms = t->timeout_ms * 5 / 2;
+    if (network->loss_percent > 0) {
+        /* Each hop can lose the token, and by default four losses in one rotation break the ring. */
+        t->token_retransmits_before_loss_const = MIN(10 + 2 * network->loss_percent, RETRANSMITS_MAX);
+        t->least_ms = MAX(t->least_ms, t->token);
+    }
+}
+
+/* While a membership forms, every node sends a join message to all others once per `join`. */
+static void derive_join(struct totem *t, unsigned nodes, const struct totem_network *network)
+{
+    unsigned join;
+
+    t->send_join = nodes >= LARGE_NODES ? SEND_JOIN_MS : 0;
+    join = MAX(JOIN_MS, 2 * (network->round_trip_us / 1000)) + 2 * t->send_join;
+    t->join = join > JOIN_MS ? join : 0;
+}
+
+/*
+ * knet discovers the path MTU and splits each message into packets. One lost packet loses the whole message,
+ * so a message has at most as many packets as on Ethernet, and only one on a lossy link. These settings
+ * ignore the node count, because netmtu cannot be changed while corosync runs.
+ */
+static void derive_sizes(struct totem *t, const struct totem_network *network)
+{
+    unsigned mtu = network->mtu == 0 ? ETHERNET_MTU : MAX(network->mtu, SMALLEST_MTU);
+    bool lossy = network->loss_percent > 0;
+
+    if (lossy || mtu < ETHERNET_MTU) {
+        t->netmtu = (lossy ? 1 : PACKETS) * (MIN(mtu, ETHERNET_MTU) - HEADER_BYTES);
+    }
+    if (t->netmtu != 0 && WINDOW_BYTES / t->netmtu > WINDOW) {
+        t->window_size = MIN(WINDOW_BYTES / t->netmtu, WINDOW_MAX);
+        t->max_messages = t->window_size / 3; /* the ratio of corosync's defaults */
+    }
+}
+
+struct totem totem_derive(unsigned nodes, unsigned links, const struct totem_network *network)
+{
+    struct totem t = {.knet_ping_interval = PING_MS, .knet_ping_timeout = link_timeout_ms(network)};
+
+    if (links < 2) { /* there is no other link to change to */
+        t.knet_ping_timeout = MAX(ONLY_LINK_MS, 2 * t.knet_ping_timeout);
+    }
+    derive_token(&t, nodes, network);
+    derive_join(&t, nodes, network);
+    derive_sizes(&t, network);
+    return t;
+}
+
+static void put(struct buf *out, const char *key, unsigned value)
+{
+    char line[80];
+
+    if (value != 0) {
+        (void)snprintf(line, sizeof line, "  %s: %u\n", key, value);
+        buf_raw(out, line, strlen(line));
+    }
+}
+
+void totem_write(const struct totem *t, unsigned links, struct buf *out)
+{
+    char section[160];
+
+    put(out, "token", t->token);
+    put(out, "token_coefficient", t->token_coefficient);
+    put(out, "token_retransmits_before_loss_const", t->token_retransmits_before_loss_const);
+    put(out, "join", t->join);
+    put(out, "send_join", t->send_join);
+    put(out, "netmtu", t->netmtu);
+    put(out, "window_size", t->window_size);
+    put(out, "max_messages", t->max_messages);
+    for (unsigned i = 0; i < links; i++) {
+        (void)snprintf(section, sizeof section,
+                       "  interface {\n    linknumber: %u\n    knet_ping_interval: %u\n"
+                       "    knet_ping_timeout: %u\n    knet_pong_count: 1\n  }\n",
+                       i, t->knet_ping_interval, t->knet_ping_timeout);
+        buf_raw(out, section, strlen(section));
+    }
+}

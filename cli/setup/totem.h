@@ -1,0 +1,34 @@
+/*
+ * totem.h - derives corosync's timeouts and packet sizes from the network and the node count. Pure.
+ */
+#ifndef CLI_SETUP_TOTEM_H
+#define CLI_SETUP_TOTEM_H
+
+#include "common/buf.h"
+
+#include <stdint.h>
+
+/* The worst values of all corosync links. Zero means not measured; a fast Ethernet LAN is then assumed. */
+struct totem_network {
+    unsigned round_trip_us; /* the median of the slowest pair of hosts */
+    unsigned loss_percent;
+    unsigned mtu;
+};
+
+/* The names are those of corosync.conf(5), and times are in ms. Zero leaves corosync's default. */
+struct totem {
+    unsigned token, token_coefficient, token_retransmits_before_loss_const;
+    unsigned join, send_join;
+    unsigned netmtu, window_size, max_messages;
+    unsigned knet_ping_interval, knet_ping_timeout;
+
+    unsigned timeout_ms;        /* the token timeout that results for this node count */
+    unsigned least_ms, most_ms; /* a token timeout outside this range is unstable, or needlessly slow */
+};
+
+struct totem totem_derive(unsigned nodes, unsigned links, const struct totem_network *network);
+
+/* Appends the settings as lines of corosync.conf's totem section. */
+void totem_write(const struct totem *t, unsigned links, struct buf *out);
+
+#endif

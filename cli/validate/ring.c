@@ -1,0 +1,110 @@
+#include "ring.h"
+
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "common/json.h"
+#include "output/output.h"
+
+#define ROUND_TRIP_MAX_US 10000000
+#define MTU_MAX           65536
+#define SAFE_MTU          1280 /* assumed where full-size packets are lost */
+
+/* Another host's answer may contain any number. */
+static unsigned bounded(struct json_object *o, const char *key, int64_t most)
+{
+    int64_t value = out_int(o, key);
+
+    return (unsigned)MIN(MAX(value, 0), most);
+}
+
+/* Loss is counted per host, because an average over 64 hosts would hide one bad cable. */
+static void measure_host(const struct inspected *host, struct json_object *addresses, struct totem_network *n)
+{
+    struct json_object *peers = out_get(host->probed, "peers");
+    uint64_t sent = 0, lost = 0;
+
+    for (size_t i = 0; i < out_length(peers); i++) {
+        struct json_object *p = json_object_array_get_idx(peers, i);
+        unsigned pings = bounded(p, "sent", UINT16_MAX), replies = bounded(p, "received", pings);
+        unsigned round_trip = bounded(p, "median_us", ROUND_TRIP_MAX_US), mtu = bounded(p, "mtu", MTU_MAX);
+
+        if (replies == 0 || !out_has(addresses, judge_text(p, "address"))) {
+            continue; /* a firewall that drops all pings says nothing about the link's quality */
+        }
+        sent += pings;
+        lost += pings - replies;
+        mtu = out_int(p, "full_received") > 0 ? mtu : MIN(mtu, SAFE_MTU);
+        n->mtu = n->mtu == 0 ? mtu : MIN(n->mtu, mtu);
+        n->round_trip_us = MAX(n->round_trip_us, round_trip);
+    }
+    if (lost > 1) { /* a single lost ping is too little evidence */
+        n->loss_percent = MAX(n->loss_percent, (unsigned)(100 * lost / sent));
+    }
+}
+
+struct totem_network ring_measure(const struct inspection *in, struct json_object *addresses)
+{
+    struct totem_network n = {0};
+
+    for (unsigned i = 0; i < in->hosts; i++) {
+        measure_host(&in->host[i], addresses, &n);
+    }
+    return n;
+}
+
+static unsigned corosync_round_trip_us(const struct inspection *in)
+{
+    unsigned slowest = 0;
+
+    for (unsigned i = 0; i < in->hosts; i++) {
+        struct json_object *links = out_get(judge_facts(&in->host[i], "network"), "links");
+
+        for (size_t k = 0; k < out_length(links); k++) {
+            struct json_object *link = json_object_array_get_idx(links, k);
+            unsigned us = out_bool(link, "connected") ? bounded(link, "latency_us", ROUND_TRIP_MAX_US) : 0;
+
+            slowest = MAX(slowest, us);
+        }
+    }
+    return slowest;
+}
+
+/* The node list of the first host that belongs to a cluster, or NULL. */
+static struct json_object *configured_nodes(const struct inspection *in)
+{
+    for (unsigned i = 0; i < in->hosts; i++) {
+        struct json_object *conf = out_get(judge_facts(&in->host[i], "membership"), "corosync");
+
+        if (conf != NULL && !out_bool(conf, "free")) {
+            return out_get(conf, "nodes");
+        }
+    }
+    return NULL;
+}
+
+void ring_init(struct ring *r, const struct inspection *in)
+{
+    AUTO_JSON struct json_object *addresses = json_object_new_array();
+    struct json_object *nodes = configured_nodes(in);
+    size_t links = 0;
+
+    *r = (struct ring){.nodes = (unsigned)out_length(nodes)};
+    for (size_t i = 0; i < r->nodes; i++) {
+        struct json_object *own = out_get(json_object_array_get_idx(nodes, i), "addresses");
+
+        links = out_length(own);
+        for (size_t k = 0; k < links; k++) {
+            append_text(addresses, text_at(own, k));
+        }
+    }
+    r->network = ring_measure(in, addresses);
+    if (r->network.round_trip_us == 0) {
+        r->network.round_trip_us = corosync_round_trip_us(in);
+    }
+    r->proposed = totem_derive(r->nodes, (unsigned)links, &r->network);
+    (void)snprintf(r->remedy, sizeof r->remedy,
+                   "on all hosts, set token: %u and token_coefficient: %u in the totem section of "
+                   "corosync.conf, then run: corosync-cfgtool -R",
+                   r->proposed.token, r->proposed.token_coefficient);
+}
