@@ -92,12 +92,14 @@ libcli_a_SOURCES = \
 	cli/recoveries/recoveries.c cli/recoveries/recoveries.h cli/recoveries/ask.c cli/recoveries/json.c cli/recoveries/text.c \
 	cli/setup/address.c cli/setup/address.h \
 	cli/setup/decide.c cli/setup/decide.h \
+	cli/setup/forecast.c cli/setup/forecast.h \
 	cli/setup/hosts.c \
 	cli/setup/join.c \
 	cli/setup/links.c cli/setup/links.h \
 	cli/setup/next.c cli/setup/next.h \
 	cli/setup/secrets.c cli/setup/secrets.h \
 	cli/setup/setup.c cli/setup/setup.h \
+	cli/setup/totem.c cli/setup/totem.h \
 	cli/replica_runner.c cli/replica_runner.h \
 	cli/ssh.c cli/ssh.h \
 	cli/storage.c cli/storage.h \
@@ -122,6 +124,7 @@ libcli_a_SOURCES = \
 	cli/validate/listing.c cli/validate/listing.h \
 	cli/validate/reach.c cli/validate/reach.h \
 	cli/validate/report.c cli/validate/report.h cli/validate/report_html.c \
+	cli/validate/ring.c cli/validate/ring.h \
 	cli/validate/timing.c cli/validate/timing.h \
 	cli/validate/validate.c cli/validate/validate.h \
 	cli/validate/ways.c cli/validate/ways.h \
