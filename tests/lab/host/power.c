@@ -25,7 +25,7 @@
 #define EXT4_IOC_SHUTDOWN           _IOR('X', 125, uint32_t)
 #define EXT4_GOING_FLAGS_NOLOGFLUSH 0x2
 #define VOLUMES_MAX                 16
-#define HOSTS_MAX                   64
+#define HOSTS_MAX                   80 /* 64 nodes, 8 spare and 8 external hosts */
 #define DEATH_DEADLINE_MS           10000
 
 struct host {

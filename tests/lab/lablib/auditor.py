@@ -5,6 +5,9 @@ opens for it (its run state once, then its own events, stamped by QEMU with the 
 two running QEMUs of one VM at one time (S1), or an image lock refused to a QEMU that was not the incoming end of
 a live migration (S8).
 
+Stand-in hosts are not sampled. Their daemons append each change of a VM to one record, including every refused lock
+(standin/domain.c), so their cost does not depend on the number of VMs.
+
 Run as a program: auditor.py LAB-DIR CGROUP SOCKET.
 """
 
@@ -25,7 +28,7 @@ SAMPLE_S = 0.04
 LATE_S = 0.05
 YOUNG_S = 10  # a process this young may still become a QEMU
 LOGS_EVERY = 5
-HISTORY_MAX = 10000
+HISTORY_MAX = 100000
 LOCK_REFUSED = re.compile(rb'Failed to get "\w+" lock|Failed to lock byte')
 EVENTS = {"RESUME": "running", "STOP": "paused", "SHUTDOWN": "shutdown", "GUEST_PANICKED": "panicked"}
 
@@ -90,6 +93,27 @@ class Qemu:
                 "running": self.running(), "running_since": self.running_since}
 
 
+class StandIn:
+    """The process of a stand-in VM, as the record describes it. Its pid is the one inside its host."""
+
+    def __init__(self, directory, host, boot_id, pid, uuid, vm):
+        self.host, self.boot_id, self.pid, self.uuid, self.vm = host, boot_id, int(pid), uuid, vm
+        self.host_dir = directory / host
+        self.running_since = self.state = None
+
+    def running(self):
+        return self.running_since is not None
+
+    def alive(self):
+        """A host that crashes records nothing."""
+        with contextlib.suppress(OSError, ValueError):
+            root = f"/proc/{int((self.host_dir / 'pid').read_text(encoding='ascii'))}/root"
+            return pathlib.Path(f"{root}/run/lab/conf/boot_id").read_text(encoding="ascii").strip() == self.boot_id
+        return False
+
+    describe = Qemu.describe
+
+
 def stamped(event):
     return event["timestamp"]["seconds"] + event["timestamp"]["microseconds"] / 1e6
 
@@ -105,6 +129,10 @@ class Auditor:
         self.seen = {}  # pid -> when first, or its Qemu
         self.logs = {}  # path -> [offset, whether the last start was an incoming one]
         self.history = collections.deque(maxlen=HISTORY_MAX)
+        self.stand_in_hosts = {path.parts[-3] for path in self.dir.glob("*/conf/stand-in")}
+        self.record = os.open(self.dir / "stand-in/record", os.O_RDONLY) if self.stand_in_hosts else None
+        self.unread = b""
+        self.stand_ins = collections.defaultdict(dict)  # UUID -> (boot ID, pid) -> StandIn
         self.reset()
 
     def reset(self):
@@ -118,7 +146,7 @@ class Auditor:
     def list_processes(self, now):
         found = set()
         for host in os.scandir(self.cgroup):
-            if host.is_dir() and host.name != "outside":
+            if host.is_dir() and host.name != "outside" and host.name not in self.stand_in_hosts:
                 with contextlib.suppress(OSError), open(f"{host.path}/cgroup.procs", "rb") as file:
                     for pid in map(int, file.read().split()):
                         found.add(pid)
@@ -154,6 +182,32 @@ class Auditor:
     def note(self, at, qemu, what):
         self.history.append({"time": at, "host": qemu.host, "vm": qemu.vm, "pid": qemu.pid, "what": what})
 
+    # ---- stand-in hosts ----
+
+    def read_record(self):
+        while self.record is not None and (data := os.read(self.record, 1 << 20)):
+            *lines, self.unread = (self.unread + data).split(b"\n")
+            for line in lines:
+                self._take(*line.decode().split())
+
+    def _take(self, at, host, boot_id, pid, uuid, vm, what):
+        at, copies = float(at), self.stand_ins[uuid]
+        qemu = copies.get((boot_id, pid)) or StandIn(self.dir, host, boot_id, pid, uuid, vm)
+        copies[boot_id, pid] = qemu
+        qemu.running_since = at if what in ("running", "two-running") else None
+        qemu.state = "running" if qemu.running() else "inmigrate" if what == "incoming" else "paused"
+        if what == "gone":
+            del copies[boot_id, pid]
+        elif what in ("two-running", "lock-refused"):
+            self.violations.append({"kind": what, "vm": vm, "time": at, "host": host,
+                                    "qemus": [one.describe() for one in copies.values() if one.alive()]})
+        self.note(at, qemu, what)
+
+    def living_stand_ins(self):
+        every = [qemu for copies in self.stand_ins.values() for qemu in copies.values()]
+        alive = {boot_id: qemu.alive() for boot_id, qemu in {qemu.boot_id: qemu for qemu in every}.items()}
+        return [qemu for qemu in every if alive[qemu.boot_id]]
+
     # ---- run states ----
 
     def hear(self, qemu):
@@ -181,7 +235,8 @@ class Auditor:
             if qemu.running():
                 by_vm[qemu.uuid].append(qemu)
         going_on = {}
-        for qemus in by_vm.values():
+        for uuid, qemus in by_vm.items():
+            qemus += [qemu for qemu in self.stand_ins.get(uuid, {}).values() if qemu.running()]
             alive = [qemu for qemu in qemus if len(qemus) > 1 and qemu.alive()]
             for index, one in enumerate(alive):
                 for other in alive[index + 1:]:
@@ -198,7 +253,8 @@ class Auditor:
         return violation
 
     def read_logs(self, now):
-        for path in self.dir.glob("*/log/libvirt/qemu/*.log"):
+        real_hosts = [path for path in self.dir.iterdir() if path.name not in self.stand_in_hosts]
+        for path in [log for host in real_hosts for log in host.glob("log/libvirt/qemu/*.log")]:
             state = self.logs.setdefault(path, [0, False])
             if path.stat().st_size > state[0]:
                 with open(path, "rb") as file:
@@ -230,6 +286,7 @@ class Auditor:
         self.list_processes(now)
         for qemu in self.qemus():
             self.hear(qemu)
+        self.read_record()
         self.judge(now)
         if self.samples % LOGS_EVERY == 0:
             self.read_logs(now)
@@ -240,7 +297,7 @@ class Auditor:
         self.read_logs(time.time())
         answer = {"samples": self.samples, "violations": self.violations, "late_samples": self.late,
                   "longest_interval_ms": round(self.longest * 1000),
-                  "qemus": [qemu.describe() for qemu in self.qemus()]}
+                  "qemus": [qemu.describe() for qemu in self.qemus() + self.living_stand_ins()]}
         if question.get("history"):
             answer["history"] = list(self.history)
         if question.get("reset"):

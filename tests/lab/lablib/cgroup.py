@@ -27,6 +27,10 @@ class Cgroup:
         """Moves the calling process; meant for a child about to run a program."""
         (self.path / "cgroup.procs").write_text(f"{os.getpid()}\n", encoding="ascii")
 
+    def wrap(self, command):
+        """Returns a command that runs COMMAND in this group. Unlike a preexec_fn, it is safe with threads."""
+        return [str(word) for word in ["sh", "-c", 'echo 0 >"$0" && exec "$@"', self.path / "cgroup.procs", *command]]
+
     def pids(self):
         try:
             return [int(pid) for pid in (self.path / "cgroup.procs").read_text(encoding="ascii").split()]
@@ -59,6 +63,6 @@ class Cgroup:
         if not self.path.exists():
             return
         (self.path / "cgroup.kill").write_text("1", encoding="ascii")
-        wait_until(f"the processes of {self.path.name} ended", lambda: not self.populated(), 20, 0.01)
+        wait_until(f"the processes of {self.path.name} ended", lambda: not self.populated(), 60, 0.01)
         for folder, _, _ in os.walk(self.path, topdown=False):
             os.rmdir(folder)

@@ -23,12 +23,15 @@ def quorate(host):
     return ctl(host, "status", check=False).get("cluster", {}).get("quorate")
 
 
-def configure(lab):
+def configure(lab, report=lambda text: None):
     first = lab.any_host()
-    wait_until("the cluster decides (clusterctl status)", lambda: quorate(first), 30)
+    wait_until("the cluster decides (clusterctl status)", lambda: quorate(first), lab.deadline_s(30),
+               0.5 if lab.large else 0.05)
+    report("clusterd is quorate")
     for host in lab.hosts[:lab.settings["nodes"]]:
         ctl(first, "fence", "add", f"ipmi-{host.name}", "--agent", "fence_ipmilan", "--nodes", host.name,
             *host.bmc.fence_parameters())
         ctl(first, "fence", "test", f"ipmi-{host.name}")
+    report("added and tested the fence devices")
     for number in range(1, len(lab.volumes) + 1):
         ctl(first, "volume", "add", f"vol{number}", "--type", "directory", "--source", f"/srv/vol{number}")

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import uuid
 
-from . import net, qnetd
+from . import net, qnetd, standin
 from .bmc import Bmc
 from .cgroup import Cgroup
 from .loop import Disk
@@ -50,6 +50,8 @@ clusterd yes yes corosync,libvirtd /usr/sbin/clusterd -f
 replica yes no clusterd /usr/libexec/clusterd/replica
 """
 
+STAND_IN_SERVICE = "libvirtd yes yes - /run/lab/stand-in/lab-libvirtd\n"
+
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
@@ -58,6 +60,7 @@ class Host:
 
     def __init__(self, lab, number, name=None):
         self.lab, self.number, self.name, self.plain = lab, number, name or f"node{number}", name is not None
+        self.stand_in = lab.stand_in and not self.plain and number > lab.real
         self.dir = lab.dir / self.name
         self.disk = Disk(self.dir / "disk.img")
         self.cgroup = Cgroup(f"{lab.id}/{self.name}")
@@ -77,8 +80,12 @@ class Host:
         self._write("conf/corosync.conf", self.lab.corosync_conf())
         self._write("conf/libvirtd.conf", LIBVIRTD_CONF.format(uuid=uuid.uuid4()))
         self._write("conf/qemu.conf", QEMU_CONF + ("" if self.lab.clusterd else ROOTS_QEMU))
-        self._write("conf/clusterd.conf", CLUSTERD_CONF + self._watchdog_conf())
+        self._write("conf/clusterd.conf", CLUSTERD_CONF + self._watchdog_conf() + self._memory_conf())
         self._write("conf/services", self._services())
+        if self.stand_in:
+            self._write("conf/stand-in", "")
+        if self.lab.large:
+            self._write("conf/neighbours", net.neighbours(len(self.lab.every_host())))
         if not self.lab.kvm:
             self._write("conf/no-kvm", "")
         if self.plain:
@@ -86,6 +93,11 @@ class Host:
         elif not self.lab.clusterd:
             self._write("conf/bind-volumes", "")
         self.disk.create(PLAIN_DISK_MIB if self.plain else DISK_MIB, 8192)
+
+    def _memory_conf(self):
+        if not self.lab.stand_in:
+            return ""
+        return f"memory_mib = {standin.HOST_MEMORY_MIB if self.stand_in else standin.REAL_HOST_MEMORY_MIB}\n"
 
     def _watchdog_conf(self):
         bite_ms = self.lab.settings.get("watchdog", 0)
@@ -101,6 +113,9 @@ class Host:
 
     def _services(self):
         lines = SERVICES.splitlines(keepends=True)
+        if self.stand_in:
+            lines = [STAND_IN_SERVICE if line.startswith("libvirtd") else line
+                     for line in lines if not line.startswith("virtlogd")]
         if not self.lab.vms:
             lines = [line.replace(",libvirtd", "") for line in lines if not line.startswith(("libvirtd", "virtlogd"))]
         if self.plain or not self.lab.clusterd:
@@ -140,9 +155,9 @@ class Host:
         self.cgroup.create()
         self.cgroup.thaw()  # it may have been frozen when it died
         with open(self.dir / "console.log", "a", encoding="ascii") as console:
-            spawn = subprocess.Popen([str(word) for word in command], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            spawn = subprocess.Popen(self.lab.outside.wrap(command), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                      stderr=console, text=True, start_new_session=True, cwd="/",
-                                     env={"PATH": PATH, "LANG": "C.UTF-8"}, preexec_fn=self.lab.outside.enter)
+                                     env={"PATH": PATH, "LANG": "C.UTF-8"})
         pid = spawn.stdout.readline().strip()
         if not pid:
             raise LabError(f"{self.name} does not boot: see {self.dir}/console.log")
@@ -151,7 +166,8 @@ class Host:
         spawn.stdin.write("\n")
         spawn.stdin.close()
         wait_until(f"{self.name} boots (see {self.dir}/console.log)",
-                   lambda: os.path.exists(f"/proc/{pid}/root/run/lab/init.sock") or spawn.poll() is not None, 20, 0.01)
+                   lambda: os.path.exists(f"/proc/{pid}/root/run/lab/init.sock") or spawn.poll() is not None,
+                   self.lab.deadline_s(20), 0.01)
         if spawn.poll() is not None:
             raise LabError(f"{self.name} died at its boot: see {self.dir}/console.log")
 
@@ -236,4 +252,4 @@ class Host:
 
     def wait_ready(self):
         wait_until(f"the services of {self.name} are ready (see {self.dir}/log)",
-                   lambda: all(state == "ready" for state, _, _ in self.services().values()), 60)
+                   lambda: all(state == "ready" for state, _, _ in self.services().values()), self.lab.deadline_s(60))

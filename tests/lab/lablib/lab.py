@@ -1,5 +1,6 @@
 """One lab: its folder, its hosts, its network, and what runs outside the hosts."""
 
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -8,7 +9,7 @@ import shutil
 import subprocess
 import sys
 
-from . import cluster, guest, net, qnetd
+from . import cluster, guest, net, qnetd, standin
 from .cgroup import Cgroup
 from .host import Host
 from .loop import Disk, detach_below
@@ -56,12 +57,16 @@ FAST = """  transport: knet
 
 # On two cores many hosts cannot pass a token in 300 ms, nor lock 200 MB each, as real-time scheduling does.
 LARGE = """  transport: udpu
-  token: 5000
-}
-system {
+  token: {token}
+  join: {join}
+  send_join: {send_join}
+}}
+system {{
   sched_rr: no
 """
 LARGE_FROM = 10
+NODES_MAX = 64
+BOOTS_AT_ONCE = 8
 
 NODE = """  node {{
     nodeid: {number}
@@ -82,6 +87,7 @@ class Lab:
         self.cgroup = Cgroup(self.id)
         self.outside = Cgroup(f"{self.id}/outside")
         self.settings = {}
+        self.progress = lambda text: None  # hears each step of starting a large lab
         self.hosts, self.plain_hosts = [], []
         if (self.dir / "lab.json").exists():
             self._configure(json.loads((self.dir / "lab.json").read_text(encoding="ascii")))
@@ -94,9 +100,16 @@ class Lab:
         self.volumes = [Disk(self.dir / f"vol{number}.img", VOLUMES[kind][0])
                         for number, kind in enumerate(settings["volumes"], 1)]
         members = settings["nodes"] + settings["spare"]
+        self.stand_in, self.real = settings.get("stand_in", False), settings.get("real", 0)
+        # A stand-in lab has the same settings at every size, so that sizes can be compared.
+        self.large = self.stand_in or members >= LARGE_FROM
         self.hosts = [Host(self, number) for number in range(1, members + 1)]
         self.plain_hosts = [Host(self, members + number, f"outside{number}")
                             for number in range(1, settings["plain"] + 1)]
+
+    def deadline_s(self, small_lab_s):
+        """Scales a deadline for work that all hosts do at once: they share this machine's processors."""
+        return small_lab_s * max(1, len(self.hosts) // 16)
 
     def need_up(self):
         if not self.hosts:
@@ -136,10 +149,16 @@ class Lab:
             lines.append(f"{net.bmc_address(host.number)} bmc{host.number}")
         return "\n".join(lines) + "\n"
 
+    def _transport(self):
+        if not self.large:
+            return FAST.replace("TOKEN_MS", os.environ.get("LAB_TOKEN_MS", "300"))
+        # corosync.conf(5): above 32 nodes, join messages must be spread out. 50 and 0 are the defaults.
+        join, send_join = (500, 80) if len(self.hosts) > 32 else (50, 0)
+        return LARGE.format(token=os.environ.get("LAB_TOKEN_MS", max(5000, 150 * len(self.hosts))), join=join,
+                            send_join=send_join)
+
     def corosync_conf(self):
-        fast = FAST.replace("TOKEN_MS", os.environ.get("LAB_TOKEN_MS", "300"))
-        transport = fast if len(self.hosts) < LARGE_FROM else LARGE
-        return COROSYNC_CONF.format(name=self.name, transport=transport,
+        return COROSYNC_CONF.format(name=self.name, transport=self._transport(),
                                     device=qnetd.DEVICE if self.arbiter else "", nodes="".join(
             NODE.format(number=host.number, address=net.host_address(host.number))
             for host in self.hosts[:self.settings["nodes"]]))
@@ -149,33 +168,52 @@ class Lab:
 
     def spawn_outside(self, command, log, **environment):
         """Starts COMMAND on the lab's network, outside the hosts; returns its pid."""
-        words = ["nsenter", f"--net={self.network.path}", "--", *[str(word) for word in command]]
+        words = self.outside.wrap(["nsenter", f"--net={self.network.path}", "--", *command])
         with open(log, "a", encoding="ascii") as file:
             return subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=file, stderr=file, start_new_session=True,
-                                    cwd="/", env={**os.environ, "LAB": self.name, **environment},
-                                    preexec_fn=self.outside.enter).pid
+                                    cwd="/", env={**os.environ, "LAB": self.name, **environment}).pid
 
     # ---- up and down ----
 
-    def up(self, nodes, volumes, vms, clusterd, spare=0, absent=0, plain=0, arbiter=False, watchdog=0):
+    def up(self, nodes, volumes=1, vms=True, clusterd=True, spare=0, absent=0, plain=0, arbiter=False, watchdog=0,
+           stand_in=False, real=0):
         """VOLUMES: how many, or a list of their kinds. SPARE hosts are prepared and no members; the last ABSENT nodes
         stay off, and nothing is configured then. PLAIN hosts have libvirt alone. ARBITER: one more has corosync-qnetd.
-        WATCHDOG: so many ms after its last petting a host is reset; 0: they have none."""
+        WATCHDOG: so many ms after its last petting a host is reset; 0: they have none.
+        STAND_IN: libvirt and QEMU are replaced on all nodes but the first REAL. VMS: whether the hosts have libvirt,
+        or, with STAND_IN, the number of stopped VMs to add to the cluster."""
+        count, vms = 0 if isinstance(vms, bool) else vms, bool(vms) or stand_in
+        if not 1 <= nodes <= NODES_MAX or not 0 <= real <= nodes or count < 0:
+            raise LabError(f"--nodes must be 1 to {NODES_MAX}, --real at most --nodes, and --vms not negative")
+        if (count or real) and not stand_in:
+            raise LabError("--vms and --real need --stand-in")
+        if count and (absent or not clusterd):
+            raise LabError("--vms needs a configured cluster: remove --absent and --no-clusterd")
         if self.dir.exists() or self.network.path.exists():
             raise LabError(f"lab '{self.name}' is up already, or a part of it was left (lab down)")
         build = pathlib.Path(os.environ.get("LAB_BUILD", SOURCE / "build/run")).resolve()
-        if not (build / "tests/lab/lab-init").exists():
+        if not (build / "tests/lab" / ("lab-libvirtd" if stand_in else "lab-init")).exists():
             raise LabError(f"no build in {build}: run ./tests/run, or set LAB_BUILD to a build tree")
         self._stage(build)
         CACHE.mkdir(parents=True, exist_ok=True)
         self._configure({"nodes": nodes, "spare": spare, "absent": absent, "plain": plain, "vms": vms, "kvm": False,
-                         "arbiter": arbiter,
+                         "arbiter": arbiter, "stand_in": stand_in, "real": real,
                          "watchdog": watchdog,
                          "volumes": ["ext4"] * volumes if isinstance(volumes, int) else volumes,
                          "build": str(build), "clusterd": clusterd and self._installed("sbin/clusterd")})
-        self.kvm = self.settings["kvm"] = vms and guest.kvm_works(self)
+        self.kvm = self.settings["kvm"] = self._has_real_qemu() and guest.kvm_works(self)
         (self.dir / "lab.json").write_text(json.dumps(self.settings), encoding="ascii")
         self._start()
+        if count:
+            standin.define_vms(self, count)
+            self._report(f"added {count} VMs")
+
+    def _has_real_qemu(self):
+        return self.vms and not all(host.stand_in for host in self.every_host())
+
+    def _report(self, text):
+        if self.large:
+            self.progress(text)
 
     def _stage(self, build):
         """Installs the build into the lab's folder; the hosts see it as their /usr."""
@@ -190,18 +228,23 @@ class Lab:
         self.outside.create()
         self.network.create(len(self.every_host()))
         for volume, kind in zip(self.volumes, self.settings["volumes"]):
-            volume.create(VOLUMES[kind][1], 16384)
+            volume.create(VOLUMES[kind][1], 65536 if self.stand_in and kind != "small" else 16384)
         for host in self.every_host():
             host.create()
-        if self.vms:
+        self._report(f"created {len(self.every_host())} hosts")
+        if self.stand_in:
+            standin.provide(self)
+        if self._has_real_qemu():
             guest.provide_kernel(self)
+        if self.vms:
             self._start_evidence()
         if self.arbiter:
             self.arbiter.start()
         self.power_on(self.hosts[:self.settings["nodes"] - self.settings["absent"]] + self.plain_hosts)
         self.wait_quorate()
+        self._report("corosync has formed one ring")
         if self.clusterd and not self.settings["absent"] and self._installed("sbin/clusterctl"):
-            cluster.configure(self)
+            cluster.configure(self, self._report)
 
     def _start_evidence(self):
         self.spawn_outside([sys.executable, "-B", HERE / "collector.py", net.COLLECTOR, net.COLLECTOR_PORT,
@@ -210,8 +253,11 @@ class Lab:
                             self.dir / "auditor.sock"], self.dir / "auditor.log")
 
     def power_on(self, hosts):
-        for host in hosts:
-            host.power_on()
+        # A large lab boots several hosts at once, because a boot mostly waits for the kernel.
+        with concurrent.futures.ThreadPoolExecutor(BOOTS_AT_ONCE) as pool:
+            for done, _ in enumerate((pool.map if self.large else map)(Host.power_on, hosts), 1):
+                if done % BOOTS_AT_ONCE == 0 or done == len(hosts):
+                    self._report(f"booted {done} of {len(hosts)} hosts")
         for host in hosts:
             host.wait_ready()
 
@@ -227,7 +273,8 @@ class Lab:
         return bool(hosts)
 
     def wait_quorate(self):
-        wait_until("the hosts are quorate (lab exec node1 corosync-quorumtool)", self.quorate, 60, 0.1)
+        wait_until("the hosts are quorate (lab exec node1 corosync-quorumtool)", self.quorate, self.deadline_s(60),
+                   0.1)
 
     def down(self):
         """Ends and removes everything, whatever state it is in; fine when nothing is there."""
@@ -236,7 +283,7 @@ class Lab:
             self.cgroup.destroy()
             self.network.destroy()
             if self.dir.exists():
-                wait_until("the disks are free", lambda: not self._busy_disks(), 20, 0.02)
+                wait_until("the disks are free", lambda: not self._busy_disks(), self.deadline_s(20), 0.02)
                 detach_below(self.dir)
                 shutil.rmtree(self.dir)
 

@@ -1,6 +1,6 @@
 """Disks that are files: a file system in a loop device, so that a power cut can lose what was not synced."""
 
-import json
+import contextlib
 import os
 import pathlib
 
@@ -41,8 +41,11 @@ class Disk:
 
 
 def attached():
-    text = run("losetup", "--json", "--list", "--output", "NAME,BACK-FILE").stdout
-    return json.loads(text)["loopdevices"] if text.strip() else []
+    devices = []
+    for name in os.listdir("/sys/block"):
+        with contextlib.suppress(OSError), open(f"/sys/block/{name}/loop/backing_file", encoding="utf-8") as file:
+            devices.append({"name": f"/dev/{name}", "back-file": file.read().rstrip("\n")})
+    return devices
 
 
 def detach_below(directory):

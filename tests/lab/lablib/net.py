@@ -16,6 +16,7 @@ import pathlib
 from .shell import run
 
 BRIDGE = "lab0"
+BRIDGE_MAC = "02:77:00:00:01:00"
 COLLECTOR = "10.77.0.254"
 COLLECTOR_PORT = 7700
 PREFIX = 16
@@ -27,6 +28,17 @@ def host_address(number):
 
 def bmc_address(number):
     return f"10.77.1.{number}"
+
+
+def host_mac(number):
+    return f"02:77:00:00:00:{number:02x}"
+
+
+def neighbours(hosts):
+    """Permanent ARP entries, for `ip -batch`. By default Linux keeps only 1024 others in all namespaces together."""
+    entries = [(host_address(number), host_mac(number)) for number in range(1, hosts + 1)]
+    entries += [(bmc_address(number), BRIDGE_MAC) for number in range(1, hosts + 1)]
+    return "".join(f"neighbour replace {address} lladdr {mac} dev br0 nud permanent\n" for address, mac in entries)
 
 
 def guest_address(number):
@@ -48,7 +60,7 @@ class Network:
     def create(self, nodes):
         run("ip", "netns", "add", self.name)
         self.ip("link", "set", "lo", "up")
-        self.ip("link", "add", BRIDGE, "address", "02:77:00:00:01:00", "type", "bridge", "stp_state", 0,
+        self.ip("link", "add", BRIDGE, "address", BRIDGE_MAC, "type", "bridge", "stp_state", 0,
                 "forward_delay", 0, "mcast_snooping", 0)
         for address in [COLLECTOR] + [bmc_address(number) for number in range(1, nodes + 1)]:
             self.ip("address", "add", f"{address}/{PREFIX}", "dev", BRIDGE)
@@ -66,7 +78,7 @@ class Network:
         """The cable between the bridge and a host whose PID 1 is PID; the dead host's is taken out first."""
         self.ip("link", "del", host, check=False)
         self.ip("link", "add", host, "address", f"02:77:00:00:02:{number:02x}", "type", "veth",
-                "peer", "name", "eth0", "address", f"02:77:00:00:00:{number:02x}", "netns", pid)
+                "peer", "name", "eth0", "address", host_mac(number), "netns", pid)
         self.ip("link", "set", host, "master", BRIDGE, "up")
 
     def cut(self, groups, numbers, bmc, one_way=False):
