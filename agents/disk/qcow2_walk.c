@@ -150,12 +150,25 @@ static int walk_l2(struct pass *p, size_t index, uint64_t at)
     return rc;
 }
 
+static int check_l2_size(const struct pass *p, const uint8_t *l1, size_t n)
+{
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        bytes += (be(l1 + i * 8, 8) & OFFSET_MASK) != 0 ? p->cluster : 0;
+    }
+    return bytes <= p->w->most_l2_bytes
+               ? RC_OK
+               : err_set(p->e, RC_REFUSED, "'%s' has too much qcow2 metadata to compare", p->w->path);
+}
+
 static int walk_l1(struct pass *p, uint64_t at, size_t n)
 {
     struct qcow2_walk *w = p->w;
     AUTO_FREE uint8_t *l1 = NULL;
     int rc = load(p, at, (uint64_t)n * 8, &l1);
 
+    rc = rc == RC_OK && !w->begun && w->most_l2_bytes != 0 ? check_l2_size(p, l1, n) : rc;
     if (rc == RC_OK && n > w->tables) {
         uint8_t **more = reallocarray(w->l2, n, sizeof *more);
 

@@ -24,12 +24,13 @@ struct range {
     uint64_t at, end;
 };
 
-/* Zero it, then set the first four members. */
+/* Zero it, then set the first five members. */
 struct qcow2_walk {
     int fd;
     const char *path;
     int (*visit)(void *ctx, struct range part, struct err *e);
     void *ctx;
+    uint64_t most_l2_bytes; /* the first walk refuses an image with more L2 tables; 0: no limit */
 
     bool begun;
     unsigned cluster_bits;

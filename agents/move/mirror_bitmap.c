@@ -18,7 +18,7 @@
 #define CONTEXT   "qemu:dirty-bitmap:" READING
 #define SOCKETS   "/run/clusterd/replica" /* AppArmor lets QEMU create sockets there */
 #define PATH_SIZE 100
-#define ASK_MAX   (1u << 31)
+#define ASK_MAX   0xffff0000u /* NBD's limit, aligned; each request prolongs the pause */
 #define RETRY_MS  100
 
 DEFINE_CLEANUP(cleanup_nbd, struct nbd_handle *, nbd_close)

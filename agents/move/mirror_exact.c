@@ -1,7 +1,7 @@
 /*
- * mirror_exact.c - the exact copy of a running VM's image, which keeps internal snapshots and can update a
- * kept file. QEMU's block copy can do neither, so the agent copies the file, and then what the guest has
- * written.
+ * mirror_exact.c - the exact copy of a running VM's image, which keeps internal snapshots, can update a kept
+ * file and skips holes. QEMU's block copy does none of that, so the agent copies the file, and then what the
+ * guest has written.
  *
  * libvirt switches files only at the end of a block copy. The paused VM therefore gets an empty overlay,
  * whose shallow block copy has nothing to do. D2: the guest never runs on the overlay, so the old file has
@@ -27,6 +27,9 @@
 #define SHORT_MS  200
 #define UNDO_MS   15000
 #define POLL_MS   5
+#define LARGE     (UINT64_C(256) << 30)
+#define SPARSE    16          /* the ratio of a disk's size to its data */
+#define L2_MAX    (64u << 20) /* of qcow2 tables, which are compared while the VM is paused */
 #define X(text)   ((const xmlChar *)(text))
 
 struct exact {
@@ -82,7 +85,7 @@ static int begin_tracking(const struct mirrors *m, struct mirror *v, struct err 
 }
 
 /* Tries each step of a pass, so that an obstacle shows before anything is copied. */
-static int prepare(struct mirrors *m, struct mirror *v, struct err *e)
+static int prepare(struct mirrors *m, struct mirror *v, uint64_t most_l2_bytes, struct err *e)
 {
     CLEANUP(buf_fini) struct buf written = BUF_INIT;
     struct exact *x = calloc(1, sizeof *x);
@@ -97,6 +100,7 @@ static int prepare(struct mirrors *m, struct mirror *v, struct err *e)
     x->pace = &m->pace;
     x->files = (struct copy_pair){mirror_open_source(m, v->from, &st, e), -1, v->from, v->to};
     x->walk = (struct qcow2_walk){.fd = x->files.from, .path = v->from, .visit = copy_part, .ctx = x};
+    x->walk.most_l2_bytes = most_l2_bytes;
     if (x->files.from < 0) {
         return x->files.from;
     }
@@ -106,6 +110,19 @@ static int prepare(struct mirrors *m, struct mirror *v, struct err *e)
     return rc == RC_OK && is_qcow2(v) ? qcow2_walk(&x->walk, NULL, 0, e) : rc;
 }
 
+/*
+ * Without a backing file, a block copy writes zeros over the whole disk. Its time grows with the disk's size,
+ * and a qcow2 copy gets 128 MiB of tables per TiB.
+ */
+static bool is_large_and_sparse(const struct mirrors *m, const struct mirror *v)
+{
+    uint64_t size = mirror_size(m, v);
+    struct stat st;
+
+    return v->below == NULL && size >= LARGE && stat(v->from, &st) == 0 && S_ISREG(st.st_mode) &&
+           copy_data_size(&st) < size / SPARSE;
+}
+
 /* A block copy rearranges a qcow2 file, so that a kept file would differ from the copy everywhere. */
 static int choose(struct mirrors *m, struct mirror *v, struct err *e)
 {
@@ -113,12 +130,16 @@ static int choose(struct mirrors *m, struct mirror *v, struct err *e)
     struct err why = ERR_INIT;
     bool needed = is_qcow2(v) && qcow2_read(v->from, &q, NULL) == RC_OK && q.snapshots > 0;
     bool useful = reuse_offer(v->from, v->to) || (is_qcow2(v) && ocf_bool("keep"));
+    bool sparse = !needed && !useful && is_large_and_sparse(m, v);
 
-    if ((!needed && !useful) || prepare(m, v, &why) == RC_OK) {
+    if ((!needed && !useful && !sparse) || prepare(m, v, sparse ? L2_MAX : 0, &why) == RC_OK) {
         return RC_OK;
     }
     release(v);
     reuse_withdraw(v->from, why.msg);
+    if (sparse) {
+        ocf_say("note: the copy of disk %s cannot skip its holes: %s", v->disk, why.msg);
+    }
     return needed ? err_set(e, why.rc, "cannot copy the internal snapshots of disk %s: %s", v->disk, why.msg)
                   : RC_OK;
 }

@@ -40,8 +40,10 @@ static void count(const struct mirrors *m)
 
     p.left = p.total = 0;
     for (size_t i = 0; i < m->n; i++) {
-        p.left += m->v[i].total - m->v[i].done;
-        p.total += m->v[i].total;
+        if (m->v[i].exact == NULL) { /* libvirt reports one byte for the copy of an empty overlay */
+            p.left += m->v[i].total - m->v[i].done;
+            p.total += m->v[i].total;
+        }
     }
     p.first = p.first > 0 ? p.first : p.total;
     if (p.left < p.least || p.better_ms == 0) {

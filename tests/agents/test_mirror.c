@@ -175,6 +175,24 @@ static void an_exact_copy_notices_a_replaced_snapshot(void **unused)
     end_exact();
 }
 
+/* Each L2 table of 64 KiB maps 512 MiB. Tables that the guest adds during the copy must not abort it. */
+static void only_the_first_walk_limits_the_metadata(void **unused)
+{
+    struct qcow2_walk limited = {.path = path, .most_l2_bytes = 64 << 10};
+
+    (void)unused;
+    begin_exact("cluster_size=64k");
+    exact.walk.most_l2_bytes = limited.most_l2_bytes;
+    limited.fd = exact.files.from;
+    assert_int_equal(qcow2_walk(&limited, NULL, 0, NULL), RC_OK);
+    qcow2_walk_fini(&limited);
+    make("qemu-io -c 'write 1G 4k' $F");
+    assert_int_equal(qcow2_walk(&exact.walk, NULL, 0, NULL), RC_OK);
+    limited.begun = false;
+    assert_int_equal(qcow2_walk(&limited, NULL, 0, NULL), RC_REFUSED);
+    end_exact();
+}
+
 static int set_up(void **unused)
 {
     int fd = mkstemp(path);
@@ -196,6 +214,7 @@ int main(void)
         cmocka_unit_test(what_is_no_qcow2_is_refused),
         cmocka_unit_test(an_exact_copy_catches_up),
         cmocka_unit_test(an_exact_copy_notices_a_replaced_snapshot),
+        cmocka_unit_test(only_the_first_walk_limits_the_metadata),
         cmocka_unit_test(a_program_says_why_it_has_failed),
         cmocka_unit_test(a_program_that_takes_too_long_has_timed_out),
     };
