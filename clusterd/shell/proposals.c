@@ -12,6 +12,9 @@
 #define RESEND_MS  300   /* they are sent again when nothing came back for so long */
 #define COMMAND_MS 10000 /* a command that was not committed by then is answered: timed out */
 
+/* A9: a node that leaves has only seconds to repeat its last proposal, even after long delays. */
+#define RESEND_MAX_MS 1000
+
 /* After an announcement that was refused: twice as long each time, 16 s at most: each try is an entry. */
 #define UP_PAUSE_MS  1000u
 #define UP_DOUBLINGS 4
@@ -280,7 +283,9 @@ static void announce_address(struct proposals *q)
 
 static uint64_t resend_ms(const struct proposals *q)
 {
-    return q->sent_ms + journal_allow_ms(q->replica->j, RESEND_MS);
+    uint64_t wait = journal_allow_ms(q->replica->j, RESEND_MS);
+
+    return q->sent_ms + (wait < RESEND_MAX_MS ? wait : RESEND_MAX_MS);
 }
 
 static void send_proposal(struct proposals *q, const struct proposal *p)
