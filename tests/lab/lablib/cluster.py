@@ -33,5 +33,7 @@ def configure(lab, report=lambda text: None):
             *host.bmc.fence_parameters())
         ctl(first, "fence", "test", f"ipmi-{host.name}")
     report("added and tested the fence devices")
+    if lab.stand_in:  # its VMs cannot be saved, and read nothing when they boot
+        ctl(first, "option", "set", "quick_priority=none", "starts_per_volume=0")
     for number in range(1, len(lab.volumes) + 1):
         ctl(first, "volume", "add", f"vol{number}", "--type", "directory", "--source", f"/srv/vol{number}")
