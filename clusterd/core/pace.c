@@ -57,6 +57,21 @@ uint64_t pace_figure(const char *said, const char *key)
     return thousandths_at(find(said, key)) / 1000;
 }
 
+/* pace_figure() drops the last digits of more than 1.67 TiB. Below level 7, all nodes must still do that. */
+static uint64_t sent_kib(const char *said, unsigned level)
+{
+    const char *at = find(said, "bytes");
+    uint64_t bytes = 0;
+
+    if (level < 7) {
+        return pace_figure(said, "bytes") / 1024;
+    }
+    for (; at != NULL && *at >= '0' && *at <= '9' && bytes < UINT64_MAX / 100; at++) {
+        bytes = bytes * 10 + (uint64_t)(*at - '0');
+    }
+    return bytes / 1024;
+}
+
 /* "12.5" MiB/s in KiB/s. */
 static uint64_t figure_kib_s(const char *said, const char *key)
 {
@@ -83,9 +98,10 @@ static void learn_line(struct pace *n, uint64_t kib, uint64_t peak, uint64_t rat
     }
 }
 
-void pace_migrated(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms, unsigned others)
+void pace_migrated(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms, unsigned others,
+                   unsigned level)
 {
-    uint64_t kib = pace_figure(said, "bytes") / 1024, rate = figure_kib_s(said, "rate_mib_s");
+    uint64_t kib = sent_kib(said, level), rate = figure_kib_s(said, "rate_mib_s");
     uint64_t dirty = figure_kib_s(said, "dirty_mib_s"), still = pace_figure(said, "downtime_ms");
     uint64_t sent_ms = rate != 0 ? kib * 1000 / rate : 0, again = dirty * sent_ms / 1000;
     uint64_t peak = figure_kib_s(said, "line_mib_s"), line;
@@ -112,18 +128,18 @@ void pace_migrated(struct pace *n, struct vm_pace *vm, const char *said, uint32_
     learn_line(n, kib, peak, rate, others);
 }
 
-void pace_tried(struct pace *n, const char *said, unsigned others)
+void pace_tried(struct pace *n, const char *said, unsigned others, unsigned level)
 {
-    uint64_t kib = pace_figure(said, "bytes") / 1024;
+    uint64_t kib = sent_kib(said, level);
 
     if (kib != 0 && pace_figure(said, "packed") == 0) {
         learn_line(n, kib, figure_kib_s(said, "line_mib_s"), figure_kib_s(said, "rate_mib_s"), others);
     }
 }
 
-void pace_saved(struct pace *n, struct vm_pace *vm, const char *said)
+void pace_saved(struct pace *n, struct vm_pace *vm, const char *said, unsigned level)
 {
-    uint64_t kib = pace_figure(said, "bytes") / 1024;
+    uint64_t kib = sent_kib(said, level);
     uint64_t ms =
         pace_figure(said, "save_ms") + pace_figure(said, "fsync_ms") + pace_figure(said, "checksum_ms");
 

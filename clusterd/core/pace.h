@@ -39,14 +39,15 @@ struct vm_pace {
 /*
  * One live migration has ended well: said is what its agent has printed ("total_ms=… bytes=… rate_mib_s=…
  * dirty_mib_s=… downtime_ms=…"; what is missing there counts for nothing), after took_ms in all, beside so
- * many others from that node.
+ * many others from that node. level: the cluster's feature level.
  */
-void pace_migrated(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms, unsigned others);
+void pace_migrated(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms, unsigned others,
+                   unsigned level);
 /* One was given up after it had sent for a while: said is "bytes=… rate_mib_s=… …". */
-void pace_tried(struct pace *n, const char *said, unsigned others);
+void pace_tried(struct pace *n, const char *said, unsigned others, unsigned level);
 /* Its memory was saved ("bytes=… save_ms=… fsync_ms=… checksum_ms=…"), or restored ("checksum_ms=…
  * restore_ms=…"), which are as many bytes. */
-void pace_saved(struct pace *n, struct vm_pace *vm, const char *said);
+void pace_saved(struct pace *n, struct vm_pace *vm, const char *said, unsigned level);
 void pace_restored(struct pace *n, const struct vm_pace *vm, const char *said);
 /* The number behind "KEY=" in such a text; 0: there is none. */
 uint64_t pace_figure(const char *said, const char *key);

@@ -153,26 +153,26 @@ static void moves_teach(void **unused)
     (void)unused;
     pace_line(&n, &l);
     assert_int_equal(l.kib_s, GUESS_KIB_S);
-    pace_migrated(&n, &v, "total_ms=5000", 5000, 0); /* an older agent */
+    pace_migrated(&n, &v, "total_ms=5000", 5000, 0, 7); /* an older agent */
     assert_int_equal(n.line_kib_s, 0);
     pace_migrated(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=100 dirty_mib_s=0 downtime_ms=80", 5500,
-                  0);
+                  0, 7);
     assert_int_equal(n.line_kib_s, 100 * MIB);
     assert_int_equal(n.begin_ms, 500);
     assert_int_equal(v.kib, 500 * MIB);
     assert_int_equal(v.still_ms, 80);
-    pace_migrated(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=50.0 dirty_mib_s=10.5", 10500, 1);
+    pace_migrated(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=50.0 dirty_mib_s=10.5", 10500, 1, 7);
     assert_int_equal(n.line_kib_s, 100 * MIB); /* two at once, with half of it each */
     assert_int_equal(n.one_kib_s, 100 * MIB);
-    pace_migrated(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=100.0 line_mib_s=110.0", 5500, 0);
+    pace_migrated(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=100.0 line_mib_s=110.0", 5500, 0, 7);
     for (int i = 1; i < 10; i++) {
         assert_int_equal(pace_known_line(&n), 110 * MIB); /* what is packed shows the speed of CPUs */
-        pace_migrated(&n, &v, "total_ms=5400 bytes=52428800 rate_mib_s=10.0 line_mib_s=0.0 packed=1", 5500,
-                      0);
+        pace_migrated(&n, &v, "total_ms=5400 bytes=52428800 rate_mib_s=10.0 line_mib_s=0.0 packed=1", 5500, 0,
+                      7);
     }
     assert_in_range(v.kib, 480 * MIB, 500 * MIB);
     assert_int_equal(pace_known_line(&n), 0); /* the next one measures it anew */
-    pace_saved(&n, &v, "bytes=524288000 save_ms=3000 fsync_ms=1000 checksum_ms=1000");
+    pace_saved(&n, &v, "bytes=524288000 save_ms=3000 fsync_ms=1000 checksum_ms=1000", 7);
     pace_restored(&n, &v, "checksum_ms=500 restore_ms=1500");
     assert_int_equal(n.save_kib_s, 100 * MIB);
     assert_in_range(n.restore_kib_s, 200 * MIB, 250 * MIB);
@@ -185,10 +185,12 @@ static void a_slow_line_teaches(void **unused)
     struct vm_pace v = {0};
 
     (void)unused;
-    pace_migrated(&n, &v, "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=10.0 packed=1", 30000, 0);
+    pace_migrated(&n, &v, "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=10.0 packed=1", 30000, 0,
+                  7);
     assert_int_equal(n.line_kib_s, 10 * MIB);
     assert_in_range(v.kib, 240 * MIB, 260 * MIB);
-    pace_migrated(&n, &v, "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=0.0 packed=1", 30000, 0);
+    pace_migrated(&n, &v, "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=0.0 packed=1", 30000, 0,
+                  7);
     assert_int_equal(n.line_kib_s, 10 * MIB);
     assert_in_range(v.kib, 240 * MIB, 260 * MIB);
 }
@@ -200,19 +202,32 @@ static void a_line_changes(void **unused)
     struct vm_pace v = {0};
 
     (void)unused;
-    pace_migrated(&n, &v, "bytes=524288000 rate_mib_s=100", 5500, 0);
-    pace_migrated(&n, &v, "bytes=524288000 rate_mib_s=70", 7500, 0);
+    pace_migrated(&n, &v, "bytes=524288000 rate_mib_s=100", 5500, 0, 7);
+    pace_migrated(&n, &v, "bytes=524288000 rate_mib_s=70", 7500, 0, 7);
     assert_int_equal(n.line_kib_s, 90 * MIB);
-    pace_tried(&n, "bytes=104857600 dirty_mib_s=5.0 rate_mib_s=10.0 line_mib_s=12.0 packed=0", 1);
+    pace_tried(&n, "bytes=104857600 dirty_mib_s=5.0 rate_mib_s=10.0 line_mib_s=12.0 packed=0", 1, 7);
     assert_int_equal(n.line_kib_s, 20 * MIB);
     assert_int_equal(n.one_kib_s, 90 * MIB); /* it was not alone */
-    pace_tried(&n, "bytes=104857600 rate_mib_s=2.0 packed=1", 0);
-    pace_tried(&n, "bytes=1048576 rate_mib_s=2.0", 0); /* too little to tell */
-    pace_tried(&n, NULL, 0);                           /* a job of another kind has failed */
+    pace_tried(&n, "bytes=104857600 rate_mib_s=2.0 packed=1", 0, 7);
+    pace_tried(&n, "bytes=1048576 rate_mib_s=2.0", 0, 7); /* too little to tell */
+    pace_tried(&n, NULL, 0, 7);                           /* a job of another kind has failed */
     assert_int_equal(n.unseen, 1);
     assert_int_equal(n.line_kib_s, 20 * MIB);
-    pace_migrated(&n, &v, "bytes=524288000 rate_mib_s=1000", 500, 0);
+    pace_migrated(&n, &v, "bytes=524288000 rate_mib_s=1000", 500, 0, 7);
     assert_int_equal(n.line_kib_s, 1000 * MIB);
+}
+
+static void terabytes_are_counted_in_full(void **unused)
+{
+    static const char said[] = "bytes=3298534883328 rate_mib_s=3000.0";
+    struct pace n = {0};
+    struct vm_pace now = {0}, before = {0};
+
+    (void)unused;
+    pace_migrated(&n, &now, said, 1100000, 0, 7);
+    assert_int_equal(now.kib, 3ull << 30);
+    pace_migrated(&n, &before, said, 1100000, 0, 6);
+    assert_int_equal(before.kib, 329853488332 / 1024); /* as released nodes read it */
 }
 
 static void figures_are_read_by_their_names(void **unused)
@@ -242,6 +257,7 @@ int main(void)
         cmocka_unit_test(moves_teach),
         cmocka_unit_test(a_slow_line_teaches),
         cmocka_unit_test(a_line_changes),
+        cmocka_unit_test(terabytes_are_counted_in_full),
         cmocka_unit_test(figures_are_read_by_their_names),
     };
 

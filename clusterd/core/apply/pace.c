@@ -30,7 +30,7 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
     }
     if (a->e->num != 0) {
         if (!limited) {
-            pace_tried(p, event_get(a->e, "tried"), beside(a->s, j));
+            pace_tried(p, event_get(a->e, "tried"), beside(a->s, j), a->s->level);
         }
         return;
     }
@@ -38,7 +38,7 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
         const char *said = event_get(a->e, "migrated");
 
         if (!limited) {
-            pace_migrated(p, &vm->pace, said, took_ms(a, o), beside(a->s, j));
+            pace_migrated(p, &vm->pace, said, took_ms(a, o), beside(a->s, j), a->s->level);
         }
         if (o != NULL) {
             o->stood_ms = (uint32_t)pace_figure(said, "downtime_ms");
@@ -46,7 +46,7 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
         return;
     }
     if (j->kind == JOB_SAVE) {
-        pace_saved(p, &vm->pace, event_get(a->e, "saved"));
+        pace_saved(p, &vm->pace, event_get(a->e, "saved"), a->s->level);
     } else if (j->kind == JOB_RESTORE) {
         pace_restored(p, &vm->pace, event_get(a->e, "restored"));
     } else if (j->kind != JOB_RESUME) {
