@@ -1,9 +1,31 @@
-"""The table that the benchmarks fill."""
+"""The table that the benchmarks fill, and the times that they read from clusterd's log."""
 
+import collections
 import random
+import re
 import statistics
+import time
+
+Job = collections.namedtuple("Job", "action subject began ended")
+JOB_LINE = re.compile(r"^(\w+ +\d+ \d\d:\d\d:\d\d)\.(\d{3}) \[info\] (started job|action) (\d+) \((\S+) '([^']*)'\) "
+                      r"(?:finished )?on this node", re.MULTILINE)
 
 rows = []
+
+
+def job_times(hosts, since_ms=0):
+    """The jobs that HOSTS have started since then and finished, oldest first; times in ms since 1970."""
+    jobs = []
+    for host in hosts:
+        began = {}
+        log = (host.dir / "log/clusterd.log").read_text(encoding="utf-8", errors="replace")
+        for second, fraction, edge, number, action, subject in JOB_LINE.findall(log):
+            ms = time.mktime(time.strptime(f"{time.localtime().tm_year} {second}", "%Y %b %d %H:%M:%S")) * 1000
+            if edge == "started job":
+                began[number] = ms + int(fraction)
+            elif began.get(number, -1) >= since_ms:
+                jobs.append(Job(action, subject, began[number], ms + int(fraction)))
+    return sorted(jobs, key=lambda job: job.began)
 
 
 def row(what, measured, goal="", note=""):

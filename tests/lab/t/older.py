@@ -31,14 +31,15 @@ def has_released(commit=RELEASED):
                           stderr=subprocess.DEVNULL).returncode == 0
 
 
-def build_released(lab, targets, *options, commit=RELEASED):
+def build_released(lab, targets, *options, commit=RELEASED, name="released"):
+    """A tree is configured only once, so other OPTIONS need another NAME."""
     source = lab.build / f"released-{commit}-source"
     if not (source / "configure").exists():
         source.mkdir(exist_ok=True)
         text = subprocess.run(["git", "-C", SOURCE, "archive", commit], check=True, capture_output=True).stdout
         subprocess.run(["tar", "-x"], cwd=source, input=text, check=True)
         subprocess.run(["./autogen.sh"], cwd=source, check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    return build(lab, f"released-{commit}", targets, *options, source=source)
+    return build(lab, f"{name}-{commit}", targets, *options, source=source)
 
 
 def put(host, tree, name):
