@@ -1,11 +1,10 @@
 """Disks that move, against what libvirt needs for the same alone: pairs in one run, each time in the other order. The
 cluster is of one host, which does all the work: on the lab's two cores others would only be in its way."""
 
-import re
 import time
 
 from disks import Disks
-from figures import compare, p50, row
+from figures import compare, job_times, p50, row
 
 GIB = 1024
 BARE = "/var/lib/clusterd/volumes/{volume}/bare1/disk.raw"
@@ -49,20 +48,6 @@ def bare_guest(t, **options):
     one.wait_boots(1, 200)
 
 
-def job_times(t):
-    """{action: [ms of each run]}, from the node's log."""
-    began, took = {}, {}
-    log = t.host("node1").run("cat", "/var/log/clusterd.log").stdout
-    for h, m, s, edge, job, action in re.findall(r"(\d+):(\d+):([\d.]+) .*?(started job|action) (\d+) \((\S+) 'web1'\)",
-                                                 log):
-        ms = ((int(h) * 60 + int(m)) * 60 + float(s)) * 1000
-        if edge == "started job":
-            began[job] = ms
-        elif job in began:
-            took.setdefault(action, []).append(ms - began[job])
-    return took
-
-
 def storage(pairs, gib):
     """Both sides copy the data, switch to the copy and delete the old file."""
     with Disks(nodes=1, volumes=["ext4", "ext4"]) as t:
@@ -89,7 +74,9 @@ def storage(pairs, gib):
         stops = t.stops_ms("web1", since)
         row("storage live migration, the guest's stop", f"p50 {p50(stops):.0f} ms, longest {max(stops)} ms",
             "<= 300 ms", f"{len(stops)} moves")
-        took = job_times(t)
+        took = {}
+        for job in job_times(t.lab.hosts):
+            took.setdefault(job.action, []).append(job.ended - job.began)
         row("storage live migration, its actions",
             ", ".join(f"{action} {p50(took[action]):.0f} ms" for action in ("mirror", "resume", "delete")), "", "p50")
 
