@@ -88,6 +88,7 @@ static void op_vm(struct event *e, const struct state *st)
         return;
     } else if (there == NULL && chance(500)) {
         op_add(e, st, vm);
+        /* NOLINTNEXTLINE(bugprone-branch-clone): a VM that can be removed is removed more often */
     } else if (there != NULL && there->claims == 0 && there->op == 0 && chance(150)) {
         e->kind = EV_CMD_VM_REMOVE;
     } else if (FEATURE_LEVEL >= 3 && there != NULL && chance(150)) {
