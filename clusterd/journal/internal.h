@@ -365,6 +365,9 @@ void jtime_advance(struct journal *j, const struct journal_event *event);
 void jtime_note_delay(struct journal *j, uint64_t ms);
 /* The longest recent delay of a message, of this daemon or of the coordinator. */
 uint64_t jtime_delay_ms(const struct journal *j);
+/* Extends a timeout only for slow disks. It is for the witness, which needs no messages: a node that waited
+ * longer for that vote would have to stop its VMs meanwhile. */
+uint64_t jtime_allow_disk_ms(const struct journal *j, uint64_t ms);
 /* A8: the coordinator resigns if it has no commit, or no answers, for this long. */
 uint64_t jtime_commit_ms(const struct journal *j);
 /* The interval of periodic messages that every node sends: H in a small cluster, longer in a large one. */

@@ -403,7 +403,7 @@ void jrepl_timers(struct journal *j)
         jrepl_resign(j, true, "timed out committing journal entries");
     } else if (j->now_ms - jrepl_answered_ms(j) > allowed) {
         jrepl_resign(j, true, "timed out waiting for replies from a majority of the voters");
-    } else if (!j->quorate && j->now_ms > j->quorate_ms + journal_allow_ms(j, j->config.commit_ms) &&
+    } else if (!j->quorate && j->now_ms > j->quorate_ms + jtime_allow_disk_ms(j, j->config.commit_ms) &&
                jwitness_decides(j)) {
         jrepl_resign(
             j, true,

@@ -41,11 +41,14 @@ uint64_t jtime_delay_ms(const struct journal *j)
     return halvings < 64 ? j->delay.ms >> halvings : 0;
 }
 
+uint64_t jtime_allow_disk_ms(const struct journal *j, uint64_t ms)
+{
+    return j->now_ms > j->stood_at_ms + STOOD_KEPT_MS ? ms : ms + 2 * j->stood_ms;
+}
+
 uint64_t journal_allow_ms(const struct journal *j, uint64_t ms)
 {
-    uint64_t disk = j->now_ms > j->stood_at_ms + STOOD_KEPT_MS ? 0 : 2 * j->stood_ms;
-
-    return ms + disk + DELAYS_ALLOWED * jtime_delay_ms(j);
+    return jtime_allow_disk_ms(j, ms) + DELAYS_ALLOWED * jtime_delay_ms(j);
 }
 
 /* After a host crash, corosync delivers nothing until it has formed a new ring. Nobody else can be elected in

@@ -277,7 +277,7 @@ void jwitness_flush(struct journal *j)
 {
     struct jwitness *w = &j->wit;
 
-    if (w->here && j->now_ms > w->answered_ms + journal_allow_ms(j, j->config.commit_ms)) {
+    if (w->here && j->now_ms > w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms)) {
         (void)snprintf(w->why, sizeof w->why, "the witness disk is not responding");
         gone(j); /* until what is under way has returned, and another look */
     }
@@ -292,7 +292,7 @@ uint64_t jwitness_deadline(const struct journal *j)
     uint64_t at = w->look_ms;
 
     if (w->busy || w->size == 0 || !takes_part(j)) {
-        return w->here ? w->answered_ms + journal_allow_ms(j, j->config.commit_ms) + 1 : UINT64_MAX;
+        return w->here ? w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms) + 1 : UINT64_MAX;
     }
     if (wit_usable(j) && w->beat_ms < at) {
         at = w->beat_ms;

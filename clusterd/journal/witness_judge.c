@@ -18,7 +18,7 @@ static bool beats(const struct journal *j, uint32_t node)
     const struct wit_peer *p = &j->wit.peer[node];
 
     return p->head.node != 0 &&
-           j->now_ms <= p->beat_ms + journal_allow_ms(j, j->config.election_ms) + 2 * j->wit.took_ms;
+           j->now_ms <= p->beat_ms + jtime_allow_disk_ms(j, j->config.election_ms) + 2 * j->wit.took_ms;
 }
 
 /* Another node is coordinator, by what it writes there; outside: one that is not in our view. */
