@@ -26,8 +26,8 @@
 #include "cli.h"
 #include "core/objects/field.h"
 
-struct _xmlDoc;
-struct _xmlNode;
+struct _xmlDoc;  /* NOLINT(bugprone-reserved-identifier): libxml2's name */
+struct _xmlNode; /* NOLINT(bugprone-reserved-identifier) */
 
 #define CONFIG_FILE_MAX (512u << 20)                /* room for the export of the largest cluster state */
 #define VOLUME_DIR      "/var/lib/clusterd/volumes" /* the same on every node */
