@@ -102,7 +102,8 @@ uint64_t outbox_returned(struct outbox *out, const void *data, size_t len)
 
         if (f->hash == hash) {
             drop_oldest(out, i + 1); /* corosync keeps the order, so earlier ones are lost */
-            return out->base->now - f->sent_ms;
+            out->transit_ms = out->base->now - f->sent_ms;
+            return out->transit_ms;
         }
     }
     return 0;

@@ -35,6 +35,7 @@ struct outbox {
         uint64_t hash, sent_ms;
     } in_flight[IN_FLIGHT_MAX];
     unsigned oldest, in_flights;
+    uint64_t transit_ms; /* of the last message that came back */
 };
 
 void outbox_init(struct outbox *out, struct base *base);

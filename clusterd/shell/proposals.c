@@ -12,8 +12,9 @@
 #define RESEND_MS  300   /* they are sent again when nothing came back for so long */
 #define COMMAND_MS 10000 /* a command that was not committed by then is answered: timed out */
 
-/* A9: a node that leaves has only seconds to repeat its last proposal, even after long delays. */
-#define RESEND_MAX_MS 1000
+/* A commit takes four messages. Only the current delay counts: after a delay that is over, a node that leaves
+ * must still repeat its last proposal within seconds (A9). */
+#define COMMIT_STEPS 4
 
 /* After an announcement that was refused: twice as long each time, 16 s at most: each try is an entry. */
 #define UP_PAUSE_MS  1000u
@@ -283,9 +284,7 @@ static void announce_address(struct proposals *q)
 
 static uint64_t resend_ms(const struct proposals *q)
 {
-    uint64_t wait = journal_allow_ms(q->replica->j, RESEND_MS);
-
-    return q->sent_ms + (wait < RESEND_MAX_MS ? wait : RESEND_MAX_MS);
+    return q->sent_ms + RESEND_MS + COMMIT_STEPS * q->outbox->transit_ms;
 }
 
 static void send_proposal(struct proposals *q, const struct proposal *p)
