@@ -175,6 +175,7 @@ static void play(const struct cluster *c)
     for (int i = 0; i < c->warm_ups; i++) { /* the nodes announce themselves, and the timeouts adapt */
         (void)idle(c);
     }
+    (void)elect(); /* that work can cost the slowest cluster its first coordinator */
     term = highest_term();
     messages = idle(c);
     printf("; idle: %llu messages/s", (unsigned long long)messages);
