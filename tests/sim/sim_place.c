@@ -199,6 +199,11 @@ static bool can_mount(const struct state *st, const struct vm *vm, uint32_t node
 {
     const struct volume *v = vm_exclusive(st, vm);
 
+    for (int i = 0; i < sim.n && v != NULL; i++) {
+        if (sim.hosts[i].sick == SICK_DISK && (v->held & NODE_BIT(i + 1)) != 0) {
+            return false; /* that host may have it mounted, and cannot report otherwise */
+        }
+    }
     return v == NULL || (v->online & ~NODE_BIT(node)) == 0;
 }
 
