@@ -25,6 +25,7 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(relocate)                                                                                              \
     X(settle)                                                                                                \
     X(needs)                                                                                                 \
+    X(needs_many)                                                                                            \
     X(images)                                                                                                \
     X(sync)                                                                                                  \
     X(dump)                                                                                                  \

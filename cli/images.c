@@ -13,7 +13,8 @@
 #include "output/output.h"
 #include "query.h"
 
-#define KNOWN_MAX 4000 /* bytes: one value of an event */
+#define SCREEN_MIN 16   /* VMs */
+#define KNOWN_MAX  4000 /* bytes: one value of an event */
 
 int images_name(struct cli *c, struct domain *d)
 {
@@ -134,7 +135,7 @@ struct json_object *images_objections(struct cli *c, struct json_object *args)
     /* An older daemon does not know this request, and has recorded nothing. */
     if (client_call(c, "vm images", client_args("uuid", d.uuid, NULL), &last, &err) == 0 &&
         images_name(c, &d) == 0 && domain_renew(&d) == 0) {
-        output = libvirt_check_images(c, d.xml, get_text(last, "images"), out_bool(last, "sealed"));
+        output = libvirt_check_images(c, "add", d.xml, get_text(last, "images"), out_bool(last, "sealed"));
         if (output != NULL) {
             read_lines(output, args, reasons);
         }
@@ -144,6 +145,60 @@ struct json_object *images_objections(struct cli *c, struct json_object *args)
     json_object_put(last);
     domain_fini(&d);
     return reasons;
+}
+
+/* ---- many VMs ---- */
+
+/* Appends the VM's disks to the list, under its number. False: it needs its own check, because it has run in
+ * this cluster before. *others gets the disks of the cluster's VMs, if it is NULL. */
+static bool list_disks(struct cli *c, struct json_object *args, size_t number, struct buf *list,
+                       struct json_object **others)
+{
+    AUTO_JSON struct json_object *last = NULL;
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    const char *xml = get_text(args, "xml");
+    struct err err = ERR_INIT;
+
+    if (domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0 ||
+        client_call(c, "vm images", client_args("uuid", d.uuid, NULL), &last, &err) != 0 ||
+        !out_is_null(last, "xml") || images_name(c, &d) != 0 || domain_renew(&d) != 0) {
+        return false;
+    }
+    *others = *others != NULL ? *others : json_object_get(out_get(last, "images"));
+    image_list_add_path(list, IMAGE_VM, cli_format("%zu", number).text);
+    for (size_t i = 0; i < d.n_disks; i++) {
+        if (d.disks[i].below == 0 && d.disks[i].writable && d.disks[i].source[0] == '/') {
+            image_list_add_path(list, IMAGE_DISK, d.disks[i].source);
+        }
+    }
+    return true;
+}
+
+void images_screen(struct cli *c, struct json_object *adds, bool *harmless)
+{
+    AUTO_JSON struct json_object *others = NULL;
+    CLEANUP(buf_fini) struct buf list = BUF_INIT;
+    size_t n = out_length(adds);
+    char *output = NULL;
+
+    for (size_t i = 0; i < n && n >= SCREEN_MIN; i++) {
+        harmless[i] = list_disks(c, json_object_array_get_idx(adds, i), i, &list, &others);
+    }
+    if (others != NULL) {
+        buf_raw(&list, json_object_get_string(others), (size_t)json_object_get_string_len(others) + 1);
+        output = list.failed ? NULL : libvirt_check_images(c, "screen", "", image_list_text(&list), false);
+    }
+    if (output == NULL || strstr(output, "recorded: screened\n") == NULL) {
+        memset(harmless, 0, n * sizeof *harmless);
+    }
+    for (const char *at = output; at != NULL && (at = strstr(at, "changed: ")) != NULL; at++) {
+        size_t i = strtoul(at + strlen("changed: "), NULL, 10);
+
+        if (i < n) {
+            harmless[i] = false;
+        }
+    }
+    free(output);
 }
 
 int images_confirm(struct cli *c, const char *vm, struct json_object *reasons)

@@ -16,6 +16,9 @@ int images_name(struct cli *c, struct domain *d);
  * What this host cannot read is checked when the VM starts.
  */
 struct json_object *images_objections(struct cli *c, struct json_object *args);
+/* adds: an array of such args. Sets harmless[i] if images_objections() would find nothing for that VM. For
+ * many VMs this is much faster, because it reads each directory and each image once. */
+void images_screen(struct cli *c, struct json_object *adds, bool *harmless);
 /* Asks about the reasons, if there are any; with --yes it prints them. 0, or RC_REFUSED with the error
  * printed.
  */

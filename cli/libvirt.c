@@ -266,7 +266,7 @@ static int give_text(const char *variable, const char *text)
     return fd;
 }
 
-char *libvirt_check_images(struct cli *c, const char *xml, const char *images, bool sealed)
+char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, const char *images, bool sealed)
 {
     int fd[] = {memfd_create("reason", MFD_CLOEXEC), give_text("OCF_RESKEY_config", xml),
                 give_text("OCF_RESKEY_images", images != NULL ? images : ""), -1};
@@ -279,7 +279,7 @@ char *libvirt_check_images(struct cli *c, const char *xml, const char *images, b
 
     if (fd[0] >= 0 && fd[1] >= 0 && fd[2] >= 0 &&
         client_call(c, "node libvirt", client_args("node", NULL, NULL), &how, &e) == 0 &&
-        setenv("OCF_RESKEY_image_check", "add", 1) == 0 &&
+        setenv("OCF_RESKEY_image_check", mode, 1) == 0 &&
         setenv("OCF_RESKEY_images_sealed", sealed ? "1" : "0", 1) == 0 &&
         setenv("OCF_RESKEY_CRM_meta_timeout", DEADLINE_MS, 1) == 0 &&
         run_agent(out_text(how, "agent"), "images", fd[0], &fd[3], &pid) == 0) {

@@ -28,7 +28,7 @@ bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const cha
                      char **kept);
 /* Has the agent check the image files of a domain against a list (common/image_list.h). Returns what it has
  * printed, owned by the caller; NULL: it has failed. */
-char *libvirt_check_images(struct cli *c, const char *xml, const char *images, bool sealed);
+char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, const char *images, bool sealed);
 /*
  * Has the agent move the disks of a VM that only this host's libvirt manages, and prints the progress.
  * `paths` lists each disk's old and new path. limit: bytes per second, or 0. Returns 0, or the code of the

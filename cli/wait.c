@@ -9,7 +9,9 @@
 #include <unistd.h>
 
 #include "client.h"
+#include "common/call.h"
 #include "common/ipc.h"
+#include "names.h"
 #include "outcome.h"
 #include "output/output.h"
 #include "progress.h"
@@ -19,6 +21,7 @@
 #define LOST_MAX_MS 60000 /* a daemon that restarts is given this long to come back */
 #define AGAIN_MS    500   /* busy VMs are looked at so often */
 #define SENT_MAX    64    /* commands between two looks; the daemon keeps the last 256 ended operations */
+#define LOOKS_MAX   64    /* unfinished operations that one look asks about */
 
 static volatile sig_atomic_t interrupted;
 
@@ -32,8 +35,13 @@ struct watch {
     struct batch *b;
     struct progress progress;
     int64_t begin_ms, deadline_ms, lost_ms, again_ms;
-    unsigned sent;        /* since the last look */
-    struct sigaction old; /* of SIGINT */
+    unsigned sent;                        /* since the last look */
+    unsigned unfinished;                  /* at that look */
+    size_t next;                          /* the operation that the next look begins with */
+    struct json_object *along;            /* owned; its keys are the VMs that the operations take along */
+    struct client *line[BATCH_GROUP_MAX]; /* owned; for batch_send_group() */
+    bool one_line;                        /* the daemon has refused one of them */
+    struct sigaction old;                 /* of SIGINT */
 };
 
 void batch_init(struct batch *b, struct cli *c, const char *verb)
@@ -54,12 +62,23 @@ void batch_init(struct batch *b, struct cli *c, const char *verb)
         abort();
     }
     b->watch->b = b;
+    b->watch->along = json_object_new_object();
     progress_init(&b->watch->progress, b->quiet);
     (void)sigaction(SIGINT, &act, &b->watch->old);
 }
 
+/* clusterd takes a limited number of clients. */
+static void close_lines(struct watch *w)
+{
+    for (unsigned i = 0; i < BATCH_GROUP_MAX; i++) {
+        call_free(STEAL(w->line[i]));
+    }
+}
+
 void batch_fini(struct batch *b)
 {
+    close_lines(b->watch);
+    json_object_put(b->watch->along);
     json_object_put(b->adapted);
     (void)sigaction(SIGINT, &b->watch->old, NULL);
     progress_fini(&b->watch->progress);
@@ -72,6 +91,11 @@ void batch_fini(struct batch *b)
 
 void batch_add(struct batch *b, const char *name, struct json_object *op)
 {
+    struct json_object *vms = out_get(op, "vms");
+
+    for (size_t i = 0; i < out_length(vms); i++) {
+        put_bool(b->watch->along, text_at(vms, i), true);
+    }
     append_json(b->ops, json_object_get(op));
     append_json(b->names, name ? json_object_new_string(name) : NULL);
 }
@@ -162,17 +186,25 @@ static int refresh(struct watch *w, size_t i, struct err *err)
     return rc;
 }
 
-/* One look at all; *running says how many go on. */
-static int look(struct watch *w, unsigned *running, struct err *err)
+/* One look; *running says how many go on. It stops after `most` of those, and the next look continues there,
+ * so that waiting for thousands of operations does not keep the daemon busy. */
+static int look(struct watch *w, size_t most, unsigned *running, struct err *err)
 {
     struct json_object *show = NULL;
-    size_t n = json_object_array_length(w->b->ops);
+    size_t n = json_object_array_length(w->b->ops), first = w->next;
 
     *running = 0;
-    for (size_t i = 0; i < n; i++) {
+    w->next = 0;
+    for (size_t k = 0; k < n; k++) {
+        size_t i = (first + k) % n;
         struct json_object *op;
-        int rc = refresh(w, i, err);
+        int rc;
 
+        if (*running == most) {
+            w->next = i;
+            break;
+        }
+        rc = refresh(w, i, err);
         if (rc != 0) {
             return rc;
         }
@@ -212,6 +244,7 @@ static void look_between(struct watch *w)
     struct err err = ERR_INIT;
 
     w->sent = 0;
+    w->unfinished = 0;
     put_bool(args, "all", true);
     (void)client_call(w->b->c, "ops list", args, &result, &err);
     index = index_of(out_get(result, "operations"), "id");
@@ -223,6 +256,7 @@ static void look_between(struct watch *w)
             (void)json_object_array_put_idx(w->b->ops, i, json_object_get(now));
             progress_say(&w->progress, now);
         }
+        w->unfinished += now != NULL && !progress_ended(now);
     }
 }
 
@@ -277,24 +311,21 @@ static int send_one(struct batch *b, const char *command, const char *name, stru
     return rc;
 }
 
-/* It moves already, as a VM before it in the same command was to move, and a rule keeps the two together. */
-static bool goes_along(const struct batch *b, const char *name)
+/* The list of operations is read less often when it is long, or sending would take quadratic time. */
+static void count_sent(struct batch *b, unsigned n)
 {
-    for (size_t i = 0; i < json_object_array_length(b->ops); i++) {
-        struct json_object *vms = out_get(json_object_array_get_idx(b->ops, i), "vms");
+    struct watch *w = b->watch;
 
-        for (size_t k = 0; k < out_length(vms); k++) {
-            if (strcmp(text_at(vms, k), name) == 0) {
-                return true;
-            }
-        }
+    w->sent += n;
+    if (!b->c->no_wait && w->sent > SENT_MAX && w->sent > w->unfinished / 2 && out_length(b->ops) > 0) {
+        look_between(w);
     }
-    return false;
 }
 
 int batch_send(struct batch *b, const char *command, const char *name, struct json_object *args)
 {
-    if (goes_along(b, name)) {
+    /* It moves already: a rule keeps it together with a VM before it in the same command. */
+    if (name != NULL && out_get(b->watch->along, name) != NULL) {
         json_object_put(args);
         return 0;
     }
@@ -303,10 +334,65 @@ int batch_send(struct batch *b, const char *command, const char *name, struct js
         b->cut = true;
         return RC_TIMED_OUT;
     }
-    if (!b->c->no_wait && ++b->watch->sent > SENT_MAX) {
-        look_between(b->watch);
-    }
+    count_sent(b, 1);
     return send_one(b, command, name, args, b->wants != NULL && !b->c->no_wait);
+}
+
+/* Waits until the daemon's loop has turned, by way of a cheap query. It would otherwise store a whole group,
+ * one fsync at a time, without hearing the other nodes, and could lose the quorum. */
+static void let_daemon_listen(struct cli *c)
+{
+    AUTO_JSON struct json_object *ignored = NULL;
+    struct err err = ERR_INIT;
+
+    (void)client_call(c, "node libvirt", NULL, &ignored, &err);
+}
+
+/* Returns how many were sent. If the daemon is short of connections, the others get none. */
+static unsigned send_group(struct batch *b, struct batch_request *r, unsigned n, struct err *err)
+{
+    for (unsigned i = 0; i < n; i++) {
+        r[i].rc = call_send(&b->watch->line[i], r[i].command, json_object_get(r[i].args), err);
+        if (r[i].rc != 0) {
+            return i;
+        }
+        let_daemon_listen(b->c);
+    }
+    return n;
+}
+
+unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n)
+{
+    struct err err = ERR_INIT;
+    unsigned sent = 0;
+
+    if (n > 1 && !interrupted && !b->watch->one_line) {
+        count_sent(b, n);
+        sent = send_group(b, r, n, &err);
+        b->watch->one_line = sent < n;
+    }
+    for (unsigned i = 0; i < sent; i++) {
+        AUTO_JSON struct json_object *result = NULL;
+
+        err = (struct err)ERR_INIT;
+        r[i].rc = call_receive(b->watch->line[i], &result, &err);
+        r[i].adapted = json_object_get(out_get(result, "adapted"));
+        if (r[i].rc != 0) {
+            names_suggest(b->c, &err);
+            outcome_error(b, r[i].name, &err);
+        } else if (!out_is_null(result, "operation")) {
+            batch_add(b, r[i].name, out_get(result, "operation"));
+        }
+    }
+    if (b->watch->one_line) {
+        close_lines(b->watch);
+    }
+    if (sent > 0) {
+        return sent;
+    }
+    r->rc = batch_send(b, r->command, r->name, json_object_get(r->args));
+    r->adapted = STEAL(b->adapted);
+    return 1;
 }
 
 /* Asks those again that refused and are not busy any more; what they refuse now is an error. */
@@ -392,8 +478,10 @@ static int watch(struct watch *w)
     int rc;
 
     for (;;) {
+        bool last = interrupted || (w->deadline_ms >= 0 && client_now_ms() >= w->deadline_ms);
+
         rc = send_again(w, &err);
-        rc = rc != 0 ? rc : look(w, &running, &err);
+        rc = rc != 0 ? rc : look(w, last ? SIZE_MAX : LOOKS_MAX, &running, &err);
         if (rc != 0) {
             progress_wipe(&w->progress);
             outcome_error(w->b, NULL, &err);
@@ -403,7 +491,7 @@ static int watch(struct watch *w)
             progress_wipe(&w->progress);
             return 0;
         }
-        if (interrupted || (w->deadline_ms >= 0 && client_now_ms() >= w->deadline_ms)) {
+        if (last) {
             progress_wipe(&w->progress);
             return detached(w, interrupted ? "interrupted" : "timed out waiting");
         }
@@ -445,6 +533,7 @@ int batch_finish(struct batch *b, bool several, struct json_object *extra)
 {
     struct watch *w = b->watch;
 
+    close_lines(w);
     w->begin_ms = client_now_ms();
     w->deadline_ms = b->c->timeout_ms < 0 ? -1 : w->begin_ms + b->c->timeout_ms;
     if (b->c->no_wait) {

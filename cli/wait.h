@@ -29,6 +29,22 @@ void batch_fini(struct batch *b);
 /* Sends one command about the object `name` (args are taken over). A failure is printed and kept; the others
  * may go on. The answer's other members are dropped. After a Ctrl-C nothing is sent any more (b->cut). */
 int batch_send(struct batch *b, const char *command, const char *name, struct json_object *args);
+
+#define BATCH_GROUP_MAX 32 /* half of the clients that clusterd takes */
+
+struct batch_request {
+    const char *command;
+    char name[128];
+    struct json_object *args;    /* borrowed */
+    int rc;                      /* the result */
+    struct json_object *adapted; /* the result's "adapted" texts, owned by the caller; NULL: it had none */
+};
+
+/* Like batch_send(), for up to BATCH_GROUP_MAX requests that may take effect in any order. They share their
+ * commits, and a failure does not stop the others. Returns how many were handled: the first ones, at least 1.
+ */
+unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n);
+
 /* Watches what runs already. */
 void batch_add(struct batch *b, const char *name, struct json_object *op);
 /* Waits for all (unless --no-wait), and prints the end: text as it goes, JSON or XML at last: {"operation":

@@ -177,24 +177,27 @@ static size_t index_of(const struct image_set *set, dev_t dev, uint64_t inode)
     return i;
 }
 
+/* Steps from the image in below->backing, which is read as below->format, to its backing file. */
+static bool step_down(struct image_below *below, struct stat *st)
+{
+    char path[PATH_MAX], format[sizeof below->format];
+
+    memcpy(path, below->backing, sizeof path);
+    memcpy(format, below->format, sizeof format);
+    return image_read(path, format, below) == RC_OK && below->backing[0] != '\0' &&
+           stat(below->backing, st) == 0 && S_ISREG(st->st_mode);
+}
+
 /* The index of the first writable disk in the backing chain of the image, or files->n. */
 static size_t base_of(const struct image_set *files, const char *image)
 {
     struct image_below below = {.format = "qcow2"};
-    char path[PATH_MAX], format[sizeof below.format];
     struct stat st;
 
     (void)snprintf(below.backing, sizeof below.backing, "%s", image);
-    for (int depth = 0; depth < IMAGE_CHAIN_MAX; depth++) {
-        size_t i;
+    for (int depth = 0; depth < IMAGE_CHAIN_MAX && step_down(&below, &st); depth++) {
+        size_t i = index_of(files, st.st_dev, st.st_ino);
 
-        memcpy(path, below.backing, sizeof path);
-        memcpy(format, below.format, sizeof format);
-        if (image_read(path, format, &below) != RC_OK || below.backing[0] == '\0' ||
-            stat(below.backing, &st) < 0 || !S_ISREG(st.st_mode)) {
-            break;
-        }
-        i = index_of(files, st.st_dev, st.st_ino);
         if (i < files->n) {
             return files->v[i].entry.kind == IMAGE_DISK ? i : files->n;
         }
@@ -221,19 +224,46 @@ static int consider(const struct image_set *files, const char *path, bool foreig
     return add(out, &file, e);
 }
 
-static int consider_neighbours(const struct image_set *files, const char *disk, const struct image_set *given,
-                               struct image_set *out, struct err *e)
+static int by_path(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* The paths of one kind of entry, sorted: a directory may hold the disks of thousands of VMs. */
+struct sorted_paths {
+    const char **v; /* owned; NULL: out of memory */
+    size_t n;
+};
+
+static struct sorted_paths sort_paths(const struct image_set *set, enum image_kind kind)
+{
+    struct sorted_paths p = {calloc(set->n + 1, sizeof *p.v), 0};
+
+    for (size_t i = 0; i < set->n && p.v != NULL; i++) {
+        if (set->v[i].entry.kind == kind) {
+            p.v[p.n++] = set->v[i].entry.path;
+        }
+    }
+    if (p.n > 0) {
+        qsort(p.v, p.n, sizeof *p.v, by_path);
+    }
+    return p;
+}
+
+static int consider_neighbours(const struct image_set *files, const char *disk,
+                               const struct sorted_paths *skip, struct image_set *out, struct err *e)
 {
     int length = (int)(strrchr(disk, '/') - disk), rc = RC_OK;
     const struct dirent *de;
     char path[PATH_MAX];
+    const char *key = path;
     DIR *dir;
 
     (void)snprintf(path, sizeof path, "%.*s", length, disk);
     dir = opendir(path);
     for (int n = 0; rc == RC_OK && dir != NULL && n < NEIGHBOURS_MAX && (de = readdir(dir)) != NULL; n++) {
         (void)snprintf(path, sizeof path, "%.*s/%s", length, disk, de->d_name);
-        if (de->d_name[0] != '.' && image_set_find(given, path, IMAGE_SKIP, IMAGE_SKIP) == NULL) {
+        if (de->d_name[0] != '.' && bsearch(&key, skip->v, skip->n, sizeof key, by_path) == NULL) {
             rc = consider(files, path, false, out, e);
         }
     }
@@ -246,8 +276,12 @@ static int consider_neighbours(const struct image_set *files, const char *disk, 
 int image_set_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
                        struct image_set *out, struct err *e)
 {
+    struct sorted_paths skip = sort_paths(given, IMAGE_SKIP);
     int rc = RC_OK;
 
+    if (skip.v == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
     for (size_t i = 0; i < given->n && rc == RC_OK; i++) {
         const struct image_entry *entry = &given->v[i].entry;
 
@@ -260,10 +294,76 @@ int image_set_overlays(const struct image_set *files, const struct image_set *gi
     }
     for (size_t i = 0; i < files->n && rc == RC_OK && neighbours; i++) {
         if (files->v[i].entry.kind == IMAGE_DISK) {
-            rc = consider_neighbours(files, files->v[i].entry.path, given, out, e);
+            rc = consider_neighbours(files, files->v[i].entry.path, &skip, out, e);
+        }
+    }
+    free(skip.v);
+    return rc;
+}
+
+/* ---- the backing files near many disks ---- */
+
+static int add_bases(const char *image, struct image_set *out, struct err *e)
+{
+    struct image_below below = {.format = "qcow2"};
+    struct stat st;
+    int rc = RC_OK;
+
+    if (stat(image, &st) < 0 || !S_ISREG(st.st_mode)) {
+        return RC_OK;
+    }
+    (void)snprintf(below.backing, sizeof below.backing, "%s", image);
+    for (int depth = 0; rc == RC_OK && depth < IMAGE_CHAIN_MAX && step_down(&below, &st); depth++) {
+        if (index_of(out, st.st_dev, st.st_ino) == out->n) {
+            rc = add(out, &(struct image_file){.entry.inode = st.st_ino, .dev = st.st_dev}, e);
         }
     }
     return rc;
+}
+
+/* length: of the directory's path at the beginning of disk, with its last slash. */
+static int add_bases_in(const char *disk, int length, struct image_set *out, struct err *e)
+{
+    AUTO_CLOSEDIR DIR *dir = NULL;
+    const struct dirent *de;
+    char path[PATH_MAX];
+    int rc = RC_OK;
+
+    (void)snprintf(path, sizeof path, "%.*s", length, disk);
+    dir = opendir(path);
+    for (int n = 0; rc == RC_OK && dir != NULL && n < NEIGHBOURS_MAX && (de = readdir(dir)) != NULL; n++) {
+        (void)snprintf(path, sizeof path, "%.*s%s", length, disk, de->d_name);
+        rc = de->d_name[0] != '.' ? add_bases(path, out, e) : RC_OK;
+    }
+    return rc;
+}
+
+int image_set_bases(const struct image_set *given, struct image_set *out, struct err *e)
+{
+    struct sorted_paths disks = sort_paths(given, IMAGE_DISK);
+    int rc = disks.v != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory"), before = 0;
+
+    for (size_t i = 0; i < given->n && rc == RC_OK; i++) {
+        rc = given->v[i].entry.kind == IMAGE_OTHER ? add_bases(given->v[i].entry.path, out, e) : RC_OK;
+    }
+    for (size_t i = 0; i < disks.n && rc == RC_OK; i++) {
+        const char *slash = strrchr(disks.v[i], '/');
+        int length = slash != NULL ? (int)(slash + 1 - disks.v[i]) : 0;
+
+        if (i == 0 || length != before || strncmp(disks.v[i], disks.v[i - 1], (size_t)length) != 0) {
+            rc = add_bases_in(disks.v[i], length, out, e);
+        }
+        before = length;
+    }
+    free(disks.v);
+    return rc;
+}
+
+bool image_set_has(const struct image_set *set, const char *path)
+{
+    struct stat st;
+
+    return set->n > 0 && stat(path, &st) == 0 && index_of(set, st.st_dev, st.st_ino) < set->n;
 }
 
 /* ---- overlays on any volume ---- */

@@ -52,6 +52,14 @@ int image_set_of(const struct domain *d, const char *volume_dir, struct image_se
  */
 int image_set_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
                        struct image_set *out, struct err *e);
+/*
+ * Every backing file of the images among which image_set_overlays() would search for the IMAGE_DISK entries
+ * of `given`. A disk that is not one of these has no overlay. The entries have no paths. RC_OK or
+ * RC_NO_MEMORY.
+ */
+int image_set_bases(const struct image_set *given, struct image_set *out, struct err *e);
+/* Whether the set has the file at this path, under any name. */
+bool image_set_has(const struct image_set *set, const char *path);
 
 /* A file that may be the backing file or the data file of other images. */
 struct base_image {

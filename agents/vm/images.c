@@ -243,6 +243,26 @@ int images_check_start(void)
     return *ocf_get("image_check") == '\0' ? OCF_SUCCESS : check_fini(&c, check_start(&c));
 }
 
+/* Before many VMs are added: names those that may have an overlay, and so need the check of mode "add". */
+static int screen(struct check *c)
+{
+    const char *name = NULL;
+    int rc = read_given(c);
+
+    rc = rc == RC_OK ? image_set_bases(&c->given, &c->files, &c->e) : rc;
+    for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
+        const struct image_entry *entry = &c->given.v[i].entry;
+
+        if (entry->kind == IMAGE_VM) {
+            name = entry->path;
+        } else if (name != NULL && entry->kind == IMAGE_DISK && image_set_has(&c->files, entry->path)) {
+            ocf_say("changed: %s", name);
+            name = NULL;
+        }
+    }
+    return rc == RC_OK ? say_record(c, "screened") : rc;
+}
+
 /* ---- while it runs (D11) ---- */
 
 enum held {
@@ -441,6 +461,7 @@ static int check_images(struct action *a)
 
     (void)a;
     return check_fini(&c, mode_is("watch")     ? watch(&c)
+                          : mode_is("screen")  ? screen(&c)
                           : mode_is("running") ? check_running(&c, false)
                           : mode_is("stopped") ? seal(&c)
                                                : check_start(&c));
@@ -449,7 +470,7 @@ static int check_images(struct action *a)
 static int prepare_images(struct action *a)
 {
     (void)a;
-    return mode_is("watch") ? OCF_SUCCESS : vm_configure();
+    return mode_is("watch") || mode_is("screen") ? OCF_SUCCESS : vm_configure();
 }
 
 const struct action_row action_images = {

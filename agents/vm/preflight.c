@@ -120,12 +120,16 @@ static void describe_network_fault(virNetworkPtr net, const char *name, char why
     }
 }
 
+/* The last network that was found usable. One process may check many VMs, and most share a network. */
+static char usable_network[256];
+
 static int find_network_fault(virConnectPtr conn, const char *name, char why[512], struct err *e)
 {
     CLEANUP(cleanup_network) virNetworkPtr net = virNetworkLookupByName(conn, name);
 
     if (net != NULL) {
         describe_network_fault(net, name, why);
+        (void)snprintf(usable_network, sizeof usable_network, "%s", why[0] == '\0' ? name : "");
     } else if (virGetLastErrorCode() == VIR_ERR_NO_NETWORK) {
         (void)snprintf(why, 512, "libvirt network '%.200s' does not exist", name);
     } else {
@@ -143,7 +147,8 @@ static int virtual_networks_look(const struct domain_needs *needs, char why[512]
 
     *why = '\0';
     for (size_t i = 0; i < needs->n && rc == RC_OK && *why == '\0'; i++) {
-        if (needs->v[i].kind == NEED_NETWORK) {
+        if (needs->v[i].kind == NEED_NETWORK &&
+            (usable_network[0] == '\0' || strcmp(needs->v[i].name, usable_network) != 0)) {
             rc = conn == NULL ? virt_open(ocf_get("hypervisor"), true, &conn, e) : RC_OK;
             rc = rc == RC_OK ? find_network_fault(conn, needs->v[i].name, why, e) : rc;
         }
@@ -172,11 +177,12 @@ static int look(const struct domain_needs *needs, int running, struct places *ou
     return rc;
 }
 
-static int report_needs(struct action *a)
+/* pid: of the VM's QEMU on this host; otherwise 0 or negative. */
+static int say_needs(struct action *a, int pid)
 {
     CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
     struct places p = {.looked = 0};
-    int pid = qemu_find(vm.uuid), rc = domain_needs(&vm.domain, &needs);
+    int rc = domain_needs(&vm.domain, &needs);
 
     rc = rc != RC_OK ? err_set(&a->error, rc, "out of memory")
                      : look(&needs, pid > 0 ? pid : 0, &p, &a->error);
@@ -207,6 +213,47 @@ static int report_needs(struct action *a)
         ocf_say("needs: %zu", p.looked); /* that is all */
     }
     return rc;
+}
+
+static int report_needs(struct action *a)
+{
+    return say_needs(a, qemu_find(vm.uuid));
+}
+
+static bool is_running(const struct qemu *qemu, int n, const char *uuid)
+{
+    for (int i = 0; i < n; i++) {
+        if (strcmp(qemu[i].uuid, uuid) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A VM that cannot be checked gets no line "needs:"; the action `needs` tells why. */
+static int report_needs_of_many(struct action *a)
+{
+    CLEANUP(buf_fini) struct buf all = BUF_INIT;
+    struct qemu *qemu = NULL;
+    int rc = files_read(ocf_get("config"), (size_t)DEFINITIONS_MAX * DOMAIN_XML_MAX, &all, &a->error),
+        running;
+    const char *at = (const char *)all.data, *end;
+
+    if (rc != RC_OK || all.len == 0) {
+        return rc;
+    }
+    running = qemu_scan(&qemu);
+    for (; (end = strchr(at, DEFINITION_END)) != NULL; at = end + 1) {
+        if (domain_parse(at, (size_t)(end - at), "the definition", &vm.domain, &a->error) == RC_OK) {
+            memcpy(vm.uuid, vm.domain.uuid, sizeof vm.uuid);
+            (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
+            ocf_say("vm: %s", vm.uuid);
+            (void)say_needs(a, running < 0 || is_running(qemu, running, vm.uuid) ? qemu_find(vm.uuid) : 0);
+        }
+        domain_fini(&vm.domain);
+    }
+    free(qemu);
+    return OCF_SUCCESS;
 }
 
 /* What it takes from this host is what the cluster knows of: `files` is the sum of the last look that counts.
@@ -302,6 +349,17 @@ const struct action_row action_needs = {
     .needs = NEEDS_DEFINITION,
     .hangs = "the VM's storage",
     .run = report_needs,
+};
+
+const struct action_row action_needs_many = {
+    .name = "needs-many",
+    .timeout_s = 60,
+    .description =
+        "like 'needs', for up to 128 VMs. The file in parameter 'config' has their definitions, each "
+        "followed by a form feed.",
+    .params = {"config"},
+    .hangs = "the storage of a VM",
+    .run = report_needs_of_many,
 };
 
 /* ---- validate-all: which part of the VM would not start on this host, and what to do ---- */

@@ -21,6 +21,7 @@
 
 #define WITNESS_WAIT_MS 30000
 #define WITNESS_POLL_MS 50
+#define GROUPS_FROM     64 /* a file with fewer changes is applied strictly in order */
 
 /* ---- export ---- */
 
@@ -231,6 +232,34 @@ static int run_check(struct cli *c)
 
 /* ---- diff ---- */
 
+static bool adds_vm(const struct change *x)
+{
+    return x->command != NULL && strcmp(x->command, "vm add") == 0;
+}
+
+/* D10 */
+static void check_images(struct cli *c, struct changes *d)
+{
+    AUTO_JSON struct json_object *adds = json_object_new_array();
+    bool *harmless = calloc(d->n + 1, sizeof *harmless);
+
+    if (harmless == NULL) {
+        abort();
+    }
+    for (unsigned i = 0; i < d->n; i++) {
+        if (adds_vm(&d->v[i])) {
+            append_json(adds, json_object_get(d->v[i].args));
+        }
+    }
+    images_screen(c, adds, harmless);
+    for (unsigned i = 0, k = 0; i < d->n; i++) {
+        if (adds_vm(&d->v[i]) && !harmless[k++]) {
+            d->v[i].stale = images_objections(c, d->v[i].args);
+        }
+    }
+    free(harmless);
+}
+
 /* 0 and the difference (diff_fini), or a code with the error printed. apply: it is to be made. */
 static int make_diff(struct cli *c, struct changes *d, bool apply)
 {
@@ -256,11 +285,7 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
         diff_make(d, now, f.model, states);
         rc = d->n > 0 ? config_try(c, now, d) : 0;
     }
-    for (unsigned i = 0; i < d->n; i++) {
-        if (d->v[i].command != NULL && strcmp(d->v[i].command, "vm add") == 0) {
-            d->v[i].stale = images_objections(c, d->v[i].args);
-        }
-    }
+    check_images(c, d);
     return rc;
 }
 
@@ -423,36 +448,65 @@ static void await_witness_removal(struct cli *c)
     }
 }
 
+/* How many changes from this one on can be sent together. */
+static unsigned group_size(const struct changes *d, unsigned at)
+{
+    const struct change *x = &d->v[at];
+    unsigned n = 1;
+
+    while (d->n >= GROUPS_FROM && x->any_order && n < BATCH_GROUP_MAX && at + n < d->n && x[n].any_order &&
+           strcmp(x[n].command, x->command) == 0) {
+        n++;
+    }
+    return n;
+}
+
+/* Sends some of the n changes, and returns how many. Adds those that succeeded to *applied. */
+static unsigned apply_group(struct batch *b, struct change *x, unsigned n, unsigned *applied)
+{
+    struct batch_request r[BATCH_GROUP_MAX];
+
+    for (unsigned i = 0; i < n; i++) {
+        r[i] = (struct batch_request){.command = x[i].command, .args = x[i].args};
+        (void)snprintf(r[i].name, sizeof r[i].name, "%s %s %s", sign_word(x[i].sign), x[i].object, x[i].name);
+    }
+    n = batch_send_group(b, r, n);
+    for (unsigned i = 0; i < n; i++) {
+        if (r[i].rc == 0 &&
+            r[i].adapted != NULL) { /* only the cluster knows machine types and host features */
+            json_object_put(x[i].adapted);
+            x[i].adapted = STEAL(r[i].adapted);
+        }
+        json_object_put(r[i].adapted);
+        if (r[i].rc == 0 && !b->quiet) {
+            print_change(&x[i]);
+        }
+        *applied += r[i].rc == 0;
+    }
+    return n;
+}
+
 static int apply(struct cli *c, struct changes *d)
 {
     struct batch b;
-    unsigned done = 0;
+    unsigned sent = 0, applied = 0;
     bool witness_goes = false;
-    int rc = 0;
+    int rc;
 
     batch_init(&b, c, "apply");
-    for (; done < d->n && rc == 0; done++) {
-        struct change *x = &d->v[done];
-        char what[128];
+    while (sent < d->n && applied == sent) {
+        struct change *x = &d->v[sent];
 
         if (witness_goes && (strcmp(x->object, "witness") == 0 || strcmp(x->command, "volume remove") == 0)) {
             await_witness_removal(c);
             witness_goes = false;
         }
         witness_goes = witness_goes || strcmp(x->command, "quorum witness remove") == 0;
-        (void)snprintf(what, sizeof what, "%s %s %s", sign_word(x->sign), x->object, x->name);
-        rc = batch_send(&b, x->command, what, json_object_get(x->args));
-        if (rc == 0 && b.adapted != NULL) { /* only the cluster knows machine types and host features */
-            json_object_put(x->adapted);
-            x->adapted = STEAL(b.adapted);
-        }
-        if (rc == 0 && !c->json && !c->xml) {
-            print_change(x);
-        }
+        sent += apply_group(&b, x, group_size(d, sent), &applied);
     }
-    if (rc != 0) {
+    if (applied < sent) {
         cli_note(c, "%u of %u changes were applied; fix the error and apply the file again to continue",
-                 done - 1, d->n);
+                 applied, d->n);
     }
     rc = batch_finish(&b, true, changes_document(d));
     batch_fini(&b);

@@ -130,10 +130,16 @@ static int get_vm(struct cli *c, struct json_object *model, const char *name, st
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct json_object *args = client_args("vm", name, NULL), *o;
-    int rc;
+    struct err err = ERR_INIT;
+    int rc = 0;
 
     put_bool(args, "xml", true);
-    rc = query_get(c, "vm show", args, &vm, WHAT);
+    put_bool(args, "brief", true);
+    if (client_call(c, "vm show", json_object_get(args), &vm, &err) != 0) {
+        json_object_object_del(args, "brief"); /* an older daemon does not know it */
+        rc = query_get(c, "vm show", json_object_get(args), &vm, WHAT);
+    }
+    json_object_put(args);
     if (rc != 0) {
         return rc;
     }

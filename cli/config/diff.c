@@ -338,6 +338,7 @@ static void vm_add(struct changes *d, const char *name, struct json_object *vm)
     }
     put_json(args, "set", set);
     c = diff_change(d, '+', "VM", name, "vm add", args);
+    c->any_order = true;
     c->adapted = json_object_get(out_get(vm, "adapted"));
     say(c, "should be %s", out_text(vm, "wanted"));
     if (out_get(vm, "unfit") != NULL) {
@@ -474,15 +475,21 @@ static void diff_order(struct changes *d, struct json_object *now, struct json_o
     }
 }
 
-static void diff_vms_wanted(struct changes *d, struct json_object *now, struct json_object *wanted)
+/* spare: each start is checked against the capacity that the starts before it have left. */
+static void diff_vms_wanted(struct changes *d, struct json_object *now, struct json_object *wanted,
+                            bool spare)
 {
     AUTO_JSON struct json_object *names = in_order(wanted);
 
     for (size_t i = 0; i < out_length(names); i++) {
         const char *name = text_at(names, i);
         struct json_object *w = out_get(wanted, name), *n = out_get(now, name);
+        unsigned before = d->n;
 
         diff_wanted(d, name, same_domain(n, w) ? out_text(n, "wanted") : "stopped", out_text(w, "wanted"));
+        if (d->n > before) {
+            d->v[before].any_order = !spare && order_after(w)[0] == '\0';
+        }
     }
 }
 
@@ -569,7 +576,8 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
     diff_order(d, out_get(now, "vms"), out_get(wanted, "vms"));
     diff_rules_added(d, now, wanted);
     diff_replicas(d, now, wanted);
-    diff_vms_wanted(d, out_get(now, "vms"), out_get(wanted, "vms"));
+    diff_vms_wanted(d, out_get(now, "vms"), out_get(wanted, "vms"),
+                    strtoul(out_text(out_get(wanted, "options"), "spare_nodes"), NULL, 10) != 0);
     diff_removed(d, now, wanted, &config_sites, "site", "site remove");
     diff_removed(d, now, wanted, &config_fences, "fence device", "fence remove");
     /* Last: the VMs have left the volumes by then. */

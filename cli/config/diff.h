@@ -11,6 +11,7 @@ struct change {
     char object[16]; /* "VM", "volume", … */
     char name[64];
     bool replaced;               /* '-': a '+' of the same object follows */
+    bool any_order;              /* it may overtake adjacent changes with this flag and the same command */
     char text[256];              /* what is new; may be empty */
     const char *command;         /* of the IPC; NULL: nothing can make this change (refusal says why) */
     struct json_object *args;    /* owned */

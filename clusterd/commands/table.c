@@ -203,7 +203,8 @@ static const struct command vm[] = {
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "domain", .key = "xml", .secret = true,
               .help = "print only the domain XML; with --json or --xml, add the domain XML to the normal "
-                      "output"}}},
+                      "output"},
+             {.key = "brief", .type = ARG_FLAG}}}, /* without "why", which takes a round of decisions */
     {.name = "vm add",
      .summary = "put a VM under cluster control, from a domain XML file or from libvirt",
      .details = "FILE is a libvirt domain XML, as printed by `virsh dumpxml --inactive VM` or `virt-install "

@@ -119,7 +119,8 @@
       "Before a start or restore: 'start' refuses to run the VM from outdated disk images; 'first' does "     \
       "the same, but ignores overlays that no VM uses; 'confirmed' accepts outdated images. Before a stop "   \
       "or save: 'guard' refuses the action if only the running VM still has the data of a deleted image. "    \
-      "For the 'images' action, use 'running', 'stopped', 'watch' or 'add'. If unset, nothing is checked.")   \
+      "For the 'images' action, use 'running', 'stopped', 'watch', 'add' or 'screen'. If unset, nothing is "  \
+      "checked.")                                                                                             \
     X(images_sealed, OCF_BOOLEAN, "0", false, false,                                                          \
       "whether the disk images should be unchanged, because the VM has not run since the file in parameter "  \
       "'images' was written",                                                                                 \
@@ -326,6 +327,10 @@ enum { META_PARAMS(X) };
 #define META_PARAM(key)   _Generic(META_PARAM_##key, default : "CRM_meta_" #key)
 
 /* ---- results: lines "key: value" on standard output ---- */
+
+/* Ends each definition in the file `config` of the action needs-many. XML cannot contain this character. */
+#define DEFINITION_END  '\f'
+#define DEFINITIONS_MAX 128 /* in that file */
 
 /* The result `machine` of a VM whose emulator the host's offers do not describe. */
 #define MACHINE_UNCHECKED "unchecked"

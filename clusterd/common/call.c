@@ -159,11 +159,9 @@ static ssize_t receive(struct client *client)
     return n;
 }
 
-/* The answer's text, put together, is in client->answer then. */
-static int exchange(struct client *client, const char *text, size_t len, struct err *err)
+static int send_text(struct client *client, const char *text, size_t len, struct err *err)
 {
     struct qb_ipc_request_header head = {.id = IPC_REQUEST_ID, .size = (int32_t)(sizeof head + len)};
-    struct qb_ipc_response_header *piece = (struct qb_ipc_response_header *)(void *)client->piece;
     const struct iovec iov[2] = {{&head, sizeof head}, {(void *)(uintptr_t)text, len}};
     ssize_t n;
 
@@ -173,11 +171,17 @@ static int exchange(struct client *client, const char *text, size_t len, struct 
     }
     buf_reset(&client->answer);
     n = qb_ipcc_sendv(client->connection, iov, 2);
-    if (n < 0) {
-        return not_sent(client, n, err);
-    }
+    return n < 0 ? not_sent(client, n, err) : 0;
+}
+
+/* The answer's text, put together, is in client->answer then. */
+static int receive_text(struct client *client, struct err *err)
+{
+    const struct qb_ipc_response_header *piece = (struct qb_ipc_response_header *)(void *)client->piece;
+
     for (;;) {
-        n = receive(client);
+        ssize_t n = receive(client);
+
         if (n < (ssize_t)sizeof *piece || piece->size < (int32_t)sizeof *piece || piece->size > n ||
             client->answer.len > IPC_ANSWER_MAX) {
             return no_answer(client, n, err);
@@ -222,15 +226,13 @@ static int read_answer(const char *text, size_t len, struct json_object **result
     return code;
 }
 
-int call_clusterd(struct client **client, const char *command, struct json_object *args,
-                  struct json_object **result, struct err *err)
+int call_send(struct client **client, const char *command, struct json_object *args, struct err *err)
 {
     struct json_object *request = json_object_new_object();
     int rc = make_client(client, err);
     const char *text;
     size_t len = 0;
 
-    *result = NULL;
     (void)json_object_object_add(request, "v", json_object_new_int(IPC_VERSION));
     (void)json_object_object_add(request, "command", json_object_new_string(command));
     (void)json_object_object_add(request, "args", args ? args : json_object_new_object());
@@ -239,8 +241,24 @@ int call_clusterd(struct client **client, const char *command, struct json_objec
         return rc;
     }
     text = json_object_to_json_string_length(request, JSON_C_TO_STRING_PLAIN, &len);
-    rc = exchange(*client, text, len, err);
+    rc = send_text(*client, text, len, err);
     json_object_put(request);
-    return rc != 0 ? rc
-                   : read_answer((const char *)(*client)->answer.data, (*client)->answer.len, result, err);
+    return rc;
+}
+
+int call_receive(struct client *client, struct json_object **result, struct err *err)
+{
+    int rc = receive_text(client, err);
+
+    *result = NULL;
+    return rc != 0 ? rc : read_answer((const char *)client->answer.data, client->answer.len, result, err);
+}
+
+int call_clusterd(struct client **client, const char *command, struct json_object *args,
+                  struct json_object **result, struct err *err)
+{
+    int rc = call_send(client, command, args, err);
+
+    *result = NULL;
+    return rc != 0 ? rc : call_receive(*client, result, err);
 }

@@ -18,6 +18,9 @@ struct client;
  */
 int call_clusterd(struct client **client, const char *command, struct json_object *args,
                   struct json_object **result, struct err *err);
+/* The two halves of call_clusterd(), for a caller with several connections. */
+int call_send(struct client **client, const char *command, struct json_object *args, struct err *err);
+int call_receive(struct client *client, struct json_object **result, struct err *err);
 /* Gives up its place until the next call: clusterd takes a bounded number of clients at once. */
 void call_rest(struct client *client);
 void call_free(struct client *client);

@@ -92,12 +92,18 @@ bool image_list_is_valid(const char *text)
 
 static void add_text(struct buf *b, const char *text)
 {
-    for (; *text != '\0'; text++) {
-        unsigned char c = (unsigned char)*text;
-        bool plain = c >= ' ' && c <= '~' && strchr(",;%", c) == NULL;
-        char part[4];
+    while (*text != '\0') {
+        size_t plain = 0;
+        char code[4];
 
-        buf_raw(b, part, (size_t)snprintf(part, sizeof part, plain ? "%c" : "%%%02X", c));
+        for (char c; (c = text[plain]) >= ' ' && c <= '~' && c != ',' && c != ';' && c != '%';) {
+            plain++;
+        }
+        buf_raw(b, text, plain);
+        text += plain;
+        if (*text != '\0') {
+            buf_raw(b, code, (size_t)snprintf(code, sizeof code, "%%%02X", (unsigned char)*text++));
+        }
     }
 }
 

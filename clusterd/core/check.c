@@ -83,24 +83,7 @@ static const char *check_job(const struct state *s, const struct job *j)
     return NULL;
 }
 
-const char *core_check_touched(const struct state *s)
-{
-    if (s->touched_all) {
-        return core_check(s);
-    }
-    for (unsigned i = 0; i < s->touches; i++) {
-        const struct job *j = s->touched[i]->job ? state_job(s, s->touched[i]->job) : NULL;
-        const char *wrong = check_vm(s, s->touched[i]);
-
-        wrong = wrong == NULL && j != NULL ? check_job(s, j) : wrong;
-        if (wrong != NULL) {
-            return wrong;
-        }
-    }
-    return NULL;
-}
-
-const char *core_check(const struct state *s)
+static const char *check_cluster(const struct state *s)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const char *wrong = s->node[id].id != 0 ? check_node(s, &s->node[id]) : NULL;
@@ -115,6 +98,33 @@ const char *core_check(const struct state *s)
         if (wrong != NULL) {
             return wrong;
         }
+    }
+    return NULL;
+}
+
+const char *core_check_touched(const struct state *s)
+{
+    if (s->touched_all) {
+        return core_check(s);
+    }
+    for (unsigned i = 0; i < s->touches; i++) {
+        const struct job *j = s->touched[i]->job ? state_job(s, s->touched[i]->job) : NULL;
+        const char *wrong = check_vm(s, s->touched[i]);
+
+        wrong = wrong == NULL && j != NULL ? check_job(s, j) : wrong;
+        if (wrong != NULL) {
+            return wrong;
+        }
+    }
+    return s->touched_cluster ? check_cluster(s) : NULL;
+}
+
+const char *core_check(const struct state *s)
+{
+    const char *cluster = check_cluster(s);
+
+    if (cluster != NULL) {
+        return cluster;
     }
     for (unsigned i = 0; i < s->vms; i++) {
         const char *wrong = check_vm(s, s->vm[i]);

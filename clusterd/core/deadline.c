@@ -101,6 +101,11 @@ static void volume_deadlines(const struct state *s, const struct volume *v,
 static void disk_fence_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d),
                                  void *ctx)
 {
+    node_set waits = 0;
+
+    for (unsigned i = 0; i < s->fences; i++) {
+        waits |= s->fence[i]->wait;
+    }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = &s->node[id];
 
@@ -108,10 +113,31 @@ static void disk_fence_deadlines(const struct state *s, void (*cb)(void *ctx, co
             state_fences_of(s, id) > fences_of_power(s, id)) {
             cb(ctx, &(struct deadline){DL_ENDED, id, n->loss, s->opt.no_quorum_timeout_ms + ENDED_MARGIN_MS});
         }
-        for (unsigned i = 0; i < s->fences; i++) {
+        for (unsigned i = 0; i < s->fences && (waits & NODE_BIT(id)) != 0; i++) {
             if ((s->fence[i]->wait & NODE_BIT(id)) != 0) {
                 cb(ctx, &(struct deadline){DL_KEY, name_hash(s->fence[i]->name) ^ id, 0, KEY_PAUSE_MS});
             }
+        }
+    }
+}
+
+static void vm_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+{
+    unsigned n;
+    struct vm *const *timed = state_subset(s, VMS_TIMED, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        const struct vm *vm = timed[i];
+
+        if (vm->wait) {
+            cb(ctx, &(struct deadline){DL_VM, name_hash(vm->name), vm->changed, vm_pause_ms(vm)});
+        }
+        if (vm->copy != NULL && vm->copy->wait) {
+            cb(ctx, &(struct deadline){DL_COPY, name_hash(vm->name), vm->copy->tries,
+                                       backoff_ms(2000, vm->copy->tries, COPY_PAUSE_MS)});
+        }
+        if (vm->op != 0 && order_waits_for(s, NULL, vm) != NULL) {
+            cb(ctx, &(struct deadline){DL_ORDER, vm->op, 0, s->opt.start_after_timeout_ms});
         }
     }
 }
@@ -141,19 +167,7 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
         libvirt_deadlines(s, n, cb, ctx);
     }
     disk_fence_deadlines(s, cb, ctx);
-    for (unsigned i = 0; i < s->vms; i++) {
-        if (s->vm[i]->wait) {
-            cb(ctx, &(struct deadline){DL_VM, name_hash(s->vm[i]->name), s->vm[i]->changed,
-                                       vm_pause_ms(s->vm[i])});
-        }
-        if (s->vm[i]->copy != NULL && s->vm[i]->copy->wait) {
-            cb(ctx, &(struct deadline){DL_COPY, name_hash(s->vm[i]->name), s->vm[i]->copy->tries,
-                                       backoff_ms(2000, s->vm[i]->copy->tries, COPY_PAUSE_MS)});
-        }
-        if (s->vm[i]->op != 0 && order_waits_for(s, NULL, s->vm[i]) != NULL) {
-            cb(ctx, &(struct deadline){DL_ORDER, s->vm[i]->op, 0, s->opt.start_after_timeout_ms});
-        }
-    }
+    vm_deadlines(s, cb, ctx);
     for (unsigned i = 0; i < s->volumes; i++) {
         uint32_t ms = order_full_ms(s, s->volume[i]);
 
@@ -195,10 +209,11 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
 
 static int deadline_vm(struct apply *a)
 {
-    unsigned n = a->s->waiting_all ? a->s->vms : a->s->waitings;
+    unsigned n;
+    struct vm *const *timed = state_subset(a->s, VMS_TIMED, &n);
 
     for (unsigned i = 0; i < n; i++) {
-        struct vm *vm = a->s->waiting_all ? a->s->vm[i] : a->s->waiting[i];
+        struct vm *vm = timed[i];
 
         if (vm->changed == a->e->index && name_hash(vm->name) == a->e->id && vm->wait) {
             state_touch(a->s, vm);
@@ -212,8 +227,11 @@ static int deadline_vm(struct apply *a)
 
 static int deadline_copy(struct apply *a)
 {
-    for (unsigned i = 0; i < a->s->vms; i++) {
-        struct vm *vm = a->s->vm[i];
+    unsigned n;
+    struct vm *const *timed = state_subset(a->s, VMS_TIMED, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        struct vm *vm = timed[i];
 
         if (vm->copy != NULL && vm->copy->wait && vm->copy->tries == a->e->index &&
             name_hash(vm->name) == a->e->id) {

@@ -197,15 +197,15 @@ static void settle(const struct state *s, struct vm *vm)
 }
 
 /* D12: a disk that another VM has used holds more than a partial copy, even after that VM is gone. */
-static void forget_used_targets(struct state *s, unsigned touched)
+static void forget_used_targets(struct state *s, struct vm *const *vm, unsigned n, unsigned touched)
 {
-    for (unsigned i = 0; i < s->vms && touched > 0 && s->level >= TARGETS_LEVEL; i++) {
-        for (unsigned k = 0; k < touched && s->vm[i]->targets > 0; k++) {
+    for (unsigned i = 0; i < n; i++) {
+        for (unsigned k = 0; k < touched && vm[i]->targets > 0; k++) {
             const struct vm *user = s->touched_all ? s->vm[k] : s->touched[k];
 
             for (unsigned d = 0; d < user->disks; d++) {
-                if (copy_forget_target(s->vm[i], user->disk[d])) {
-                    state_touch(s, s->vm[i]);
+                if (copy_forget_target(vm[i], user->disk[d])) {
+                    state_touch(s, vm[i]);
                 }
             }
         }
@@ -222,7 +222,14 @@ void definitions_settle(struct apply *a)
         settle(a->s, vm);
         copy_release_targets(a->s, vm);
     }
-    forget_used_targets(a->s, n);
+    if (a->s->level >= TARGETS_LEVEL && n > 0) {
+        unsigned listed;
+        struct vm *const *with_targets = state_subset(a->s, VMS_TARGETS, &listed);
+
+        /* A VM that got its first target from this entry is not listed yet, but it is touched. */
+        forget_used_targets(a->s, a->s->touched_all ? a->s->vm : a->s->touched, n, n);
+        forget_used_targets(a->s, with_targets, listed, n);
+    }
 }
 
 int cmd_vm_edit(struct apply *a)

@@ -216,6 +216,9 @@ static bool is_backed_by(const struct vm *other, const struct vm *vm)
     const char *at = other->images.record;
     struct image_entry entry;
 
+    if (at == NULL || strstr(at, "backing,") == NULL) { /* each start asks this of every VM */
+        return false;
+    }
     while (image_list_next(&at, &entry)) {
         if (entry.kind == IMAGE_BACKING && disks_have(vm->disk, vm->disks, entry.path)) {
             return true;

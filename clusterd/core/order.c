@@ -147,10 +147,13 @@ static bool is_coming(const struct state *s, const struct vm *vm)
 /* It starts cold, and has not waited long enough yet. */
 static bool has_order(const struct state *s, const struct vm *vm)
 {
-    const struct op *o = state_op(s, vm->op);
+    const struct op *o;
 
-    return vm->set.start_after[0] != '\0' && vm->claims == 0 && !vm_is_saved(vm) &&
-           (o == NULL || (o->kind == OP_START && o->state == OPS_QUEUED && (o->phase & START_WAITED) == 0));
+    if (vm->set.start_after[0] == '\0' || vm->claims != 0 || vm_is_saved(vm)) {
+        return false;
+    }
+    o = state_op(s, vm->op);
+    return o == NULL || (o->kind == OP_START && o->state == OPS_QUEUED && (o->phase & START_WAITED) == 0);
 }
 
 const struct vm *order_waits_for(const struct state *s, const struct decide *d, const struct vm *vm)
@@ -224,7 +227,9 @@ void order_lift(const struct state *s, struct vm *const *vm, unsigned n)
 void order_lift_end(const struct state *s, struct vm *const *vm, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
-        lift(s, vm[i], NULL);
+        if (vm[i]->set.start_after[0] != '\0') {
+            lift(s, vm[i], NULL);
+        }
     }
 }
 

@@ -107,7 +107,9 @@ void state_free(struct state *s)
     free(s->rule);
     free(s->touched);
     free(s->look);
-    free(s->waiting);
+    for (unsigned i = 0; i < VM_SUBSETS; i++) {
+        free(s->subset[i].vm);
+    }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         free(s->on[id].vm);
     }

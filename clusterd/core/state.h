@@ -426,7 +426,7 @@ struct vm {
     bool planned;         /* the last round kept a place for it, which nothing else has recorded yet */
     uint64_t stuck;       /* nothing could be done for it when s->room was this */
     bool looked_at;       /* in s->look */
-    bool waits;           /* in s->waiting */
+    unsigned subsets;     /* in these s->subset, a bit each */
     node_set on;          /* in these s->on: has a claim there, or is unseen there */
     uint64_t inventoried; /* index of the last inventory that was asked about it */
     uint32_t plan;        /* where the round of decisions that runs will put it; 0: nothing (placement.c) */
@@ -703,6 +703,20 @@ struct address_report {
     char error[TEXT_SIZE]; /* empty: the coordinator holds the address */
 };
 
+/* Derived lists of the few VMs that frequent steps need, so that these do not scan all VMs. */
+enum vm_subset {
+    VMS_TIMED,    /* may have a timer: a retry, a storage migration, or a start that follows others */
+    VMS_TARGETS,  /* remember targets of a storage migration (D12) */
+    VMS_ASKED,    /* their replica site may have taken them over (H2) */
+    VMS_UNSEALED, /* have stopped, and the final state of their images is not recorded (D10) */
+    VM_SUBSETS
+};
+
+struct vm_list {
+    struct vm **vm; /* owned array, sorted by name */
+    unsigned n;
+};
+
 struct state {
     unsigned level;       /* the feature level (A13): only what all members can is proposed */
     uint64_t term, index; /* of the last applied entry */
@@ -754,7 +768,8 @@ struct state {
     struct vm **touched;       /* VMs that the last applied entry may have changed … */
     unsigned touches, touched_cap;
     bool touched_all;     /* … or all of them, and the nodes */
-    uint64_t all_touched; /* the last entry that did so, or the one that the state was read at */
+    bool touched_cluster; /* it may have changed what any VM waits for, but only the listed VMs */
+    uint64_t all_touched; /* the last entry that did either, or the one that the state was read at */
     struct vm **look;     /* by name: VMs that core_decide has to look at … */
     unsigned looks;
     bool look_all;             /* … or all of them, and the nodes */
@@ -762,16 +777,11 @@ struct state {
     uint64_t looked_term;      /* of the last look; another term looks at all … */
     unsigned char looked[128]; /* … and so does another struct world */
     uint64_t room;             /* grows when something was given back that a VM may wait for */
-    struct vm **waiting;       /* by name: VMs with `wait` */
-    unsigned waitings;
-    bool waiting_all; /* the list is not whole: out of memory */
-    struct {
-        struct vm **vm;
-        unsigned n;
-    } on[NODES_MAX + 1];
-    bool on_all;       /* the lists are not whole */
-    unsigned node_ops; /* operations that have not ended and are no VM's */
-    unsigned ended;    /* operations that have */
+    struct vm_list subset[VM_SUBSETS];
+    struct vm_list on[NODES_MAX + 1];
+    bool lists_invalid; /* those two: a VM was removed, or memory ran out */
+    unsigned node_ops;  /* operations that have not ended and are no VM's */
+    unsigned ended;     /* operations that have */
     struct tally tally;
 };
 

@@ -67,8 +67,8 @@ static void spend(struct state *s, const struct vm *vm, bool back)
 void state_account_gone(struct state *s, const struct vm *vm)
 {
     spend(s, vm, true);
-    s->touches = s->looks = s->waitings = 0;
-    s->touched_all = s->on_all = true; /* all is derived anew when the entry has been applied */
+    s->touches = s->looks = 0;
+    s->touched_all = s->lists_invalid = true; /* all is derived anew when the entry has been applied */
 }
 
 static bool is_kept_together(const struct vm *vm)
@@ -105,98 +105,137 @@ void state_account_vm(struct state *s, struct vm *vm)
         is_kept_together(vm); /* whether it is to run as well, or not any more, is the others' matter too */
 }
 
-static void list_on(struct state *s, struct vm *vm)
+/* ---- lists ---- */
+
+static unsigned subsets_of(const struct vm *vm)
 {
-    node_set on = vm_claim_set(vm) | vm->unseen;
+    bool timed = vm->wait || vm->copy != NULL || (vm->op != 0 && vm->set.start_after[0] != '\0');
+    bool unsealed = vm->claims == 0 && vm->op == 0 && vm->wanted != WANT_RUNNING && vm->images.learned &&
+                    (!vm->images.sealed || vm->images.launches != 0);
+
+    return (timed ? 1U << VMS_TIMED : 0) | (vm->targets > 0 ? 1U << VMS_TARGETS : 0) |
+           (vm->replica != NULL && vm->replica->asked != 0 ? 1U << VMS_ASKED : 0) |
+           (unsealed ? 1U << VMS_UNSEALED : 0);
+}
+
+static void list_add(struct state *s, struct vm_list *list, struct vm *vm)
+{
+    if (!s->lists_invalid &&
+        list_insert((void ***)(void *)&list->vm, list->n, offsetof(struct vm, name), vm) == 0) {
+        list->n++;
+    } else {
+        s->lists_invalid = true;
+    }
+}
+
+/* Adds the VM to its lists. Returns the nodes whose lists it has left: see prune_lists(). */
+static node_set list_vm(struct state *s, struct vm *vm)
+{
+    node_set on = vm_claim_set(vm) | vm->unseen, gone = vm->on & ~on;
+    unsigned subsets = subsets_of(vm);
 
     for (node_set left = on & ~vm->on; left != 0; left &= left - 1) {
-        unsigned id = (unsigned)__builtin_ctzll(left) + 1;
-
-        if (list_reserve((void ***)(void *)&s->on[id].vm, s->on[id].n) != 0) {
-            s->on_all = true;
-        } else {
-            s->on[id].vm[s->on[id].n++] = vm;
-        }
+        list_add(s, &s->on[node_set_first(left)], vm);
     }
-    for (node_set left = vm->on & ~on; left != 0; left &= left - 1) {
-        unsigned id = (unsigned)__builtin_ctzll(left) + 1;
-
-        for (unsigned i = 0; i < s->on[id].n; i++) {
-            if (s->on[id].vm[i] == vm) {
-                s->on[id].vm[i] = s->on[id].vm[--s->on[id].n];
-                break;
-            }
+    for (unsigned i = 0; i < VM_SUBSETS && subsets != vm->subsets && !s->lists_invalid; i++) {
+        if ((subsets & ~vm->subsets & 1U << i) != 0) {
+            list_add(s, &s->subset[i], vm);
+        } else if ((vm->subsets & ~subsets & 1U << i) != 0) {
+            list_drop((void **)s->subset[i].vm, s->subset[i].n--, vm);
         }
     }
     vm->on = on;
+    vm->subsets = subsets;
+    return gone;
+}
+
+/* One pass per node, because one inventory can take thousands of new VMs off its list. */
+static void prune_lists(struct state *s, node_set nodes)
+{
+    for (; nodes != 0 && !s->lists_invalid; nodes &= nodes - 1) {
+        uint32_t id = node_set_first(nodes);
+        struct vm_list *list = &s->on[id];
+        unsigned kept = 0;
+
+        for (unsigned i = 0; i < list->n; i++) {
+            if ((list->vm[i]->on & NODE_BIT(id)) != 0) {
+                list->vm[kept++] = list->vm[i];
+            }
+        }
+        list->n = kept;
+    }
+}
+
+static void clear_lists(struct state *s)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        s->on[id].n = 0;
+    }
+    for (unsigned i = 0; i < VM_SUBSETS; i++) {
+        s->subset[i].n = 0;
+    }
+    for (unsigned i = 0; i < s->vms; i++) {
+        s->vm[i]->on = 0;
+        s->vm[i]->subsets = 0;
+    }
+    s->lists_invalid = false;
+}
+
+static struct vm *const *list_or_all(const struct state *s, const struct vm_list *list, unsigned *n)
+{
+    *n = s->lists_invalid ? s->vms : list->n;
+    return s->lists_invalid ? s->vm : list->vm;
 }
 
 struct vm *const *state_on(const struct state *s, uint32_t node, unsigned *n)
 {
-    *n = s->on_all ? s->vms : s->on[node].n;
-    return s->on_all ? s->vm : s->on[node].vm;
+    return list_or_all(s, &s->on[node], n);
 }
 
-/* Keeps a VM's membership of a sorted list. Out of memory: false. */
-static bool enlist(struct vm ***list, unsigned *n, struct vm *vm, bool *listed, bool wanted)
+struct vm *const *state_subset(const struct state *s, enum vm_subset which, unsigned *n)
 {
-    if (wanted && !*listed) {
-        if (list_insert((void ***)(void *)list, *n, offsetof(struct vm, name), vm) != 0) {
-            return false;
-        }
-        ++*n;
-    } else if (!wanted && *listed) {
-        list_drop((void **)*list, (*n)--, vm);
-    }
-    *listed = wanted;
-    return true;
+    return list_or_all(s, &s->subset[which], n);
 }
 
 void state_look_at(struct state *s, struct vm *vm, bool wanted)
 {
-    if (!enlist(&s->look, &s->looks, vm, &vm->looked_at, wanted)) {
-        s->look_all = true;
+    if (wanted && !vm->looked_at) {
+        if (list_insert((void ***)(void *)&s->look, s->looks, offsetof(struct vm, name), vm) != 0) {
+            s->look_all = true;
+            return;
+        }
+        s->looks++;
+    } else if (!wanted && vm->looked_at) {
+        list_drop((void **)s->look, s->looks--, vm);
     }
+    vm->looked_at = wanted;
 }
 
-static void account_derived(struct state *s, struct vm *vm)
-{
-    state_account_vm(s, vm);
-    list_on(s, vm);
-    state_look_at(s, vm, true);
-    if (!enlist(&s->waiting, &s->waitings, vm, &vm->waits, vm->wait)) {
-        s->waiting_all = true;
-    }
-}
+/* ---- after an entry ---- */
 
-/* The lists are filled without sorting: s->vm is sorted. */
-void state_account(struct state *s)
+static void account_cluster(struct state *s)
 {
     s->all_touched = s->index;
-    s->waitings = s->looks = 0;
-    s->waiting_all = s->on_all = false;
     s->look_all = true;
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        s->on[id].n = 0;
-    }
     s->room++;
-    for (unsigned i = 0; i < s->vms; i++) {
-        struct vm *vm = s->vm[i];
-
-        state_account_vm(s, vm);
-        vm->on = 0;
-        list_on(s, vm);
-        vm->looked_at = vm->waits = false;
-        if (vm->wait && !s->waiting_all) {
-            if (list_reserve((void ***)(void *)&s->waiting, s->waitings) == 0) {
-                s->waiting[s->waitings++] = vm;
-                vm->waits = true;
-            } else {
-                s->waiting_all = true;
-            }
-        }
-    }
     processors_account(s);
+}
+
+void state_account(struct state *s)
+{
+    node_set gone = 0;
+
+    if (s->lists_invalid) {
+        clear_lists(s);
+    }
+    s->looks = 0;
+    for (unsigned i = 0; i < s->vms; i++) {
+        state_account_vm(s, s->vm[i]);
+        gone |= list_vm(s, s->vm[i]);
+        s->vm[i]->looked_at = false;
+    }
+    prune_lists(s, gone);
+    account_cluster(s);
     s->node_ops = s->ended = 0;
     for (unsigned i = 0; i < s->ops; i++) {
         s->ended += s->op[i].state >= OPS_DONE;
@@ -213,8 +252,7 @@ bool state_accounts(const struct state *s)
         const struct vm *vm = s->vm[i];
 
         if (vm->reserved_on != reserves_on(vm, vm->op ? state_op(s, vm->op) : NULL) ||
-            (!s->on_all && vm->on != (vm_claim_set(vm) | vm->unseen)) ||
-            (!s->waiting_all && vm->waits != vm->wait)) {
+            vm->on != (vm_claim_set(vm) | vm->unseen) || vm->subsets != subsets_of(vm)) {
             return false;
         }
         for (node_set left = vm->reserved_on; left != 0; left &= left - 1) {
@@ -253,6 +291,12 @@ void state_touch(struct state *s, struct vm *vm)
     s->touched_all = true;
 }
 
+void state_touch_cluster(struct state *s)
+{
+    s->touched_cluster = true;
+    s->touched_all = s->touched_all || s->level < 7; /* A13: releases run definitions_settle() on all VMs */
+}
+
 bool state_all_touched_since(const struct state *s, uint64_t index)
 {
     return s->all_touched > index;
@@ -266,15 +310,24 @@ bool vm_is_touched_since(const struct vm *vm, uint64_t index)
 void state_touch_begin(struct state *s)
 {
     s->touches = 0;
-    s->touched_all = false;
+    s->touched_all = s->touched_cluster = false;
 }
 
 void state_touch_end(struct state *s)
 {
+    node_set gone = 0;
+
     if (s->touched_all) {
         state_account(s);
+        return;
     }
-    for (unsigned i = 0; i < s->touches && !s->touched_all; i++) {
-        account_derived(s, s->touched[i]);
+    for (unsigned i = 0; i < s->touches; i++) {
+        state_account_vm(s, s->touched[i]);
+        gone |= list_vm(s, s->touched[i]);
+        state_look_at(s, s->touched[i], true);
+    }
+    prune_lists(s, gone);
+    if (s->touched_cluster) {
+        account_cluster(s);
     }
 }

@@ -261,15 +261,20 @@ int state_add_notice(struct state *s, struct notice *n)
 /* Ended operations beyond OPS_KEPT leave, the oldest first: they stand at the front, or near to it. */
 static void ops_trim(struct state *s)
 {
-    for (unsigned at = 0; s->ended > OPS_KEPT && at < s->ops;) {
-        if (s->op[at].state < OPS_DONE) {
-            at++;
-            continue;
+    unsigned excess = s->ended > OPS_KEPT ? s->ended - OPS_KEPT : 0, dropped = 0, end = 0, to;
+
+    for (; dropped < excess && end < s->ops; end++) {
+        dropped += s->op[end].state >= OPS_DONE;
+    }
+    for (to = end; end-- > 0;) { /* those among them that have not ended move up, each only once */
+        if (s->op[end].state < OPS_DONE) {
+            memmove(&s->op[--to], &s->op[end], sizeof *s->op);
         }
-        memmove(s->op + 1, s->op, at * sizeof *s->op); /* those before it that have not ended */
-        s->op++;
-        s->ops--;
-        s->ended--;
+    }
+    if (dropped > 0) {
+        s->op += dropped;
+        s->ops -= dropped;
+        s->ended -= dropped;
     }
 }
 

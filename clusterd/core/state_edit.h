@@ -70,14 +70,19 @@ void state_account_vm(struct state *s, struct vm *vm);
 void state_account(struct state *s);
 /* The VM leaves the state: gives back what is spoken for it; no derived list names it any more. */
 void state_account_gone(struct state *s, const struct vm *vm);
-/* The VMs that have a claim on the node, or are unseen there; maybe more. Borrowed until the entry's end. */
+/* The VMs that had a claim on the node, or were unseen there, after the last whole entry; maybe more. Sorted
+ * by name, and borrowed until the entry's end. */
 struct vm *const *state_on(const struct state *s, uint32_t node, unsigned *n);
+/* The same for a subset. */
+struct vm *const *state_subset(const struct state *s, enum vm_subset which, unsigned *n);
 /* What is derived is what it would be if it were derived anew. */
 bool state_accounts(const struct state *s);
 /* core_decide has to look at it, or need not any more. */
 void state_look_at(struct state *s, struct vm *vm, bool wanted);
 /* The entry at hand may have changed this VM (NULL: any, and nodes): what is derived follows. */
 void state_touch(struct state *s, struct vm *vm);
+/* The entry changes no VMs but those that it touches, and yet any VM may need a new decision. */
+void state_touch_cluster(struct state *s);
 void state_touch_begin(struct state *s);
 void state_touch_end(struct state *s);
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/hash.h"
 #include "common/rc.h"
 #include "domain/adapt.h"
 #include "domain/xml_read.h"
@@ -40,18 +41,49 @@ bool mac_of_card(const struct domain_device *card, char out[MAC_SIZE])
     return end != NULL && *end == '\0';
 }
 
+/* Finds the next address in a <mac> tag. *in_tag begins as false. Returns where to go on, or NULL. */
+static const char *next_in_text(const char *at, bool *in_tag, char found[MAC_SIZE])
+{
+    while (*in_tag || (at = strstr(at, "<mac")) != NULL) {
+        at += strcspn(at, "'\">");
+        *in_tag = *at != '\0' && *at != '>';
+        if (*in_tag && parse(++at, found) != NULL) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
 bool mac_in_text(const char *xml, const char *mac)
 {
     char found[MAC_SIZE];
+    bool in_tag = false;
 
-    while ((xml = strstr(xml, "<mac")) != NULL) {
-        while (*(xml += strcspn(xml, "'\">")) != '\0' && *xml != '>') {
-            if (parse(++xml, found) != NULL && strcmp(found, mac) == 0) {
-                return true;
-            }
+    while ((xml = next_in_text(xml, &in_tag, found)) != NULL) {
+        if (strcmp(found, mac) == 0) {
+            return true;
         }
     }
     return false;
+}
+
+uint64_t mac_summary(const char *xml)
+{
+    char found[MAC_SIZE];
+    uint64_t summary = 0;
+    bool in_tag = false;
+
+    while ((xml = next_in_text(xml, &in_tag, found)) != NULL) {
+        struct hash h = hash_bytes((struct hash){0, 0}, found, MAC_SIZE);
+
+        summary |= UINT64_C(1) << (h.lo % 32) | UINT64_C(1) << (32 + h.hi % 32);
+    }
+    return summary;
+}
+
+bool mac_summaries_meet(uint64_t a, uint64_t b)
+{
+    return (uint32_t)(a & b) != 0 && (a & b) >> 32 != 0;
 }
 
 /* 52-54-00-AA-BB-01, 5254.00aa.bb01 or 525400aabb01. */

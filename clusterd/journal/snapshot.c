@@ -438,13 +438,18 @@ int jsnap_taken(struct journal *j, const struct journal_event *event)
     return RC_OK;
 }
 
+#define SNAPSHOT_LARGE (1U << 20)
+
 void jsnap_consider(struct journal *j, uint64_t before)
 {
     struct journal_action *a;
     uint64_t again = j->snapshot_asked ? j->snapshot_asked : j->snapshot.index;
 
     j->bytes_since += jlog_bytes(&j->log, before, j->commit);
-    if (j->commit - again >= j->config.snapshot_entries ||
+    /* A large state is written only when the log has grown by a part of its size, so the cost per entry does
+     * not grow with the state. */
+    if ((j->commit - again >= j->config.snapshot_entries &&
+         (j->snapshot.size < SNAPSHOT_LARGE || j->bytes_since >= j->snapshot.size / 4)) ||
         (j->snapshot_asked == 0 && j->bytes_since >= j->config.snapshot_bytes)) {
         j->snapshot_asked = j->commit;
         a = journal_act(j, JOURNAL_TAKE_SNAPSHOT);

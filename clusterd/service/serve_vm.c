@@ -10,15 +10,26 @@
 #include "core/images.h"
 #include "domain/admit.h"
 #include "domain/firmware.h"
+#include "domain/mac.h"
 #include "domain/needs.h"
 #include "domain/warn.h"
 #include "service/plan.h"
 #include "service/serve_features.h"
+#include "service/view_impl.h"
 
 static int q_vm_list(struct call *c, struct json_object **result)
 {
     *result = answer_wrap("vms", view_vms(&c->view));
     return 0;
+}
+
+static struct json_object *explanation_of(const struct view *v, const struct vm *vm)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+
+    return core_explain_vm(v->s, &v->world, vm->name, &b) == 0 && !b.failed && b.len > 0
+               ? view_text((const char *)b.data, b.len)
+               : NULL;
 }
 
 static int q_vm_show(struct call *c, struct json_object **result)
@@ -29,6 +40,7 @@ static int q_vm_show(struct call *c, struct json_object **result)
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
     *result = view_vm(&c->view, vm, true);
+    put_json(*result, "why", arg_flag(c, "brief") ? NULL : explanation_of(&c->view, vm));
     if (arg_flag(c, "xml")) {
         put_text(*result, "xml", vm->xml);
         if (vm_next_counts(vm)) {
@@ -187,6 +199,56 @@ static void admission_fini(struct admission *in)
     free((void *)(uintptr_t)in->other);
 }
 
+#define SUMMARIES      65536
+#define SUMMARY_PROBES 8
+
+/* Cached by the definition's hash, so that adding a VM does not read the XML of all others. */
+static uint64_t summary_of(const char *xml, struct hash xml_hash)
+{
+    static struct {
+        uint64_t key, summary;
+    } cache[SUMMARIES + SUMMARY_PROBES];
+    const uint64_t key = xml_hash.hi | 1;
+    size_t at = xml_hash.lo % SUMMARIES;
+
+    for (unsigned i = 1; i < SUMMARY_PROBES && cache[at].key != 0 && cache[at].key != key; i++) {
+        at++;
+    }
+    if (cache[at].key != key) {
+        cache[at].key = key;
+        /* A disk in <qemu:commandline> may be shared with any VM. */
+        cache[at].summary = strstr(xml, "commandline") != NULL ? UINT64_MAX : mac_summary(xml);
+    }
+    return cache[at].summary;
+}
+
+/* Compares the VM only with those that may share a MAC address or a disk with it. */
+static void warn(const struct call *c, struct domain_vm *d, const struct admission *in)
+{
+    const struct state *s = c->view.s;
+    const uint64_t own = mac_summary(d->domain.xml);
+    const char **other = in->others > 0 ? calloc(in->others, sizeof *other) : NULL;
+    struct admission similar = *in;
+
+    if (other != NULL) {
+        similar.other = other;
+        similar.others = 0;
+    }
+    for (unsigned i = 0; i < s->vms && other != NULL; i++) {
+        const struct vm *vm = s->vm[i];
+        uint64_t summary = summary_of(vm->xml, vm->xml_hash);
+
+        if (summary == UINT64_MAX || mac_summaries_meet(own, summary)) {
+            other[similar.others++] = vm->xml;
+        }
+        if (vm->next != NULL) {
+            other[similar.others++] = vm->next->xml;
+        }
+    }
+    domain_warn(d, &similar);
+    free((void *)other);
+}
+
 /* A VM keeps its name; and what it had before it was refused, it may have. */
 static void check_edited(struct call *c, const struct domain_vm *d, const struct vm *of)
 {
@@ -235,7 +297,7 @@ static int admit(struct call *c, struct domain_vm *d, const struct admission *in
         rc = features_resolve_machine(c, d);
     }
     if (rc == 0) {
-        domain_warn(d, in);
+        warn(c, d, in);
         features_tell(c, d);
     }
     return rc;

@@ -162,7 +162,6 @@ static struct json_object *copies(const struct vm_copy *c)
 static void vm_more(const struct view *v, const struct vm *vm, struct json_object *o)
 {
     const struct option_row *rows;
-    struct buf b = BUF_INIT;
     unsigned n;
 
     view_put_text(o, "uuid", vm->uuid);
@@ -178,12 +177,6 @@ static void vm_more(const struct view *v, const struct vm *vm, struct json_objec
     view_put_text(o, "abroad_why", vm->abroad_text);
     view_put(o, "replica", view_replica(v, vm));
     view_put_fields(v, o, &vm_type, vm);
-    if (core_explain_vm(v->s, &v->world, vm->name, &b) == 0 && !b.failed && b.len > 0) {
-        view_put(o, "why", view_text((const char *)b.data, b.len));
-    } else {
-        view_put(o, "why", NULL);
-    }
-    buf_fini(&b);
 }
 
 struct json_object *view_vm(const struct view *v, const struct vm *vm, bool full)

@@ -4,9 +4,9 @@
 #include <string.h>
 
 /*
- * Digests cost nothing at rest, and in a large cluster a thousandth of the work: they are made every
- * EVERY_SMALL entries while the state is small, else every EVERY_LARGE (a multiple, so that two nodes whose
- * states differ even in their size still meet), and whenever a daemon has announced itself.
+ * A digest reads the whole state, so the interval grows with the number of VMs. Each interval is a multiple
+ * of the shorter ones: two nodes still meet if their states differ in size, or if one runs a release that
+ * stays at EVERY_LARGE. A digest is also made whenever a daemon has announced itself.
  */
 #define EVERY_SMALL 64
 #define EVERY_LARGE 1024
@@ -15,7 +15,12 @@
 
 static bool is_point(const struct state *st, const struct event *e)
 {
-    return st->index % (st->vms < LARGE_VMS ? EVERY_SMALL : EVERY_LARGE) == 0 || e->kind == EV_NODE_UP;
+    uint64_t every = st->vms < LARGE_VMS ? EVERY_SMALL : EVERY_LARGE;
+
+    while (st->vms >= LARGE_VMS && every < 2 * (uint64_t)st->vms) {
+        every *= 2;
+    }
+    return st->index % every == 0 || e->kind == EV_NODE_UP;
 }
 
 static const struct digest_report *report_at(const struct digest *d, uint32_t node, uint64_t term,

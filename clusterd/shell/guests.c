@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "core/state_edit.h"
 #include "shell/agent_output.h"
 
 #define AGENT_CHANNEL "org.qemu.guest_agent." /* in a definition */
@@ -70,17 +71,19 @@ static void note(struct guests *g, const struct vm *vm, const struct claim *c)
 static void take_stock(struct guests *g)
 {
     const struct state *st = g->replica->st;
+    unsigned n;
+    struct vm *const *here = state_on(st, g->base->cfg.self, &n);
 
     for (unsigned i = g->n; i-- > 0;) {
         if (runs_here(g, state_vm_by_uuid(st, g->seen[i].uuid)) == NULL) {
             g->seen[i] = g->seen[--g->n];
         }
     }
-    for (unsigned i = 0; i < st->vms; i++) {
-        const struct claim *c = runs_here(g, st->vm[i]);
+    for (unsigned i = 0; i < n; i++) {
+        const struct claim *c = runs_here(g, here[i]);
 
         if (c != NULL) {
-            note(g, st->vm[i], c);
+            note(g, here[i], c);
         }
     }
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/images.h"
+#include "core/state_edit.h"
 #include "shell/agent_output.h"
 
 #define WATCH_MS     15000 /* D11: a lost image is in `status` within a minute, even if one run times out */
@@ -108,11 +109,13 @@ static void watch(struct image_watch *im)
     struct buf list = BUF_INIT;
     struct params param = {0};
     struct run *r;
+    unsigned n;
+    struct vm *const *here = state_on(st, im->base->cfg.self, &n);
 
-    for (unsigned i = 0; i < st->vms; i++) {
-        if (runs_here(im, st->vm[i]) && st->vm[i]->images.learned) {
-            image_list_add_path(&list, IMAGE_VM, st->vm[i]->uuid);
-            images_list_record(st->vm[i], &list);
+    for (unsigned i = 0; i < n; i++) {
+        if (runs_here(im, here[i]) && here[i]->images.learned) {
+            image_list_add_path(&list, IMAGE_VM, here[i]->uuid);
+            images_list_record(here[i], &list);
         }
     }
     spec.images = image_list_text(&list);
@@ -129,8 +132,15 @@ static void watch(struct image_watch *im)
 static bool examine_due(struct image_watch *im)
 {
     const struct state *st = im->replica->st;
+    unsigned n, unsealed;
+    struct vm *const *candidate = state_on(st, im->base->cfg.self, &n);
     bool any = false;
 
+    (void)state_subset(st, VMS_UNSEALED, &unsealed);
+    if (unsealed > 0) { /* rare: a stop job normally seals the images */
+        candidate = st->vm;
+        n = st->vms;
+    }
     for (unsigned i = im->examined.vms; i-- > 0;) {
         const struct vm *vm = state_vm_by_uuid(st, im->examined.vm[i].uuid);
 
@@ -138,8 +148,8 @@ static bool examine_due(struct image_watch *im)
             im->examined.vm[i] = im->examined.vm[--im->examined.vms];
         }
     }
-    for (unsigned i = 0; i < st->vms && !im->base->failed; i++) {
-        const struct vm *vm = st->vm[i];
+    for (unsigned i = 0; i < n && !im->base->failed; i++) {
+        const struct vm *vm = candidate[i];
         uint64_t now = situation(im, vm), before = now != 0 ? noted_get(&im->examined, vm->uuid) : 0;
 
         any = any || now != 0;

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/state_edit.h"
+
 #define LOOK_MIN_MS 100 /* between two that something asked for */
 #define LOOK_BUSY_MS                                                                                         \
     1000 /* while jobs of ours, whose results tell, are what happens: one that was asked for waits */
@@ -114,8 +116,11 @@ static uint64_t due_ms(const struct inventory *inv)
 
 bool inventory_owed(const struct inventory *inv)
 {
-    for (unsigned i = 0; i < inv->replica->st->vms; i++) {
-        if ((inv->replica->st->vm[i]->unseen & NODE_BIT(inv->base->cfg.self)) != 0) {
+    unsigned n;
+    struct vm *const *here = state_on(inv->replica->st, inv->base->cfg.self, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        if ((here[i]->unseen & NODE_BIT(inv->base->cfg.self)) != 0) {
             return true;
         }
     }
@@ -165,14 +170,9 @@ uint64_t inventory_next_ms(const struct inventory *inv)
  * says of it proves nothing. */
 static bool is_at_work(const struct inventory *inv, const struct vm *vm)
 {
-    for (unsigned i = 0; i < inv->replica->st->jobs; i++) {
-        const struct job *j = &inv->replica->st->job[i];
+    const struct job *j = vm->job != 0 ? state_job(inv->replica->st, vm->job) : NULL;
 
-        if (is_here(inv, j) && strcmp(j->subject, vm->name) == 0) {
-            return true;
-        }
-    }
-    return runs_touch(inv->runs, vm->uuid);
+    return (j != NULL && is_here(inv, j)) || runs_touch(inv->runs, vm->uuid);
 }
 
 /* C4: its QEMU is gone, and its last writes may be in this host's memory alone. */
@@ -219,9 +219,11 @@ static bool ask_for_ends(struct inventory *inv, const struct listing *list)
     char all[sizeof inv->ended] = "";
     size_t len = 0;
     bool new = false;
+    unsigned n;
+    struct vm *const *here = state_on(inv->replica->st, inv->base->cfg.self, &n);
 
-    for (unsigned i = 0; i < inv->replica->st->vms; i++) {
-        const struct vm *vm = inv->replica->st->vm[i];
+    for (unsigned i = 0; i < n; i++) {
+        const struct vm *vm = here[i];
 
         /* So many at a time are no guests that shut down. */
         if (len + sizeof vm->uuid + sizeof vm->name < sizeof all && end_matters(inv, list, vm)) {
@@ -286,6 +288,13 @@ static const char *word(const struct inventory *inv, const struct listing *list,
                                                                         : obs_key(obs);
 }
 
+/* Neither the state nor libvirt has it on this node, which is true of most VMs in a large cluster. */
+static bool is_elsewhere(const struct inventory *inv, const struct listing *list, const struct vm *vm)
+{
+    return ((vm_claim_set(vm) | vm->unseen) & NODE_BIT(inv->base->cfg.self)) == 0 && vm->copy == NULL &&
+           !listing_has(list, vm->uuid);
+}
+
 /* Adds what is not absent to e. *differs: the state says something else; *open: something is unknown. */
 static int gather(struct inventory *inv, const struct listing *list, struct event *e, bool *differs,
                   bool *open)
@@ -293,12 +302,17 @@ static int gather(struct inventory *inv, const struct listing *list, struct even
     for (unsigned i = 0; i < inv->replica->st->vms; i++) {
         const struct vm *vm = inv->replica->st->vm[i];
         const struct claim *c = vm_claim(vm, inv->base->cfg.self);
-        enum obs_state obs = reported(inv, list, vm);
-        bool waits = obs != OBS_UNKNOWN && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0 &&
-                     firmware_waits(inv->firmware, vm);
-        bool copies = vm->copy != NULL && vm->copy->agent_on == inv->base->cfg.self && vm->job == 0;
+        bool waits, copies = vm->copy != NULL && vm->copy->agent_on == inv->base->cfg.self && vm->job == 0;
+        enum obs_state obs;
         int rc = 0;
 
+        if (is_elsewhere(inv, list, vm)) {
+            *open = *open || vm->changed > inv->index || is_at_work(inv, vm);
+            continue;
+        }
+        obs = reported(inv, list, vm);
+        waits = obs != OBS_UNKNOWN && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0 &&
+                firmware_waits(inv->firmware, vm);
         consider_writes(inv, list, vm);
         obs = waits ? OBS_UNKNOWN : obs;
         if (obs == OBS_ABSENT && c != NULL && c->obs != OBS_ABSENT && tell_end(inv, list, vm) &&
@@ -446,9 +460,11 @@ void inventory_adopted(struct inventory *inv, struct run *r, const struct run_re
  */
 static bool has_found(const struct inventory *inv)
 {
-    for (unsigned i = 0; i < inv->replica->st->vms; i++) {
-        if (inv->replica->st->vm[i]->found &&
-            vm_claim(inv->replica->st->vm[i], inv->base->cfg.self) != NULL) {
+    unsigned n;
+    struct vm *const *here = state_on(inv->replica->st, inv->base->cfg.self, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        if (here[i]->found && vm_claim(here[i], inv->base->cfg.self) != NULL) {
             return true;
         }
     }

@@ -22,12 +22,19 @@ static int vm_cmp(const void *a, const void *b)
     return strcmp(((const struct listed_vm *)a)->uuid, ((const struct listed_vm *)b)->uuid);
 }
 
+static int uuid_cmp(const void *uuid, const void *vm)
+{
+    return strcmp(uuid, ((const struct listed_vm *)vm)->uuid);
+}
+
 static const struct listed_vm *find(const struct listing *list, const char *uuid)
 {
-    struct listed_vm key;
+    return list->n > 0 ? bsearch(uuid, list->vm, list->n, sizeof *list->vm, uuid_cmp) : NULL;
+}
 
-    snprintf(key.uuid, sizeof key.uuid, "%s", uuid);
-    return list->n > 0 ? bsearch(&key, list->vm, list->n, sizeof key, vm_cmp) : NULL;
+bool listing_has(const struct listing *list, const char *uuid)
+{
+    return find(list, uuid) != NULL;
 }
 
 enum obs_state listing_obs(const struct listing *list, const char *uuid)

@@ -30,6 +30,7 @@ struct listing {
  * empty unless 0. */
 int listing_parse(const char *text, struct listing *out, struct err *err);
 void listing_fini(struct listing *list);
+bool listing_has(const struct listing *list, const char *uuid);
 /* OBS_ABSENT when it is not listed. */
 enum obs_state listing_obs(const struct listing *list, const char *uuid);
 /* It is absent because its guest has shut itself down. */

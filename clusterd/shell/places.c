@@ -7,11 +7,13 @@
 #include "core/processor.h"
 #include "shell/agent_output.h"
 
-#define LOOK_MS      60000
-#define HASH_MS      600000 /* the checksum of a large file takes its time */
-#define LOOKS_AT_ONE 2      /* they are in nobody's way */
-#define SLOW_ROUNDS  10
-#define FORGOTTEN    2 /* in `known`, whose keys are odd */
+#define LOOK_MS     60000
+#define HASH_MS     600000 /* the checksum of a large file takes its time */
+#define BATCH_MIN   16
+#define BATCH_MS    60000                           /* what takes longer is checked singly */
+#define BATCH_UUID  "00000000-0000-0000-0000-%012u" /* names the file with its definitions */
+#define SLOW_ROUNDS 10
+#define FORGOTTEN   2 /* in `known`, whose keys are odd */
 
 static void places_fini(void *module)
 {
@@ -149,6 +151,75 @@ static void look(struct places *p, const struct vm *vm)
     run_vm_look(p->runs, r, vm, &spec, &param);
 }
 
+/* Every node checks every VM. With an agent for each, 8,000 new VMs would cost 64 nodes half a million
+ * processes. */
+static void look_at_batch(struct places *p, struct places_batch *b)
+{
+    struct run_spec spec = {.agent = "VirtualMachine", .action = "needs-many", .timeout_ms = BATCH_MS};
+    const char *offers = node_offers(p->replica->st, p->base->cfg.self);
+    struct run *r = run_new(p->runs, RUN_PLACES);
+    struct params param = {0};
+    struct buf xml = BUF_INIT;
+    const unsigned dues = p->dues;
+    char uuid[40];
+
+    if (r == NULL) {
+        return;
+    }
+    for (b->n = 0; p->dues > 0 && b->n < DEFINITIONS_MAX;) {
+        const struct vm *vm = state_vm_by_uuid(p->replica->st, p->due[--p->dues]);
+
+        if (vm != NULL) {
+            know(p, vm);
+            memcpy(b->vm[b->n].uuid, vm->uuid, sizeof vm->uuid);
+            b->vm[b->n++].xml_hash = vm->xml_hash;
+            buf_raw(&xml, vm->xml, strlen(vm->xml));
+            buf_u8(&xml, DEFINITION_END);
+        }
+    }
+    buf_u8(&xml, 0);
+    (void)snprintf(uuid, sizeof uuid, BATCH_UUID, (unsigned)(b - p->batch) + 1);
+    spec.xml_uuid = uuid;
+    spec.xml = xml.failed ? "" : (const char *)xml.data;
+    if (offers[0] != '\0') {
+        params_put(&param, VM_PARAM(offers), "%s", offers);
+    }
+    if (run_agent(p->runs, r, &spec, &param) == 0) {
+        b->run = r;
+    } else {
+        run_free(p->runs, r);
+        p->singly = dues - p->dues;
+        p->dues = dues;
+    }
+    buf_fini(&xml);
+}
+
+static struct places_batch *batch_of(struct places *p, const struct run *r)
+{
+    for (unsigned i = 0; i < PLACES_AT_ONCE; i++) {
+        if (p->batch[i].run == r) {
+            return &p->batch[i];
+        }
+    }
+    return NULL;
+}
+
+static void look_at_next(struct places *p)
+{
+    struct places_batch *unused = p->dues >= BATCH_MIN && p->singly == 0 ? batch_of(p, NULL) : NULL;
+    const struct vm *vm;
+
+    if (unused != NULL) {
+        look_at_batch(p, unused);
+        return;
+    }
+    p->singly -= p->singly > 0;
+    vm = state_vm_by_uuid(p->replica->st, p->due[--p->dues]);
+    if (vm != NULL) {
+        look(p, vm);
+    }
+}
+
 static unsigned looking(const struct places *p)
 {
     unsigned n = 0;
@@ -219,12 +290,8 @@ static void places_consider(void *module)
         p->look_ms = p->base->now + LOOK_MS;
         p->rounds++;
     }
-    while (p->dues > 0 && looking(p) < LOOKS_AT_ONE && !p->base->failed) {
-        const struct vm *vm = state_vm_by_uuid(st, p->due[--p->dues]);
-
-        if (vm != NULL) {
-            look(p, vm);
-        }
+    while (p->dues > 0 && looking(p) < PLACES_AT_ONCE && !p->base->failed) {
+        look_at_next(p);
     }
 }
 
@@ -241,13 +308,14 @@ static void places_applied(void *module, const struct event *e)
 {
     struct places *p = module;
     const struct state *st = p->replica->st;
+    const bool all = st->touched_all || st->touched_cluster; /* also finds VMs that came with a snapshot */
 
     if (p->began && (e->kind == EV_LEVEL || (e->kind == EV_NODE_OFFERS && e->node == p->base->cfg.self))) {
         make_all_due(p);
         return;
     }
-    for (unsigned i = 0; p->began && i < (st->touched_all ? st->vms : st->touches); i++) {
-        const struct vm *vm = st->touched_all ? st->vm[i] : st->touched[i];
+    for (unsigned i = 0; p->began && i < (all ? st->vms : st->touches); i++) {
+        const struct vm *vm = all ? st->vm[i] : st->touched[i];
 
         if (vm->next != NULL) {
             forget(p, vm->next->xml_hash);
@@ -257,7 +325,8 @@ static void places_applied(void *module, const struct event *e)
             strcmp(e->subject, vm->name) == 0) {
             forget(p, vm->xml_hash);
         }
-        if (!is_known(p, vm)) {
+        if (!is_known(p, vm) && vm->abroad != ABROAD_COMES) {
+            know(p, vm); /* every node's inventory touches a new VM, and must not search the list again */
             add_due(p, vm);
         }
     }
@@ -321,20 +390,21 @@ static void tell_unknown(struct places *p, const struct vm *vm, const char *reas
     }
 }
 
-static void places_done(void *module, struct run *r, const struct run_result *res)
+/* xml_hash: of the definition that the agent was given. */
+static void take_result(struct places *p, const struct run *r, const struct vm *vm, struct hash xml_hash,
+                        const struct run_result *res)
 {
-    struct places *p = module;
-    const struct vm *vm = state_vm(p->replica->st, r->job.subject);
     struct event e;
 
+    if (vm == NULL || !hash_eq(vm->xml_hash, xml_hash) || r->cancelled) {
+        return; /* it is another one by now, and was looked at as such */
+    }
     event_init(&e, EV_VM_HOST);
     e.node = p->base->cfg.self;
     e.index = r->index;
-    snprintf(e.subject, sizeof e.subject, "%s", r->job.subject);
-    if (vm == NULL || !hash_eq(vm->xml_hash, r->xml_hash) || r->cancelled) {
-        /* it is another one by now, and was looked at as such */
-    } else if (!res->started || res->timed_out || res->code != 0 ||
-               !read_output(res, p->replica->st->level, &e) || !keep_fixed_text(p->replica->st, vm, &e)) {
+    snprintf(e.subject, sizeof e.subject, "%s", vm->name);
+    if (!res->started || res->timed_out || res->code != 0 || !read_output(res, p->replica->st->level, &e) ||
+        !keep_fixed_text(p->replica->st, vm, &e)) {
         base_log(p->base, LOG_L_WARNING,
                  "cannot check whether this host has the files, devices and networks that VM '%s' needs: %s",
                  vm->name, res->reason);
@@ -346,6 +416,57 @@ static void places_done(void *module, struct run *r, const struct run_result *re
                   vm->name);
     }
     event_fini(&e);
+}
+
+/* The lines between "vm: UUID" and the next such line, if they are complete. The caller frees them. */
+static char *section_of(const char *output, const char *uuid)
+{
+    char head[64], end[32], *section;
+    const char *at, *next;
+
+    (void)snprintf(head, sizeof head, "vm: %s\n", uuid);
+    at = strstr(output, head);
+    if (at == NULL) {
+        return NULL;
+    }
+    next = strstr(at, "\nvm: ");
+    section = next != NULL ? strndup(at, (size_t)(next + 1 - at)) : strdup(at);
+    if (section != NULL && !output_value(section, RESULT_needs, end, sizeof end)) {
+        free(section);
+        return NULL;
+    }
+    return section;
+}
+
+/* A VM without a result gets an agent of its own, which has more time and reports why it fails. */
+static void take_batch(struct places *p, struct places_batch *b, const struct run_result *res)
+{
+    for (unsigned i = 0; i < b->n && !b->run->cancelled; i++) {
+        const struct vm *vm = state_vm_by_uuid(p->replica->st, b->vm[i].uuid);
+        char *section = vm != NULL && res->started ? section_of(res->output, vm->uuid) : NULL;
+
+        if (section != NULL) {
+            take_result(p, b->run, vm, b->vm[i].xml_hash,
+                        &(struct run_result){.started = true, .output = section});
+        } else if (vm != NULL) {
+            add_due(p, vm);
+            p->singly++;
+        }
+        free(section);
+    }
+    b->run = NULL;
+}
+
+static void places_done(void *module, struct run *r, const struct run_result *res)
+{
+    struct places *p = module;
+    struct places_batch *b = batch_of(p, r);
+
+    if (b != NULL) {
+        take_batch(p, b, res);
+    } else {
+        take_result(p, r, state_vm(p->replica->st, r->job.subject), r->xml_hash, res);
+    }
     run_free(p->runs, r);
 }
 

@@ -4,13 +4,26 @@
  *
  * Each node looks at a VM when it is added, and when its definition has changed; at those that do take
  * something from a host once a minute; when a bridge or a network that it names comes or goes here; and when
- * this host's offers change (processors.h). What is new becomes a fact.
+ * this host's offers change (processors.h). What is new becomes a fact. If many VMs are due, one agent checks
+ * a batch of them.
  */
 #ifndef CLUSTERD_SHELL_PLACES_H
 #define CLUSTERD_SHELL_PLACES_H
 
 #include "shell/bridges.h"
 #include "shell/probe.h"
+
+#define PLACES_AT_ONCE 2 /* agents; they are in nobody's way */
+
+/* The VMs that one agent checks, when many are due. */
+struct places_batch {
+    const struct run *run; /* NULL: unused */
+    unsigned n;
+    struct {
+        char uuid[40];
+        struct hash xml_hash;
+    } vm[DEFINITIONS_MAX];
+};
 
 struct places {
     struct base *base;
@@ -23,6 +36,8 @@ struct places {
     unsigned dues, cap;
     uint64_t *known; /* owned: a set of the definitions that were looked at, by their hashes; 0: free */
     unsigned knowns, known_cap;
+    struct places_batch batch[PLACES_AT_ONCE];
+    unsigned singly; /* a batch has left out so many VMs, which now get an agent each */
     struct bridges bridges;
     bool began; /* the definitions that this daemon found at its start are in it */
 };

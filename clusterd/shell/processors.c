@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/processor.h"
+#include "core/state_edit.h"
 #include "shell/agent_output.h"
 
 #define WHOLE_MS   3600000 /* QEMU may have been updated */
@@ -60,17 +61,17 @@ static bool offers_exclude_a_vm(const struct processors *p)
 /* Their UUIDs, with spaces between them; those that have come since `index`. Returns how many. */
 static unsigned list_vms(const struct processors *p, uint64_t index, char *out, size_t size)
 {
-    const struct state *st = p->replica->st;
-    unsigned n = 0;
+    unsigned n = 0, vms;
+    struct vm *const *here = state_on(p->replica->st, p->base->cfg.self, &vms);
     size_t at = 0;
 
     out[0] = '\0';
     /* Machine types first: some VMs never report CPU features, and would fill the list every time. */
-    for (unsigned i = 0; i < 2 * st->vms && n < ASKED_MAX; i++) {
-        const struct vm *vm = st->vm[i < st->vms ? i : i - st->vms];
+    for (unsigned i = 0; i < 2 * vms && n < ASKED_MAX; i++) {
+        const struct vm *vm = here[i < vms ? i : i - vms];
         bool machine = has_unknown_machine(p, vm);
 
-        if ((i < st->vms ? machine : !machine && has_unknown_cpu(p, vm)) && vm->changed > index) {
+        if ((i < vms ? machine : !machine && has_unknown_cpu(p, vm)) && vm->changed > index) {
             at += (size_t)snprintf(out + at, size - at, "%s ", vm->uuid);
             n++;
         }
@@ -92,7 +93,7 @@ static void processors_consider(void *module)
         return;
     }
     p->look_ms = NEVER;
-    if (!whole && offers_exclude_a_vm(p)) {
+    if (!whole && p->whole_ms > p->base->now + DOUBT_MS && offers_exclude_a_vm(p)) {
         check_within(p, DOUBT_MS);
     }
     asked = list_vms(p, whole ? 0 : p->index, list, sizeof list);

@@ -1,7 +1,7 @@
 /*
  * core.c - how fast the core alone is: 64 nodes, 8,000 VMs with rules; what it costs to apply facts, to
  * decide after one change, after the crash of a node, and from nothing; to say why all VMs wait; and how
- * large the state is.
+ * large the state is. Then the same steps with 1,000 and 8,000 VMs, to show how their cost grows.
  *
  *   tests/bench/core [--facts N]        facts to apply (1000000)
  *
@@ -21,7 +21,7 @@
 
 #define NODES     64
 #define VMS       8000
-#define VMS_NODE  (VMS / NODES)
+#define RESULTS   16 /* that arrive between two rounds of decisions in a cold start */
 #define CRASHES   20
 #define CHANGES   2000
 #define GROUP     4    /* VMs of an apart rule */
@@ -67,6 +67,7 @@ static void goal(const char *what, double value, const char *unit, double max)
 
 static double applying; /* seconds in core_apply */
 static uint64_t applied_facts;
+static bool checks; /* each entry is checked, as in the daemon */
 
 static int put(struct event *e)
 {
@@ -76,6 +77,9 @@ static int put(struct event *e)
     e->time_ms = (int64_t)s->index * 10;
     before = now_s();
     core_apply(s, e, term, s->index + 1, &out);
+    if (checks && core_check_touched(s) != NULL) {
+        exit(2);
+    }
     applying += since_s(before);
     applied_facts++;
     if (out.rc != 0) {
@@ -133,7 +137,7 @@ static void node_up(uint32_t id)
     (void)event_put(&e, "memory_mib",
                     "600000"); /* 125 VMs of 3 GiB and then some: one node's more fit elsewhere */
     (void)event_put(&e, "cpus", "64");
-    (void)event_put(&e, "feature_level", "2");
+    (void)event_putf(&e, "feature_level", "%u", s->level);
     seqs[id] = 0;
     fact(&e, id);
 }
@@ -232,7 +236,7 @@ static void add_vm(unsigned i)
 /* Four VMs apart, and each fifth VM may only be on 32 of the nodes. */
 static void add_rules(void)
 {
-    for (unsigned i = 0; i + GROUP <= VMS; i += GROUP) {
+    for (unsigned i = 0; i + GROUP <= s->vms; i += GROUP) {
         struct event e = make(EV_CMD_RULE_ADD, "");
 
         (void)event_put(&e, "kind", "apart");
@@ -241,7 +245,7 @@ static void add_rules(void)
         }
         fact(&e, 1);
     }
-    for (unsigned i = 0; i < VMS; i += 5) {
+    for (unsigned i = 0; i < s->vms; i += 5) {
         struct event e = make(EV_CMD_RULE_ADD, "");
         char nodes[256] = "";
 
@@ -257,14 +261,15 @@ static void add_rules(void)
     }
 }
 
-/* Nothing runs, and no node has said anything that is not said here. */
-static void build(void)
+/* Nodes, volumes and fence devices. No node has said anything that is not said here. */
+static void build_nodes(unsigned level)
 {
     struct event e;
     unsigned ignored;
 
     s = state_new();
-    s->level = 2;
+    s->level = level;
+    memset(&w, 0, sizeof w);
     e = make(EV_OPEN, "");
     e.origin = 1;
     e.num = term;
@@ -276,7 +281,7 @@ static void build(void)
     }
     w.ring = w.members = w.present;
     w.self = 1;
-    w.level = 2;
+    w.level = level;
     for (unsigned v = 0; v < 4; v++) {
         char name[16];
 
@@ -295,13 +300,15 @@ static void build(void)
         (void)event_putf(&e, "nodes", "%u", id);
         fact(&e, 1);
     }
-    option("starts_per_node", "256");
     (void)settle(&ignored);
     jobs_end(OBS_UNKNOWN);
-    for (unsigned i = 0; i < VMS; i++) {
+}
+
+static void add_vms(unsigned vms)
+{
+    for (unsigned i = 0; i < vms; i++) {
         add_vm(i);
     }
-    add_rules();
     for (uint32_t id = 1; id <= NODES; id++) {
         inventory(id); /* C1: it does not run there already */
     }
@@ -527,6 +534,108 @@ static void measure_size(void)
          64);
 }
 
+/* ---- growth ---- */
+
+enum step { ADD, RULE, APPLY, TIMERS, DECIDE, INVENTORIES, NEW_TERM, STEPS };
+
+/* Microseconds per entry since the last call. */
+static double apply_us(void)
+{
+    double us = applying / (double)applied_facts * 1e6;
+
+    applying = 0;
+    applied_facts = 0;
+    return us;
+}
+
+static void ignore(void *ctx, const struct deadline *d)
+{
+    (void)ctx;
+    (void)d;
+}
+
+/* With the default starts_per_node, most VMs wait in a queue. */
+static void cold_start(double us[STEPS])
+{
+    unsigned ignored, rounds = 0;
+    double deciding, timers = 0;
+
+    want_all();
+    deciding = settle(&ignored);
+    for (; s->jobs > 0; rounds++) {
+        double before;
+
+        for (unsigned i = 0; i < RESULTS && s->jobs > 0; i++) {
+            struct job j = s->job[0];
+
+            result(&j, OBS_RUNNING);
+        }
+        deciding += settle(&ignored);
+        before = now_s();
+        core_deadlines(s, ignore, NULL);
+        timers += since_s(before);
+    }
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i]->claims != 1 || s->vm[i]->op != 0) {
+            fprintf(stderr, "VM %s has not started\n", s->vm[i]->name);
+            exit(2);
+        }
+    }
+    us[APPLY] = apply_us();
+    us[TIMERS] = timers / rounds * 1e6;
+    us[DECIDE] = deciding / s->vms * 1e6;
+}
+
+static void measure_steps(unsigned vms, double us[STEPS])
+{
+    struct event open = make(EV_OPEN, "");
+
+    build_nodes(FEATURE_LEVEL);
+    option("starts_per_volume", "0"); /* it limits starts by the clock */
+    (void)apply_us();
+    add_vms(vms);
+    us[ADD] = apply_us();
+    add_rules();
+    us[RULE] = apply_us();
+    cold_start(us);
+    for (uint32_t id = 1; id <= NODES; id++) {
+        inventory(id);
+    }
+    us[INVENTORIES] = apply_us() * NODES / vms;
+    open.origin = 1;
+    open.num = ++term;
+    (void)event_put(&open, "boot", s->node[1].boot);
+    (void)put(&open);
+    for (uint32_t id = 1; id <= NODES; id++) {
+        inventory(id);
+    }
+    us[NEW_TERM] = apply_us() * (NODES + 1) / vms;
+    state_free(s);
+}
+
+/* Each figure is per unit of work, so it stays the same if the cost is linear. */
+static void measure_growth(void)
+{
+    static const char *const names[STEPS] = {
+        [ADD] = "add a VM, per entry",
+        [RULE] = "add a rule",
+        [APPLY] = "cold start: apply, per entry",
+        [TIMERS] = "cold start: list the timers, per round",
+        [DECIDE] = "cold start: decide, per VM",
+        [INVENTORIES] = "inventories of all nodes, per VM",
+        [NEW_TERM] = "a new term and its inventories, per VM",
+    };
+    double few[STEPS], many[STEPS];
+
+    checks = true;
+    measure_steps(VMS / 8, few);
+    measure_steps(VMS, many);
+    printf("\n%-42s %10s %10s  factor\n", "growth, in microseconds", "1,000 VMs", "8,000 VMs");
+    for (unsigned i = 0; i < STEPS; i++) {
+        printf("%-42s %10.2f %10.2f  %6.1f\n", names[i], few[i], many[i], many[i] / few[i]);
+    }
+}
+
 int main(int argc, char **argv)
 {
     uint64_t facts = argc == 3 && strcmp(argv[1], "--facts") == 0 ? strtoull(argv[2], NULL, 10) : 1000000;
@@ -534,7 +643,10 @@ int main(int argc, char **argv)
 
     (void)mallopt(M_MMAP_THRESHOLD, 1 << 30); /* so that mallinfo2 sees all of it */
     measure_clock();
-    build();
+    build_nodes(2);
+    option("starts_per_node", "256");
+    add_vms(VMS);
+    add_rules();
     printf("%d nodes, %u VMs, %u rules, %d volumes\n", NODES, s->vms, s->rules, 4);
     want_all();
     measure_status();
@@ -550,5 +662,6 @@ int main(int argc, char **argv)
         printf("the state is broken: %s\n", wrong);
     }
     state_free(s);
+    measure_growth();
     return wrong != NULL ? 2 : goals_missed > 0;
 }

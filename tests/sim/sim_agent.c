@@ -552,6 +552,9 @@ static const char *param(const struct run_spec *spec, const char *key)
 
 static enum act act_find(const struct run_spec *spec)
 {
+    if (strcmp(spec->action, "needs-many") == 0) {
+        return ACTS; /* not modelled: the shell then checks each VM by itself */
+    }
     for (int i = 0; i < ACTS; i++) {
         if (strcmp(acts[i].action, spec->action) == 0 && strcmp(acts[i].agent, spec->agent) == 0) {
             return (enum act)i;

@@ -469,6 +469,50 @@ static void a_repaired_host_is_soon_reported(void **state)
     kit_close(&k);
 }
 
+#define MANY_UUID "00000000-0000-4000-8000-0000000000"
+
+/* Each VM gets its own part of the output; one whose part is missing or cut off is checked alone. */
+static void one_agent_checks_many_vms(void **state)
+{
+    char name[NAME_SIZE], uuid[40], output[2048] = "";
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    for (unsigned i = 10; i < 30; i++) {
+        snprintf(name, sizeof name, "vm%u", i);
+        snprintf(uuid, sizeof uuid, MANY_UUID "%u", i);
+        assert_int_equal(kit_command(&k, EV_CMD_VM_ADD, name, name, "uuid", uuid, "memory_mib", "64", NULL),
+                         0);
+    }
+    kit_pass(&k, 1000);
+    k.needs = "lacks: checked alone\nneeds: 1\n";
+    for (unsigned i = 10; i < 30; i++) {
+        size_t len = strlen(output);
+
+        snprintf(name, sizeof name, "vm%u", i);
+        places_doubt(&k.sh->places, state_vm(shell_state(k.sh), name));
+        if (i != 11) {
+            snprintf(output + len, sizeof output - len, "vm: " MANY_UUID "%u\n%s", i,
+                     i == 12   ? "lacks: half a result\n"
+                     : i == 13 ? "lacks: a bridge\nneeds: 1\n"
+                               : "needs: 1\n");
+        }
+    }
+    kit_pass(&k, 50);
+    kit_end(&k, kit_find(&k, "needs-many"), 0, output);
+    kit_pass(&k, 1000);
+    assert_null(kit_find(&k, "needs-many"));
+    for (unsigned i = 10; i < 30; i++) {
+        snprintf(name, sizeof name, "vm%u", i);
+        assert_string_equal(state_vm(shell_state(k.sh), name)->lacks_what, i == 11 || i == 12
+                                                                               ? "checked alone"
+                                                                           : i == 13 ? "a bridge"
+                                                                                     : "");
+    }
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -490,6 +534,7 @@ int main(void)
         cmocka_unit_test(storage_that_was_never_away_is_no_news),
         cmocka_unit_test(a_bridge_that_goes_is_seen),
         cmocka_unit_test(a_repaired_host_is_soon_reported),
+        cmocka_unit_test(one_agent_checks_many_vms),
     };
 
     return cmocka_run_group_tests_name("shell looks", tests, NULL, NULL);

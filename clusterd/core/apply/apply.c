@@ -221,7 +221,7 @@ static void touch_named(struct apply *a, const char *name)
  * Which VMs an entry may change, beyond those that its own function names (state_touch): what is derived from
  * the state follows only these. A kind that is not listed may change any.
  */
-enum reach { REACH_ALL, REACH_SUBJECT, REACH_JOB, REACH_OP, REACH_NAMED };
+enum reach { REACH_ALL, REACH_SUBJECT, REACH_JOB, REACH_OP, REACH_NAMED, REACH_CLUSTER };
 
 static const enum reach reaches[EV_COUNT] = {
     [EV_JOB] = REACH_SUBJECT,
@@ -280,6 +280,11 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_CMD_NETWORK_REMOVE] = REACH_NAMED,
     [EV_NODE_NETWORKS] = REACH_NAMED,
     [EV_CLUSTER_ADDRESS] = REACH_NAMED,
+    [EV_CMD_RULE_ADD] = REACH_CLUSTER,
+    [EV_FENCE_SEEN] = REACH_CLUSTER,
+    [EV_NODE_ADDRESS] = REACH_CLUSTER,
+    [EV_NODE_PROCESSOR] = REACH_CLUSTER,
+    [EV_NODE_OFFERS] = REACH_CLUSTER,
 };
 
 static void touch_subjects(struct apply *a)
@@ -299,6 +304,9 @@ static void touch_subjects(struct apply *a)
         touch_named(a, j->subject);
     } else if (o != NULL && op_row(o->kind)->subject == OF_VM) {
         touch_named(a, o->subject);
+    } else if (reach == REACH_CLUSTER ||
+               (e->kind == EV_DEADLINE && (e->num == DL_BOOT || e->num == DL_ORDER))) {
+        state_touch_cluster(a->s);
     } else if (!named) {
         state_touch(a->s, NULL);
     }

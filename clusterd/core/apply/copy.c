@@ -95,8 +95,11 @@ void copy_node_down(struct vm *vm, uint32_t node)
 
 void copy_heard(struct apply *a, const struct node *n)
 {
-    for (unsigned i = 0; i < a->s->vms; i++) {
-        struct vm *vm = a->s->vm[i];
+    unsigned count;
+    struct vm *const *timed = state_subset(a->s, VMS_TIMED, &count);
+
+    for (unsigned i = 0; i < count; i++) {
+        struct vm *vm = timed[i];
         const char *how;
 
         if (vm->copy == NULL || vm->copy->agent_on != n->id || vm->job != 0 || a->e->index < vm->changed) {

@@ -273,7 +273,7 @@ int apply_inventory(struct apply *a)
     }
     if ((e->flags & EVF_COMPLETE) != 0 && e->num == a->s->term) {
         if (n->inventory_term != e->num) {
-            state_touch(a->s, NULL);
+            state_touch_cluster(a->s);
         }
         copy_heard(a, n);
         n->inventory_term = e->num;

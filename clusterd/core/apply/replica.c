@@ -324,12 +324,15 @@ void replicas_ask(struct apply *a)
 
 void replicas_lived_on(struct apply *a, const struct node *n)
 {
-    for (unsigned i = 0; i < a->s->vms && a->s->level >= 6; i++) {
-        struct vm_replica *r = a->s->vm[i]->replica;
+    unsigned count;
+    struct vm *const *asked = state_subset(a->s, VMS_ASKED, &count);
 
-        if (r != NULL && r->asked > n->booted && !vm_goes_to_site(a->s->vm[i])) {
+    for (unsigned i = 0; i < count && a->s->level >= 6; i++) {
+        struct vm_replica *r = asked[i]->replica;
+
+        if (r != NULL && r->asked > n->booted && !vm_goes_to_site(asked[i])) {
             r->asked = 0;
-            state_touch(a->s, a->s->vm[i]);
+            state_touch(a->s, asked[i]);
         }
     }
 }

@@ -283,6 +283,9 @@ int cmd_rule_add(struct apply *a)
 
         r->vm = fitted ? fitted : r->vm;
         if (state_add_rule(a->s, r) == 0) {
+            for (unsigned i = 0; i < r->vms; i++) {
+                state_touch(a->s, r->vm[i]);
+            }
             return 0;
         }
         (void)reject(a, RC_NO_MEMORY, "out of memory");

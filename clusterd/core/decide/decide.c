@@ -3,6 +3,7 @@
 #include "core/copy.h"
 #include "core/decide/decide.h"
 #include "core/exclusive.h"
+#include "core/fence/disk_fence.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 #include "core/site.h"
@@ -42,6 +43,9 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
             d->total.mib[id] = node_memory_mib(s, n);
             d->total.cpus[id] = node_vcpus(s, n);
         }
+    }
+    for (unsigned i = 0; i < s->fences && !d->has_keys; i++) {
+        d->has_keys = fence_has_keys(s, s->fence[i]);
     }
     order_count(s);
     for (unsigned i = 0; i < s->jobs; i++) {
@@ -315,11 +319,18 @@ static bool is_settled(const struct decide *d, const struct vm *vm)
            vm_lost_volume(d->s, vm, vm->claim[0].node) == NULL;
 }
 
+/* Its queued start waits for a free slot on its node or on one of its volumes. */
+static bool lacks_slot(const struct decide *d, const struct vm *vm)
+{
+    return d->starts[vm->queued] >= d->s->opt.starts_per_node ||
+           (vm->nodes_lost_in_start == 0 && vm->set.start_after[0] == '\0' && !order_lets(d, vm));
+}
+
 bool decide_stuck(const struct decide *d, const struct vm *vm)
 {
     /* A drain or a failback asks anew what could become of each. */
     return !d->all && d->s->node_ops == 0 && vm->stuck == d->s->room &&
-           (vm->queued == 0 ? !d->anew : d->starts[vm->queued] >= d->s->opt.starts_per_node);
+           (vm->queued == 0 ? !d->anew : lacks_slot(d, vm));
 }
 
 /* Looks at one VM, and remembers when nothing can be done before there is room or a start is free. */
@@ -330,7 +341,9 @@ static void look_at(struct decide *d, struct vm *vm)
     if (vm->unit == 0 && decide_stuck(d, vm)) {
         return;
     }
-    decide_vm(d, vm);
+    if (before < DECISIONS_MAX) { /* otherwise the next round decides */
+        decide_vm(d, vm);
+    }
     if (d->out->n == before && before < DECISIONS_MAX && d->rc == 0 &&
         (vm->unit != 0 ? vm->plan == 0 : vm->queued != 0)) {
         vm->stuck = d->s->room;

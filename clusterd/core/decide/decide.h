@@ -66,6 +66,7 @@ struct decide {
     const struct op *assumed;       /* a drain that decide_node_op() reports although it has not begun */
     node_set open;                  /* nodes that can take VMs: active, ready */
     node_set live_closed;           /* nodes that no VM moves live from, or to */
+    bool has_keys;                  /* some fence device uses reservation keys (D7) */
     node_set unsteady;              /* of them, those that do only where no other can */
     struct usage used, total;       /* what is spoken for, what there is */
     uint32_t starts[NODES_MAX + 1]; /* starts in flight */

@@ -258,7 +258,7 @@ static node_set with_its_disks(const struct decide *d, const struct vm *vm)
 {
     const struct state *s = d->s;
     const struct volume *saved = volume_saved_on(s, vm);
-    node_set set = vm_hosts(vm) & ~vm_hosts_silent(s, vm) & ~vm_keyless(s, vm) &
+    node_set set = vm_hosts(vm) & ~vm_hosts_silent(s, vm) & ~(d->has_keys ? vm_keyless(s, vm) : 0) &
                    (saved != NULL ? online_for(d, vm, saved) : ~(node_set)0);
 
     for (unsigned i = 0; i < vm->disks; i++) {
