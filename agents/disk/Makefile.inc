@@ -3,6 +3,7 @@ libagents_a_SOURCES += \
 	agents/disk/disk_keeper.c agents/disk/disk_keeper.h \
 	agents/disk/disk_lock.c agents/disk/disk_lock.h \
 	agents/disk/image.c agents/disk/image.h \
+	agents/disk/backing_cache.c agents/disk/backing_cache.h \
 	agents/disk/image_set.c agents/disk/image_set.h \
 	agents/disk/qcow2_walk.c agents/disk/qcow2_walk.h \
 	agents/disk/state.c agents/disk/state.h

@@ -26,9 +26,11 @@ static const uint8_t magic[] = {'Q', 'F', 'I', 0xfb};
 static ssize_t read_start(const char *path, int flags, uint8_t *out, size_t size)
 {
     AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
-    ssize_t n = fd >= 0 ? pread(fd, out, size, 0) : -1;
+    ssize_t n = -1;
 
     if (fd >= 0) {
+        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM); /* no read-ahead */
+        n = pread(fd, out, size, 0);
         (void)posix_fadvise(fd, 0, (off_t)size, POSIX_FADV_DONTNEED); /* does not set errno */
     }
     return n;

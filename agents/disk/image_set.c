@@ -229,18 +229,19 @@ static int by_path(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* The paths of one kind of entry, sorted: a directory may hold the disks of thousands of VMs. */
+/* The paths of some kinds of entry, sorted: a directory may hold the disks of thousands of VMs. */
 struct sorted_paths {
     const char **v; /* owned; NULL: out of memory */
     size_t n;
 };
 
-static struct sorted_paths sort_paths(const struct image_set *set, enum image_kind kind)
+static struct sorted_paths sort_paths(const struct image_set *set, enum image_kind first,
+                                      enum image_kind last)
 {
     struct sorted_paths p = {calloc(set->n + 1, sizeof *p.v), 0};
 
     for (size_t i = 0; i < set->n && p.v != NULL; i++) {
-        if (set->v[i].entry.kind == kind) {
+        if (set->v[i].entry.kind >= first && set->v[i].entry.kind <= last) {
             p.v[p.n++] = set->v[i].entry.path;
         }
     }
@@ -273,10 +274,50 @@ static int consider_neighbours(const struct image_set *files, const char *disk,
     return rc;
 }
 
-int image_set_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
-                       struct image_set *out, struct err *e)
+/* False: the chain could not be read to its end. */
+static bool summarize_chain(const char *image, uint64_t *chain)
 {
-    struct sorted_paths skip = sort_paths(given, IMAGE_SKIP);
+    struct image_below below = {.format = "qcow2"};
+    char path[PATH_MAX], format[sizeof below.format];
+    struct stat st;
+
+    *chain = 0;
+    (void)snprintf(below.backing, sizeof below.backing, "%s", image);
+    for (int depth = 0; depth <= IMAGE_CHAIN_MAX && below.backing[0] != '\0'; depth++) {
+        memcpy(path, below.backing, strlen(below.backing) + 1);
+        memcpy(format, below.format, sizeof format);
+        if (stat(path, &st) < 0 || !S_ISREG(st.st_mode) || image_read(path, format, &below) != RC_OK) {
+            return false;
+        }
+        *chain |= depth > 0 ? backing_bits(st.st_dev, st.st_ino) : 0;
+    }
+    return true;
+}
+
+static bool may_be_overlay(const struct image_set *files, const char *image, struct backing_cache *cache)
+{
+    uint64_t chain;
+
+    if (!backing_cache_get(cache, image, &chain)) {
+        if (!summarize_chain(image, &chain)) {
+            return true;
+        }
+        backing_cache_put(cache, image, chain);
+    }
+    for (size_t i = 0; i < files->n && chain != 0; i++) {
+        uint64_t bits = backing_bits(files->v[i].dev, files->v[i].entry.inode);
+
+        if (files->v[i].entry.kind == IMAGE_DISK && (chain & bits) == bits) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int image_set_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
+                       struct backing_cache *cache, struct image_set *out, struct err *e)
+{
+    struct sorted_paths skip = sort_paths(given, IMAGE_OTHER, IMAGE_SKIP);
     int rc = RC_OK;
 
     if (skip.v == NULL) {
@@ -285,7 +326,8 @@ int image_set_overlays(const struct image_set *files, const struct image_set *gi
     for (size_t i = 0; i < given->n && rc == RC_OK; i++) {
         const struct image_entry *entry = &given->v[i].entry;
 
-        if (entry->kind <= IMAGE_OTHER) {
+        if (entry->kind < IMAGE_OTHER ||
+            (entry->kind == IMAGE_OTHER && may_be_overlay(files, entry->path, cache))) {
             rc = consider(files, entry->path,
                           entry->kind == IMAGE_OTHER ||
                               image_set_find(given, entry->path, IMAGE_OTHER, IMAGE_OTHER),
@@ -340,7 +382,7 @@ static int add_bases_in(const char *disk, int length, struct image_set *out, str
 
 int image_set_bases(const struct image_set *given, struct image_set *out, struct err *e)
 {
-    struct sorted_paths disks = sort_paths(given, IMAGE_DISK);
+    struct sorted_paths disks = sort_paths(given, IMAGE_DISK, IMAGE_DISK);
     int rc = disks.v != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory"), before = 0;
 
     for (size_t i = 0; i < given->n && rc == RC_OK; i++) {

@@ -14,6 +14,7 @@
 
 #include "common/err.h"
 #include "common/image_list.h"
+#include "disk/backing_cache.h"
 #include "domain/domain.h"
 
 #define IMAGE_CHAIN_MAX 64 /* a longer backing chain is taken for a loop */
@@ -51,7 +52,7 @@ int image_set_of(const struct domain *d, const char *volume_dir, struct image_se
  * and with `neighbours` also in the directories of the disks. RC_OK or RC_NO_MEMORY.
  */
 int image_set_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
-                       struct image_set *out, struct err *e);
+                       struct backing_cache *cache, struct image_set *out, struct err *e);
 /*
  * Every backing file of the images among which image_set_overlays() would search for the IMAGE_DISK entries
  * of `given`. A disk that is not one of these has no overlay. The entries have no paths. RC_OK or

@@ -46,6 +46,14 @@ static int read_files(struct check *c)
     return rc == RC_OK ? image_set_of(&vm.domain, ocf_get("volume_dir"), &c->files, &c->e) : rc;
 }
 
+static int find_overlays(struct check *c, bool neighbours)
+{
+    CLEANUP(backing_cache_close) struct backing_cache cache;
+
+    backing_cache_open(&cache, ocf_get("lock_dir"), ocf_get("images_time"));
+    return image_set_overlays(&c->files, &c->given, neighbours, &cache, &c->overlays, &c->e);
+}
+
 /* Releases the check. Returns the OCF code for rc. */
 static int check_fini(struct check *c, int rc)
 {
@@ -216,7 +224,7 @@ static int check_start(struct check *c)
     int rc = read_files(c);
     unsigned n;
 
-    rc = rc == RC_OK ? image_set_overlays(&c->files, &c->given, !mode_is("first"), &c->overlays, &c->e) : rc;
+    rc = rc == RC_OK ? find_overlays(c, !mode_is("first")) : rc;
     if (rc != RC_OK) {
         return rc;
     }
@@ -401,7 +409,7 @@ static int check_running(struct check *c, bool guard)
     if (guard && lost == NULL) {
         return RC_OK;
     }
-    rc = rc == RC_OK ? image_set_overlays(&c->files, &c->given, true, &c->overlays, &c->e) : rc;
+    rc = rc == RC_OK ? find_overlays(c, true) : rc;
     if (rc == RC_OK) {
         keep_overlays(c, pid);
         rc = say_record(c, "running");

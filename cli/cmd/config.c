@@ -21,7 +21,6 @@
 
 #define WITNESS_WAIT_MS 30000
 #define WITNESS_POLL_MS 50
-#define GROUPS_FROM     64 /* a file with fewer changes is applied strictly in order */
 
 /* ---- export ---- */
 
@@ -454,8 +453,8 @@ static unsigned group_size(const struct changes *d, unsigned at)
     const struct change *x = &d->v[at];
     unsigned n = 1;
 
-    while (d->n >= GROUPS_FROM && x->any_order && n < BATCH_GROUP_MAX && at + n < d->n && x[n].any_order &&
-           strcmp(x[n].command, x->command) == 0) {
+    while (d->n >= BATCH_GROUPS_FROM && x->any_order && n < BATCH_GROUP_MAX && at + n < d->n &&
+           x[n].any_order && strcmp(x[n].command, x->command) == 0) {
         n++;
     }
     return n;

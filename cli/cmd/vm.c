@@ -244,26 +244,58 @@ static void add_names(struct json_object *names, struct json_object *vms, wants_
     }
 }
 
-/* One command for each name (borrowed, as the options are). */
+static struct batch_request request_for(const char *command, const char *name, struct json_object *options)
+{
+    struct batch_request r = {.command = command, .args = client_args("vm", name, NULL)};
+
+    (void)snprintf(r.name, sizeof r.name, "%s", name);
+    JSON_EACH(options, it)
+    {
+        put_json(r.args, json_object_iter_peek_name(&it), json_object_get(json_object_iter_peek_value(&it)));
+    }
+    return r;
+}
+
+/* One command for each name (borrowed, as the options are). grouped: they share commits. */
 static void send_each(struct batch *b, const char *command, struct json_object *names,
-                      struct json_object *options)
+                      struct json_object *options, bool grouped)
 {
     size_t n = out_length(names), sent = 0;
 
-    for (; sent < n && !b->cut; sent++) {
-        const char *name = text_at(names, sent);
-        struct json_object *args = client_args("vm", name, NULL);
+    while (sent < n && !b->cut) {
+        struct batch_request r[BATCH_GROUP_MAX];
+        unsigned count = 0;
 
-        JSON_EACH(options, it)
-        {
-            put_json(args, json_object_iter_peek_name(&it),
-                     json_object_get(json_object_iter_peek_value(&it)));
+        do {
+            r[count] = request_for(command, text_at(names, sent + count), options);
+        } while (++count < BATCH_GROUP_MAX && sent + count < n && grouped);
+        sent += batch_send_group(b, r, count);
+        for (unsigned i = 0; i < count; i++) {
+            json_object_put(r[i].args);
+            json_object_put(r[i].adapted);
         }
-        (void)batch_send(b, command, name, args);
     }
     if (b->cut) {
         cli_note(b->c, "interrupted: the request was sent for only %zu of %zu VMs", sent ? sent - 1 : 0, n);
     }
+}
+
+/* With spare_nodes, each start is checked against the capacity that the starts before it have left. */
+static bool checks_spare_capacity(struct cli *c)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    struct json_object *list;
+
+    (void)client_call(c, "option list", NULL, &result, NULL);
+    list = out_get(result, "options");
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *option = json_object_array_get_idx(list, i);
+
+        if (strcmp(out_text(option, "key"), "spare_nodes") == 0) {
+            return strcmp(out_text(option, "value"), "0") != 0 && !cli_flag(c, "use-spare");
+        }
+    }
+    return true;
 }
 
 /* One command for each name, and their end; names and options are taken over. */
@@ -271,11 +303,12 @@ static int for_each(struct cli *c, const char *command, const char *verb, struct
                     struct json_object *options)
 {
     size_t n = out_length(names);
+    bool grouped = n >= BATCH_GROUPS_FROM && strcmp(command, "vm start") == 0 && !checks_spare_capacity(c);
     struct batch b;
     int rc;
 
     batch_init(&b, c, verb);
-    send_each(&b, command, names, options);
+    send_each(&b, command, names, options, grouped);
     if (n == 0) {
         cli_note(c, "no VMs match; nothing to do");
     }
@@ -351,8 +384,8 @@ static int stop_all(struct cli *c, bool force, bool save)
     if (rc == 0) {
         batch_init(&b, c, save ? "save VM" : "stop VM");
         b.wants = to_stop;
-        send_each(&b, "vm stop", first, plain);
-        send_each(&b, "vm stop", then, options);
+        send_each(&b, "vm stop", first, plain, false);
+        send_each(&b, "vm stop", then, options, false);
         rc = batch_finish(&b, true, NULL);
         batch_fini(&b);
     }

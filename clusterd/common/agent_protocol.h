@@ -126,6 +126,9 @@
       "'images' was written",                                                                                 \
       "If set, a disk image counts as modified when its modification time differs from the time recorded "    \
       "in the 'images' file. If not set, the agent checks only whether the image is older.")                  \
+    X(images_time, OCF_STRING, "", false, false, "when the disks of other VMs need to be read again",         \
+      "SESSION NOW SINCE: clusterd's session, and two positions in its journal. The agent does not read a "   \
+      "disk of another VM again if it has done so since SINCE. If unset, it reads them all.")                 \
     X(paths, OCF_STRING, NULL, false, false, "path of a list of files",                                       \
       "Path of a file with one path on each line. For the 'mirror', 'settle' and 'copy' actions, each "       \
       "source file is followed by its destination. For the 'delete' action, the lines are the files to "      \

@@ -78,6 +78,13 @@ static unsigned count_runs(const struct image_watch *im, const char *subject)
     return n;
 }
 
+void images_put_time(const struct replica *r, uint64_t since, struct params *param)
+{
+    params_put(param, VM_PARAM(images_time), "%llu %llu %llu",
+               (unsigned long long)r->base->cfg.session + r->renewals, (unsigned long long)r->applied,
+               (unsigned long long)since);
+}
+
 static void examine(struct image_watch *im, const struct vm *vm)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "images", .timeout_ms = AGENT_MS};
@@ -91,6 +98,7 @@ static void examine(struct image_watch *im, const struct vm *vm)
     images_list_record(vm, &list);
     if (vm->claims != 0) {
         images_list_others(im->replica->st, vm, im->base->cfg.self, false, &list);
+        images_put_time(im->replica, 0, &param); /* each start checks again */
     }
     spec.images = image_list_text(&list);
     params_put(&param, VM_PARAM(image_check), "%s", vm->claims != 0 ? "running" : "stopped");

@@ -26,5 +26,7 @@ extern const struct probe images_probe;
 
 /* Any agent has ended: proposes the record that it has printed, before the result of its job. */
 void images_told(struct image_watch *im, const struct run *r, const struct run_result *res);
+/* D10: tells the agent to read other VMs' disks unless it has done so since that journal entry. */
+void images_put_time(const struct replica *r, uint64_t since, struct params *param);
 
 #endif

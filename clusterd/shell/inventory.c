@@ -57,6 +57,16 @@ void inventory_ask(struct inventory *inv, bool at_once)
     inv->again = true;
 }
 
+/* C1: a new VM cannot start until each node has reported whether it runs there. */
+static void ask_for_new_vm(struct inventory *inv, bool at_once)
+{
+    if (replica_adding_until_ms(inv->replica) != 0) {
+        inv->deferred = true;
+    } else {
+        inventory_ask(inv, at_once);
+    }
+}
+
 void inventory_start(struct inventory *inv)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "inventory", .timeout_ms = AGENT_LOOK_MS};
@@ -68,7 +78,7 @@ void inventory_start(struct inventory *inv)
     }
     inv->runs->inventory = true;
     inv->runs->touches = 0;
-    inv->again = false;
+    inv->again = inv->deferred = false;
     inv->index = inv->replica->applied;
     inv->term = inv->replica->st->term;
     inv->last_ms = inv->base->now;
@@ -101,7 +111,9 @@ void inventory_start(struct inventory *inv)
 static uint64_t due_ms(const struct inventory *inv)
 {
     uint64_t regular = inv->last_ms + inv->replica->st->opt.monitor_interval_ms;
+    uint64_t deferred = inv->deferred ? replica_adding_until_ms(inv->replica) : NEVER;
 
+    regular = deferred < regular ? deferred : regular;
     if (inv->again) {
         uint64_t asked = inv->asked_ms + (inv->asked_ms && is_busy(inv) ? LOOK_BUSY_MS : 0);
         uint64_t at = inv->last_ms + LOOK_MIN_MS > asked ? inv->last_ms + LOOK_MIN_MS : asked;
@@ -333,7 +345,7 @@ static int gather(struct inventory *inv, const struct listing *list, struct even
             adopt(inv, vm);
         }
         if (vm->changed > inv->index && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0) {
-            inventory_ask(inv, true); /* a command came in between, and its start waits for this word (C1) */
+            ask_for_new_vm(inv, true); /* a command came in between, and its start waits for this word (C1) */
         } else if (obs == OBS_UNKNOWN) {
             *open = true;
         } else if (copies || /* D3: an agent that outlived its job has ended */
@@ -476,9 +488,9 @@ void inventory_applied(struct inventory *inv, const struct event *e, const struc
     if (e->kind == EV_INVENTORY && e->node == inv->base->cfg.self && a->rc == 0 && has_found(inv)) {
         inventory_ask(inv, true);
     } else if (e->kind == EV_INVENTORY && a->rc == 0 && inventory_owed(inv)) {
-        inventory_ask(inv, false); /* C1: it came too late to say that the VM does not run here */
+        ask_for_new_vm(inv, false); /* it came too late to say that the VM does not run here */
     }
     if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_QUORUM_FORCED) && a->rc == 0) {
-        inventory_ask(inv, true); /* C1: each node's word is waited for */
+        ask_for_new_vm(inv, true);
     }
 }

@@ -16,6 +16,7 @@ struct inventory {
     struct firmware *firmware;
     struct writes *writes;
     bool again;        /* another one is wanted */
+    bool deferred;     /* another one is wanted when the addition of many VMs is over */
     bool failed;       /* the last one: libvirt does not answer */
     uint64_t asked_ms; /* since when it is wanted; 0: at once */
     uint64_t index, term, due_ms, last_ms;

@@ -12,6 +12,7 @@
 #include "core/network.h"
 #include "core/site.h"
 #include "core/volume_identity.h"
+#include "shell/images.h"
 
 #define WAYS_SIZE (NETWORKS_KEPT * (NAME_SIZE + SUBNET_ADDRESS + 16))
 
@@ -436,6 +437,7 @@ static bool list_images(const struct jobs *js, const struct run *r, const struct
     images_list_record(vm, b);
     if (starts) {
         images_list_others(st, vm, self, asked, b);
+        images_put_time(js->replica, o != NULL ? o->id : r->job.id, param);
         params_put(param, VM_PARAM(image_check), "%s",
                    o != NULL && o->kind == OP_START && (o->phase & START_CONFIRMED) != 0 ? "confirmed"
                    : vm->images.record == NULL                                           ? "first"

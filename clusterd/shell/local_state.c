@@ -2,6 +2,9 @@
 
 #define WELL_MS 500 /* a coordinator is heard more often */
 
+#define MANY_ADDITIONS   16
+#define ADDITIONS_GAP_MS 3000
+
 void replica_fini(struct replica *r)
 {
     journal_free(r->j);
@@ -119,4 +122,21 @@ void replica_forget(struct replica *r)
         state_free(r->known);
         r->known = NULL;
     }
+}
+
+void replica_count_additions(struct replica *r, const struct event *e)
+{
+    if (e->kind == EV_CMD_VM_ADD) {
+        r->additions = r->base->now < r->added_ms + ADDITIONS_GAP_MS ? r->additions + 1 : 1;
+        r->added_ms = r->base->now;
+    } else if (event_who(e->kind) == 'C') {
+        r->additions = 0; /* it may be a start, which waits for the checks */
+    }
+}
+
+uint64_t replica_adding_until_ms(const struct replica *r)
+{
+    uint64_t until = r->added_ms + ADDITIONS_GAP_MS;
+
+    return r->additions >= MANY_ADDITIONS && r->base->now < until ? until : 0;
 }

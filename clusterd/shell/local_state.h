@@ -32,6 +32,9 @@ struct replica {
     uint32_t coordinator; /* 0: unknown */
     uint64_t term;        /* of that coordinator */
     uint64_t job_mark;    /* jobs up to this id were started in this session: never again (C2) */
+    unsigned renewals;    /* of the state; entries are numbered from 1 again if the cluster is a new one */
+    unsigned additions;   /* VMs that were added in a row, with no pause or other command between them */
+    uint64_t added_ms;    /* when the last of them was applied */
 };
 
 void replica_fini(struct replica *r);
@@ -44,6 +47,11 @@ bool replica_is_current(const struct replica *r);
 bool replica_is_led(const struct replica *r);
 /* This node is the coordinator, its term is open and applied. */
 bool replica_leads(const struct replica *r);
+/* Call for each applied entry. */
+void replica_count_additions(struct replica *r, const struct event *e);
+/* While many VMs are being added: the time when that counts as over. Otherwise 0. Checks of new VMs wait for
+ * it, so that each node does not run its agents once for each of them. */
+uint64_t replica_adding_until_ms(const struct replica *r);
 /* Empty: not known. */
 const char *replica_node_name(const struct replica *r, uint32_t node);
 /* A9: only a member's proposals are taken. */

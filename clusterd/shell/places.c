@@ -9,7 +9,7 @@
 
 #define LOOK_MS     60000
 #define HASH_MS     600000 /* the checksum of a large file takes its time */
-#define BATCH_MIN   16
+#define BATCH_MIN   8
 #define BATCH_MS    60000                           /* what takes longer is checked singly */
 #define BATCH_UUID  "00000000-0000-0000-0000-%012u" /* names the file with its definitions */
 #define SLOW_ROUNDS 10
@@ -290,7 +290,8 @@ static void places_consider(void *module)
         p->look_ms = p->base->now + LOOK_MS;
         p->rounds++;
     }
-    while (p->dues > 0 && looking(p) < PLACES_AT_ONCE && !p->base->failed) {
+    while (p->dues > 0 && looking(p) < PLACES_AT_ONCE && !p->base->failed &&
+           (p->dues >= DEFINITIONS_MAX || replica_adding_until_ms(p->replica) == 0)) {
         look_at_next(p);
     }
 }
@@ -299,8 +300,10 @@ static uint64_t places_next_ms(const void *module)
 {
     const struct places *p = module;
     uint64_t bridges_ms = bridges_next_ms(&p->bridges, p->base);
+    uint64_t added_ms = p->dues > 0 ? replica_adding_until_ms(p->replica) : 0;
+    uint64_t next = bridges_ms < p->look_ms ? bridges_ms : p->look_ms;
 
-    return bridges_ms < p->look_ms ? bridges_ms : p->look_ms;
+    return added_ms != 0 && added_ms < next ? added_ms : next;
 }
 
 /* An entry was applied: definitions that it has changed are looked at. */

@@ -85,6 +85,7 @@ static void on_applied(void *ctx, const struct event *e, const struct applied *a
     struct shell *sh = ctx;
 
     counts_consider(&sh->counts);
+    replica_count_additions(&sh->replica, e);
     presence_applied(&sh->presence, e, a);
     inventory_applied(&sh->inventory, e, a);
     volume_checks_applied(&sh->volume_checks, e, a);
@@ -103,6 +104,7 @@ static void on_renewed(void *ctx)
 {
     struct shell *sh = ctx;
 
+    sh->replica.renewals++;
     counts_anew(&sh->counts);
     digest_forget(&sh->digest);
     decider_anew(&sh->decider);

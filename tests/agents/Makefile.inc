@@ -122,6 +122,11 @@ tests_agents_test_copy_SOURCES = tests/agents/test_copy.c tests/agents/shell.h
 tests_agents_test_copy_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
 tests_agents_test_copy_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
 
+check_PROGRAMS += tests/agents/test_backing_cache
+tests_agents_test_backing_cache_SOURCES = tests/agents/test_backing_cache.c tests/agents/shell.h
+tests_agents_test_backing_cache_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_agents_test_backing_cache_LDADD = $(tests_agents_test_chain_LDADD)
+
 check_PROGRAMS += tests/agents/test_chain
 tests_agents_test_chain_SOURCES = tests/agents/test_chain.c tests/agents/shell.h
 tests_agents_test_chain_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -277,7 +277,7 @@ static void act(struct agent *a, struct run_result *r, GString *out)
     } else if (strcmp(a->action, "needs-many") == 0) {
         for (const char *at = a->xml; (at = strstr(at, "<uuid>")) != NULL; at++) {
             g_string_append_printf(out, "vm: %.36s\n%s\nneeds: 1\n", at + strlen("<uuid>"),
-                                   needs[a->host->id]);
+                                   script.needs[a->host->id]);
         }
     } else if (moves_disks(a) || strcmp(a->action, "settle") == 0 || strcmp(a->action, "delete") == 0) {
         disk_action(a, out);

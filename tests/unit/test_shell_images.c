@@ -3,6 +3,8 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
 #include <stdint.h>
 #include <cmocka.h>
 
@@ -82,6 +84,20 @@ static void final_times_count_until_the_files_are_opened(void **state)
     kit_close(&k);
 }
 
+/* The agent may rely on what it has read of other VMs' disks only if it did so after the request. */
+static void other_disks_are_read_after_the_request(void **state)
+{
+    unsigned long long before;
+    struct kit k;
+
+    (void)state;
+    stopped(&k);
+    before = k.sh->replica.applied;
+    assert_int_equal(kit_command(&k, EV_CMD_VM_START, "web", NULL, NULL), 0);
+    assert_true(strtoull(strrchr(param(&k, "start", "images_time"), ' '), NULL, 10) > before);
+    kit_close(&k);
+}
+
 static void a_stop_that_finds_a_lost_image_fails(void **state)
 {
     struct kit k;
@@ -117,6 +133,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_operator_confirms_an_image),
         cmocka_unit_test(final_times_count_until_the_files_are_opened),
+        cmocka_unit_test(other_disks_are_read_after_the_request),
         cmocka_unit_test(a_stop_that_finds_a_lost_image_fails),
         cmocka_unit_test(an_accepted_volume_needs_no_second_confirmation),
     };

@@ -471,21 +471,63 @@ static void a_repaired_host_is_soon_reported(void **state)
 
 #define MANY_UUID "00000000-0000-4000-8000-0000000000"
 
-/* Each VM gets its own part of the output; one whose part is missing or cut off is checked alone. */
-static void one_agent_checks_many_vms(void **state)
+static void add_vms(struct kit *k, unsigned first, unsigned end)
 {
-    char name[NAME_SIZE], uuid[40], output[2048] = "";
+    char name[NAME_SIZE], uuid[40];
+
+    for (unsigned i = first; i < end; i++) {
+        snprintf(name, sizeof name, "vm%u", i);
+        snprintf(uuid, sizeof uuid, MANY_UUID "%u", i);
+        assert_int_equal(kit_command(k, EV_CMD_VM_ADD, name, name, "uuid", uuid, "memory_mib", "64", NULL),
+                         0);
+    }
+}
+
+static void answer_inventories(struct kit *k)
+{
+    for (kit_pass(k, 200); kit_find(k, "inventory") != NULL; kit_pass(k, 200)) {
+        kit_end(k, kit_find(k, "inventory"), 0, RUNS);
+    }
+}
+
+/* Until the additions pause, or another command needs the result. */
+static void checks_wait_while_many_vms_are_added(void **state)
+{
     struct kit k;
 
     (void)state;
     running(&k);
-    for (unsigned i = 10; i < 30; i++) {
-        snprintf(name, sizeof name, "vm%u", i);
-        snprintf(uuid, sizeof uuid, MANY_UUID "%u", i);
-        assert_int_equal(kit_command(&k, EV_CMD_VM_ADD, name, name, "uuid", uuid, "memory_mib", "64", NULL),
-                         0);
-    }
-    kit_pass(&k, 1000);
+    add_vms(&k, 10, 30);
+    answer_inventories(&k);
+    add_vms(&k, 30, 40);
+    kit_pass(&k, 500);
+    assert_null(kit_find(&k, "inventory"));
+    assert_null(kit_find(&k, "needs-many"));
+    assert_int_equal(kit_command(&k, EV_CMD_VM_START, "vm39", NULL, NULL), 0);
+    assert_non_null(kit_find(&k, "inventory"));
+    assert_non_null(kit_find(&k, "needs-many"));
+    answer_inventories(&k);
+
+    add_vms(&k, 40, 60);
+    answer_inventories(&k);
+    add_vms(&k, 60, 61);
+    assert_true(inventory_owed(&k.sh->inventory));
+    kit_pass(&k, 3000);
+    answer_inventories(&k);
+    assert_false(inventory_owed(&k.sh->inventory));
+    kit_close(&k);
+}
+
+/* Each VM gets its own part of the output; one whose part is missing or cut off is checked alone. */
+static void one_agent_checks_many_vms(void **state)
+{
+    char name[NAME_SIZE], output[2048] = "";
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    add_vms(&k, 10, 30);
+    kit_pass(&k, 4000);
     k.needs = "lacks: checked alone\nneeds: 1\n";
     for (unsigned i = 10; i < 30; i++) {
         size_t len = strlen(output);
@@ -534,6 +576,7 @@ int main(void)
         cmocka_unit_test(storage_that_was_never_away_is_no_news),
         cmocka_unit_test(a_bridge_that_goes_is_seen),
         cmocka_unit_test(a_repaired_host_is_soon_reported),
+        cmocka_unit_test(checks_wait_while_many_vms_are_added),
         cmocka_unit_test(one_agent_checks_many_vms),
     };
 

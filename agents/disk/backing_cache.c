@@ -1,0 +1,121 @@
+#include "disk/backing_cache.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/files.h"
+#include "common/cleanup.h"
+#include "common/hash.h"
+#include "common/rc.h"
+
+#define NAME        "backing-files"
+#define RECORDS_MAX 262144 /* a larger file is ignored, and replaced */
+
+struct record {
+    uint64_t key;   /* of the image's path and clusterd's session */
+    uint64_t index; /* the journal had reached this entry before the image was read */
+    uint64_t chain;
+};
+
+uint64_t backing_bits(dev_t dev, uint64_t inode)
+{
+    const uint64_t file[] = {dev, inode};
+    uint64_t h = hash_bytes((struct hash){0, 0}, file, sizeof file).lo;
+
+    return UINT64_C(1) << (h % 64) | UINT64_C(1) << (h / 64 % 64) | UINT64_C(1) << (h / 4096 % 64);
+}
+
+static uint64_t key_of(const struct backing_cache *c, const char *image)
+{
+    return hash_bytes((struct hash){c->session, 0}, image, strlen(image)).lo;
+}
+
+static int by_key(const void *a, const void *b)
+{
+    uint64_t x = ((const struct record *)a)->key, y = ((const struct record *)b)->key;
+
+    return (x > y) - (x < y);
+}
+
+static size_t count(const struct buf *records)
+{
+    return records->len / sizeof(struct record);
+}
+
+static struct record *find(const struct buf *records, uint64_t key)
+{
+    const struct record wanted = {.key = key};
+
+    return count(records) > 0 ? bsearch(&wanted, records->data, count(records), sizeof wanted, by_key) : NULL;
+}
+
+void backing_cache_open(struct backing_cache *c, const char *directory, const char *times)
+{
+    char *end;
+
+    *c = (struct backing_cache){.directory = directory, .stored = BUF_INIT, .added = BUF_INIT};
+    c->session = strtoull(times, &end, 10);
+    c->now = strtoull(end, &end, 10);
+    c->since = strtoull(end, &end, 10);
+    if (c->now == 0 || *end != '\0' ||
+        snprintf(c->file, sizeof c->file, "%s/" NAME, directory) >= (int)sizeof c->file) {
+        c->file[0] = '\0';
+    } else if (files_read(c->file, RECORDS_MAX * sizeof(struct record), &c->stored, NULL) != RC_OK ||
+               c->stored.len % sizeof(struct record) != 0) {
+        buf_reset(&c->stored);
+    }
+}
+
+bool backing_cache_get(const struct backing_cache *c, const char *image, uint64_t *chain)
+{
+    const struct record *r = find(&c->stored, key_of(c, image));
+
+    if (r == NULL || r->index < c->since) {
+        return false;
+    }
+    *chain = r->chain;
+    return true;
+}
+
+void backing_cache_put(struct backing_cache *c, const char *image, uint64_t chain)
+{
+    buf_raw(&c->added, &(struct record){key_of(c, image), c->now, chain}, sizeof(struct record));
+}
+
+/* Agents that run at the same time may drop each other's records. Those images are then read again. */
+static void store(struct backing_cache *c)
+{
+    const struct record *added = (const struct record *)(const void *)c->added.data;
+    struct buf new = BUF_INIT;
+
+    for (size_t i = 0; i < count(&c->added); i++) {
+        struct record *old = find(&c->stored, added[i].key);
+
+        if (old != NULL) {
+            *old = added[i];
+        } else {
+            buf_raw(&new, &added[i], sizeof added[i]);
+        }
+    }
+    if (new.len > 0 && !new.failed) {
+        buf_raw(&c->stored, new.data, new.len);
+    }
+    buf_fini(&new);
+    if (!c->stored.failed && count(&c->stored) > 0) {
+        qsort(c->stored.data, count(&c->stored), sizeof(struct record), by_key);
+        (void)files_replace(c->file, c->stored.data, c->stored.len, 0600, NULL);
+    }
+}
+
+void backing_cache_close(struct backing_cache *c)
+{
+    bool changed = c->file[0] != '\0' && c->added.len > 0 && !c->added.failed;
+    AUTO_CLOSE int lock = changed ? lock_take(c->directory, NAME, 0, NULL) : -1;
+
+    if (lock >= 0) {
+        store(c);
+    }
+    buf_fini(&c->stored);
+    buf_fini(&c->added);
+}
