@@ -396,9 +396,19 @@ static void look_at_nodes(struct decide *d)
     }
 }
 
+static void look_at_queued(struct decide *d, struct vm *const *vm, unsigned n, int priority)
+{
+    for (unsigned i = 0; i < n; i++) {
+        if (vm[i]->queued != 0 && vm[i]->unit == 0 && (int)order_priority(vm[i]) == priority) {
+            look_at(d, vm[i]);
+        }
+    }
+}
+
 /* vm: those to look at, by name. */
 static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
 {
+    int queued = PRIO_HIGH; /* queued starts above this priority have been looked at */
     struct place where;
 
     for (unsigned i = 0; i < n && !d->anew; i++) {
@@ -408,13 +418,18 @@ static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
         return;
     }
     for (unsigned i = 0; i < d->units; i++) {
+        /* REQ-F6: a VM that is placed now must not take the start slot of a queued one with higher priority.
+         */
+        while (d->unit[i].down && queued > (int)d->unit[i].priority) {
+            look_at_queued(d, vm, n, queued--);
+        }
         for (unsigned k = 0; k < d->unit[i].vms; k++) {
             look_at(d, d->unit[i].vm[k]);
         }
     }
     for (int p = PRIO_HIGH; p >= PRIO_NONE; p--) { /* REQ-F6 */
         for (unsigned i = 0; i < n; i++) {
-            if ((int)order_priority(vm[i]) == p && vm[i]->unit == 0) {
+            if ((int)order_priority(vm[i]) == p && vm[i]->unit == 0 && (vm[i]->queued == 0 || p <= queued)) {
                 look_at(d, vm[i]);
             }
         }
