@@ -1,8 +1,11 @@
 """What an operator would configure first: fencing and the shared volumes, through clusterctl."""
 
+import concurrent.futures
 import json
 
 from .shell import LabError, wait_until
+
+DEVICES_AT_ONCE = 8
 
 
 def ctl(host, *words, check=True, deadline_s=60):
@@ -28,10 +31,14 @@ def configure(lab, report=lambda text: None):
     wait_until("the cluster decides (clusterctl status)", lambda: quorate(first), lab.deadline_s(30),
                0.5 if lab.large else 0.05)
     report("clusterd is quorate")
-    for host in lab.hosts[:lab.settings["nodes"]]:
+
+    def add_fence_device(host):
         ctl(first, "fence", "add", f"ipmi-{host.name}", "--agent", "fence_ipmilan", "--nodes", host.name,
             *host.bmc.fence_parameters())
-        ctl(first, "fence", "test", f"ipmi-{host.name}")
+        ctl(first, "fence", "test", f"ipmi-{host.name}", deadline_s=lab.deadline_s(60))
+
+    with concurrent.futures.ThreadPoolExecutor(DEVICES_AT_ONCE if lab.large else 1) as pool:
+        list(pool.map(add_fence_device, lab.hosts[:lab.settings["nodes"]]))
     report("added and tested the fence devices")
     if lab.stand_in:  # its VMs cannot be saved, and read nothing when they boot
         ctl(first, "option", "set", "quick_priority=none", "starts_per_volume=0")

@@ -218,7 +218,7 @@ class Host:
 
     def run(self, *command, check=True, deadline_s=30, **options):
         """Runs COMMAND on the host and returns the finished process."""
-        return run(*self._enter(command), check=check, deadline_s=deadline_s, preexec_fn=self.cgroup.enter, **options)
+        return run(*command, prefix=self.cgroup.wrap(self._enter([])), check=check, deadline_s=deadline_s, **options)
 
     def file(self, path):
         """A path on the host as the machine reaches it."""

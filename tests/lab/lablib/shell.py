@@ -12,12 +12,12 @@ class LabError(Exception):
     """Something the operator of the lab should read; printed without a traceback."""
 
 
-def run(*command, check=True, deadline_s=30, **options):
-    """Runs COMMAND and returns the finished process, its output as text."""
+def run(*command, prefix=(), check=True, deadline_s=30, **options):
+    """Runs PREFIX with COMMAND and returns the finished process, its output as text. Errors name only COMMAND."""
     if "input" not in options:
         options.setdefault("stdin", subprocess.DEVNULL)
     try:
-        done = subprocess.run([str(word) for word in command], text=True, timeout=deadline_s,
+        done = subprocess.run([str(word) for word in (*prefix, *command)], text=True, timeout=deadline_s,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, **options)
     except subprocess.TimeoutExpired as error:
         raise LabError(f"{command[0]} did not end within {deadline_s} s: {' '.join(map(str, command))}") from error
