@@ -308,3 +308,16 @@ enum guest_agent_failure guest_agent_failure(const virError *error)
         return GUEST_AGENT_NOT_KNOWN;
     }
 }
+
+uint64_t virt_memory_stat(virDomainPtr dom, int tag)
+{
+    virDomainMemoryStatStruct stats[VIR_DOMAIN_MEMORY_STAT_NR];
+    int n = virDomainMemoryStats(dom, stats, VIR_DOMAIN_MEMORY_STAT_NR, 0);
+
+    for (int i = 0; i < n; i++) {
+        if (stats[i].tag == tag) {
+            return stats[i].val;
+        }
+    }
+    return 0;
+}

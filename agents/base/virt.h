@@ -9,6 +9,7 @@
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "common/cleanup.h"
 #include "common/err.h"
@@ -105,5 +106,7 @@ enum guest_agent_failure {
 
 /* error: from virGetLastError(); may be NULL. */
 enum guest_agent_failure guest_agent_failure(const virError *error);
+/* One of VIR_DOMAIN_MEMORY_STAT_*, in KiB; 0: unknown. */
+uint64_t virt_memory_stat(virDomainPtr dom, int tag);
 
 #endif

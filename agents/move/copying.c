@@ -159,20 +159,6 @@ int copying_check(struct copying *c, virDomainPtr dom, struct err *e)
     return c->transport == TRANSPORT_RDMA ? transport_check_rdma(dom, c->route.uri, e) : RC_OK;
 }
 
-/* What the guest has touched of its memory, in KiB; 0: not known. */
-static unsigned long long used_kib(virDomainPtr dom)
-{
-    virDomainMemoryStatStruct stats[VIR_DOMAIN_MEMORY_STAT_NR];
-    int n = virDomainMemoryStats(dom, stats, VIR_DOMAIN_MEMORY_STAT_NR, 0);
-
-    for (int i = 0; i < n; i++) {
-        if (stats[i].tag == VIR_DOMAIN_MEMORY_STAT_RSS) {
-            return stats[i].val;
-        }
-    }
-    return 0;
-}
-
 /* Memory that is packed waits for them, with its guest: the last stop would be many times as long. Linux says
  * for how much of the last ten seconds something had to wait for a CPU. */
 static bool cpus_are_busy(void)
@@ -210,7 +196,8 @@ static void pack_from_the_beginning(struct copying *c, virDomainPtr dom)
 {
     unsigned long long kib_s = (unsigned long long)ocf_int("migrate_line_kib_s");
 
-    if (kib_s != 0 && transport_should_pack(kib_s * 1024, used_kib(dom) * 1000 / kib_s)) {
+    if (kib_s != 0 && transport_should_pack(kib_s * 1024, virt_memory_stat(dom, VIR_DOMAIN_MEMORY_STAT_RSS) *
+                                                              1000 / kib_s)) {
         use_slow_link_method(c);
         ocf_say("progress: step: compressing memory because the network link is slow (%.1f MiB/s)",
                 (double)kib_s / 1024);
@@ -348,7 +335,7 @@ static void end_half(virConnectPtr conn)
 
 /*
  * C5: it has failed after the switch to post-copy, and could not be resumed. What is at either end lacks a
- * part of its memory, or is older than the disks: both are ended, so that the VM starts anew. The other one
+ * part of its memory, or is older than the disks: both are ended, so that the VM is restarted. The other one
  * only if its host answers; else its claim waits for the fence.
  */
 void copying_end_halves(struct copying *c)

@@ -19,7 +19,7 @@
 #define CYCLE_POLL_MS 50
 #define SHORT_MS      2000  /* a cycle of so long is worth the VM's standing still */
 #define CYCLES_MAX    8     /* … or the last of so many: it will not get shorter */
-#define STILL_MS      60000 /* no VM stands still for longer than that for its last changes */
+#define STILL_MS      60000 /* the longest pause of a VM while its last changes are sent */
 
 struct figures {
     uint64_t done, last_ms, still;

@@ -23,15 +23,7 @@ static virDomainPtr compared;
 
 static uint64_t balloon_now(void)
 {
-    virDomainMemoryStatStruct stats[VIR_DOMAIN_MEMORY_STAT_NR];
-    int n = virDomainMemoryStats(compared, stats, VIR_DOMAIN_MEMORY_STAT_NR, 0);
-
-    for (int i = 0; i < n; i++) {
-        if (stats[i].tag == VIR_DOMAIN_MEMORY_STAT_ACTUAL_BALLOON) {
-            return stats[i].val;
-        }
-    }
-    return 0;
+    return virt_memory_stat(compared, VIR_DOMAIN_MEMORY_STAT_ACTUAL_BALLOON);
 }
 
 /* With all its memory, a guest that has just been started may have to load the balloon's driver first. */

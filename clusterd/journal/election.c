@@ -98,10 +98,14 @@ void jelect_hello(struct journal *j)
 }
 
 /* Only a HELLO of about now tells what its sender is after. */
+uint64_t jelect_hello_age_ms(const struct journal *j)
+{
+    return journal_allow_ms(j, j->config.election_ms) + 2 * journal_slack_ms(j);
+}
+
 bool jelect_heard(const struct journal *j, const struct jpeer *p)
 {
-    return p != NULL && p->hello_ms > 0 &&
-           j->now_ms - p->hello_ms <= journal_allow_ms(j, j->config.election_ms) + 2 * journal_slack_ms(j);
+    return p != NULL && p->hello_ms > 0 && j->now_ms - p->hello_ms <= jelect_hello_age_ms(j);
 }
 
 void jelect_stand(struct journal *j, uint64_t term)
@@ -179,7 +183,7 @@ void jelect_consider(struct journal *j)
 void jelect_view(struct journal *j, const struct journal_event *event)
 {
     /* When nodes join a large cluster one by one, the next round of messages serves them all. */
-    bool urgent = event->view.n <= j->n_view || journal_slack_ms(j) == 0;
+    bool urgent = event->view.n <= j->n_view || !journal_is_large(j);
     unsigned votes = 0;
 
     j->quorate_ms = j->quorate || event->view.quorate ? j->now_ms : j->quorate_ms;

@@ -447,6 +447,8 @@ uint64_t jelect_deadline(const struct journal *j);
 void jelect_stand(struct journal *j, uint64_t term);
 /* Its HELLO is of about now. p may be NULL. */
 bool jelect_heard(const struct journal *j, const struct jpeer *p);
+/* The age up to which a HELLO counts. */
+uint64_t jelect_hello_age_ms(const struct journal *j);
 /* Stands, if it is time (A3). */
 void jelect_consider(struct journal *j);
 /* A voter has given this node its vote. */

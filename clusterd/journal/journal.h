@@ -449,6 +449,8 @@ uint64_t journal_heard_ms(const struct journal *j);
 uint64_t journal_allow_ms(const struct journal *j, uint64_t ms);
 /* In a large cluster, the coordinator hears from the others this much less often than once a heartbeat. */
 uint64_t journal_slack_ms(const struct journal *j);
+/* So many nodes are present that periodic messages are sent less often than once a heartbeat. */
+bool journal_is_large(const struct journal *j);
 /* The daemon of this node is here and belongs to another cluster: neither listens to the other (A10). */
 bool journal_is_foreign(const struct journal *j, uint32_t node);
 /* The newest commit mark that this node has heard of (as coordinator: has reached), though its entries may

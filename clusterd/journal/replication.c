@@ -427,7 +427,7 @@ static bool asks_for_answers(const struct journal *j)
 /* For the same reason, a large cluster collects new entries until the previous ones are committed. */
 static bool collects_entries(const struct journal *j)
 {
-    return journal_slack_ms(j) > 0 && j->sent >= j->open_index && j->commit < j->sent && !asks_for_answers(j);
+    return journal_is_large(j) && j->sent >= j->open_index && j->commit < j->sent && !asks_for_answers(j);
 }
 
 static void coordinator_flush(struct journal *j, bool more)

@@ -181,7 +181,7 @@ bool journal_others_went_on(const struct journal *j)
 static void status_why(const struct journal *j, struct journal_status *s)
 {
     unsigned votes = 0;
-    uint64_t recent_ms = j->config.election_ms + 2 * journal_slack_ms(j);
+    uint64_t recent_ms = jelect_hello_age_ms(j);
     const char *why = "a coordinator election is in progress";
 
     for (size_t i = 0; i < s->n_peers; i++) {

@@ -12,7 +12,7 @@
 #define STOOD_MAX     5     /* times E: others are not excused for longer disks, for they may as well hang */
 #define STOOD_KEPT_MS 10000 /* without a write, as in a cluster at rest */
 
-#define DELAYS_ALLOWED 4 /* an election has three steps: STAND, VOTE and APPEND */
+#define DELAYS_ALLOWED 4 /* one for each step of an election (STAND, VOTE, APPEND), and one to spare */
 #define DELAY_MAX_MS   15000
 #define DELAY_HALF_MS  10000 /* a delay that does not recur counts half after about this time */
 
@@ -32,6 +32,11 @@ uint64_t journal_slack_ms(const struct journal *j)
     return jtime_round_ms(j) - j->config.heartbeat_ms;
 }
 
+bool journal_is_large(const struct journal *j)
+{
+    return journal_slack_ms(j) > 0;
+}
+
 /* ---- timeouts ---- */
 
 uint64_t jtime_delay_ms(const struct journal *j)
@@ -41,6 +46,7 @@ uint64_t jtime_delay_ms(const struct journal *j)
     return halvings < 64 ? j->delay.ms >> halvings : 0;
 }
 
+/* A commit waits for two writes in a row: the coordinator's, then a follower's. */
 uint64_t jtime_allow_disk_ms(const struct journal *j, uint64_t ms)
 {
     return j->now_ms > j->stood_at_ms + STOOD_KEPT_MS ? ms : ms + 2 * j->stood_ms;

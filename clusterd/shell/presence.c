@@ -227,8 +227,8 @@ void presence_view(struct presence *p, node_set group, node_set ring, bool quora
     p->quorate = quorate;
     p->formed_ms = p->base->now;
     p->look_ms = 0;
-    if (journal_slack_ms(p->replica->j) == 0) { /* a large cluster can have many changes in a row */
-        p->said_ms = 0;                         /* a new ring wants to hear of everybody */
+    if (!journal_is_large(p->replica->j)) { /* a large cluster can have many changes in a row */
+        p->said_ms = 0;                     /* a new ring wants to hear of everybody */
     }
 }
 

@@ -7,7 +7,7 @@
  *   stays VM    its migrations fail from now on; "stays -": no more
  *   slow MS     agents take that long (50)                 garbage   the next agent prints garbage
  *   start N     host N comes, or boots again               off N     host N has no power any more
- *   alone N     host N begins anew, with a node list that has nobody else
+ *   alone N     host N starts with an empty journal, and with only itself in its node list
  *   votes N     corosync.conf has expected_votes: N for whoever comes from now on; 0: has not
  *   posing N M  host N comes under the name of host M
  *   leave N     host N is shut down in order               talk N    clusterctl reaches node N from now on

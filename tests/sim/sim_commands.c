@@ -242,7 +242,7 @@ static void op_node(struct event *e, const struct state *st)
     } else if (chance(500) || sim.hosts[e->node - 1].begins_anew || sim.hosts[e->node - 1].gone) {
         /* Not of one that has just lost its journal: while a third is away the votes of the others would come
          * to rest on what it had, for good (A9), and he would have to force the quorum. Nor of one that has
-         * burnt down: its vote would rest, and what he has to force goes on by itself. */
+         * destroyed: its vote would rest, and what he has to force goes on by itself. */
         e->kind = EV_CMD_FENCE_TEST;
         snprintf(e->subject, sizeof e->subject, "bmc%u", e->node);
     } else {
