@@ -16,12 +16,13 @@
 #include "output/output.h"
 #include "progress.h"
 
-#define POLL_MIN_MS 5
-#define POLL_MAX_MS 500
-#define LOST_MAX_MS 60000 /* a daemon that restarts is given this long to come back */
-#define AGAIN_MS    500   /* busy VMs are looked at so often */
-#define SENT_MAX    64    /* commands between two looks; the daemon keeps the last 256 ended operations */
-#define LOOKS_MAX   64    /* unfinished operations that one look asks about */
+#define POLL_MIN_MS   5
+#define POLL_MAX_MS   500
+#define LOST_MAX_MS   60000 /* a daemon that restarts is given this long to come back */
+#define AGAIN_MS      500   /* busy VMs are looked at so often */
+#define SENT_MAX      64    /* commands between two looks; the daemon keeps the last 256 ended operations */
+#define SENT_IN_A_ROW 8     /* requests of a group between two turns of the daemon's loop */
+#define LOOKS_MAX     64    /* unfinished operations that one look asks about */
 
 static volatile sig_atomic_t interrupted;
 
@@ -356,7 +357,9 @@ static unsigned send_group(struct batch *b, struct batch_request *r, unsigned n,
         if (r[i].rc != 0) {
             return i;
         }
-        let_daemon_listen(b->c);
+        if ((i + 1) % SENT_IN_A_ROW == 0 && i + 1 < n) {
+            let_daemon_listen(b->c);
+        }
     }
     return n;
 }

@@ -41,9 +41,9 @@ struct batch_request {
     struct json_object *adapted; /* the result's "adapted" texts, owned by the caller; NULL: it had none */
 };
 
-/* Like batch_send(), for up to BATCH_GROUP_MAX requests. They share their commits and take effect in order,
- * but the daemon checks each before the earlier ones are applied, and a failure does not stop the others.
- * Returns how many were handled: the first ones, at least 1. */
+/* Like batch_send(), for up to BATCH_GROUP_MAX requests that may take effect in any order. They share their
+ * commits, and a failure does not stop the others. Returns how many were handled: the first ones, at least 1.
+ */
 unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n);
 
 /* Watches what runs already. */

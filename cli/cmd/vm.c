@@ -256,9 +256,10 @@ static struct batch_request request_for(const char *command, const char *name, s
     return r;
 }
 
-/* One command for each name (borrowed, as the options are). grouped: they share commits. */
+/* One command for each name (borrowed, as the options are). A VM that is a key of `independent` need not wait
+ * for the answer about the one before it. */
 static void send_each(struct batch *b, const char *command, struct json_object *names,
-                      struct json_object *options, bool grouped)
+                      struct json_object *options, struct json_object *independent)
 {
     size_t n = out_length(names), sent = 0;
 
@@ -268,7 +269,8 @@ static void send_each(struct batch *b, const char *command, struct json_object *
 
         do {
             r[count] = request_for(command, text_at(names, sent + count), options);
-        } while (++count < BATCH_GROUP_MAX && sent + count < n && grouped);
+        } while (++count < BATCH_GROUP_MAX && sent + count < n &&
+                 out_get(independent, text_at(names, sent + count)) != NULL);
         sent += batch_send_group(b, r, count);
         for (unsigned i = 0; i < count; i++) {
             json_object_put(r[i].args);
@@ -298,17 +300,33 @@ static bool checks_spare_capacity(struct cli *c)
     return true;
 }
 
+/* The VMs whose start does not depend on the starts before it, as keys. */
+static struct json_object *independent_starts(struct cli *c, struct json_object *vms)
+{
+    struct json_object *set = json_object_new_object();
+    bool spare = checks_spare_capacity(c);
+
+    for (size_t i = 0; i < out_length(vms) && !spare; i++) {
+        struct json_object *vm = json_object_array_get_idx(vms, i);
+        const char *after = get_text(vm, "start_after");
+
+        if (after == NULL || after[0] == '\0') {
+            put_bool(set, out_text(vm, "name"), true);
+        }
+    }
+    return set;
+}
+
 /* One command for each name, and their end; names and options are taken over. */
 static int for_each(struct cli *c, const char *command, const char *verb, struct json_object *names,
-                    struct json_object *options)
+                    struct json_object *options, struct json_object *independent)
 {
     size_t n = out_length(names);
-    bool grouped = n >= BATCH_GROUPS_FROM && strcmp(command, "vm start") == 0 && !checks_spare_capacity(c);
     struct batch b;
     int rc;
 
     batch_init(&b, c, verb);
-    send_each(&b, command, names, options, grouped);
+    send_each(&b, command, names, options, independent);
     if (n == 0) {
         cli_note(c, "no VMs match; nothing to do");
     }
@@ -321,6 +339,7 @@ static int for_each(struct cli *c, const char *command, const char *verb, struct
 
 static int run_start(struct cli *c)
 {
+    AUTO_JSON struct json_object *independent = NULL;
     struct json_object *names, *options, *list = NULL;
     int rc = check_all(c);
 
@@ -335,6 +354,9 @@ static int run_start(struct cli *c)
         add_names(names, out_get(list, "vms"), to_start);
     }
     names = order_listed(names, out_get(list, "vms"));
+    if (out_length(names) >= BATCH_GROUPS_FROM) {
+        independent = independent_starts(c, out_get(list, "vms"));
+    }
     json_object_put(list);
     options = client_args("node", cli_value(c, "node"), NULL);
     if (cli_flag(c, "use-spare")) { /* a clusterd of an older version does not know it */
@@ -343,7 +365,7 @@ static int run_start(struct cli *c)
     if (cli_flag(c, "force")) {
         put_bool(options, "force", true);
     }
-    return for_each(c, "vm start", "start VM", names, options);
+    return for_each(c, "vm start", "start VM", names, options, independent);
 }
 
 static int confirm_force(struct cli *c, struct json_object *names)
@@ -384,8 +406,8 @@ static int stop_all(struct cli *c, bool force, bool save)
     if (rc == 0) {
         batch_init(&b, c, save ? "save VM" : "stop VM");
         b.wants = to_stop;
-        send_each(&b, "vm stop", first, plain, false);
-        send_each(&b, "vm stop", then, options, false);
+        send_each(&b, "vm stop", first, plain, NULL);
+        send_each(&b, "vm stop", then, options, NULL);
         rc = batch_finish(&b, true, NULL);
         batch_fini(&b);
     }
@@ -411,7 +433,7 @@ static int run_stop(struct cli *c)
         json_object_put(names);
         return rc;
     }
-    return for_each(c, "vm stop", save ? "save VM" : "stop VM", names, stop_options(force, save));
+    return for_each(c, "vm stop", save ? "save VM" : "stop VM", names, stop_options(force, save), NULL);
 }
 
 static int run_reset(struct cli *c)
@@ -421,7 +443,7 @@ static int run_reset(struct cli *c)
         "This resets VM '%s' immediately, like pressing its reset button. Unsaved data in the guest is lost.",
         c->arg[0]);
 
-    return rc != 0 ? rc : for_each(c, "vm reset", "reset VM", plan_names(c), json_object_new_object());
+    return rc != 0 ? rc : for_each(c, "vm reset", "reset VM", plan_names(c), json_object_new_object(), NULL);
 }
 
 /* What the options say of how, where and how fast, as members of the request. */
@@ -467,7 +489,7 @@ static int move_vms(struct cli *c)
     }
     if (cli_flag(c, "dry-run") && cli_flag(c, "to-host")) { /* only a node can ask that host */
         put_bool(options, "check", true);
-        return for_each(c, "vm migrate", "verify the migration of VM", plan_names(c), options);
+        return for_each(c, "vm migrate", "verify the migration of VM", plan_names(c), options, NULL);
     }
     if (cli_flag(c, "dry-run")) {
         put_json(options, "vms", plan_names(c));
@@ -476,7 +498,7 @@ static int move_vms(struct cli *c)
     if (cli_flag(c, "restart")) {
         put_bool(options, "restart", true);
     }
-    return for_each(c, "vm migrate", "migrate VM", plan_names(c), options);
+    return for_each(c, "vm migrate", "migrate VM", plan_names(c), options, NULL);
 }
 
 static int run_migrate(struct cli *c)
