@@ -5,6 +5,7 @@ return stay empty, so each row says how many VMs were affected."""
 
 import argparse
 import collections
+import concurrent.futures
 import contextlib
 import json
 import re
@@ -187,23 +188,32 @@ def first_quorum(t):
     t.wait("all nodes to be quorate", all_members)
     cost = t.meter.read()
     ring = max(log_times(host, "corosync/corosync.log", rf"Members\[{t.nodes}\]")[0] for host in t.lab.hosts)
-    quorate = max(log_times(host, "clusterd.log", "coordinator is active")[-1] for host in t.lab.hosts)
+    quorate = max(log_times(host, "clusterd.log", "coordinator is active")[0] for host in t.lab.hosts)
     t.record("full ring to all nodes quorate", max(quorate - ring, 0), cost, t.mark()[1], ["costs since power-on"])
 
 
-def first_start(t):
-    """Adds and starts the VMs, which all other steps need."""
-    t.ask("option", "set", "starts_per_volume=0")  # by default, 8,000 VMs on one volume would need 83 minutes
+def add_vms(t):
     standin.define_vms(t.lab, t.vms)
     t.note(f"added {t.vms} VMs")
+
+
+def first_start(t):
+    """Several nodes submit the starts, because a commit takes a second when 64 nodes share two cores."""
     for host in t.lab.hosts[:t.lab.real]:
         t.ask("vm", "add", t.guest(f"real{host.number}", pace=10).xml)
         t.ask("rule", "add", "owners", f"real{host.number}", "--possible", host.name)
     t.observe(t.observer)
-    with t.step("`vm start --all`", restarts=t.vms + t.lab.real) as notes:
-        t.ask("--no-wait", "vm", "start", "--all")
+    names, clients = sorted(t.placement()), t.lab.hosts[::8]
+
+    def start(number):
+        t.ctl("--no-wait", "vm", "start", *names[number::len(clients)], node=clients[number].name,
+              deadline_s=t.deadline_s + t.vms // 4)
+
+    with t.step("first start", restarts=len(names)) as notes:
+        with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
+            list(pool.map(start, range(len(clients))))
         t.wait_settled()
-        notes.append(f"{t.vms + t.lab.real:,} VMs")
+        notes.append(f"{len(names):,} VMs")
 
 
 def check_priority_order(t, since):
@@ -306,7 +316,8 @@ def leave_and_join(t):
 
     with t.step("a node leaves"):
         t.meter.sample([host])
-        t.ask("node", "remove", host.name)
+        t.wait("the node to finish its lock test",
+               lambda: "still busy" not in str(t.ask("node", "remove", host.name, check=False).get("error")))
         t.wait("its removal", lambda: host.name not in t.seen.now()["nodes"] and not any(is_listed()))
     for service in ("clusterd", "corosync"):
         host.service(service, "stop")
@@ -409,6 +420,7 @@ def scale(options):
         for nodes in options.nodes:
             try:
                 with Run(nodes, options, table) as t:
+                    add_vms(t)
                     first_start(t)
                     for name in options.steps:
                         t.note(f"step {name}")

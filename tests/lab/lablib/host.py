@@ -80,7 +80,8 @@ class Host:
         self._write("conf/corosync.conf", self.lab.corosync_conf())
         self._write("conf/libvirtd.conf", LIBVIRTD_CONF.format(uuid=uuid.uuid4()))
         self._write("conf/qemu.conf", QEMU_CONF + ("" if self.lab.clusterd else ROOTS_QEMU))
-        self._write("conf/clusterd.conf", CLUSTERD_CONF + self._watchdog_conf() + self._memory_conf())
+        self._write("conf/clusterd.conf",
+                    CLUSTERD_CONF + self._watchdog_conf() + self._memory_conf() + self._timer_conf())
         self._write("conf/services", self._services())
         if self.stand_in:
             self._write("conf/stand-in", "")
@@ -98,6 +99,10 @@ class Host:
         if not self.lab.stand_in:
             return ""
         return f"memory_mib = {standin.HOST_MEMORY_MIB if self.stand_in else standin.REAL_HOST_MEMORY_MIB}\n"
+
+    def _timer_conf(self):
+        """At the default pace, delivering the heartbeats of 64 nodes takes most of two cores."""
+        return "election_ms = 1200\n" if len(self.lab.hosts) > 32 else ""
 
     def _watchdog_conf(self):
         bite_ms = self.lab.settings.get("watchdog", 0)
@@ -152,6 +157,8 @@ class Host:
     def _boot(self):
         command = [self.lab.tool("lab-spawn"), self.dir, self.cgroup.path, HERE / "host/boot", self.lab.dir, self.name,
                    self.disk.device(), self.lab.tool("lab-init"), *self.lab.volume_devices()]
+        if self.lab.large:  # otherwise the receiver of each message preempts its sender
+            command = ["chrt", "--batch", "0", *command]
         self.cgroup.create()
         self.cgroup.thaw()  # it may have been frozen when it died
         with open(self.dir / "console.log", "a", encoding="ascii") as console:
@@ -162,7 +169,7 @@ class Host:
         if not pid:
             raise LabError(f"{self.name} does not boot: see {self.dir}/console.log")
         self._write("pid", f"{pid}\n")
-        self.lab.network.plug(self.name, self.number, pid)
+        self.lab.network.plug(self.name, self.number, pid, 9000 if self.lab.large else 1500)
         spawn.stdin.write("\n")
         spawn.stdin.close()
         wait_until(f"{self.name} boots (see {self.dir}/console.log)",

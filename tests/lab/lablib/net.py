@@ -74,11 +74,11 @@ class Network:
         """Becomes COMMAND on the network, outside the hosts."""
         os.execvp("nsenter", ["nsenter", f"--net={self.path}", "--", *command])
 
-    def plug(self, host, number, pid):
+    def plug(self, host, number, pid, mtu):
         """The cable between the bridge and a host whose PID 1 is PID; the dead host's is taken out first."""
         self.ip("link", "del", host, check=False)
-        self.ip("link", "add", host, "address", f"02:77:00:00:02:{number:02x}", "type", "veth",
-                "peer", "name", "eth0", "address", host_mac(number), "netns", pid)
+        self.ip("link", "add", host, "address", f"02:77:00:00:02:{number:02x}", "mtu", mtu, "type", "veth",
+                "peer", "name", "eth0", "address", host_mac(number), "mtu", mtu, "netns", pid)
         self.ip("link", "set", host, "master", BRIDGE, "up")
 
     def cut(self, groups, numbers, bmc, one_way=False):
