@@ -411,6 +411,8 @@ int jvoters_add(struct journal *j, uint32_t node);
 int jvoters_remove(struct journal *j, uint32_t node);
 int jvoters_wake(struct journal *j, uint32_t node);
 int jvoters_leaves(struct journal *j, uint32_t node);
+/* This daemon is shutting down, or a node has asked this coordinator for permission to leave. */
+bool jvoters_departure_pending(const struct journal *j);
 void jvoters_stays(struct journal *j, uint32_t node);
 
 /* arbiter.c */

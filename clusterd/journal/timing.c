@@ -57,13 +57,18 @@ uint64_t journal_allow_ms(const struct journal *j, uint64_t ms)
     return jtime_allow_disk_ms(j, ms) + DELAYS_ALLOWED * jtime_delay_ms(j);
 }
 
-/* After a host crash, corosync delivers nothing until it has formed a new ring. Nobody else can be elected in
- * that time, so resigning would only add an election to the failover. */
+/*
+ * After a host crash, corosync delivers nothing until it has formed a new ring. Nobody else can be elected in
+ * that time, so resigning would only add an election to the failover.
+ * A9: the coordinator does resign while a node is leaving. Otherwise the deadlines of that departure would
+ * expire in the meantime, and the node would leave before its vote is suspended.
+ */
 uint64_t jtime_commit_ms(const struct journal *j)
 {
     bool stalled = j->now_ms <= j->stall.seen_ms + journal_allow_ms(j, j->config.election_ms);
 
-    return journal_allow_ms(j, j->config.commit_ms) + (stalled ? j->stall.ring_ms : 0);
+    return journal_allow_ms(j, j->config.commit_ms) +
+           (stalled && !jvoters_departure_pending(j) ? j->stall.ring_ms : 0);
 }
 
 static void note_stall(struct journal *j, const struct journal_event *event)

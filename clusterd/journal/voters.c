@@ -335,6 +335,11 @@ static bool somebody_leaves(const struct journal *j)
     return leaves;
 }
 
+bool jvoters_departure_pending(const struct journal *j)
+{
+    return j->ends != 0 || somebody_leaves(j);
+}
+
 /*
  * Whose vote rests next, because somebody leaves and those who stay would be no majority; 0: nobody's. Of
  * those who leave the first goes first: it may have been free to go, and be gone already, when another began
