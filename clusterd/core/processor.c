@@ -129,16 +129,11 @@ static void derive(const struct state *s, struct processor *p)
     }
 }
 
-const struct processor *processor_keep(struct state *s, const char *features, const char *models)
+const struct processor *processor_add(struct state *s, const char *features, const char *models)
 {
     uint64_t id = processor_id(features, models);
-    const struct processor *known = processor_find(s, id);
     struct processor *all, *p;
 
-    if (known != NULL) {
-        return known;
-    }
-    drop_unused(s);
     all = s->processors < PROCESSORS_MAX ? realloc(s->processor, (s->processors + 1) * sizeof *all) : NULL;
     if (all == NULL) {
         return NULL;
@@ -153,6 +148,17 @@ const struct processor *processor_keep(struct state *s, const char *features, co
     s->processors++;
     derive(s, p);
     return p;
+}
+
+const struct processor *processor_keep(struct state *s, const char *features, const char *models)
+{
+    const struct processor *known = processor_find(s, processor_id(features, models));
+
+    if (known != NULL) {
+        return known;
+    }
+    drop_unused(s);
+    return processor_add(s, features, models);
 }
 
 /* ---- the model that all nodes have ---- */

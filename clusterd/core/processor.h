@@ -27,6 +27,8 @@ uint64_t processor_id(const char *features, const char *models);
 const struct processor *processor_find(const struct state *s, uint64_t id);
 /* The same, made if need be; NULL: out of memory, or there are too many. */
 const struct processor *processor_keep(struct state *s, const char *features, const char *models);
+/* S5: adds a list without dropping unused ones, so that a snapshot is read back unchanged. */
+const struct processor *processor_add(struct state *s, const char *features, const char *models);
 void processors_free(struct state *s);
 /* Derives what follows from the lists and the nodes. */
 void processors_account(struct state *s);

@@ -299,7 +299,7 @@ static void read_processors(struct state *s, struct codec *c)
         c_processor(c, &read);
         c->r->bad = c->r->bad || processor_find(s, read.id) != NULL ||
                     processor_id(read.features, read.models) != read.id ||
-                    processor_keep(s, read.features, read.models) == NULL;
+                    processor_add(s, read.features, read.models) == NULL;
         free(read.features);
         free(read.models);
     }
