@@ -16,13 +16,14 @@
 #include "output/output.h"
 #include "progress.h"
 
-#define POLL_MIN_MS   5
-#define POLL_MAX_MS   500
-#define LOST_MAX_MS   60000 /* a daemon that restarts is given this long to come back */
-#define AGAIN_MS      500   /* busy VMs are looked at so often */
-#define SENT_MAX      64    /* commands between two looks; the daemon keeps the last 256 ended operations */
-#define SENT_IN_A_ROW 8     /* requests of a group between two turns of the daemon's loop */
-#define LOOKS_MAX     64    /* unfinished operations that one look asks about */
+#define POLL_MIN_MS     5
+#define POLL_MAX_MS     500
+#define LOST_MAX_MS     60000 /* a daemon that restarts is given this long to come back */
+#define AGAIN_MS        500   /* busy VMs are looked at so often */
+#define SENT_MAX        64    /* commands between two looks; the daemon keeps the last 256 ended operations */
+#define GROUPS_PAUSE_MS 30000
+#define SENT_IN_A_ROW   8  /* requests of a group between two turns of the daemon's loop */
+#define LOOKS_MAX       64 /* unfinished operations that one look asks about */
 
 static volatile sig_atomic_t interrupted;
 
@@ -41,7 +42,7 @@ struct watch {
     size_t next;                          /* the operation that the next look begins with */
     struct json_object *along;            /* owned; its keys are the VMs that the operations take along */
     struct client *line[BATCH_GROUP_MAX]; /* owned; for batch_send_group() */
-    bool one_line;                        /* the daemon has refused one of them */
+    int64_t groups_ms;                    /* no group is sent before: the daemon has refused a connection */
     struct sigaction old;                 /* of SIGINT */
 };
 
@@ -369,10 +370,10 @@ unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n)
     struct err err = ERR_INIT;
     unsigned sent = 0;
 
-    if (n > 1 && !interrupted && !b->watch->one_line) {
+    if (n > 1 && !interrupted && client_now_ms() >= b->watch->groups_ms) {
         count_sent(b, n);
         sent = send_group(b, r, n, &err);
-        b->watch->one_line = sent < n;
+        b->watch->groups_ms = sent < n ? client_now_ms() + GROUPS_PAUSE_MS : 0;
     }
     for (unsigned i = 0; i < sent; i++) {
         AUTO_JSON struct json_object *result = NULL;
@@ -387,7 +388,7 @@ unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n)
             batch_add(b, r[i].name, out_get(result, "operation"));
         }
     }
-    if (b->watch->one_line) {
+    if (b->watch->groups_ms != 0) {
         close_lines(b->watch);
     }
     if (sent > 0) {
