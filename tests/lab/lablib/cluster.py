@@ -42,5 +42,7 @@ def configure(lab, report=lambda text: None):
     report("added and tested the fence devices")
     if lab.stand_in:  # its VMs cannot be saved, and read nothing when they boot
         ctl(first, "option", "set", "quick_priority=none", "starts_per_volume=0")
+    if lab.large:  # its corosync needs up to 21 s to detect a crash, and 10 s more to report quorum
+        ctl(first, "option", "set", "no_quorum_timeout_ms=120000")
     for number in range(1, len(lab.volumes) + 1):
         ctl(first, "volume", "add", f"vol{number}", "--type", "directory", "--source", f"/srv/vol{number}")
