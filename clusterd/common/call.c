@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/uio.h>
 
 #include <qb/qbipcc.h>
@@ -62,6 +63,17 @@ void call_free(struct client *client)
     }
 }
 
+/* qb_ipcc_disconnect() does not close the socket of an unfinished connection, which would then occupy one of
+ * clusterd's client slots. A failed qb_ipcc_connect_continue() closes it and frees the connection. */
+static void abandon_connection(struct client *client, int fd)
+{
+    (void)shutdown(fd, SHUT_RDWR);
+    if (qb_ipcc_connect_continue(client->connection) != 0) {
+        client->connection = NULL;
+    }
+    call_rest(client);
+}
+
 /* qb_ipcc_connect() would wait for ever for a daemon that hangs; its two halves let us wait in between. 0 or
  * an errno. */
 static int try_connect(struct client *client)
@@ -78,7 +90,7 @@ static int try_connect(struct client *client)
     } while (rc < 0 && errno == EINTR);
     if (rc <= 0) {
         rc = rc == 0 ? ETIMEDOUT : errno;
-        call_rest(client);
+        abandon_connection(client, p.fd);
         return rc;
     }
     rc = qb_ipcc_connect_continue(client->connection);

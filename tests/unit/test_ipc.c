@@ -2,6 +2,7 @@
  * test_ipc.c - the clients' door with real libqb clients, each a process of its own.
  */
 #include "service/ipc.h"
+#include "common/call.h"
 #include "common/ipc.h"
 #include "common/rc.h"
 
@@ -11,6 +12,7 @@
 #include <malloc.h>
 #include <poll.h>
 #include <qb/qbipcc.h>
+#include <sched.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -333,6 +335,27 @@ static int strangers_keep_silent(void)
     return refused >= 20 && refused < 40 ? 0 : 3;
 }
 
+/* In a network namespace of its own, because call_send() uses the daemon's socket name. */
+static int times_out_while_connecting(void)
+{
+    struct sockaddr_un sa = {.sun_family = AF_UNIX, .sun_path = "\0" IPC_NAME};
+    struct pollfd peer = {.events = POLLRDHUP};
+    struct client *client = NULL;
+    struct err err = ERR_INIT;
+    int fd = unshare(CLONE_NEWNET) == 0 ? socket(AF_UNIX, SOCK_STREAM, 0) : -1;
+
+    if (fd < 0 || bind(fd, (struct sockaddr *)&sa, sizeof sa) < 0 || listen(fd, 1) < 0) {
+        return 1;
+    }
+    if (call_send(&client, "status", NULL, &err) != RC_UNREACHABLE ||
+        strstr(err.msg, strerror(ETIMEDOUT)) == NULL) {
+        return 2;
+    }
+    call_free(client);
+    peer.fd = accept(fd, NULL, NULL);
+    return poll(&peer, 1, 0) == 1 ? 0 : 3;
+}
+
 /* ---- here: the server's loop while the client runs ---- */
 
 static pid_t begin(int (*client)(void))
@@ -463,6 +486,15 @@ static void many_at_once(void **state)
     }
 }
 
+static void a_timed_out_connection_is_closed(void **state)
+{
+    (void)state;
+    if (geteuid() != 0) {
+        skip();
+    }
+    finish(begin(times_out_while_connecting));
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -474,6 +506,7 @@ int main(void)
         T(the_login_user_is_known),
         T(bounds_hold),
         T(many_at_once),
+        T(a_timed_out_connection_is_closed),
     };
 
     (void)signal(SIGPIPE, SIG_IGN);
