@@ -405,7 +405,13 @@ int jvoters_leaves(struct journal *j, uint32_t node)
         j->members_due = true;
         j->heartbeat_ms = j->now_ms; /* who is there answers it */
     }
-    if (count_going(j, GOING_STAYS, &staying) == 0 || j->now_ms > *since + LEAVES_MS) {
+    if (count_going(j, GOING_STAYS, &staying) == 0) {
+        return RC_OK;
+    }
+    /* A9: without answers, a ring may be forming. Votes can be suspended afterwards, so it is too early to
+     * give up. */
+    if (j->now_ms > *since + LEAVES_MS &&
+        answered_since(j, &j->members, *since, true) >= jvoters_majority(&j->members)) {
         return RC_OK;
     }
     return journal_members_settled(j) && (m->votes == 0 || answered_since(j, &j->members, *since, false) >=
