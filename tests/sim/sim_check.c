@@ -284,6 +284,30 @@ static void note_overlooked(struct vm_world *w, node_set dropped)
     }
 }
 
+static bool is_being_sent(int vm, int host)
+{
+    for (const struct agent *a = sim.agents; a != NULL; a = a->next) {
+        if (a->act == ACT_MIGRATE && a->vm == vm && a->target == host && !a->acted) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A migration reached a fenced host that had booted again, and then failed. Its QEMU there can never run. */
+static void note_abandoned(const struct state *st, int vm, node_set dropped)
+{
+    for (; dropped != 0; dropped &= dropped - 1) {
+        uint32_t id = node_set_first(dropped);
+        const struct node *n = state_node(st, id);
+
+        if (n != NULL && n->state == NODE_OFFLINE && sim.vm[vm].q[id - 1] == Q_INCOMING &&
+            !is_being_sent(vm, (int)id - 1)) {
+            sim.vm[vm].stray |= NODE_BIT(id);
+        }
+    }
+}
+
 /* C2: two jobs that are about one VM would not know of each other. */
 static void check_jobs(const struct state *st)
 {
@@ -331,6 +355,7 @@ static void check_claims(struct host *h)
         check_definition(&sim.vm[i], vm);
         if (claims != sim.vm[i].claims) {
             note_overlooked(&sim.vm[i], sim.vm[i].claims & ~claims);
+            note_abandoned(h->sh->replica.st, i, sim.vm[i].claims & ~claims);
             sim.vm[i].claims = claims;
             for (int k = 0; k < sim.n; k++) {
                 check_qemu(i, k);
