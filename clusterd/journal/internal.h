@@ -392,6 +392,7 @@ unsigned jvoters_votes(const struct journal_members *m);
 unsigned jvoters_majority(const struct journal_members *m);
 /* This node's vote counts. */
 bool jvoters_self(const struct journal *j);
+bool jvoters_has_vote(const struct journal *j, uint32_t node);
 /* It may stand: also when only an entry that is not committed takes its vote away. Without it that entry
  * could for ever be neither committed nor cut (Ongaro's thesis, 4.2.2). */
 bool jvoters_may_stand(const struct journal *j);

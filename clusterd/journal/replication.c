@@ -370,8 +370,9 @@ void jrepl_on_ack(struct journal *j, const struct jmsg *m)
         j->members_due = true;
     }
     if (p->feed == FEED_SNAPSHOT && p->match >= p->snapshot) {
-        p->kept_ms = j->now_ms;     /* A9: it has stored the snapshot, so a node that leaves waits for it */
-        if (caught_up_ms(j) != 0) { /* what is to be committed has waited for this */
+        p->kept_ms = j->now_ms; /* A9: it has stored the snapshot, so a node that leaves waits for it */
+        if (jvoters_has_vote(j, p->node) &&
+            caught_up_ms(j) != 0) { /* what is to be committed has waited for this */
             p->moved_ms = j->commit_ms = j->now_ms;
         }
         p->feed = FEED_LOG;

@@ -196,6 +196,27 @@ static void send_chunk(struct journal *j, struct jprogress *p, const uint8_t *da
     p->reading = false;
 }
 
+/*
+ * Every node receives every piece, so sending n members a copy each would cost n * n. Instead, one member at
+ * a time gets pieces. The others collect them too (overhear()), and report how far they are when it is their
+ * turn.
+ * A8: commits may depend on a voter, so it does not wait for a member without a vote.
+ */
+static bool waits_for_turn(const struct journal *j, const struct jprogress *p)
+{
+    if (p->offset == 0 || p->offset == j->snapshot.size) {
+        return false; /* the first piece tells it which snapshot to collect */
+    }
+    for (const struct jprogress *q = j->progress; q < p; q++) {
+        if (q->feed == FEED_SNAPSHOT && q->snapshot == p->snapshot && q->offset > 0 &&
+            q->offset < j->snapshot.size && (jvoters_has_vote(j, q->node) || !jvoters_has_vote(j, p->node)) &&
+            j->now_ms - q->moved_ms < journal_allow_ms(j, j->config.election_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The next piece of the newest snapshot: stop and wait, one piece under way to each member. */
 void jsnap_feed(struct journal *j, struct jprogress *p)
 {
@@ -207,6 +228,9 @@ void jsnap_feed(struct journal *j, struct jprogress *p)
         p->feed = FEED_SNAPSHOT;
         p->snapshot = j->snapshot.index;
         p->offset = 0;
+    }
+    if (waits_for_turn(j, p)) {
+        return;
     }
     p->fed_ms = j->now_ms;
     left = j->snapshot.size - p->offset;
@@ -288,6 +312,29 @@ static bool same_snapshot(const struct journal_snapshot *a, const struct journal
            hash_eq(a->digest, b->digest) && same_members(&a->members, &b->members);
 }
 
+static bool is_collecting(const struct journal *j, const struct jmsg *m)
+{
+    return j->incoming.pieces > 0 && journal_uuid_eq(j->incoming.cluster, m->cluster) &&
+           same_snapshot(&j->incoming.meta, &m->snapshot.meta);
+}
+
+static void append_piece(struct journal *j, const struct jmsg *m)
+{
+    if (m->snapshot.offset == j->incoming.data.len) {
+        buf_raw(&j->incoming.data, m->snapshot.data, m->snapshot.len);
+        j->oom = j->oom || j->incoming.data.failed;
+    }
+}
+
+/* A7: a piece for another member only adds bytes. gather() still verifies them before anything is installed.
+ */
+static void overhear(struct journal *j, const struct jmsg *m)
+{
+    if (is_collecting(j, m)) {
+        append_piece(j, m);
+    }
+}
+
 /* True when the blob is complete and is what its digest says, and two pieces have described it alike: a
  * damaged description would put a history in place that no coordinator's continues. */
 static bool gather(struct journal *j, const struct jmsg *m)
@@ -296,19 +343,15 @@ static bool gather(struct journal *j, const struct jmsg *m)
     const struct journal_snapshot *s = &m->snapshot.meta;
     struct jmsg out;
 
-    if (j->incoming.pieces == 0 || !journal_uuid_eq(j->incoming.cluster, m->cluster) ||
-        !same_snapshot(&j->incoming.meta, s)) {
+    if (!is_collecting(j, m)) {
         incoming_reset(j);
         j->incoming.cluster = m->cluster;
         j->incoming.meta = *s;
     }
     j->incoming.pieces++;
-    if (m->snapshot.offset == j->incoming.data.len) {
-        buf_raw(&j->incoming.data, m->snapshot.data, m->snapshot.len);
-        if (j->incoming.data.failed) {
-            j->oom = true;
-            return false;
-        }
+    append_piece(j, m);
+    if (j->oom) {
+        return false;
     }
     if (j->incoming.data.len == s->size) {
         if (s->index != 0 && !hash_eq(hash_bytes(zero, j->incoming.data.data, (size_t)s->size), s->digest)) {
@@ -370,7 +413,11 @@ void jsnap_on_snapshot(struct journal *j, const struct jmsg *m)
     bool empty = journal_is_empty(j);
     struct journal_action *a;
 
-    if (m->to != j->config.node || m->snapshot.incarnation != j->incarnation) {
+    if (m->to != j->config.node) {
+        overhear(j, m);
+        return;
+    }
+    if (m->snapshot.incarnation != j->incarnation) {
         return; /* it was meant for an older journal of this node (A10) */
     }
     if (!empty && (!jrepl_follow(j, m) || have_it(j, m))) {
@@ -440,6 +487,16 @@ int jsnap_taken(struct journal *j, const struct journal_event *event)
 
 #define SNAPSHOT_LARGE (1U << 20)
 
+static bool member_is_catching_up(const struct journal *j)
+{
+    for (size_t i = 0; i < j->n_progress && j->role == JOURNAL_LEADER; i++) {
+        if (j->progress[i].feed != FEED_LIVE && journal_in_view(j, j->progress[i].node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void jsnap_consider(struct journal *j, uint64_t before)
 {
     struct journal_action *a;
@@ -447,9 +504,11 @@ void jsnap_consider(struct journal *j, uint64_t before)
 
     j->bytes_since += jlog_bytes(&j->log, before, j->commit);
     /* A large state is written only when the log has grown by a part of its size, so the cost per entry does
-     * not grow with the state. */
+     * not grow with the state. Members that are catching up would have to start over, so it waits for them.
+     */
     if ((j->commit - again >= j->config.snapshot_entries &&
-         (j->snapshot.size < SNAPSHOT_LARGE || j->bytes_since >= j->snapshot.size / 4)) ||
+         (j->snapshot.size < SNAPSHOT_LARGE ||
+          (j->bytes_since >= j->snapshot.size / 4 && !member_is_catching_up(j)))) ||
         (j->snapshot_asked == 0 && j->bytes_since >= j->config.snapshot_bytes)) {
         j->snapshot_asked = j->commit;
         a = journal_act(j, JOURNAL_TAKE_SNAPSHOT);

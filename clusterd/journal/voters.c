@@ -47,6 +47,13 @@ unsigned jvoters_majority(const struct journal_members *m)
     return jvoters_votes(m) / 2 + 1;
 }
 
+bool jvoters_has_vote(const struct journal *j, uint32_t node)
+{
+    const struct journal_member *m = jvoters_find(&j->members, node);
+
+    return m != NULL && m->votes > 0;
+}
+
 bool jvoters_self(const struct journal *j)
 {
     const struct journal_member *m = jvoters_find(&j->members, j->config.node);

@@ -1,0 +1,118 @@
+/* test_journal_transfer.c - several lagging members share one transfer of a snapshot (A7). */
+#include "journal_kit.h"
+
+#define PIECE ((size_t)48 * 1024)
+
+static uint8_t blob[3 * PIECE];
+
+static struct hash digest(void)
+{
+    return hash_bytes((struct hash){0, 0}, blob, sizeof blob);
+}
+
+static void send_piece(struct kit *k, uint32_t to, size_t number)
+{
+    struct jmsg m = kit_from(k, 2, JMSG_SNAPSHOT, to, 5);
+
+    m.snapshot.incarnation = kit_member(k, to)->incarnation;
+    m.snapshot.meta = (struct journal_snapshot){.index = 50,
+                                                .term = 4,
+                                                .chain = {4, 4},
+                                                .size = sizeof blob,
+                                                .digest = digest(),
+                                                .members = k->j->snapshot.members};
+    m.snapshot.offset = number * PIECE;
+    m.snapshot.data = blob + m.snapshot.offset;
+    m.snapshot.len = PIECE;
+    kit_forget(k);
+    kit_hear(k, &m);
+}
+
+static void a_member_collects_the_pieces_for_another(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    kit_begin(&k, 1, 3);
+    send_piece(&k, 1, 0);
+    send_piece(&k, 3, 1);
+    send_piece(&k, 3, 2);
+    assert_int_equal(kit_count(&k, JMSG_SNAPSHOT_ACK), 0);
+    assert_int_equal(k.j->snapshot.index, 0); /* only a piece that is addressed to it installs the snapshot */
+    send_piece(&k, 1, 1);
+    assert_int_equal(k.j->snapshot.index, 50);
+    kit_end(&k);
+}
+
+/* Node 1 coordinates five nodes, and has sent nodes 4 and 5 the first piece. */
+static void start_two_transfers(struct kit *k)
+{
+    struct journal_event taken = {.type = JOURNAL_EV_SNAPSHOT_TAKEN,
+                                  .taken = {.index = 10, .size = sizeof blob, .digest = digest()}};
+
+    kit_begin(k, 1, 5);
+    k->j->config.tail_entries = 2;
+    kit_elect(k, true);
+    for (int i = 0; i < 9; i++) {
+        assert_int_equal(kit_propose(k, "x"), RC_OK);
+    }
+    kit_ack(k, 2, 1, 10);
+    kit_ack(k, 3, 1, 10);
+    assert_int_equal(kit_step(k, &taken), RC_OK);
+    for (uint32_t node = 4; node <= 5; node++) {
+        struct jmsg hello = kit_from(k, node, JMSG_HELLO, 0, 0);
+
+        hello.cluster = (struct journal_uuid){0, 0};
+        kit_hear(k, &hello);
+    }
+}
+
+/* Returns whether the coordinator reads another piece for that node. */
+static bool acknowledge(struct kit *k, uint32_t node, size_t pieces)
+{
+    struct jmsg ack = kit_from(k, node, JMSG_SNAPSHOT_ACK, 1, 1);
+
+    ack.snapshot_ack.index = 10;
+    ack.snapshot_ack.offset = pieces * PIECE;
+    kit_forget(k);
+    kit_hear(k, &ack);
+    return k->said[JOURNAL_READ_SNAPSHOT] > 0;
+}
+
+static void one_member_at_a_time_gets_pieces(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    start_two_transfers(&k);
+    assert_true(acknowledge(&k, 4, 1));
+    assert_false(acknowledge(&k, 5, 1));
+    assert_true(acknowledge(&k, 4, 2));
+    (void)acknowledge(&k, 4, 3);
+    assert_true(acknowledge(&k, 5, 2));
+    kit_end(&k);
+}
+
+static void a_silent_member_loses_its_turn(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    start_two_transfers(&k);
+    assert_true(acknowledge(&k, 4, 1));
+    assert_false(acknowledge(&k, 5, 1));
+    kit_wait(&k, journal_allow_ms(k.j, k.j->config.election_ms));
+    assert_true(acknowledge(&k, 5, 2));
+    kit_end(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_member_collects_the_pieces_for_another),
+        cmocka_unit_test(one_member_at_a_time_gets_pieces),
+        cmocka_unit_test(a_silent_member_loses_its_turn),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
