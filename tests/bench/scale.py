@@ -22,6 +22,7 @@ from lablib import net, standin
 PRIORITIES = ("high", "medium", "low")
 PROGRESS_S = 15
 QUERIES = 10
+RACK = 8
 COLUMNS = ("Step", "Nodes", "Time, s", "CPU clusterd, s", "CPU corosync, s", "CPU agents, s", "CPU other, s",
            "Peak RSS clusterd / corosync, MiB", "Messages", "Sent, MiB", "Journal entries", "Notes")
 
@@ -251,8 +252,10 @@ def lose(t, name, nodes, strike=None):
         t.wait_settled(down=nodes)
         notes.append(f"{len(nodes)} lost, {count:,} VMs restarted")
     t.lab.network.heal()
-    t.lab.power_on(hosts)
-    t.wait_settled()
+    while hosts:  # on two cores, corosync has failed to form a ring when 16 hosts joined 48 at once
+        t.lab.power_on(hosts[:RACK])
+        hosts = hosts[RACK:]
+        t.wait_settled(down=[host.name for host in hosts])
     wait_volumes(t)
 
 
