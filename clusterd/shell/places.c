@@ -12,6 +12,7 @@
 #define BATCH_MIN   8
 #define BATCH_MS    60000                           /* what takes longer is checked singly */
 #define BATCH_UUID  "00000000-0000-0000-0000-%012u" /* names the file with its definitions */
+#define AGENTS_MAX  8                               /* including those that hang */
 #define SLOW_ROUNDS 10
 #define FORGOTTEN   2 /* in `known`, whose keys are odd */
 
@@ -220,14 +221,16 @@ static void look_at_next(struct places *p)
     }
 }
 
-static unsigned looking(const struct places *p)
+/* An agent may hang on a host file for HASH_MS. Other VMs must not wait that long for their check (L1). */
+static bool may_start_agent(const struct places *p)
 {
-    unsigned n = 0;
+    unsigned all = 0, recent = 0;
 
     for (const struct run *r = p->runs->first; r != NULL; r = r->next) {
-        n += r->purpose == RUN_PLACES;
+        all += r->purpose == RUN_PLACES;
+        recent += r->purpose == RUN_PLACES && p->base->now < r->created_ms + BATCH_MS;
     }
-    return n;
+    return recent < PLACES_AT_ONCE && all < AGENTS_MAX;
 }
 
 /* What was there before this daemon was looked at by the one before, unless something of it is a host's. */
@@ -290,7 +293,7 @@ static void places_consider(void *module)
         p->look_ms = p->base->now + LOOK_MS;
         p->rounds++;
     }
-    while (p->dues > 0 && looking(p) < PLACES_AT_ONCE && !p->base->failed &&
+    while (p->dues > 0 && may_start_agent(p) && !p->base->failed &&
            (p->dues >= DEFINITIONS_MAX || replica_adding_until_ms(p->replica) == 0)) {
         look_at_next(p);
     }

@@ -15,6 +15,7 @@ struct run *run_new(struct runs *rs, enum run_purpose purpose)
         return NULL;
     }
     r->purpose = purpose;
+    r->created_ms = rs->base->now;
     r->index = rs->replica->applied;
     event_init(&r->result, EV_JOB_RESULT);
     r->next = rs->first;

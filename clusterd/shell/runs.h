@@ -52,6 +52,7 @@ struct run {
     bool off_repeated;      /* its `off` has failed, and runs a second time */
     int code;               /* of the action, when the purpose is not RUN_JOB any more */
     char reason[TEXT_SIZE];
+    uint64_t created_ms;
     uint64_t index;        /* what was applied when it began */
     uint64_t rev;          /* RUN_FOLLOW: the inventory's word, … */
     struct hash xml_hash;  /* … and the definition that it is compared with; once it was told: that */
