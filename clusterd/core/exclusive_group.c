@@ -101,6 +101,18 @@ const struct op *vm_migration(const struct state *s, const struct vm *vm)
     return o != NULL && op_row(o->kind)->moves ? o : NULL;
 }
 
+/* D4: its disks have left the group, but it still has firmware state open there. */
+static bool has_files_left_on(const struct state *s, const struct volume_group *g, const struct vm *vm,
+                              uint32_t node)
+{
+    for (unsigned i = 0; i < g->volumes && vm->copy != NULL && copy_has_later(vm->copy); i++) {
+        if (copy_uses(s, vm, g->volume[i], node)) {
+            return !volume_group_has(g, vm);
+        }
+    }
+    return false;
+}
+
 const struct vm *volume_group_stayer(const struct state *s, const struct volume_group *g, uint32_t node)
 {
     for (unsigned i = 0; i < s->vms; i++) {
@@ -109,6 +121,9 @@ const struct vm *volume_group_stayer(const struct state *s, const struct volume_
 
         if (vm_claim(vm, node) != NULL && volume_group_has(g, vm) &&
             (o == NULL || o->from != node || op_is_spent(o))) {
+            return vm;
+        }
+        if (has_files_left_on(s, g, vm, node)) {
             return vm;
         }
     }
