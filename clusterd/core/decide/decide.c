@@ -396,10 +396,18 @@ static void look_at_nodes(struct decide *d)
     }
 }
 
-static void look_at_queued(struct decide *d, struct vm *const *vm, unsigned n, int priority)
+/* Its start is queued, or has begun and may have to be repeated. */
+static bool is_starting(const struct state *s, const struct vm *vm)
+{
+    const struct op *o = vm->queued == 0 && vm->op != 0 ? state_op(s, vm->op) : NULL;
+
+    return vm->queued != 0 || (o != NULL && o->kind == OP_START);
+}
+
+static void look_at_starting(struct decide *d, struct vm *const *vm, unsigned n, int priority)
 {
     for (unsigned i = 0; i < n; i++) {
-        if (vm[i]->queued != 0 && vm[i]->unit == 0 && (int)order_priority(vm[i]) == priority) {
+        if (vm[i]->unit == 0 && (int)order_priority(vm[i]) == priority && is_starting(d->s, vm[i])) {
             look_at(d, vm[i]);
         }
     }
@@ -408,7 +416,7 @@ static void look_at_queued(struct decide *d, struct vm *const *vm, unsigned n, i
 /* vm: those to look at, by name. */
 static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
 {
-    int queued = PRIO_HIGH; /* queued starts above this priority have been looked at */
+    int starting = PRIO_HIGH; /* starts above this priority have been looked at */
     struct place where;
 
     for (unsigned i = 0; i < n && !d->anew; i++) {
@@ -418,10 +426,9 @@ static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
         return;
     }
     for (unsigned i = 0; i < d->units; i++) {
-        /* REQ-F6: a VM that is placed now must not take the start slot of a queued one with higher priority.
-         */
-        while (d->unit[i].down && queued > (int)d->unit[i].priority) {
-            look_at_queued(d, vm, n, queued--);
+        /* REQ-F6: a VM that is placed now must not take the start slot of one with higher priority. */
+        while (d->unit[i].down && starting > (int)d->unit[i].priority) {
+            look_at_starting(d, vm, n, starting--);
         }
         for (unsigned k = 0; k < d->unit[i].vms; k++) {
             look_at(d, d->unit[i].vm[k]);
@@ -429,7 +436,8 @@ static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
     }
     for (int p = PRIO_HIGH; p >= PRIO_NONE; p--) { /* REQ-F6 */
         for (unsigned i = 0; i < n; i++) {
-            if ((int)order_priority(vm[i]) == p && vm[i]->unit == 0 && (vm[i]->queued == 0 || p <= queued)) {
+            if ((int)order_priority(vm[i]) == p && vm[i]->unit == 0 &&
+                (p <= starting || !is_starting(d->s, vm[i]))) {
                 look_at(d, vm[i]);
             }
         }
