@@ -325,7 +325,9 @@ def leave_and_join(t):
     for service in ("clusterd", "corosync"):
         host.service(service, "stop")
     with t.step("a node joins"):
-        t.ask("node", "add", host.name, "--address", net.host_address(host.number))
+        # Each node makes all corosyncs reload their file, which can delay this answer beyond its deadline.
+        error = t.ask("node", "add", host.name, "--address", net.host_address(host.number), check=False).get("error")
+        check(not error or "may still take effect" in error["message"], f"node add fails: {error}")
         t.wait("corosync to list it", lambda: all(is_listed()))
         shutil.copy(t.host(t.observer).file(conf), host.file(conf))
         for service in ("corosync", "clusterd"):
