@@ -383,8 +383,11 @@ static int add_bases_in(const char *disk, int length, struct image_set *out, str
 int image_set_bases(const struct image_set *given, struct image_set *out, struct err *e)
 {
     struct sorted_paths disks = sort_paths(given, IMAGE_DISK, IMAGE_DISK);
-    int rc = disks.v != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory"), before = 0;
+    int rc = RC_OK, before = 0;
 
+    if (disks.v == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
     for (size_t i = 0; i < given->n && rc == RC_OK; i++) {
         rc = given->v[i].entry.kind == IMAGE_OTHER ? add_bases(given->v[i].entry.path, out, e) : RC_OK;
     }
