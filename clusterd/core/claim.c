@@ -37,6 +37,8 @@ static void source_ended(struct apply *a, struct vm *vm, uint32_t source, bool r
         c->obs = OBS_UNKNOWN;
         vm->changed = a->index;
         if (n == NULL || n->state != NODE_OFFLINE) {
+            /* N1: the VM may have reached a boot of the target that the journal does not know yet. */
+            c->arrived = !runs && a->s->level >= 7 ? a->index : c->arrived;
             continue; /* its next word, or the end of its loss, decides */
         }
         if (runs) {

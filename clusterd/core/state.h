@@ -159,8 +159,8 @@ struct claim {
     uint32_t stale_resumes;
     enum placeholders placeholders; /* level 7 */
     uint32_t mounts_failed;         /* on this node, while the VM waited on placeholders; level 7 */
-    /* Index of the committed success of the migration that brought it; 0: none, or the node has said since
-     * what it has. */
+    /* Index of the entry that ended a migration which may have brought the VM here. 0: there is none, or the
+     * node has reported the VM's state since. */
     uint64_t arrived;
 };
 

@@ -294,16 +294,25 @@ static bool is_being_sent(int vm, int host)
     return false;
 }
 
-/* A migration reached a fenced host that had booted again, and then failed. Its QEMU there can never run. */
+/* A migration reached a boot of its target that the cluster did not know of, and then failed. The QEMU that
+ * it left there is incomplete, or is paused while the source runs. The target's first inventory reports it.
+ */
 static void note_abandoned(const struct state *st, int vm, node_set dropped)
 {
+    struct vm_world *w = &sim.vm[vm];
+    bool runs = false;
+
+    for (int i = 0; i < sim.n; i++) {
+        runs = runs || w->q[i] == Q_RUNNING;
+    }
     for (; dropped != 0; dropped &= dropped - 1) {
         uint32_t id = node_set_first(dropped);
         const struct node *n = state_node(st, id);
 
-        if (n != NULL && n->state == NODE_OFFLINE && sim.vm[vm].q[id - 1] == Q_INCOMING &&
+        if (n != NULL && (n->state == NODE_OFFLINE || n->state == NODE_JOINING) &&
+            (w->q[id - 1] == Q_INCOMING || (w->q[id - 1] == Q_PAUSED && runs)) &&
             !is_being_sent(vm, (int)id - 1)) {
-            sim.vm[vm].stray |= NODE_BIT(id);
+            w->stray |= NODE_BIT(id);
         }
     }
 }

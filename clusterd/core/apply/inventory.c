@@ -164,7 +164,8 @@ static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, c
     c->node = n->id;
     c->index = a->index;
     c->halted = is_halted(how);
-    c->half = c->halted && !taken; /* W5: it may have run elsewhere since the cluster gave it up there */
+    /* C5, W5: the VM may have run elsewhere since this copy was paused, for example by a failed migration. */
+    c->half = !taken && (c->halted || (obs == OBS_PAUSED && vm->abroad == ABROAD_NO && a->s->level >= 7));
     claim_seen(a, vm, c, obs);
     vm->changed = a->index;
 }
