@@ -119,7 +119,8 @@ static struct shell_config configuration(struct host *h)
 static bool shell_begin(struct host *h)
 {
     struct shell_config c = configuration(h);
-    struct ports p = {.msg = {h, port_send, port_ring_ms},
+    struct ports p = {.address = address_port(h),
+                      .msg = {h, port_send, port_ring_ms},
                       .store = disk_port(h),
                       .run = agent_port(h),
                       .clock = {.ctx = h, .now_ms = port_now, .wall_ms = port_wall, .random = port_random},

@@ -35,6 +35,25 @@ void network_port(struct network_port *out, struct host *h)
     *out = (struct network_port){.ctx = h, .find = find};
 }
 
+static enum address_state hold(void *ctx, const char *address, struct err *err)
+{
+    if (is_down(ctx, 0)) {
+        (void)err_set(err, RC_FAILED, "no interface for %s is up", address);
+        return ADDRESS_FAILED;
+    }
+    return ADDRESS_HELD;
+}
+
+static void release(void *ctx)
+{
+    (void)ctx;
+}
+
+struct address_port address_port(struct host *h)
+{
+    return (struct address_port){.ctx = h, .hold = hold, .release = release};
+}
+
 bool network_wish(struct event *e, const struct state *st)
 {
     unsigned network = (unsigned)draw(NETWORKS);

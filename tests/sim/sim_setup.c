@@ -28,6 +28,9 @@ static void setup_options(struct event *e, unsigned level)
     if (level >= 7 && chance(600)) {
         event_put(e, "libvirt_fence_ms", "1000");
     }
+    if (level >= 7 && sim.seed % 10 == 0) {
+        event_put(e, "address", "10.0.0.200");
+    }
 }
 
 /* Fence devices that reach so many hosts. */

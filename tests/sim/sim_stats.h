@@ -6,6 +6,7 @@
 
 /* How often what happened: printed, so that one sees what a run of seeds has covered. */
 #define COUNTS(X)                                                                                            \
+    X(s1_by_lie)                                                                                             \
     X(clashes)                                                                                               \
     X(placed)                                                                                                \
     X(placed_by_rule)                                                                                        \
@@ -146,7 +147,6 @@
     X(dog_resets)                                                                                            \
     X(dog_takeovers)                                                                                         \
     X(fences_lied)                                                                                           \
-    X(s1_by_lie)                                                                                             \
     X(commands_timed_out)                                                                                    \
     X(reboots)                                                                                               \
     X(reboots_of_two)                                                                                        \
