@@ -390,9 +390,9 @@ uint64_t jstore_marked(const struct journal *j);
 const struct journal_member *jvoters_find(const struct journal_members *m, uint32_t node);
 unsigned jvoters_votes(const struct journal_members *m);
 unsigned jvoters_majority(const struct journal_members *m);
+bool jvoters_has_vote(const struct journal *j, uint32_t node);
 /* This node's vote counts. */
 bool jvoters_self(const struct journal *j);
-bool jvoters_has_vote(const struct journal *j, uint32_t node);
 /* It may stand: also when only an entry that is not committed takes its vote away. Without it that entry
  * could for ever be neither committed nor cut (Ongaro's thesis, 4.2.2). */
 bool jvoters_may_stand(const struct journal *j);

@@ -204,12 +204,14 @@ static void send_chunk(struct journal *j, struct jprogress *p, const uint8_t *da
  */
 static bool waits_for_turn(const struct journal *j, const struct jprogress *p)
 {
+    bool votes = jvoters_has_vote(j, p->node);
+
     if (p->offset == 0 || p->offset == j->snapshot.size) {
         return false; /* the first piece tells it which snapshot to collect */
     }
     for (const struct jprogress *q = j->progress; q < p; q++) {
         if (q->feed == FEED_SNAPSHOT && q->snapshot == p->snapshot && q->offset > 0 &&
-            q->offset < j->snapshot.size && (jvoters_has_vote(j, q->node) || !jvoters_has_vote(j, p->node)) &&
+            q->offset < j->snapshot.size && (!votes || jvoters_has_vote(j, q->node)) &&
             j->now_ms - q->moved_ms < journal_allow_ms(j, j->config.election_ms)) {
             return true;
         }
@@ -497,18 +499,21 @@ static bool member_is_catching_up(const struct journal *j)
     return false;
 }
 
+/* A large state is written only when the log has grown by a part of its size, so the cost per entry does not
+ * grow with the state. Members that are catching up would have to start over, so it waits for them. */
+static bool is_worth_writing(const struct journal *j)
+{
+    return j->snapshot.size < SNAPSHOT_LARGE ||
+           (j->bytes_since >= j->snapshot.size / 4 && !member_is_catching_up(j));
+}
+
 void jsnap_consider(struct journal *j, uint64_t before)
 {
     struct journal_action *a;
     uint64_t again = j->snapshot_asked ? j->snapshot_asked : j->snapshot.index;
 
     j->bytes_since += jlog_bytes(&j->log, before, j->commit);
-    /* A large state is written only when the log has grown by a part of its size, so the cost per entry does
-     * not grow with the state. Members that are catching up would have to start over, so it waits for them.
-     */
-    if ((j->commit - again >= j->config.snapshot_entries &&
-         (j->snapshot.size < SNAPSHOT_LARGE ||
-          (j->bytes_since >= j->snapshot.size / 4 && !member_is_catching_up(j)))) ||
+    if ((j->commit - again >= j->config.snapshot_entries && is_worth_writing(j)) ||
         (j->snapshot_asked == 0 && j->bytes_since >= j->config.snapshot_bytes)) {
         j->snapshot_asked = j->commit;
         a = journal_act(j, JOURNAL_TAKE_SNAPSHOT);

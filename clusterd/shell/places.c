@@ -11,6 +11,7 @@
 #define HASH_MS     600000 /* the checksum of a large file takes its time */
 #define BATCH_MIN   8
 #define BATCH_MS    60000                           /* what takes longer is checked singly */
+#define HUNG_MS     60000                           /* an older agent no longer holds up other checks */
 #define BATCH_UUID  "00000000-0000-0000-0000-%012u" /* names the file with its definitions */
 #define AGENTS_MAX  8                               /* including those that hang */
 #define SLOW_ROUNDS 10
@@ -228,7 +229,7 @@ static bool may_start_agent(const struct places *p)
 
     for (const struct run *r = p->runs->first; r != NULL; r = r->next) {
         all += r->purpose == RUN_PLACES;
-        recent += r->purpose == RUN_PLACES && p->base->now < r->created_ms + BATCH_MS;
+        recent += r->purpose == RUN_PLACES && p->base->now < r->created_ms + HUNG_MS;
     }
     return recent < PLACES_AT_ONCE && all < AGENTS_MAX;
 }

@@ -102,7 +102,7 @@ class Host:
 
     def _timer_conf(self):
         """At the default pace, delivering the heartbeats of 64 nodes takes most of two cores."""
-        return "election_ms = 1200\n" if len(self.lab.hosts) > 32 else ""
+        return "election_ms = 1200\n" if self.lab.very_large else ""
 
     def _watchdog_conf(self):
         bite_ms = self.lab.settings.get("watchdog", 0)

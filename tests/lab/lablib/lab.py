@@ -106,6 +106,7 @@ class Lab:
         self.stand_in, self.real = settings.get("stand_in", False), settings.get("real", 0)
         # A stand-in lab has the same settings at every size, so that sizes can be compared.
         self.large = self.stand_in or members >= LARGE_FROM
+        self.very_large = members > 32
         self.hosts = [Host(self, number) for number in range(1, members + 1)]
         self.plain_hosts = [Host(self, members + number, f"outside{number}")
                             for number in range(1, settings["plain"] + 1)]
@@ -156,7 +157,7 @@ class Lab:
         if not self.large:
             return FAST.replace("TOKEN_MS", os.environ.get("LAB_TOKEN_MS", "300"))
         # corosync.conf(5): above 32 nodes, join messages must be spread out. 50 and 0 are the defaults.
-        join, send_join = (500, 80) if len(self.hosts) > 32 else (50, 0)
+        join, send_join = (500, 80) if self.very_large else (50, 0)
         return LARGE.format(token=os.environ.get("LAB_TOKEN_MS", max(5000, 150 * len(self.hosts))), join=join,
                             send_join=send_join)
 
