@@ -13,23 +13,16 @@
 #include "output/output.h"
 #include "query.h"
 
-#define SCREEN_MIN 16   /* VMs */
-#define KNOWN_MAX  4000 /* bytes: one value of an event */
+#define SCREEN_MIN  16 /* VMs */
+#define PROGRESS_MS 5000
+#define KNOWN_MAX   4000 /* bytes: one value of an event */
 
-int images_name(struct cli *c, struct domain *d)
+static void name_by_volumes(struct domain *d, struct json_object *all)
 {
-    struct json_object *result = NULL, *all;
-    struct domain_volume *volume;
+    unsigned n = (unsigned)out_length(all);
+    struct domain_volume *volume = calloc((size_t)n + 1, sizeof *volume);
     struct buf said = {.len = 0};
-    int rc = query_get(c, "volume list", NULL, &result, "list the volumes");
-    unsigned n;
 
-    if (rc != 0) {
-        return rc;
-    }
-    all = out_get(result, "volumes");
-    n = (unsigned)out_length(all);
-    volume = calloc((size_t)n + 1, sizeof *volume);
     if (volume == NULL) {
         abort();
     }
@@ -43,8 +36,17 @@ int images_name(struct cli *c, struct domain *d)
     adapt_paths(d, VOLUME_DIR, volume, n, &said);
     buf_fini(&said);
     free(volume);
-    json_object_put(result);
-    return 0;
+}
+
+int images_name(struct cli *c, struct domain *d)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    int rc = query_get(c, "volume list", NULL, &result, "list the volumes");
+
+    if (rc == 0) {
+        name_by_volumes(d, out_get(result, "volumes"));
+    }
+    return rc;
 }
 
 static void add_reason(struct json_object *reasons, const char *text)
@@ -149,10 +151,24 @@ struct json_object *images_objections(struct cli *c, struct json_object *args)
 
 /* ---- many VMs ---- */
 
+/* What is the same for all VMs, and is fetched once. */
+struct screening {
+    struct json_object *volumes;
+    struct json_object *others; /* the disks of the cluster's VMs; NULL until the first new VM */
+};
+
+static struct json_object *images_request(const struct screening *s, const char *uuid)
+{
+    struct json_object *args = client_args("uuid", uuid, NULL);
+
+    put_bool(args, "own", s->others != NULL);
+    return args;
+}
+
 /* Appends the VM's disks to the list, under its number. False: it needs its own check, because it has run in
- * this cluster before. *others gets the disks of the cluster's VMs, if it is NULL. */
-static bool list_disks(struct cli *c, struct json_object *args, size_t number, struct buf *list,
-                       struct json_object **others)
+ * this cluster before. */
+static bool list_disks(struct cli *c, struct screening *s, struct json_object *args, size_t number,
+                       struct buf *list)
 {
     AUTO_JSON struct json_object *last = NULL;
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -160,11 +176,15 @@ static bool list_disks(struct cli *c, struct json_object *args, size_t number, s
     struct err err = ERR_INIT;
 
     if (domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0 ||
-        client_call(c, "vm images", client_args("uuid", d.uuid, NULL), &last, &err) != 0 ||
-        !out_is_null(last, "xml") || images_name(c, &d) != 0 || domain_renew(&d) != 0) {
+        client_call(c, "vm images", images_request(s, d.uuid), &last, &err) != 0 ||
+        !out_is_null(last, "xml")) {
         return false;
     }
-    *others = *others != NULL ? *others : json_object_get(out_get(last, "images"));
+    name_by_volumes(&d, s->volumes);
+    if (domain_renew(&d) != 0) {
+        return false;
+    }
+    s->others = s->others != NULL ? s->others : json_object_get(out_get(last, "images"));
     image_list_add_path(list, IMAGE_VM, cli_format("%zu", number).text);
     for (size_t i = 0; i < d.n_disks; i++) {
         if (d.disks[i].below == 0 && d.disks[i].writable && d.disks[i].source[0] == '/') {
@@ -176,17 +196,28 @@ static bool list_disks(struct cli *c, struct json_object *args, size_t number, s
 
 void images_screen(struct cli *c, struct json_object *adds, bool *harmless)
 {
-    AUTO_JSON struct json_object *others = NULL;
+    AUTO_JSON struct json_object *volumes = NULL;
     CLEANUP(buf_fini) struct buf list = BUF_INIT;
+    struct screening s = {.others = NULL};
+    struct err err = ERR_INIT;
     size_t n = out_length(adds);
+    int64_t said_ms = client_now_ms();
     char *output = NULL;
 
-    for (size_t i = 0; i < n && n >= SCREEN_MIN; i++) {
-        harmless[i] = list_disks(c, json_object_array_get_idx(adds, i), i, &list, &others);
+    if (n >= SCREEN_MIN && client_call(c, "volume list", NULL, &volumes, &err) == 0) {
+        s.volumes = out_get(volumes, "volumes");
     }
-    if (others != NULL) {
-        buf_raw(&list, json_object_get_string(others), (size_t)json_object_get_string_len(others) + 1);
+    for (size_t i = 0; i < n && s.volumes != NULL; i++) {
+        harmless[i] = list_disks(c, &s, json_object_array_get_idx(adds, i), i, &list);
+        if (client_now_ms() >= said_ms + PROGRESS_MS) {
+            cli_note(c, "checking the disks of new VMs: %zu of %zu", i + 1, n);
+            said_ms = client_now_ms();
+        }
+    }
+    if (s.others != NULL) {
+        buf_raw(&list, json_object_get_string(s.others), (size_t)json_object_get_string_len(s.others) + 1);
         output = list.failed ? NULL : libvirt_check_images(c, "screen", "", image_list_text(&list), false);
+        json_object_put(s.others);
     }
     if (output == NULL || strstr(output, "recorded: screened\n") == NULL) {
         memset(harmless, 0, n * sizeof *harmless);

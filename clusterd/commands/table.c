@@ -1091,7 +1091,8 @@ const struct command command_requests[] = {
     {.name = "quorum life"}, /* `life` of agents/host/host.h */
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
     {.name = "vm images",
-     .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}}}, /* cli/images.h */
+     .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* cli/images.h */
+             {.key = "own", .type = ARG_FLAG}}}, /* without the other VMs' disks */
     {.name = "state copy"}, /* service/trial.h */
     {.name = "node drain plan", .look = true,
      .arg = {{.key = "nodes", .type = ARG_NODES, .needed = IN_REQUEST},

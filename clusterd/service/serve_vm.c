@@ -67,7 +67,9 @@ static int q_vm_images(struct call *c, struct json_object **result)
     while (image_list_next(&at, &entry)) {
         image_list_add(&list, &entry);
     }
-    images_list_others(s, vm, c->view.world.self, true, &list);
+    if (!arg_flag(c, "own")) {
+        images_list_others(s, vm, c->view.world.self, true, &list);
+    }
     rc = list.failed ? err_set(c->err, RC_NO_MEMORY, "out of memory") : 0;
     if (rc == 0) {
         *result = answer_wrap("images", json_object_new_string(image_list_text(&list)));
