@@ -18,6 +18,7 @@
  * asks, and whoever still sees an old list later asks again. */
 #define LEAD_MS   500
 #define FOLLOW_MS 2500
+#define TURN_MS   500   /* between two nodes: if all asked at once, n corosyncs would each reload n times */
 #define AGAIN_MS  10000 /* the file could not be written, or a tool not be started */
 #define TRIES_MAX 20
 
@@ -55,6 +56,11 @@ static void schedule(struct members *m, guint ms)
 {
     unschedule(m);
     m->timer = g_timeout_add(ms, on_timer, m);
+}
+
+static guint follow_ms(const struct members *m)
+{
+    return FOLLOW_MS + TURN_MS * (guint)__builtin_popcountll(m->wanted & (NODE_BIT(m->self) - 1));
 }
 
 /* ---- the tools ---- */
@@ -95,7 +101,7 @@ static void on_reloaded(void *ctx, const struct run_result *res, bool gone)
         m->unread = true;
     }
     tool_ended(m);
-    schedule(m, FOLLOW_MS);
+    schedule(m, follow_ms(m));
 }
 
 /* "nodelist.node.0.nodeid (u32) = 1": the ids that corosync works with now. */
@@ -224,7 +230,7 @@ static bool on_members(void *ctx, const struct member_node *node, unsigned nodes
         return false;
     }
     if (all) {
-        schedule(m, lead ? LEAD_MS : FOLLOW_MS);
+        schedule(m, lead ? LEAD_MS : follow_ms(m));
     }
     return true;
 }
