@@ -12,6 +12,8 @@
 void timing_quorum(struct time_order *o, int64_t ms, int64_t ring)
 {
     int64_t least = 100 * (ring + NEW_RING_MS) / BEGIN_PERCENT;
+    /* A cluster that detects failures slowly may need as long again to report the new ring's quorum. */
+    int64_t advised = ring > NEW_RING_MS ? 100 * 2 * ring / BEGIN_PERCENT : least;
 
     *o = (struct time_order){
         .ms = ms,
@@ -20,7 +22,8 @@ void timing_quorum(struct time_order *o, int64_t ms, int64_t ring)
             "if it is shorter, healthy nodes stop their VMs while corosync is still removing a failed node"};
     (void)snprintf(o->name, sizeof o->name, "no_quorum_timeout_ms");
     (void)snprintf(o->bound, sizeof o->bound, "at least %s", duration_text(least).text);
-    (void)snprintf(o->remedy, sizeof o->remedy, "clusterctl option set no_quorum_timeout_ms=%" PRId64, least);
+    (void)snprintf(o->remedy, sizeof o->remedy, "clusterctl option set no_quorum_timeout_ms=%" PRId64,
+                   advised);
 }
 
 void timing_grace(struct time_order *o, int64_t ms)

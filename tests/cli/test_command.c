@@ -488,7 +488,7 @@ static void settings_keep_times_in_order(void **unused)
     assert_int_equal(command("option set", both), RC_REFUSED);
     assert_non_null(strstr(at("error/causes/0/message"), "no_quorum_timeout_ms would be 5 s but must be at "
                                                          "least 8.4 s"));
-    assert_non_null(strstr(at("error/causes/0/hint"), "no_quorum_timeout_ms=8400"));
+    assert_non_null(strstr(at("error/causes/0/hint"), "no_quorum_timeout_ms=8800"));
     assert_non_null(strstr(at("error/causes/1/message"), "restart_grace_ms"));
     assert_int_equal(command("option set", "\"set\":{\"no_quorum_timeout_ms\":\"8400\"}"), REQUEST_DEFERRED);
     assert_int_equal(command("vm set", "\"vm\":\"web1\",\"set\":{\"stop_timeout_ms\":\"600000\"}"),

@@ -50,7 +50,7 @@ static void test_times_out_of_order(void **state)
                         "remove the consensus setting from corosync.conf");
     assert_non_null(judged_seen(&j, WARNING, NULL, "election_ms"));
     assert_string_equal(judged_remedy(&j, WARNING, NULL, "no_quorum_timeout_ms"),
-                        "clusterctl option set no_quorum_timeout_ms=40000");
+                        "clusterctl option set no_quorum_timeout_ms=72000");
     assert_non_null(judged_seen(&j, WARNING, NULL, "restart_grace_ms"));
     assert_string_equal(judged_remedy(&j, WARNING, NULL, "'bmc' switches off"),
                         "clusterctl option set fence_timeout_ms=14000");
