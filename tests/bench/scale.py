@@ -208,11 +208,15 @@ def first_start(t):
 
     def start(number):
         t.ctl("--no-wait", "vm", "start", *names[number::len(clients)], node=clients[number].name,
-              deadline_s=t.deadline_s + t.vms // 4)
+              deadline_s=t.deadline_s + t.vms // 4, check=False)
 
     with t.step("first start", restarts=len(names)) as notes:
         with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
             list(pool.map(start, range(len(clients))))
+        t.wait("the starts", lambda: not t.seen.now()["operations"], t.vms // 2)
+        if left := [vm["name"] for vm in t.ask("vm", "list")["vms"] if vm["wanted"] != "running"]:
+            notes.append(f"{len(left)} commands failed and were repeated")
+            t.ask("--no-wait", "vm", "start", *left)
         t.wait_settled()
         notes.append(f"{len(names):,} VMs")
 
