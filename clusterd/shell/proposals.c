@@ -8,9 +8,10 @@
 
 #include "common/cleanup.h"
 
-#define WINDOW     64    /* of the proposals that wait so many are under way */
-#define RESEND_MS  300   /* they are sent again when nothing came back for so long */
-#define COMMAND_MS 10000 /* a command that was not committed by then is answered: timed out */
+#define WINDOW         64    /* of the proposals that wait so many are under way */
+#define RESEND_MS      300   /* they are sent again when nothing came back for so long */
+#define COMMAND_MS     10000 /* a command that was not committed by then is answered: timed out */
+#define COMMAND_MAX_MS 25000 /* the same while messages are slow; a client waits for 30 s */
 
 /* A commit takes four messages. Only the current delay counts: after a delay that is over, a node that leaves
  * must still repeat its last proposal within seconds (A9). */
@@ -47,7 +48,7 @@ int propose(struct proposals *q, struct event *e, uint64_t request)
     p->kind = e->kind;
     p->command = event_who(e->kind) == 'C';
     p->request = request;
-    p->expires_ms = p->command ? q->base->now + COMMAND_MS : NEVER;
+    p->asked_ms = p->command ? q->base->now : NEVER;
     p->data = b.data;
     p->len = b.len;
     *q->queue_end = p;
@@ -100,8 +101,8 @@ void proposals_fini(struct proposals *q)
 
 static void answer(struct proposals *q, struct proposal *p, int rc, const struct err *err, uint64_t op)
 {
-    if (p->command && p->expires_ms != NEVER) {
-        p->expires_ms = NEVER;
+    if (p->command && p->asked_ms != NEVER) {
+        p->asked_ms = NEVER;
         q->base->p.client.answer(q->base->p.client.ctx, p->request, rc, err, op);
     }
 }
@@ -188,16 +189,23 @@ static void withdraw(struct proposals *q, struct proposal *p)
     event_fini(&old);
 }
 
+static uint64_t expires_ms(const struct proposals *q, const struct proposal *p)
+{
+    uint64_t ms = COMMAND_MS + COMMIT_STEPS * q->outbox->transit_ms;
+
+    return p->asked_ms == NEVER ? NEVER : p->asked_ms + (ms < COMMAND_MAX_MS ? ms : COMMAND_MAX_MS);
+}
+
 static void expire(struct proposals *q)
 {
     struct err err = ERR_INIT;
 
     for (struct proposal *p = q->queue; p != NULL; p = p->next) {
-        if (q->base->now >= p->expires_ms) {
+        if (q->base->now >= expires_ms(q, p)) {
             err_set(
                 &err, RC_TIMED_OUT,
                 "a majority of the nodes did not confirm the command within %d s; it may still take effect",
-                COMMAND_MS / 1000);
+                (int)((expires_ms(q, p) - p->asked_ms) / 1000));
             err_hint(&err, "check whether it took effect (clusterctl events) and whether the cluster has "
                            "quorum (clusterctl quorum)");
             answer(q, p, RC_TIMED_OUT, &err, 0);
@@ -352,7 +360,7 @@ uint64_t proposals_next_ms(const struct proposals *q)
         next = resend_ms(q);
     }
     for (const struct proposal *p = q->queue; p != NULL; p = p->next) {
-        next = p->expires_ms < next ? p->expires_ms : next;
+        next = expires_ms(q, p) < next ? expires_ms(q, p) : next;
     }
     if (q->up_ms > q->base->now && q->up_ms < next) {
         next = q->up_ms;
