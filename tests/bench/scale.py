@@ -92,11 +92,17 @@ class Run(Trial):
 
     def wait_settled(self, down=(), empty=(), confirm=lambda: True):
         """All nodes but DOWN are online, all VMs run on nodes that are neither DOWN nor EMPTY, and CONFIRM holds."""
-        index = self.mark()[1]
+        quorum = {}
+
+        def answers():  # a node that has just booted can be too busy to accept a client
+            quorum.update(self.ask("quorum", check=False))
+            return "index" in quorum
+
+        self.wait("the observer to answer", answers)
 
         def settled():
             status = self.seen.now()
-            return (status["cluster"].get("quorate") and status["cluster"]["index"] >= index
+            return (status["cluster"].get("quorate") and status["cluster"]["index"] >= quorum["index"]
                     and not status["operations"]
                     and all(node["state"] == ("offline" if name in down else "online")
                             for name, node in status["nodes"].items())
