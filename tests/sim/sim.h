@@ -123,6 +123,8 @@ struct sim {
         uint64_t late_us;     /* it then travels for this long */
     } slow;
     uint64_t processor_free_at;
+    uint64_t delay_us,
+        delayed_until; /* the longest delay of the current backlog, and when that backlog ends */
 
     /* What was drawn and happened, in order: (stream, number); a run can be repeated without some of it. */
     uint64_t *happened;
@@ -254,6 +256,8 @@ void net_init(struct host *h);
 void net_fini(struct host *h);
 int net_send(struct host *h, const void *data, size_t len);
 void net_join(struct host *h);
+/* How late the fault of slow messages has made deliveries since that time. */
+uint64_t net_delay_us(uint64_t since);
 void net_leave(struct host *h); /* its daemon is gone */
 void net_gone(struct host *h);  /* its corosync is gone */
 void net_changed(void);         /* who reaches whom */

@@ -150,7 +150,10 @@ static void leaves(struct host *t, const struct node *n)
 /* A15: it is there, and says that it does nothing: that is no reason to fence it. */
 static void check_observer(const struct state *st, const struct host *t, const struct node *n)
 {
-    if (!t->observing || sim.now < t->observing_since + 2 * SECOND || n->state != NODE_UNCLEAN ||
+    /* Its report takes one message to arrive, and a decision made just before that takes two to commit. */
+    uint64_t known_at = t->observing_since + 2 * SECOND + 3 * net_delay_us(t->observing_since);
+
+    if (!t->observing || sim.now < known_at || n->state != NODE_UNCLEAN ||
         sim.effects->node[n->id].state == NODE_UNCLEAN || n->fence_wanted) {
         return;
     }

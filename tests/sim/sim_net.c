@@ -133,6 +133,21 @@ static uint64_t arrival(const struct ring *r)
            sim.slow.late_us;
 }
 
+uint64_t net_delay_us(uint64_t since)
+{
+    return sim.delayed_until >= since ? sim.delay_us : 0;
+}
+
+static void note_delay(uint64_t arrives_at)
+{
+    uint64_t before = net_delay_us(sim.now);
+
+    if (arrives_at > sim.now) {
+        sim.delay_us = arrives_at - sim.now > before ? arrives_at - sim.now : before;
+        sim.delayed_until = arrives_at > sim.delayed_until ? arrives_at : sim.delayed_until;
+    }
+}
+
 /* Orders m in its sender's ring: all members that have a daemon in the group will see it. */
 static void order(struct host *h, struct message *m)
 {
@@ -140,6 +155,7 @@ static void order(struct host *h, struct message *m)
     struct delivery d = {.m = m, .seq = ++r->seq, .ring = r->serial, .sender = h->id};
     uint64_t earliest = arrival(r);
 
+    note_delay(earliest);
     for (int i = 0; i < sim.n; i++) {
         if (sim.hosts[i].net.ring == r && sim.hosts[i].net.joined) {
             m->to |= NODE_BIT(i + 1);

@@ -135,7 +135,8 @@ void check_needed(const struct host *h, int vm)
     if (h->sh->pulse.bound) {
         return; /* W1: a ring is no answer where others rely on its watchdog */
     }
-    if (h->served_at != 0 && sim.now > h->served_at + SERVED_US && (sim.members & NODE_BIT(h->id + 1)) != 0) {
+    if (h->served_at != 0 && sim.now > h->served_at + SERVED_US + net_delay_us(h->served_at) &&
+        (sim.members & NODE_BIT(h->id + 1)) != 0) {
         fail("S2: %s ends %s without need: a coordinator could be heard, or a majority was in its ring, for "
              "%llu ms",
              h->name, sim.vm[vm].name, (unsigned long long)((sim.now - h->served_at) / MS));
@@ -202,7 +203,8 @@ void check_ended(struct host *h)
         h->bound = bound;
     }
     bound = h->bound;
-    if (h->excused || sim.now <= h->open_at + bound) {
+    /* A daemon cannot tell how long a membership change has waited in corosync's queue. */
+    if (h->excused || sim.now <= h->open_at + bound + net_delay_us(h->open_at)) {
         return;
     }
     for (int vm = 0; vm < sim.vms; vm++) {
