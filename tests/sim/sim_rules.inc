@@ -25,6 +25,7 @@
 {"op-end operation: the VM was shut down, and started again on its source node: *", true},
 {"op-end operation: the VM was not shut down, because *|op-end operation: the VM is paused, so its guest cannot shut down", true},
 {"op-end operation: the VM's desired state is no longer _", true},
+{"op-end operation: the VM is being restored; try again when it is running", true},
 {"op-end operation: *it uses a passthrough device of its host*", true},
 {"* rejected: *it uses a passthrough device of its host*", true},
 {"op-end operation: all nodes were down*", true},

@@ -284,7 +284,9 @@ void storage_next(struct decide *d, const struct vm *vm, const struct op *o)
     if (storage_firmware_restores(d, vm, o)) {
         return;
     }
-    if (vm->claims != 0 && vm->claim[0].obs == OBS_PAUSED && !vm->suspended) {
+    if (vm->claims != 0 && vm_is_saved(vm)) { /* S7: only a start may use up the saved state */
+        decide_op_end(d, o, OPS_FAILED, "the VM is being restored; try again when it is running");
+    } else if (vm->claims != 0 && vm->claim[0].obs == OBS_PAUSED && !vm->suspended) {
         /* D2: its definition names the files that it has. */
         if (o->tries >= DRAIN_TRIES) {
             decide_op_failed(d, o, "");
