@@ -7,7 +7,9 @@ import argparse
 import collections
 import concurrent.futures
 import contextlib
+import importlib
 import json
+import pathlib
 import re
 import shutil
 import sys
@@ -352,12 +354,10 @@ def leave_and_join(t):
 
 def queries(t):
     vm, node = standin.vm_name(t.vms), t.victims(1)[0]
-    first_line = "clusterctl --json status --changes | head -n 1"
     groups = {
         "`status`": ["clusterctl status"],
         "`explain`": [f"clusterctl explain vm {vm}", f"clusterctl explain node {node}"],
-        "Cockpit page": [first_line, *(f"clusterctl --json {words}" for words in (
-            "events", "events --recoveries", f"vm show {vm}", f"explain vm {vm}", f"events --vm {vm}"))],
+        "`events`": ["clusterctl events", "clusterctl events --recoveries"],
         "`metrics`": ["clusterctl metrics"]}
     for name, commands in groups.items():
         with t.step(f"{name}, {QUERIES} times") as notes:
@@ -367,9 +367,26 @@ def queries(t):
                     begin = time.monotonic()
                     output = t.host(t.observer).run("sh", "-c", command, deadline_s=t.deadline_s).stdout
                     times.append(time.monotonic() - begin)
-                    check(output and not output.startswith('{"error"'), f"{command} answers: {output}")
-                label = command.removeprefix("clusterctl ").removeprefix("--json ").split(" |")[0]
+                    check(output, f"{command} prints something")
+                label = command.removeprefix("clusterctl ")
                 notes.append(f"`{label}` {p50(times) * 1000:.0f} ms, {len(output) / 1000:,.0f} kB")
+
+
+def cockpit_page(t):
+    """Chromium opens the page that Cockpit serves on the observer."""
+    sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "cockpit"))
+    vm, node = standin.vm_name(t.vms), t.victims(1)[0]
+    views = {"overview": ("/", node), "VM list": ("/vms", standin.vm_name(1)),
+             "one VM": (f"/vm/{vm}", "the VM is on this node")}
+    with importlib.import_module("real").cockpit(t.host(t.observer)) as page, t.step("Cockpit page") as notes:
+        for name, (place, text) in views.items():
+            begin = time.monotonic()
+            page.go(place)
+            if name == "overview":
+                page.driver.refresh()
+            page.see(text)
+            notes.append(f"{name} {time.monotonic() - begin:.1f} s")
+        check(not (complaints := page.complaints()), f"the browser reports no errors: {complaints}")
 
 
 def idle(t):
@@ -390,6 +407,7 @@ def idle(t):
 STEPS = {
     "cold-start": cold_start,
     "queries": queries,
+    "page": cockpit_page,
     "idle": idle,
     "rolling-restart": rolling_restart,
     "coordinator": lose_coordinator,  # while no node is empty
