@@ -294,6 +294,19 @@ static bool had_come(uint32_t node, uint64_t entry)
     return false;
 }
 
+/* C5: it was confirmed to be off, but a migration may have brought it a VM since, so it is fenced. */
+static bool may_have_received(const struct state *st, const struct node *n)
+{
+    for (unsigned i = 0; i < st->vms && !sim.hosts[n->id - 1].on; i++) {
+        const struct claim *c = vm_claim(st->vm[i], n->id);
+
+        if (c != NULL && c->arrived != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* After a cold start, a slow boot is no reason to be fenced: who has not spoken yet gets its time. */
 static void check_startup(const struct state *st, const struct node *n)
 {
@@ -308,7 +321,7 @@ static void check_startup(const struct state *st, const struct node *n)
         sim.effects->now - r->cold_at + LATE_US > st->opt.startup_grace_ms * MS) {
         return;
     }
-    if (had_come(n->id, n->loss) || all_spoke(r->last_term)) {
+    if (had_come(n->id, n->loss) || all_spoke(r->last_term) || may_have_received(st, n)) {
         return;
     }
     fail("N2: %s counts as lost, %llu ms after a cold start", n->name,
@@ -395,7 +408,8 @@ static void check_cold(const struct host *h)
         if (j->kind == JOB_FENCE && j->id > r->index && j->loss == st->node[j->to].loss &&
             check_term(j->id) == st->term && !r->said[j->loss].order && !st->node[j->to].fence_wanted &&
             !st->node[j->to].outcast && !had_come(j->to, j->loss) && !r->node[j->to].again &&
-            r->node[j->to].state != NODE_OFFLINE && !fool_began(h, j->id)) {
+            r->node[j->to].state != NODE_OFFLINE && !fool_began(h, j->id) &&
+            !may_have_received(st, &st->node[j->to])) {
             fail("N2: node%u is fenced %llu ms after a cold start", j->to,
                  (unsigned long long)((sim.effects->now - r->cold_at) / MS));
         }
