@@ -6,6 +6,7 @@
 
 #define RENEW_MS   (CLUSTER_ADDRESS_LIFETIME_S * 1000 / 3)
 #define PENDING_MS 250
+#define GAP_MS     500 /* corosync reports the quorum of each new membership a moment after the membership */
 /* If the previous coordinator hangs, its host keeps the address until it expires. That is not a problem. */
 #define TAKEOVER_MS (CLUSTER_ADDRESS_LIFETIME_S * 1000 + 3 * RENEW_MS)
 
@@ -28,6 +29,19 @@ static void report(struct address *a, const char *error)
     event_fini(&e);
 }
 
+/* Otherwise the address would be interrupted whenever a node joins or leaves. */
+static bool awaits_quorum(struct address *a)
+{
+    const struct journal *j = a->replica->j;
+
+    if (a->wanted[0] == '\0' || a->base->leaving || !journal_is_coordinator(j) || journal_is_open(j)) {
+        a->gap_ends_ms = 0;
+    } else if (a->gap_ends_ms == 0) {
+        a->gap_ends_ms = a->base->now + GAP_MS;
+    }
+    return a->base->now < a->gap_ends_ms;
+}
+
 void address_consider(struct address *a)
 {
     const struct address_port *port = &a->base->p.address;
@@ -37,7 +51,7 @@ void address_consider(struct address *a)
     struct err err = ERR_INIT;
     enum address_state state;
 
-    if (port->hold == NULL) {
+    if (port->hold == NULL || awaits_quorum(a)) {
         return;
     }
     a->leads_ms = !leads ? 0 : a->leads_ms != 0 ? a->leads_ms : now;
@@ -63,5 +77,5 @@ void address_consider(struct address *a)
 
 uint64_t address_next_ms(const struct address *a)
 {
-    return a->wanted[0] != '\0' ? a->renew_ms : NEVER;
+    return a->wanted[0] == '\0' ? NEVER : a->gap_ends_ms != 0 ? a->gap_ends_ms : a->renew_ms;
 }

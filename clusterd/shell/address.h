@@ -15,7 +15,8 @@ struct address {
     struct proposals *proposals;
     char wanted[SUBNET_ADDRESS]; /* what the port was last asked to hold; empty: nothing */
     uint64_t renew_ms;
-    uint64_t leads_ms; /* since when this node is the coordinator; 0: it is not */
+    uint64_t leads_ms;    /* since when this node is the coordinator; 0: it is not */
+    uint64_t gap_ends_ms; /* without quorum, the address is kept until then; 0: there is no such gap */
 };
 
 void address_consider(struct address *a);

@@ -140,7 +140,13 @@ static void it_is_released_without_quorum(void **unused)
 
     (void)unused;
     open_with_address(&k, ADDRESS_HELD);
-    shell_view(k.sh, 1, 1, false, 2);
+    shell_view(k.sh, 1, 1, false, 2); /* as at each membership change */
+    assert_string_equal(port.address, "10.0.0.100");
+    shell_view(k.sh, 1, 1, true, 3);
+    pass_seconds(&k, 1);
+    assert_string_equal(port.address, "10.0.0.100");
+    shell_view(k.sh, 1, 1, false, 4);
+    kit_pass(&k, 500);
     assert_string_equal(port.address, "");
     pass_seconds(&k, 3);
     assert_string_equal(port.address, "");
