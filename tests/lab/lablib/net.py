@@ -74,7 +74,7 @@ class Network:
         """Becomes COMMAND on the network, outside the hosts."""
         os.execvp("nsenter", ["nsenter", f"--net={self.path}", "--", *command])
 
-    def plug(self, host, number, pid, mtu):
+    def plug(self, host, number, pid, mtu=1500):
         """The cable between the bridge and a host whose PID 1 is PID; the dead host's is taken out first."""
         self.ip("link", "del", host, check=False)
         self.ip("link", "add", host, "address", f"02:77:00:00:02:{number:02x}", "mtu", mtu, "type", "veth",
