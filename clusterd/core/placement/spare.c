@@ -29,6 +29,7 @@ struct item {
     uint64_t mib;
     uint32_t cpus, priority;
     unsigned at;    /* in the order of their names */
+    bool ruled;     /* a rule names it; otherwise `vm` need not be read or written */
     node_set nodes; /* that could take it */
     uint32_t on;    /* 0: it is down already, and takes a place where there is one again */
     unsigned next;  /* the next item with the same `on`; round.items: there is none */
@@ -75,10 +76,12 @@ static uint32_t put(struct decide *d, const struct item *it, node_set lost)
 {
     enum place_ground ground;
     int64_t most = -1;
+    node_set apart = it->ruled ? place_kept_apart(it->vm) : 0,
+             preferred = it->ruled ? place_preferred(it->vm) : 0;
     node_set fit = 0;
     uint32_t node = 0;
 
-    for (node_set left = it->nodes & ~lost & ~place_kept_apart(it->vm); left != 0; left &= left - 1) {
+    for (node_set left = it->nodes & ~lost & ~apart; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
         int64_t mib = room_left(d, it, id);
 
@@ -89,12 +92,14 @@ static uint32_t put(struct decide *d, const struct item *it, node_set lost)
     if (fit == 0) {
         return 0;
     }
-    if ((fit & (place_preferred(it->vm) | (it->on == 0 ? ~(node_set)0 : 0))) != 0) {
-        node = place_best(d, fit, place_preferred(it->vm), it->vm, &ground);
+    if ((fit & preferred) != 0 || it->on == 0) {
+        node = place_best(d, fit, preferred, it->vm, &ground);
     }
     d->used.mib[node] += it->mib;
     d->used.cpus[node] += it->cpus;
-    it->vm->plan = node;
+    if (it->ruled) {
+        it->vm->plan = node;
+    }
     return node;
 }
 
@@ -134,7 +139,9 @@ static unsigned play(struct round *r, node_set lost)
         }
     }
     while ((it = next_item(r, again, lists)) != NULL) {
-        it->vm->plan = 0;
+        if (it->ruled) {
+            it->vm->plan = 0;
+        }
     }
     r->d.used = before;
     if (now.without > r->out->without) {
@@ -255,6 +262,7 @@ static struct item item_of(const struct round *r, struct vm *vm, uint32_t on)
                          .cpus = vm->cpus,
                          .priority = vm->set.priority,
                          .at = r->items,
+                         .ruled = vm->rules > 0,
                          .nodes = place_reachable(&r->d, vm),
                          .on = on};
 }
