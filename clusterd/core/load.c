@@ -15,7 +15,10 @@
  * until the share is below the second figure. */
 #define SHORT_FROM  0.05f
 #define SHORT_UNTIL 0.02f
-#define READY_MIN   (0.05f * ONE_CPU) /* nearly idle VMs have a high share, but lose nothing */
+/* On a node whose CPUs are all in use, a much smaller share is already caused by the overload. */
+#define SATURATED        0.97f
+#define SATURATED_WEIGHT 25
+#define READY_MIN        (0.05f * ONE_CPU) /* nearly idle VMs have a high share, but lose nothing */
 
 uint32_t load_interval_ms(const struct options *opt)
 {
@@ -173,13 +176,14 @@ static struct load add_vms(struct loads *l, const struct options *opt, const str
     return sum;
 }
 
-void loads_add(struct loads *l, const struct options *opt, uint32_t node, const struct node_sample *sample)
+void loads_add(struct loads *l, const struct state *s, uint32_t node, const struct node_sample *sample)
 {
+    const struct options *opt = &s->opt;
     struct node_load *n = &l->node[node];
     bool follows = load_of_node(l, opt, node) != NULL;
     uint64_t keys = 0;
     struct load all = add_vms(l, opt, sample, &keys);
-    float vm_cpu = all.of[LOAD_CPU], ready = all.of[LOAD_READY];
+    float vm_cpu = all.of[LOAD_CPU], ready = all.of[LOAD_READY], weight;
 
     if (!follows) { /* its earlier load says nothing now */
         n->since_ms = l->now_ms;
@@ -193,7 +197,9 @@ void loads_add(struct loads *l, const struct options *opt, uint32_t node, const 
     n->available_mib = sample->available_mib;
     n->steady = follows && keys == n->vms;
     n->vms = keys;
-    note_shortage(l, opt, &n->short_since_ms[SHORT_OF_CPU], ready < READY_MIN ? 0 : ready / (vm_cpu + ready));
+    weight = all.of[LOAD_CPU] >= SATURATED * ONE_CPU * (float)s->node[node].cpus ? SATURATED_WEIGHT : 1;
+    note_shortage(l, opt, &n->short_since_ms[SHORT_OF_CPU],
+                  ready < READY_MIN ? 0 : weight * ready / (vm_cpu + ready));
     note_shortage(l, opt, &n->short_since_ms[SHORT_OF_MEMORY],
                   all.of[LOAD_SWAP] > 0 ? all.of[LOAD_STALL] / 1000 : 0);
 }

@@ -83,7 +83,7 @@ struct node_sample {
 };
 
 void loads_fini(struct loads *l);
-void loads_add(struct loads *l, const struct options *opt, uint32_t node, const struct node_sample *sample);
+void loads_add(struct loads *l, const struct state *s, uint32_t node, const struct node_sample *sample);
 /* The interval between a node's samples. */
 uint32_t load_interval_ms(const struct options *opt);
 

@@ -48,7 +48,7 @@ bool load_heard(struct load_watch *w, uint32_t from, struct rd *r)
     }
     if (rd_done(r)) {
         load_clock(w);
-        loads_add(&w->table, &w->replica->st->opt, from, &sample);
+        loads_add(&w->table, w->replica->st, from, &sample);
     }
     return rd_done(r);
 }

@@ -167,7 +167,7 @@ static void send_sample(uint32_t node, double served)
                                     [LOAD_READY] = (uint32_t)(g->demand * (1 - served) * ONE_CPU)}};
         }
     }
-    loads_add(&loads, &s->opt, node, &sample);
+    loads_add(&loads, s, node, &sample);
 }
 
 static void play_step(enum shape shape)

@@ -43,7 +43,7 @@ static void send_sample(struct rig *r, const struct node *node, char **w, unsign
                                                           [LOAD_SWAP] = (uint32_t)of[2]}};
         }
     }
-    loads_add(&r->loads, &r->s->opt, node->id, &sample);
+    loads_add(&r->loads, r->s, node->id, &sample);
 }
 
 /* Returns whether the core has begun an operation. */
