@@ -9,6 +9,7 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(stop)                                                                                                  \
     X(monitor)                                                                                               \
     X(migrate_to)                                                                                            \
+    X(canary)                                                                                                \
     X(migrate_from)                                                                                          \
     X(validate_all)                                                                                          \
     X(save)                                                                                                  \

@@ -21,6 +21,7 @@ libcli_a_SOURCES = \
 	cli/cmd/events.c \
 	cli/cmd/explain.c \
 	cli/cmd/load.c cli/load.h \
+	cli/cmd/update.c cli/update_text.c cli/update_text.h \
 	cli/cmd/failover.c \
 	cli/cmd/seed.c \
 	cli/cmd/fence.c cli/cmd/fence_agents.c \

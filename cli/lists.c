@@ -139,7 +139,14 @@ void list_operations(struct json_object *document)
             table_cell(t, "%.0f %%", json_object_get_double(out_get(o, "progress")) * 100);
         }
         table_cell(t, "%s", out_when(out_text(o, "started")));
-        table_cell(t, "%s", out_is_null(o, "error") ? progress_copied(o, copied) : out_text(o, "error"));
+        if (!out_is_null(o, "scheduled") && strcmp(out_text(o, "state"), "queued") == 0) {
+            table_cell(t, "scheduled for %s", out_when(out_text(o, "scheduled")));
+        } else if (!out_is_null(o, "activity")) {
+            table_cell(t, "%s%s%s", out_text(o, "activity"), out_is_null(o, "waits") ? "" : ": ",
+                       out_is_null(o, "waits") ? "" : out_text(o, "waits"));
+        } else {
+            table_cell(t, "%s", out_is_null(o, "error") ? progress_copied(o, copied) : out_text(o, "error"));
+        }
     }
     table_print(t, 0);
 }

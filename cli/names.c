@@ -327,7 +327,9 @@ static void describe_unknown(struct cli *c, const struct command_arg *a, struct 
 static int refuse_unknown(struct cli *c, const struct command_arg *a, struct json_object *names,
                           struct err *err)
 {
-    struct cli_text verb = cli_format("%s %s", strchr(c->command->name, ' ') + 1, source_of(a->type)->noun);
+    const char *space = strchr(c->command->name, ' ');
+    struct cli_text verb =
+        cli_format("%s %s", space != NULL ? space + 1 : c->command->name, source_of(a->type)->noun);
     struct batch b;
     int rc;
 

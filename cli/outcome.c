@@ -57,6 +57,8 @@ void outcome_judge(struct batch *b)
             err.rc = RC_REFUSED;
             err_hint(&err, "to start the VM from its current disk image anyway: clusterctl --yes vm start %s",
                      out_text(op, "vm"));
+        } else if (progress_is_update(op)) {
+            err_hint(&err, "%s", out_is_null(op, "remedy") ? "clusterctl events" : out_text(op, "remedy"));
         } else if (!out_is_null(op, "vm")) {
             err_hint(&err, "clusterctl explain vm %s", out_text(op, "vm"));
         } else if (!out_is_null(op, "node")) {
@@ -92,10 +94,13 @@ void outcome_print(struct batch *b, bool several, struct json_object *extra)
 void outcome_begun(struct batch *b)
 {
     for (size_t i = 0; i < json_object_array_length(b->ops) && !b->quiet; i++) {
+        struct json_object *op = json_object_array_get_idx(b->ops, i);
+        bool later = !out_is_null(op, "scheduled");
         char what[256];
 
-        progress_describe(json_object_array_get_idx(b->ops, i), what, sizeof what);
-        printf("%s: submitted (operation %s)\n", what, out_text(json_object_array_get_idx(b->ops, i), "id"));
+        progress_describe(op, what, sizeof what);
+        printf("%s: %s%s (operation %s)\n", what, later ? "scheduled for " : "submitted",
+               later ? out_when(out_text(op, "scheduled")) : "", out_text(op, "id"));
     }
 }
 

@@ -18,6 +18,11 @@ bool progress_ended(struct json_object *op)
     return !out_is_null(op, "ended");
 }
 
+bool progress_is_update(struct json_object *op)
+{
+    return strcmp(out_text(op, "kind"), "rolling-update") == 0;
+}
+
 const char *progress_copied(struct json_object *op, char out[128])
 {
     size_t n;
@@ -45,7 +50,9 @@ void progress_describe(struct json_object *op, char *out, size_t size)
     const char *about = out_text(op, "vm");
     size_t n;
 
-    if (!out_is_null(op, "vms")) {
+    if (progress_is_update(op)) {
+        about = "cluster";
+    } else if (!out_is_null(op, "vms")) {
         about = out_join(out_get(op, "vms"));
     } else if (out_is_null(op, "vm")) {
         about = !out_is_null(op, "node")     ? out_text(op, "node")
@@ -216,7 +223,7 @@ static void say_blocked(struct progress *p, struct json_object *op)
         say_once(p, "  ", out_text(o, "vm"), stay ? "skipped" : "waiting", out_text(o, "why"),
                  stay ? 0 : WAITS_MS);
     }
-    if (!out_is_null(op, "waits")) {
+    if (!out_is_null(op, "waits") && !progress_is_update(op)) {
         say_waits(p, "", out_text(op, out_is_null(op, "vm") ? "volume" : "vm"), out_text(op, "waits"));
     }
 }
@@ -233,6 +240,18 @@ static void say_remedies(struct progress *p, struct json_object *op)
     }
 }
 
+static void say_update(struct progress *p, struct json_object *op)
+{
+    const char *who = out_is_null(op, "node") ? "cluster" : out_text(op, "node");
+
+    if (!out_is_null(op, "activity")) {
+        say_once(p, "", who, "step", out_text(op, "activity"), 0);
+    }
+    if (!out_is_null(op, "waits")) {
+        say_waits(p, "", who, out_text(op, "waits"));
+    }
+}
+
 void progress_say(struct progress *p, struct json_object *op)
 {
     struct json_object *parts = out_get(op, "operations");
@@ -244,6 +263,9 @@ void progress_say(struct progress *p, struct json_object *op)
     for (size_t i = 0; i < out_length(parts); i++) {
         say_steps(p, json_object_array_get_idx(parts, i), "  ");
         say(p, json_object_array_get_idx(parts, i), "  ");
+    }
+    if (progress_is_update(op)) {
+        say_update(p, op);
     }
     say_blocked(p, op);
     say_remedies(p, op);

@@ -29,6 +29,7 @@ void progress_draw(struct progress *p, struct json_object *op);
 void progress_wipe(struct progress *p);
 
 bool progress_ended(struct json_object *op);
+bool progress_is_update(struct json_object *op);
 /* "4.2 GiB of 10.0 GiB, 110.0 MiB/s, done about 14:32:10" of one that copies; "" where that is not known.
  * Returns out. */
 const char *progress_copied(struct json_object *op, char out[128]);

@@ -57,6 +57,19 @@ static const char *read_day(const char *text, struct tm *tm)
     return rest;
 }
 
+/* "Sat" or "Saturday", which moves *tm to the next such day or today. Returns the rest of the text, or NULL.
+ */
+static const char *read_weekday(const char *text, struct tm *tm)
+{
+    struct tm day = {0};
+    const char *rest = strptime(text, "%a", &day);
+
+    if (rest != NULL) {
+        tm->tm_mday += (day.tm_wday - tm->tm_wday + 7) % 7;
+    }
+    return rest;
+}
+
 /* "14:00", "14:00:30" or "14:00:30.250"; the fraction is ignored. Returns the rest of the text, or NULL. */
 static const char *read_clock(const char *text, struct tm *tm)
 {
@@ -85,6 +98,7 @@ static time_t in_zone(struct tm tm, const char *zone)
 bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms)
 {
     const char *after_day, *zone;
+    int repeats_days; /* 0: the text has a date */
     struct tm tm;
     time_t t;
 
@@ -95,7 +109,10 @@ bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms
         return false;
     }
     tm.tm_hour = tm.tm_min = tm.tm_sec = 0;
-    after_day = read_day(text, &tm);
+    after_day = read_weekday(text, &tm);
+    repeats_days = after_day != NULL ? 7 : 0;
+    after_day = after_day != NULL ? after_day : read_day(text, &tm);
+    repeats_days = after_day == NULL ? 1 : repeats_days;
     if (after_day == NULL) {
         zone = read_clock(text, &tm);
     } else if ((*after_day == 'T' || *after_day == ' ') && strchr(after_day, ':') != NULL) {
@@ -104,9 +121,10 @@ bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms
         zone = *after_day == '-' ? NULL : after_day; /* "2026-01-31-08" is not an offset from UTC */
     }
     t = zone != NULL ? in_zone(tm, zone) : -1;
-    if (t >= 0 && after_day == NULL) { /* the nearest day that has this time on the right side of now */
-        for (tm.tm_mday -= tense; t = in_zone(tm, zone), tense == TENSE_PAST ? t > now : t <= now;) {
-            tm.tm_mday += tense;
+    if (t >= 0 && repeats_days != 0) { /* the nearest day that has this time on the right side of now */
+        for (tm.tm_mday -= tense * repeats_days;
+             t = in_zone(tm, zone), tense == TENSE_PAST ? t > now : t <= now;) {
+            tm.tm_mday += tense * repeats_days;
         }
     }
     *ms = (int64_t)t * 1000;

@@ -113,7 +113,7 @@ static const struct {
                   "(2026-01-31, "
                   "'2026-01-31 14:00', 2026-01-31T14:00:00Z)"},
     [ARG_FUTURE] = {read_future, "time in the future",
-                    "use a time such as 22:00, 'in 2h' or '2026-01-31 20:00'"},
+                    "use a time such as 22:00, 'Sat 22:00', 'in 2h' or '2026-01-31 20:00'"},
     [ARG_RATE] = {read_rate, "rate", RATE_HELP},
     [ARG_RATE_HOURS] = {read_rate_hours, "rate", RATE_HOURS_HELP},
     [ARG_SIZE] = {read_size, "size",

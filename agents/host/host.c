@@ -9,6 +9,7 @@
 #include "common/cleanup.h"
 #include "common/json.h"
 #include "common/rc.h"
+#include "host/update.h"
 
 #define REQUEST_MAX (1024 * 1024)
 
@@ -17,7 +18,8 @@ static const struct {
     int (*run)(struct json_object *request, struct json_object *result, struct err *err);
 } actions[] = {
     {"inspect", inspect},           {"probe", probe},           {"configure", configure}, {"issue", issue},
-    {"fence-agents", fence_agents}, {"ocf-agents", ocf_agents}, {"site-key", site_key},   {"life", life}};
+    {"fence-agents", fence_agents}, {"ocf-agents", ocf_agents}, {"site-key", site_key},   {"life", life},
+    {"packages", update_packages}};
 
 void put_all(struct json_object *o, struct json_object *from)
 {
@@ -101,9 +103,16 @@ int main(int argc, char **argv)
     if (argc == 2 && strcmp(argv[1], "wake-on-lan") == 0) {
         return wake_on_lan();
     }
+    if (argc == 3 && strcmp(argv[1], "update-task") == 0) {
+        return update_task(argv[2]);
+    }
+    if (argc == 2 && strncmp(argv[1], "update-", strlen("update-")) == 0) {
+        return update_step(argv[1] + strlen("update-"));
+    }
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,
-                  "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life <REQUEST");
+                  "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life|packages "
+                  "<REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

@@ -89,6 +89,9 @@ void inspect_available(struct json_object *request, struct json_object *facts);
  * "example": PATH, "uid": the example's owner}}. The search stops after 2 s. Owned by the caller. */
 struct json_object *inspect_exposure(const char *volume);
 
+/* Whether something that was installed waits for a reboot. kernel: the release that is running. */
+bool is_reboot_due(const char *kernel);
+
 /* All members of another object. */
 void put_all(struct json_object *o, struct json_object *from);
 

@@ -75,8 +75,8 @@ static void put_qemu(struct json_object *facts, const char *architecture)
     put_program(facts, "qemu", (const char *const[]){name, "/usr/libexec/qemu-kvm", NULL}, "--version");
 }
 
-/* Whether something that was installed waits for a reboot. /vmlinuz leads to the newest kernel. */
-static bool is_reboot_due(const char *kernel)
+/* /vmlinuz leads to the newest kernel. */
+bool is_reboot_due(const char *kernel)
 {
     char to[512];
     ssize_t n = readlink("/vmlinuz", to, sizeof to - 1);
@@ -88,6 +88,31 @@ static bool is_reboot_due(const char *kernel)
     to[n > 0 ? n : 0] = '\0';
     newest = strstr(to, "vmlinuz-");
     return newest != NULL && strverscmp(newest + strlen("vmlinuz-"), kernel) > 0;
+}
+
+static void put_unattended_upgrades(struct json_object *facts)
+{
+    static const char *const ask[] = {"apt-config", "shell",
+                                      "ENABLE",     "APT::Periodic::Enable",
+                                      "EVERY",      "APT::Periodic::Unattended-Upgrade",
+                                      "REBOOT",     "Unattended-Upgrade::Automatic-Reboot/b",
+                                      NULL};
+    static const char *const timer[] = {"apt-daily-upgrade.timer", NULL};
+    AUTO_JSON struct json_object *units = json_object_new_object();
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
+    const char *said, *state;
+
+    if (!is_installed("unattended-upgrade") || !read_program(ask, &out)) {
+        return;
+    }
+    read_units(timer, units);
+    state = get_text(get_json(units, timer[0]), "active");
+    said = (const char *)out.data;
+    if (strstr(said, "EVERY=") != NULL && strstr(said, "EVERY='0'") == NULL &&
+        strstr(said, "ENABLE='0'") == NULL && (state == NULL || strcmp(state, "active") == 0)) {
+        put_text(facts, "unattended_upgrades",
+                 strstr(said, "REBOOT='true'") != NULL ? "reboots" : "installs");
+    }
 }
 
 static void inspect_system(struct json_object *request, struct json_object *facts)
@@ -117,6 +142,7 @@ static void inspect_system(struct json_object *request, struct json_object *fact
     read_units(managers, others);
     put_json(facts, "managers", others);
     put_bool(facts, "reboot_due", is_reboot_due(u.release));
+    put_unattended_upgrades(facts);
 }
 
 /* ---- the host's name, as the host and libvirt see it ---- */

@@ -523,6 +523,19 @@ static void add_model(const char *name, void *x)
     put_int(m->found, name, (int64_t)json_object_array_length(features));
 }
 
+/* Owned by the caller. */
+static struct json_object *machine_types(virConnectPtr conn)
+{
+    AUTO_FREE char *capabilities = virConnectGetCapabilities(conn);
+    struct json_object *list = json_object_new_array();
+
+    if (capabilities != NULL) {
+        cpu_find(capabilities, "/capabilities/guest/arch[@name=/capabilities/host/cpu/arch]/machine",
+                 add_feature, list);
+    }
+    return list;
+}
+
 static int ask_cpu_models(void)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
@@ -544,6 +557,7 @@ static int ask_cpu_models(void)
     cpu_find(capabilities, "/domainCapabilities/cpu/mode[@name='custom']/model[@usable='yes']", add_model,
              &models);
     put_json(o, "models", models.found);
+    put_json(o, "machines", machine_types(models.conn));
     (void)puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
     (void)virConnectClose(models.conn);
     return 0;

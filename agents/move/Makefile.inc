@@ -6,6 +6,7 @@ libagents_a_SOURCES += \
 
 agents_VirtualMachine_SOURCES += \
 	agents/move/copy.c \
+	agents/move/canary.c \
 	agents/move/copying.c agents/move/copying.h \
 	agents/move/delete.c \
 	agents/move/last_cycle.c agents/move/last_cycle.h \

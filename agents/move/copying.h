@@ -36,6 +36,8 @@ struct copying {
     unsigned long long line;  /* bytes a second that it carried of what was not; 0: not known */
 };
 
+/* migrate.c: puts the node's name where the URI in that parameter has its %s. Returns an OCF code. */
+int migrate_fill_uri(const char *param, const char *node, char *out, size_t size);
 /* Checks that the parameter `migrate_method` can be used. Call it before copying_run(). */
 int copying_check(struct copying *c, virDomainPtr dom, struct err *e);
 /* Migrates the VM, at most until the given time. The results are those of job_run_watched(). */

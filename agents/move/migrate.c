@@ -48,8 +48,7 @@ static bool is_node_name(const char *s)
     return n > 0 && n < 256 && *s != '-';
 }
 
-/* Puts the node's name where the template has its %s. */
-static int fill(const char *param, const char *node, char *out, size_t size)
+int migrate_fill_uri(const char *param, const char *node, char *out, size_t size)
 {
     const char *t = ocf_get(param), *s = strstr(t, "%s");
 
@@ -371,10 +370,10 @@ static int prepare_migrate_to(struct action *a)
     int rc = check_ends(a);
 
     if (rc == OCF_SUCCESS) {
-        rc = fill("migration_uri", target, m.uri, sizeof m.uri);
+        rc = migrate_fill_uri("migration_uri", target, m.uri, sizeof m.uri);
     }
     if (rc == OCF_SUCCESS && *ocf_get("migration_data_uri")) {
-        rc = fill("migration_data_uri", target, m.c.data_uri, sizeof m.c.data_uri);
+        rc = migrate_fill_uri("migration_data_uri", target, m.c.data_uri, sizeof m.c.data_uri);
     }
     return rc;
 }

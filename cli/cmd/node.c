@@ -88,11 +88,13 @@ static int run_drain(struct cli *c)
     if (cli_flag(c, "by") && !c->json && !c->xml) {
         plan_announce(c, plan_args(c));
     }
+    c->no_wait = c->no_wait || cli_flag(c, "at");
     batch_init(&b, c, "drain node");
     for (unsigned i = 0; i < c->args; i++) {
         struct json_object *args = drain_args(c);
 
         put_text(args, "node", c->arg[i]);
+        query_option(c, "at", args);
         if (cli_flag(c, "until-boot")) {
             put_text(args, "until", "boot");
         }

@@ -7,6 +7,7 @@
 #include "wait.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static void print_list(struct json_object *document)
 {
@@ -83,7 +84,12 @@ static int run_cancel(struct cli *c)
 
     (void)snprintf(what, sizeof what, "cancel operation '%.32s'", c->arg[0]);
     rc = query_get(c, "ops cancel", client_args("op", c->arg[0], NULL), &result, what);
-    if (rc == 0 && !output_document(c, result, NULL)) {
+    if (rc != 0 || output_document(c, result, NULL)) {
+        return rc;
+    }
+    if (out_is_null(result, "operation")) {
+        printf("operation %s: its failure is no longer shown in the status\n", c->arg[0]);
+    } else {
         printf("operation %s: cancellation requested; it stops as soon as that is safe (clusterctl ops wait "
                "%s)\n",
                c->arg[0], c->arg[0]);
@@ -94,9 +100,20 @@ static int run_cancel(struct cli *c)
     return rc;
 }
 
+static int run_pause(struct cli *c)
+{
+    bool pause = strcmp(c->command->name, "ops pause") == 0;
+    AUTO_JSON struct json_object *result = NULL;
+    int rc = query_get(c, c->command->name, client_args("op", c->arg[0], NULL), &result,
+                       cli_format("%s operation '%.32s'", pause ? "pause" : "resume", c->arg[0]).text);
+
+    if (rc == 0 && !output_document(c, result, NULL)) {
+        printf("operation %s: %s\n", c->arg[0], pause ? "pauses after its current step" : "continues");
+    }
+    return rc;
+}
+
 const struct cli_handler cmd_ops[] = {
-    {"ops list", run_list},
-    {"ops wait", run_wait},
-    {"ops cancel", run_cancel},
-    {NULL, NULL},
+    {"ops list", run_list},   {"ops wait", run_wait},    {"ops cancel", run_cancel},
+    {"ops pause", run_pause}, {"ops resume", run_pause}, {NULL, NULL},
 };

@@ -128,6 +128,11 @@ interface Operation {
     started: string;
     ended: string | null;
     error: string | null;
+    scheduled?: string;
+    /** Of a rolling update: its step, and what that waits for. */
+    activity?: string;
+    waits?: string | null;
+    update?: {paused: boolean};
     /** Of which one it is a part, such as a drain. */
     parent: string | null;
     node: string | null;

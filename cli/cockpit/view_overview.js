@@ -56,6 +56,9 @@ function next() {
 }
 
 function operation() {
+    const note = (/** @type {Operation} */ op) => op.error ||
+        (op.scheduled && op.state === "queued" && `scheduled for ${new Date(op.scheduled).toLocaleString()}`) ||
+        (op.state === "running" ? [op.activity, op.waits].filter(Boolean).join(": ") : op.state);
     const text = element("span", {class: "text"});
     const bar = element("div", {class: "bar", role: "progressbar", "aria-label": "Progress"});
     const amount = element("span", {class: "amount"}), tools = element("span", {class: "tools"});
@@ -67,7 +70,7 @@ function operation() {
             const of = op.vm ? link("vm", op.vm) : op.node ? link("node", op.node) : op.volume || op.fence || "";
 
             text.replaceChildren(`${op.kind} `, of, op.from ? ` ${op.from}` : "", op.to ? ` → ${op.to}` : "",
-                element("span", {class: "note"}, op.error || (op.state === "running" ? "" : op.state)));
+                element("span", {class: "note"}, note(op)));
             bar.style.visibility = op.progress === null ? "hidden" : "";
             bar.style.setProperty("--used", `${100 * (op.progress || 0)}%`);
             bar.setAttribute("aria-valuenow", String(Math.round(100 * (op.progress || 0))));

@@ -154,6 +154,19 @@ static bool is_judged(struct json_object *status, struct json_object *fences, st
            is_of_quorum_or_fencing(problem);
 }
 
+static bool is_caused_by_update(struct json_object *status, struct json_object *problem)
+{
+    struct json_object *ops = out_get(status, "operations");
+
+    for (size_t i = 0; i < out_length(ops) && strcmp(judge_text(problem, "code"), "mixed-versions") == 0;
+         i++) {
+        if (!out_is_null(json_object_array_get_idx(ops, i), "activity")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void judge_problems(struct findings *f, struct json_object *status, struct json_object *fences)
 {
     struct json_object *problems = out_get(status, "problems");
@@ -161,7 +174,7 @@ static void judge_problems(struct findings *f, struct json_object *status, struc
     for (size_t i = 0; i < out_length(problems); i++) {
         struct json_object *p = json_object_array_get_idx(problems, i);
 
-        if (!is_judged(status, fences, p)) {
+        if (!is_judged(status, fences, p) && !is_caused_by_update(status, p)) {
             findings_add(f, WARNING, NULL, "status", out_is_null(p, "hint") ? NULL : judge_text(p, "hint"),
                          "%s", judge_text(p, "text"));
         }

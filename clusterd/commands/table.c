@@ -133,6 +133,8 @@ static const struct command node[] = {
               .help = "use before a host reboot: the node resumes automatically after it boots, unless it "
                       "was already drained. If you add --blocked shutdown, VMs that have not moved in time "
                       "are shut down"},
+             {.option = "at", .value = "TIME", .type = ARG_FUTURE, .key = "at_ms",
+              .help = "start at this time, such as 22:00 or 'Sat 22:00', and return immediately"},
              {.option = "dry-run", .help = "only show where each VM would go"},
              /* from --live, --quick and --until-boot: */
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
@@ -933,6 +935,41 @@ static const struct command load[] = {
     {.name = NULL},
 };
 
+static const struct command update[] = {
+    {.name = "update",
+     .summary = "update the hosts one at a time, and stop if a check fails",
+     .details = "Prints a plan. Then each host is drained, updated with apt, rebooted if necessary, checked and "
+                "resumed. The default is all nodes. The update continues if you close the terminal.\n\n"
+                "If a check fails, the exit status is 1, and no further host is touched. See docs/updates.md.",
+     .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true},
+             {.option = "run", .value = "PROGRAM", .type = ARG_PATH, .key = "program",
+              .help = "run this program as root on each drained host, instead of apt"},
+             {.option = "reboot", .value = "WHEN", .type = ARG_WORD, .choices = "auto|always|never",
+              .key = "reboot", .help = "auto (the default: if the update needs it), always or never"},
+             {.option = "settle", .value = "DURATION", .type = ARG_DURATION, .key = "settle_ms",
+              .help = "how long an updated host must stay healthy before it is resumed (default 2m)"},
+             {.option = "boot-timeout", .value = "DURATION", .type = ARG_DURATION, .key = "boot_ms",
+              .help = "how long to wait for a rebooting host (default 20m)"},
+             {.option = "blocked", .value = "HOW", .type = ARG_WORD, .choices = "wait|quick|shutdown",
+              .key = "blocked",
+              .help = "wait for you to move or stop the VMs that the plan lists as blocked (wait), shut "
+                      "those down (shutdown), or use quick migration if a live migration fails (quick)"},
+             {.option = "at", .value = "TIME", .type = ARG_FUTURE, .key = "at_ms",
+              .help = "start at this time, such as 'Sat 22:00', and return immediately"},
+             {.option = "until", .value = "TIME", .type = ARG_TEXT,
+              .help = "do not start a host that would not be finished by this time, such as 04:00"},
+             {.option = "dry-run", .help = "only show the plan; the next update installs the listed packages"},
+             {.key = "until_ms", .type = ARG_NUMBER},
+             /* from the plan: */
+             {.key = "nodes", .type = ARG_NODES},
+             {.key = "vms", .type = ARG_VMS},
+             {.key = "list", .type = ARG_NUMBER},
+             {.key = "planned_ms", .type = ARG_NUMBER},
+             {.key = "planned_moves", .type = ARG_NUMBER},
+             {.key = "planned_still_ms", .type = ARG_NUMBER}}},
+    {.name = NULL},
+};
+
 static const struct command arm[] = {
     {.name = "disarm",
      .summary = "pause high availability: no automatic fencing, recovery or restarts",
@@ -967,6 +1004,12 @@ static const struct command ops[] = {
      .details = "A cancelled drain moves no more VMs. A cancelled start, shutdown, save, restore, migration "
                 "or copy is interrupted. If the current step cannot be interrupted safely, the command "
                 "prints the reason and when that step will time out.",
+     .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
+    {.name = "ops pause",
+     .summary = "pause a rolling update after its current step",
+     .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
+    {.name = "ops resume",
+     .summary = "continue a paused rolling update",
      .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
     {.name = NULL},
 };
@@ -1095,6 +1138,7 @@ const struct command_group command_groups[] = {
     {.commands = load},
 
     {.topic = "Nodes, fencing and quorum", .name = "node", .summary = "cluster nodes", .commands = node},
+    {.commands = update},
     {.name = "fence", .summary = "fence devices", .commands = fence},
     /* It must precede the command `quorum`, which would take `force` for an argument. */
     {.name = "quorum", .summary = "forced quorum and the disk witness", .commands = quorum_group},
@@ -1121,7 +1165,7 @@ const struct command command_requests[] = {
      .arg = {{.key = "after", .type = ARG_TEXT}}}, /* service/view_news.c */
     {.name = "node host",
      .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST},
-             {.key = "action", .type = ARG_WORD, .choices = "inspect|probe", .needed = IN_REQUEST},
+             {.key = "action", .type = ARG_WORD, .choices = "inspect|probe|packages", .needed = IN_REQUEST},
              {.key = "request", .type = ARG_FILE, .needed = IN_REQUEST}}}, /* agents/host/host.h */
     {.name = "quorum life"}, /* `life` of agents/host/host.h */
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
@@ -1129,6 +1173,11 @@ const struct command command_requests[] = {
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* cli/images.h */
              {.key = "own", .type = ARG_FLAG}}}, /* without the other VMs' disks */
     {.name = "balance plan", .look = true},
+    {.name = "update plan",
+     .arg = {{.key = "nodes", .type = ARG_NODES},
+             {.key = "idle", .type = ARG_NODES}, /* they have nothing to install */
+             {.key = "settle_ms", .type = ARG_DURATION},
+             {.key = "blocked", .type = ARG_WORD, .choices = "wait|quick|shutdown"}}},
     {.name = "explain where", .look = true, .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}}},
     {.name = "explain loss", .look = true, .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST}}},
     {.name = "state copy"}, /* service/trial.h */

@@ -189,7 +189,7 @@
     X(vms, OCF_STRING, "", false, false, "VMs whose CPU features are checked", "UUID UUID …")                 \
     X(again, OCF_BOOLEAN, "0", false, false, "finish a VM save that was interrupted",                         \
       "If set, the save action only completes or cleans up an earlier save that was interrupted. It does "    \
-      "not begin a new one.")                                                                                 \
+      "not begin a new one. The canary action returns and stops its VM instead of starting one.")             \
     X(cpu_model, OCF_STRING, "", false, false, "CPU model that the VM starts with",                           \
       "A CPU model that all hosts support. It replaces the CPU model in the domain XML.")                     \
     X(offers, OCF_STRING, "", false, false, "features that this host has reported",                           \
@@ -392,6 +392,7 @@ struct result_row {
     X(checked, .to = TO_JOB, .level = 7, .repeats = true) /* D12: ID:PATH of an empty target disk */         \
     X(unfinished, .to = TO_JOB, .level = 7)               /* the check of a volume has no result */          \
     X(latency_ms, .to = TO_JOB, .level = 7)               /* of a durable write to a volume */               \
+    X(update, .to = TO_JOB, .level = 7)                   /* N8: "none" is due, or it needs a "reboot" */    \
     X(state, .to = TO_SHELL)                              /* of the VM after the action */                   \
     X(cold, .to = TO_SHELL)                               /* why a warm save was not possible */             \
     X(progress, .to = TO_SHELL)                           /* read while the action runs */                   \

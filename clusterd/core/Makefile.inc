@@ -18,7 +18,10 @@ libcore_a_SOURCES = \
 	clusterd/core/hung_libvirt.c clusterd/core/hung_libvirt.h \
 	clusterd/core/balance.c \
 	clusterd/core/load.c clusterd/core/load.h \
+	clusterd/core/op/schedule.c \
 	clusterd/core/op/sleep.c \
+	clusterd/core/rolling/apply.c clusterd/core/rolling/checks.c clusterd/core/rolling/decide.c \
+	clusterd/core/rolling/rolling.h \
 	clusterd/core/optimize.c clusterd/core/optimize.h \
 	clusterd/core/outlook.c clusterd/core/outlook.h \
 	clusterd/core/placement/rating.c clusterd/core/placement/rating.h \

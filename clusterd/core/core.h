@@ -100,7 +100,9 @@ enum deadline_kind {
     DL_KEY,        /* id = hash of the fence device's name ^ node, n = 0: pause before it registers its key */
     DL_LOSS,       /* id = hash of the volume's name ^ node, n = the loss: the node misses it for long (D8) */
     DL_LIBVIRT,    /* id = node, n = the hang and libvirt_fence_ms: the node may be fenced now (N6) */
-    DL_WAKE        /* id = op, n = tries: pause before a sleeping node is powered on again (N7) */
+    DL_WAKE,       /* id = op, n = tries: pause before a sleeping node is powered on again (N7) */
+    DL_SCHEDULE,   /* id = op, n = tries: its scheduled time may have come (REQ-F12) */
+    DL_ROLLING     /* id = op, n = rolling.timer: a step of the update has waited long enough */
 };
 struct deadline {
     enum deadline_kind kind;

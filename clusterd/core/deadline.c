@@ -5,6 +5,7 @@
 #include "core/losses.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
+#include "core/rolling/rolling.h"
 
 #include <string.h>
 
@@ -25,7 +26,8 @@ const char *deadline_key(enum deadline_kind k)
         [DL_ALERT] = "alert",     [DL_OUTAGE] = "outage", [DL_STEADY] = "steady",
         [DL_ORDER] = "order",     [DL_BOOT] = "boot",     [DL_SELF_FENCE] = "self-fence",
         [DL_ENDED] = "ended",     [DL_KEY] = "key",       [DL_LOSS] = "loss",
-        [DL_LIBVIRT] = "libvirt", [DL_WAKE] = "wake"};
+        [DL_LIBVIRT] = "libvirt", [DL_WAKE] = "wake",     [DL_SCHEDULE] = "schedule",
+        [DL_ROLLING] = "update"};
 
     return (unsigned)k < sizeof keys / sizeof keys[0] && keys[k] != NULL ? keys[k] : "unknown";
 }
@@ -169,6 +171,8 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
     }
     disk_fence_deadlines(s, cb, ctx);
     vm_deadlines(s, cb, ctx);
+    schedule_deadlines(s, cb, ctx);
+    rolling_deadlines(s, cb, ctx);
     for (unsigned i = 0; i < s->volumes; i++) {
         uint32_t ms = order_full_ms(s, s->volume[i]);
 
@@ -336,6 +340,10 @@ int apply_deadline(struct apply *a)
         return deadline_libvirt(a, n);
     case DL_WAKE:
         return deadline_wake(a);
+    case DL_SCHEDULE:
+        return deadline_schedule(a);
+    case DL_ROLLING:
+        return deadline_rolling(a);
     default:
         return reject(a, RC_BAD_INPUT, "unknown kind of timer");
     }

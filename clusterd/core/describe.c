@@ -3,6 +3,7 @@
 #include "core/core.h"
 #include "core/fence/fence.h"
 #include "core/images.h"
+#include "core/rolling/rolling.h"
 #include "core/state_edit.h"
 #include "core/volume_identity.h"
 
@@ -74,6 +75,12 @@ static const char *job_phrase(enum job_kind kind)
         [JOB_POWER_OFF] = "shut down host",
         [JOB_POWER_ON] = "power a host on with device",
         [JOB_WAKE_ON_LAN] = "send a Wake-on-LAN packet to",
+        [JOB_HOST_PREPARE] = "prepare the update of host",
+        [JOB_HOST_RECORD] = "record the state of host",
+        [JOB_HOST_INSTALL] = "install the update of host",
+        [JOB_HOST_REBOOT] = "reboot host",
+        [JOB_HOST_VERIFY] = "verify host",
+        [JOB_CANARY] = "migrate a canary VM to test host",
     };
 
     return phrases[kind] != NULL ? phrases[kind] : job_row(kind)->word;
@@ -122,7 +129,8 @@ static void describe_command(const struct state *s, const struct event *e, char 
     text_format(out, size, "%s%s%s%s%s%s%s%s", event_key(e->kind), e->subject[0] ? " " : "", e->subject,
                 e->node && !e->subject[0] ? " " : "", e->node && !e->subject[0] ? node_name(s, e->node) : "",
                 e->to ? " to " : "", e->to ? node_name(s, e->to) : "", how);
-    if (e->kind == EV_CMD_OP_CANCEL || e->kind == EV_CMD_RULE_REMOVE) {
+    if (e->kind == EV_CMD_OP_CANCEL || e->kind == EV_CMD_OP_PAUSE || e->kind == EV_CMD_OP_RESUME ||
+        e->kind == EV_CMD_RULE_REMOVE) {
         text_format(out, size, "%s %llu", event_key(e->kind), (unsigned long long)e->id);
     }
     if (e->kind == EV_CMD_VM_EDIT) {
@@ -250,6 +258,8 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_LOSS] = "time for a node to regain access to a volume",
         [DL_LIBVIRT] = "time for a hung libvirtd to recover",
         [DL_WAKE] = "delay before a node that is being woken is powered on again",
+        [DL_SCHEDULE] = "time until a scheduled operation is checked or started",
+        [DL_ROLLING] = "time that a step of the rolling update waits",
     };
 
     return kind < sizeof phrases / sizeof phrases[0] && phrases[kind] != NULL ? phrases[kind] : "no details";
@@ -478,6 +488,10 @@ static bool describe_cluster(const struct state *s, const struct event *e, char 
         text_format(out, size, "the cluster's feature level was raised to %llu", (unsigned long long)e->num);
     } else if (e->kind == EV_QUORUM_FORCED) {
         describe_forced(s, e, out, size);
+    } else if (e->kind == EV_ROLLING_STEP) {
+        text_format(out, size, "update of node '%s': %s", node_name(s, e->node),
+                    e->num != ROLLING_CHECK && e->num < ROLLING_STEPS ? rolling_table[e->num].activity
+                                                                      : "done");
     } else if (e->kind == EV_WITNESS_REMOVED) {
         text_format(out, size, "the witness was removed");
     } else if (e->kind == EV_VOLUME_SEEN && e->num == 0 && event_get(e, "latency_ms") != NULL) {

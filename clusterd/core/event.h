@@ -74,7 +74,7 @@
     X(EV_NODE_DOWN, "node-confirmed-down", 'D', 1)                                                           \
     /* commands; subject is the object's name, kv the arguments as on the command line */                    \
     X(EV_CMD_OPTION_SET, "option-set", 'C', 1)               /* kv */                                        \
-    X(EV_CMD_NODE_DRAIN, "node-drain", 'C', 1)               /* node; kv mode blocked until=boot by_ms */    \
+    X(EV_CMD_NODE_DRAIN, "node-drain", 'C', 1)               /* node; kv mode blocked until by_ms at_ms */   \
     X(EV_CMD_NODE_RESUME, "node-resume", 'C', 1)             /* node; kv failback=now|later|no */            \
     X(EV_CMD_NODE_FENCE, "node-fence", 'C', 1)               /* node */                                      \
     X(EV_CMD_NODE_CONFIRM_DOWN, "node-confirm-down", 'C', 1) /* node; flag force */                          \
@@ -232,7 +232,13 @@
     X(EV_NODE_LIBVIRT, "node-libvirt", 'F', 7)                                                               \
     /* the measured gain of a balancer's migration: subject = VM, node = source, to = target */              \
     X(EV_BALANCE_RESULT, "balance-result", 'D', 7)                                                           \
-    X(EV_CMD_NODE_WAKE, "node-wake", 'C', 7) /* N7: node */
+    X(EV_CMD_NODE_WAKE, "node-wake", 'C', 7) /* N7: node */                                                  \
+    /* N8: kv nodes=1,2 (none: all), the settings of struct rolling, at_ms; vm for each that cannot leave */ \
+    X(EV_CMD_ROLLING_UPDATE, "rolling-update", 'C', 7)                                                       \
+    X(EV_CMD_OP_PAUSE, "op-pause", 'C', 7)   /* id = op */                                                   \
+    X(EV_CMD_OP_RESUME, "op-resume", 'C', 7) /* id = op */                                                   \
+    /* id = op, num = enum rolling_step, node = host, index = rolling.step_index; to = the canary's peer */  \
+    X(EV_ROLLING_STEP, "update-step", 'D', 7)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

@@ -6,6 +6,7 @@
 #include "core/hung_libvirt.h"
 #include "core/losses.h"
 #include "core/op/op.h"
+#include "core/rolling/rolling.h"
 
 static void explain_capacity(const struct explanation *e, const struct state *s, const struct node *n)
 {
@@ -102,6 +103,18 @@ static void explain_sleep(const struct explanation *e, const struct node *n)
     }
 }
 
+static void explain_update(const struct explanation *e, const struct state *s, const struct node *n)
+{
+    if ((rolling_pending(s) & NODE_BIT(n->id)) != 0) {
+        explain_line(e, "rolling update (operation %llu): %s", (unsigned long long)s->rolling.op,
+                     s->rolling.node == n->id ? rolling_table[s->rolling.step].activity
+                                              : "the node is waiting for its turn");
+    } else if (n->update.held) {
+        explain_line(e, "a rolling update has left the node in maintenance%s",
+                     n->update.changed ? "; the host was changed, and has not passed the checks" : "");
+    }
+}
+
 static void explain_vms(const struct explanation *e, struct decide *d, const struct node *n)
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
@@ -141,6 +154,7 @@ void explain_node(const struct state *s, const struct world *w, const struct nod
     explain_libvirt(e, s, w, n);
     explain_migration(e, s, n);
     explain_sleep(e, n);
+    explain_update(e, s, n);
     place_plan(&d, s->vm, s->vms);
     decide_node(&d, n);
     if (d.note[0] != '\0') {

@@ -70,7 +70,9 @@ struct op_row {
     X(OP_RESTART, 22, op_restart, .word = "restart", .subject = OF_VM, .since = 7, .tries = 1,               \
       .moves = true)                                                                                         \
     /* N7: a sleeping node is powered on; its tries are 15 s apart */                                        \
-    X(OP_WAKE, 23, op_wake, .word = "wake", .subject = OF_NODE, .since = 7, .tries = 60)
+    X(OP_WAKE, 23, op_wake, .word = "wake", .subject = OF_NODE, .since = 7, .tries = 60)                     \
+    /* N8: core/rolling/rolling.h; its node is the host that is being updated, or 0 */                       \
+    X(OP_ROLLING, 24, op_rolling, .word = "rolling-update", .subject = OF_NODE, .since = 7)
 
 enum op_kind {
     OP_NONE = 0,
@@ -104,7 +106,8 @@ enum job_time {
     TIME_MOVE,  /* the VM's migrate_timeout_ms */
     TIME_COPY,  /* as long as it takes: its agent ends when it makes no progress */
     TIME_MOUNT, /* a file system may have a journal to replay: MOUNT_MS */
-    TIME_FENCE  /* the cluster's fence_timeout_ms */
+    TIME_FENCE, /* the cluster's fence_timeout_ms */
+    TIME_UPDATE /* as long as its step of a rolling update allows */
 };
 
 struct job_row {
@@ -205,7 +208,21 @@ struct job_row {
     /* N7: the host of `to` is powered on, by a fence device or by a packet to the MAC address `subject` */  \
     X(JOB_POWER_ON, 29, .word = "power-on", .action = "on", .subject = OF_FENCE, .since = 7,                 \
       .time = TIME_FENCE)                                                                                    \
-    X(JOB_WAKE_ON_LAN, 30, .word = "wake-on-lan", .action = "wake-on-lan", .subject = OF_NODE, .since = 7)
+    X(JOB_WAKE_ON_LAN, 30, .word = "wake-on-lan", .action = "wake-on-lan", .subject = OF_NODE, .since = 7)   \
+    /* N8: the steps of a rolling update on the host `subject` */                                            \
+    X(JOB_HOST_PREPARE, 31, .word = "update-prepare", .action = "update-prepare", .subject = OF_NODE,        \
+      .since = 7, .time = TIME_UPDATE)                                                                       \
+    X(JOB_HOST_RECORD, 32, .word = "update-record", .action = "update-record", .subject = OF_NODE,           \
+      .since = 7, .time = TIME_UPDATE)                                                                       \
+    X(JOB_HOST_INSTALL, 33, .word = "update-install", .action = "update-install", .subject = OF_NODE,        \
+      .since = 7, .time = TIME_UPDATE)                                                                       \
+    X(JOB_HOST_REBOOT, 34, .word = "update-reboot", .action = "update-reboot", .subject = OF_NODE,           \
+      .since = 7, .time = TIME_UPDATE)                                                                       \
+    X(JOB_HOST_VERIFY, 35, .word = "update-verify", .action = "update-verify", .subject = OF_NODE,           \
+      .since = 7, .time = TIME_UPDATE)                                                                       \
+    /* a VM that the cluster does not manage migrates to `to` */                                             \
+    X(JOB_CANARY, 36, .word = "canary", .action = "canary", .subject = OF_NODE, .since = 7,                  \
+      .time = TIME_UPDATE)
 
 enum job_kind {
 #define X(kind, number, ...) kind = number,

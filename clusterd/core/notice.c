@@ -9,6 +9,7 @@
 #include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
+#include "core/rolling/rolling.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -137,6 +138,27 @@ static void judge_node(const struct apply *a, const struct before *b, struct not
             text_copy(n->node, sizeof n->node, node != NULL ? node->name : b->node);
             say(n, rows[i].class, true, "node '%s' %s", n->node, rows[i].is);
         }
+    }
+}
+
+/* Nobody may be watching a rolling update, or a scheduled drain. */
+static void judge_planned_work(const struct apply *a, const struct before *b, struct notice *n)
+{
+    const struct event *e = a->e;
+    bool due = e->kind == EV_DEADLINE && e->num == DL_SCHEDULE;
+    const struct op *o = e->kind == EV_OP_END || due ? state_op(a->s, e->id) : NULL;
+
+    if (e->kind == EV_ROLLING_STEP && (e->num == ROLLING_DRAIN || e->num == ROLLING_CHECK)) {
+        say(n, ALERT_NODE, true, "%s", b->text);
+    } else if (e->kind == EV_ROLLING_STEP && e->num == ROLLING_BLOCKED) {
+        say(n, ALERT_NODE | ALERT_PROBLEM, false, "%s", b->text);
+    } else if (o != NULL && (o->kind == OP_ROLLING || o->at_ms != 0) && o->state >= OPS_DONE) {
+        bool failed = o->state == OPS_FAILED;
+
+        name_node(a->s, n, o->node);
+        say(n, ALERT_NODE | (failed ? ALERT_PROBLEM : 0), !failed, "the %s %s%s",
+            o->kind == OP_ROLLING ? "rolling update" : "scheduled drain", failed ? "failed: " : "is ",
+            failed ? o->error : op_state_key(o->state));
     }
 }
 
@@ -340,6 +362,7 @@ int notice_end(struct apply *a, const struct before *b)
     text_copy(n.text, sizeof n.text, b->text);
     text_copy(n.why, sizeof n.why, a->e->why);
     judge_node(a, b, &n);
+    judge_planned_work(a, b, &n);
     judge_fence(a, b, &n);
     judge_volume(a, b, &n);
     judge_vm(a, b, &n);

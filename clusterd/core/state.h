@@ -94,6 +94,13 @@ struct node_power {
     char mac[MAC_SIZE]; /* for Wake-on-LAN; empty: its fence devices wake it */
 };
 
+/* N8: what rolling updates know of a host. Level 7. */
+struct node_update {
+    bool held;        /* an update has drained it, and resumes it when it has passed the checks */
+    bool changed;     /* an installation has begun there, and the checks have not passed since */
+    uint32_t took_ms; /* from its last installation until it was verified; 0: not known */
+};
+
 struct node {
     uint32_t id; /* 0: this slot is free */
     char name[NAME_SIZE];
@@ -139,6 +146,7 @@ struct node {
     struct node_libvirt libvirt;
     struct node_balance balance;
     struct node_power sleep;
+    struct node_update update;
 };
 
 enum vm_wanted { WANT_STOPPED, WANT_RUNNING, WANT_SAVED, WANT_PAUSED };
@@ -436,6 +444,7 @@ struct vm {
     char **lacks_why;        /* owned; by node, for those in `lacks`; NULL, or NULL for one: lacks_what */
     node_set lacks_feature;  /* those in `lacks` that lack only a feature of domain/features.h */
     int64_t moved_ms;        /* wall clock when its last migration ended, in any way; 0: it had none */
+    uint64_t blocks_update;  /* the rolling update whose plan has named it as unable to leave its node */
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */
@@ -672,10 +681,16 @@ struct op {
     uint32_t still_ms; /* … and for so long that stands still */
     int64_t job_ms;    /* wall clock of its last job's decision */
     uint32_t stood_ms; /* for so long its VM has stood still */
+    int64_t at_ms;     /* wall clock until which it stays queued; 0: it began at once; level 7 */
 #define X(key, job, ops, since, size) char key[size]; /* empty: no agent has reported it */
     OPERATION_RESULTS(X)
 #undef X
 };
+
+static inline bool op_is_scheduled(const struct op *o)
+{
+    return o->state == OPS_QUEUED && o->at_ms != 0;
+}
 
 struct job {
     uint64_t id; /* index of its decision */
@@ -729,6 +744,53 @@ struct address_report {
     char error[TEXT_SIZE]; /* empty: the coordinator holds the address */
 };
 
+/* N8: the rolling update that is scheduled or running, or else the last one (rolling/rolling.h). Level 7. */
+enum rolling_step {
+    ROLLING_CHECK, /* between two hosts */
+    ROLLING_PREPARE,
+    ROLLING_DRAIN,
+    ROLLING_BLOCKED, /* only with --blocked wait */
+    ROLLING_RECORD,
+    ROLLING_INSTALL,
+    ROLLING_REBOOT,
+    ROLLING_VERIFY,
+    ROLLING_CANARY_IN,
+    ROLLING_CANARY_OUT,
+    ROLLING_SETTLE,
+    ROLLING_STEPS
+};
+enum step_outcome { STEP_OPEN, STEP_DONE, STEP_NO_UPDATE, STEP_NEEDS_REBOOT, STEP_FAILED, STEP_OUTCOMES };
+enum rolling_reboot { REBOOT_AUTO, REBOOT_ALWAYS, REBOOT_NEVER, REBOOT_MODES };
+struct rolling {
+    uint64_t op; /* 0: there was none */
+    /* Its settings. */
+    node_set hosts;
+    char program[PATH_SIZE]; /* empty: apt */
+    char blocked[16];        /* as for a drain; empty: a VM that cannot leave ends the update */
+    uint32_t reboot;         /* enum rolling_reboot */
+    uint32_t settle_ms, boot_ms;
+    uint64_t list;    /* identifies the list of packages that each host has stored for it */
+    int64_t until_ms; /* wall clock at which the maintenance window ends; 0: there is none */
+    uint32_t planned_ms, planned_moves, planned_still_ms;
+    /* Its current step. */
+    uint32_t node, peer; /* the host, and the node that the canary VM comes from */
+    uint32_t step;       /* enum rolling_step */
+    uint64_t step_index; /* the entry that began it */
+    uint32_t jobs;       /* that were decided for it */
+    uint32_t outcome;    /* enum step_outcome, of its job or drain */
+    uint64_t timer;      /* the entry since which it waits */
+    bool expired, paused;
+    int64_t install_ms;    /* wall clock when ROLLING_INSTALL began */
+    uint64_t session;      /* of the host's daemon when ROLLING_SETTLE began */
+    char abort[TEXT_SIZE]; /* why it must end as soon as no job runs */
+    char error[TEXT_SIZE]; /* of the step; afterwards, of the update */
+    /* Its results. */
+    node_set done, skipped, rebooted;
+    int64_t began_ms, failed_ms; /* wall clock; failed_ms is 0 unless a failure is to be shown */
+    uint32_t moves, still_ms;    /* migrations, and the longest downtime … */
+    char still_vm[NAME_SIZE];    /* … with its VM */
+};
+
 /* Derived lists of the few VMs that frequent steps need, so that these do not scan all VMs. */
 enum vm_subset {
     VMS_TIMED,    /* may have a timer: a retry, a storage migration, or a start that follows others */
@@ -758,6 +820,7 @@ struct state {
     struct disarm disarm;
     struct options opt;
     struct address_report address;
+    struct rolling rolling;
     struct node node[NODES_MAX + 1]; /* by id; [0] unused */
     struct vm **vm;                  /* sorted by name */
     struct vm **by_uuid;             /* the same, sorted by uuid */
@@ -806,8 +869,9 @@ struct state {
     struct vm_list subset[VM_SUBSETS];
     struct vm_list on[NODES_MAX + 1];
     bool lists_invalid; /* those two: a VM was removed, or memory ran out */
-    unsigned node_ops;  /* operations that have not ended and are no VM's */
-    unsigned ended;     /* operations that have */
+    unsigned node_ops;  /* operations that are in progress and are no VM's */
+    unsigned scheduled; /* operations that wait for their time */
+    unsigned ended;     /* operations that have ended */
     struct tally tally;
 };
 

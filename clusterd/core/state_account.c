@@ -221,6 +221,11 @@ static void account_cluster(struct state *s)
     processors_account(s);
 }
 
+static bool is_node_op(const struct op *o)
+{
+    return o->state < OPS_DONE && op_row(o->kind)->subject != OF_VM && !op_is_scheduled(o);
+}
+
 void state_account(struct state *s)
 {
     node_set gone = 0;
@@ -236,10 +241,11 @@ void state_account(struct state *s)
     }
     prune_lists(s, gone);
     account_cluster(s);
-    s->node_ops = s->ended = 0;
+    s->node_ops = s->scheduled = s->ended = 0;
     for (unsigned i = 0; i < s->ops; i++) {
         s->ended += s->op[i].state >= OPS_DONE;
-        s->node_ops += s->op[i].state < OPS_DONE && op_row(s->op[i].kind)->subject != OF_VM;
+        s->node_ops += is_node_op(&s->op[i]);
+        s->scheduled += op_is_scheduled(&s->op[i]);
     }
 }
 
@@ -262,7 +268,7 @@ bool state_accounts(const struct state *s)
     }
     for (unsigned i = 0; i < s->ops; i++) {
         ended += s->op[i].state >= OPS_DONE;
-        node_ops += s->op[i].state < OPS_DONE && op_row(s->op[i].kind)->subject != OF_VM;
+        node_ops += is_node_op(&s->op[i]);
     }
     return ended == s->ended && node_ops == s->node_ops && memcmp(&u, &s->used, sizeof u) == 0;
 }

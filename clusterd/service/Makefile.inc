@@ -16,6 +16,8 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_explain.c \
 	clusterd/service/serve_fence.c \
 	clusterd/service/serve_load.c \
+	clusterd/service/serve_update.c \
+	clusterd/service/view_update.c \
 	clusterd/service/serve_metrics.c \
 	clusterd/service/serve_network.c \
 	clusterd/service/serve_node.c \

@@ -37,7 +37,7 @@ struct handler {
 extern const struct handler cluster_handlers[], node_handlers[], vm_handlers[], volume_handlers[],
     fence_handlers[], rule_handlers[], ops_handlers[], plan_handlers[], vm_edit_handlers[],
     storage_handlers[], metrics_handlers[], alert_handlers[], witness_handlers[], site_handlers[],
-    explain_handlers[], load_handlers[];
+    explain_handlers[], load_handlers[], update_handlers[];
 extern const struct handler *const handlers[]; /* all these lists (handlers.c); ends with NULL */
 /* NULL when there is none. */
 const struct handler *handler_find(const char *name);
@@ -69,6 +69,8 @@ int fill_number(struct call *c, const char *arg);
 int fill_fields(struct call *c, const struct object_type *type);
 /* serve_node.c: the time that a drain has. */
 int fill_by(struct call *c);
+/* serve_update.c: the time for which an operation is scheduled. */
+int fill_start_time(struct call *c);
 /* What the core needs of a domain XML that was admitted; else c->all has what is in the way. of: the VM that
  * changes; NULL: a new one. */
 int fill_definition(struct call *c, const struct vm *of, const char *xml, size_t len);

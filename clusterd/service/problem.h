@@ -87,6 +87,7 @@
     X(NETWORK_DOWN, "network-down") \
     X(NETWORK_MISSING, "network-missing") /* a node has no address in a migration network */ \
     X(ALERT_FAILED, "alert-failed") \
+    X(UPDATE_FAILED, "update-failed") /* or a cancelled one has left a changed host in maintenance */ \
     X(OPERATION_STALLED, "operation-stalled")
 /* clang-format on */
 

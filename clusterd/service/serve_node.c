@@ -46,6 +46,7 @@ static int c_node(struct call *c, struct json_object **result)
         return rc;
     }
     rc = fill_word(c, "until");
+    rc = rc != 0 ? rc : fill_start_time(c);
     return rc != 0 ? rc : fill_word(c, "failback");
 }
 

@@ -34,7 +34,7 @@ static int q_ops_show(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int c_ops_cancel(struct call *c, struct json_object **result)
+static int c_operation(struct call *c, struct json_object **result)
 {
     (void)result;
     c->event.id = arg_number(c, "op", 0);
@@ -84,7 +84,9 @@ static int q_events(struct call *c, struct json_object **result)
 const struct handler ops_handlers[] = {
     {"ops list", EV_NONE, q_ops_list},
     {"ops show", EV_NONE, q_ops_show},
-    {"ops cancel", EV_CMD_OP_CANCEL, c_ops_cancel},
+    {"ops cancel", EV_CMD_OP_CANCEL, c_operation},
+    {"ops pause", EV_CMD_OP_PAUSE, c_operation},
+    {"ops resume", EV_CMD_OP_RESUME, c_operation},
     {"events", EV_NONE, q_events},
     {.name = NULL},
 };

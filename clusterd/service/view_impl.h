@@ -57,6 +57,10 @@ void view_stall_problems(const struct view *v, struct json_object *list);
 unsigned view_stalls(const struct view *v);
 void view_put_cancelling(const struct view *v, const struct op *op, struct json_object *o);
 
+/* view_update.c: how far a rolling update is, and with `full` its drains and migrations. */
+void view_update(const struct view *v, const struct op *op, struct json_object *o, bool full);
+void view_update_problem(const struct view *v, struct json_object *list);
+
 /* view_alert.c */
 void view_alert_problems(const struct view *v, struct json_object *list);
 /* view_site.c */

@@ -30,6 +30,9 @@ static struct json_object *progress(const struct view *v, const struct op *op)
 
     if (op->state == OPS_RUNNING && op->kind == OP_VOLUME_DRAIN) {
         p = drained(v->s, op);
+    } else if (op->state == OPS_RUNNING && op->kind == OP_ROLLING && v->s->rolling.hosts != 0) {
+        p = (double)__builtin_popcountll(v->s->rolling.done & v->s->rolling.hosts) /
+            __builtin_popcountll(v->s->rolling.hosts);
     } else if (op->state == OPS_RUNNING && v->shell != NULL) {
         p = shell_progress(v->shell, op->id);
     }
@@ -50,7 +53,7 @@ static struct json_object *progress(const struct view *v, const struct op *op)
 static void put_bytes(const struct view *v, const struct op *op, struct json_object *o)
 {
     uint64_t remaining = 0, total = 0, rate = 0;
-    bool known = op->state == OPS_RUNNING && v->shell != NULL &&
+    bool known = op->state == OPS_RUNNING && op->kind != OP_ROLLING && v->shell != NULL &&
                  shell_progress_bytes(v->shell, op->id, &remaining, &total, &rate);
     struct timespec now;
 
@@ -317,7 +320,12 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     if (full && (op->kind == OP_DRAIN || op->kind == OP_RESUME || op->kind == OP_VOLUME_DRAIN)) {
         view_put(o, "operations", children(v, op));
     }
-    if (op->kind == OP_TOGETHER) {
+    if (op->at_ms != 0) {
+        view_put_time(o, "scheduled", op->at_ms);
+    }
+    if (op->kind == OP_ROLLING) {
+        view_update(v, op, o, full);
+    } else if (op->kind == OP_TOGETHER) {
         view_together(v, op, o, full);
     } else if (full && op->kind == OP_DRAIN) {
         put_drain(v, op, o);

@@ -456,6 +456,7 @@ struct json_object *view_problems(const struct view *v)
     view_network_problems(v, list);
     view_address_problem(v, list);
     view_volume_problems(v, list);
+    view_update_problem(v, list);
     view_stall_problems(v, list);
     view_image_problems(v, list);
     vm_problems(v, list);

@@ -132,7 +132,8 @@ static void collect(void *ctx, const struct deadline *d)
     struct collected *c = ctx;
     uint64_t from;
 
-    if ((d->kind == DL_ARM || d->kind == DL_STEADY) && c->dl->replica->st->index == c->dl->replica->opened) {
+    if ((d->kind == DL_ARM || d->kind == DL_STEADY || d->kind == DL_SCHEDULE) &&
+        c->dl->replica->st->index == c->dl->replica->opened) {
         return; /* how much of it is over, only this term's next entry tells: the last one may be old
                  */
     }

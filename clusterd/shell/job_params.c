@@ -14,7 +14,8 @@
 #include "core/volume_identity.h"
 #include "shell/images.h"
 
-#define WAYS_SIZE (NETWORKS_KEPT * (NAME_SIZE + SUBNET_ADDRESS + 16))
+#define CANARY_UUID "c1a57e4d-ca4a-4400-8000-000000000001"
+#define WAYS_SIZE   (NETWORKS_KEPT * (NAME_SIZE + SUBNET_ADDRESS + 16))
 
 /* A call of VirtualMachine that is being prepared. */
 struct vm_call {
@@ -521,6 +522,22 @@ int job_run_receive(struct jobs *js, struct run *r, const struct vm *vm)
     params_put(&param, VM_PARAM(state_file), "%s", vm->saved.path);
     params_put(&param, VM_PARAM(tag), "%llu", (unsigned long long)r->job.id);
     return run_vm_agent(js->runs, r, vm, "receive", r->job.timeout_ms, &param);
+}
+
+/* The canary VM takes the same route as a real one. */
+int job_run_canary(struct jobs *js, struct run *r)
+{
+    struct vm_call c = {.js = js, .st = js->replica->st, .r = r};
+
+    c.spec =
+        (struct run_spec){.agent = "VirtualMachine", .action = "canary", .timeout_ms = r->job.timeout_ms};
+    params_put(&c.param, META_PARAM(migrate_source), "%s", js->base->cfg.name);
+    params_put(&c.param, META_PARAM(migrate_target), "%s", replica_node_name(js->replica, r->job.to));
+    params_put(&c.param, VM_PARAM(uuid), "%s", CANARY_UUID);
+    params_put(&c.param, VM_PARAM(again), "%d", r->job.node == c.st->rolling.node);
+    put_way(&c);
+    put_option(&c, VM_PARAM(migrate_transport), offsetof(struct options, migration_transport));
+    return run_agent(js->runs, r, &c.spec, &c.param);
 }
 
 int job_run_volume(struct jobs *js, struct run *r)

@@ -9,6 +9,7 @@
 #include "shell/job.h"
 
 int job_run_vm(struct jobs *js, struct run *r);
+int job_run_canary(struct jobs *js, struct run *r);
 int job_run_volume(struct jobs *js, struct run *r);
 /* What there is of the VM, by C3's own measure: the inventory sees an agent's leftovers too, which hold its
  * lock. */

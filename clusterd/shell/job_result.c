@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/rolling/rolling.h"
 #include "core/site.h"
 #include "shell/agent_output.h"
 #include "shell/alerting.h"
@@ -161,6 +162,8 @@ void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
                        js->base->leaving ? "clusterd is stopping on the node that was to perform this action"
                                          : "fencing was cancelled because it is no longer needed: the node "
                                            "has rejoined or is known to be down");
+    } else if (js->base->leaving && job_is_of_rolling(r->job.kind) && (r->cancelled || res->code != 0)) {
+        run_free(js->runs, r); /* the next daemon repeats it; an installation continues meanwhile */
     } else if (r->job.kind == JOB_ALERT) {
         alerting_done(js, r, res);
     } else if (r->purpose == RUN_LAST_SYNC) {

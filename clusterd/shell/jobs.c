@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "core/exclusive_move.h"
+#include "core/rolling/rolling.h"
 #include "core/volume_identity.h"
 #include "shell/alerting.h"
 #include "shell/cancel.h"
@@ -23,6 +24,24 @@ static int run_host_action(struct jobs *js, struct run *r)
     return run_program(js->runs, r, &spec, &none);
 }
 
+/* N8. The request is described in agents/host/update.h. */
+static int run_update_step(struct jobs *js, struct run *r)
+{
+    const struct state *s = js->replica->st;
+    const struct rolling *u = &s->rolling;
+    char request[PATH_SIZE + 128];
+    struct run_spec spec = {.agent = "host",
+                            .action = job_row(r->job.kind)->action,
+                            .request = request,
+                            .timeout_ms = r->job.timeout_ms};
+    struct params none = {0};
+
+    text_format(request, sizeof request, "%llu-%lld %llu %d %u %s\n", (unsigned long long)u->op,
+                (long long)u->began_ms, (unsigned long long)u->list, s->node[r->job.node].update.changed,
+                u->boot_ms, u->program);
+    return run_program(js->runs, r, &spec, &none);
+}
+
 static int start_agent(struct jobs *js, struct run *r)
 {
     switch (job_row(r->job.kind)->subject) {
@@ -37,7 +56,9 @@ static int start_agent(struct jobs *js, struct run *r)
     case OF_ALERT:
         return alerting_run(js, r);
     case OF_NODE:
-        return run_host_action(js, r);
+        return r->job.kind == JOB_CANARY        ? job_run_canary(js, r)
+               : job_is_of_rolling(r->job.kind) ? run_update_step(js, r)
+                                                : run_host_action(js, r);
     case OF_NONE:
         break;
     }
@@ -123,6 +144,8 @@ void jobs_start(struct jobs *js)
                        "the cluster");
         } else if (!js->base->leaving) {
             start_job(js, j);
+        } else if (job_is_of_rolling(j->kind)) {
+            continue; /* it is repeated for the next daemon */
         } else if (job_row(j->kind)->subject != OF_VM || job_is_launch(j->kind)) {
             /* N2: it would keep it from being "empty, leaving" */
             refuse_job(js, j, "clusterd is stopping on the node that was to perform this action");
@@ -204,8 +227,8 @@ void jobs_cancel(struct jobs *js)
             continue;
         }
         if (r->purpose == RUN_JOB && js->base->leaving && !r->cancelled &&
-            (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY)) {
-            run_cancel(js->runs, r); /* N2: a proof that hangs must not keep the node from leaving in order */
+            (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY || job_is_of_rolling(r->job.kind))) {
+            run_cancel(js->runs, r); /* N2: it must not keep the node from leaving in order */
             continue;
         }
         if (r->job.kind == JOB_ALERT) {

@@ -285,7 +285,7 @@ bool remote_asked(struct remote *rm, uint32_t from, struct rd *r)
     if (to != rm->base->cfg.self) {
         /* another one's */
     } else if (strcmp(action, "inspect") != 0 && strcmp(action, "probe") != 0 &&
-               strcmp(action, "life") != 0) {
+               strcmp(action, "life") != 0 && strcmp(action, "packages") != 0) {
         tell_failed(rm, from, id,
                     "clusterd on that node does not accept this type of request from another node");
     } else if (rm->base->leaving) {

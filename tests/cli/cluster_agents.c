@@ -12,7 +12,7 @@ struct agent {
     uint64_t id;
     char name[64], action[32], uuid[40];
     uint32_t target;
-    bool arrives_paused, fence, exclusive;
+    bool arrives_paused, fence, exclusive, fails_update;
     int step;
     char *xml, *paths; /* owned: the VM's definition; its files that move, FROM and TO in turns */
 };
@@ -280,6 +280,12 @@ static void act(struct agent *a, struct run_result *r, GString *out)
         r->code = 1;
         (void)snprintf(r->reason, sizeof r->reason, "\x1b[31m\xff\xfe <garbage> \x01");
         script.garbage = false;
+    } else if (strcmp(a->action, "packages") == 0) {
+        g_string_append(out, "{\"rc\": 0, \"result\": {}}\n");
+    } else if (g_str_has_prefix(a->action, "update-") || strcmp(a->action, "canary") == 0) {
+        r->code = strcmp(a->action, "update-install") == 0 && a->fails_update;
+        (void)snprintf(r->reason, sizeof r->reason, "%s",
+                       r->code != 0 ? "'/bin/false' exited with status 1" : "");
     } else if (strcmp(a->name, "host") == 0) {
         g_string_append_printf(out,
                                "{\"rc\": 0, \"result\": {\"name\": \"node%u\", \"more\": \"%01000000u\"}}\n",
@@ -364,6 +370,7 @@ int begin_agent(void *self, const struct run_spec *spec)
     (void)snprintf(a->action, sizeof a->action, "%s", spec->action);
     (void)snprintf(a->uuid, sizeof a->uuid, "%s", param(spec, "uuid"));
     a->exclusive = strcmp(param(spec, "type"), "exclusive") == 0;
+    a->fails_update = spec->request != NULL && strstr(spec->request, " /bin/false") != NULL;
     a->target = node_of(param(spec, spec->fence ? "host" : "CRM_meta_migrate_target"));
     a->arrives_paused =
         strcmp(param(spec, "migrate_paused"), "1") == 0 || strcmp(param(spec, "stay_paused"), "1") == 0;

@@ -41,6 +41,12 @@ tests_fuzz_fuzz_load_counters_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_load_counters_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_load_counters_LDADD = libshell.a libjournal.a libcore.a libcommon.a
 
+noinst_PROGRAMS += tests/fuzz/fuzz_apt_list
+tests_fuzz_fuzz_apt_list_SOURCES = tests/fuzz/fuzz_apt_list.c agents/host/update_list.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_apt_list_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_apt_list_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_apt_list_LDADD = $(JSON_LIBS)
+
 noinst_PROGRAMS += tests/fuzz/fuzz_agent
 tests_fuzz_fuzz_agent_SOURCES = tests/fuzz/fuzz_agent.c tests/unit/shell_kit.c tests/unit/shell_kit.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_agent_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "sim_load.h"
+#include "sim_update.h"
 
 #define ITEMS_MAX UINT64_C(50000000)
 #define SETUP_US  (240 * SECOND)
@@ -208,6 +209,7 @@ static void look(void)
     check_look();
     qnetd_consider();
     load_look();
+    update_look();
     at(sim.now + 50 * MS, ITEM_LOOK, 0, 0, 0);
 }
 

@@ -698,7 +698,8 @@ static int runner_run(void *ctx, const struct run_spec *spec)
     a->act = act;
     a->vm = a->target = -1;
     /* One that copies may take as long as it likes, and gives up when it gets no further for a minute. */
-    a->timeout_ms = act == ACT_MIRROR || act == ACT_COPY || act == ACT_HAND_OVER || act == ACT_TAKE_OVER
+    a->timeout_ms = act == ACT_MIRROR || act == ACT_COPY || act == ACT_HAND_OVER || act == ACT_TAKE_OVER ||
+                            (act >= ACT_UPDATE_PREPARE && act <= ACT_CANARY)
                         ? 60000
                         : spec->timeout_ms;
     snprintf(a->serial, sizeof a->serial, "%s", spec->serial ? spec->serial : "");

@@ -460,7 +460,7 @@ void host_crash(struct host *h)
     h->ring_torn = h->ring_torn || (chaos() && chance(200));
     h->n_deferred = 0;
     h->shutdown_at = 0;
-    h->shuts_down = false;
+    h->shuts_down = h->reboots = h->upgrades = false;
     daemon_kill(h);
     world_host_died(h);
     lun_host_died(h);

@@ -194,6 +194,7 @@ struct host {
     uint64_t load_at, cpu_us; /* when its load was last read; the CPU time that it has used */
     uint64_t shutdown_at;     /* N7: it shuts down from then on; 0: it does not */
     bool shuts_down, asleep;  /* its daemon was asked to end; it stays off until it is woken */
+    bool reboots, upgrades;   /* an update shuts it down instead; or restarts its daemon */
     bool libvirt;             /* answers */
     uint64_t libvirt_killed_at, libvirt_killed_by; /* the last restart by clusterd, and its session */
     bool hung_until_boot;                          /* no restart of libvirtd helps */
@@ -279,6 +280,7 @@ struct abroad_vm {
 };
 
 struct vm_world {
+    bool may_stop_for_update; /* N8: the operator has named it for some update */
     char name[NAME_SIZE], uuid[40];
     int fails;        /* this act never works for it, or -1: what is tried again and again has to end (L2) */
     unsigned crashes; /* its QEMU ended by itself so often */
@@ -372,6 +374,12 @@ enum act {
     ACT_RESTART_LIBVIRTD,
     ACT_LOAD,
     ACT_POWER_OFF,
+    ACT_UPDATE_PREPARE,
+    ACT_UPDATE_RECORD,
+    ACT_UPDATE_INSTALL,
+    ACT_UPDATE_REBOOT,
+    ACT_UPDATE_VERIFY,
+    ACT_CANARY,
     ACT_ON,
     ACT_OFF,
     ACT_STATUS,

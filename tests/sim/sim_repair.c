@@ -2,8 +2,10 @@
 #include <stdio.h>
 
 #include "core/fence/verify.h"
+#include "core/rolling/rolling.h"
 #include "sim_load.h"
 #include "sim_operator.h"
+#include "sim_update.h"
 
 /* S7, A16: the majority that is gone had consumed it, or written the disks since: it fits them no more, and
  * only the operator may say that it is void. */
@@ -86,7 +88,7 @@ void repair_next(struct host *h)
         return;
     }
     event_init(&e, EV_NONE);
-    if (member_give_up(&e, st) || load_repair(&e, st)) {
+    if (member_give_up(&e, st) || load_repair(&e, st) || update_repair(&e, st)) {
         operator_asks(h, &e);
         return;
     }
@@ -108,7 +110,8 @@ void repair_next(struct host *h)
         if (n == NULL) {
             continue;
         }
-        if (n->mode != MODE_ACTIVE && !node_is_leaving(st, n) && n->sleep.state == SLEEP_AWAKE) {
+        if (n->mode != MODE_ACTIVE && !node_is_leaving(st, n) && n->sleep.state == SLEEP_AWAKE &&
+            (rolling_pending(st) & NODE_BIT(n->id)) == 0) {
             e.kind = EV_CMD_NODE_RESUME;
             e.node = n->id;
             event_put(&e, "failback", "no");

@@ -53,6 +53,12 @@ static bool joins_after_the_sick(const struct state *st, const struct node *n)
     return false;
 }
 
+/* The cluster tries to wake it for 15 minutes, which is longer than the simulator waits. */
+static bool broke_asleep(const struct node *n)
+{
+    return n->id != 0 && n->sleep.state != SLEEP_AWAKE && sim.hosts[n->id - 1].broken;
+}
+
 static bool nodes_settled(const struct state *st, char *why, size_t size)
 {
     unsigned level = FEATURE_LEVEL;
@@ -68,7 +74,8 @@ static bool nodes_settled(const struct state *st, char *why, size_t size)
             level = n == NULL ? 0 : n->feature_level < level ? n->feature_level : level;
             continue;
         }
-        if (n == NULL ? want == NODE_ONLINE : n->state != want || n->mode != MODE_ACTIVE) {
+        if (n == NULL ? want == NODE_ONLINE
+                      : n->state != want || (n->mode != MODE_ACTIVE && !broke_asleep(n))) {
             snprintf(why, size, "%s is %s, %s", sim.hosts[i].name, n ? node_state_key(st, n) : "unknown",
                      n ? node_mode_key(n->mode) : "");
             return false;
@@ -177,7 +184,8 @@ static bool op_waits_for_the_sick(const struct state *st, const struct op *o)
 static bool nothing_left(const struct state *st, char *why, size_t size)
 {
     for (unsigned i = 0; i < st->ops; i++) {
-        if (st->op[i].state < OPS_DONE && !op_waits_for_the_sick(st, &st->op[i])) {
+        if (st->op[i].state < OPS_DONE && !op_waits_for_the_sick(st, &st->op[i]) &&
+            !(st->op[i].kind == OP_WAKE && broke_asleep(&st->node[st->op[i].node]))) {
             snprintf(why, size, "L2: operation %llu (%s %s) is %s", (unsigned long long)st->op[i].id,
                      op_row(st->op[i].kind)->word, st->op[i].subject, op_state_key(st->op[i].state));
             return false;

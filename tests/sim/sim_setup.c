@@ -4,6 +4,7 @@
 #include "core/fence/verify.h"
 #include "sim_load.h"
 #include "sim_operator.h"
+#include "sim_update.h"
 
 #define STEP_WAIT (20 * SECOND)
 
@@ -129,7 +130,8 @@ void setup_vm(struct event *e, int i)
     e->kind = EV_CMD_VM_ADD;
     snprintf(e->subject, sizeof e->subject, "%s", w->name);
     event_put(e, "uuid", w->uuid);
-    event_putf(e, "memory_mib", "%u", (unsigned)between(256, load_is_played() ? 400 : 2048));
+    event_putf(e, "memory_mib", "%u",
+               (unsigned)between(256, load_is_played() || update_is_played() ? 400 : 2048));
     for (unsigned d = 0; d < w->disks; d++) {
         event_put(e, "disk", w->files[set.of[d]].path);
     }
@@ -158,7 +160,9 @@ void setup_next(void)
 
     if (step == first_vm + sim.vms + sim.witness.wanted) {
         sim.phase = PHASE_CHAOS;
-        sim.calm_until = load_is_played() && !sim.mixed_builds ? sim.now + (2 + sim.seed % 13) * SECOND : 0;
+        sim.calm_until = (load_is_played() || update_is_played()) && !sim.mixed_builds
+                             ? sim.now + (2 + sim.seed % 13) * SECOND
+                             : 0;
         sim.chaos_us += sim.calm_until != 0 ? sim.calm_until - sim.now : 0;
         trace("setup is done");
         return;

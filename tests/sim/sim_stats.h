@@ -20,6 +20,7 @@
     X(commands_refused)                                                                                      \
     X(commands_no_quorum)                                                                                    \
     X(hosts_slept)                                                                                           \
+    X(hosts_updated)                                                                                         \
     X(hosts_woken)                                                                                           \
     X(agents)                                                                                                \
     X(starts)                                                                                                \

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "sim_load.h"
+#include "sim_update.h"
 
 const char *q_name(enum q q)
 {
@@ -878,6 +879,12 @@ const struct action acts[ACTS] = {
     [ACT_RESTART_LIBVIRTD] = {"host", "restart-libvirtd", 5, 1000, false, check_libvirtd},
     [ACT_LOAD] = {"VirtualMachine", "load", 5, 40, false, load_counters},
     [ACT_POWER_OFF] = {"host", "power-off", 5, 400, false, load_power_off},
+    [ACT_UPDATE_PREPARE] = {"host", "update-prepare", 5, 400, false, update_prepare},
+    [ACT_UPDATE_RECORD] = {"host", "update-record", 5, 400, false, update_check},
+    [ACT_UPDATE_INSTALL] = {"host", "update-install", 50, 2000, false, update_install},
+    [ACT_UPDATE_REBOOT] = {"host", "update-reboot", 5, 100, false, update_reboot},
+    [ACT_UPDATE_VERIFY] = {"host", "update-verify", 5, 400, false, update_check},
+    [ACT_CANARY] = {"VirtualMachine", "canary", 50, 400, false, update_check},
     [ACT_ON] = {"fence_sim", "on", 100, 1500, false, fence_on},
     [ACT_OFF] = {"fence_sim", "off", 100, 1500, false, fence_off},
     [ACT_STATUS] = {"fence_sim", "status", 30, 200, false, fence_status},

@@ -296,6 +296,10 @@ static void times_are_read_as_typed(void **state)
     assert_string_equal(time_of("22:00", TENSE_PAST), "03-28 21:00:00");
     assert_string_equal(time_of("08:00", TENSE_FUTURE), "03-30 06:00:00");
     assert_string_equal(time_of("22:00", TENSE_FUTURE), "03-29 20:00:00");
+    assert_string_equal(time_of("Sat 22:00", TENSE_FUTURE), "04-04 20:00:00");
+    assert_string_equal(time_of("saturday 22:00", TENSE_PAST), "03-28 21:00:00");
+    assert_string_equal(time_of("Sun 13:00", TENSE_FUTURE), "03-29 11:00:00");
+    assert_string_equal(time_of("Sun 11:00", TENSE_FUTURE), "04-05 09:00:00");
     assert_string_equal(time_of("2024-02-29", TENSE_PAST), "02-28 23:00:00");
     assert_string_equal(time_of("2026-01-31T14:00:07.250Z", TENSE_PAST), "01-31 14:00:07");
     assert_string_equal(time_of("2026-01-31 14:00:00-05:00", TENSE_PAST), "01-31 19:00:00");

@@ -544,10 +544,16 @@ static void the_digest_covers_every_field(void **unused)
          offsetof(struct network, address), 7 * sizeof net->address[0], END(struct network, address[7]),
          AFTER(struct network, address[7]), sizeof *net - AFTER(struct network, address[7]));
     FILL(s->disarm.by), FILL(s->opt.address), FILL(s->address.error);
-    FLIP(s, s, struct state, GAP(struct state, level, term), GAP(struct state, startup, cold),
-         END(struct state, opt.address), GAP(struct state, opt.address, address),
-         END(struct state, address.error), GAP(struct state, disarm.ms, disarm.since_ms),
-         END(struct state, disarm.by), FIELD(struct state, node), offsetof(struct state, vm),
+    FILL(s->rolling.program), FILL(s->rolling.blocked), FILL(s->rolling.abort), FILL(s->rolling.error);
+    FILL(s->rolling.still_vm);
+    FLIP(s, &s->rolling, struct rolling, END(struct rolling, program), END(struct rolling, blocked),
+         GAP(struct rolling, boot_ms, list), GAP(struct rolling, paused, install_ms),
+         END(struct rolling, abort), END(struct rolling, error), END(struct rolling, still_vm));
+    FLIP(s, s, struct state, FIELD(struct state, rolling), GAP(struct state, level, term),
+         GAP(struct state, startup, cold), END(struct state, opt.address),
+         GAP(struct state, opt.address, address), END(struct state, address.error),
+         GAP(struct state, disarm.ms, disarm.since_ms), END(struct state, disarm.by),
+         FIELD(struct state, node), offsetof(struct state, vm),
          sizeof(struct state) - offsetof(struct state, vm));
     /* What is owned, apart. */
     flip_all(s, vm->xml, strlen(vm->xml), NULL, 0, "a VM's XML");
@@ -686,6 +692,45 @@ static void what_is_refused_by_level_and_pause(void **unused)
     core_apply(s, &e, s->term, 1002, &out);
     assert_int_equal(out.rc, 0);
     assert_int_equal(s->disarm.index, 1002);
+    state_free(s);
+}
+
+static bool raises_level(struct state *s)
+{
+    const struct world w = {.self = 1, .level = s->level + 1, .present = 7, .ring = 7, .members = 7};
+    struct decisions d = {NULL, 0, 0};
+    bool raises = false;
+
+    assert_int_equal(core_decide_all(s, &w, &d), 0);
+    for (unsigned i = 0; i < d.n; i++) {
+        raises = raises || d.e[i].kind == EV_LEVEL;
+    }
+    decisions_fini(&d);
+    return raises;
+}
+
+/* A13: until all hosts have passed their checks, one may have to be downgraded. */
+static void the_level_rises_only_after_an_update(void **unused)
+{
+    struct state *s = cluster();
+    struct event e;
+
+    (void)unused;
+    s->level = FEATURE_LEVEL;
+    for (uint32_t id = 1; id <= 3; id++) {
+        s->node[id].feature_level = FEATURE_LEVEL + 1;
+    }
+    assert_true(raises_level(s));
+    event_init(&e, EV_CMD_ROLLING_UPDATE);
+    assert_int_equal(fact(s, &e, 1).rc, 0);
+    assert_false(raises_level(s));
+    event_init(&e, EV_OP_END);
+    e.id = s->rolling.op;
+    e.num = OPS_DONE;
+    assert_int_equal(put(s, &e).rc, 0);
+    assert_true(raises_level(s));
+    s->node[2].update.held = true;
+    assert_false(raises_level(s));
     state_free(s);
 }
 
@@ -1070,6 +1115,7 @@ int main(void)
         cmocka_unit_test(notices_are_bounded),
         cmocka_unit_test(copies_have_new_names),
         cmocka_unit_test(what_is_refused_by_level_and_pause),
+        cmocka_unit_test(the_level_rises_only_after_an_update),
         cmocka_unit_test(a_pause_holds_a_recovery_that_had_begun),
         cmocka_unit_test(a_new_level_begins_alike_everywhere),
         cmocka_unit_test(snapshots_survive_and_garbage_is_refused),

@@ -8,6 +8,7 @@
 #include "core/processor.h"
 #include "core/network.h"
 #include "core/optimize.h"
+#include "core/rolling/rolling.h"
 #include "core/site.h"
 #include "core/transition.h"
 #include "core/volume_identity.h"
@@ -55,6 +56,7 @@ void node_become(struct apply *a, struct node *n, enum node_state st)
     if (st == NODE_UNCLEAN && n->state != st) {
         tally_node_lost(a, n);
         guests_lost(a, n->id);
+        rolling_abort(a->s, n, "was lost");
         n->sleep.state = SLEEP_AWAKE; /* like any lost node, it is powered on only by an operator */
     }
     n->state = st;
@@ -67,6 +69,10 @@ void op_become(struct apply *a, struct op *o, enum op_state st)
     const char *wrong = op_move_wrong(o->state, st);
 
     a->out->broken = wrong != NULL ? wrong : a->out->broken;
+    if (op_is_scheduled(o) && st != OPS_QUEUED) {
+        a->s->scheduled--;
+        a->s->node_ops++;
+    }
     if (o->state < OPS_DONE && st >= OPS_DONE) {
         a->s->ended++;
         a->s->node_ops -= op_row(o->kind)->subject != OF_VM;
@@ -376,6 +382,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_NETWORKS] = apply_node_networks,
         [EV_CLUSTER_ADDRESS] = apply_cluster_address,
         [EV_BALANCE_RESULT] = apply_balance_result,
+        [EV_ROLLING_STEP] = apply_rolling_step,
     };
     enum event_kind kind = a->e->kind;
 

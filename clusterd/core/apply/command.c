@@ -3,6 +3,7 @@
 #include "core/alert.h"
 #include "core/op/op.h"
 #include "core/network.h"
+#include "core/rolling/rolling.h"
 #include "core/site.h"
 #include "core/volume_identity.h"
 
@@ -102,6 +103,8 @@ int apply_command(struct apply *a)
         [EV_CMD_FENCE_ADD] = cmd_fence_add,
         [EV_CMD_FENCE_REMOVE] = cmd_fence_remove,
         [EV_CMD_OP_CANCEL] = cmd_op_cancel,
+        [EV_CMD_OP_PAUSE] = cmd_op_pause,
+        [EV_CMD_OP_RESUME] = cmd_op_pause,
         [EV_CMD_DISARM] = cmd_disarm,
         [EV_CMD_ARM] = cmd_arm,
         [EV_CMD_RULE_ADD] = cmd_rule_add,

@@ -13,6 +13,7 @@
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
 #include "core/processor.h"
+#include "core/rolling/rolling.h"
 #include "core/site.h"
 #include "core/volume_identity.h"
 
@@ -38,6 +39,8 @@ static uint32_t job_timeout_ms(const struct state *s, enum job_time time, const 
         return MOUNT_MS;
     case TIME_FENCE:
         return s->opt.fence_timeout_ms;
+    case TIME_UPDATE:
+        return rolling_table[s->rolling.step].job_ms;
     case TIME_SHORT:
         break;
     }
@@ -608,7 +611,7 @@ int apply_job(struct apply *a)
     const struct event *e = a->e;
     enum job_kind kind = job_kind_of(e->num);
     const struct job_row *row = job_row(kind);
-    const struct vm *vm = state_vm(a->s, e->subject);
+    const struct vm *vm = job_is_of_rolling(kind) ? NULL : state_vm(a->s, e->subject);
     const struct volume *v = row->subject == OF_VOLUME ? state_volume(a->s, e->subject) : NULL;
     enum job_time time = v != NULL && volume_is_exclusive(v) ? TIME_MOUNT : row->time;
     uint64_t within;
@@ -624,6 +627,8 @@ int apply_job(struct apply *a)
     }
     if (job_is_of_sleep(kind)) {
         rc = sleep_apply_job(a, kind);
+    } else if (job_is_of_rolling(kind)) {
+        rc = rolling_apply_job(a, kind);
     } else if (row->subject == OF_FENCE) {
         rc = apply_fence_job(a, kind);
     } else if (row->subject == OF_VOLUME) {

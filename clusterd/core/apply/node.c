@@ -5,6 +5,7 @@
 #include "core/losses.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
+#include "core/rolling/rolling.h"
 
 #include <string.h>
 
@@ -402,7 +403,7 @@ int apply_node_left(struct apply *a)
         return reject(a, RC_REFUSED, "node '%s' may still have an exclusive volume mounted (D5)", n->name);
     }
     for (unsigned i = 0; i < a->s->jobs; i++) {
-        if (a->s->job[i].node == n->id) {
+        if (a->s->job[i].node == n->id && !job_is_of_rolling(a->s->job[i].kind)) { /* that one is repeated */
             return reject(a, RC_REFUSED, "node '%s' may still be carrying out tasks for the cluster",
                           n->name);
         }

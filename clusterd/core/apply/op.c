@@ -1,6 +1,7 @@
 /* op.c - operations begin, end and are cancelled, as all kinds do; what one does besides: op/op.h. */
 #include "core/op/op.h"
 #include "core/optimize.h"
+#include "core/rolling/rolling.h"
 #include "core/transition.h"
 
 #include <string.h>
@@ -60,6 +61,7 @@ void op_finish(struct apply *a, struct op *o, enum op_state st, const char *erro
         text_copy(o->error, sizeof o->error, error);
     }
     tally_op_ended(a, o);
+    rolling_op_ended(a, o);
     if (vm != NULL && vm->op == o->id) {
         vm->op = 0;
         vm->changed = a->index;
@@ -96,7 +98,7 @@ void op_end_of_node(struct apply *a, uint32_t node, enum op_kind kind, enum op_s
     for (unsigned i = 0; i < a->s->ops; i++) {
         struct op *o = &a->s->op[i];
 
-        if (o->kind == kind && o->node == node && o->state < OPS_DONE) {
+        if (o->kind == kind && o->node == node && o->state < OPS_DONE && !op_is_scheduled(o)) {
             op_finish(a, o, st, error);
         }
     }
@@ -260,6 +262,10 @@ int cmd_op_cancel(struct apply *a)
     const struct op_driver *driver;
     struct vm *vm;
 
+    if (a->e->id == a->s->rolling.op && a->s->rolling.failed_ms != 0 && !rolling_holds_level(a->s)) {
+        a->s->rolling.failed_ms = 0; /* the status no longer shows its failure */
+        return 0;
+    }
     if (o == NULL) {
         return reject(a, RC_NOT_FOUND, "operation %llu does not exist", (unsigned long long)a->e->id);
     }
@@ -267,13 +273,14 @@ int cmd_op_cancel(struct apply *a)
         return reject(a, RC_REFUSED, "operation %llu has already finished", (unsigned long long)o->id);
     }
     driver = op_row(o->kind)->driver;
-    if (driver->cancel != NULL && (driver->cancel(a, o) != 0 || o->state >= OPS_DONE)) {
+    if (!op_is_scheduled(o) && driver->cancel != NULL &&
+        (driver->cancel(a, o) != 0 || o->state >= OPS_DONE)) {
         return a->out->rc;
     }
     a->out->op = o->id;
     o->cancel = true;
     vm = state_vm(a->s, o->subject);
-    if (o->kind == OP_TOGETHER) {
+    if (o->kind == OP_TOGETHER || o == rolling_running(a->s)) {
         return 0; /* what has begun of it ends first */
     }
     if (vm == NULL || vm->op != o->id || vm->job == 0) {

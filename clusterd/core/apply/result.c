@@ -7,6 +7,7 @@
 #include "core/lost_path.h"
 #include "core/network.h"
 #include "core/op/op.h"
+#include "core/rolling/rolling.h"
 
 #include <string.h>
 
@@ -402,6 +403,8 @@ int apply_job_result(struct apply *a)
                             e->text ? e->text : NO_REASON(a->s));
     } else if (job_is_of_sleep(done.kind)) {
         sleep_job_ended(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
+    } else if (job_is_of_rolling(done.kind)) {
+        rolling_job_ended(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
     } else if (done.kind == JOB_KEY) {
         key_result(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
     } else if (job_row(done.kind)->subject == OF_VOLUME) {
@@ -444,6 +447,8 @@ int apply_job_overdue(struct apply *a)
         result_fence_status(a, &gone, POWER_UNKNOWN, JOB_SILENT(a->s));
     } else if (job_is_of_sleep(gone.kind)) {
         sleep_job_ended(a, &gone, JOB_SILENT(a->s));
+    } else if (job_is_of_rolling(gone.kind)) {
+        rolling_job_ended(a, &gone, JOB_SILENT(a->s));
     } else if (gone.kind == JOB_KEY) {
         key_result(a, &gone, JOB_SILENT(a->s));
     } else if (job_row(gone.kind)->subject == OF_VOLUME) {

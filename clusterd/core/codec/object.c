@@ -1,6 +1,7 @@
 /* object.c - the parts of the state that have no field table: its head, operations, jobs, notices. */
 #include "core/codec/codec.h"
 #include "core/processor.h"
+#include "core/rolling/rolling.h"
 
 void c_op(struct codec *c, struct op *o)
 {
@@ -37,6 +38,9 @@ void c_op(struct codec *c, struct op *o)
         c_u32(c, &o->still_ms);
         c_i64(c, &o->job_ms);
         c_u32(c, &o->stood_ms);
+    }
+    if (c->level >= ROLLING_LEVEL) {
+        c_i64(c, &o->at_ms);
     }
 #define X(key, job, ops, since, size)                                                                        \
     if (c->level >= (since)) {                                                                               \
@@ -131,6 +135,9 @@ void c_head(struct codec *c, struct state *s)
         C_STR(c, s->opt.address);
         c_u64(c, &s->address.term);
         C_STR(c, s->address.error);
+    }
+    if (c->level >= ROLLING_LEVEL) {
+        c_fields(c, &rolling_type, &s->rolling);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool there = s->node[id].id != 0;

@@ -6,6 +6,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
+#include "core/rolling/rolling.h"
 #include "core/site.h"
 
 #include <stdarg.h>
@@ -30,6 +31,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
     d->out = out;
     d->used = s->used;
     d->live_closed = live_closed(s);
+    d->to_update = rolling_pending(s);
     d->placed = malloc((s->vms + 1) * sizeof(struct vm *));
     if (d->placed == NULL) {
         d->rc = RC_NO_MEMORY;
@@ -274,7 +276,7 @@ static void decide_level(struct decide *d)
             level = known;
         }
     }
-    if (level > d->s->level && members != 0) {
+    if (level > d->s->level && members != 0 && !rolling_holds_level(d->s)) {
         struct event *e =
             decide_emit(d, EV_LEVEL, "all %d nodes run a version that supports feature level %u (A13)",
                         __builtin_popcountll(members), level);
@@ -290,7 +292,7 @@ static void decide_ops(struct decide *d)
     for (unsigned i = 0; i < d->s->ops; i++) {
         const struct op *o = &d->s->op[i];
 
-        if (o->state < OPS_DONE && op_row(o->kind)->driver->next != NULL) {
+        if (o->state < OPS_DONE && !op_is_scheduled(o) && op_row(o->kind)->driver->next != NULL) {
             op_row(o->kind)->driver->next(d, o);
         }
     }

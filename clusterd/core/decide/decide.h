@@ -28,6 +28,7 @@ enum place_ground {
     GROUND_LOAD,
     GROUND_ELSEWHERE,
     GROUND_HOST,
+    GROUND_UPDATED,
     GROUND_ASIDE
 };
 
@@ -79,6 +80,7 @@ struct decide {
     const struct op *assumed;       /* a drain that decide_node_op() reports although it has not begun */
     node_set open;                  /* nodes that can take VMs: active, ready */
     node_set live_closed;           /* nodes that no VM moves live from, or to */
+    node_set to_update;             /* nodes that a rolling update will drain */
     bool has_keys;                  /* some fence device uses reservation keys (D7) */
     node_set unsteady;              /* of them, those that do only where no other can */
     struct usage used, total;       /* what is spoken for, what there is */

@@ -3,6 +3,7 @@
 #include "core/exclusive_move.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
+#include "core/rolling/rolling.h"
 
 #include <string.h>
 
@@ -72,7 +73,8 @@ static bool can_leave(const struct state *s, const struct vm *vm, const struct o
         return true;
     }
     return vm->tries < DRAIN_TRIES &&
-           (strcmp(drain->blocked, "shutdown") == 0 ||
+           ((strcmp(drain->blocked, "shutdown") == 0 &&
+             (!rolling_owns(s, drain) || rolling_may_stop(s, vm))) ||
             (vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && vm_moves_saved(s, vm)));
 }
 

@@ -64,7 +64,7 @@ struct object_type {
 };
 
 extern const struct object_type network_type, volume_type, fence_type, alert_type, rule_type, site_type,
-    node_type, vm_type, replica_type;
+    node_type, vm_type, replica_type, rolling_type;
 
 #define EACH_FIELD(type, f)                                                                                  \
     for (const struct field *f = (type)->field; f < (type)->field + (type)->fields; f++)

@@ -337,7 +337,47 @@ static const struct field node_fields[] = {
     {MEMBER(node, sleep.changed_ms), .level = 7},
     {MEMBER(node, sleep.verified), .level = 7, .use = IN_JSON, .name = "wake_verified"},
     {MEMBER(node, sleep.mac), .level = 7, .use = IN_JSON, .name = "wake_mac"},
+    {MEMBER(node, update.held), .level = 7},
+    {MEMBER(node, update.changed), .level = 7},
+    {MEMBER(node, update.took_ms), .level = 7},
 };
 const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
+
+static const struct field rolling_fields[] = {
+    {MEMBER(rolling, op)},
+    {MEMBER(rolling, hosts)},
+    {MEMBER(rolling, program)},
+    {MEMBER(rolling, blocked)},
+    {MEMBER(rolling, reboot), .range = REBOOT_MODES},
+    {MEMBER(rolling, settle_ms)},
+    {MEMBER(rolling, boot_ms)},
+    {MEMBER(rolling, list)},
+    {MEMBER(rolling, until_ms)},
+    {MEMBER(rolling, planned_ms)},
+    {MEMBER(rolling, planned_moves)},
+    {MEMBER(rolling, planned_still_ms)},
+    {MEMBER(rolling, node), .range = NODES_MAX + 1},
+    {MEMBER(rolling, peer), .range = NODES_MAX + 1},
+    {MEMBER(rolling, step), .range = ROLLING_STEPS},
+    {MEMBER(rolling, step_index)},
+    {MEMBER(rolling, jobs)},
+    {MEMBER(rolling, outcome), .range = STEP_OUTCOMES},
+    {MEMBER(rolling, timer)},
+    {MEMBER(rolling, expired)},
+    {MEMBER(rolling, paused)},
+    {MEMBER(rolling, install_ms)},
+    {MEMBER(rolling, session)},
+    {MEMBER(rolling, abort)},
+    {MEMBER(rolling, error)},
+    {MEMBER(rolling, done)},
+    {MEMBER(rolling, skipped)},
+    {MEMBER(rolling, rebooted)},
+    {MEMBER(rolling, began_ms)},
+    {MEMBER(rolling, failed_ms)},
+    {MEMBER(rolling, moves)},
+    {MEMBER(rolling, still_ms)},
+    {MEMBER(rolling, still_vm)},
+};
+const struct object_type rolling_type = {"update", rolling_fields, sizeof rolling_fields / sizeof rolling_fields[0]};
 
 /* clang-format on */

@@ -324,6 +324,7 @@ static const struct field vm_fields[] = {
     {.codec = c_targets, .level = 7},
     {MEMBER(vm, moved_ms), .level = 7},
     {MEMBER(vm, pace.start_ms), .level = 7},
+    {MEMBER(vm, blocks_update), .level = 7},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

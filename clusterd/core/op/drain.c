@@ -1,8 +1,11 @@
 /* drain.c - all VMs leave a node, and it takes none (REQ-F5); drain_vm.c has what becomes of each. */
 #include "core/lost_path.h"
 #include "core/op/op.h"
+#include "core/rolling/rolling.h"
 
 #include <string.h>
+
+#define SCHEDULED_MAX (2u * NODES_MAX)
 
 /* ---- it begins and ends ---- */
 
@@ -20,10 +23,76 @@ static void end_copy(struct apply *a, struct vm *vm)
     }
 }
 
+void drain_start(struct apply *a, struct node *n, const struct op *o, bool until_boot)
+{
+    n->home_later = false;
+    n->sleep.state = until_boot ? n->sleep.state : SLEEP_AWAKE; /* a node in maintenance is not woken */
+    n->op = o->id;
+    /* What an operator drained outlives a boot, though the shutdown before it has drained it once more. */
+    n->until_boot = until_boot && (n->mode == MODE_ACTIVE || n->until_boot);
+    n->mode = MODE_DRAINING;
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        if (a->s->vm[i]->owner == n->id) {
+            a->s->vm[i]->tries = 0;
+            a->s->vm[i]->wait = false;
+        }
+        if (until_boot && vm_claim(a->s->vm[i], n->id) != NULL) {
+            end_copy(a, a->s->vm[i]);
+        }
+    }
+}
+
+static void read_settings(const struct event *e, struct op *o, int64_t start_ms)
+{
+    const char *mode = event_get(e, "mode"), *blocked = event_get(e, "blocked");
+    uint64_t by = event_get_u64(e, "by_ms", 0);
+
+    o->by_ms = by != 0 ? start_ms + (int64_t)by : 0;
+    o->mode = mode == NULL ? MIG_AUTO : strcmp(mode, "quick") == 0 ? MIG_QUICK : MIG_LIVE;
+    text_copy(o->blocked, sizeof o->blocked, blocked ? blocked : "wait");
+}
+
+static void due(struct apply *a, struct op *o, const char *missed)
+{
+    struct node *n = state_node(a->s, o->node);
+
+    if (missed != NULL || n == NULL || n->op != 0 || (rolling_pending(a->s) & NODE_BIT(n->id)) != 0) {
+        op_finish(a, o, OPS_FAILED, missed != NULL ? missed : "the node is busy with another operation");
+    } else {
+        drain_start(a, n, o, false);
+    }
+}
+
+/* REQ-F12: the node is not touched until then. */
+static int schedule(struct apply *a, const struct node *n)
+{
+    uint64_t at_ms = event_get_u64(a->e, "at_ms", 0);
+    struct op *o;
+
+    if (a->s->level < ROLLING_LEVEL) {
+        a->out->rc = refuse_level(&a->out->err, "--at", ROLLING_LEVEL, a->s->level);
+        return a->out->rc;
+    }
+    if (event_get(a->e, "until") != NULL || at_ms > INT64_MAX / 2 || a->s->scheduled >= SCHEDULED_MAX) {
+        return reject(a, RC_USAGE, "at most %u drains can be scheduled, and none with --until-boot",
+                      SCHEDULED_MAX);
+    }
+    o = op_new(a, OP_DRAIN, "");
+    if (o == NULL) {
+        return a->out->rc;
+    }
+    o->node = n->id;
+    read_settings(a->e, o, (int64_t)at_ms);
+    if (!schedule_op(a, o)) {
+        op_become(a, o, OPS_RUNNING);
+        due(a, o, NULL);
+    }
+    return 0;
+}
+
 static int begin(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
-    const char *mode = event_get(a->e, "mode"), *blocked = event_get(a->e, "blocked");
     const char *until = event_get(a->e, "until");
     uint64_t by = event_get_u64(a->e, "by_ms", 0);
     struct op *o, *old;
@@ -40,6 +109,9 @@ static int begin(struct apply *a)
     }
     if (by > INT32_MAX) {
         return reject(a, RC_USAGE, "the drain deadline (--by) can be at most 24 days");
+    }
+    if (event_get(a->e, "at_ms") != NULL) {
+        return schedule(a, n);
     }
     if (n->mode == MODE_DRAINED && (!n->until_boot || until != NULL) && /* else it is to last longer now */
         (a->s->level < 2 || !node_holds_vms(a->s, n->id))) {            /* L1: started there by hand since */
@@ -67,25 +139,9 @@ static int begin(struct apply *a)
     if (o == NULL) {
         return a->out->rc;
     }
-    o->by_ms = by != 0 ? a->e->time_ms + (int64_t)by : 0;
-    n->home_later = false;
-    n->sleep.state = until == NULL ? SLEEP_AWAKE : n->sleep.state; /* a node in maintenance is not woken */
-    o->mode = mode == NULL ? MIG_AUTO : strcmp(mode, "quick") == 0 ? MIG_QUICK : MIG_LIVE;
-    text_copy(o->blocked, sizeof o->blocked, blocked ? blocked : "wait");
+    read_settings(a->e, o, a->e->time_ms);
     o->phase = until != NULL && strcmp(o->blocked, "shutdown") == 0 ? DRAIN_HOST_DOWN : DRAIN_HOST_STAYS;
-    n->op = o->id;
-    /* What an operator drained outlives a boot, though the shutdown before it has drained it once more. */
-    n->until_boot = until != NULL && (n->mode == MODE_ACTIVE || n->until_boot);
-    n->mode = MODE_DRAINING;
-    for (unsigned i = 0; i < a->s->vms; i++) {
-        if (a->s->vm[i]->owner == n->id) {
-            a->s->vm[i]->tries = 0;
-            a->s->vm[i]->wait = false;
-        }
-        if (until != NULL && vm_claim(a->s->vm[i], n->id) != NULL) {
-            end_copy(a, a->s->vm[i]);
-        }
-    }
+    drain_start(a, n, o, until != NULL);
     return 0;
 }
 
@@ -139,8 +195,9 @@ static int cancel(struct apply *a, struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
-    if (n != NULL) {
+    if (n != NULL && !n->update.changed) { /* N8: otherwise it may be half updated */
         n->mode = MODE_ACTIVE;
+        n->update.held = false;
     }
     return 0;
 }
@@ -159,6 +216,12 @@ int deadline_drain(struct apply *a)
     return 0;
 }
 
+/* The VM is off, and can wait for its host to return from a rolling update. */
+static bool awaits_update(const struct state *s, const struct vm *vm, const struct op *drain)
+{
+    return rolling_owns(s, drain) && (rolling_may_stop(s, vm) || !vm_comes_back(vm));
+}
+
 int apply_node_drained(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
@@ -170,7 +233,8 @@ int apply_node_drained(struct apply *a)
         return reject(a, RC_REFUSED, "node %u is not being drained", a->e->node);
     }
     for (unsigned i = 0; i < a->s->vms; i++) {
-        if (vm_claim(a->s->vm[i], n->id) != NULL || (a->s->vm[i]->owner == n->id && !down)) {
+        if (vm_claim(a->s->vm[i], n->id) != NULL ||
+            (a->s->vm[i]->owner == n->id && !down && !awaits_update(a->s, a->s->vm[i], o))) {
             return reject(a, RC_REFUSED, "node '%s' still has VM '%s'", n->name, a->s->vm[i]->name);
         }
     }
@@ -213,7 +277,7 @@ static bool drain_rest(struct decide *d, const struct node *n, const struct op *
             continue;
         }
         blocked = drain_blocked(d, vm, drain);
-        if (!here && blocked && drain->phase != DRAIN_HOST_STAYS) {
+        if (!here && blocked && (drain->phase != DRAIN_HOST_STAYS || awaits_update(d->s, vm, drain))) {
             continue; /* it is off, and stays its host's, which comes back */
         }
         rest = true;
@@ -266,6 +330,7 @@ static void next(struct decide *d, const struct op *o)
 const struct op_driver op_drain = {.command = EV_CMD_NODE_DRAIN,
                                    .begin = begin,
                                    .decided = decided,
+                                   .due = due,
                                    .cancel = cancel,
                                    .ended = ended,
                                    .next = next};

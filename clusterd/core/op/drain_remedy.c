@@ -10,7 +10,7 @@
 static const struct op *drain_of(const struct state *s, uint32_t node)
 {
     for (unsigned i = s->ops; i-- > 0;) {
-        if (s->op[i].kind == OP_DRAIN && s->op[i].node == node) {
+        if (s->op[i].kind == OP_DRAIN && s->op[i].node == node && !op_is_scheduled(&s->op[i])) {
             return &s->op[i];
         }
     }

@@ -183,7 +183,7 @@ void drain_look_ahead(struct decide *d)
     struct vm **vm = NULL;
     struct leaving *v = NULL;
 
-    for (uint32_t id = 1; id <= NODES_MAX && d->s->node_ops > 0; id++) {
+    for (uint32_t id = 1; id <= NODES_MAX && (d->s->node_ops > 0 || d->assumed != NULL); id++) {
         const struct op *drain = decide_node_op(d, id, OP_DRAIN);
 
         if (drain == NULL || d->rc != 0 || !is_foreseen(d->s, drain)) {

@@ -4,6 +4,7 @@
 #include "core/lost_path.h"
 #include "core/op/op.h"
 #include "core/processor.h"
+#include "core/rolling/rolling.h"
 
 #include <string.h>
 
@@ -102,6 +103,7 @@ bool would_stay_off(const struct decide *d, const struct vm *vm)
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     return strcmp(drain->blocked, "shutdown") == 0 && !vm_is_last_copy(d->s, vm, NULL) && /* D11 */
+           (!rolling_owns(d->s, drain) || rolling_may_stop(d->s, vm)) &&                  /* N8 */
            vm->tries < drain_tries(d, vm, drain) + DRAIN_TRIES &&                         /* L2 */
            (drain->phase != DRAIN_HOST_STAYS || !would_stay_off(d, vm));
 }
@@ -237,10 +239,8 @@ static bool follows_soon(const struct decide *d, const struct vm *vm, const stru
     return false;
 }
 
-/* How a VM that runs leaves its node now, and where to. OP_NONE: why says what is in its way, *soon that this
- * may pass by itself. */
-static enum op_kind drain_next(const struct decide *d, const struct vm *vm, const struct op *drain,
-                               uint32_t *to, bool *soon, char why[TEXT_SIZE])
+enum op_kind drain_next(const struct decide *d, const struct vm *vm, const struct op *drain, uint32_t *to,
+                        bool *soon, char why[TEXT_SIZE])
 {
     enum op_kind kind = drain_kind(d, vm, drain);
     const struct place p = {.avoid = NODE_BIT(drain->node),
@@ -267,8 +267,10 @@ static enum op_kind drain_next(const struct decide *d, const struct vm *vm, cons
         return kind;
     }
     *soon = *soon || (kind != OP_STOP && vm->rules > 0 && follows_soon(d, vm, drain));
-    return drain->phase != DRAIN_HOST_STAYS && !*soon && drain_may_shut_down(d, vm, drain) ? OP_STOP
-                                                                                           : OP_NONE;
+    return (drain->phase != DRAIN_HOST_STAYS || rolling_owns(d->s, drain)) && !*soon &&
+                   drain_may_shut_down(d, vm, drain)
+               ? OP_STOP
+               : OP_NONE;
 }
 
 /* On a host that goes down it is shut down where it runs, though another node cannot tell of it. */

@@ -3,6 +3,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/network.h"
 #include "core/op/op.h"
+#include "core/rolling/rolling.h"
 
 #include <string.h>
 
@@ -55,6 +56,9 @@ void member_forget(struct apply *a, struct node *n)
     uint32_t id = n->id;
 
     certificate_revoke(a->s, n);
+    schedule_forget_node(a, id);
+    rolling_abort(a->s, n, "was removed");
+    a->s->rolling.hosts &= ~NODE_BIT(id);
     node_drop_jobs(a, id, false);
     for (unsigned i = 0; i < a->s->vms; i++) {
         struct vm *vm = a->s->vm[i];

@@ -24,6 +24,8 @@ struct op_driver {
     int (*check)(struct apply *a, const struct vm *vm);
     /* The cluster begins it by itself (EV_OP_BEGIN). NULL: as any operation of a VM. */
     int (*decided)(struct apply *a);
+    /* It was scheduled, and has just become OPS_RUNNING. missed: why it should not run; or NULL. */
+    void (*due)(struct apply *a, struct op *o, const char *missed);
     /* An operator cancels it. When it has not ended then, it ends as any other does. */
     int (*cancel)(struct apply *a, struct op *o);
     /* It has not brought its VM where that was to be (cancelled: an operator wanted that): the VM is wanted
@@ -208,6 +210,19 @@ bool fallback_to_quick(struct apply *a, const struct vm *vm, const struct job *j
 void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, uint32_t avoid, uint32_t prefer,
                    uint64_t op);
 
+/* ---- schedule.c: operations that wait for a time ---- */
+
+/* Schedules a new operation that is no VM's, if the command's at_ms is in the future. Returns whether. */
+bool schedule_op(struct apply *a, struct op *o);
+void schedule_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx);
+int deadline_schedule(struct apply *a);
+void schedule_forget_node(struct apply *a, uint32_t node);
+
+/* ---- drain.c ---- */
+
+/* The running operation o drains the node from now on. */
+void drain_start(struct apply *a, struct node *n, const struct op *o, bool until_boot);
+
 /* ---- drain_vm.c: how one VM leaves a node that is being drained ---- */
 
 /* How it moves by its own settings, if it can be saved. OP_NONE: not while it runs. */
@@ -229,6 +244,10 @@ bool drain_gives_up(const struct decide *d, const struct vm *vm, const struct op
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* L1: blocked=shutdown ends it in one place to start it in another, not to leave it off. */
 bool would_stay_off(const struct decide *d, const struct vm *vm);
+/* How a running VM leaves its node now, and where to. With OP_NONE, `why` has the obstacle, and *soon says
+ * that it may go away by itself. */
+enum op_kind drain_next(const struct decide *d, const struct vm *vm, const struct op *drain, uint32_t *to,
+                        bool *soon, char why[TEXT_SIZE]);
 /* The VM's own next step in a drain; the same where a node cannot tell whether it exists there. */
 void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain);
 void drain_torn(struct decide *d, const struct vm *vm);
@@ -283,6 +302,8 @@ void drain_remedy(const struct decide *d, const struct vm *vm, char out[TEXT_SIZ
 
 /* ---- resume.c ---- */
 
+/* The node accepts VMs again. keep_homes: the VMs that were drained from it may still fail back. */
+void resume_node(const struct apply *a, struct node *n, bool keep_homes);
 /* A failback leaves it where it is: it runs, and may not move then. */
 bool stays_from_home(const struct decide *d, const struct vm *vm);
 /* failback=later: in the quiet hours the VMs of that node go home. */

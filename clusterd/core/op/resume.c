@@ -2,6 +2,7 @@
 #include "core/exclusive.h"
 #include "core/losses.h"
 #include "core/op/op.h"
+#include "core/rolling/rolling.h"
 
 #include <string.h>
 
@@ -30,6 +31,18 @@ static int check_later(struct apply *a)
     return a->out->rc;
 }
 
+void resume_node(const struct apply *a, struct node *n, bool keep_homes)
+{
+    n->mode = MODE_ACTIVE;
+    n->until_boot = false;
+    n->update.held = n->update.changed = false;
+    for (unsigned i = 0; !keep_homes && i < a->s->vms; i++) {
+        if (a->s->vm[i]->home == n->id) {
+            a->s->vm[i]->home = 0;
+        }
+    }
+}
+
 static int begin(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
@@ -38,7 +51,7 @@ static int begin(struct apply *a)
     bool later = failback != NULL && strcmp(failback, "later") == 0;
     struct op *o = NULL, *old;
 
-    if (n == NULL) {
+    if (n == NULL || rolling_check_free(a, n) != 0) {
         return a->out->rc;
     }
     if (n->sleep.state != SLEEP_AWAKE) { /* N7: its host may be about to power off */
@@ -84,14 +97,10 @@ static int begin(struct apply *a)
     }
     losses_forget(n);
     n->op = o ? o->id : 0;
-    n->mode = MODE_ACTIVE;
-    n->until_boot = false;
     n->home_later = later;
-    for (unsigned i = 0; !now && !later && i < a->s->vms; i++) {
-        if (a->s->vm[i]->home == n->id) {
-            a->s->vm[i]->home = 0; /* failback no: they stay where they are */
-        }
-    }
+    a->s->rolling.failed_ms =
+        n->update.held ? 0 : a->s->rolling.failed_ms; /* the operator has dealt with it */
+    resume_node(a, n, now || later);
     return 0;
 }
 

@@ -271,10 +271,11 @@ int deadline_wake(struct apply *a)
 {
     struct op *o = state_op(a->s, a->e->id);
 
-    if (o != NULL && o->kind == OP_WAKE && o->state < OPS_DONE && o->tries == a->e->index) {
-        o->tries++;
-        o->phase &= ~WAKE_PAUSED;
+    if (o == NULL || o->kind != OP_WAKE || o->state >= OPS_DONE || o->tries != a->e->index) {
+        return reject(a, RC_REFUSED, "the timer is obsolete, because its operation no longer waits for it");
     }
+    o->tries++;
+    o->phase &= ~WAKE_PAUSED;
     return 0;
 }
 

@@ -5,6 +5,7 @@
 #include "core/placement/impl.h"
 #include "core/placement/rating.h"
 #include "core/processor.h"
+#include "core/rolling/rolling.h"
 #include "core/volume_identity.h"
 
 #include <string.h>
@@ -318,6 +319,10 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
 
     *ground = GROUND_ROOM;
     nodes &= (nodes & ~d->unsteady) != 0 ? ~d->unsteady : nodes;
+    if (vm->claims != 0 && !d->by_memory && (nodes & d->to_update) != 0 && (nodes & ~d->to_update) != 0) {
+        *ground = GROUND_UPDATED; /* REQ-F11: there it need not move again */
+        nodes &= ~d->to_update;
+    }
     if (was != 0 &&
         (host_has_ended_it(d->s, vm, was) ||
          (vm->restarts >= CRASHES_THERE &&
@@ -392,6 +397,10 @@ static void say_choice(const struct decide *d, const struct choice *c, char why[
                         ? "the VM's previous node terminated the VM (for example, on running out of memory)"
                         : "the VM stopped repeatedly on its previous node",
                     name, mib_text(c->free_mib).text, c->possible - 1, c->possible == 2 ? "" : "s");
+        return;
+    case GROUND_UPDATED:
+        text_format(why, TEXT_SIZE, "node '%s' is not waiting for the update, so the VM need not move again",
+                    name);
         return;
     case GROUND_ASIDE:
         text_format(why, TEXT_SIZE,
@@ -480,6 +489,7 @@ uint32_t place_back(const struct decide *d, const struct vm *vm, uint32_t node, 
     const struct op *drain = decide_node_op(d, node, OP_DRAIN);
 
     return n != NULL && n->mode == MODE_DRAINING && (drain == NULL || drain->phase == DRAIN_HOST_STAYS) &&
+                   !(rolling_owns(d->s, drain) && rolling_may_stop(d->s, vm)) &&
                    (n->state == NODE_ONLINE || n->state == NODE_JOINING) &&
                    core_ailment(d->w, node) == NULL &&
                    (d->w->present & with_its_disks(d, vm) & ~tried & NODE_BIT(node)) != 0 &&

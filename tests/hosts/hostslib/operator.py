@@ -64,8 +64,12 @@ class Operator:
         print(f"{passed} passed, {failed} failed, {len(steps) - passed - failed} skipped")
         return failed
 
+    def up(self, release):
+        """By default, two machines and the host 'storage'."""
+        self.hosts.up(2, True, True, release, self.LEAN)
+
     def main(self, description):
-        """The command line of a test that runs STEPS on two machines and the host 'storage'."""
+        """The command line of a test that runs STEPS."""
         parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
         parser.add_argument("--release", choices=RELEASES, default=DEFAULT_RELEASE, help="default: %(default)s")
         parser.add_argument("--keep", action="store_true", help="leave the machines running")
@@ -75,8 +79,7 @@ class Operator:
         steps = [step for step in self.STEPS if not args.step or any(word in step.__name__ for word in args.step)]
         if not steps:
             parser.error(f"no such step; the steps are: {', '.join(step.__name__ for step in self.STEPS)}")
-        return self.play(lambda: args.step or self.hosts.up(2, True, True, args.release, self.LEAN), steps,
-                         args.keep or args.step)
+        return self.play(lambda: args.step or self.up(args.release), steps, args.keep or args.step)
 
     def on(self, name, command):
         return self.hosts.host(name).run(command, deadline_s=120 * self.slow).stdout

@@ -1,0 +1,226 @@
+/* update.c - the actions that list, install and verify an update of this host. */
+#include "host/update.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/program.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+
+#define DRY_RUN   "dry-run" /* files */
+#define PLANNED   "planned"
+#define ANSWER_MS 12000              /* clusterd gives the action `packages` 24 s */
+#define STEP_MS   (115L * 60 * 1000) /* a little less than clusterd gives a step */
+
+/* ---- the tasks ---- */
+
+static int check_program(const char *program, struct err *err)
+{
+    return program[0] == '/' && access(program, X_OK) == 0
+               ? 0
+               : err_set(err, RC_NOT_FOUND, "'%s' is not the absolute path of an executable file", program);
+}
+
+static int64_t count_unlisted(struct json_object *list)
+{
+    AUTO_JSON struct json_object *now = NULL;
+    struct err ignored = ERR_INIT;
+    int64_t n = 0;
+
+    (void)apt_list(false, &now, &ignored);
+    for (size_t i = 0; i < list_length(now); i++) {
+        n += !apt_list_has(list, json_object_array_get_idx(now, i));
+    }
+    return n;
+}
+
+static int task_list(struct json_object *request, struct json_object *result, struct err *err)
+{
+    bool dry_run = get_bool(request, "dry_run");
+    AUTO_JSON struct json_object *stored = dry_run ? NULL : update_load(DRY_RUN);
+    struct json_object *list = NULL;
+
+    if (stored != NULL) {
+        put_json(result, "dry_run_ms", json_object_get(get_json(stored, "time_ms")));
+        put_int(result, "newer", count_unlisted(get_json(stored, "packages")));
+    } else if (apt_list(true, &list, err) == 0) {
+        stored = json_object_new_object();
+        put_int(stored, "time_ms", (int64_t)time(NULL) * 1000);
+        put_json(stored, "packages", list);
+    } else {
+        return RC_FAILED;
+    }
+    list = get_json(stored, "packages");
+    put_json(result, "packages", json_object_get(list));
+    put_bool(result, "needs_reboot", host_needs_reboot());
+    for (size_t i = 0; i < list_length(list) && get_bool(request, "replay"); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        if (strcmp(get_text(o, "name"), "clusterd") == 0) {
+            put_json(result, "replay", replay_compare(get_text(o, "to")));
+        }
+    }
+    if (!dry_run && list_length(list) == 0) {
+        update_remove(DRY_RUN); /* no step will run here */
+    }
+    put_text(stored, "list", get_text(request, "list"));
+    return update_save(dry_run ? DRY_RUN : PLANNED, stored, err);
+}
+
+/* Downloads or installs what remains of the planned packages. */
+static int take_planned(struct json_object *request, bool download_only, struct json_object *result,
+                        struct err *err)
+{
+    AUTO_JSON struct json_object *planned = update_load(PLANNED), *remaining = NULL;
+    const char *list = get_text(planned, "list");
+    int rc;
+
+    if (list == NULL || strcmp(list, get_text(request, "list")) != 0) {
+        return err_set(err, RC_NOT_FOUND, "the host no longer has the list of packages for this update");
+    }
+    update_remove(DRY_RUN); /* it is used up, also if apt can no longer install it */
+    rc = apt_remaining(get_json(planned, "packages"), &remaining, err);
+    put_int(result, "packages", (int64_t)list_length(remaining));
+    rc = rc != 0 || list_length(remaining) == 0 ? rc : apt_install(remaining, download_only, err);
+    return rc != 0 ? rc : apt_audit(err);
+}
+
+static int task_download(struct json_object *request, struct json_object *result, struct err *err)
+{
+    return take_planned(request, true, result, err);
+}
+
+static int task_install(struct json_object *request, struct json_object *result, struct err *err)
+{
+    const char *program = get_text(request, "program");
+
+    return program != NULL ? task_program((const char *const[]){program, NULL}, err)
+                           : take_planned(request, false, result, err);
+}
+
+int update_task(const char *name)
+{
+    task_work *work = strcmp(name, "list") == 0       ? task_list
+                      : strcmp(name, "download") == 0 ? task_download
+                      : strcmp(name, "install") == 0  ? task_install
+                                                      : NULL;
+
+    return work != NULL ? task_serve(name, work) : 2;
+}
+
+/* ---- for clusterctl ---- */
+
+int update_packages(struct json_object *request, struct json_object *result, struct err *err)
+{
+    int rc;
+
+    if (get_text(request, "program") != NULL) {
+        return check_program(get_text(request, "program"), err);
+    }
+    if (get_text(request, "list") == NULL) {
+        return err_set(err, RC_USAGE, "the request has no member 'list'");
+    }
+    rc = task_await("list", get_text(request, "list"), request, ANSWER_MS, result, err);
+    if (rc == RC_BUSY) {
+        put_bool(result, "pending", true);
+    }
+    return rc == RC_BUSY ? 0 : rc;
+}
+
+/* ---- for clusterd ---- */
+
+struct step {
+    char id[64];
+    bool changed;
+    long patience_ms;
+    struct json_object *request; /* for a task: "list" and "program" */
+};
+
+static int step_prepare(const struct step *s, struct err *err)
+{
+    AUTO_JSON struct json_object *result = json_object_new_object();
+    int rc;
+
+    if (get_text(s->request, "program") != NULL) {
+        return check_program(get_text(s->request, "program"), err);
+    }
+    rc = task_await("download", s->id, s->request, STEP_MS, result, err);
+    if (rc == 0 && json_object_get_int(get_json(result, "packages")) == 0 && !host_needs_reboot()) {
+        printf("update: none\n");
+    }
+    return rc;
+}
+
+static int step_record(const struct step *s, struct err *err)
+{
+    return verify_record(s->changed, err);
+}
+
+static int step_install(const struct step *s, struct err *err)
+{
+    AUTO_JSON struct json_object *result = json_object_new_object();
+    int rc = task_await("install", s->id, s->request, STEP_MS, result, err);
+
+    if (rc == 0 && host_needs_reboot()) {
+        printf("update: reboot\n");
+    }
+    return rc;
+}
+
+/* systemd then stops clusterd, which leaves the cluster cleanly (N2). */
+static int step_reboot(const struct step *s, struct err *err)
+{
+    (void)s;
+    return program_run((const char *const[]){"systemctl", "--no-block", "reboot", NULL}, err);
+}
+
+static int step_verify(const struct step *s, struct err *err)
+{
+    return verify_compare(s->patience_ms, err);
+}
+
+static bool read_step(struct step *s)
+{
+    char line[512], list[32], changed[2], patience[16], program[256] = "";
+
+    if (fgets(line, sizeof line, stdin) == NULL ||
+        sscanf(line, "%63s %31s %1s %15s %255[^\n]", s->id, list, changed, patience, program) < 4) {
+        return false;
+    }
+    s->changed = changed[0] == '1';
+    s->patience_ms = strtol(patience, NULL, 10);
+    put_text(s->request, "list", list);
+    put_text(s->request, "program", program[0] != '\0' ? program : NULL);
+    return true;
+}
+
+int update_step(const char *step)
+{
+    static const struct {
+        const char *name;
+        int (*run)(const struct step *s, struct err *err);
+    } steps[] = {{"prepare", step_prepare},
+                 {"record", step_record},
+                 {"install", step_install},
+                 {"reboot", step_reboot},
+                 {"verify", step_verify}};
+    AUTO_JSON struct json_object *request = json_object_new_object();
+    struct step s = {.request = request};
+    struct err err = ERR_INIT;
+    int rc = err_set(&err, RC_USAGE, "invalid step or request");
+
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        if (strcmp(step, steps[i].name) == 0 && read_step(&s)) {
+            rc = steps[i].run(&s, &err);
+        }
+    }
+    if (rc != 0) {
+        (void)fprintf(stderr, "ocf-exit-reason:%s\n", err.msg);
+    }
+    return rc != 0;
+}

@@ -1,0 +1,63 @@
+/* update_list.c - the packages in the output of `apt-get --simulate`. */
+#include <stdio.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "host/update.h"
+
+/* Debian Policy 5.6.1 and 5.6.12; a name may end with ":ARCHITECTURE". */
+#define NAME    "%127[a-z0-9+.:-]"
+#define VERSION "%127[A-Za-z0-9+.:~-]"
+
+/* "Inst libc6 [2.36-9] (2.36-9+deb12u1 Debian:12.1/stable [amd64])". NULL: it is malformed. */
+static struct json_object *read_package(const char *line)
+{
+    char name[128], from[128], to[128], end = '\0';
+    bool upgrade = sscanf(line, "Inst " NAME " [" VERSION "] (" VERSION "%c", name, from, to, &end) == 4;
+    struct json_object *o;
+
+    if ((!upgrade && sscanf(line, "Inst " NAME " (" VERSION "%c", name, to, &end) != 3) || end != ' ' ||
+        name[0] == '-') {
+        return NULL;
+    }
+    o = json_object_new_object();
+    put_text(o, "name", name);
+    put_text(o, "from", upgrade ? from : NULL);
+    put_text(o, "to", to);
+    return o;
+}
+
+struct json_object *apt_read_list(const char *text)
+{
+    AUTO_JSON struct json_object *list = json_object_new_array();
+
+    for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
+        struct json_object *package;
+        char line[512];
+
+        len = strcspn(text, "\n");
+        if (strncmp(text, "Inst ", strlen("Inst ")) != 0) {
+            continue;
+        }
+        (void)snprintf(line, sizeof line, "%.*s", (int)(len < sizeof line ? len : sizeof line - 1), text);
+        package = read_package(line);
+        if (package == NULL) {
+            return NULL;
+        }
+        append_json(list, package);
+    }
+    return STEAL(list);
+}
+
+bool apt_list_has(struct json_object *list, struct json_object *package)
+{
+    for (size_t i = 0; i < list_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        if (json_object_equal(get_json(o, "name"), get_json(package, "name")) &&
+            json_object_equal(get_json(o, "to"), get_json(package, "to"))) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,100 @@
+/* update_replay.c - the installed clusterd and the one in a new package replay a copy of the journal. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/program.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "host/read.h"
+#include "host/update.h"
+
+#define WORK_DIR   UPDATE_DIR "/replay"
+#define COPY_TRIES 3 /* clusterd may write while its files are copied; the copy then fails its checksums */
+#define SHOWN_MAX  20
+#define LINE_BYTES 300
+
+static int shell(const char *script, const char *argument, struct err *err)
+{
+    return task_program((const char *const[]){"sh", "-ec", script, "sh", argument, NULL}, err);
+}
+
+static int replay(const char *program, struct buf *out, struct err *err)
+{
+    int rc;
+
+    buf_reset(out);
+    rc = program_read((const char *const[]){program, "--replay", WORK_DIR "/journal", NULL}, out, err);
+    buf_u8(out, '\0');
+    return rc == 0 && out->failed ? err_set(err, RC_NO_MEMORY, "out of memory") : rc;
+}
+
+static int replay_both(const char *version, struct buf *running, struct buf *fresh, struct err *err)
+{
+    static const char *const keys[] = {"state_dir", NULL};
+    AUTO_JSON struct json_object *settings = json_object_new_object();
+    const char *state_dir;
+    int rc = RC_FAILED;
+
+    read_clusterd_settings(keys, settings);
+    state_dir =
+        get_text(settings, "state_dir") != NULL ? get_text(settings, "state_dir") : CLUSTERD_STATE_DIR;
+    for (unsigned tries = 0; tries < COPY_TRIES && rc != 0; tries++) {
+        rc = shell("rm -rf " WORK_DIR "; mkdir -p " WORK_DIR "/journal; cp \"$1\"/clusterd.db* " WORK_DIR
+                   "/journal",
+                   state_dir, err);
+        rc = rc != 0 ? rc : replay(CLUSTERD_DAEMON_PROGRAM, running, err);
+    }
+    rc = rc != 0 ? rc
+                 : shell("cd " WORK_DIR "; apt-get download -oAPT::Sandbox::User=root \"clusterd=$1\"; "
+                         "dpkg-deb --extract clusterd_*.deb new",
+                         version, err);
+    return rc != 0 ? rc : replay(WORK_DIR "/new" CLUSTERD_DAEMON_PROGRAM, fresh, err);
+}
+
+static void put_line(struct json_object *o, const char *key, const char *line, size_t len)
+{
+    put_json(o, key, json_object_new_string_len(line, (int)(len < LINE_BYTES ? len : LINE_BYTES)));
+}
+
+static void put_differences(struct json_object *result, const char *a, const char *b)
+{
+    struct json_object *list = json_object_new_array();
+    int64_t lines = 0, differing = 0;
+
+    for (; *a != '\0' || *b != '\0'; lines++) {
+        size_t a_len = strcspn(a, "\n"), b_len = strcspn(b, "\n");
+
+        if ((a_len != b_len || memcmp(a, b, a_len) != 0) && differing++ < SHOWN_MAX) {
+            struct json_object *o = json_object_new_object();
+
+            put_line(o, "running", a, a_len);
+            put_line(o, "new", b, b_len);
+            append_json(list, o);
+        }
+        a += a_len + (a[a_len] == '\n');
+        b += b_len + (b[b_len] == '\n');
+    }
+    put_int(result, "entries", lines - 1); /* the last line is the digest */
+    put_int(result, "differing", differing);
+    put_json(result, "differences", list);
+}
+
+struct json_object *replay_compare(const char *version)
+{
+    CLEANUP(buf_fini) struct buf running = BUF_INIT;
+    CLEANUP(buf_fini) struct buf fresh = BUF_INIT;
+    struct json_object *result = json_object_new_object();
+    struct err err = ERR_INIT;
+
+    put_text(result, "version", version);
+    if (replay_both(version, &running, &fresh, &err) == 0) {
+        put_differences(result, (const char *)running.data, (const char *)fresh.data);
+    } else {
+        put_text(result, "error", err.msg);
+    }
+    (void)shell("rm -rf " WORK_DIR, "", &err);
+    return result;
+}

@@ -1,0 +1,178 @@
+/* update_verify.c - has the host lost anything that VMs need, and does `validate` find anything new? */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/program.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "host/read.h"
+#include "host/update.h"
+
+#define RECORD          "before"
+#define PAUSE_S         5
+#define PATIENCE_MAX_MS 120000
+#define RECORD_TRIES    3
+
+static const struct {
+    const char *key, *what;
+} lists[] = {{"bridges", "bridges"}, {"features", "CPU features"}, {"machines", "machine types"}};
+
+/* Every update causes these warnings: versions differ between the hosts, or a reboot was not allowed. */
+static bool is_expected(const char *topic, struct json_object *test)
+{
+    static const char *const tests[] = {"distribution", "kernel", "corosync", "libvirt", "qemu", "reboot"};
+
+    for (size_t i = 0; i < sizeof tests / sizeof *tests; i++) {
+        if (strcmp(topic, "system") == 0 && strcmp(get_text(test, "test"), tests[i]) == 0) {
+            return strcmp(get_text(test, "result"), "warning") == 0;
+        }
+    }
+    return false;
+}
+
+/* The texts contain measurements, so findings are only counted, by test, host and result. */
+static void add_finding(struct json_object *findings, const char *topic, struct json_object *test)
+{
+    const char *host = get_text(test, "host"), *seen = get_text(test, "seen");
+    char key[400], text[400];
+
+    if (get_text(test, "test") == NULL || get_text(test, "result") == NULL || seen == NULL ||
+        strcmp(get_text(test, "result"), "passed") == 0 || is_expected(topic, test)) {
+        return;
+    }
+    (void)snprintf(key, sizeof key, "%s/%s/%s/%s", topic, get_text(test, "test"), host != NULL ? host : "",
+                   get_text(test, "result"));
+    (void)snprintf(text, sizeof text, "%s%s%s: %s", host != NULL ? host : "", host != NULL ? ": " : "",
+                   get_text(test, "test"), seen);
+    if (get_json(findings, key) == NULL) {
+        put_json(findings, key, json_object_new_array());
+    }
+    append_text(get_json(findings, key), text);
+}
+
+static int add_findings(struct json_object *state, struct err *err)
+{
+    static const char *const validate[] = {
+        "sh", "-c", "\"$0\" --json validate || true", /* a failed test is no error here */
+        CLUSTERD_CTL_PROGRAM, NULL};
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
+    AUTO_JSON struct json_object *report = NULL;
+    struct json_object *topics, *findings;
+
+    (void)program_read(validate, &out, err);
+    buf_u8(&out, '\0');
+    report = out.failed ? NULL : json_tokener_parse((const char *)out.data);
+    topics = get_typed(report, "topics", json_type_array);
+    if (topics == NULL) {
+        return err_set(err, RC_FAILED, "'clusterctl validate' printed no report");
+    }
+    findings = json_object_new_object();
+    put_json(state, "findings", findings);
+    for (size_t i = 0; i < list_length(topics); i++) {
+        struct json_object *topic = json_object_array_get_idx(topics, i), *tests = get_json(topic, "tests");
+
+        for (size_t k = 0; k < list_length(tests) && get_text(topic, "topic") != NULL; k++) {
+            add_finding(findings, get_text(topic, "topic"), json_object_array_get_idx(tests, k));
+        }
+    }
+    return 0;
+}
+
+static int read_state(struct json_object *state, struct err *err)
+{
+    AUTO_JSON struct json_object *request = json_tokener_parse("{\"topics\": [\"network\", \"processors\"]}");
+    AUTO_JSON struct json_object *facts = json_object_new_object();
+    struct json_object *guests;
+    int rc = inspect(request, facts, err);
+
+    guests = get_json(get_json(facts, "processors"), "guests");
+    if (rc == 0 && (guests == NULL || get_json(get_json(facts, "network"), "bridges") == NULL)) {
+        return err_set(err, RC_FAILED, "libvirt did not report the host's capabilities");
+    }
+    put_json(state, "bridges", json_object_get(get_json(get_json(facts, "network"), "bridges")));
+    put_json(state, "features", json_object_get(get_json(guests, "features")));
+    put_json(state, "machines", json_object_get(get_json(guests, "machines")));
+    return rc != 0 ? rc : add_findings(state, err);
+}
+
+int verify_record(bool keep, struct err *err)
+{
+    AUTO_JSON struct json_object *earlier = keep ? update_load(RECORD) : NULL;
+    AUTO_JSON struct json_object *state = json_object_new_object();
+    int rc = RC_FAILED;
+
+    if (earlier != NULL) {
+        return 0;
+    }
+    for (unsigned tries = 0; tries < RECORD_TRIES && rc != 0; tries++) {
+        rc = read_state(state, err);
+    }
+    return rc != 0 ? rc : update_save(RECORD, state, err);
+}
+
+static bool has(struct json_object *list, struct json_object *value)
+{
+    for (size_t i = 0; i < list_length(list); i++) {
+        if (json_object_equal(json_object_array_get_idx(list, i), value)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The texts in `all` that `some` lacks, with commas. */
+static bool say_missing(struct json_object *all, struct json_object *some, char *out, size_t size)
+{
+    size_t len = 0;
+
+    for (size_t i = 0; i < list_length(all) && len < size; i++) {
+        if (!has(some, json_object_array_get_idx(all, i))) {
+            len += (size_t)snprintf(out + len, size - len, "%s%s", len > 0 ? ", " : "", text_at(all, i));
+        }
+    }
+    return len > 0;
+}
+
+static int compare(struct json_object *before, struct err *err)
+{
+    AUTO_JSON struct json_object *now = json_object_new_object();
+    char text[260];
+    int rc = read_state(now, err);
+
+    for (size_t i = 0; rc == 0 && i < sizeof lists / sizeof *lists; i++) {
+        if (say_missing(get_json(before, lists[i].key), get_json(now, lists[i].key), text, sizeof text)) {
+            rc = err_set(err, RC_FAILED, "the host has lost these %s: %s", lists[i].what, text);
+        }
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    JSON_EACH(get_json(now, "findings"), it)
+    {
+        struct json_object *old = get_json(get_json(before, "findings"), json_object_iter_peek_name(&it));
+        struct json_object *found = json_object_iter_peek_value(&it);
+
+        if (list_length(found) > list_length(old)) {
+            return err_set(err, RC_FAILED, "'clusterctl validate' has a new finding: %s",
+                           say_missing(found, old, text, sizeof text) ? text : text_at(found, 0));
+        }
+    }
+    return 0;
+}
+
+int verify_compare(long patience_ms, struct err *err)
+{
+    AUTO_JSON struct json_object *before = update_load(RECORD);
+    int64_t until_us =
+        monotonic_us() + (patience_ms < PATIENCE_MAX_MS ? patience_ms : PATIENCE_MAX_MS) * INT64_C(1000);
+    int rc;
+
+    if (before == NULL) {
+        return err_set(err, RC_FAILED, "the record of the host's state before the update is missing");
+    }
+    while ((rc = compare(before, err)) != 0 && monotonic_us() < until_us) {
+        (void)sleep(PAUSE_S);
+    }
+    return rc;
+}

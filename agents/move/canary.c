@@ -1,0 +1,111 @@
+/*
+ * canary.c - tests live migration to and from a host that was just updated (N8).
+ *
+ * The first call starts a VM without disks or network, and migrates it to that host. The second call, there
+ * and with `again`, migrates it back and stops it. The cluster does not manage this VM.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "move/copying.h"
+#include "vm/action.h"
+
+#define CANARY_NAME "clusterd-canary"
+
+static void stop_on(virConnectPtr conn)
+{
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+
+    if (virt_find(conn, vm.uuid, &dom) > 0 && strcmp(virDomainGetName(dom), CANARY_NAME) == 0) {
+        (void)virDomainDestroy(dom);
+    }
+}
+
+static void stop_at(const char *uri)
+{
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+
+    if (virt_open(uri, false, &conn, NULL) == RC_OK) {
+        stop_on(conn);
+    }
+}
+
+/* The caller owns the domain; NULL: libvirt has refused it. */
+static virDomainPtr start(virConnectPtr conn)
+{
+    AUTO_FREE char *capabilities = virConnectGetCapabilities(conn);
+    bool kvm = capabilities != NULL && strstr(capabilities, "<domain type='kvm'") != NULL;
+    char xml[512];
+
+    (void)snprintf(
+        xml, sizeof xml,
+        "<domain type='%s'><name>" CANARY_NAME "</name><uuid>%s</uuid>"
+        "<memory unit='MiB'>32</memory><os><type>hvm</type></os>"
+        "<devices><controller type='usb' model='none'/><memballoon model='none'/></devices></domain>",
+        kvm ? "kvm" : "qemu", vm.uuid);
+    stop_on(conn);
+    return virDomainCreateXML(conn, xml, 0);
+}
+
+static int send_away(struct action *a, struct copying *c, const char *target)
+{
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+    long long remaining;
+
+    if (!ocf_bool("again") && (dom = start(a->conn)) == NULL) {
+        return err_set(&a->error, RC_FAILED, "cannot start the canary VM: %s", virt_why());
+    }
+    if (dom == NULL && virt_find(a->conn, vm.uuid, &dom) <= 0) {
+        return err_set(&a->error, RC_FAILED, "the canary VM has stopped on the updated host");
+    }
+    if (copying_check(c, dom, &a->error) != RC_OK) {
+        return a->error.rc;
+    }
+    if (copying_run(c, dom, target, ocf_now_ms() + ocf_left_ms() / 2, &remaining) != JOB_DONE) {
+        return err_set(&a->error, RC_FAILED, "cannot migrate the canary VM to node '%s': %s", target,
+                       c->why[0] != '\0' ? c->why : "the migration timed out");
+    }
+    if (vm_state_at(c->route.uri) != VIRT_RUNNING) {
+        return err_set(&a->error, RC_FAILED, "the canary VM is not running after its migration to node '%s'",
+                       target);
+    }
+    return RC_OK;
+}
+
+static int canary(struct action *a)
+{
+    static struct copying c;
+    const char *target = ocf_meta("migrate_target");
+    enum virt_state there;
+    char uri[sizeof c.route.uri];
+    int rc = migrate_fill_uri("migration_uri", target, uri, sizeof uri);
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    (void)snprintf(vm.name, sizeof vm.name, CANARY_NAME);
+    c.channel = channel_from(ocf_get("migrate_transport"));
+    rc = reach(c.channel, ocf_get("node_addresses"), uri, ocf_left_ms() / 3, &c.route, &there, &a->error);
+    if (rc == RC_OK) {
+        if (there != VIRT_ABSENT) { /* an interrupted update has left it there */
+            stop_at(c.route.uri);
+        }
+        rc = send_away(a, &c, target);
+        if (rc != RC_OK || ocf_bool("again")) {
+            stop_at(c.route.uri);
+        }
+    }
+    if (rc != RC_OK) {
+        stop_on(a->conn);
+    }
+    return rc;
+}
+
+const struct action_row action_canary = {
+    .name = "canary",
+    .timeout_s = 180,
+    .description = "Tests live migration with a small VM that has no disks and no network.",
+    .needs = NEEDS_UUID | NEEDS_LIBVIRT,
+    .hangs = "libvirtd",
+    .run = canary,
+};

@@ -1,0 +1,330 @@
+/* update.c - plans and begins a rolling update of the hosts. */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <time.h>
+
+#include "ask.h"
+#include "cli.h"
+#include "client.h"
+#include "output/output.h"
+#include "plan_text.h"
+#include "query.h"
+#include "timestamp.h"
+#include "update_text.h"
+#include "wait.h"
+
+#define ASK_MS    40000
+#define LIST_MS   (15 * 60000) /* for all hosts to refresh and list their packages */
+#define HOSTS_MAX 64
+
+struct update {
+    struct cli *c;
+    int64_t list;                 /* identifies the hosts' lists of packages */
+    int64_t start_ms, until_ms;   /* wall clock; until_ms is 0 without a window */
+    struct json_object *plan;     /* owned */
+    struct json_object *packages; /* owned; each host's answer, by its name */
+};
+
+static int read_times(struct update *u)
+{
+    const char *until = cli_value(u->c, "until");
+
+    u->start_ms = cli_flag(u->c, "at") ? cli_number(u->c, "at") : (int64_t)time(NULL) * 1000;
+    if (until != NULL && (!timestamp_parse(until, (time_t)(u->start_ms / 1000), TENSE_FUTURE, &u->until_ms) ||
+                          u->until_ms <= u->start_ms)) {
+        return cli_refuse(u->c, RC_USAGE, "use a time such as 04:00, 'Sun 04:00' or 6h",
+                          "--until '%.64s' is not a time after the start of the update", until);
+    }
+    return 0;
+}
+
+static void put_list(struct json_object *args, const char *key, struct json_object *list)
+{
+    if (out_length(list) > 0) {
+        put_json(args, key, json_object_get(list));
+    }
+    json_object_put(list);
+}
+
+/* The hosts that an update would not change. */
+static struct json_object *idle_hosts(const struct update *u)
+{
+    const char *reboot = cli_flag(u->c, "reboot") ? cli_value(u->c, "reboot") : "auto";
+    struct json_object *list = json_object_new_array();
+
+    JSON_EACH(u->packages, it)
+    {
+        struct json_object *found = json_object_iter_peek_value(&it);
+
+        if (!out_is_null(found, "packages") && out_length(out_get(found, "packages")) == 0 &&
+            strcmp(reboot, "always") != 0 &&
+            (!out_bool(found, "needs_reboot") || strcmp(reboot, "never") == 0)) {
+            append_text(list, json_object_iter_peek_name(&it));
+        }
+    }
+    return list;
+}
+
+static void add_totals(const struct update *u)
+{
+    struct json_object *hosts = out_get(u->plan, "hosts"), *moves = out_get(u->plan, "moves");
+    struct json_object *lists = json_object_new_array();
+    int64_t ms = 0, migrations = 0, still_ms = 0;
+
+    for (size_t i = 0; i < out_length(hosts); i++) {
+        struct json_object *o = json_object_array_get_idx(hosts, i);
+
+        ms += out_int(o, "duration_ms");
+        migrations += out_int(o, "migrations");
+        put_bool(o, "late", u->until_ms != 0 && u->start_ms + ms > u->until_ms);
+    }
+    for (size_t i = 0; i < out_length(moves); i++) {
+        int64_t one_ms = out_int(json_object_array_get_idx(moves, i), "still_ms");
+
+        still_ms = one_ms > still_ms ? one_ms : still_ms;
+    }
+    put_int(u->plan, "duration_ms", ms);
+    put_int(u->plan, "migrations", migrations);
+    put_int(u->plan, "longest_downtime_ms", still_ms);
+    put_json(u->plan, "lists", lists);
+    JSON_EACH(u->packages, it)
+    {
+        put_text(json_object_iter_peek_value(&it), "node", json_object_iter_peek_name(&it));
+        append_json(lists, json_object_get(json_object_iter_peek_value(&it)));
+    }
+}
+
+static int get_plan(struct update *u)
+{
+    struct json_object *args = json_object_new_object();
+    int rc;
+
+    put_list(args, "nodes", plan_names(u->c));
+    put_list(args, "idle", idle_hosts(u));
+    query_option(u->c, "settle", args);
+    query_option(u->c, "blocked", args);
+    json_object_put(STEAL(u->plan));
+    rc = query_get(u->c, "update plan", args, &u->plan, "plan the update");
+    if (rc == 0) {
+        add_totals(u);
+    }
+    return rc;
+}
+
+/* The cluster would wake them too, but only a running host can list its packages. */
+static int wake_hosts(const struct update *u)
+{
+    struct json_object *hosts = out_get(u->plan, "hosts");
+    struct cli waiting = *u->c;
+    struct batch b;
+    int rc = 0;
+
+    waiting.no_wait = waiting.json = waiting.xml = false;
+    batch_init(&b, &waiting, "wake node");
+    b.quiet = u->c->json || u->c->xml;
+    for (size_t i = 0; i < out_length(hosts); i++) {
+        struct json_object *o = json_object_array_get_idx(hosts, i);
+
+        if (out_bool(o, "asleep")) {
+            (void)batch_send(&b, "node wake", out_text(o, "node"),
+                             client_args("node", out_text(o, "node"), NULL));
+            put_bool(o, "asleep", false);
+        }
+    }
+    if (out_length(b.ops) > 0 || b.rc != 0) {
+        rc = batch_finish(&b, true, NULL);
+    }
+    batch_fini(&b);
+    u->c->client = waiting.client;
+    return rc;
+}
+
+/* Asks the hosts that have not answered yet. Returns how many are still at work. */
+static unsigned ask_round(const struct update *u, struct errs *all)
+{
+    struct json_object *hosts = out_get(u->plan, "hosts");
+    struct asked asked[HOSTS_MAX];
+    unsigned n = 0, pending = 0;
+
+    for (size_t i = 0; i < out_length(hosts) && n < HOSTS_MAX; i++) {
+        struct json_object *o = json_object_array_get_idx(hosts, i), *request;
+        const char *name = get_text(o, "node");
+
+        if (!out_bool(o, "asleep") && out_get(u->packages, name) == NULL) {
+            request = client_args("program", cli_value(u->c, "run"), NULL);
+            put_int(request, "list", u->list);
+            put_bool(request, "dry_run", cli_flag(u->c, "dry-run"));
+            put_bool(request, "replay", i + 1 == out_length(hosts)); /* all have the same journal */
+            asked[n++] = (struct asked){.host = name, .way = ASK_CLUSTER, .request = request};
+        }
+    }
+    ask_hosts("packages", asked, n, ASK_MS);
+    for (unsigned i = 0; i < n; i++) {
+        if (asked[i].result == NULL) {
+            *errs_next(all) = asked[i].err;
+            (void)errs_keep(all, asked[i].err.rc);
+        } else if (out_bool(asked[i].result, "pending")) {
+            pending++;
+        } else {
+            put_json(u->packages, asked[i].host, json_object_get(asked[i].result));
+        }
+        json_object_put(asked[i].request);
+        json_object_put(asked[i].result);
+    }
+    return pending;
+}
+
+static int list_packages(const struct update *u)
+{
+    int64_t until_ms = client_now_ms() + LIST_MS;
+    struct errs all = {.n = 0};
+    unsigned pending;
+
+    while ((pending = ask_round(u, &all)) > 0 && all.n == 0) {
+        if (client_now_ms() >= until_ms) {
+            return cli_refuse(u->c, RC_TIMED_OUT, NULL,
+                              "cannot plan the update: timed out listing the packages");
+        }
+        cli_note(u->c, "waiting for %u hosts to list their packages", pending);
+    }
+    return all.n > 0 ? cli_fail_errs(u->c, &all, "cannot plan the update") : 0;
+}
+
+/* The VMs whose row has this flag; the caller owns the list. */
+static struct json_object *vms_with(const struct update *u, const char *flag)
+{
+    struct json_object *moves = out_get(u->plan, "moves"), *list = json_object_new_array();
+
+    for (size_t i = 0; i < out_length(moves); i++) {
+        struct json_object *o = json_object_array_get_idx(moves, i);
+
+        if (out_bool(o, flag)) {
+            append_text(list, out_text(o, "vm"));
+        }
+    }
+    return list;
+}
+
+/* A scheduled update checks the cluster when it starts. */
+static bool has_obstacle(const struct update *u)
+{
+    return !out_is_null(u->plan, "obstacle") && !cli_flag(u->c, "at");
+}
+
+static int check_plan(const struct update *u)
+{
+    AUTO_JSON struct json_object *refused = vms_with(u, "refused");
+
+    if (has_obstacle(u)) {
+        return cli_refuse(u->c, RC_REFUSED, "clusterctl status", "cannot update the hosts: %s",
+                          out_text(u->plan, "obstacle"));
+    }
+    if (out_length(refused) > 0) {
+        return cli_refuse(
+            u->c, RC_REFUSED,
+            cli_flag(u->c, "blocked") && strcmp(cli_value(u->c, "blocked"), "quick") != 0
+                ? "remove the obstacles that the plan names, or stop these VMs"
+                : "remove the obstacles that the plan names, or add --blocked wait or --blocked shutdown",
+            "cannot update the hosts: these VMs cannot leave their nodes: %s", out_join(refused));
+    }
+    return 0;
+}
+
+static struct json_object *update_args(const struct update *u)
+{
+    static const char *const options[] = {"run", "reboot", "settle", "boot-timeout", "blocked", "at"};
+    struct json_object *args = json_object_new_object(), *hosts = out_get(u->plan, "hosts");
+    struct json_object *nodes = json_object_new_array();
+
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+        query_option(u->c, options[i], args);
+    }
+    for (size_t i = 0; i < out_length(hosts); i++) {
+        append_text(nodes, out_text(json_object_array_get_idx(hosts, i), "node"));
+    }
+    put_list(args, "nodes", nodes);
+    put_list(args, "vms", vms_with(u, "blocked"));
+    if (u->until_ms != 0) {
+        put_int(args, "until_ms", u->until_ms);
+    }
+    put_int(args, "list", u->list);
+    put_int(args, "planned_ms", out_int(u->plan, "duration_ms"));
+    put_int(args, "planned_moves", out_int(u->plan, "migrations"));
+    put_int(args, "planned_still_ms", out_int(u->plan, "longest_downtime_ms"));
+    return args;
+}
+
+static int carry_out(const struct update *u)
+{
+    struct json_object *extra = json_object_new_object(), *op;
+    struct batch b;
+    int rc;
+
+    put_json(extra, "update_plan", json_object_get(u->plan));
+    u->c->no_wait = u->c->no_wait || cli_flag(u->c, "at");
+    batch_init(&b, u->c, "update the hosts");
+    (void)batch_send(&b, "update", NULL, update_args(u));
+    rc = batch_finish(&b, false, extra);
+    op = json_object_array_get_idx(b.ops, 0);
+    if (!b.quiet && strcmp(out_text(op, "state"), "done") == 0 && !out_is_null(op, "update")) {
+        update_print_outcome(op);
+    }
+    batch_fini(&b);
+    return rc;
+}
+
+static int plan_and_run(struct update *u)
+{
+    struct cli *c = u->c;
+    bool dry_run = cli_flag(c, "dry-run"), documents = c->json || c->xml;
+    int rc = get_plan(u);
+
+    rc = rc == 0 && has_obstacle(u) ? check_plan(u) : rc;
+    rc = rc != 0 || dry_run ? rc : wake_hosts(u);
+    rc = rc != 0 ? rc : list_packages(u);
+    rc = rc != 0 ? rc : get_plan(u);
+    if (rc != 0) {
+        return rc;
+    }
+    put_json(u->plan, "obstacle", cli_flag(c, "at") ? json_object_get(out_get(u->plan, "obstacle")) : NULL);
+    if (!documents) {
+        update_print_plan(u->plan, u->packages);
+    }
+    if (!out_is_null(u->plan, "obstacle")) {
+        cli_note(c, "warning: the update could not start now: %s", out_text(u->plan, "obstacle"));
+    }
+    if (documents && (dry_run || out_length(out_get(u->plan, "hosts")) == 0)) {
+        AUTO_JSON struct json_object *document = json_object_new_object(), *refused = vms_with(u, "refused");
+
+        put_json(document, "update_plan", json_object_get(u->plan));
+        (void)output_document(c, document, NULL);
+        return out_length(refused) > 0 ? RC_REFUSED : 0;
+    }
+    rc = check_plan(u);
+    return rc != 0 || dry_run || out_length(out_get(u->plan, "hosts")) == 0 ? rc : carry_out(u);
+}
+
+static int run_update(struct cli *c)
+{
+    const char *program = cli_value(c, "run");
+    struct update u = {.c = c, .list = client_now_ms(), .packages = json_object_new_object()};
+    uint32_t random;
+    int rc = read_times(&u);
+
+    if (rc == 0 && program != NULL && program[0] != '/') {
+        rc = cli_refuse(c, RC_USAGE, NULL, "--run needs the absolute path that the program has on the hosts");
+    }
+    if (getrandom(&random, sizeof random, 0) == (ssize_t)sizeof random) {
+        u.list = random;
+    }
+    rc = rc != 0 ? rc : plan_and_run(&u);
+    json_object_put(u.plan);
+    json_object_put(u.packages);
+    return rc;
+}
+
+const struct cli_handler cmd_update[] = {
+    {"update", run_update},
+    {NULL, NULL},
+};

@@ -1,0 +1,410 @@
+/* apply.c - how commands, steps and job results change a rolling update. */
+#include "core/op/op.h"
+#include "core/rolling/rolling.h"
+
+#include <string.h>
+
+#define MINUTE_MS   60000
+#define PATIENCE_MS (5 * MINUTE_MS)  /* for a check that may pass by itself */
+#define BLOCKED_MS  (60 * MINUTE_MS) /* for an operator to move or stop a VM */
+
+const struct rolling_row rolling_table[ROLLING_STEPS] = {
+    [ROLLING_CHECK] = {"check", "checking the cluster", JOB_NONE, 0},
+    [ROLLING_PREPARE] = {"prepare", "preparing the update", JOB_HOST_PREPARE, 60 * MINUTE_MS},
+    [ROLLING_DRAIN] = {"drain", "draining the node", JOB_NONE, 0},
+    [ROLLING_BLOCKED] = {"blocked", "waiting for VMs that cannot leave", JOB_NONE, 0},
+    [ROLLING_RECORD] = {"record", "recording the host's state", JOB_HOST_RECORD, 10 * MINUTE_MS},
+    [ROLLING_INSTALL] = {"install", "installing the update", JOB_HOST_INSTALL, 120 * MINUTE_MS},
+    [ROLLING_REBOOT] = {"reboot", "rebooting the host", JOB_HOST_REBOOT, MINUTE_MS},
+    [ROLLING_VERIFY] = {"verify", "verifying the host", JOB_HOST_VERIFY, 20 * MINUTE_MS},
+    [ROLLING_CANARY_IN] = {"canary-in", "migrating a canary VM to the host", JOB_CANARY, 3 * MINUTE_MS},
+    [ROLLING_CANARY_OUT] = {"canary-out", "migrating the canary VM back", JOB_CANARY, 3 * MINUTE_MS},
+    [ROLLING_SETTLE] = {"settle", "watching that the host stays healthy", JOB_NONE, 0},
+};
+
+struct op *rolling_op(const struct state *s)
+{
+    struct op *o = s->rolling.op != 0 ? state_op(s, s->rolling.op) : NULL;
+
+    return o != NULL && o->state < OPS_DONE ? o : NULL;
+}
+
+struct op *rolling_running(const struct state *s)
+{
+    struct op *o = rolling_op(s);
+
+    return o != NULL && o->state == OPS_RUNNING ? o : NULL;
+}
+
+node_set rolling_pending(const struct state *s)
+{
+    return rolling_running(s) != NULL ? s->rolling.hosts & ~s->rolling.done : 0;
+}
+
+bool rolling_owns(const struct state *s, const struct op *drain)
+{
+    return drain != NULL && drain->parent != 0 && drain->parent == s->rolling.op;
+}
+
+bool rolling_may_stop(const struct state *s, const struct vm *vm)
+{
+    return vm->blocks_update != 0 && vm->blocks_update == s->rolling.op &&
+           strcmp(s->rolling.blocked, "shutdown") == 0;
+}
+
+bool rolling_holds_level(const struct state *s)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (s->node[id].update.held) {
+            return true;
+        }
+    }
+    return rolling_running(s) != NULL;
+}
+
+/* The running update's host; NULL: it is between two hosts. */
+static struct node *host_of(const struct state *s)
+{
+    return rolling_running(s) != NULL ? state_node(s, s->rolling.node) : NULL;
+}
+
+/* ---- it begins and ends ---- */
+
+static void restart_timer(const struct apply *a)
+{
+    a->s->rolling.timer = a->index;
+    a->s->rolling.expired = false;
+}
+
+static void enter(const struct apply *a, enum rolling_step step)
+{
+    struct rolling *u = &a->s->rolling;
+
+    u->step = step;
+    u->step_index = a->index;
+    u->outcome = STEP_OPEN;
+    u->jobs = 0;
+    u->error[0] = '\0';
+    restart_timer(a);
+}
+
+static void due(struct apply *a, struct op *o, const char *missed)
+{
+    (void)o;
+    enter(a, ROLLING_CHECK);
+    a->s->rolling.began_ms = a->e->time_ms;
+    if (missed != NULL && a->s->rolling.until_ms == 0) { /* otherwise the window decides */
+        text_copy(a->s->rolling.abort, sizeof a->s->rolling.abort, missed);
+    }
+}
+
+static uint32_t event_ms(const struct event *e, const char *key, uint32_t dflt)
+{
+    uint64_t ms = event_get_u64(e, key, dflt);
+
+    return ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
+}
+
+static void read_settings(const struct event *e, struct rolling *u)
+{
+    const char *reboot = event_get(e, "reboot");
+
+    text_copy(u->program, sizeof u->program, event_get(e, "program"));
+    text_copy(u->blocked, sizeof u->blocked, event_get(e, "blocked"));
+    u->reboot = reboot == NULL                  ? REBOOT_AUTO
+                : strcmp(reboot, "always") == 0 ? REBOOT_ALWAYS
+                : strcmp(reboot, "never") == 0  ? REBOOT_NEVER
+                                                : REBOOT_AUTO;
+    u->settle_ms = event_ms(e, "settle_ms", ROLLING_SETTLE_MS);
+    u->boot_ms = event_ms(e, "boot_ms", ROLLING_BOOT_MS);
+    u->list = event_get_u64(e, "list", 0);
+    u->until_ms = (int64_t)(event_get_u64(e, "until_ms", 0) & INT64_MAX);
+    u->planned_ms = event_ms(e, "planned_ms", 0);
+    u->planned_moves = event_ms(e, "planned_moves", 0);
+    u->planned_still_ms = event_ms(e, "planned_still_ms", 0);
+}
+
+static int begin(struct apply *a)
+{
+    const struct event *e = a->e;
+    const char *names = event_get(e, "nodes");
+    node_set hosts = 0, wanted = names != NULL ? nodes_parse(names) : ~(node_set)0;
+    struct op *o = rolling_op(a->s);
+
+    if (o != NULL) {
+        (void)reject(a, RC_REFUSED, "another update is already %s",
+                     op_is_scheduled(o) ? "scheduled" : "running");
+        advise(a, "wait for the operation, or cancel it: clusterctl ops cancel %llu",
+               (unsigned long long)o->id);
+        return RC_REFUSED;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        hosts |= state_node(a->s, id) != NULL ? NODE_BIT(id) : 0;
+    }
+    if ((hosts & wanted) == 0 || (hosts & (hosts - 1)) == 0) {
+        return reject(a, RC_REFUSED, "a rolling update needs a node to update, and another one for its VMs");
+    }
+    o = op_new(a, OP_ROLLING, "");
+    if (o == NULL) {
+        return a->out->rc;
+    }
+    a->s->rolling = (struct rolling){.op = o->id, .hosts = hosts & wanted};
+    read_settings(e, &a->s->rolling);
+    for (unsigned i = 0; i < e->kvs; i++) {
+        struct vm *vm = strcmp(e->kv[i].key, "vm") == 0 ? state_vm(a->s, e->kv[i].value) : NULL;
+
+        if (vm != NULL) {
+            vm->blocks_update = o->id;
+        }
+    }
+    if (!schedule_op(a, o)) {
+        op_become(a, o, OPS_RUNNING);
+        due(a, o, NULL);
+    }
+    return 0;
+}
+
+/* A job is never interrupted, so decide.c ends the update. */
+static int cancel(struct apply *a, struct op *o)
+{
+    (void)o;
+    a->s->rolling.paused = false;
+    return 0;
+}
+
+static void return_to_service(const struct apply *a, struct node *n)
+{
+    if (n->update.held) {
+        resume_node(a, n, false);
+    }
+    n->update.changed = false;
+}
+
+static void ended(struct apply *a, const struct op *o)
+{
+    struct rolling *u = &a->s->rolling;
+    struct node *n = state_node(a->s, u->node);
+    struct op *drain = n != NULL ? state_op(a->s, n->op) : NULL;
+    bool drain_failed = o->state == OPS_FAILED && u->abort[0] == '\0' &&
+                        (u->step == ROLLING_DRAIN || u->step == ROLLING_BLOCKED);
+
+    if (rolling_owns(a->s, drain)) {
+        op_finish(a, drain, OPS_CANCELLED, "the update has ended");
+    }
+    /* N8: a host that was changed stays in maintenance. Any other one may be needed, say after a crash. */
+    if (n != NULL && n->state == NODE_ONLINE && n->op == 0 && !n->update.changed && !drain_failed) {
+        return_to_service(a, n);
+    }
+    u->failed_ms = o->state == OPS_FAILED ? o->ended_ms : 0;
+    text_copy(u->error, sizeof u->error, o->error);
+}
+
+const struct op_driver op_rolling = {.command = EV_CMD_ROLLING_UPDATE,
+                                     .begin = begin,
+                                     .due = due,
+                                     .cancel = cancel,
+                                     .ended = ended,
+                                     .next = rolling_next};
+
+int cmd_op_pause(struct apply *a)
+{
+    const struct op *o = rolling_op(a->s);
+    bool pause = a->e->kind == EV_CMD_OP_PAUSE;
+
+    if (o == NULL || o->id != a->e->id || o->cancel) {
+        return reject(a, RC_REFUSED, "operation %llu is not a rolling update that is scheduled or running",
+                      (unsigned long long)a->e->id);
+    }
+    if (a->s->rolling.paused != pause) {
+        a->s->rolling.paused = pause;
+        restart_timer(a);
+    }
+    a->out->op = o->id;
+    return 0;
+}
+
+void rolling_abort(struct state *s, const struct node *n, const char *what)
+{
+    if (rolling_running(s) != NULL && s->rolling.abort[0] == '\0') {
+        text_format(s->rolling.abort, sizeof s->rolling.abort, "node '%s' %s during the update", n->name,
+                    what);
+    }
+}
+
+int rolling_check_free(struct apply *a, const struct node *n)
+{
+    if (host_of(a->s) != n || a->s->rolling.step == ROLLING_PREPARE) {
+        return 0;
+    }
+    (void)reject(a, RC_REFUSED, "node '%s' is being updated (N8)", n->name);
+    advise(a, "wait for the operation, or cancel it: clusterctl ops cancel %llu",
+           (unsigned long long)a->s->rolling.op);
+    return RC_REFUSED;
+}
+
+/* ---- steps ---- */
+
+static int begin_drain(struct apply *a, struct node *n)
+{
+    const struct rolling *u = &a->s->rolling;
+    bool in_service = n->mode == MODE_ACTIVE || n->until_boot;
+    struct op *o;
+
+    if (n->op != 0 || n->state != NODE_ONLINE || n->sleep.state != SLEEP_AWAKE) {
+        return reject(a, RC_REFUSED, "node '%s' is busy or not online", n->name);
+    }
+    o = op_begin_node(a, n, OP_DRAIN);
+    if (o == NULL) {
+        return a->out->rc;
+    }
+    o->parent = u->op;
+    text_copy(o->blocked, sizeof o->blocked, u->blocked[0] != '\0' ? u->blocked : "wait");
+    drain_start(a, n, o, false);
+    n->update.held = n->update.held || in_service; /* an operator's own drain outlasts the update */
+    return 0;
+}
+
+int apply_rolling_step(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct rolling *u = &a->s->rolling;
+    struct node *n = state_node(a->s, e->node);
+    struct op *o = rolling_running(a->s);
+
+    if (o == NULL || o->id != e->id || u->step_index != e->index || e->num >= ROLLING_STEPS || n == NULL ||
+        (u->node != 0 && u->node != n->id) || op_has_job(a->s, o->id)) {
+        return reject(a, RC_REFUSED, "the update is no longer at the step that this decision follows");
+    }
+    if (e->num == ROLLING_DRAIN && begin_drain(a, n) != 0) {
+        return a->out->rc;
+    }
+    if (e->num == ROLLING_SETTLE) {
+        int64_t ms = e->time_ms - u->install_ms;
+
+        n->update.took_ms = ms < 1 ? 1 : ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
+        u->session = n->session;
+    }
+    if (e->num == ROLLING_CHECK) {
+        u->done |= NODE_BIT(n->id);
+        u->skipped |= u->step == ROLLING_PREPARE ? NODE_BIT(n->id) : 0;
+        return_to_service(a, n);
+    }
+    u->rebooted |= u->step == ROLLING_REBOOT ? NODE_BIT(n->id) : 0;
+    u->install_ms = e->num == ROLLING_INSTALL ? e->time_ms : u->install_ms;
+    u->peer = e->num == ROLLING_CANARY_IN ? e->to : u->peer;
+    u->node = e->num == ROLLING_CHECK ? 0 : n->id;
+    state_op(a->s, u->op)->node = u->node; /* not `o`: the drain may have moved it */
+    enter(a, (enum rolling_step)e->num);
+    return 0;
+}
+
+void rolling_op_ended(struct apply *a, const struct op *o)
+{
+    struct rolling *u = &a->s->rolling;
+
+    if (o->parent == 0 || rolling_running(a->s) == NULL) {
+        return;
+    }
+    if (rolling_owns(a->s, o)) {
+        u->outcome = o->state == OPS_DONE ? STEP_DONE : STEP_FAILED;
+        text_copy(u->error, sizeof u->error, o->error);
+        restart_timer(a);
+    } else if (rolling_owns(a->s, state_op(a->s, o->parent)) && op_row(o->kind)->moves &&
+               o->state == OPS_DONE) {
+        u->moves++;
+        if (o->stood_ms > u->still_ms) {
+            u->still_ms = o->stood_ms;
+            text_copy(u->still_vm, sizeof u->still_vm, o->subject);
+        }
+    }
+}
+
+/* ---- jobs ---- */
+
+bool job_is_of_rolling(enum job_kind kind)
+{
+    return job_row(kind)->time == TIME_UPDATE;
+}
+
+int rolling_apply_job(struct apply *a, enum job_kind kind)
+{
+    struct rolling *u = &a->s->rolling;
+    struct node *n = host_of(a->s);
+    bool changes = kind == JOB_HOST_INSTALL || kind == JOB_HOST_REBOOT;
+    char why[TEXT_SIZE];
+
+    if (n == NULL || a->e->id != u->op || rolling_table[u->step].job != kind || u->outcome != STEP_OPEN ||
+        op_has_job(a->s, u->op) || (kind != JOB_CANARY && a->e->node != n->id) ||
+        (kind == JOB_HOST_REBOOT && n->booted > u->step_index)) {
+        return reject(a, RC_REFUSED, "the update is no longer at the step that this decision follows");
+    }
+    if (changes && rolling_host_is_needed(a->s, n, why)) { /* N8 */
+        return reject(a, RC_REFUSED, "%.300s (N8)", why);
+    }
+    if (state_add_job(a->s, a->index, kind) == NULL) {
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    n->update.changed = n->update.changed || changes;
+    u->jobs++;
+    restart_timer(a);
+    return 0;
+}
+
+void rolling_job_ended(struct apply *a, const struct job *j, const char *failure)
+{
+    struct rolling *u = &a->s->rolling;
+    const char *found = event_get(a->e, "update");
+
+    if (rolling_running(a->s) == NULL || j->op != u->op) {
+        return;
+    }
+    u->outcome = failure != NULL                                 ? STEP_FAILED
+                 : found != NULL && strcmp(found, "none") == 0   ? STEP_NO_UPDATE
+                 : found != NULL && strcmp(found, "reboot") == 0 ? STEP_NEEDS_REBOOT
+                                                                 : STEP_DONE;
+    text_copy(u->error, sizeof u->error, failure);
+    restart_timer(a);
+}
+
+/* ---- L2: every wait ends ---- */
+
+/* Jobs, drains and wake-ups have their own deadlines. */
+static bool is_waiting(const struct state *s)
+{
+    const struct rolling *u = &s->rolling;
+
+    if (rolling_running(s) == NULL || u->paused || u->expired) {
+        return false;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX && u->step == ROLLING_CHECK; id++) {
+        if (s->node[id].sleep.state == SLEEP_WAKING) {
+            return false;
+        }
+    }
+    return !op_has_job(s, u->op) && (u->step != ROLLING_DRAIN || u->outcome != STEP_OPEN);
+}
+
+void rolling_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+{
+    const struct rolling *u = &s->rolling;
+    uint32_t patience_ms = u->boot_ms < PATIENCE_MS ? u->boot_ms : PATIENCE_MS;
+    uint32_t ms = u->step == ROLLING_SETTLE                                 ? u->settle_ms
+                  : u->step == ROLLING_BLOCKED                              ? BLOCKED_MS
+                  : u->step == ROLLING_INSTALL || u->step == ROLLING_REBOOT ? u->boot_ms
+                                                                            : patience_ms;
+
+    if (is_waiting(s)) {
+        cb(ctx, &(struct deadline){DL_ROLLING, u->op, u->timer, ms});
+    }
+}
+
+int deadline_rolling(struct apply *a)
+{
+    struct rolling *u = &a->s->rolling;
+
+    if (!is_waiting(a->s) || a->e->id != u->op || a->e->index != u->timer) {
+        return reject(a, RC_REFUSED, "the timer is obsolete, because its operation no longer waits for it");
+    }
+    u->expired = true;
+    return 0;
+}

@@ -1,0 +1,399 @@
+/* decide.c - the next step of a rolling update, or its end. */
+#include "common/units.h"
+#include "core/op/op.h"
+#include "core/rolling/rolling.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#define JOBS_MAX 5 /* of one step; a job is lost, and repeated, when its node's clusterd restarts */
+
+struct turn {
+    struct decide *d;
+    const struct op *o;
+    const struct rolling *u;
+    const struct node *n; /* the host; NULL between two hosts */
+};
+
+static void fail(const struct turn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void fail(const struct turn *t, const char *fmt, ...)
+{
+    char why[TEXT_SIZE];
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(why, sizeof why, fmt, ap);
+    va_end(ap);
+    decide_op_end(t->d, t->o, OPS_FAILED, why);
+}
+
+/* The check may pass by itself, until the step's timer expires. */
+static void wait_for(const struct turn *t, const char *why)
+{
+    if (!t->u->expired) {
+        decide_note(t->d, "%s", why);
+    } else if (t->n == NULL) {
+        fail(t, "the cluster is not ready for an update: %s", why);
+    } else {
+        fail(t, "step '%s' on node '%s' timed out: %s", rolling_table[t->u->step].word, t->n->name, why);
+    }
+}
+
+static struct event *go_to(const struct turn *t, enum rolling_step step, const char *why)
+{
+    struct event *e = decide_emit(t->d, EV_ROLLING_STEP, "%s", why);
+
+    if (e != NULL) {
+        e->id = t->o->id;
+        e->index = t->u->step_index;
+        e->num = step;
+        e->node = t->n->id;
+    }
+    return e;
+}
+
+static void run_job(const struct turn *t, const struct node *on, uint32_t to)
+{
+    const struct rolling_row *row = &rolling_table[t->u->step];
+    char why[TEXT_SIZE];
+    struct event *e;
+
+    if (t->u->jobs >= JOBS_MAX) {
+        fail(t, "clusterd restarted %u times during step '%s' on node '%s'", JOBS_MAX, row->word, t->n->name);
+        return;
+    }
+    if (!decide_ready(t->d, on->id)) {
+        (void)rolling_host_is_unfit(t->d, on, why);
+        wait_for(t, why);
+        return;
+    }
+    e = decide_emit(t->d, EV_JOB, "%s",
+                    t->u->jobs == 0 ? "the rolling update has reached this step"
+                                    : "clusterd restarted before it reported the result of this step");
+    if (e != NULL) {
+        e->num = row->job;
+        e->node = on->id;
+        e->to = to;
+        e->id = t->o->id;
+        text_copy(e->subject, sizeof e->subject, t->n->name);
+    }
+}
+
+/* REQ-F12. True: the update ends, because the host would not be finished within the window. */
+static bool window_ends(const struct turn *t, uint32_t drain_ms)
+{
+    bool guess;
+    int64_t needs_ms = (int64_t)drain_ms + rolling_host_ms(t->d->s, t->n->id, &guess);
+    int64_t left_ms = t->u->until_ms - t->d->s->time_ms;
+
+    if (t->u->until_ms == 0 || needs_ms <= left_ms) {
+        return false;
+    }
+    fail(t, "node '%s' was not updated, because that takes about %s and the maintenance window has %s left",
+         t->n->name, duration_text(needs_ms).text, duration_text(left_ms > 0 ? left_ms : 0).text);
+    return true;
+}
+
+/* ---- before a host ---- */
+
+struct outlook_of_drain {
+    const struct rolling *u;
+    uint32_t ms;
+    bool soon;
+    char obstacle[TEXT_SIZE];
+};
+
+static void note_move(void *ctx, const struct rolling_move *m)
+{
+    struct outlook_of_drain *out = ctx;
+    bool awaited = strcmp(out->u->blocked, "wait") == 0 && m->vm->blocks_update == out->u->op;
+
+    if (m->kind != OP_NONE && m->end_ms > out->ms) {
+        out->ms = m->end_ms;
+    }
+    if (m->no_room || (m->kind == OP_NONE && !awaited)) {
+        out->soon = m->soon;
+        text_format(out->obstacle, sizeof out->obstacle, "VM '%s' could not leave its node: %.250s",
+                    m->vm->name, m->why);
+    }
+}
+
+/* True if a VM could not leave one of these nodes; the update then waits or ends. */
+static bool is_blocked(const struct turn *t, node_set nodes, uint32_t *drain_ms)
+{
+    struct outlook_of_drain out = {.u = t->u};
+
+    for (; nodes != 0 && out.obstacle[0] == '\0' && t->d->rc == 0; nodes &= nodes - 1) {
+        t->d->rc = rolling_foresee(t->d->s, t->d->w, node_set_first(nodes), note_move, &out);
+    }
+    if (out.obstacle[0] != '\0' && out.soon) {
+        wait_for(t, out.obstacle);
+    } else if (out.obstacle[0] != '\0') {
+        fail(t, "the cluster is not ready for an update: %s", out.obstacle);
+    }
+    *drain_ms = out.ms;
+    return out.obstacle[0] != '\0' || t->d->rc != 0;
+}
+
+/* True if the cluster is fit, and the round has decided nothing that could change that. */
+static bool is_calm(const struct turn *t)
+{
+    char why[TEXT_SIZE];
+
+    if (rolling_cluster_is_unfit(t->d, false, why)) {
+        wait_for(t, why);
+        return false;
+    }
+    return t->d->out == NULL || t->d->out->n == 0;
+}
+
+static bool wakes_nodes(const struct turn *t)
+{
+    bool some = false;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = &t->d->s->node[id];
+        bool sleeps = n->sleep.state == SLEEP_EMPTYING || (n->sleep.state == SLEEP_OFF && n->op == 0);
+        struct event *e = sleeps ? decide_emit(t->d, EV_OP_BEGIN, "a rolling update needs all nodes") : NULL;
+
+        if (e != NULL) {
+            e->num = OP_WAKE;
+            e->node = id;
+        }
+        some = some || sleeps || n->sleep.state == SLEEP_WAKING;
+    }
+    return some;
+}
+
+static void finish(const struct turn *t)
+{
+    const struct rolling *u = t->u;
+    int updated = __builtin_popcountll(u->done & ~u->skipped);
+    char why[TEXT_SIZE], longest[TEXT_SIZE] = "";
+
+    if (u->still_ms != 0) {
+        text_format(longest, sizeof longest, "; VM '%s' had the longest downtime, %s (planned: %s)",
+                    u->still_vm, duration_text(u->still_ms).text, duration_text(u->planned_still_ms).text);
+    }
+    text_format(why, sizeof why,
+                "updated %d of %d nodes in %s (planned: %s), with %u migrations (planned: %u)%s", updated,
+                __builtin_popcountll(u->hosts), duration_text(t->d->s->time_ms - u->began_ms).text,
+                duration_text(u->planned_ms).text, u->moves, u->planned_moves, longest);
+    decide_op_end(t->d, t->o, OPS_DONE, why);
+}
+
+static void step_check(const struct turn *t)
+{
+    node_set pending = t->u->hosts & ~t->u->done;
+    struct turn next = *t;
+    uint32_t drain_ms;
+
+    if (pending == 0) {
+        finish(t);
+        return;
+    }
+    if (wakes_nodes(t) || !is_calm(t)) {
+        return;
+    }
+    /* The VMs of all hosts are checked before the first host is touched. */
+    if (t->u->done == 0 && is_blocked(t, pending, &drain_ms)) {
+        return;
+    }
+    next.n = state_node(t->d->s, rolling_next_host(t->d->s, pending));
+    if (!window_ends(&next, 0)) {
+        (void)go_to(&next, ROLLING_PREPARE, "all nodes, volumes and replicas are healthy");
+    }
+}
+
+static void step_prepare(const struct turn *t)
+{
+    uint32_t drain_ms;
+
+    if (t->u->outcome == STEP_OPEN) {
+        run_job(t, t->n, 0);
+    } else if (t->u->outcome == STEP_NO_UPDATE && t->u->reboot != REBOOT_ALWAYS && !t->n->update.changed) {
+        (void)go_to(t, ROLLING_CHECK, "the host has nothing to install and needs no reboot");
+    } else if (is_calm(t) && !is_blocked(t, NODE_BIT(t->n->id), &drain_ms) && !window_ends(t, drain_ms)) {
+        (void)go_to(t, ROLLING_DRAIN, "the cluster is healthy, and can do without this node");
+    }
+}
+
+static void step_drain(const struct turn *t)
+{
+    if (t->u->outcome == STEP_DONE) {
+        (void)go_to(t, ROLLING_RECORD, "the node is empty");
+    } else if (t->u->outcome == STEP_FAILED && strcmp(t->u->blocked, "wait") == 0 &&
+               t->n->mode == MODE_DRAINING && node_holds_vms(t->d->s, t->n->id)) {
+        (void)go_to(t, ROLLING_BLOCKED, t->u->error);
+    } else if (t->u->outcome == STEP_FAILED) {
+        fail(t, "node '%s' could not be drained: %s", t->n->name, t->u->error);
+    }
+}
+
+static void step_blocked(const struct turn *t)
+{
+    if (node_holds_vms(t->d->s, t->n->id) || t->n->op != 0 || !decide_ready(t->d, t->n->id)) {
+        wait_for(t, "VMs are still on the node; migrate or stop them to let the update continue");
+    } else {
+        (void)go_to(t, ROLLING_DRAIN, "the VMs that could not be migrated have left the node");
+    }
+}
+
+/* ---- the host is changed ---- */
+
+static void step_record(const struct turn *t)
+{
+    if (t->u->outcome == STEP_OPEN) {
+        run_job(t, t->n, 0);
+    } else {
+        (void)go_to(t, ROLLING_INSTALL, "the host's state is recorded");
+    }
+}
+
+static void change_host(const struct turn *t)
+{
+    char why[TEXT_SIZE];
+
+    if (rolling_host_is_needed(t->d->s, t->n, why)) { /* N8 */
+        wait_for(t, why);
+    } else {
+        run_job(t, t->n, 0);
+    }
+}
+
+static void step_install(const struct turn *t)
+{
+    const struct rolling *u = t->u;
+    bool needs_reboot = u->outcome == STEP_NEEDS_REBOOT;
+
+    if (u->outcome == STEP_OPEN) {
+        if (u->jobs > 0 || !window_ends(t, 0)) {
+            change_host(t);
+        }
+    } else if (u->reboot == REBOOT_ALWAYS || (needs_reboot && u->reboot == REBOOT_AUTO)) {
+        (void)go_to(t, ROLLING_REBOOT, needs_reboot ? "the update needs a reboot" : "--reboot always");
+    } else {
+        (void)go_to(t, ROLLING_VERIFY,
+                    needs_reboot ? "the update needs a reboot, which is left to the operator (--reboot never)"
+                                 : "the update needs no reboot");
+    }
+}
+
+static void step_reboot(const struct turn *t)
+{
+    bool booted = t->n->booted > t->u->step_index;
+
+    if (booted && decide_ready(t->d, t->n->id)) {
+        (void)go_to(t, ROLLING_VERIFY, "the host has rebooted and joined the cluster");
+    } else if (booted || t->n->state == NODE_OFFLINE) {
+        wait_for(t, "the host has not joined the cluster after its reboot");
+    } else if (t->u->outcome != STEP_OPEN) {
+        wait_for(t, "the host has not shut down for its reboot");
+    } else {
+        change_host(t);
+    }
+}
+
+/* ---- after a host ---- */
+
+/* VMs will come from hosts that are not updated yet, so one of those is the better test. 0: there is none. */
+static uint32_t canary_peer(const struct turn *t)
+{
+    node_set peers = (t->d->live_closed & NODE_BIT(t->n->id)) == 0 ? t->d->open & ~t->d->live_closed : 0;
+
+    return node_set_first((peers & ~t->u->done) != 0 ? peers & ~t->u->done : peers);
+}
+
+static void step_verify(const struct turn *t)
+{
+    char why[TEXT_SIZE];
+    struct event *e;
+
+    /* A node that the operator had drained may be there only for its vote. */
+    if ((t->n->update.held && rolling_host_is_unfit(t->d, t->n, why)) || rolling_lacks_a_node(t->d, why)) {
+        wait_for(t, why);
+    } else if (t->u->outcome == STEP_OPEN) {
+        run_job(t, t->n, 0);
+    } else if (canary_peer(t) == 0 || !t->n->update.held) {
+        (void)go_to(t, ROLLING_SETTLE, "the host is intact; no VMs will be live-migrated to it");
+    } else if ((e = go_to(t, ROLLING_CANARY_IN, "the host is intact")) != NULL) {
+        e->to = canary_peer(t);
+    }
+}
+
+static void step_canary(const struct turn *t)
+{
+    const struct node *peer = &t->d->s->node[t->u->peer];
+    bool in = t->u->step == ROLLING_CANARY_IN;
+
+    if (t->u->outcome == STEP_OPEN) {
+        run_job(t, in ? peer : t->n, in ? t->n->id : peer->id);
+    } else {
+        (void)go_to(t, in ? ROLLING_CANARY_OUT : ROLLING_SETTLE, "the canary VM has migrated");
+    }
+}
+
+static void step_settle(const struct turn *t)
+{
+    const char *ailment = core_ailment(t->d->w, t->n->id);
+    bool ready = decide_ready(t->d, t->n->id); /* it is not for a moment after each election */
+    char why[TEXT_SIZE];
+
+    if (t->n->state != NODE_ONLINE || t->n->session != t->u->session) {
+        fail(t, "node '%s' did not stay healthy: its clusterd stopped or restarted", t->n->name);
+    } else if ((ailment != NULL || (ready && t->n->update.held)) && rolling_host_is_unfit(t->d, t->n, why)) {
+        fail(t, "node '%s' did not stay healthy: %s", t->n->name, why);
+    } else if (ready && t->u->expired) {
+        (void)go_to(t, ROLLING_CHECK, "the host has passed all checks");
+    }
+}
+
+/* ---- any step ---- */
+
+/* Neither a pause nor a cancellation leaves the canary VM behind. */
+static bool has_canary(const struct rolling *u)
+{
+    return (u->step == ROLLING_CANARY_IN && u->outcome != STEP_OPEN) ||
+           (u->step == ROLLING_CANARY_OUT && u->outcome == STEP_OPEN && u->jobs == 0);
+}
+
+void rolling_next(struct decide *d, const struct op *o)
+{
+    static void (*const steps[ROLLING_STEPS])(const struct turn *t) = {
+        [ROLLING_CHECK] = step_check,      [ROLLING_PREPARE] = step_prepare,
+        [ROLLING_DRAIN] = step_drain,      [ROLLING_BLOCKED] = step_blocked,
+        [ROLLING_RECORD] = step_record,    [ROLLING_INSTALL] = step_install,
+        [ROLLING_REBOOT] = step_reboot,    [ROLLING_VERIFY] = step_verify,
+        [ROLLING_CANARY_IN] = step_canary, [ROLLING_CANARY_OUT] = step_canary,
+        [ROLLING_SETTLE] = step_settle};
+    const struct rolling *u = &d->s->rolling;
+    const struct turn t = {d, o, u, state_node(d->s, u->node)};
+    const struct rolling_row *row = &rolling_table[u->step];
+
+    if (op_has_job(d->s, o->id)) {
+        return;
+    }
+    if (u->abort[0] != '\0' || (t.n == NULL && u->step != ROLLING_CHECK)) {
+        fail(&t, "%s", u->abort);
+    } else if (u->outcome == STEP_FAILED && row->job != JOB_NONE) {
+        fail(&t, "step '%s' failed on node '%s': %s", row->word, t.n->name, u->error);
+    } else if (o->cancel && !has_canary(u)) {
+        decide_op_end(d, o, OPS_CANCELLED, "cancelled by the operator");
+    } else if (!u->paused || has_canary(u)) {
+        steps[u->step](&t);
+    }
+}
+
+void rolling_waits(const struct state *s, const struct world *w, char why[TEXT_SIZE])
+{
+    const struct op *o = rolling_running(s);
+    struct decide d;
+
+    decide_init(&d, s, w, NULL);
+    if (o != NULL) {
+        rolling_next(&d, o);
+    }
+    text_copy(why, TEXT_SIZE, d.note);
+    decide_fini(&d);
+}

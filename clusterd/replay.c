@@ -1,0 +1,164 @@
+#include "replay.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "adapters/store.h"
+#include "common/rc.h"
+#include "core/core.h"
+#include "journal/journal.h"
+
+/* The journal does not record what the coordinator saw, so both versions assume the same. */
+static struct world world_of(const struct state *s)
+{
+    struct world w = {.self = s->coordinator, .level = s->level};
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(s, id);
+        bool present = n != NULL && (n->state == NODE_ONLINE || n->state == NODE_JOINING);
+
+        w.members |= n != NULL ? NODE_BIT(id) : 0;
+        w.present |= present ? NODE_BIT(id) : 0;
+        w.ring |= present || (n != NULL && n->state == NODE_GRACE) ? NODE_BIT(id) : 0;
+    }
+    return w;
+}
+
+static void print_node(const struct state *s, const char *word, uint32_t id)
+{
+    if (state_node(s, id) != NULL) {
+        printf(" %s %s", word, s->node[id].name);
+    }
+}
+
+static int print_decisions(struct state *s, struct err *err)
+{
+    struct decisions d = {NULL, 0, 0};
+    struct world w = world_of(s);
+    int rc = core_decide(s, &w, &d);
+
+    for (unsigned i = 0; i < d.n; i++) {
+        const struct event *e = &d.e[i];
+
+        printf("; %s", event_key(e->kind));
+        if (e->kind == EV_JOB || e->kind == EV_OP_BEGIN) {
+            printf(" %s", e->kind == EV_JOB ? job_row(e->num)->word : op_row(e->num)->word);
+        } else if (e->kind == EV_OP_END) {
+            printf(" %" PRIu64 " %s", e->id, op_state_key((enum op_state)e->num));
+        }
+        printf("%s%s", e->subject[0] != '\0' ? " " : "", e->subject);
+        print_node(s, "on", e->node);
+        print_node(s, "to", e->to);
+    }
+    decisions_fini(&d);
+    return rc != 0 ? err_set(err, rc, "out of memory") : 0;
+}
+
+/* As shell/driver.c reads it. */
+static int read_entry(const struct state *s, const struct journal_entry *entry, struct event *e,
+                      struct err *err)
+{
+    bool opens = entry->kind == JOURNAL_OPEN;
+    struct rd r;
+    uint32_t node;
+    uint64_t session;
+    int rc;
+
+    rd_init(&r, entry->payload, entry->len);
+    node = opens ? rd_u32(&r) : 0;
+    session = opens ? rd_u64(&r) : 0;
+    rc = event_decode(e, r.p, rd_left(&r), err);
+    if (opens) {
+        e->origin = node;
+        e->session = session;
+        e->num = entry->term;
+        e->time_ms = s->time_ms;
+    }
+    return rc;
+}
+
+/* The decisions of one round are consecutive entries, so the core decides only before the first of them. */
+static int replay(struct state *s, const struct journal_load *load, struct err *err)
+{
+    bool line_open = false, after_decision = false;
+    int rc = 0;
+
+    for (size_t i = 0; i < load->n_entries && rc == 0; i++) {
+        const struct journal_entry *entry = &load->entries[i];
+        struct applied out;
+        struct event e;
+
+        if (entry->index <= s->index || (entry->kind != JOURNAL_OPEN && entry->kind != JOURNAL_DATA)) {
+            continue;
+        }
+        rc = read_entry(s, entry, &e, err);
+        if (rc == 0 && line_open && !(after_decision && event_who(e.kind) == 'D')) {
+            rc = print_decisions(s, err);
+        }
+        if (rc == 0) {
+            core_apply(s, &e, entry->term, entry->index, &out);
+            printf("%s%" PRIu64 " %s %s", line_open ? "\n" : "", entry->index, event_key(e.kind),
+                   out.rc == 0 ? "accepted" : "rejected");
+            line_open = true;
+            after_decision = event_who(e.kind) == 'D';
+        }
+        event_fini(&e);
+    }
+    if (rc == 0 && line_open) {
+        rc = print_decisions(s, err);
+        printf("\n");
+    }
+    return rc;
+}
+
+static int replay_loaded(const struct journal_load *load, struct err *err)
+{
+    struct state *s;
+    char digest[33];
+    int rc;
+
+    if (load->lost || (load->n_entries == 0 && load->snapshot.index == 0)) {
+        return err_set(err, RC_CORRUPT, "the directory has no journal, or a damaged one");
+    }
+    s = load->snapshot.index != 0 ? state_decode(load->blob, load->snapshot.size, err) : state_new();
+    if (s == NULL) {
+        return err->rc != 0 ? err->rc : err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    rc = replay(s, load, err);
+    if (rc == 0) {
+        hash_hex(state_digest(s), digest);
+        printf("state %s\n", digest);
+    }
+    state_free(s);
+    return rc;
+}
+
+int replay_print(const char *dir, const char *state_dir, struct err *err)
+{
+    struct stat copy, own;
+    struct journal_load load;
+    struct store_port port;
+    struct store *store;
+    int rc;
+
+    if (stat(dir, &copy) != 0 ||
+        (stat(state_dir, &own) == 0 && own.st_dev == copy.st_dev && own.st_ino == copy.st_ino)) {
+        (void)err_set(err, RC_USAGE, "cannot replay '%s': it must be a directory with a copy of the journal",
+                      dir);
+        err_hint(err, "copy %s/" STORE_DB "* to an empty directory", state_dir);
+        return RC_USAGE;
+    }
+    store = store_new(dir, NULL, NULL, NULL);
+    if (store == NULL) {
+        return err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    store_port(store, &port);
+    rc = port.load(port.ctx, &load, err);
+    if (rc == 0) {
+        rc = replay_loaded(&load, err);
+        journal_load_fini(&load);
+    }
+    store_free(store);
+    return rc;
+}

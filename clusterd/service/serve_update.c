@@ -1,0 +1,259 @@
+/* serve_update.c - the command that begins a rolling update, and its plan. */
+#include "service/handler.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "core/exclusive.h"
+#include "core/rolling/rolling.h"
+#include "service/plan.h"
+#include "service/view_impl.h"
+
+#define BOOT_MIN_MS 1000
+
+static node_set arg_nodes(const struct call *c, const char *name)
+{
+    struct json_object *list = arg_get(c, name);
+    node_set set = 0;
+
+    for (size_t i = 0; i < list_length(list); i++) {
+        set |= NODE_BIT(state_node_by_name(c->view.s, text_at(list, i))->id);
+    }
+    return set;
+}
+
+static int fill_nodes(struct call *c, node_set nodes)
+{
+    char ids[4 * NODES_MAX] = "";
+    size_t len = 0;
+
+    for (; nodes != 0; nodes &= nodes - 1) {
+        len +=
+            (size_t)snprintf(ids + len, sizeof ids - len, "%s%u", len > 0 ? "," : "", node_set_first(nodes));
+    }
+    return len > 0 ? event_put(&c->event, "nodes", ids) : 0;
+}
+
+int fill_start_time(struct call *c)
+{
+    if (arg_get(c, "at_ms") == NULL) {
+        return 0;
+    }
+    if (c->view.s->level < ROLLING_LEVEL) { /* an older coordinator would drain the node at once */
+        return refuse_level(c->err, "--at", ROLLING_LEVEL, c->view.s->level);
+    }
+    if (arg_number(c, "at_ms", 0) / 1000 + 60 < (uint64_t)time(NULL)) {
+        return err_set(c->err, RC_USAGE, "the start time (--at) is in the past");
+    }
+    return fill_number(c, "at_ms");
+}
+
+static int c_update(struct call *c, struct json_object **result)
+{
+    static const char *const words[] = {"program", "reboot", "blocked"};
+    static const char *const numbers[] = {"settle_ms",  "boot_ms",       "until_ms",        "list",
+                                          "planned_ms", "planned_moves", "planned_still_ms"};
+    struct json_object *vms = arg_get(c, "vms");
+    const char *program = arg_text(c, "program");
+    int rc;
+
+    (void)result;
+    if (program != NULL && (program[0] != '/' || strlen(program) >= PATH_SIZE)) {
+        return err_set(c->err, RC_USAGE, "--run needs an absolute path of fewer than %d bytes", PATH_SIZE);
+    }
+    if (arg_number(c, "boot_ms", BOOT_MIN_MS) < BOOT_MIN_MS) {
+        return err_set(c->err, RC_USAGE, "--boot-timeout must be at least one second");
+    }
+    rc = fill_nodes(c, arg_nodes(c, "nodes"));
+    rc = rc != 0 ? rc : fill_start_time(c);
+    for (size_t i = 0; i < sizeof words / sizeof *words && rc == 0; i++) {
+        rc = fill_word(c, words[i]);
+    }
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers && rc == 0; i++) {
+        rc = fill_number(c, numbers[i]);
+    }
+    for (size_t i = 0; i < list_length(vms) && rc == 0; i++) {
+        if (event_put(&c->event, "vm", text_at(vms, i)) != 0) {
+            rc = err_set(c->err, RC_REFUSED,
+                         "too many VMs cannot leave their nodes; update fewer nodes at a time");
+        }
+    }
+    return rc != 0 ? rc : check_event_size(c);
+}
+
+/* ---- the plan: the drains are played one after the other on a copy of the state ---- */
+
+struct planning {
+    const struct view *view;
+    struct state *s;
+    struct json_object *moves; /* borrowed */
+    uint32_t node, drain_ms, count;
+};
+
+static void name_blocked(void *ctx, const struct rolling_move *m)
+{
+    struct planning *p = ctx;
+
+    if (m->kind == OP_NONE && !m->no_room) {
+        m->vm->blocks_update = p->s->rolling.op;
+    }
+}
+
+static void add_move(void *ctx, const struct rolling_move *m)
+{
+    struct planning *p = ctx;
+    struct json_object *o = json_object_new_object();
+    bool named = m->vm->blocks_update == p->s->rolling.op && !op_row(m->kind)->moves;
+    bool awaited = named && strcmp(p->s->rolling.blocked, "wait") == 0;
+
+    view_put_text(o, "vm", m->vm->name);
+    view_put(o, "from", view_node_name(p->view, p->node));
+    view_put(o, "to", view_node_name(p->view, m->to));
+    view_put_text(o, "how", m->kind != OP_NONE ? op_row(m->kind)->word : awaited ? "wait" : NULL);
+    view_put(o, "still_ms", op_row(m->kind)->moves ? json_object_new_int64(m->still_ms) : NULL);
+    view_put_bool(o, "blocked", named);
+    view_put_bool(o, "refused", m->no_room || (m->kind == OP_NONE && !awaited));
+    view_put_text(o, "why", m->to == 0 ? m->why : NULL);
+    append_json(p->moves, o);
+    if (m->kind != OP_NONE && m->end_ms > p->drain_ms && m->end_ms < INT32_MAX) {
+        p->drain_ms = m->end_ms;
+    }
+    p->count += op_row(m->kind)->moves;
+}
+
+/* The VMs of the rows from `first` on arrive. */
+static void move_vms(struct planning *p, size_t first)
+{
+    for (size_t i = first; i < list_length(p->moves); i++) {
+        struct json_object *o = json_object_array_get_idx(p->moves, i);
+        struct vm *vm = state_vm(p->s, get_text(o, "vm"));
+        const struct node *to =
+            get_text(o, "to") != NULL ? state_node_by_name(p->s, get_text(o, "to")) : NULL;
+        const struct volume *exclusive = vm_exclusive(p->s, vm);
+
+        if (to != NULL) {
+            vm->owner = vm->claim[0].node = to->id;
+        }
+        if (to != NULL && exclusive != NULL) {
+            struct volume *v = state_volume(p->s, exclusive->name);
+
+            v->online = v->held = NODE_BIT(to->id);
+        }
+    }
+    p->s->lists_invalid = true;
+    state_account(p->s);
+}
+
+static int plan_host(struct planning *p, const struct world *w, struct json_object *hosts)
+{
+    struct json_object *o = json_object_new_object();
+    struct node *n = &p->s->node[p->node];
+    size_t first = list_length(p->moves);
+    bool guess;
+    int rc;
+
+    p->drain_ms = p->count = 0;
+    rc = rolling_foresee(p->s, w, p->node, name_blocked, p);
+    rc = rc != 0 ? rc : rolling_foresee(p->s, w, p->node, add_move, p);
+    move_vms(p, first);
+    view_put_text(o, "node", n->name);
+    view_put_bool(o, "asleep", n->sleep.state != SLEEP_AWAKE);
+    view_put_int(o, "migrations", p->count);
+    view_put_int(o, "duration_ms",
+                 (uint64_t)p->drain_ms + rolling_host_ms(p->view->s, p->node, &guess) -
+                     p->view->s->rolling.settle_ms + p->s->rolling.settle_ms);
+    view_put_bool(o, "guess", guess);
+    append_json(hosts, o);
+    p->s->rolling.done |= NODE_BIT(p->node);
+    n->mode = n->update.held ? MODE_ACTIVE : n->mode;
+    return rc;
+}
+
+/* What one more failure would do while the largest of these hosts is out of service. */
+static struct json_object *risks(const struct view *v, node_set hosts)
+{
+    struct json_object *list = json_object_new_array();
+    unsigned votes = (unsigned)__builtin_popcountll(v->world.members) - 1 + v->world.witness;
+    uint32_t largest = node_set_first(hosts);
+    struct spare spare;
+
+    for (node_set left = hosts; left != 0; left &= left - 1) {
+        uint32_t id = node_set_first(left);
+
+        largest = v->s->node[id].memory_mib > v->s->node[largest].memory_mib ? id : largest;
+    }
+    if (votes - 1 < votes / 2 + 1) {
+        append_text(list, "while a host reboots, the failure of another one can cost the cluster its quorum");
+    }
+    if (core_spare_if(v->s, &v->world, &(struct spare_case){.without = NODE_BIT(largest), .enough = 1},
+                      &spare) == 0 &&
+        spare.vms != 0 && spare.nodes == 0) {
+        append_text(list, "while a host is updated, not all VMs could restart if another one fails");
+    }
+    return list;
+}
+
+static node_set hosts_to_update(const struct call *c)
+{
+    node_set asked = arg_nodes(c, "nodes"), idle = arg_nodes(c, "idle"), hosts = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(c->view.s, id);
+
+        if (n != NULL && (asked == 0 || (asked & NODE_BIT(id)) != 0) &&
+            ((idle & NODE_BIT(id)) == 0 || n->update.held || n->update.changed)) {
+            hosts |= NODE_BIT(id);
+        }
+    }
+    return hosts;
+}
+
+static int plan_hosts(struct call *c, node_set hosts, struct json_object *result)
+{
+    struct planning p = {.view = &c->view, .moves = get_json(result, "moves")};
+    struct plan plan;
+    int rc = plan_init(&plan, &c->view, c->err);
+
+    event_init(&c->event, EV_CMD_ROLLING_UPDATE);
+    rc = rc != 0 ? rc : fill_nodes(c, hosts);
+    rc = rc != 0 ? rc : fill_word(c, "blocked");
+    rc = rc != 0 ? rc : fill_number(c, "settle_ms");
+    rc = rc != 0 ? rc : plan_command(&plan, &c->event, c->err);
+    event_fini(&c->event);
+    for (p.s = plan.s; rc == 0 && rolling_pending(p.s) != 0;) {
+        p.node = rolling_next_host(p.s, rolling_pending(p.s));
+        if (plan_host(&p, &plan.world, get_json(result, "hosts")) != 0) {
+            rc = err_set(c->err, RC_NO_MEMORY, "out of memory");
+        }
+    }
+    plan_fini(&plan);
+    return rc;
+}
+
+static int q_update_plan(struct call *c, struct json_object **result)
+{
+    AUTO_JSON struct json_object *o = json_object_new_object();
+    node_set hosts = hosts_to_update(c);
+    char why[TEXT_SIZE];
+    struct decide d;
+    int rc;
+
+    decide_init(&d, c->view.s, &c->view.world, NULL);
+    view_put_text(o, "obstacle", rolling_cluster_is_unfit(&d, true, why) ? why : NULL);
+    decide_fini(&d);
+    put_json(o, "hosts", json_object_new_array());
+    put_json(o, "moves", json_object_new_array());
+    rc = hosts != 0 ? plan_hosts(c, hosts, o) : 0;
+    if (rc == 0) {
+        put_json(o, "risks", hosts != 0 ? risks(&c->view, hosts) : json_object_new_array());
+        *result = STEAL(o);
+    }
+    return rc;
+}
+
+const struct handler update_handlers[] = {
+    {"update", EV_CMD_ROLLING_UPDATE, c_update},
+    {"update plan", EV_NONE, q_update_plan},
+    {.name = NULL},
+};

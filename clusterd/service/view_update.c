@@ -1,0 +1,125 @@
+/* view_update.c - a rolling update as a document, and its failure as a problem. */
+#include "service/view_impl.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "core/rolling/rolling.h"
+
+#define NAMES_SIZE (NODES_MAX * (NAME_SIZE + 2))
+#define HINT_SIZE  (NAMES_SIZE + PATH_SIZE + 512)
+#define SHOWN_S    86400 /* a failure that has left no host in maintenance */
+
+static node_set held_nodes(const struct state *s)
+{
+    node_set set = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        set |= s->node[id].update.held ? NODE_BIT(id) : 0;
+    }
+    return set;
+}
+
+/* The command that continues with the remaining hosts, and how to give up instead. */
+static void say_remedy(const struct view *v, char out[HINT_SIZE])
+{
+    static const char *const reboot[] = {"", " --reboot always", " --reboot never"};
+    const struct rolling *u = &v->s->rolling;
+    node_set held = held_nodes(v->s);
+    size_t len = (size_t)snprintf(out, HINT_SIZE, "fix the cause, then continue: clusterctl update");
+
+    for (node_set left = (u->hosts & ~u->done) | held; left != 0; left &= left - 1) {
+        len += (size_t)snprintf(out + len, HINT_SIZE - len, " %s", v->s->node[node_set_first(left)].name);
+    }
+    len += (size_t)snprintf(out + len, HINT_SIZE - len, "%s%s%s%s%s", u->program[0] != '\0' ? " --run " : "",
+                            u->program, reboot[u->reboot], u->blocked[0] != '\0' ? " --blocked " : "",
+                            u->blocked);
+    if (held != 0) {
+        (void)snprintf(out + len, HINT_SIZE - len, "; or use the host as it is: clusterctl node resume %s",
+                       v->s->node[node_set_first(held)].name);
+    } else {
+        (void)snprintf(out + len, HINT_SIZE - len, "; or dismiss this: clusterctl ops cancel %" PRIu64,
+                       u->op);
+    }
+}
+
+void view_update_problem(const struct view *v, struct json_object *list)
+{
+    const struct rolling *u = &v->s->rolling;
+    node_set held = held_nodes(v->s), untouched = u->hosts & ~u->done & ~held;
+    char done[NAMES_SIZE], kept[NAMES_SIZE], rest[NAMES_SIZE], hint[HINT_SIZE];
+
+    if (rolling_op(v->s) != NULL || u->error[0] == '\0' ||
+        (held == 0 && time(NULL) - u->failed_ms / 1000 > SHOWN_S)) {
+        return;
+    }
+    say_remedy(v, hint);
+    view_put_problem(
+        list, PROBLEM_UPDATE_FAILED, v->cluster, hint,
+        "the rolling update has stopped: %s. Updated: %.200s. In maintenance: %.200s. Not updated: %.200s",
+        u->error, u->done != 0 ? view_names_text(v, u->done, done, sizeof done) : "none",
+        held != 0 ? view_names_text(v, held, kept, sizeof kept) : "none",
+        untouched != 0 ? view_names_text(v, untouched, rest, sizeof rest) : "none");
+}
+
+/* What its drains do with the VMs. */
+static struct json_object *parts(const struct view *v, const struct op *op)
+{
+    struct json_object *list = json_object_new_array();
+
+    for (unsigned i = 0; i < v->s->ops; i++) {
+        const struct op *part = &v->s->op[i], *parent = state_op(v->s, part->parent);
+
+        if (parent != NULL && parent->parent == op->id) {
+            append_json(list, view_operation(v, part, false));
+        }
+    }
+    return list;
+}
+
+static struct json_object *results(const struct view *v)
+{
+    const struct rolling *u = &v->s->rolling;
+    struct json_object *o = json_object_new_object();
+
+    view_put_text(o, "step", rolling_table[u->step].word);
+    view_put_bool(o, "paused", u->paused);
+    view_put_time(o, "until", u->until_ms);
+    view_put(o, "hosts", view_node_names(v, u->hosts));
+    view_put(o, "updated", view_node_names(v, u->done & ~u->skipped));
+    view_put(o, "rebooted", view_node_names(v, u->rebooted));
+    view_put_int(o, "migrations", u->moves);
+    view_put_int(o, "longest_downtime_ms", u->still_ms);
+    view_put_text(o, "longest_downtime_vm", u->still_vm);
+    view_put_int(o, "planned_ms", u->planned_ms);
+    view_put_int(o, "planned_migrations", u->planned_moves);
+    view_put_int(o, "planned_downtime_ms", u->planned_still_ms);
+    return o;
+}
+
+void view_update(const struct view *v, const struct op *op, struct json_object *o, bool full)
+{
+    const struct rolling *u = &v->s->rolling;
+    char text[HINT_SIZE];
+
+    if (op->id != u->op) { /* the state describes only the last update */
+        return;
+    }
+    view_put(o, "update", results(v));
+    if (op->state == OPS_RUNNING) {
+        (void)snprintf(text, sizeof text, "%s%s", u->paused ? "paused after " : "",
+                       rolling_table[u->step].activity);
+        view_put_text(o, "activity", text);
+        rolling_waits(v->s, &v->world, text);
+        view_put_text(o, "waits", text);
+    } else if (op->state > OPS_DONE && (op->state == OPS_FAILED || held_nodes(v->s) != 0)) {
+        say_remedy(v, text);
+        view_put_text(o, "remedy", text);
+    }
+    if (full) {
+        view_put(o, "operations", parts(v, op));
+        view_put(o, "blocked", json_object_new_array());
+    }
+}

@@ -1,0 +1,20 @@
+/* sim_update.h - rolling updates and scheduled drains. */
+#ifndef SIM_UPDATE_H
+#define SIM_UPDATE_H
+
+#include "sim.h"
+
+bool update_is_played(void);
+/* The operator begins, pauses or resumes an update, or schedules a drain. False: not now. */
+bool update_wish(struct event *e, const struct host *h);
+/* After the faults, the operator cancels what would wait for a person or for a distant time. */
+bool update_repair(struct event *e, const struct state *st);
+/* The agent actions. */
+void update_prepare(struct agent *a);
+void update_install(struct agent *a);
+void update_reboot(struct agent *a);
+void update_check(struct agent *a);
+/* Checks N8. */
+void update_look(void);
+
+#endif
