@@ -30,6 +30,20 @@ static void a9_a_planned_reboot_costs_no_quorum(void **unused)
     kit_end(&k);
 }
 
+/* The others may be silent because a ring is forming, so the time for a departure does not run out. */
+static void a9_a_departure_outlasts_a_stall(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    kit_begin(&k, 1, 2);
+    kit_elect(&k, true);
+    assert_int_equal(kit_change(&k, JOURNAL_EV_MEMBER_LEAVES, 1), RC_BUSY);
+    k.j->now_ms += 60000;
+    assert_int_equal(jvoters_leaves(k.j, 1), RC_BUSY);
+    kit_end(&k);
+}
+
 /* The coordinator itself leaves: it has no vote, and leads until it has said that it is gone. */
 static void a9_a_coordinator_that_leaves_leads_to_its_end(void **unused)
 {
@@ -457,6 +471,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a9_a_planned_reboot_costs_no_quorum),
+        cmocka_unit_test(a9_a_departure_outlasts_a_stall),
         cmocka_unit_test(a9_a_coordinator_that_leaves_leads_to_its_end),
         cmocka_unit_test(a9_who_has_handed_over_does_not_wake),
         cmocka_unit_test(a9_whose_vote_helps_nobody_rests_first),
