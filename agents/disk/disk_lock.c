@@ -29,6 +29,7 @@ void disk_locks_add(struct disk_locks *l, const char *id, const char *path)
 
     if (l->n < DISK_LOCKS_MAX) {
         l->disk[l->n].path = path;
+        l->disk[l->n].shared = false;
         l->disk[l->n++].at = (off_t)(hash_bytes(zero, id, strlen(id)).lo >> 2);
     }
 }
@@ -77,17 +78,19 @@ void disk_locks_of(const struct domain *d, struct disk_locks *out)
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
 
-        if (k->writable && !k->shareable && is_known(k->source, id)) {
+        if (k->writable && out->n < DISK_LOCKS_MAX && is_known(k->source, id)) {
             disk_locks_add(out, id, k->source);
+            out->disk[out->n - 1].shared = k->shareable;
         }
     }
 }
 
 /* ---- the locks ---- */
 
-static int byte(int fd, int cmd, off_t at, struct flock *l)
+static int byte(int fd, int cmd, const struct disk_lock *disk, struct flock *l)
 {
-    *l = (struct flock){.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = at, .l_len = 1};
+    *l = (struct flock){
+        .l_type = disk->shared ? F_RDLCK : F_WRLCK, .l_whence = SEEK_SET, .l_start = disk->at, .l_len = 1};
     return fcntl(fd, cmd, l);
 }
 
@@ -96,7 +99,7 @@ static int take_own(const struct disk_locks *l, int fd, struct err *e)
     struct flock f;
 
     for (unsigned i = 0; i < l->n; i++) {
-        if (byte(fd, F_OFD_SETLK, l->disk[i].at, &f) < 0) {
+        if (byte(fd, F_OFD_SETLK, &l->disk[i], &f) < 0) {
             return errno == EAGAIN || errno == EACCES
                        ? err_set(e, RC_BUSY, "disk '%s' is in use by another VM on this host",
                                  l->disk[i].path)
@@ -114,7 +117,7 @@ static int look_at(const struct disk_locks *l, int folder, const char *stamp, st
     struct flock f;
 
     for (unsigned i = 0; fd >= 0 && i < l->n && rc == RC_OK; i++) {
-        if (byte(fd, F_OFD_GETLK, l->disk[i].at, &f) == 0 && f.l_type != F_UNLCK) {
+        if (byte(fd, F_OFD_GETLK, &l->disk[i], &f) == 0 && f.l_type != F_UNLCK) {
             rc = err_set(e, RC_BUSY, "disk '%s' is in use on node '%.*s'", l->disk[i].path,
                          (int)(strlen(stamp) - strlen(STAMP)), stamp);
         }

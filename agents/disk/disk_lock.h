@@ -16,17 +16,20 @@
 
 #define DISK_LOCKS_MAX 64
 
+struct disk_lock {
+    const char *path; /* borrowed: as the definition names it; for messages */
+    off_t at;
+    bool shared; /* <shareable/>: it excludes only VMs that want the disk for themselves */
+};
+
 struct disk_locks {
-    struct {
-        const char *path; /* borrowed: as the definition names it; for messages */
-        off_t at;
-    } disk[DISK_LOCKS_MAX];
+    struct disk_lock disk[DISK_LOCKS_MAX];
     unsigned n;
 };
 
 /* Adds the disk of that name (disk_id.h). */
 void disk_locks_add(struct disk_locks *l, const char *id, const char *path);
-/* The block devices and servers' disks that a domain writes to and shares with no other. Those that are this
+/* The block devices and servers' disks that a domain writes to. Those that are this
  * host's alone, or that nobody can tell from others, are left out. */
 void disk_locks_of(const struct domain *d, struct disk_locks *out);
 

@@ -130,6 +130,14 @@ static bool wants_post_copy(const struct copying *c)
            !c->route.tunnelled;
 }
 
+/* G1: a member of a guest cluster must not miss a heartbeat, so it is not throttled either. */
+static void keep_heartbeat(struct steer *s, uint32_t heartbeat_ms)
+{
+    s->stop_max_ms = s->stop_max_ms < heartbeat_ms / 3 ? s->stop_max_ms : heartbeat_ms / 3;
+    s->stop_ms = s->stop_ms < s->stop_max_ms ? s->stop_ms : s->stop_max_ms;
+    s->may_slow = false;
+}
+
 /* QEMU does not survive post-copy with several streams. */
 static void steer_begin(struct copying *c, virDomainPtr dom, long until)
 {
@@ -138,9 +146,12 @@ static void steer_begin(struct copying *c, virDomainPtr dom, long until)
     c->steer.stop_ms = c->steer.stop_ms != 0 ? c->steer.stop_ms : STOP_MS;
     c->steer.stop_max_ms = (uint32_t)ocf_int("migrate_stop_max_ms");
     c->steer.may_slow = ocf_bool("migrate_auto_converge");
+    if (ocf_int("heartbeat_ms") > 0) {
+        keep_heartbeat(&c->steer, (uint32_t)ocf_int("heartbeat_ms"));
+    }
     c->steer.may_post_copy = wants_post_copy(c) && !method_is_parallel(c->method) && c->method != METHOD_RDMA;
     c->steer.may_pack = c->may_pack;
-    c->steer.compresses = method_compresses(c->method);
+    c->steer.compresses = method_compresses(c->method) && ocf_int("heartbeat_ms") == 0;
     share_begin(&c->steer.share, &c->lanes, dom);
     c->limit_mib = c->steer.share.mib;
 }
@@ -210,8 +221,9 @@ static void choose_method(struct copying *c, virDomainPtr dom)
                                     .tls = c->route.tls,
                                     .post_copy = ocf_bool("migrate_post_copy")};
 
-    c->may_pack =
-        c->transport == TRANSPORT_COMPRESSED || (c->transport == TRANSPORT_AUTO && !cpus_are_busy());
+    /* G1: compressing all memory adds up to a second of downtime. */
+    c->may_pack = ocf_int("heartbeat_ms") == 0 && (c->transport == TRANSPORT_COMPRESSED ||
+                                                   (c->transport == TRANSPORT_AUTO && !cpus_are_busy()));
     c->method = method_of(c->transport == TRANSPORT_AUTO ? transport_choose(&facts) : c->transport);
     if (c->may_pack) {
         pack_from_the_beginning(c, dom);

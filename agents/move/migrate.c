@@ -119,8 +119,18 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
         pace_say_tried(&m.c.steer.pace, m.c.line, method_packs(m.c.method));
     }
     if (here == VIRT_RUNNING) {
+        bool busy = end == JOB_TIMED_OUT && m.c.steer.pace.pass > 0;
+
         ocf_say("stayed: yes");
-        if (end == JOB_TIMED_OUT && m.c.steer.pace.pass > 0) {
+        if (busy && ocf_int("heartbeat_ms") != 0) {
+            ocf_say("busy: yes");
+            return ocf_fail(
+                OCF_ERR_GENERIC,
+                "live migration %s, but the guest cluster allows %s; the VM is still running; use a "
+                "faster migration network or post_copy=yes, or stop the VM and start it on %s",
+                what, duration_text(m.c.steer.stop_max_ms).text, target);
+        }
+        if (busy) {
             ocf_say("busy: yes"); /* nothing was wrong but that */
         }
         return ocf_fail(OCF_ERR_GENERIC,
@@ -206,6 +216,7 @@ static int check_running(void)
 
     if (rc == RC_OK) {
         moves = vm_check_moves(&d);
+        d.may_share = ocf_bool("shared_disks");
         rc = domain_safe(&d, &e);
     }
     if (moves == OCF_SUCCESS && rc != RC_REFUSED) {

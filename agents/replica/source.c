@@ -51,10 +51,10 @@ static bool is_file(const struct domain_disk *disk)
     return strcmp(disk->type, "block") != 0 && strcmp(disk->type, "network") != 0;
 }
 
-/* A disk of the guest, and not a CD-ROM, a passed-through LUN or a backing file. */
+/* A disk of the guest, and not a CD-ROM, a passed-through LUN, a shared disk or a backing file. */
 static bool is_guest_disk(const struct domain_disk *disk)
 {
-    return disk->below == 0 && strcmp(disk->device, "disk") == 0;
+    return disk->below == 0 && strcmp(disk->device, "disk") == 0 && !(disk->shareable && disk->writable);
 }
 
 int source_check_passthrough(const struct source *s, const char *only, struct err *e)
@@ -65,8 +65,16 @@ int source_check_passthrough(const struct source *s, const char *only, struct er
     for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d.disks[i];
 
-        if (disk->below == 0 && disk->writable && strcmp(disk->device, "lun") == 0 &&
-            is_wanted(only, disk->target)) {
+        if (disk->below > 0 || !disk->writable || !is_wanted(only, disk->target)) {
+            continue;
+        }
+        if (disk->shareable) {
+            rc = err_set(
+                e, RC_REFUSED,
+                "cannot copy shared disk %s, because QEMU cannot track the writes of other VMs; select "
+                "the other disks with --disks, and back up this one from inside a guest",
+                disk->target);
+        } else if (strcmp(disk->device, "lun") == 0) {
             rc = err_set(e, RC_REFUSED,
                          "cannot copy disk %s, because QEMU cannot track writes to a passed-through LUN; "
                          "change device='lun' to device='disk': clusterctl vm edit %s",
@@ -394,7 +402,6 @@ static int start_paused(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_
 bool source_may_start_while_open(const char *definition)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
-    bool first = true;
 
     if (domain_load(definition, strlen(definition), "the VM's definition", &d, NULL) != RC_OK) {
         return true;
@@ -405,13 +412,7 @@ bool source_may_start_while_open(const char *definition)
         if (!is_guest_disk(disk) || !disk->writable) {
             continue;
         }
-        if (!is_file(disk)) {
-            return true;
-        }
-        if (first && xml_child(disk->node, "shareable", true) == NULL) {
-            break; /* C7: the lock on this image keeps the VM from starting */
-        }
-        first = false;
+        return !is_file(disk); /* C7: the lock on the first image file keeps the VM from starting */
     }
     return false;
 }

@@ -15,6 +15,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/definition_rename.c \
 	agents/vm/definition_report.c \
 	agents/vm/firmware.c agents/vm/firmware.h \
+	agents/vm/app_answer.c agents/vm/app_answer.h agents/vm/app_checks.c \
 	agents/vm/guests.c \
 	agents/vm/load.c \
 	agents/vm/images.c agents/vm/images.h \

@@ -138,8 +138,10 @@ static bool is_modified(const struct image_file *file, const struct image_entry 
 {
     struct image_file again = *file;
 
-    return (ocf_bool("images_sealed") ? file->entry.mtime_ns != before->mtime_ns
-                                      : is_older(&file->entry, before)) &&
+    /* Other members of a guest cluster write to a shared disk while this VM is off. */
+    return (ocf_bool("images_sealed") && !domain_shares(&vm.domain, file->entry.path)
+                ? file->entry.mtime_ns != before->mtime_ns
+                : is_older(&file->entry, before)) &&
            !is_open_at_rest(file->entry.path) && image_probe(&again) == 0 &&
            again.entry.mtime_ns != before->mtime_ns;
 }

@@ -48,13 +48,16 @@ static int io_error_pauses(struct domain *d)
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
         xmlNode *driver = xml_child(k->node, "driver", false);
+        /* A guest cluster must see the error, so that another member takes over. */
+        const char *policy = k->shareable ? "report" : "stop";
 
-        if (k->below > 0 || strcmp(k->device, "disk") != 0 || driver == NULL ||
-            xmlHasProp(driver, X("error_policy")) != NULL || xmlHasProp(driver, X("rerror_policy")) != NULL) {
+        if (k->below > 0 || (strcmp(k->device, "disk") != 0 && !(k->shareable && k->writable)) ||
+            driver == NULL || xmlHasProp(driver, X("error_policy")) != NULL ||
+            xmlHasProp(driver, X("rerror_policy")) != NULL) {
             continue;
         }
-        if (xmlSetProp(driver, X("error_policy"), X("stop")) == NULL ||
-            xmlSetProp(driver, X("rerror_policy"), X("stop")) == NULL) {
+        if (xmlSetProp(driver, X("error_policy"), X(policy)) == NULL ||
+            xmlSetProp(driver, X("rerror_policy"), X(policy)) == NULL) {
             return RC_NO_MEMORY;
         }
         changed = true;

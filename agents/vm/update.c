@@ -152,6 +152,7 @@ static int read_next(struct action *a)
                      "the new domain XML that is waiting to be applied has the UUID of a different VM");
     }
     /* C4, S8: what is attached now obeys them as what is started does. */
+    next.may_share = ocf_bool("shared_disks");
     rc = rc != RC_OK ? rc : domain_safe(&next, e);
     if (rc == RC_OK) {
         domain_compare(&vm.domain, &next, &changes);

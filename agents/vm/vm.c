@@ -60,6 +60,7 @@ int vm_configure(void)
                         ocf_get("uuid"), ocf_get("config"), vm.domain.uuid);
     }
     vm.domain.host_cache = ocf_bool("host_cache");
+    vm.domain.may_share = ocf_bool("shared_disks");
     memcpy(vm.uuid, vm.domain.uuid, sizeof vm.uuid);
     (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
     return OCF_SUCCESS;
@@ -254,7 +255,7 @@ int vm_fail_start(const char *what)
     return vm_fail_locked(image);
 }
 
-/* All images that its guest writes to; ends with the first that fails. */
+/* All images that only its guest writes to; ends with the first that fails. */
 static int each_image(virDomainPtr dom, int (*look)(const char *image, pid_t qemu), pid_t qemu)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
@@ -264,7 +265,7 @@ static int each_image(virDomainPtr dom, int (*look)(const char *image, pid_t qem
     for (size_t i = 0; i < live.n_disks && rc == OCF_SUCCESS; i++) {
         const struct domain_disk *d = &live.disks[i];
 
-        if (d->writable && strcmp(d->type, "file") == 0 && *d->source) {
+        if (d->writable && !d->shareable && strcmp(d->type, "file") == 0 && *d->source) {
             rc = look(d->source, qemu);
         }
     }

@@ -1,6 +1,7 @@
 /* rule.c - rules of placement: which VMs stay apart or together, and which nodes may have a VM. */
 #include "cli.h"
 #include "client.h"
+#include "common/units.h"
 #include "output/output.h"
 #include "query.h"
 
@@ -22,7 +23,12 @@ static void print_list(struct json_object *document)
         struct json_object *possible = out_get(o, "possible"), *preferred = out_get(o, "preferred");
 
         table_cell(t, "%s", out_text(o, "id"));
-        table_cell(t, "%s", out_text(o, "kind"));
+        if (strcmp(out_text(o, "kind"), "guests") == 0) {
+            table_cell(t, "guests (heartbeat %s)",
+                       duration_text(json_object_get_int64(out_get(o, "heartbeat_ms"))).text);
+        } else {
+            table_cell(t, "%s", out_text(o, "kind"));
+        }
         table_cell(t, "%s", out_join(out_get(o, "vms")));
         table_cell(t, "%s", out_length(possible) ? out_join(possible) : "");
         table_cell(t, "%s", out_length(preferred) ? out_join(preferred) : "");

@@ -90,6 +90,13 @@ static void print_vm(struct json_object *vm)
                strcmp(out_text(vm, "guest"), "hangs") == 0 ? "not responding" : "responding",
                out_when(out_text(vm, "guest_since")));
     }
+    if (!out_is_null(vm, "check")) {
+        struct json_object *check = out_get(vm, "check");
+
+        printf("  check        %s: %s%s%s\n", out_text(check, "probe"),
+               out_is_null(check, "state") ? "no result" : out_text(check, "state"),
+               out_is_null(check, "answer") ? "" : ": ", get_text(check, "answer"));
+    }
     printf("  node         %s (owner %s%s%s)\n", out_text(vm, "node"), out_text(vm, "owner"),
            out_is_null(vm, "home") ? "" : ", drained from ",
            out_is_null(vm, "home") ? "" : out_text(vm, "home"));

@@ -99,6 +99,7 @@ interface Vm {
     restart_gives: string | null;
     guest?: "answers" | "hangs" | null;
     guest_since?: string | null;
+    check?: { probe: string; state: string | null; answer: string | null };
     /** Paused by a person. */
     suspended: boolean;
 }

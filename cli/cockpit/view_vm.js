@@ -30,6 +30,8 @@ function facts(vm, more) {
         ["Last stop", more?.ended && `${when(more.ended.time)} on node ${more.ended.node}, because ${more.ended.text}`],
         ["Guest", more?.guest &&
             `${more.guest === "hangs" ? "not responding" : "responding"} since ${when(more.guest_since)}`],
+        ["Application check", more?.check &&
+            [more.check.probe, more.check.state ?? "no result", more.check.answer].filter(Boolean).join(": ")],
         ["Restart needed", more?.restart_needed],
         ["Priority", vm.priority],
         ["Size", `${memory(vm.memory_mib)}, ${cpus} CPU${cpus === 1 ? "" : "s"}`],

@@ -512,6 +512,28 @@ static bool rule_leaves(struct json_object *rule, struct json_object *now, struc
     return false;
 }
 
+/* A `guests` rule with the same members, or more, takes its place. Removing it first might be refused (S8).
+ */
+static bool rule_is_superseded(struct json_object *rule, struct json_object *wanted)
+{
+    struct json_object *vms = out_get(rule, "vms");
+
+    JSON_EACH(out_get(wanted, "rules"), it)
+    {
+        struct json_object *other = json_object_iter_peek_value(&it);
+        bool has_all =
+            strcmp(out_text(rule, "kind"), "guests") == 0 && strcmp(out_text(other, "kind"), "guests") == 0;
+
+        for (size_t i = 0; i < out_length(vms) && has_all; i++) {
+            has_all = out_has(out_get(other, "vms"), text_at(vms, i));
+        }
+        if (has_all) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Before the VMs, with which rules leave by themselves. */
 static void diff_rules_removed(struct changes *d, struct json_object *now, struct json_object *wanted)
 {
@@ -521,7 +543,7 @@ static void diff_rules_removed(struct changes *d, struct json_object *now, struc
         struct json_object *r = json_object_iter_peek_value(&it);
         bool stays = out_get(out_get(wanted, "rules"), text) != NULL;
 
-        if (!stays || rule_leaves(r, now, wanted)) {
+        if ((!stays && !rule_is_superseded(r, wanted)) || rule_leaves(r, now, wanted)) {
             struct change *c = diff_change(d, '-', "rule", out_text(r, "id"), "rule remove",
                                            client_args("rule", out_text(r, "id"), NULL));
 

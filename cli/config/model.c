@@ -62,6 +62,7 @@ static void sort_names(struct json_object *names)
 char *config_rule_name(struct json_object *rule)
 {
     static const char *const lists[] = {"vms", "possible", "preferred"};
+    unsigned long heartbeat_ms = strtoul(out_text(rule, "heartbeat_ms"), NULL, 10);
     char *name = malloc(RULE_TEXT_MAX);
 
     if (name == NULL) {
@@ -75,6 +76,9 @@ char *config_rule_name(struct json_object *rule)
                      : i == 1 ? ", possible on "
                               : ", preferably on ",
                      out_get(rule, lists[i]));
+    }
+    if (heartbeat_ms != 0 && heartbeat_ms != 1000) { /* the default */
+        (void)snprintf(name + strlen(name), RULE_TEXT_MAX - strlen(name), ", heartbeat %lu ms", heartbeat_ms);
     }
     return name;
 }

@@ -1,12 +1,15 @@
 #include "adapters/addresses.h"
 
 #include <arpa/inet.h>
+#include <dirent.h>
 #include <ifaddrs.h>
+#include <limits.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/netlink.h"
 
 #define LIBVIRT_NETWORKS "/run/libvirt/network"
@@ -77,7 +80,60 @@ static bool has(void *ctx, const char *name)
     return access(path, F_OK) == 0;
 }
 
+/* The bridge of a libvirt network, from the status file that libvirt has written. False: it has none. */
+static bool find_bridge(const char *network, char bridge[IF_NAMESIZE])
+{
+    char line[sizeof LIBVIRT_NETWORKS + 300];
+    AUTO_FCLOSE FILE *f = NULL;
+
+    (void)snprintf(line, sizeof line, LIBVIRT_NETWORKS "/%s.xml", network);
+    f = fopen(line, "re");
+    while (f != NULL && fgets(line, sizeof line, f) != NULL) {
+        if (sscanf(line, " <bridge name='%15[^']", bridge) == 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The first character of a network device's attribute; EOF if it has none. */
+static int attribute(const char *device, const char *name)
+{
+    char path[PATH_MAX];
+    AUTO_FCLOSE FILE *f = NULL;
+
+    (void)snprintf(path, sizeof path, "/sys/class/net/%s/%s", device, name);
+    f = fopen(path, "re");
+    return f != NULL ? fgetc(f) : EOF;
+}
+
+static enum uplink uplink(void *ctx, const char *name)
+{
+    char bridge[IF_NAMESIZE], path[PATH_MAX];
+    enum uplink best = UPLINK_NONE;
+    const struct dirent *port;
+    DIR *ports;
+
+    (void)ctx;
+    if (sscanf(name, "bridge:%15s", bridge) != 1 &&
+        (strncmp(name, "network:", 8) != 0 || !find_bridge(name + 8, bridge))) {
+        return UPLINK_NONE;
+    }
+    (void)snprintf(path, sizeof path, "/sys/class/net/%s/brif", bridge);
+    ports = opendir(path);
+    while (ports != NULL && best != UPLINK_UP && (port = readdir(ports)) != NULL) {
+        if (port->d_name[0] != '.' && strncmp(port->d_name, "vnet", 4) != 0 &&
+            attribute(port->d_name, "tun_flags") == EOF) {
+            best = attribute(port->d_name, "carrier") == '1' ? UPLINK_UP : UPLINK_DOWN;
+        }
+    }
+    if (ports != NULL) {
+        (void)closedir(ports);
+    }
+    return best;
+}
+
 void addresses_port(struct network_port *out)
 {
-    *out = (struct network_port){.find = find, .has = has};
+    *out = (struct network_port){.find = find, .has = has, .uplink = uplink};
 }

@@ -477,7 +477,10 @@ static const struct command rule[] = {
      .details = "'apart' keeps the VMs on different nodes (anti-affinity). 'together' keeps them on the same "
                 "node (affinity). 'owners' sets the nodes that may run the VM (--possible) and the nodes "
                 "that are tried first (--preferred).\n\n"
-                "All rules except --preferred are mandatory, for automatic placement and for your commands. "
+                "'guests' declares the members of a guest cluster. They run on different nodes if possible, "
+                "migrate one at a time, are never paused for as long as --heartbeat, and may share disks. "
+                "Repeat the command to add members or to change the heartbeat.\n\n"
+                "All rules except 'guests' and --preferred are mandatory, for automatic placement and for your commands. "
                 "A rule that conflicts with another rule is refused. A running VM that violates a new rule "
                 "is not moved; `clusterctl explain vm VM` reports the violation. After a VM or host crash, a "
                 "VM in a 'together' rule restarts on another node if it cannot run with its group.",

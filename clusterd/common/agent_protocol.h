@@ -230,6 +230,15 @@
     X(arrives, OCF_BOOLEAN, "0", false, false, "whether the VM is being live-migrated to this node",          \
       "If set, the lock-disks action locks the VM's disks even though the migration's source node still "     \
       "has them locked.")                                                                                     \
+    X(shared_disks, OCF_BOOLEAN, "0", false, false, "allow shareable disks",                                  \
+      "If set, raw disks may be marked shareable. QEMU does not lock them, so the caller must ensure that "   \
+      "only "                                                                                                 \
+      "cooperating guests run on them.")                                                                      \
+    X(heartbeat_ms, OCF_INTEGER, "0", false, false, "heartbeat timeout of the VM's guest cluster, in ms",     \
+      "If set, a live migration allows at most a third of this time as downtime, and neither throttles the "  \
+      "guest nor compresses all its memory.")                                                                 \
+    X(checks, OCF_STRING, "", false, false, "application checks to run",                                      \
+      "One line for each VM: its UUID, a space, and its check, such as tcp:5432.")                            \
     X(domain, OCF_STRING, NULL, false, false, "name or UUID of a libvirt domain",                             \
       "Name or UUID of the domain whose XML the dump action prints.")
 
@@ -357,8 +366,8 @@ struct result_row {
     bool repeats;   /* every line is copied, whatever its size; otherwise only the last one */
 };
 
-/* X(key, members of struct result_row). The tables of `inventory`, `guests` and `load` have their own
- * parsers. */
+/* X(key, members of struct result_row). The tables of `inventory`, `guests`, `checks` and `load` have their
+ * own parsers. */
 #define AGENT_RESULTS(X)                                                                                     \
     /* Results of jobs. */                                                                                   \
     X(behind, .to = TO_JOB, .repeats = true) /* a file that a hand-over leaves here */                       \
@@ -407,7 +416,9 @@ struct result_row {
     X(needs, .to = TO_SHELL)              /* marks the output as complete */                                 \
     /* `disks`, and each action that may change the definition. */                                           \
     X(image, .to = TO_DEFINITION, .stored_as = "disk")                                                       \
-    X(below, .to = TO_DEFINITION) /* a backing file */                                                       \
+    X(below, .to = TO_DEFINITION)    /* a backing file */                                                    \
+    X(shared, .to = TO_DEFINITION)   /* a <shareable/> disk */                                               \
+    X(reserved, .to = TO_DEFINITION) /* … with SCSI reservations */                                        \
     X(memory_mib, .to = TO_DEFINITION)                                                                       \
     X(cpus, .to = TO_DEFINITION)                                                                             \
     X(restart, .to = TO_DEFINITION)    /* why the VM needs a restart */                                      \

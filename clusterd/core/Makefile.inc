@@ -22,6 +22,8 @@ libcore_a_SOURCES = \
 	clusterd/core/op/sleep.c \
 	clusterd/core/rolling/apply.c clusterd/core/rolling/checks.c clusterd/core/rolling/decide.c \
 	clusterd/core/rolling/rolling.h \
+	clusterd/core/guest/app_check.c clusterd/core/guest/guest.h clusterd/core/guest/members.c \
+	clusterd/core/guest/shared_disk.c clusterd/core/guest/turn.c clusterd/core/guest/uplink.c \
 	clusterd/core/optimize.c clusterd/core/optimize.h \
 	clusterd/core/outlook.c clusterd/core/outlook.h \
 	clusterd/core/placement/rating.c clusterd/core/placement/rating.h \

@@ -91,12 +91,9 @@ static bool is_settled(const struct decide *d, uint32_t node)
     return load != NULL && load->steady && load->vms == keys;
 }
 
-/* The wall clock may have been set back; then the time counts as past. */
 static bool is_within(const struct decide *d, int64_t since_ms, unsigned windows)
 {
-    int64_t ms = d->w->loads->wall_ms - since_ms, span = (int64_t)windows * d->s->opt.balance_window_ms;
-
-    return since_ms != 0 && ms < span && ms > -span;
+    return optimize_is_recent(d, since_ms, (int64_t)windows * d->s->opt.balance_window_ms);
 }
 
 /* Checking a node reads all of its VMs, so a target is checked only once it is chosen. */
@@ -248,6 +245,7 @@ static uint32_t find_target(const struct search *se, const struct candidate *c)
     uint32_t from = c->vm->claim[0].node, source_percent = rating_of(&se->d, c->vm, from).cpu_percent;
     node_set preferred = place_preferred(c->vm), nodes = 0;
     node_set allowed = ~(se->busy | se->d.unsteady | se->d.live_closed | NODE_BIT(from)) &
+                       optimize_no_worse(&se->d, c->vm) &
                        ((preferred & NODE_BIT(from)) != 0 ? preferred : ~(node_set)0);
     char why[TEXT_SIZE];
     bool soon = false;

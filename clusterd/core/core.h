@@ -102,7 +102,8 @@ enum deadline_kind {
     DL_LIBVIRT,    /* id = node, n = the hang and libvirt_fence_ms: the node may be fenced now (N6) */
     DL_WAKE,       /* id = op, n = tries: pause before a sleeping node is powered on again (N7) */
     DL_SCHEDULE,   /* id = op, n = tries: its scheduled time may have come (REQ-F12) */
-    DL_ROLLING     /* id = op, n = rolling.timer: a step of the update has waited long enough */
+    DL_ROLLING,    /* id = op, n = rolling.timer: a step of the update has waited long enough */
+    DL_TURN        /* id = hash of the VM's name: a guest cluster member has rested, or is overdue (G1) */
 };
 struct deadline {
     enum deadline_kind kind;

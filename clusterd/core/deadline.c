@@ -1,6 +1,7 @@
 /* deadline.c - the times that the state waits for, and what follows when they are over (N2, L2). */
 #include "core/alert.h"
 #include "core/fence/disk_fence.h"
+#include "core/guest/guest.h"
 #include "core/hung_libvirt.h"
 #include "core/losses.h"
 #include "core/lost_path.h"
@@ -20,14 +21,14 @@
 const char *deadline_key(enum deadline_kind k)
 {
     static const char *const keys[] = {
-        [DL_GRACE] = "grace",     [DL_FENCE] = "fence",   [DL_VM] = "vm",
-        [DL_VOLUME] = "volume",   [DL_JOB] = "job",       [DL_STARTUP] = "startup",
-        [DL_ARM] = "arm",         [DL_DRAIN] = "drain",   [DL_COPY] = "copy",
-        [DL_ALERT] = "alert",     [DL_OUTAGE] = "outage", [DL_STEADY] = "steady",
-        [DL_ORDER] = "order",     [DL_BOOT] = "boot",     [DL_SELF_FENCE] = "self-fence",
-        [DL_ENDED] = "ended",     [DL_KEY] = "key",       [DL_LOSS] = "loss",
-        [DL_LIBVIRT] = "libvirt", [DL_WAKE] = "wake",     [DL_SCHEDULE] = "schedule",
-        [DL_ROLLING] = "update"};
+        [DL_GRACE] = "grace",     [DL_FENCE] = "fence",       [DL_VM] = "vm",
+        [DL_VOLUME] = "volume",   [DL_JOB] = "job",           [DL_STARTUP] = "startup",
+        [DL_ARM] = "arm",         [DL_DRAIN] = "drain",       [DL_COPY] = "copy",
+        [DL_ALERT] = "alert",     [DL_OUTAGE] = "outage",     [DL_STEADY] = "steady",
+        [DL_ORDER] = "order",     [DL_BOOT] = "boot",         [DL_SELF_FENCE] = "self-fence",
+        [DL_ENDED] = "ended",     [DL_KEY] = "key",           [DL_LOSS] = "loss",
+        [DL_LIBVIRT] = "libvirt", [DL_WAKE] = "wake",         [DL_SCHEDULE] = "schedule",
+        [DL_ROLLING] = "update",  [DL_TURN] = "guest-cluster"};
 
     return (unsigned)k < sizeof keys / sizeof keys[0] && keys[k] != NULL ? keys[k] : "unknown";
 }
@@ -138,6 +139,7 @@ static void vm_deadlines(const struct state *s, void (*cb)(void *ctx, const stru
             cb(ctx, &(struct deadline){DL_COPY, name_hash(vm->name), vm->copy->tries,
                                        backoff_ms(2000, vm->copy->tries, COPY_PAUSE_MS)});
         }
+        turn_deadlines(vm, cb, ctx);
         if (vm->op != 0 && order_waits_for(s, NULL, vm) != NULL) {
             cb(ctx, &(struct deadline){DL_ORDER, vm->op, 0, s->opt.start_after_timeout_ms});
         }
@@ -344,6 +346,8 @@ int apply_deadline(struct apply *a)
         return deadline_schedule(a);
     case DL_ROLLING:
         return deadline_rolling(a);
+    case DL_TURN:
+        return deadline_turn(a);
     default:
         return reject(a, RC_BAD_INPUT, "unknown kind of timer");
     }

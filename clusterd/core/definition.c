@@ -4,6 +4,7 @@
  * place.
  */
 #include "core/copy.h"
+#include "core/guest/guest.h"
 #include "core/op/op.h"
 
 #include <stdlib.h>
@@ -26,8 +27,9 @@ static unsigned count_key(const struct event *e, const char *key)
 
 bool definition_has_key(const char *key)
 {
-    static const char *const keys[] = {"uuid", "memory_mib", "cpus",  "disk", "network", "was",
-                                       "left", "from_uri",   "limit", "off",  "saved"};
+    static const char *const keys[] = {"uuid",  "memory_mib", "cpus",     "disk",  "network",
+                                       "was",   "left",       "from_uri", "limit", "off",
+                                       "saved", "shared",     "reserved"};
 
     for (unsigned i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         if (strcmp(keys[i], key) == 0) {
@@ -72,6 +74,7 @@ struct vm_next *definition_read(struct apply *a)
             text_copy(d->network[d->networks++], NAME_SIZE, e->kv[i].value);
         }
     }
+    shared_read(e, "", d);
     return d;
 }
 
@@ -107,7 +110,7 @@ int definition_check(struct apply *a, const struct vm_next *d)
             return RC_REFUSED;
         }
     }
-    return 0;
+    return shared_check_definition(a, vm, d);
 }
 
 /* Of those that are no files each node says which disk it is (D1). Both lists may have been given away: NULL.
@@ -137,6 +140,8 @@ void definition_take(struct vm *vm, struct vm_next *d)
     vm->cpus = d->cpus;
     vm->disk = d->disk;
     vm->disks = d->disks;
+    vm->shared = d->shared;
+    vm->reserved = d->reserved;
     vm->network = d->network;
     vm->networks = d->networks;
     vm_host_renew(vm);
@@ -264,7 +269,7 @@ int cmd_vm_edit(struct apply *a)
         next_free(d);
         return a->out->rc;
     }
-    vm->set = set;
+    settings_put(vm, &set);
     d->based_on = vm->xml_hash;
     text_copy(d->left, sizeof d->left, left);
     drop_next(vm);
@@ -369,6 +374,7 @@ static void take_disks(struct apply *a, const struct vm *vm, struct vm_next *d)
             text_copy(d->disk[d->disks++], PATH_SIZE, a->e->kv[i].value);
         }
     }
+    shared_read(a->e, "", d);
 }
 
 /* The event is about the next definition that the VM has. */

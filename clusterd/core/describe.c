@@ -2,6 +2,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/core.h"
 #include "core/fence/fence.h"
+#include "core/guest/guest.h"
 #include "core/images.h"
 #include "core/rolling/rolling.h"
 #include "core/state_edit.h"
@@ -39,6 +40,10 @@ void core_describe_rule(const struct state *s, const struct rule *r, char *out, 
     }
     say_nodes(s, ", possible owners: ", r->possible, out, size);
     say_nodes(s, ", preferred owners: ", r->preferred, out, size);
+    if (r->kind == RULE_GUESTS) {
+        text_format(out + strlen(out), size - strlen(out), ", heartbeat: %s",
+                    duration_text(r->heartbeat_ms).text);
+    }
 }
 
 static const char *node_name(const struct state *s, uint32_t id)
@@ -257,6 +262,7 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_KEY] = "delay before a node retries registering its disk reservation key",
         [DL_LOSS] = "time for a node to regain access to a volume",
         [DL_LIBVIRT] = "time for a hung libvirtd to recover",
+        [DL_TURN] = "wait for a guest cluster member after its migration or reset",
         [DL_WAKE] = "delay before a node that is being woken is powered on again",
         [DL_SCHEDULE] = "time until a scheduled operation is checked or started",
         [DL_ROLLING] = "time that a step of the rolling update waits",
@@ -348,6 +354,13 @@ static bool describe_vm(const struct state *s, const struct event *e, char *out,
                     : e->num == GUEST_ANSWERS ? "answers"
                                               : "no longer responds",
                     colon, text);
+    } else if (e->kind == EV_VM_CHECK) {
+        text_format(out, size, "the application check '%.120s' of VM '%s' %s%s%s",
+                    event_get(e, "check") != NULL ? event_get(e, "check") : "", e->subject,
+                    e->num == CHECK_PASSED   ? "has passed"
+                    : e->num == CHECK_FAILED ? "has failed"
+                                             : "has no result",
+                    colon, text);
     } else if (e->kind == EV_VM_HOST) {
         text_format(out, size, "node '%s' %s host resources that VM '%s' needs%s%s", node_name(s, e->node),
                     e->num == 0 ? "has all" : "is missing", e->subject, colon, text);
@@ -435,6 +448,12 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
         text_format(out, size, "certificates of node '%s': %s", name, e->text != NULL ? e->text : "valid");
     } else if (e->kind == EV_NODE_LIBVIRT) {
         text_format(out, size, "node '%s': %s", name, e->text != NULL ? e->text : "libvirt responds again");
+    } else if (e->kind == EV_NODE_UPLINKS) {
+        char lost[TEXT_SIZE];
+
+        uplinks_text(e->text != NULL ? e->text : "", lost);
+        text_format(out, size, "node '%s' has %s%s", name,
+                    e->text != NULL ? "no uplink for " : "an uplink for all networks again", lost);
     } else if (e->kind == EV_FENCE_SEEN) {
         text_format(out, size, "node '%s' queried fence device '%s' about node '%s': %s", name, e->subject,
                     node_name(s, e->to),

@@ -97,7 +97,7 @@
     /* N4: high availability pauses; kv for_ms: it goes on by itself after that */                           \
     X(EV_CMD_DISARM, "disarm", 'C', 2)                                                                       \
     X(EV_CMD_ARM, "arm", 'C', 2)                                                                             \
-    /* kv kind=apart|together|owners, vm…, possible=1,2, preferred=2; and id = rule */                     \
+    /* kv kind, vm…, possible=1,2, preferred=2, heartbeat_ms; and id = rule */                             \
     X(EV_CMD_RULE_ADD, "rule-add", 'C', 2)                                                                   \
     X(EV_CMD_RULE_REMOVE, "rule-remove", 'C', 2)                                                             \
     X(EV_CMD_NODE_ADD, "node-add", 'C', 2)       /* subject = its name; node = its id; kv address */         \
@@ -238,7 +238,11 @@
     X(EV_CMD_OP_PAUSE, "op-pause", 'C', 7)   /* id = op */                                                   \
     X(EV_CMD_OP_RESUME, "op-resume", 'C', 7) /* id = op */                                                   \
     /* id = op, num = enum rolling_step, node = host, index = rolling.step_index; to = the canary's peer */  \
-    X(EV_ROLLING_STEP, "update-step", 'D', 7)
+    X(EV_ROLLING_STEP, "update-step", 'D', 7)                                                                \
+    /* G3: node, subject, index as in an inventory; num = enum check_state, text = the answer; kv check */   \
+    X(EV_VM_CHECK, "vm-check", 'F', 7)                                                                       \
+    /* node; text = the networks of VMs that have no uplink there, one for each line */                      \
+    X(EV_NODE_UPLINKS, "node-uplinks", 'F', 7)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"
@@ -272,6 +276,7 @@ enum event_kind {
 #define EVF_VOLUME  512u  /* JOB_MIGRATE, OP_TOGETHER: exclusive volumes move with the VM (D13) */
 #define EVF_BALANCE 1024u /* OP_LIVE: the balancer chose it; kv waiting, expected as in struct advice */
 #define EVF_SLEEP   2048u /* OP_DRAIN: the host is powered off afterwards, to save power (N7) */
+#define EVF_CHECK   4096u /* OP_RESET, OP_STOP: the VM's application check has failed (G3) */
 
 /* What is known of one VM on one node (C3). Only OBS_ABSENT frees a claim. */
 enum obs_state {

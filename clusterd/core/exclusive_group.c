@@ -2,6 +2,7 @@
 #include "core/exclusive_move.h"
 
 #include "core/copy.h"
+#include "core/guest/guest.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
 #include "core/storage_driver.h"
@@ -172,6 +173,9 @@ static const char *obstacle(const struct state *s, const struct vm *vm, enum mig
     }
     if (vm->claim[0].obs == OBS_PAUSED) {
         return "is paused";
+    }
+    if (member_rule(vm) != NULL) {
+        return "is in a guest cluster, and would stay paused until the volume has followed";
     }
     if (vm_stuck_live(vm) != NULL) {
         return vm->stuck_live ? "cannot be live-migrated until it is restarted"

@@ -1,5 +1,6 @@
 /* explain_vm.c - why a VM is where it is, what blocks it, and which nodes could take it. */
 #include "core/explain.h"
+#include "core/guest/guest.h"
 
 #include "core/images.h"
 #include "core/op/op.h"
@@ -71,6 +72,34 @@ static void explain_rules(const struct explanation *e, const struct decide *d, c
     }
     if (where != 0 && vm->claims == 1 && place_barred(d->s, &d->used, vm, where, why) == BAR_RULE) {
         explain_line(e, "rule violated: %s; the VM is not moved automatically to fix this", why);
+    }
+}
+
+static void explain_guest(const struct explanation *e, const struct decide *d, const struct vm *vm)
+{
+    const char *lost = vm->claims == 1 ? vm_lost_network(d->s, vm, vm->claim[0].node) : NULL;
+    char name[TEXT_SIZE];
+
+    if (vm->claims == 1 && (d->open & NODE_BIT(vm->claim[0].node)) != 0 &&
+        (member_emptiest(vm, d->open) & NODE_BIT(vm->claim[0].node)) == 0) {
+        explain_line(e, "the VM shares its node with another member of its guest cluster");
+    }
+    if (vm->claims != 0 && member_obstacle(d->s, vm) != NULL) {
+        explain_line(e, "cannot be live-migrated: %s", member_obstacle(d->s, vm));
+    }
+    if (vm->set.check[0] != '\0') {
+        explain_line(e, "application check '%s': %s%s%s", vm->set.check,
+                     vm->check.state != CHECK_UNKNOWN ? app_check_key(vm) : "no result",
+                     vm->check.answer[0] != '\0' ? ": " : "", vm->check.answer);
+    }
+    if (vm->check.state == CHECK_FAILED && app_check_excuse(d->s, vm) != NULL) {
+        explain_line(e, "the failed check causes no action: %s", app_check_excuse(d->s, vm));
+    }
+    if (lost != NULL) {
+        uplinks_text(lost, name);
+        explain_line(e, "%s has no uplink on the VM's node; %s", name,
+                     !vm_follows_network(d->s, vm) ? "the VM stays there (network_loss=wait)"
+                                                   : "the VM is live-migrated if another node can take it");
     }
 }
 
@@ -338,6 +367,7 @@ void explain_vm(const struct state *s, const struct world *w, const struct vm *v
     explain_away(e, vm);
     explain_replica(e, vm);
     explain_rules(e, &d, vm);
+    explain_guest(e, &d, vm);
     explain_host(e, vm);
     place_plan(&d, s->vm, s->vms);
     if (vm->ahead_of != NULL) {

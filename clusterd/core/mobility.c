@@ -8,6 +8,7 @@
 #include "core/alert.h"
 #include "core/exclusive_move.h"
 #include "core/fence/disk_fence.h"
+#include "core/guest/guest.h"
 #include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
@@ -432,6 +433,9 @@ static void without_op(struct decide *d, const struct vm *vm)
         (void)decide_emit_begin(d, vm, OP_STOP, 0, c->node, 0, "the VM is running but should be stopped");
     } else if (vm->wait) {
         decide_note(d, "%s", vm->error);
+    } else if (guest_is_reset(vm) && turn_delays_reset(vm) != NULL) {
+        decide_note(d, "the guest is hung; it is reset once guest cluster member '%s' is responsive (G1)",
+                    turn_delays_reset(vm)->name);
     } else if (guest_is_reset(vm) && !decide_paused(d)) {
         (void)decide_emit_begin(
             d, vm, OP_RESET, 0, c->node, c->node,

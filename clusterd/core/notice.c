@@ -133,6 +133,9 @@ static void judge_node(const struct apply *a, const struct before *b, struct not
     if (node != NULL && a->e->kind == EV_NODE_LIBVIRT) {
         say(n, ALERT_NODE | ALERT_PROBLEM, node->libvirt.health == LIBVIRT_OK, "%s", b->text);
     }
+    if (node != NULL && a->e->kind == EV_NODE_UPLINKS) {
+        say(n, ALERT_NODE | ALERT_PROBLEM, a->e->text == NULL, "%s", b->text);
+    }
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (rows[i].kind == a->e->kind) {
             text_copy(n->node, sizeof n->node, node != NULL ? node->name : b->node);
@@ -267,6 +270,10 @@ static void judge_vm(const struct apply *a, const struct before *b, struct notic
         name_node(a->s, n, a->e->node);
         say(n, ALERT_VM | ALERT_PROBLEM, false, "the guest OS of VM '%s' is hung%s%s", vm->name,
             a->e->text ? ": " : "", a->e->text ? a->e->text : "");
+    } else if (a->e->kind == EV_VM_CHECK && vm->check.state == CHECK_FAILED) {
+        name_node(a->s, n, a->e->node);
+        say(n, ALERT_VM | ALERT_PROBLEM, false, "the application check of VM '%s' has failed: %s", vm->name,
+            vm->check.answer);
     } else if (a->e->kind == EV_VM_IMAGES && vm_is_last_copy(a->s, vm, &lost) &&
                last_copy_say(a->s, vm, why, n->why)) {
         name_node(a->s, n, a->e->node);

@@ -1,6 +1,7 @@
 #include "core/optimize.h"
 
 #include "core/exclusive.h"
+#include "core/guest/guest.h"
 #include "core/images.h"
 #include "core/lost_path.h"
 #include "core/placement/impl.h"
@@ -26,14 +27,33 @@ const char *optimize_waits(const struct state *s)
     return NULL;
 }
 
+bool optimize_can_move(const struct decide *d, const struct vm *vm)
+{
+    return member_obstacle(d->s, vm) == NULL &&
+           (vm->set.migration == MIG_AUTO || vm->set.migration == MIG_LIVE) && vm->wanted == WANT_RUNNING &&
+           vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->op == 0 && vm->job == 0 && !vm->wait &&
+           vm->copy == NULL && vm->abroad == ABROAD_NO && vm->fixed[0] == '\0' && vm_stuck_live(vm) == NULL &&
+           !place_has_rule(vm, RULE_TOGETHER) && (d->live_closed & NODE_BIT(vm->claim[0].node)) == 0 &&
+           vm_exclusive(d->s, vm) == NULL && !vm_is_last_copy(d->s, vm, NULL) &&
+           vm_lost_volume(d->s, vm, vm->claim[0].node) == NULL;
+}
+
 bool optimize_may_move(const struct decide *d, const struct vm *vm)
 {
-    return vm->set.balance != 0 && (vm->set.migration == MIG_AUTO || vm->set.migration == MIG_LIVE) &&
-           vm->wanted == WANT_RUNNING && vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->op == 0 &&
-           vm->job == 0 && !vm->wait && vm->copy == NULL && vm->abroad == ABROAD_NO && vm->fixed[0] == '\0' &&
-           vm_stuck_live(vm) == NULL && !place_has_rule(vm, RULE_TOGETHER) &&
-           (d->live_closed & NODE_BIT(vm->claim[0].node)) == 0 && vm_exclusive(d->s, vm) == NULL &&
-           !vm_is_last_copy(d->s, vm, NULL) && vm_lost_volume(d->s, vm, vm->claim[0].node) == NULL;
+    return vm->set.balance != 0 && optimize_can_move(d, vm);
+}
+
+node_set optimize_no_worse(const struct decide *d, const struct vm *vm)
+{
+    return member_no_fuller(vm, vm->claim[0].node) & ~vm_without_uplink(d, vm);
+}
+
+/* The wall clock may have been set back; then the time counts as past. */
+bool optimize_is_recent(const struct decide *d, int64_t since_ms, int64_t span_ms)
+{
+    int64_t ms = d->w->loads->wall_ms - since_ms;
+
+    return since_ms != 0 && ms < span_ms && ms > -span_ms;
 }
 
 uint32_t optimize_spare_nodes(const struct state *s)
@@ -60,14 +80,33 @@ static void emit(struct decide *d, const struct advice *advice)
     }
 }
 
+/* Repairs come before savings. Only one kind is decided at a time, because two might choose the same VM. */
+static int repair(const struct state *s, const struct world *w, struct decisions *out)
+{
+    unsigned before = out->n;
+    struct decide d;
+
+    decide_init(&d, s, w, out);
+    app_checks_decide(&d);
+    if (out->n == before) {
+        uplinks_decide(&d);
+    }
+    if (out->n == before && optimize_waits(s) == NULL) {
+        members_spread(&d);
+    }
+    decide_fini(&d);
+    return d.rc;
+}
+
 int core_optimize(const struct state *s, const struct world *w, struct decisions *out)
 {
     unsigned before = out->n;
     struct advice advice;
     struct decide d;
+    int rc = s->level >= GUESTS_LEVEL ? repair(s, w, out) : 0;
 
-    if (s->level < LOAD_LEVEL) {
-        return 0;
+    if (s->level < LOAD_LEVEL || rc != 0 || out->n > before) {
+        return rc;
     }
     power_advise(s, w, &advice);
     if (advice.kind == ADVICE_SLEEP && s->opt.power_saving != OPTIMIZE_AUTO) {

@@ -1,6 +1,6 @@
 /*
  * optimize.h - decisions that follow from the measured load: balancing (balance.c) and power saving
- * (power.c).
+ * (power.c). The delayed repairs of guest/guest.h are decided here as well.
  *
  * core_decide() reacts to each change of the state. These decisions depend on time and load instead, so the
  * coordinator asks for them periodically, and only while core_decide() has nothing to do.
@@ -31,8 +31,13 @@ struct advice {
 
 /* Why nothing is optimized now (static storage); NULL: it may be. */
 const char *optimize_waits(const struct state *s);
-/* The cluster may live-migrate the VM on its own initiative. */
+/* The cluster can live-migrate the VM on its own initiative; and the VM's `balance` setting allows that. */
+bool optimize_can_move(const struct decide *d, const struct vm *vm);
 bool optimize_may_move(const struct decide *d, const struct vm *vm);
+/* The nodes where the running VM has its networks, and no more members of its guest cluster beside it. */
+node_set optimize_no_worse(const struct decide *d, const struct vm *vm);
+/* Less than span_ms has passed since that time on the wall clock. 0 is long ago. */
+bool optimize_is_recent(const struct decide *d, int64_t since_ms, int64_t span_ms);
 /* How many node failures the cluster must survive. */
 uint32_t optimize_spare_nodes(const struct state *s);
 

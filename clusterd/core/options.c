@@ -11,15 +11,15 @@
 
 static const struct option_row option_table[] = {
 #define X(field, dflt, min, max, level, help)                                                                \
-    {#field, NULL, help, dflt, min, max, level, offsetof(struct options, field), false, false, false},
+    {#field, NULL, help, dflt, min, max, level, offsetof(struct options, field), false, false, false, false},
     OPTION_NUMBERS(X)
 #undef X
 #define X(field, dflt, choices, level, help)                                                                 \
-    {#field, choices, help, dflt, 0, 0, level, offsetof(struct options, field), false, false, false},
+    {#field, choices, help, dflt, 0, 0, level, offsetof(struct options, field), false, false, false, false},
         OPTION_WORDS(X)
 #undef X
 #define X(field, level, help)                                                                                \
-    {#field, NULL, help, 0, 0, 0, level, offsetof(struct options, field), false, true, false},
+    {#field, NULL, help, 0, 0, 0, level, offsetof(struct options, field), false, true, false, false},
             OPTION_HOURS(X)
 #undef X
 #define X(field, since, text)                                                                                \
@@ -30,16 +30,26 @@ static const struct option_row option_table[] = {
 
 static const struct option_row vm_table[] = {
 #define X(field, dflt, min, max, level, help)                                                                \
-    {#field, NULL, help, dflt, min, max, level, offsetof(struct vm_settings, field), false, false, false},
+    {#field, NULL,  help,  dflt, min, max, level, offsetof(struct vm_settings, field),                       \
+     false,  false, false, false},
     VM_NUMBERS(X)
 #undef X
 #define X(field, dflt, choices, level, help)                                                                 \
-    {#field, choices, help, dflt, 0, 0, level, offsetof(struct vm_settings, field), false, false, false},
+    {#field, choices, help,  dflt, 0, 0, level, offsetof(struct vm_settings, field),                         \
+     false,  false,   false, false},
         VM_WORDS(X)
 #undef X
 #define X(field, level, help)                                                                                \
-    {#field, NULL, help, 0, 0, 0, level, offsetof(struct vm_settings, field), true, false, false},
+    {#field, NULL, help, 0, 0, 0, level, offsetof(struct vm_settings, field), true, false, false, false},
             VM_LISTS(X)
+#undef X
+#define X(field, since, text)                                                                                \
+    {.key = #field,                                                                                          \
+     .help = text,                                                                                           \
+     .level = since,                                                                                         \
+     .offset = offsetof(struct vm_settings, field),                                                          \
+     .check = true},
+                VM_CHECKS(X)
 #undef X
 };
 
@@ -70,7 +80,7 @@ static char *list_of(const struct option_row *row, void *base)
 static void rows_init(const struct option_row *rows, unsigned n, void *base)
 {
     for (unsigned i = 0; i < n; i++) {
-        if (rows[i].list) {
+        if (rows[i].list || rows[i].check) {
             memset(list_of(&rows[i], base), 0, OPTION_TEXT_SIZE);
         } else if (rows[i].address) {
             memset(list_of(&rows[i], base), 0, SUBNET_ADDRESS);
@@ -215,10 +225,32 @@ static int list_set(const struct option_row *row, void *base, const char *value,
     return 0;
 }
 
+static int check_set(const struct option_row *row, void *base, const char *value, struct err *err)
+{
+    struct app_check parsed;
+
+    _Static_assert(APP_CHECK_SIZE <= OPTION_TEXT_SIZE, "APP_CHECK_SIZE");
+    value = strcmp(value, "none") == 0 ? "" : value;
+    if (*value != '\0' && !app_check_parse(value, &parsed)) {
+        (void)err_set(err, RC_USAGE, "invalid value '%.200s' for %s: expected " APP_CHECK_FORMS, value,
+                      row->key);
+        err_hint(
+            err,
+            "examples: tcp:5432, tcp:[fd00::5]:5432, http:10.0.0.5:8080/health, agent:/usr/bin/pg_isready");
+        return RC_USAGE;
+    }
+    memset(list_of(row, base), 0, OPTION_TEXT_SIZE);
+    memcpy(list_of(row, base), value, strlen(value));
+    return 0;
+}
+
 static int row_set(const struct option_row *row, void *base, const char *value, struct err *err)
 {
     uint32_t v = 0;
 
+    if (row->check) {
+        return check_set(row, base, value, err);
+    }
     if (row->address) {
         return cluster_address_parse(value, list_of(row, base), err);
     }
@@ -247,7 +279,7 @@ static int row_set(const struct option_row *row, void *base, const char *value, 
 static int rows_set(const struct option_row *rows, unsigned n, void *base, unsigned level, const char *what,
                     const char *hint, const char *key, const char *value, struct err *err)
 {
-    char known[400] = "memory, cpus, "; /* these two are in its definition */
+    char known[512] = "memory, cpus, "; /* these two are in its definition */
     size_t len = hint != NULL ? 0 : strlen(known);
 
     for (unsigned i = 0; i < n; i++) {
@@ -298,7 +330,7 @@ void option_text(const struct option_row *row, const void *base, char *out, size
     uint32_t v;
     const char *c = row->choices;
 
-    if (row->list || row->address) {
+    if (row->list || row->address || row->check) {
         const char *text = (const char *)base + row->offset;
 
         (void)snprintf(out, size, "%s", row->address && text[0] == '\0' ? "none" : text);

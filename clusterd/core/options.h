@@ -5,6 +5,7 @@
 #ifndef CLUSTERD_CORE_OPTIONS_H
 #define CLUSTERD_CORE_OPTIONS_H
 
+#include "common/app_check.h"
 #include "common/buf.h"
 #include "common/cluster_address.h"
 #include "common/err.h"
@@ -73,7 +74,10 @@
       "migrated VM is left alone for 12 times as long")                                                      \
     X(start_latency_ms, 100, 0, 60000, 7,                                                                    \
       "write latency of a volume above which fewer VMs start from it than starts_per_volume allows, in "     \
-      "milliseconds; 0: latency is ignored")
+      "milliseconds; 0: latency is ignored")                                                                 \
+    X(network_loss_ms, 30000, 10000, 3600000, 7,                                                             \
+      "with network_loss=move, the delay between a bridge losing its uplink and the migration of its VMs, "  \
+      "in milliseconds")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */
 #define OPTION_WORDS(X)                                                                                      \
     X(no_quorum, 0, "stop|pause|reset", 1,                                                                   \
@@ -100,7 +104,10 @@
     X(balance, 1, "off|ask|auto", 7,                                                                         \
       "when VMs wait for CPU or memory; ask: propose a live migration in the status; auto: perform it")      \
     X(power_saving, 0, "off|ask|auto", 7,                                                                    \
-      "when a node is not needed; ask: propose in the status to power it off; auto: do so")
+      "when a node is not needed; ask: propose in the status to power it off; auto: do so")                  \
+    X(network_loss, 0, "wait|move", 7,                                                                       \
+      "what happens to VMs whose bridge loses its uplink on one node; wait: they stay on the node; move: "   \
+      "they are live-migrated to a node where it works")
 
 /* X(field, level, help) for hours of the day; the field holds HOURS(), 0 for none. By default none. */
 #define OPTION_HOURS(X)                                                                                      \
@@ -127,6 +134,11 @@
       "timeout for a migration, in milliseconds; when it expires, the VM stays on the source node")          \
     X(migrate_downtime_ms, 2000, 100, 60000, 6,                                                              \
       "longest pause allowed at the end of a live migration if the VM's memory changes quickly, in "         \
+      "milliseconds")                                                                                        \
+    X(check_interval_ms, 10000, 1000, 3600000, 7, "interval of the application check, in milliseconds")      \
+    X(check_failures, 3, 2, 1000, 7, "consecutive failures after which the application check has failed")    \
+    X(check_grace_ms, 120000, 0, 86400000, 7,                                                                \
+      "time after a start or migration in which failures of the application check are ignored, in "          \
       "milliseconds")
 #define VM_WORDS(X)                                                                                          \
     X(priority, 2, "none|low|medium|high", 1,                                                                \
@@ -152,12 +164,20 @@
       "during that phase, the VM crashes")                                                                   \
     X(on_live_failed, 0, "stay|quick", 7,                                                                    \
       "action when a live migration fails; stay: the VM stays on its node; quick: use quick migration")      \
-    X(balance, 1, "no|yes", 7, "whether the cluster may migrate the VM to balance load or to save power")
+    X(balance, 1, "no|yes", 7, "whether the cluster may migrate the VM to balance load or to save power")    \
+    X(on_check_failed, 0, "report|reset|restart|move", 7,                                                    \
+      "action when the application check has failed; restart: shut the VM down and start it; move: the "     \
+      "same, on another node if possible")                                                                   \
+    X(network_loss, 0, "default|wait|move", 7,                                                               \
+      "action when the VM's bridge loses its uplink on its node; default: use the cluster option")
 
 /* X(field, level, help) for lists of VMs; the field holds their names, with commas */
 #define VM_LISTS(X)                                                                                          \
     X(start_after, 6,                                                                                        \
       "VMs that must be running, with their guest agents responding, before this VM starts: NAME[,NAME]")
+
+/* X(field, level, help) for application checks; the field holds the text, empty for none */
+#define VM_CHECKS(X) X(check, 7, "application check: " APP_CHECK_FORMS ", or none")
 
 /* migrations_per_node=auto: clusterd chooses by what it has measured. */
 #define MOVES_AUTO       0
@@ -195,6 +215,7 @@ struct vm_settings {
 #undef X
 #define X(field, level, help) char field[OPTION_TEXT_SIZE];
     VM_LISTS(X)
+    VM_CHECKS(X)
 #undef X
 };
 
@@ -206,6 +227,7 @@ struct option_row {
     bool list;     /* by default empty */
     bool hours;
     bool address;
+    bool check; /* by default empty */
 };
 /* This minute of the day is among those hours. */
 bool hours_have(uint32_t hours, unsigned minute);

@@ -3,6 +3,7 @@
  * was given; or it is installed first, as virt-install does it, and the second of its documents is for all
  * starts from then on.
  */
+#include "core/guest/guest.h"
 #include "core/op/op.h"
 
 #include <stdlib.h>
@@ -34,6 +35,8 @@ static struct vm_next *leave(struct vm *vm)
                               .memory_mib = vm->memory_mib,
                               .cpus = vm->cpus,
                               .disks = vm->disks,
+                              .shared = vm->shared,
+                              .reserved = vm->reserved,
                               .networks = vm->networks,
                               .disk = vm->disk,
                               .network = vm->network};
@@ -127,6 +130,7 @@ int given_later(struct apply *a, struct vm *vm)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     read_lists(e, d);
+    shared_read(e, PREFIX, d);
     d->xml_hash = hash_bytes(zero, d->xml, strlen(d->xml));
     d->memory_mib = event_get_u64(e, PREFIX "memory_mib", vm->memory_mib);
     d->cpus = (uint32_t)event_get_u64(e, PREFIX "cpus", vm->cpus);

@@ -150,8 +150,9 @@ static const struct vm *vm_that_stays(const struct decide *d, uint32_t node)
         const struct vm *vm = d->s->vm[i];
         bool runs = vm_claim(vm, node) != NULL;
 
-        if ((runs || vm->owner == node) &&
-            ((runs && !optimize_may_move(d, vm)) || (place_reachable(d, vm) & ~NODE_BIT(node)) == 0)) {
+        if ((runs || vm->owner == node) && ((runs && !optimize_may_move(d, vm)) ||
+                                            (place_reachable(d, vm) & ~NODE_BIT(node) &
+                                             (runs ? optimize_no_worse(d, vm) : ~(node_set)0)) == 0)) {
             return vm;
         }
     }

@@ -1,3 +1,4 @@
+#include "core/guest/guest.h"
 #include "core/images.h"
 #include "core/processor.h"
 #include "core/state.h"
@@ -584,12 +585,12 @@ bool disks_have(char (*disk)[PATH_SIZE], unsigned disks, const char *path)
 
 bool vm_savable(const struct state *s, const struct vm *vm)
 {
-    return vm->fixed[0] == '\0' && vm_home_volume(s, vm) != NULL;
+    return vm->fixed[0] == '\0' && vm->shared == 0 && vm_home_volume(s, vm) != NULL;
 }
 
 bool vm_moves_saved(const struct state *s, const struct vm *vm)
 {
-    return vm_savable(s, vm) && (s->level < 2 || vm->unseen == 0);
+    return vm_savable(s, vm) && (s->level < 2 || vm->unseen == 0) && !member_must_run(vm);
 }
 
 bool vm_uses_page_cache(const struct vm *vm)
@@ -614,7 +615,7 @@ bool vm_locks_proven(const struct state *s, const struct vm *vm, uint32_t x, uin
             return false;
         }
     }
-    return vm->disks > 0;
+    return vm->disks > 0 && vm->shared == 0; /* QEMU does not lock a shared disk */
 }
 
 /*

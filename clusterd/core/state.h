@@ -101,6 +101,13 @@ struct node_update {
     uint32_t took_ms; /* from its last installation until it was verified; 0: not known */
 };
 
+/* The networks of VMs that have no connection on a node (guest/uplink.c). Level 7. */
+#define UPLINKS_SIZE 2048
+struct node_uplinks {
+    char lost[UPLINKS_SIZE]; /* one for each line, named as in struct vm */
+    int64_t since_ms;        /* wall clock when the last one was added */
+};
+
 struct node {
     uint32_t id; /* 0: this slot is free */
     char name[NAME_SIZE];
@@ -147,6 +154,7 @@ struct node {
     struct node_balance balance;
     struct node_power sleep;
     struct node_update update;
+    struct node_uplinks uplinks;
 };
 
 enum vm_wanted { WANT_STOPPED, WANT_RUNNING, WANT_SAVED, WANT_PAUSED };
@@ -164,6 +172,7 @@ enum vm_on_busy { VM_BUSY_DEFAULT, VM_BUSY_QUICK, VM_BUSY_STAY };     /* … the
 enum on_live_failed { LIVE_FAILED_STAY, LIVE_FAILED_QUICK };          /* the setting's */
 enum migration_transport { MEMORY_BY_ANY, MEMORY_BY_TLS, MEMORY_PLAIN, MEMORY_BY_SSH }; /* the option's */
 enum optimize_mode { OPTIMIZE_OFF, OPTIMIZE_ASK, OPTIMIZE_AUTO }; /* the options balance and power_saving */
+enum on_check_failed { CHECK_REPORT, CHECK_RESET, CHECK_RESTART, CHECK_MOVE }; /* the setting's */
 enum migration_mode { MIG_AUTO, MIG_LIVE, MIG_QUICK, MIG_NONE };
 
 /* D13: what a QEMU that migrated ahead of its exclusive volume has open. */
@@ -219,6 +228,7 @@ struct vm_next {
     unsigned disks, networks;
     char (*disk)[PATH_SIZE];    /* owned, as in struct vm */
     char (*network)[NAME_SIZE]; /* owned */
+    uint64_t shared, reserved;  /* as in struct vm */
     struct hash based_on;       /* the xml_hash of the definition that it was made from */
     char left[TEXT_SIZE];       /* what differs from that one, for people */
     uint32_t after;             /* enum next_after */
@@ -330,8 +340,8 @@ struct vm_replica {
     bool ran; /* … and it ran before that */
 };
 
-/* Where VMs may run. Hard: apart, together, possible owners. Soft: preferred owners. */
-enum rule_kind { RULE_APART, RULE_TOGETHER, RULE_OWNERS, RULE_KINDS };
+/* Where VMs may run. Hard: apart, together, possible owners. Soft: preferred owners, guests. */
+enum rule_kind { RULE_APART, RULE_TOGETHER, RULE_OWNERS, RULE_GUESTS, RULE_KINDS };
 
 struct rule {
     uint64_t id; /* index of the entry that added it */
@@ -339,6 +349,25 @@ struct rule {
     struct vm **vm; /* owned array, sorted by name; of owners: one */
     unsigned vms;
     node_set possible, preferred; /* owners: 0: any node, none */
+    uint32_t heartbeat_ms;        /* guests: the longest pause that the guest cluster tolerates; level 7 */
+};
+
+/* G1: the other members of the VM's guest cluster wait for it (guest/turn.c). Level 7. */
+struct vm_turn {
+    uint64_t index;                  /* the entry that began its migration or reset; 0: nobody waits */
+    bool awaits_agent, awaits_check; /* these have shown before that it was responsive */
+    bool overdue;
+};
+
+/* G3: the last result of the VM's application check (guest/app_check.c). Level 7. */
+enum check_state { CHECK_UNKNOWN, CHECK_PASSED, CHECK_FAILED, CHECK_STATES };
+struct vm_check {
+    uint32_t state;     /* enum check_state */
+    uint64_t index;     /* the entry that reported it … */
+    int64_t since_ms;   /* … and its time */
+    uint64_t passed_at; /* the last entry that reported success since the VM started; 0: none */
+    bool with_others;   /* checks of other VMs failed at the same time */
+    char answer[160];
 };
 
 /* Whether the guest of a VM that runs is up, as far as anybody outside can tell. */
@@ -445,6 +474,11 @@ struct vm {
     node_set lacks_feature;  /* those in `lacks` that lack only a feature of domain/features.h */
     int64_t moved_ms;        /* wall clock when its last migration ended, in any way; 0: it had none */
     uint64_t blocks_update;  /* the rolling update whose plan has named it as unable to leave its node */
+    uint64_t shared,
+        reserved; /* S8: a bit for each of `disk` that is <shareable/>; that also has reservations */
+    struct vm_turn turn;
+    struct vm_check check;
+    uint32_t check_avoids; /* on_check_failed=move: its next start avoids this node */
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */
@@ -793,10 +827,11 @@ struct rolling {
 
 /* Derived lists of the few VMs that frequent steps need, so that these do not scan all VMs. */
 enum vm_subset {
-    VMS_TIMED,    /* may have a timer: a retry, a storage migration, or a start that follows others */
+    VMS_TIMED,    /* may have a timer: a retry, a storage migration, a start that follows others, or a turn */
     VMS_TARGETS,  /* remember targets of a storage migration (D12) */
     VMS_ASKED,    /* their replica site may have taken them over (H2) */
     VMS_UNSEALED, /* have stopped, and the final state of their images is not recorded (D10) */
+    VMS_SHARING,  /* have a <shareable/> disk, now or after an edit (S8) */
     VM_SUBSETS
 };
 

@@ -109,13 +109,15 @@ void state_account_vm(struct state *s, struct vm *vm)
 
 static unsigned subsets_of(const struct vm *vm)
 {
-    bool timed = vm->wait || vm->copy != NULL || (vm->op != 0 && vm->set.start_after[0] != '\0');
+    bool timed = vm->wait || vm->copy != NULL || (vm->op != 0 && vm->set.start_after[0] != '\0') ||
+                 vm->turn.index != 0;
+    bool shares = vm->shared != 0 || (vm->next != NULL && vm->next->shared != 0);
     bool unsealed = vm->claims == 0 && vm->op == 0 && vm->wanted != WANT_RUNNING && vm->images.learned &&
                     (!vm->images.sealed || vm->images.launches != 0);
 
     return (timed ? 1U << VMS_TIMED : 0) | (vm->targets > 0 ? 1U << VMS_TARGETS : 0) |
            (vm->replica != NULL && vm->replica->asked != 0 ? 1U << VMS_ASKED : 0) |
-           (unsealed ? 1U << VMS_UNSEALED : 0);
+           (unsealed ? 1U << VMS_UNSEALED : 0) | (shares ? 1U << VMS_SHARING : 0);
 }
 
 static void list_add(struct state *s, struct vm_list *list, struct vm *vm)

@@ -8,7 +8,7 @@ static const char *const wanted_keys[] = {"stopped", "running", "saved", "paused
 static const char *const priority_keys[] = {"none", "low", "medium", "high"};
 static const char *const op_state_keys[OPS_STATES] = {"queued", "running",   "done",
                                                       "failed", "cancelled", "timed-out"};
-static const char *const rule_kind_keys[RULE_KINDS] = {"apart", "together", "owners"};
+static const char *const rule_kind_keys[RULE_KINDS] = {"apart", "together", "owners", "guests"};
 
 const char *node_mode_key(enum node_mode m)
 {

@@ -23,6 +23,7 @@
 struct domain_path {
     char path[ADMIT_PATH_SIZE]; /* absolute */
     bool writable;
+    bool shared, reserved; /* it is <shareable/>; it also has SCSI reservations */
 };
 
 /* What a domain is taken into; all is borrowed. */

@@ -59,6 +59,7 @@ static int keep_path(struct domain_vm *vm, const xmlNode *where, const char *pat
     disk = &vm->disk[vm->disks++];
     memcpy(disk->path, path, strlen(path) + 1);
     disk->writable = writable;
+    disk->shared = disk->reserved = false;
     return 0;
 }
 
@@ -162,17 +163,20 @@ static int add_served(struct domain_vm *vm, const struct admission *in, const st
     return RC_REFUSED;
 }
 
-/* S8: the lock is what keeps a second writer out. */
+/* S8: without QEMU's lock, only an image without metadata or caches stays intact. */
 static int check_lock(const struct domain_disk *k, const char *path, struct err *err)
 {
-    if (!k->shareable) {
+    if (!k->shareable || domain_can_share(k)) {
         return 0;
     }
-    (void)err_set(err, RC_REFUSED,
-                  "line %ld of the domain XML: disk '%s' is marked <shareable/>, which is not supported",
-                  xmlGetLineNo(k->node), path);
-    err_hint(err, "remove <shareable/>; it disables QEMU's image lock, which prevents two VMs from writing "
-                  "to the same image");
+    (void)err_set(
+        err, RC_REFUSED,
+        "line %ld of the domain XML: disk '%s' is marked <shareable/>, but is not a raw file or block "
+        "device with cache='none'",
+        xmlGetLineNo(k->node), path);
+    err_hint(err,
+             "remove <shareable/>, which disables QEMU's image lock; for a guest cluster, use a raw disk "
+             "with cache='none'");
     return RC_REFUSED;
 }
 
@@ -269,6 +273,7 @@ static void take_disk(struct domain_vm *vm, const struct admission *in, const st
 {
     bool served = strcmp(k->type, "network") == 0;
     const char *path = served ? k->source : strcmp(k->type, "block") == 0 ? k->dev : k->file;
+    unsigned at = vm->disks;
     char shown[ADMIT_PATH_SIZE];
 
     if (errs_keep(all, check_kind(k, path, errs_next(all))) != 0 || is_hosts(in, k, path)) {
@@ -280,6 +285,10 @@ static void take_disk(struct domain_vm *vm, const struct admission *in, const st
     }
     (void)errs_keep(all, served ? add_served(vm, in, k, errs_next(all))
                                 : add_path(vm, in, k->node, "disk", path, k->writable, errs_next(all)));
+    if (k->writable && k->shareable && vm->disks > at) {
+        vm->disk[at].shared = true;
+        vm->disk[at].reserved = k->reservations;
+    }
     if (k->writable) {
         (void)snprintf(shown, sizeof shown, "%s", path);
         xml_printable(shown);

@@ -92,6 +92,23 @@ bool domain_bypasses_cache(const struct domain_disk *disk)
     return strcmp(disk->cache, "none") == 0 || strcmp(disk->cache, "directsync") == 0;
 }
 
+bool domain_can_share(const struct domain_disk *disk)
+{
+    return (strcmp(disk->type, "file") == 0 || strcmp(disk->type, "block") == 0) &&
+           (strcmp(disk->format, "raw") == 0 || disk->format[0] == '\0') && domain_bypasses_cache(disk) &&
+           !disk->transient;
+}
+
+bool domain_shares(const struct domain *d, const char *source)
+{
+    for (size_t i = 0; d != NULL && i < d->n_disks; i++) {
+        if (d->disks[i].shareable && d->disks[i].writable && strcmp(d->disks[i].source, source) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int domain_safe(const struct domain *d, struct err *e)
 {
     if (d->unlocked) {
@@ -107,7 +124,7 @@ int domain_safe(const struct domain *d, struct err *e)
         if (!k->writable || !*k->source) {
             continue;
         }
-        if (k->shareable) {
+        if (k->shareable && !(d->may_share && domain_can_share(k))) {
             (void)err_set(e, RC_REFUSED,
                           "VM '%s': disk %s (%s) is marked <shareable/>, so two QEMU processes could write "
                           "to it simultaneously (S8)",

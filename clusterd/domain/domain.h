@@ -43,6 +43,7 @@ struct domain_disk {
     const char *format, *cache; /* as <driver> has them */
     unsigned below;             /* 0: the disk's own image; else how far below that this one is */
     bool writable, shareable, transient;
+    bool reservations; /* the guest's SCSI-3 persistent reservations reach the LUN */
 };
 
 /* A device that names something of its host. */
@@ -77,6 +78,7 @@ struct domain {
     const char *nvram_text;    /* its path in the short form */
     bool unlocked;             /* its QEMU arguments switch image locks off */
     bool host_cache;           /* its owner accepts the page cache; whoever has read it may set this */
+    bool may_share;            /* the same for <shareable/> disks: the cluster restricts who runs on them */
     struct domain_disk *disks; /* each followed by those below it */
     size_t n_disks;
     struct domain_device *devices;
@@ -111,6 +113,10 @@ int domain_parse(const char *xml, size_t len, const char *what, struct domain *d
  * ended when QEMU has) and S8 (image locks stay on). RC_REFUSED with what to change, or RC_OK.
  */
 int domain_safe(const struct domain *d, struct err *e);
+/* S8: a raw file or block device that bypasses the cache; only such a disk can have several writers. */
+bool domain_can_share(const struct domain_disk *disk);
+/* The domain writes to this image as a <shareable/> disk. */
+bool domain_shares(const struct domain *d, const char *source);
 /* Whether a disk's cache mode is one for C4. */
 bool domain_bypasses_cache(const struct domain_disk *disk);
 #endif

@@ -161,8 +161,11 @@ static int follow(struct domain *d, struct domain *next, const struct domain *no
     struct follow again = {.whole = f->whole, .balloon_kib = f->balloon_kib, .same = f->same};
     char *text, *next_text = NULL;
     struct buf unsaid = BUF_INIT;
-    int rc = changed_text(d, d, now, f, &f->changed, &text);
+    int rc;
 
+    f->admitted = next;
+    rc = changed_text(d, d, now, f, &f->changed, &text);
+    f->admitted = NULL;
     if (rc == RC_OK && next != NULL) {
         rc = changed_text(next, d, now, &again, &unsaid, &next_text);
     }

@@ -28,6 +28,8 @@ struct follow {
                           PATH" for what lies below a disk's own; empty when nothing has changed */
     struct buf next_images; /* the same for the next definition */
     struct buf apart;       /* gets what the VM has of this host alone: it is in no definition */
+    const struct domain
+        *admitted; /* internal: an attached disk stays <shareable/> only if it is so here (S8) */
 };
 
 void follow_fini(struct follow *f);

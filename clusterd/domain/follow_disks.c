@@ -139,7 +139,7 @@ static void follow_disk(struct following *c, const struct domain_disk *disk, con
 /* ---- one that it has not ---- */
 
 /* C4, S8: as each disk of the cluster's VMs. Where it is so already, QEMU has it otherwise until its end. */
-static void make_safe(xmlNode *disk, const struct domain_disk *now)
+static void make_safe(const struct following *c, xmlNode *disk, const struct domain_disk *now)
 {
     xmlNode *driver = xml_child(disk, "driver", false), *shareable = xml_child(disk, "shareable", false);
 
@@ -149,7 +149,7 @@ static void make_safe(xmlNode *disk, const struct domain_disk *now)
         }
         (void)xmlSetProp(driver, X("cache"), X("none"));
     }
-    if (shareable != NULL) {
+    if (shareable != NULL && !domain_shares(c->f->admitted, now->source)) {
         xml_drop(shareable);
     }
 }
@@ -216,7 +216,7 @@ static void attach_disk(struct following *c, const struct domain_disk *now)
         xml_drop(chain);
     }
     if (copy != NULL) {
-        make_safe(copy, now);
+        make_safe(c, copy, now);
         attach_controller(c, copy);
     }
     follow_say(c, "disk %s attached: %s", now->target, *now->source ? now->source : "empty");
@@ -268,6 +268,10 @@ void follow_images(const struct domain *d, const struct domain *now, bool whole,
     for (size_t i = 0; i < d->n_disks; i++) {
         if (d->disks[i].below == 0) {
             add_image(images, whole && !d->disks[i].writable ? "below: " : "image: ", d->disks[i].source);
+        }
+        if (d->disks[i].below == 0 && d->disks[i].writable && d->disks[i].shareable) {
+            add_image(images, "shared: ", d->disks[i].source);
+            add_image(images, "reserved: ", d->disks[i].reservations ? d->disks[i].source : "");
         }
     }
     for (size_t i = 0; i < d->n_disks; i++) {

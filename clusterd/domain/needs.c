@@ -218,8 +218,9 @@ static void take_data_files(struct taker *t)
 
 /* ---- devices ---- */
 
-#define FIXED_FOLDER "it shares a directory with its host"
-#define FIXED_DEVICE "it uses a passthrough device of its host"
+#define FIXED_FOLDER       "it shares a directory with its host"
+#define FIXED_RESERVATIONS "it uses SCSI reservations, which QEMU does not transfer to another host"
+#define FIXED_DEVICE       "it uses a passthrough device of its host"
 
 /* A device that names something of its host. type: its own or its source's; "" any. */
 static const struct row {
@@ -391,6 +392,9 @@ int domain_needs(const struct domain *d, struct domain_needs *out)
 
     *out = (struct domain_needs){.n = 0};
     out->fixed = domain_format_blocks_migration(d);
+    for (size_t i = 0; i < d->n_disks && out->fixed == NULL; i++) { /* G2 */
+        out->fixed = d->disks[i].reservations ? FIXED_RESERVATIONS : NULL;
+    }
     take_disks(&t);
     take_qemu_disks(&t);
     take_os(&t);

@@ -130,6 +130,7 @@ static struct domain_disk read_image(struct reader *r, xmlNode *n, const char *t
     k.cache = attribute(r, driver, "cache");
     k.writable = below == 0 && child(r, n, "readonly") == NULL && strcmp(k.device, "cdrom") != 0;
     k.shareable = child(r, n, "shareable") != NULL;
+    k.reservations = child(r, child(r, n, "source"), "reservations") != NULL;
     k.transient = child(r, n, "transient") != NULL;
     return k;
 }

@@ -41,7 +41,7 @@ bool domain_needs_restart(const struct domain *d, const struct domain *now, stru
         if (!k->writable || k->below > 0 || !*k->source) {
             continue;
         }
-        if (k->shareable) {
+        if (k->shareable && !domain_shares(d, k->source)) {
             say(why, "disk '%.60s' is marked <shareable/>, so QEMU does not lock its image", k->target);
         }
         if (!domain_bypasses_cache(k) && !is_chosen(d, k)) {

@@ -78,6 +78,8 @@
     X(VM_AT_BOTH_SITES, "vm-at-both-sites") /* it runs here and has failed over to another site (H2) */ \
     X(MORE_VM_PROBLEMS, "more-vm-problems") /* counts the VMs that are not listed */ \
     X(GUEST_HUNG, "guest-hung") \
+    X(CHECK_FAILED, "check-failed") \
+    X(UPLINK_LOST, "uplink-lost") \
     X(OVERLAY_CORRUPT, "overlay-corrupt") /* a VM's disk, whose backing file another VM writes to */ \
     X(OVERLAY_LEFT_OVER, "overlay-left-over") /* the same, but no VM uses the overlay */ \
     /* The rest. */ \

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "core/guest/guest.h"
 #include "core/images.h"
 #include "domain/admit.h"
 #include "domain/firmware.h"
@@ -84,6 +85,18 @@ _Static_assert(ADMIT_XML_MAX <= EVENT_TEXT_MAX && ADMIT_PATH_SIZE <= PATH_SIZE &
                    ADMIT_DISKS_MAX <= DISKS_MAX && ADMIT_NETWORKS_MAX <= NETWORKS_MAX,
                "what is admitted fits into the state");
 
+/* S8: the keys that core/guest/shared_disk.c reads. */
+static int fill_shared(struct event *e, const struct domain_vm *d, const char *shared, const char *reserved)
+{
+    int rc = 0;
+
+    for (unsigned i = 0; i < d->disks && rc == 0; i++) {
+        rc = d->disk[i].shared ? event_put(e, shared, d->disk[i].path) : 0;
+        rc = rc == 0 && d->disk[i].reserved ? event_put(e, reserved, d->disk[i].path) : rc;
+    }
+    return rc;
+}
+
 /* The parts of a domain that the core needs, as the pairs that it reads. */
 static int fill_domain(struct call *c, const struct domain_vm *d)
 {
@@ -100,6 +113,7 @@ static int fill_domain(struct call *c, const struct domain_vm *d)
     for (unsigned i = 0; i < d->networks && rc == 0; i++) {
         rc = event_put(e, "network", d->network[i]);
     }
+    rc = rc != 0 ? rc : fill_shared(e, d, "shared", "reserved");
     if (rc == 0 && arg_flag(c, "start")) {
         rc = event_put(e, "start", "1");
     }
@@ -131,10 +145,14 @@ static int check_settings(struct call *c, struct err *err)
 }
 
 /* S8: QEMU's image locks would refuse the second writer, at the worst time. */
-static int check_disk(const struct call *c, const char *name, const char *path, struct err *err)
+static int check_disk(const struct call *c, const char *name, const struct domain_path *disk, struct err *err)
 {
     const struct state *s = c->view.s;
+    const char *path = disk->path;
 
+    if (disk->shared && s->level < GUESTS_LEVEL) {
+        return refuse_level(err, "<shareable/>", GUESTS_LEVEL, s->level);
+    }
     if (c->disks != NULL && !json_object_object_get_ex(c->disks, path, NULL)) {
         return 0;
     }
@@ -144,9 +162,11 @@ static int check_disk(const struct call *c, const char *name, const char *path, 
         bool has = disks_have(vm->disk, vm->disks, path) || /* now, or from its next start on */
                    (vm->next != NULL && disks_have(vm->next->disk, vm->next->disks, path));
 
-        if (strcmp(vm->name, name) != 0 && has) {
+        if (strcmp(vm->name, name) != 0 && has && !(disk->shared && vm_will_share(vm, path))) {
             (void)err_set(err, RC_REFUSED, "disk '%s' already belongs to VM '%s'", path, vm->name);
-            err_hint(err, "two VMs must not write to the same disk image; give this VM its own copy");
+            err_hint(err, "two VMs must not write to the same disk image; give this VM its own copy%s",
+                     disk->shared || vm_will_share(vm, path) ? ", or mark the disk <shareable/> in both VMs"
+                                                             : "");
             return RC_REFUSED;
         }
     }
@@ -289,8 +309,8 @@ static int admit(struct call *c, struct domain_vm *d, const struct admission *in
         (void)domain_check_volumes(d, in, c->all);
         for (unsigned i = 0; i < d->disks; i++) {
             if (d->disk[i].writable) {
-                (void)errs_keep(c->all, check_disk(c, of != NULL ? of->name : d->name, d->disk[i].path,
-                                                   errs_next(c->all)));
+                (void)errs_keep(
+                    c->all, check_disk(c, of != NULL ? of->name : d->name, &d->disk[i], errs_next(c->all)));
             }
         }
         rc = c->all->n > 0 ? c->all->v[0].rc : 0;
@@ -329,6 +349,7 @@ static int fill_later(struct event *e, const struct domain_vm *d)
     for (unsigned i = 0; i < d->networks && rc == 0; i++) {
         rc = event_put(e, "next.network", d->network[i]);
     }
+    rc = rc != 0 ? rc : fill_shared(e, d, "next.shared", "next.reserved");
     for (const char *at = d->domain.xml; *at != '\0' && rc == 0; at += strlen(part)) {
         (void)snprintf(part, sizeof part, "%s", at);
         rc = event_put(e, "next.xml", part);

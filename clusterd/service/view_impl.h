@@ -96,4 +96,9 @@ bool view_start_is_refused(const struct vm *vm);
 /* D11: what its nodes lack is a deleted image, not a file of some hosts. */
 bool view_image_is_deleted(const struct vm *vm);
 
+/* view_guest.c */
+struct json_object *view_app_check(const struct view *v, const struct vm *vm);
+void view_app_check_problem(const struct view *v, const struct vm *vm, struct json_object *list);
+void view_uplink_problems(const struct view *v, struct json_object *list);
+
 #endif

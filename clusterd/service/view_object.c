@@ -138,6 +138,9 @@ static void vm_notes(const struct view *v, const struct vm *vm, struct json_obje
     view_put_bool(o, "suspended", vm->suspended);
     view_put_text(o, "guest", guest_key(vm));
     view_put_time(o, "guest_since", vm->guest_ms);
+    if (vm->set.check[0] != '\0') {
+        view_put(o, "check", view_app_check(v, vm));
+    }
     view_put(o, "ended", vm->end.time_ms != 0 ? vm_ended(v, &vm->end) : NULL);
     view_put_text(o, "next", vm->next != NULL ? vm->next->left : NULL);
     view_put(o, "tied_to", tied ? view_node_names(v, to) : NULL);

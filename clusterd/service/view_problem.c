@@ -333,10 +333,10 @@ static void vm_problems(const struct view *v, struct json_object *list)
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
         bool amiss = is_amiss(v, vm), bound = is_bound(v, vm), restart = vm->restart[0] != '\0';
-        bool hangs = vm->guest == GUEST_HANGS;
+        bool hangs = vm->guest == GUEST_HANGS, fails = vm->check.state == CHECK_FAILED;
 
         if (json_object_array_length(list) >= most) {
-            more += amiss || bound || restart || hangs;
+            more += amiss || bound || restart || hangs || fails;
             continue;
         }
         if (amiss && !is_stranded(v, vm)) {
@@ -350,6 +350,9 @@ static void vm_problems(const struct view *v, struct json_object *list)
         }
         if (hangs) {
             guest_problem(vm, list);
+        }
+        if (fails) {
+            view_app_check_problem(v, vm, list);
         }
     }
     core_waits_free(waits);
@@ -459,6 +462,7 @@ struct json_object *view_problems(const struct view *v)
     view_update_problem(v, list);
     view_stall_problems(v, list);
     view_image_problems(v, list);
+    view_uplink_problems(v, list);
     vm_problems(v, list);
     return list;
 }

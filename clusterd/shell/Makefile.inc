@@ -20,6 +20,8 @@ libshell_a_SOURCES = \
 	clusterd/shell/fencing.c clusterd/shell/fencing.h \
 	clusterd/shell/firmware.c clusterd/shell/firmware.h \
 	clusterd/shell/follow.c clusterd/shell/follow.h \
+	clusterd/shell/app_checks.c clusterd/shell/app_checks.h \
+	clusterd/shell/uplinks.c clusterd/shell/uplinks.h \
 	clusterd/shell/guests.c clusterd/shell/guests.h \
 	clusterd/shell/images.c clusterd/shell/images.h \
 	clusterd/shell/intake.c clusterd/shell/intake.h \

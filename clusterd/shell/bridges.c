@@ -96,6 +96,19 @@ void bridges_look(struct bridges *b, const struct base *base, const struct state
     *b = now;
 }
 
+void bridges_each(const struct state *st, void (*cb)(void *arg, const char *name), void *arg)
+{
+    unsigned cards;
+    struct card *card = list_cards(st, &cards);
+
+    for (unsigned i = 0; i < cards; i++) {
+        if (i == 0 || strcmp(card[i].name, card[i - 1].name) != 0) {
+            cb(arg, card[i].name);
+        }
+    }
+    free(card);
+}
+
 uint64_t bridges_next_ms(const struct bridges *b, const struct base *base)
 {
     return base->cfg.networks.has != NULL ? b->look_ms : NEVER;

@@ -20,6 +20,8 @@ void bridges_fini(struct bridges *b);
 /* Calls changed for each VM that names one that has come or gone since the last look. */
 void bridges_look(struct bridges *b, const struct base *base, const struct state *st,
                   void (*changed)(void *arg, const struct vm *vm), void *arg);
+/* Calls cb once for each network that a VM names, in the order of their names. */
+void bridges_each(const struct state *st, void (*cb)(void *arg, const char *name), void *arg);
 uint64_t bridges_next_ms(const struct bridges *b, const struct base *base);
 
 #endif

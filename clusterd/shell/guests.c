@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "core/guest/guest.h"
 #include "core/state_edit.h"
 #include "shell/agent_output.h"
 
@@ -62,6 +63,10 @@ static void note(struct guests *g, const struct vm *vm, const struct claim *c)
                                  .lived_ms = g->base->now};
         memcpy(v->uuid, vm->uuid, sizeof v->uuid);
     }
+    if (v != NULL) {
+        v->came_ms = turn_awaits_agent(vm) && !v->awaited ? g->base->now : v->came_ms;
+        v->awaited = turn_awaits_agent(vm);
+    }
     if (v != NULL && (vm->op != 0 || vm->job != 0)) { /* what is done with it may make it slow */
         v->lived_ms = g->base->now;
         v->silent = 0;
@@ -92,8 +97,9 @@ static void take_stock(struct guests *g)
 
 static uint64_t pause_ms(const struct guests *g, const struct guest_seen *v)
 {
-    return !v->answered && g->base->now < v->came_ms + FRESH_MS ? OFTEN_MS
-                                                                : g->replica->st->opt.guest_hang_ms / 4;
+    return (!v->answered || v->awaited) && g->base->now < v->came_ms + FRESH_MS
+               ? OFTEN_MS
+               : g->replica->st->opt.guest_hang_ms / 4;
 }
 
 static uint64_t due_ms(const struct guests *g, const struct guest_seen *v)
@@ -163,7 +169,8 @@ static void guests_applied(void *module, const struct event *e)
 {
     struct guests *g = module;
 
-    if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_LEVEL) &&
+    if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_LEVEL ||
+         e->kind == EV_OP_END) &&
         g->look_ms > g->base->now + SOON_MS) {
         g->look_ms = g->base->now + SOON_MS;
     }
@@ -201,6 +208,7 @@ static enum guest_state judge(struct guests *g, struct guest_seen *v, const stru
     bool closed = !answers && !silent, was_closed = v->closed;
 
     v->closed = closed;
+    v->answers = answers;
     v->answered = (v->answered || answers) && !(closed && was_closed);
     if (!silent || does_something(v, w, g->base->now)) {
         v->lived_ms = g->base->now;
@@ -221,7 +229,8 @@ static void tell(struct guests *g, const struct guest_seen *v, const struct vm *
     char text[200];
     const struct event e = {.kind = EV_VM_GUEST, .index = g->index, .num = is};
 
-    if (is == vm->guest && (is != GUEST_HANGS || guest_hangs(vm))) {
+    if (is == vm->guest && (is != GUEST_HANGS || guest_hangs(vm)) &&
+        !(is == GUEST_ANSWERS && v->answers && turn_awaits_agent(vm))) {
         return;
     }
     snprintf(text, sizeof text,

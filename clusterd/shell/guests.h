@@ -15,6 +15,8 @@ struct guest_seen {
     bool has_agent;      /* its definition has a channel for one */
     bool answered;       /* … that has spoken since the VM's start */
     bool closed;         /* … and was not there at the last look */
+    bool answers;        /* … or has answered then */
+    bool awaited;        /* other members of its guest cluster wait for an answer */
     unsigned silent;     /* looks in a row at which it neither answered nor did anything */
     uint64_t came_ms;    /* when it was first seen here */
     uint64_t asked_ms;   /* the last look; 0: there was none */

@@ -8,6 +8,7 @@
 #include "core/copy.h"
 #include "core/exclusive_move.h"
 #include "core/fence/disk_fence.h"
+#include "core/guest/guest.h"
 #include "core/images.h"
 #include "core/network.h"
 #include "core/site.h"
@@ -272,6 +273,9 @@ static void put_migrate(struct vm_call *c)
     params_put(&c->param, VM_PARAM(migrate_stop_max_ms), "%u", c->vm->set.migrate_downtime_ms);
     params_put(&c->param, VM_PARAM(migrate_line_kib_s), "%u", pace_known_line(&c->st->node[cfg->self].pace));
     params_put(&c->param, VM_PARAM(migrate_post_copy), "%d", c->vm->set.post_copy != 0);
+    if (member_rule(c->vm) != NULL && !has_flag(c, EVF_LOSS)) {
+        params_put(&c->param, VM_PARAM(heartbeat_ms), "%u", member_rule(c->vm)->heartbeat_ms);
+    }
     if (has_flag(c, EVF_PAUSED)) {
         params_put(&c->param, VM_PARAM(migrate_paused), "1");
     }

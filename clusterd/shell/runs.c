@@ -144,6 +144,9 @@ void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_s
     if (vm->set.host_cache != 0) {
         params_put(param, VM_PARAM(host_cache), "1");
     }
+    if (vm->shared != 0 || (vm->next != NULL && vm->next->shared != 0)) {
+        params_put(param, VM_PARAM(shared_disks), "1"); /* S8: core/guest/shared_disk.c */
+    }
     if (run_pending_edit(vm) != NULL) {
         spec->next_xml = vm->next->xml;
         r->next_hash = vm->next->xml_hash;

@@ -28,6 +28,7 @@ enum run_purpose {
     RUN_VOLUME,       /* does a volume that is mounted still work? */
     RUN_VERIFY,       /* D9: is it still the same storage as on the other nodes? */
     RUN_SEEK,         /* has the storage come that a volume could not be started without? */
+    RUN_APP_CHECKS,   /* do the applications in guests answer? */
     RUN_GUESTS,       /* do the guests of VMs answer? */
     RUN_CERTIFICATES, /* are those of this host good? */
     RUN_LIBVIRT,      /* N6: why does libvirtd not respond? It may be restarted */

@@ -21,6 +21,8 @@ static const struct probe_row {
     {&networks_probe, offsetof(struct shell, networks), BEFORE_INVENTORY},
     {&libvirt_watch_probe, offsetof(struct shell, libvirt_watch), AFTER_INVENTORY},
     {&guests_probe, offsetof(struct shell, guests), AFTER_INVENTORY},
+    {&app_checks_probe, offsetof(struct shell, app_checks), AFTER_INVENTORY},
+    {&uplinks_probe, offsetof(struct shell, uplinks), AFTER_INVENTORY},
     {&certificates_probe, offsetof(struct shell, certificates), AFTER_INVENTORY},
     {&processors_probe, offsetof(struct shell, processors), AFTER_INVENTORY},
     {&load_probe, offsetof(struct shell, load), AFTER_INVENTORY},
@@ -206,6 +208,12 @@ static void join_facts(struct shell *sh)
                                        .follow = &sh->follow,
                                        .firmware = &sh->firmware,
                                        .writes = &sh->writes};
+    sh->app_checks = (struct app_checks){.base = &sh->base,
+                                         .replica = &sh->replica,
+                                         .proposals = &sh->proposals,
+                                         .runs = &sh->runs,
+                                         .volumes = &sh->volumes};
+    sh->uplinks = (struct uplinks){.base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals};
     sh->guests = (struct guests){
         .base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
     sh->load = (struct load_watch){.base = &sh->base,

@@ -253,6 +253,9 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
         run_free(&sh->runs, r);
         break;
     case RUN_VOLUME:
+        if (res->started && !res->timed_out && res->code == 0) {
+            app_checks_volume_works(&sh->app_checks, r->job.subject);
+        }
         volumes_done(&sh->volumes, r, res);
         break;
     case RUN_VERIFY:
@@ -264,6 +267,7 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
     case RUN_PLACES:
     case RUN_IMAGES:
     case RUN_GUESTS:
+    case RUN_APP_CHECKS:
     case RUN_CERTIFICATES:
     case RUN_LIBVIRT:
     case RUN_PROCESSORS:

@@ -47,6 +47,8 @@
  *   inventory       which VMs this node has (C3)
  *   libvirt_watch   restarts libvirtd when it hangs (N6)
  *   guests          whether the guests of VMs are up
+ *   app_checks      whether the applications in them answer
+ *   uplinks         which networks of VMs have lost their uplink here
  *   load_counters   the rates between two readings of this host's counters
  *   load            samples this host's load, and collects that of all nodes
  *   job             a job that runs here, and its end
@@ -76,6 +78,7 @@
 #define CLUSTERD_SHELL_SHELL_IMPL_H
 
 #include "shell/address.h"
+#include "shell/app_checks.h"
 #include "shell/arbiter.h"
 #include "shell/certificates.h"
 #include "shell/counts.h"
@@ -97,6 +100,7 @@
 #include "shell/progress.h"
 #include "shell/remote.h"
 #include "shell/self_stop.h"
+#include "shell/uplinks.h"
 #include "shell/watchdog.h"
 
 struct shell {
@@ -131,6 +135,8 @@ struct shell {
     struct inventory inventory;
     struct libvirt_watch libvirt_watch;
     struct guests guests;
+    struct app_checks app_checks;
+    struct uplinks uplinks;
     struct certificates certificates;
     struct processors processors;
     struct load_watch load;

@@ -47,6 +47,12 @@ tests_fuzz_fuzz_apt_list_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_apt_list_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_apt_list_LDADD = $(JSON_LIBS)
 
+noinst_PROGRAMS += tests/fuzz/fuzz_app_check
+tests_fuzz_fuzz_app_check_SOURCES = tests/fuzz/fuzz_app_check.c agents/vm/app_answer.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_app_check_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_app_check_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_app_check_LDADD = libcommon.a $(JSON_LIBS)
+
 noinst_PROGRAMS += tests/fuzz/fuzz_agent
 tests_fuzz_fuzz_agent_SOURCES = tests/fuzz/fuzz_agent.c tests/unit/shell_kit.c tests/unit/shell_kit.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_agent_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)

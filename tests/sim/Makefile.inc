@@ -40,7 +40,7 @@ simulated_world = \
 	tests/sim/sim_member.c \
 	tests/sim/sim_net.c \
 	tests/sim/sim_load.c tests/sim/sim_load.h \
-	tests/sim/sim_update.c tests/sim/sim_update.h \
+	tests/sim/sim_guest.c tests/sim/sim_guest.h tests/sim/sim_update.c tests/sim/sim_update.h \
 	tests/sim/sim_network.c tests/sim/sim_network.h \
 	tests/sim/sim_operator.c tests/sim/sim_operator.h \
 	tests/sim/sim_commands.c tests/sim/sim_repair.c tests/sim/sim_setup.c \

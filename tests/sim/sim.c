@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "sim_load.h"
+#include "sim_guest.h"
 #include "sim_update.h"
 
 #define ITEMS_MAX UINT64_C(50000000)
@@ -210,6 +211,7 @@ static void look(void)
     qnetd_consider();
     load_look();
     update_look();
+    guest_look();
     at(sim.now + 50 * MS, ITEM_LOOK, 0, 0, 0);
 }
 

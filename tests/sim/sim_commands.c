@@ -6,6 +6,7 @@
 #include "sim_load.h"
 #include "sim_network.h"
 #include "sim_operator.h"
+#include "sim_guest.h"
 #include "sim_update.h"
 
 /* One that was removed comes back; it may run already (REQ-F7). */
@@ -298,7 +299,8 @@ static void one_wish(struct host *h)
         (sim.witness.wanted && chance(8) && lun_wish(&e, shell_state(h->sh))) ||
         (chance(sim.grows ? 200 : 0) && member_wish(&e, shell_state(h->sh))) ||
         (chance(150) && site_wish(&e, shell_state(h->sh))) ||
-        (chance(30) && network_wish(&e, shell_state(h->sh))) || update_wish(&e, h) || load_wish(&e, h)) {
+        (chance(30) && network_wish(&e, shell_state(h->sh))) || guest_wish(&e, h) || update_wish(&e, h) ||
+        load_wish(&e, h)) {
         ; /* that is it */
     } else if (chance(60)) {
         place_wish(&e, shell_state(h->sh));
@@ -329,7 +331,7 @@ void commands_draw(struct host *h)
 
     if (load_is_calm()) {
         event_init(&e, EV_NONE);
-        if (update_wish(&e, h) || load_wish(&e, h)) {
+        if (guest_wish(&e, h) || update_wish(&e, h) || load_wish(&e, h)) {
             operator_asks(h, &e);
         }
         return;

@@ -318,6 +318,7 @@ struct vm_world {
     node_set in_kernel;    /* … its QEMU has ended there, and what it wrote may not have arrived */
     uint64_t lockless;     /* the life of a QEMU whose open files fail for good; 0: none */
     bool hangs;            /* the guest is unresponsive until the VM is reset or restarted */
+    bool app_hangs;        /* the same for only its application */
 
     unsigned disks, n_files;
     struct image *files;            /* owned; by number, newer ones have higher ones */
@@ -368,6 +369,7 @@ enum act {
     ACT_IMAGES,
     ACT_SYNC,
     ACT_GUESTS,
+    ACT_CHECKS,
     ACT_PROCESSORS,
     ACT_CERTIFICATES,
     ACT_CHECK_LIBVIRTD,

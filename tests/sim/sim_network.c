@@ -4,6 +4,8 @@
  */
 #include "sim_network.h"
 
+#include "sim_guest.h"
+
 #include <stdio.h>
 
 #define NETWORKS 3
@@ -32,7 +34,7 @@ static bool find(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bo
 
 void network_port(struct network_port *out, struct host *h)
 {
-    *out = (struct network_port){.ctx = h, .find = find};
+    *out = (struct network_port){.ctx = h, .find = find, .uplink = guest_is_played() ? guest_uplink : NULL};
 }
 
 static enum address_state hold(void *ctx, const char *address, struct err *err)

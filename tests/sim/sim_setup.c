@@ -4,6 +4,7 @@
 #include "core/fence/verify.h"
 #include "sim_load.h"
 #include "sim_operator.h"
+#include "sim_guest.h"
 #include "sim_update.h"
 
 #define STEP_WAIT (20 * SECOND)
@@ -134,6 +135,9 @@ void setup_vm(struct event *e, int i)
                (unsigned)between(256, load_is_played() || update_is_played() ? 400 : 2048));
     for (unsigned d = 0; d < w->disks; d++) {
         event_put(e, "disk", w->files[set.of[d]].path);
+    }
+    if (guest_is_played()) {
+        event_put(e, "network", "bridge:br0");
     }
     if (abroad_has(w)) {
         event_put(e, "from_uri", "qemu+ssh://other/system");

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "sim_load.h"
+#include "sim_guest.h"
 #include "sim_update.h"
 
 const char *q_name(enum q q)
@@ -268,7 +269,7 @@ static void vm_start(struct agent *a)
         sim.stats.starts++;
         w->image[a->host] = a->defined;
         check_images(a->vm, a->host);
-        w->hangs = false;
+        w->hangs = w->app_hangs = false;
         world_set(a->vm, a->host, Q_RUNNING);
     }
 }
@@ -491,7 +492,7 @@ static void vm_reset(struct agent *a)
         fail("%s is reset on %s though its guest does not hang", w->name, sim.hosts[a->host].name);
     }
     w->crashes++; /* it counts as one */
-    w->hangs = false;
+    w->hangs = w->app_hangs = false;
 }
 
 /* Some guests hang for good. */
@@ -873,6 +874,7 @@ const struct action acts[ACTS] = {
     [ACT_IMAGES] = {"VirtualMachine", "images", 5, 40, false, images},
     [ACT_SYNC] = {"VirtualMachine", "sync", 5, 40, false, loss_sync},
     [ACT_GUESTS] = {"VirtualMachine", "guests", 5, 200, false, guests},
+    [ACT_CHECKS] = {"VirtualMachine", "checks", 5, 200, false, guest_checks},
     [ACT_PROCESSORS] = {"VirtualMachine", "processors", 5, 400, false, processors},
     [ACT_CERTIFICATES] = {"host", "certificates", 5, 400, false, certificates},
     [ACT_CHECK_LIBVIRTD] = {"host", "check-libvirtd", 5, 400, false, check_libvirtd},

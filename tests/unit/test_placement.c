@@ -224,7 +224,7 @@ static struct state *draw_cluster(void)
     }
     for (unsigned i = draw(4); i > 0; i--) {
         struct vm *a = s->vm[draw(n)], *b = s->vm[draw(n)];
-        enum rule_kind kind = (enum rule_kind)draw(RULE_KINDS);
+        enum rule_kind kind = (enum rule_kind)draw(RULE_GUESTS);
         struct vm *group[RULE_VMS_MAX];
         bool near = false;
 

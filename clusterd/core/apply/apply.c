@@ -2,6 +2,7 @@
 #include "core/alert.h"
 #include "core/certificate.h"
 #include "core/fence/verify.h"
+#include "core/guest/guest.h"
 #include "core/hung_libvirt.h"
 #include "core/images.h"
 #include "core/losses.h"
@@ -268,6 +269,8 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_CMD_ALERT_TEST] = REACH_NAMED,
     [EV_VM_DOWN] = REACH_SUBJECT,
     [EV_VM_GUEST] = REACH_SUBJECT,
+    [EV_VM_CHECK] = REACH_SUBJECT,
+    [EV_NODE_UPLINKS] = REACH_CLUSTER,
     [EV_CMD_WITNESS_ADD] = REACH_NAMED,
     [EV_NODE_ARMED] = REACH_NAMED,
     [EV_WITNESS_REMOVED] = REACH_NAMED,
@@ -367,6 +370,8 @@ static int dispatch(struct apply *a)
         [EV_VM_STEP] = apply_nothing,
         [EV_VM_DOWN] = apply_vm_down,
         [EV_VM_GUEST] = apply_vm_guest,
+        [EV_VM_CHECK] = apply_vm_check,
+        [EV_NODE_UPLINKS] = apply_node_uplinks,
         [EV_NODE_AWAITED] = apply_node_awaited,
         [EV_NODE_UNSTEADY] = apply_node_unsteady,
         [EV_NODE_ARMED] = apply_node_armed,

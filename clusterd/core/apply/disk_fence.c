@@ -1,6 +1,7 @@
 /* disk_fence.c - disks that were cut off from a node, and keys that nodes register for theirs (D7). */
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
+#include "core/guest/guest.h"
 
 #include <string.h>
 
@@ -212,7 +213,7 @@ static int check_gone(struct apply *a, const struct fence_device *old)
 
 int check_disk_fence(struct apply *a, const struct fence_device *f, const struct fence_device *old)
 {
-    if (old != NULL && check_gone(a, old) != 0) {
+    if ((old != NULL && check_gone(a, old) != 0) || (f != NULL && shared_check_fence(a, f) != 0)) {
         return a->out->rc;
     }
     for (unsigned i = 0; i < a->s->vms && f != NULL && fence_has_keys(a->s, f); i++) {

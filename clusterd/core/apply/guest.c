@@ -2,13 +2,17 @@
  * apply/guest.c - whether the guest of a VM is up, as its host has seen it; one that hangs is reset where its
  * owner asks for that.
  */
+#include "core/guest/guest.h"
 #include "core/op/op.h"
+
+#include <string.h>
 
 void guest_forget(struct vm *vm)
 {
     vm->guest = GUEST_UNKNOWN;
     vm->guest_at = 0;
     vm->guest_ms = 0;
+    memset(&vm->check, 0, sizeof vm->check);
 }
 
 void guests_lost(struct apply *a, uint32_t node)
@@ -66,12 +70,13 @@ bool guest_is_reset(const struct vm *vm)
 
 int guest_reset(struct apply *a, struct vm *vm)
 {
-    if (!guest_is_reset(vm) || a->s->disarm.index != 0) {
+    if (!guest_is_reset(vm) || a->s->disarm.index != 0 || turn_delays_reset(vm) != NULL) {
         return reject(a, RC_REFUSED,
                       "VM '%s' is not reset automatically: its guest is no longer hung, its settings no "
                       "longer allow a reset, or high availability is paused",
                       vm->name);
     }
     vm_count_restart(a, vm);
+    turn_take(a, vm);
     return 0;
 }

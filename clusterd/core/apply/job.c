@@ -8,6 +8,7 @@
 #include "core/copy.h"
 #include "core/fence/disk_fence.h"
 #include "core/exclusive_move.h"
+#include "core/guest/guest.h"
 #include "core/images.h"
 #include "core/network.h"
 #include "core/op/op.h"
@@ -219,6 +220,13 @@ int check_savable(struct apply *a, const struct vm *vm)
     }
     if (vm_savable(a->s, vm)) {
         return 0;
+    }
+    if (vm->shared != 0) {
+        (void)reject(a, RC_REFUSED,
+                     "VM '%s' cannot be saved, because other VMs may change its shared disk meanwhile (S7)",
+                     vm->name);
+        advise(a, "use live migration, or shut the VM down: clusterctl vm stop %s", vm->name);
+        return RC_REFUSED;
     }
     if (local != NULL) {
         (void)reject(a, RC_REFUSED,
@@ -436,6 +444,7 @@ static void enter_claims(struct apply *a, struct vm *vm, enum claim_entry enters
         claim_enter(a, vm, e->node);
         vm->owner = e->node;
         vm->guest = GUEST_UNKNOWN;
+        vm->check_avoids = 0;
         vm_host_starts(vm, e->node);
         if (e->num == JOB_START) {
             processor_starts(a->s, vm);
@@ -481,6 +490,9 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
     }
     enter_claims(a, vm, job_row(kind)->enters);
     placeholders_job_begins(a, vm, kind);
+    if (e->to != 0) { /* it migrates, in any way */
+        turn_take(a, vm);
+    }
     if (kind == JOB_SAVE) {
         vm_saved_path(a->s, vm, vm->saved.path);
     }

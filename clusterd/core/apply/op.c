@@ -1,4 +1,5 @@
 /* op.c - operations begin, end and are cancelled, as all kinds do; what one does besides: op/op.h. */
+#include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/optimize.h"
 #include "core/rolling/rolling.h"
@@ -142,7 +143,9 @@ int apply_op_begin(struct apply *a)
     if (e->num == OP_START && vm->wanted != WANT_RUNNING) { /* L2: it may be another VM of that name, too */
         return reject(a, RC_REFUSED, "the desired state of VM '%s' is no longer 'running'", vm->name);
     }
-    if (e->num == OP_RESET && a->s->level >= 6 && guest_reset(a, vm) != 0) {
+    if ((e->flags & EVF_CHECK) != 0 && a->s->level >= GUESTS_LEVEL
+            ? app_check_begins(a, vm) != 0
+            : e->num == OP_RESET && a->s->level >= 6 && guest_reset(a, vm) != 0) {
         return a->out->rc;
     }
     if (parent != NULL && parent->kind == OP_DRAIN) {

@@ -1,5 +1,7 @@
 /* rule.c - rules of placement come and go; two that contradict each other are refused. */
+#include "common/units.h"
 #include "core/apply/apply.h"
+#include "core/guest/guest.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -74,7 +76,7 @@ static int check_group(struct apply *a, struct vm **vm, unsigned n, const struct
         for (unsigned k = 0; k < vm[i]->rules; k++) {
             const struct rule *r = vm[i]->rule[k];
 
-            for (unsigned m = i + 1; r->kind == RULE_APART && m < n; m++) {
+            for (unsigned m = i + 1; (r->kind == RULE_APART || r->kind == RULE_GUESTS) && m < n; m++) {
                 if (names(r, vm[m])) {
                     return bad_rule(a, r, "separates", vm[i], vm[m]);
                 }
@@ -123,7 +125,8 @@ static int check_apart(struct apply *a, const struct rule *r)
             }
         }
         for (unsigned k = i + 1; k < r->vms; k++) {
-            if (__builtin_popcountll(here | place_possible(r->vm[k])) == 1) {
+            if (rule_separates(r, r->vm[i], r->vm[k]) &&
+                __builtin_popcountll(here | place_possible(r->vm[k])) == 1) {
                 return bad_rule(a, owners_of(r->vm[i]), "allows only the same single node for", r->vm[i],
                                 r->vm[k]);
             }
@@ -161,8 +164,48 @@ static int check_owners(struct apply *a, const struct rule *r)
     return r->possible != 0 ? check_group(a, group, n, vm, r->possible) : 0;
 }
 
+/* A VM is in one guest cluster at most. The new rule replaces those whose members it all has. */
+static int check_guests(struct apply *a, const struct rule *r)
+{
+    if (r->heartbeat_ms < HEARTBEAT_MIN_MS || r->heartbeat_ms > HEARTBEAT_MAX_MS) {
+        return reject(a, RC_USAGE, "--heartbeat must be between %s and %s",
+                      duration_text(HEARTBEAT_MIN_MS).text, duration_text(HEARTBEAT_MAX_MS).text);
+    }
+    for (unsigned i = 0; i < r->vms; i++) {
+        const struct rule *old = member_rule(r->vm[i]);
+
+        for (unsigned k = 0; old != NULL && k < old->vms; k++) {
+            if (!names(r, old->vm[k])) {
+                (void)reject(a, RC_REFUSED, "VM '%s' is already in a guest cluster with VM '%s' (rule %llu)",
+                             r->vm[i]->name, old->vm[k]->name, (unsigned long long)old->id);
+                advise(
+                    a,
+                    "list all members of that rule to replace it, or remove it: clusterctl rule remove %llu",
+                    (unsigned long long)old->id);
+                return RC_REFUSED;
+            }
+        }
+    }
+    return check_apart(a, r);
+}
+
+static void replace_guests(struct state *s, const struct rule *r)
+{
+    for (unsigned i = 0; r->kind == RULE_GUESTS && i < r->vms; i++) {
+        if (member_rule(r->vm[i]) != r) {
+            state_remove_rule(s, state_rule(s, member_rule(r->vm[i])->id));
+        }
+        if (r->vm[i]->turn.overdue) {
+            r->vm[i]->turn = (struct vm_turn){.index = 0};
+        }
+    }
+}
+
 static int check_rule(struct apply *a, const struct rule *r)
 {
+    if (r->kind == RULE_GUESTS) {
+        return check_guests(a, r);
+    }
     for (unsigned i = 0; i < a->s->rules; i++) {
         const struct rule *other = a->s->rule[i];
 
@@ -215,7 +258,7 @@ static int rule_vms(struct apply *a, struct rule *r)
             a, RC_USAGE, "%s",
             r->kind == RULE_OWNERS
                 ? "an 'owners' rule needs exactly one VM and at least one of --possible and --preferred"
-                : "an 'apart' or 'together' rule needs at least two different VMs");
+                : "an 'apart', 'together' or 'guests' rule needs at least two different VMs");
     }
     return 0;
 }
@@ -249,8 +292,11 @@ static int rule_fill(struct apply *a, struct rule *r)
         r->kind++;
     }
     if (r->kind == RULE_KINDS) {
-        return reject(a, RC_USAGE, "'%.63s' is not a valid rule type; use apart, together or owners",
+        return reject(a, RC_USAGE, "'%.63s' is not a valid rule type; use apart, together, guests or owners",
                       kind ? kind : "");
+    }
+    if (r->kind == RULE_GUESTS && a->s->level < GUESTS_LEVEL) {
+        return a->out->rc = refuse_level(&a->out->err, "rule add guests", GUESTS_LEVEL, a->s->level);
     }
     r->vm = calloc(RULE_VMS_MAX, sizeof(struct vm *));
     if (r->vm == NULL) {
@@ -264,6 +310,10 @@ static int rule_fill(struct apply *a, struct rule *r)
     if (r->kind != RULE_OWNERS && (r->possible | r->preferred) != 0) {
         return reject(a, RC_USAGE, "--possible and --preferred apply only to an 'owners' rule");
     }
+    if (r->kind != RULE_GUESTS && r->heartbeat_ms != 0) {
+        return reject(a, RC_USAGE, "--heartbeat applies only to a 'guests' rule");
+    }
+    r->heartbeat_ms = r->kind == RULE_GUESTS && r->heartbeat_ms == 0 ? HEARTBEAT_MS : r->heartbeat_ms;
     return 0;
 }
 
@@ -283,6 +333,7 @@ int cmd_rule_add(struct apply *a)
 
         r->vm = fitted ? fitted : r->vm;
         if (state_add_rule(a->s, r) == 0) {
+            replace_guests(a->s, r);
             for (unsigned i = 0; i < r->vms; i++) {
                 state_touch(a->s, r->vm[i]);
             }
@@ -302,6 +353,9 @@ int cmd_rule_remove(struct apply *a)
         (void)reject(a, RC_NOT_FOUND, "rule %llu does not exist", (unsigned long long)a->e->id);
         advise(a, "list the rules: clusterctl rule list");
         return RC_NOT_FOUND;
+    }
+    if (shared_check_rule_removal(a, r) != 0) {
+        return a->out->rc;
     }
     state_remove_rule(a->s, r);
     return 0;

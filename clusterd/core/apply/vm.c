@@ -1,5 +1,6 @@
 /* vm.c - VMs are added, removed and set. */
 #include "core/copy.h"
+#include "core/guest/guest.h"
 #include "core/images.h"
 #include "core/op/op.h"
 #include "core/site.h"
@@ -24,6 +25,14 @@ int settings_take(struct apply *a, struct vm_settings *set)
         }
     }
     return 0;
+}
+
+void settings_put(struct vm *vm, const struct vm_settings *set)
+{
+    if (strcmp(set->check, vm->set.check) != 0) { /* G3: the new check must pass before it can act */
+        memset(&vm->check, 0, sizeof vm->check);
+    }
+    vm->set = *set;
 }
 
 /* A new VM from the event; NULL: rejected. */
@@ -90,6 +99,10 @@ int cmd_vm_add(struct apply *a)
     }
     vm = vm_read(a);
     if (vm == NULL) {
+        return a->out->rc;
+    }
+    if (start != NULL && strcmp(start, "1") == 0 && shared_check_start(a, vm) != 0) {
+        vm_free(vm);
         return a->out->rc;
     }
     if (state_add_vm(a->s, vm) != 0) {
@@ -194,7 +207,7 @@ int cmd_vm_set(struct apply *a)
     if (strcmp(set.start_after, vm->set.start_after) != 0 && order_check(a, vm->name, set.start_after) != 0) {
         return a->out->rc;
     }
-    vm->set = set;
+    settings_put(vm, &set);
     return 0;
 }
 

@@ -29,6 +29,9 @@ enum place_ground {
     GROUND_ELSEWHERE,
     GROUND_HOST,
     GROUND_UPDATED,
+    GROUND_GUESTS,
+    GROUND_CHECK,
+    GROUND_UPLINK,
     GROUND_ASIDE
 };
 
@@ -81,6 +84,7 @@ struct decide {
     node_set open;                  /* nodes that can take VMs: active, ready */
     node_set live_closed;           /* nodes that no VM moves live from, or to */
     node_set to_update;             /* nodes that a rolling update will drain */
+    node_set no_uplink;             /* nodes where a network of VMs has no uplink */
     bool has_keys;                  /* some fence device uses reservation keys (D7) */
     node_set unsteady;              /* of them, those that do only where no other can */
     struct usage used, total;       /* what is spoken for, what there is */

@@ -115,6 +115,23 @@ bool fence_has_volume(const struct state *s, const struct fence_device *f, const
     return false;
 }
 
+bool fence_has_disk(const struct state *s, const struct fence_device *f, const char *path)
+{
+    const struct volume *v = vm_volume(s, path);
+    size_t len = 0;
+    const char *lun = fence_disk_name(path, strlen(path), &len);
+
+    for (node_set left = fence_has_keys(s, f) ? f->nodes : 0; left != 0; left &= left - 1) {
+        uint32_t node = node_set_first(left);
+
+        if (lun != NULL ? fence_has_lun(s, f, node, lun, len)
+                        : v != NULL && fence_has_volume(s, f, v, node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Some device has cut that disk off from the node; or could, if `could`. */
 static bool lun_is_cut(const struct state *s, uint32_t node, const char *lun, size_t len, bool could)
 {

@@ -44,6 +44,8 @@ bool fence_has_volume(const struct state *s, const struct fence_device *f, const
                       uint32_t node);
 /* … or that some file of the VM does. */
 bool vm_is_behind(const struct state *s, const struct vm *vm, const struct fence_device *f, uint32_t node);
+/* The device registers keys on this block device, as far as its path or its volume shows. */
+bool fence_has_disk(const struct state *s, const struct fence_device *f, const char *path);
 /* What the node has said of the disks that a volume lies on; NULL or "": nothing. */
 void volume_note_luns(struct volume *v, uint32_t node, const char *luns);
 /* Whether that would change anything. */

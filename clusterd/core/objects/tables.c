@@ -1,5 +1,6 @@
 /* tables.c - the fields of networks, volumes, fence devices, alerts, rules, sites and nodes (field.h). */
 #include "core/codec/codec.h"
+#include "core/guest/guest.h"
 #include "core/network.h"
 
 /* ---- fields that are lists ---- */
@@ -230,8 +231,8 @@ const struct object_type alert_type = {"alert add", alert_fields, sizeof alert_f
 static const struct field rule_fields[] = {
     {MEMBER(rule, id), .use = IN_JSON, .name = "id", .arg = {.type = ARG_RULE}},
     {MEMBER(rule, kind), .range = RULE_KINDS, .use = IN_JSON | IN_CONFIG,
-     .arg = {.word = "apart VM VM…|together VM VM…|owners VM", .type = ARG_WORD,
-             .choices = "apart|together|owners", .key = "kind", .needed = ALWAYS}},
+     .arg = {.word = "apart VM VM…|together VM VM…|guests VM VM…|owners VM", .type = ARG_WORD,
+             .choices = "apart|together|owners|guests", .key = "kind", .needed = ALWAYS}},
     {.use = IN_CONFIG, .element = "vm", /* codec/state.c stores their names after the rule */
      .arg = {.word = "", .type = ARG_VMS, .many = true, .key = "vms", .needed = ALWAYS}},
     {MEMBER(rule, possible), .use = SETTING, .element = "possible",
@@ -241,6 +242,9 @@ static const struct field rule_fields[] = {
      .arg = {.option = "preferred", .value = "NODE,…", .type = ARG_NODES, .key = "preferred",
              .help = "the nodes to prefer when placing the VM"}},
     {MEMBER(rule, vms), .range = RULE_VMS_MAX + 1},
+    {MEMBER(rule, heartbeat_ms), .level = GUESTS_LEVEL, .use = SETTING,
+     .arg = {.option = "heartbeat", .value = "DURATION", .type = ARG_DURATION, .key = "heartbeat_ms",
+             .help = "for 'guests': the longest pause that the guest cluster tolerates (default: 1s)"}},
 };
 const struct object_type rule_type = {"rule add", rule_fields, sizeof rule_fields / sizeof rule_fields[0]};
 
@@ -337,6 +341,8 @@ static const struct field node_fields[] = {
     {MEMBER(node, sleep.changed_ms), .level = 7},
     {MEMBER(node, sleep.verified), .level = 7, .use = IN_JSON, .name = "wake_verified"},
     {MEMBER(node, sleep.mac), .level = 7, .use = IN_JSON, .name = "wake_mac"},
+    {MEMBER(node, uplinks.lost), .level = GUESTS_LEVEL},
+    {MEMBER(node, uplinks.since_ms), .level = GUESTS_LEVEL},
     {MEMBER(node, update.held), .level = 7},
     {MEMBER(node, update.changed), .level = 7},
     {MEMBER(node, update.took_ms), .level = 7},

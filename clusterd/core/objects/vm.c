@@ -23,6 +23,7 @@ static void c_settings(struct codec *c, void *object)
 #undef X
 #define X(field, level, help) c_list(c, set->field, level);
     VM_LISTS(X)
+    VM_CHECKS(X)
 #undef X
     if (set->priority > PRIO_HIGH || set->migration > MIG_NONE) {
         if (c->r != NULL) {
@@ -129,6 +130,10 @@ static void c_next(struct codec *c, void *object)
     c_hash(c, &d->based_on);
     C_STR(c, d->left);
     c_u32(c, &d->after);
+    if (c->level >= 7) {
+        c_u64(c, &d->shared);
+        c_u64(c, &d->reserved);
+    }
 }
 
 /* By node, those that have any. */
@@ -325,6 +330,19 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, moved_ms), .level = 7},
     {MEMBER(vm, pace.start_ms), .level = 7},
     {MEMBER(vm, blocks_update), .level = 7},
+    {MEMBER(vm, shared), .level = 7},
+    {MEMBER(vm, reserved), .level = 7},
+    {MEMBER(vm, turn.index), .level = 7},
+    {MEMBER(vm, turn.awaits_agent), .level = 7},
+    {MEMBER(vm, turn.awaits_check), .level = 7},
+    {MEMBER(vm, turn.overdue), .level = 7},
+    {MEMBER(vm, check.state), .level = 7, .range = CHECK_STATES},
+    {MEMBER(vm, check.index), .level = 7},
+    {MEMBER(vm, check.since_ms), .level = 7},
+    {MEMBER(vm, check.passed_at), .level = 7},
+    {MEMBER(vm, check.with_others), .level = 7},
+    {MEMBER(vm, check.answer), .level = 7},
+    {MEMBER(vm, check_avoids), .level = 7, .range = NODES_MAX + 1},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

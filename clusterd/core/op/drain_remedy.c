@@ -1,5 +1,6 @@
 /* drain_remedy.c - what would let a VM leave its node that cannot: said to people, it decides nothing. */
 #include "common/units.h"
+#include "core/guest/guest.h"
 #include "core/images.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
@@ -73,8 +74,9 @@ static bool rule_bars(const struct decide *d, const struct vm *vm, const struct 
         return r->possible != 0 && (r->possible & NODE_BIT(node)) == 0;
     }
     for (unsigned i = 0; i < r->vms; i++) {
-        if (r->vm[i] != vm && (r->kind == RULE_APART ? (place_occupied(r->vm[i]) & NODE_BIT(node)) != 0
-                                                     : holds_back(d, vm, r->vm[i], node))) {
+        if (r->vm[i] != vm && (r->kind != RULE_TOGETHER ? (place_occupied(r->vm[i]) & NODE_BIT(node)) != 0 &&
+                                                              rule_separates(r, vm, r->vm[i])
+                                                        : holds_back(d, vm, r->vm[i], node))) {
             return true;
         }
     }

@@ -1,5 +1,6 @@
 /* drain_vm.c - how one VM leaves a node that is being drained (REQ-F5). */
 #include "core/exclusive_move.h"
+#include "core/guest/guest.h"
 #include "core/images.h"
 #include "core/lost_path.h"
 #include "core/op/op.h"
@@ -22,7 +23,7 @@ enum op_kind vm_own_way(const struct decide *d, const struct vm *vm)
     if (vm->claim[0].obs != OBS_RUNNING || vm->set.migration == MIG_QUICK) {
         return OP_QUICK;
     }
-    if (vm->set.migration == MIG_NONE) {
+    if (vm->set.migration == MIG_NONE || member_obstacle(d->s, vm) != NULL) {
         return OP_NONE;
     }
     if (vm_exclusive(d->s, vm) != NULL && exclusive_drains_live(d, vm)) {
@@ -60,7 +61,8 @@ enum op_kind drain_way(const struct decide *d, const struct vm *vm, const struct
 static bool live_replaces_quick(const struct decide *d, const struct vm *vm)
 {
     return !vm_moves_saved(d->s, vm) && vm->claim[0].obs == OBS_RUNNING && vm_stuck_live(vm) == NULL &&
-           vm_exclusive(d->s, vm) == NULL && !live_leads_nowhere(d, vm->claim[0].node);
+           vm_exclusive(d->s, vm) == NULL && member_obstacle(d->s, vm) == NULL &&
+           !live_leads_nowhere(d, vm->claim[0].node);
 }
 
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain)
@@ -198,6 +200,9 @@ static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
     }
     if (vm->set.migration == MIG_NONE && (vm->tries == 0 || !failed)) {
         return "migration=none";
+    }
+    if (vm->claims != 0 && member_obstacle(d->s, vm) != NULL) {
+        return member_obstacle(d->s, vm);
     }
     if (vm_stuck_live(vm) != NULL && !failed) {
         return vm_stuck_live(vm);
@@ -354,7 +359,9 @@ static const char *way_ground(const struct decide *d, const struct vm *vm, const
         return "because live migration would miss the drain deadline";
     }
     if (kind != drain_way(d, vm, drain)) {
-        return kind == OP_QUICK ? "because live migration failed" : "because the VM cannot be saved";
+        return kind == OP_QUICK      ? "because live migration failed"
+               : member_must_run(vm) ? "because the VM is in a guest cluster"
+                                     : "because the VM cannot be saved";
     }
     if (kind != vm_own_way(d, vm)) {
         return "as requested for this drain";

@@ -1,9 +1,13 @@
 /* live.c - a running VM moves with its memory while it runs (C5). */
+#include "common/units.h"
 #include "core/copy.h"
 #include "core/exclusive_move.h"
+#include "core/guest/guest.h"
 #include "core/lost_path.h"
 #include "core/network.h"
 #include "core/op/op.h"
+
+#include <string.h>
 
 /* The proof is still to come, or under way. */
 static bool locks_coming(const struct decide *d, const struct vm *vm, uint32_t x, uint32_t y)
@@ -17,7 +21,7 @@ static bool locks_coming(const struct decide *d, const struct vm *vm, uint32_t x
             return false;
         }
     }
-    return vm->disks > 0 && !vm_locks_proven(d->s, vm, x, y);
+    return vm->disks > 0 && vm->shared == 0 && !vm_locks_proven(d->s, vm, x, y);
 }
 
 /*
@@ -78,12 +82,47 @@ static void leave_with_volume(struct decide *d, const struct vm *vm, const struc
     }
 }
 
+static void leave(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    const struct rule *guests = member_rule(vm);
+    /* D4: its definition is committed before it resumes on the target. */
+    bool follows = vm->copy != NULL && copy_has_later(vm->copy), paused;
+    bool direct = !follows && d->s->opt.live_arrival == ARRIVE_DIRECT;
+    char why[TEXT_SIZE];
+    uint32_t from = vm->claim[0].node, to = move_target(d, vm, o, from, why);
+    struct event *e;
+
+    if (to == 0) {
+        return;
+    }
+    if (direct && locks_coming(d, vm, from, to)) {
+        decide_note(d, "still testing whether disk image locks work between nodes '%s' and '%s' (C5)",
+                    decide_node_name(d, from), decide_node_name(d, to));
+        return;
+    }
+    paused = !direct || !vm_locks_proven(d->s, vm, from, to); /* C5, also for a guest cluster */
+    if (paused && (o->flags & EVF_LOSS) == 0 && member_pauses_too_long(d->s, vm, why)) {
+        decide_op_failed(d, o, why);
+        return;
+    }
+    if (guests != NULL) {
+        text_format(why + strlen(why), sizeof why - strlen(why),
+                    "; guest cluster rule %llu: one member at a time, downtime limit %s",
+                    (unsigned long long)guests->id, duration_text(member_downtime_ms(guests)).text);
+    }
+    e = decide_emit_job(d, vm, JOB_MIGRATE, from, why);
+    if (e != NULL) {
+        e->to = to;
+        e->flags = (paused ? EVF_PAUSED : 0) | (follows ? EVF_FOLLOWS : 0) | (o->flags & EVF_LOSS);
+        drain_bounds(d, vm, o, e);
+        network_choose(d, e);
+    }
+}
+
 static void next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct claim *c = &vm->claim[0];
     char why[TEXT_SIZE];
-    struct event *e;
-    uint32_t to;
 
     if (vm->claims == 0) {
         decide_op_failed(d, o, "the VM stopped during the migration");
@@ -106,27 +145,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (vm_exclusive(d->s, vm) != NULL) {
         leave_with_volume(d, vm, o);
     } else {
-        bool follows = vm->copy != NULL && copy_has_later(vm->copy);
-
-        to = move_target(d, vm, o, c->node, why);
-        if (to != 0 && !follows && d->s->opt.live_arrival == ARRIVE_DIRECT &&
-            locks_coming(d, vm, c->node, to)) {
-            decide_note(d, "still testing whether disk image locks work between nodes '%s' and '%s' (C5)",
-                        decide_node_name(d, c->node), decide_node_name(d, to));
-            return;
-        }
-        e = to ? decide_emit_job(d, vm, JOB_MIGRATE, c->node, why) : NULL;
-        if (e != NULL) {
-            e->to = to;
-            e->flags = follows /* D4: its definition is committed before it goes on there */
-                           ? EVF_PAUSED | EVF_FOLLOWS
-                           : d->s->opt.live_arrival == ARRIVE_DIRECT && vm_locks_proven(d->s, vm, c->node, to)
-                                 ? 0
-                                 : EVF_PAUSED;
-            e->flags |= o->flags & EVF_LOSS;
-            drain_bounds(d, vm, o, e);
-            network_choose(d, e);
-        }
+        leave(d, vm, o);
     }
 }
 

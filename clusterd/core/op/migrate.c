@@ -1,5 +1,6 @@
 /* migrate.c - a VM moves to another node: how (live.c, quick.c, restart.c, move.c) and where to. */
 #include "core/exclusive_move.h"
+#include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/optimize.h"
 
@@ -119,7 +120,8 @@ int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind)
     if (vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
-    if (exclusive_check_command(a, vm, migrate_mode_asked(a->e)) != 0 || migrate_kind(a, vm, kind) != 0) {
+    if ((vm->fixed[0] == '\0' && member_check_live(a, vm) != 0) ||
+        exclusive_check_command(a, vm, migrate_mode_asked(a->e)) != 0 || migrate_kind(a, vm, kind) != 0) {
         return a->out->rc;
     }
     return event_get_u64(a->e, "limit", 0) != 0 && (*kind == OP_QUICK || *kind == OP_RESTART)
@@ -268,7 +270,7 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
         decide_note(d, "%s", why);
     } else if (to == 0) {
         decide_op_failed(d, o, why);
-    } else if (!move_slot(d, from, to)) {
+    } else if (!turn_lets_migrate(d, vm, o) || !move_slot(d, from, to)) {
         to = 0;
     } else {
         place_take(d, vm, to);

@@ -1,10 +1,11 @@
 /* quick.c - a VM moves by way of the storage: saved here, restored there (C6). migrate.c begins it. */
 #include "core/exclusive_move.h"
+#include "core/guest/guest.h"
 #include "core/op/op.h"
 
 static int check(struct apply *a, const struct vm *vm)
 {
-    if (check_savable(a, vm) != 0) {
+    if (check_savable(a, vm) != 0 || member_check_pause(a, vm, "moved by quick migration") != 0) {
         return a->out->rc;
     }
     return vm_moves_saved(a->s, vm)
@@ -115,6 +116,10 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
             return;
         }
         decide_op_failed(d, o, "");
+        return;
+    }
+    if (vm->shared != 0 || (member_must_run(vm) && vm_exclusive(d->s, vm) == NULL)) {
+        decide_op_failed(d, o, "the VM is in a guest cluster now, so it is not saved");
         return;
     }
     to = vm_exclusive(d->s, vm) != NULL ? exclusive_quick_target(d, vm, o, why)

@@ -2,6 +2,7 @@
 #include "core/exclusive.h"
 #include "core/losses.h"
 #include "core/op/op.h"
+#include "core/optimize.h"
 #include "core/rolling/rolling.h"
 
 #include <string.h>
@@ -143,7 +144,8 @@ static void ended(struct apply *a, const struct op *o)
 bool stays_from_home(const struct decide *d, const struct vm *vm)
 {
     /* D5: its volume, which one node mounts, stays where the VMs are that use it. */
-    return vm->claims != 0 && (vm_own_way(d, vm) == OP_NONE || vm_exclusive(d->s, vm) != NULL);
+    return vm->claims != 0 && (vm_own_way(d, vm) == OP_NONE || vm_exclusive(d->s, vm) != NULL ||
+                               (vm->home != 0 && (optimize_no_worse(d, vm) & NODE_BIT(vm->home)) == 0));
 }
 
 void go_home(struct decide *d, const struct vm *vm, const struct op *resume)

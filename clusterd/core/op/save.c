@@ -1,5 +1,6 @@
 /* save.c - a running VM is to go on later from where it is: its memory is saved, and it ends. stop.c begins
  * it. */
+#include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/site.h"
 
@@ -9,7 +10,7 @@ static int check(struct apply *a, const struct vm *vm)
         return reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be saved", vm->name,
                       vm_state_text(a->s, vm));
     }
-    return check_savable(a, vm);
+    return check_savable(a, vm) != 0 ? a->out->rc : member_check_pause(a, vm, "saved");
 }
 
 /* It was not saved, so it goes on. */

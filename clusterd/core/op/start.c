@@ -1,4 +1,5 @@
 /* start.c - a VM is to run, cold or from its saved state. */
+#include "core/guest/guest.h"
 #include "core/images.h"
 #include "core/op/op.h"
 #include "core/site.h"
@@ -66,7 +67,7 @@ static int begin(struct apply *a)
         advise(a, "for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
-    if (replica_check_start(a, vm) != 0) {
+    if (replica_check_start(a, vm) != 0 || (vm->claims == 0 && shared_check_start(a, vm) != 0)) {
         return a->out->rc;
     }
     if (a->e->to != 0 && check_wish(a, vm, a->e->to) != 0) {

@@ -106,6 +106,9 @@ static const char *why_stop(const struct state *s, const struct op *o)
     if (o->tries != 0) {
         return "the previous stop attempt failed; forcing the VM off";
     }
+    if ((o->flags & EVF_CHECK) != 0) {
+        return o->why;
+    }
     return parent != NULL && parent->kind == OP_DRAIN
                ? "shutting down the VM, because its node is being drained"
                : "a stop of the VM was requested";

@@ -4,6 +4,7 @@
  */
 #include "common/units.h"
 #include "core/copy.h"
+#include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
 #include "core/storage_driver.h"
@@ -342,6 +343,14 @@ static int add_disk(struct apply *a, const struct vm *vm, struct vm_copy *c, con
     if (to == NULL || (from == to && target == NULL)) {
         return 0;
     }
+    if (vm_shares(vm, path)) { /* D2: the copy would miss the writes of the other VMs */
+        (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is shared, so it cannot be moved", path,
+                     vm->name);
+        advise(a,
+               "move the other disks with --disk. To move this one, stop all its VMs, copy it, then update "
+               "each definition: clusterctl vm edit VM");
+        return RC_REFUSED;
+    }
     if (other != NULL && vm->xml != NULL && strstr(vm->xml, "<shareable") != NULL) {
         (void)reject(a, RC_REFUSED, "VM '%s' shares disk '%.200s' with VM '%s'", vm->name, path, other->name);
         advise(a,
@@ -490,9 +499,11 @@ static struct vm_copy *read_copy(struct apply *a, const struct vm *vm)
     }
     c->tag = a->index;
     c->keep = event_get(a->e, "keep") != NULL;
-    c->quick = mode != NULL ? strcmp(mode, "quick") == 0 : vm->set.migration == MIG_QUICK;
+    c->quick =
+        mode != NULL ? strcmp(mode, "quick") == 0 : vm->set.migration == MIG_QUICK && member_rule(vm) == NULL;
     c->limit = event_get_u64(a->e, "limit", 0);
-    if (choose_files(a, vm, c) != 0 || check_mounts(a, c) != 0) {
+    if ((c->quick && member_check_pause(a, vm, "paused to copy its disks") != 0) ||
+        choose_files(a, vm, c) != 0 || check_mounts(a, c) != 0) {
         copy_free(c);
         return NULL;
     }

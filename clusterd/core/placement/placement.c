@@ -1,6 +1,7 @@
 /* placement.c - one VM: what rules a node out, and which of the others is best (REQ-P1: with its reasons). */
 #include "core/fence/disk_fence.h"
 #include "core/exclusive.h"
+#include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 #include "core/placement/rating.h"
@@ -298,6 +299,9 @@ static node_set ways_to(const struct decide *d, const struct vm *vm)
 
 node_set place_reachable(const struct decide *d, const struct vm *vm)
 {
+    if (vm->shared != 0 && shared_is_taken(d->s, vm, NULL)) {
+        return 0;
+    }
     return d->open & with_its_disks(d, vm) & place_possible(vm) & ways_to(d, vm);
 }
 
@@ -306,6 +310,11 @@ static bool host_has_ended_it(const struct state *s, const struct vm *vm, uint32
 {
     return vm->end.node == node && s->time_ms - vm->end.time_ms <= HOST_ENDS_MS &&
            (strcmp(vm->end.cause, "host") == 0 || strcmp(vm->end.cause, "memory") == 0);
+}
+
+static node_set avoid_if_possible(node_set nodes, node_set avoid)
+{
+    return (nodes & ~avoid) != 0 ? nodes & ~avoid : nodes;
 }
 
 /* Preferred owners before others; then where it was; then by rating.h; then the lowest id. But
@@ -318,7 +327,19 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
     enum place_ground rated;
 
     *ground = GROUND_ROOM;
-    nodes &= (nodes & ~d->unsteady) != 0 ? ~d->unsteady : nodes;
+    if (avoid_if_possible(nodes, vm_without_uplink(d, vm)) != nodes) {
+        nodes &= ~vm_without_uplink(d, vm);
+        *ground = GROUND_UPLINK;
+    }
+    nodes = avoid_if_possible(nodes, d->unsteady);
+    if (vm->check_avoids != 0 && avoid_if_possible(nodes, NODE_BIT(vm->check_avoids)) != nodes) {
+        nodes &= ~NODE_BIT(vm->check_avoids);
+        *ground = GROUND_CHECK;
+    }
+    if (member_emptiest(vm, nodes) != nodes) {
+        nodes = member_emptiest(vm, nodes);
+        *ground = GROUND_GUESTS;
+    }
     if (vm->claims != 0 && !d->by_memory && (nodes & d->to_update) != 0 && (nodes & ~d->to_update) != 0) {
         *ground = GROUND_UPDATED; /* REQ-F11: there it need not move again */
         nodes &= ~d->to_update;
@@ -401,6 +422,16 @@ static void say_choice(const struct decide *d, const struct choice *c, char why[
     case GROUND_UPDATED:
         text_format(why, TEXT_SIZE, "node '%s' is not waiting for the update, so the VM need not move again",
                     name);
+        return;
+    case GROUND_GUESTS:
+        text_format(why, TEXT_SIZE, "node '%s' has the fewest other members of the VM's guest cluster", name);
+        return;
+    case GROUND_UPLINK:
+        text_format(why, TEXT_SIZE, "node '%s' has an uplink for all networks of the VM", name);
+        return;
+    case GROUND_CHECK:
+        text_format(why, TEXT_SIZE,
+                    "node '%s' was chosen, because the VM failed its check on its previous node", name);
         return;
     case GROUND_ASIDE:
         text_format(why, TEXT_SIZE,

@@ -7,6 +7,7 @@
  * EXACT_UNITS units, every assignment of them. So who stays without a place is the last in that order; and
  * before a VM stays down, moves that have not begun give way.
  */
+#include "core/guest/guest.h"
 #include "core/load.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
@@ -395,9 +396,9 @@ static void sum_ways(const struct decide *d, struct usage ways[PRIO_HIGH + 1])
 static bool is_apart(const struct unit *u, const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->rules; i++) {
-        for (unsigned k = 0; k < u->vms && vm->rule[i]->kind == RULE_APART; k++) {
+        for (unsigned k = 0; k < u->vms; k++) {
             for (unsigned r = 0; r < u->vm[k]->rules; r++) {
-                if (u->vm[k]->rule[r] == vm->rule[i] && u->vm[k] != vm) {
+                if (u->vm[k]->rule[r] == vm->rule[i] && rule_separates(vm->rule[i], vm, u->vm[k])) {
                     return true;
                 }
             }
@@ -415,11 +416,11 @@ static node_set firmly_in_its_way(const struct decide *d, const struct unit *u)
         const struct vm *vm = u->vm[i];
 
         for (unsigned r = 0; r < vm->rules; r++) {
-            for (unsigned k = 0; vm->rule[r]->kind == RULE_APART && k < vm->rule[r]->vms; k++) {
+            for (unsigned k = 0; k < vm->rule[r]->vms; k++) {
                 const struct vm *other = vm->rule[r]->vm[k];
                 uint32_t node;
 
-                set |= other == vm ? 0
+                set |= !rule_separates(vm->rule[r], vm, other) ? 0
                        : gives_way(d, other, u->priority, &node) != NULL
                            ? place_occupied(other) & ~NODE_BIT(node)
                            : place_occupied(other);

@@ -1,6 +1,7 @@
 /* rules.c - what the rules of placement say: who is apart, who together, which nodes may have a VM. */
 #include <string.h>
 
+#include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 
@@ -98,8 +99,8 @@ node_set place_kept_apart(const struct vm *vm)
     for (unsigned i = 0; i < vm->rules; i++) {
         const struct rule *r = vm->rule[i];
 
-        for (unsigned k = 0; r->kind == RULE_APART && k < r->vms; k++) {
-            set |= r->vm[k] != vm ? place_occupied(r->vm[k]) : 0;
+        for (unsigned k = 0; k < r->vms; k++) {
+            set |= rule_separates(r, vm, r->vm[k]) ? place_occupied(r->vm[k]) : 0;
         }
     }
     return set;
@@ -111,8 +112,8 @@ static const struct vm *in_the_way(const struct vm *vm, uint32_t node, const str
     for (unsigned i = 0; i < vm->rules; i++) {
         const struct rule *r = vm->rule[i];
 
-        for (unsigned k = 0; r->kind == RULE_APART && k < r->vms; k++) {
-            if (r->vm[k] != vm && (place_occupied(r->vm[k]) & NODE_BIT(node)) != 0) {
+        for (unsigned k = 0; k < r->vms; k++) {
+            if ((place_occupied(r->vm[k]) & NODE_BIT(node)) != 0 && rule_separates(r, vm, r->vm[k])) {
                 *rule = r;
                 return r->vm[k];
             }
@@ -166,6 +167,9 @@ bool place_rules_bar(const struct state *s, const struct vm *vm, uint32_t node, 
     const struct rule *r = NULL;
     const struct vm *other;
 
+    if (vm->shared != 0 && shared_is_taken(s, vm, why)) {
+        return true;
+    }
     if (vm->rules == 0) {
         return false;
     }
@@ -178,8 +182,9 @@ bool place_rules_bar(const struct state *s, const struct vm *vm, uint32_t node, 
     other = in_the_way(vm, node, &r);
     if (other != NULL) {
         if (why != NULL) {
-            text_format(why, TEXT_SIZE, "rule %llu keeps the VM apart from VM '%s', which is on this node",
-                        (unsigned long long)r->id, other->name);
+            text_format(why, TEXT_SIZE, "rule %llu keeps the VM apart from VM '%s', which is on this node%s",
+                        (unsigned long long)r->id, other->name,
+                        r->kind == RULE_GUESTS ? " and reserves the same LUN (G2)" : "");
         }
         return true;
     }

@@ -4,7 +4,7 @@ operator would write."""
 import pathlib
 import sys
 
-from lablib import guest, net
+from lablib import guest, net, programs
 from lablib.questions import ask
 from lablib.shell import run, wait_until
 
@@ -34,7 +34,7 @@ lab_dirty=0 lab_disks=1 lab_pace={pace}</cmdline>
     </disk>
     <interface type='bridge'><source bridge='br0'/><model type='virtio'/></interface>
     <serial type='pty'/>
-    <memballoon model='none'/>
+    <memballoon model='none'/>{devices}
   </devices>
 </domain>
 """
@@ -46,6 +46,7 @@ class Guest:
 
     def __init__(self, hosts, name, at=AT, disk=None, pace=1):
         self.hosts, self.name, self.at, self.disk, self.pace = hosts, name, at, disk, pace
+        self.address = net.guest_address(int(name[-1]))
         self.socket = hosts.dir / "collector.sock"
         if not self.socket.exists():
             hosts.spawn_outside([sys.executable, "-B", pathlib.Path(guest.__file__).with_name("collector.py"),
@@ -53,12 +54,15 @@ class Guest:
                                  self.socket], hosts.dir / "collector.log")
         wait_until("the collector listens", self.socket.exists)
 
-    def copy_to(self, host, volume):
-        """Its files: to the VOLUME, and its definition to /root/NAME of the HOST."""
+    def copy_to(self, host, volume, devices="", needs=()):
+        """Its files: to the VOLUME, and its definition to /root/NAME of the HOST. DEVICES: more XML. NEEDS: programs,
+        which come with SCSI drivers and a shell."""
         folder = self.hosts.dir / self.name
         folder.mkdir()
         guest.CACHE.mkdir(parents=True, exist_ok=True)
         guest.initrd(self.hosts, folder / "initrd")
+        if needs:
+            programs.append(folder / "initrd", needs, "", scsi=True)
         run("cp", guest.kernel() / "vmlinuz", folder)
         run("truncate", "-s", f"{guest.DISK_MIB}M", folder / "disk.raw")
         file = f"file='{self.at}/{self.name}/disk.raw'"
@@ -66,7 +70,7 @@ class Guest:
         (folder / f"{self.name}.xml").write_text(XML.format(
             name=self.name, at=self.at, kind="kvm" if kvm else "qemu", cpu="qemu64" if kvm else "Nehalem",
             type="block" if self.disk else "file", source=f"dev='{self.disk}'" if self.disk else file,
-            address=net.guest_address(int(self.name[-1])), prefix=net.PREFIX, collector=net.COLLECTOR,
+            devices=devices, address=self.address, prefix=net.PREFIX, collector=net.COLLECTOR,
             port=net.COLLECTOR_PORT, pace=self.pace), encoding="ascii")
         host.copy([folder])
         host.run(f"cp -r /root/{self.name} {volume}/", deadline_s=300)

@@ -22,7 +22,8 @@ PACKAGE = "linux-image-cloud-amd64"
 MODULES = ["virtio_ring", "virtio", "virtio_pci_legacy_dev", "virtio_pci_modern_dev", "virtio_pci", "virtio_blk",
            "failover", "net_failover", "virtio_net", "button", "evdev"]
 BLOCK, SLOTS, MAGIC = 4096, 1024, 0x4742414C  # as in guest/guest.c
-FIRMWARE_MODULE, AGENT_MODULE = "efivarfs", "virtio_console"  # loaded where a guest needs it
+OPTIONAL_MODULES = ["efivarfs", "virtio_console", "virtio_balloon"]  # loaded where a guest needs them
+SCSI_MODULES = ["scsi_common", "scsi_mod", "virtio_scsi", "sg"]  # see programs.py
 DISK_MIB = 8
 IMAGES = "/var/lib/libvirt/images"  # on a host's own disk
 PROBE_DEADLINE_S = 10
@@ -109,7 +110,7 @@ TPM = """
 
 def kernel():
     """The folder with vmlinuz and the modules, unpacked (not installed) from the distribution's package."""
-    target = CACHE / "kernel-3"  # another one when _pick() changes
+    target = CACHE / "kernel-4"  # another one when _pick() changes
     with locked(CACHE):
         if not target.exists():
             _fetch_kernel(target)
@@ -129,13 +130,13 @@ def _fetch_kernel(target):
 
 
 def _pick(unpacked, target):
-    target.mkdir()
+    (target / "scsi").mkdir(parents=True)
     image, = (unpacked / "boot").glob("vmlinuz-*")
     shutil.copy(image, target / "vmlinuz")
     for file in unpacked.rglob("*.ko*"):  # a driver that is built into the kernel has none
         name = file.name.split(".")[0].replace("-", "_")
-        if name in [*MODULES, FIRMWARE_MODULE, AGENT_MODULE]:
-            data = file.read_bytes()
+        if name in [*MODULES, *OPTIONAL_MODULES, *SCSI_MODULES]:
+            data, name = file.read_bytes(), f"scsi/{name}" if name in SCSI_MODULES else name
             (target / f"{name}.ko").write_bytes(lzma.decompress(data) if file.suffix == ".xz" else data)
 
 

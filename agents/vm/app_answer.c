@@ -1,0 +1,65 @@
+#include "vm/app_answer.h"
+
+#include <arpa/inet.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/json_access.h"
+
+int app_http_status(const char *response)
+{
+    const char *code = response + APP_STATUS_BYTES - 3;
+
+    if (strlen(response) < APP_STATUS_BYTES || strncmp(response, "HTTP/1.", 7) != 0 || code[-1] != ' ' ||
+        strspn(code, "0123456789") < 3) {
+        return 0;
+    }
+    return 100 * (code[0] - '0') + 10 * (code[1] - '0') + (code[2] - '0');
+}
+
+/* Writes it in its canonical form, unless it would lead to this host or to many. */
+static bool is_remote(int family, const char *text, char out[SUBNET_ADDRESS])
+{
+    struct in6_addr a = IN6ADDR_ANY_INIT;
+    const unsigned char *b = a.s6_addr;
+
+    if (inet_pton(family, text, &a) != 1 ||
+        (family == AF_INET ? b[0] == 0 || b[0] == 127 || b[0] >= 224 || (b[0] == 169 && b[1] == 254)
+                           : (b[0] & 0xe0) != 0x20 && (b[0] & 0xfe) != 0xfc)) {
+        return false;
+    }
+    return inet_ntop(family, &a, out, SUBNET_ADDRESS) != NULL;
+}
+
+static unsigned add_addresses(json_object *interface, int family, char (*out)[SUBNET_ADDRESS], unsigned n)
+{
+    json_object *all = json_object_is_type(interface, json_type_object)
+                           ? json_object_object_get(interface, "ip-addresses")
+                           : NULL;
+
+    for (size_t i = 0; i < list_length(all) && n < APP_ADDRESSES_MAX; i++) {
+        n += is_remote(family, get_text(json_object_array_get_idx(all, i), "ip-address"), out[n]);
+    }
+    return n;
+}
+
+unsigned app_guest_addresses(const char *reply, const char *xml, char out[APP_ADDRESSES_MAX][SUBNET_ADDRESS])
+{
+    static const int families[] = {AF_INET, AF_INET6};
+    AUTO_JSON json_object *answer = json_tokener_parse(reply);
+    json_object *interfaces = NULL;
+    unsigned n = 0;
+
+    (void)json_object_object_get_ex(answer, "return", &interfaces);
+    for (size_t f = 0; f < sizeof families / sizeof families[0]; f++) {
+        for (size_t i = 0; i < list_length(interfaces); i++) {
+            json_object *interface = json_object_array_get_idx(interfaces, i);
+            const char *mac = get_text(interface, "hardware-address");
+
+            if (strlen(mac) == strlen("52:54:00:12:34:56") && strcasestr(xml, mac) != NULL) {
+                n = add_addresses(interface, families[f], out, n);
+            }
+        }
+    }
+    return n;
+}

@@ -1,0 +1,326 @@
+/* app_checks.c - probes the applications in guests, several at the same time (common/app_check.h). */
+#include <errno.h>
+#include <libvirt/libvirt-qemu.h>
+#include <limits.h>
+#include <netdb.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "common/app_check.h"
+#include "common/json_access.h"
+#include "vm/action.h"
+#include "vm/app_answer.h"
+
+#define THREADS  16
+#define SPARE_MS 300
+#define POLL_MS  100
+
+enum verdict { PASSED, FAILED, UNKNOWN };
+
+struct result {
+    enum verdict verdict;
+    char text[160];
+};
+
+static struct result result(enum verdict verdict, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static struct result result(enum verdict verdict, const char *fmt, ...)
+{
+    struct result r = {.verdict = verdict};
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(r.text, sizeof r.text, fmt, ap);
+    va_end(ap);
+    for (char *c = r.text; *c != '\0'; c++) { /* a part may come from the guest */
+        *c = (char)(*c >= ' ' && *c <= '~' ? *c : '?');
+    }
+    return r;
+}
+
+/* ---- over the network ---- */
+
+/* 0, or an errno. */
+static int await_socket(int fd, short events, long until)
+{
+    struct pollfd p = {.fd = fd, .events = events};
+    long ms = until - ocf_now_ms();
+    socklen_t size = sizeof(int);
+    int error = 0;
+
+    if (ms <= 0 || poll(&p, 1, (int)ms) <= 0) {
+        return ETIMEDOUT;
+    }
+    return getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 ? error : errno;
+}
+
+static struct result request(int fd, const struct app_check *check, const char *where, long until)
+{
+    char text[APP_CHECK_SIZE + 200];
+    int len = snprintf(text, sizeof text,
+                       "GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: clusterd\r\nConnection: close\r\n\r\n",
+                       check->target, where);
+    int error = send(fd, text, (size_t)len, MSG_NOSIGNAL) == len ? 0 : EPIPE, status;
+    size_t got = 0;
+
+    for (ssize_t n = 1; error == 0 && n > 0 && got<APP_STATUS_BYTES; got += n> 0 ? (size_t)n : 0) {
+        error = await_socket(fd, POLLIN, until);
+        n = error == 0 ? recv(fd, text + got, APP_STATUS_BYTES - got, 0) : 0;
+    }
+    text[got] = '\0';
+    status = app_http_status(text);
+    if (status == 0) {
+        return result(FAILED, "%s sent no HTTP response: %s", where,
+                      error != 0 ? strerror(error)
+                      : got == 0 ? "connection closed"
+                                 : "not an HTTP status line");
+    }
+    return result(status >= 200 && status < 400 ? PASSED : FAILED, "%s answered with HTTP status %d", where,
+                  status);
+}
+
+static struct result probe_address(const struct app_check *check, const char *address)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
+    long until = ocf_now_ms() + APP_CHECK_MS;
+    char port[8], where[SUBNET_ADDRESS + 16];
+    struct addrinfo *to = NULL;
+    AUTO_CLOSE int fd = -1;
+    int error;
+
+    (void)snprintf(port, sizeof port, "%u", check->port);
+    (void)snprintf(where, sizeof where, strchr(address, ':') != NULL ? "[%s]:%s" : "%s:%s", address, port);
+    if (getaddrinfo(address, port, &hints, &to) != 0) {
+        return result(UNKNOWN, "'%s' is not an IP address", address);
+    }
+    fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    error = fd >= 0 && connect(fd, to->ai_addr, to->ai_addrlen) == 0 ? 0 : errno;
+    freeaddrinfo(to);
+    if (error != 0 && error != EINPROGRESS && error != ECONNREFUSED) { /* no packet has left this host */
+        return result(UNKNOWN, "this host cannot connect to %s: %s", where, strerror(error));
+    }
+    error = error == EINPROGRESS ? await_socket(fd, POLLOUT, until) : error;
+    if (error != 0) {
+        return result(FAILED, "cannot connect to %s: %s", where, strerror(error));
+    }
+    return check->kind == APP_CHECK_HTTP ? request(fd, check, where, until)
+                                         : result(PASSED, "%s accepted a connection", where);
+}
+
+/* The address at which the check last passed, for when the guest agent hangs with the application. */
+static void address_file(const char *uuid, char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%s/%s.address", ocf_get("lock_dir"), uuid);
+}
+
+static void remember(const char *uuid, const char *address)
+{
+    char path[PATH_MAX];
+    AUTO_FCLOSE FILE *f = NULL;
+
+    address_file(uuid, path);
+    f = fopen(path, "we");
+    if (f != NULL) {
+        (void)fputs(address, f);
+    }
+}
+
+static unsigned recall(const char *uuid, char address[SUBNET_ADDRESS])
+{
+    char path[PATH_MAX];
+    AUTO_FCLOSE FILE *f = NULL;
+
+    address_file(uuid, path);
+    f = fopen(path, "re");
+    return f != NULL && fgets(address, SUBNET_ADDRESS, f) != NULL;
+}
+
+static struct result probe_guest(virDomainPtr dom, const char *uuid, const struct app_check *check)
+{
+    AUTO_FREE char *reply = virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-network-get-interfaces\"}",
+                                                      APP_CHECK_MS / 1000, 0);
+    AUTO_FREE char *xml = reply != NULL ? virDomainGetXMLDesc(dom, 0) : NULL;
+    char address[APP_ADDRESSES_MAX][SUBNET_ADDRESS];
+    unsigned n = xml != NULL ? app_guest_addresses(reply, xml, address) : 0;
+    struct result best =
+        result(UNKNOWN, "the guest agent reports no address; start it, or add one to the check");
+
+    n = n > 0 ? n : recall(uuid, address[0]);
+    for (unsigned i = 0; i < n && best.verdict != PASSED; i++) {
+        struct result r = probe_address(check, address[i]);
+
+        best = i == 0 || r.verdict < best.verdict ? r : best;
+        if (r.verdict == PASSED) {
+            remember(uuid, address[i]);
+        }
+    }
+    return best;
+}
+
+/* ---- through the guest agent ---- */
+
+/* The agent's "return" value, owned by the caller; NULL: *failure says why there is none. */
+static json_object *ask_agent(virDomainPtr dom, const char *command, json_object *arguments,
+                              struct result *failure)
+{
+    AUTO_JSON json_object *request = json_object_new_object();
+    AUTO_JSON json_object *answer = NULL;
+    AUTO_FREE char *reply = NULL;
+
+    put_text(request, "execute", command);
+    put_json(request, "arguments", arguments);
+    reply = virDomainQemuAgentCommand(dom, json_object_to_json_string(request), APP_CHECK_MS / 1000, 0);
+    if (reply == NULL) {
+        enum guest_agent_failure why = guest_agent_failure(virGetLastError());
+        AUTO_FREE char *xml = NULL;
+
+        *failure = result(UNKNOWN, "the guest agent did not run the program: %s", virt_why());
+        xml = why == GUEST_AGENT_NO_REPLY ? virDomainGetXMLDesc(dom, 0) : NULL;
+        if (xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL) { /* else it was stopped in order */
+            *failure = result(FAILED, "the guest agent does not respond");
+        }
+        return NULL;
+    }
+    answer = json_tokener_parse(reply);
+    *failure = result(UNKNOWN, "the guest agent sent an invalid reply");
+    return json_object_get(json_object_object_get(answer, "return"));
+}
+
+static json_object *exec_arguments(const char *command)
+{
+    json_object *arguments = json_object_new_object(), *words = json_object_new_array();
+    char copy[APP_CHECK_SIZE], *rest = NULL;
+
+    (void)snprintf(copy, sizeof copy, "%s", command);
+    put_text(arguments, "path", strtok_r(copy, " ", &rest));
+    for (const char *word; (word = strtok_r(NULL, " ", &rest)) != NULL;) {
+        append_text(words, word);
+    }
+    put_json(arguments, "arg", words);
+    return arguments;
+}
+
+static struct result probe_program(virDomainPtr dom, const struct app_check *check)
+{
+    long until = ocf_now_ms() + APP_CHECK_MS;
+    struct result failure;
+    AUTO_JSON json_object *started = ask_agent(dom, "guest-exec", exec_arguments(check->target), &failure);
+
+    while (started != NULL && ocf_now_ms() < until) {
+        json_object *pid = json_object_new_object(), *code = NULL;
+        AUTO_JSON json_object *status = NULL;
+
+        ocf_sleep_ms(POLL_MS);
+        put_json(pid, "pid", json_object_get(json_object_object_get(started, "pid")));
+        status = ask_agent(dom, "guest-exec-status", pid, &failure);
+        if (status == NULL) {
+            return failure;
+        }
+        if (json_object_object_get_ex(status, "exitcode", &code)) {
+            return result(json_object_get_int(code) == 0 ? PASSED : FAILED,
+                          "the program exited with status %d", json_object_get_int(code));
+        }
+        if (json_object_get_boolean(json_object_object_get(status, "exited"))) {
+            return result(FAILED, "the program was terminated by a signal");
+        }
+    }
+    return started != NULL ? result(FAILED, "the program did not exit within %d s", APP_CHECK_MS / 1000)
+                           : failure;
+}
+
+/* ---- the action ---- */
+
+struct work {
+    const char *at; /* the rest of the parameter `checks` */
+    pthread_mutex_t mutex;
+};
+
+static struct result probe_vm(virConnectPtr *conn, const char *uuid, const struct app_check *check)
+{
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+    struct result r;
+
+    if (*conn == NULL && virt_open(ocf_get("hypervisor"), false, conn, NULL) != RC_OK) {
+        return result(UNKNOWN, "libvirtd is not responding");
+    }
+    dom = virDomainLookupByUUIDString(*conn, uuid);
+    if (dom == NULL) {
+        return result(UNKNOWN, "the VM is not running");
+    }
+    r = check->kind == APP_CHECK_AGENT ? probe_program(dom, check)
+        : check->address[0] != '\0'    ? probe_address(check, check->address)
+                                       : probe_guest(dom, uuid, check);
+    return r.verdict == FAILED && virt_state(dom) != VIRT_RUNNING ? result(UNKNOWN, "the VM is not running")
+                                                                  : r;
+}
+
+/* Each thread has its own connection: see virt_beside(). */
+static void *work(void *arg)
+{
+    static const char *const words[] = {"passed", "failed", "unknown"};
+    struct work *w = arg;
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+
+    for (;;) {
+        char word[QEMU_UUID_SIZE], uuid[QEMU_UUID_SIZE], text[APP_CHECK_SIZE];
+        struct app_check check;
+        struct result r;
+        int n = 0;
+
+        (void)pthread_mutex_lock(&w->mutex);
+        (void)sscanf(w->at, " %36s %255[^\n]%n", word, text, &n);
+        w->at += n;
+        (void)pthread_mutex_unlock(&w->mutex);
+        if (n == 0 || !qemu_uuid(word, uuid)) {
+            return NULL;
+        }
+        r = app_check_parse(text, &check) ? probe_vm(&conn, uuid, &check)
+                                          : result(UNKNOWN, "expected " APP_CHECK_FORMS);
+        (void)pthread_mutex_lock(&w->mutex);
+        printf("check %s %s %s\n", uuid, words[r.verdict], r.text);
+        (void)fflush(stdout); /* at the timeout, the results so far count */
+        (void)pthread_mutex_unlock(&w->mutex);
+    }
+}
+
+static int probe_all(void)
+{
+    struct work w = {.at = ocf_get("checks"), .mutex = PTHREAD_MUTEX_INITIALIZER};
+    pthread_t thread[THREADS];
+    unsigned n = 0;
+
+    for (const char *at = strchr(ocf_get("checks"), '\n'); at != NULL && at[1] != '\0' && n < THREADS - 1;
+         at = strchr(at + 1, '\n')) {
+        n += pthread_create(&thread[n], NULL, work, &w) == 0;
+    }
+    (void)work(&w);
+    while (n > 0) {
+        (void)pthread_join(thread[--n], NULL);
+    }
+    return OCF_SUCCESS;
+}
+
+static int run_checks(struct action *a)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+
+    (void)a;
+    (void)bounded_ask(probe_all, ocf_left_ms() - SPARE_MS, &b);
+    if (b.len > 0) {
+        (void)fwrite(b.data, 1, b.len, stdout);
+    }
+    return OCF_SUCCESS;
+}
+
+const struct action_row action_checks = {
+    .name = "checks",
+    .timeout_s = 90,
+    .description =
+        "probes the applications of the VMs in `checks`, and prints for each whether it has passed.",
+    .run = run_checks,
+};

@@ -1,0 +1,212 @@
+/* members.c - the members of a guest cluster run on different nodes, and never pause for a heartbeat (G1). */
+#include "common/units.h"
+#include "core/exclusive.h"
+#include "core/guest/guest.h"
+#include "core/optimize.h"
+#include "core/placement/impl.h"
+
+/* What a migration adds to the pause that QEMU chooses. docs/guest-clusters.md names these figures. */
+#define SWITCH_MS         100
+#define PAUSED_ARRIVAL_MS 400
+
+#define RETRY_MS                                                                                             \
+    600000 /* before a member whose migration has failed is moved again to spread the members                \
+            */
+
+const struct rule *member_rule(const struct vm *vm)
+{
+    for (unsigned i = 0; i < vm->rules; i++) {
+        if (vm->rule[i]->kind == RULE_GUESTS) {
+            return vm->rule[i];
+        }
+    }
+    return NULL;
+}
+
+/* ---- placement ---- */
+
+/* The nodes with at most `most` of the VM's fellow members, whose number on each node is in `count`. */
+static node_set with_at_most(const unsigned count[NODES_MAX + 1], unsigned most)
+{
+    node_set set = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        set |= count[id] <= most ? NODE_BIT(id) : 0;
+    }
+    return set;
+}
+
+/* False: the VM is not a member. */
+static bool count_others(const struct vm *vm, unsigned count[NODES_MAX + 1])
+{
+    const struct rule *r = member_rule(vm);
+
+    for (uint32_t id = 0; r != NULL && id <= NODES_MAX; id++) {
+        count[id] = 0;
+    }
+    for (unsigned i = 0; r != NULL && i < r->vms; i++) {
+        const struct vm *other = r->vm[i];
+        node_set on = other == vm ? 0 : place_occupied(other);
+
+        if (other->claims > 0 && (on & (on - 1)) != 0) {
+            on &= ~NODE_BIT(other->claim[0].node); /* it is migrating, and counts only on its target */
+        }
+        for (; on != 0; on &= on - 1) {
+            count[node_set_first(on)]++;
+        }
+    }
+    return r != NULL;
+}
+
+node_set member_emptiest(const struct vm *vm, node_set nodes)
+{
+    unsigned count[NODES_MAX + 1], least = RULE_VMS_MAX;
+
+    if (!count_others(vm, count)) {
+        return nodes;
+    }
+    for (node_set left = nodes; left != 0; left &= left - 1) {
+        least = count[node_set_first(left)] < least ? count[node_set_first(left)] : least;
+    }
+    return nodes & with_at_most(count, least);
+}
+
+node_set member_no_fuller(const struct vm *vm, uint32_t node)
+{
+    unsigned count[NODES_MAX + 1];
+
+    return count_others(vm, count) ? with_at_most(count, count[node]) : ~(node_set)0;
+}
+
+static bool spread_member(struct decide *d, const struct rule *r, const struct vm *vm)
+{
+    uint32_t from = vm->claim[0].node, to;
+    unsigned count[NODES_MAX + 1];
+    struct place p = {.need_room = true};
+    char why[TEXT_SIZE], text[TEXT_SIZE];
+    bool soon = false;
+
+    if (!count_others(vm, count) || count[from] == 0 || !decide_ready(d, from)) {
+        return false;
+    }
+    p.avoid = ~with_at_most(count, count[from] - 1) | d->unsteady | vm_without_uplink(d, vm);
+    to = (d->open & ~p.avoid) != 0 ? place_choose(d, vm, &p, &soon, why) : 0;
+    if (to == 0) {
+        return false;
+    }
+    text_format(text, sizeof text, "%u members of the guest cluster (rule %llu) run on node '%s'; %.200s",
+                count[from] + 1, (unsigned long long)r->id, decide_node_name(d, from), why);
+    place_take(d, vm, to);
+    (void)decide_emit_begin(d, vm, OP_LIVE, 0, from, to, text);
+    return true;
+}
+
+static bool is_idle(const struct rule *r)
+{
+    for (unsigned i = 0; i < r->vms; i++) {
+        if (r->vm[i]->op != 0 || r->vm[i]->turn.index != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void members_spread(struct decide *d)
+{
+    for (unsigned i = 0; i < d->s->rules; i++) {
+        const struct rule *r = d->s->rule[i];
+        bool done = r->kind != RULE_GUESTS || !is_idle(r);
+
+        for (unsigned k = 0; k < r->vms && !done; k++) {
+            const struct vm *vm = r->vm[k];
+
+            done = optimize_may_move(d, vm) &&
+                   !(vm->error[0] != '\0' && optimize_is_recent(d, vm->moved_ms, RETRY_MS)) &&
+                   spread_member(d, r, vm);
+        }
+    }
+}
+
+/* ---- pauses ---- */
+
+uint32_t member_downtime_ms(const struct rule *r)
+{
+    return r->heartbeat_ms / 3;
+}
+
+static uint32_t paused_arrival_ms(const struct rule *r)
+{
+    return member_downtime_ms(r) + SWITCH_MS + PAUSED_ARRIVAL_MS;
+}
+
+/* C5: no test of image locks covers these. */
+static bool always_arrives_paused(const struct state *s, const struct vm *vm)
+{
+    return vm->shared != 0 || vm_device(s, vm) != NULL;
+}
+
+const char *member_obstacle(const struct state *s, const struct vm *vm)
+{
+    const struct rule *r = member_rule(vm);
+
+    if (r != NULL && vm_exclusive(s, vm) != NULL) {
+        return "the VM is in a guest cluster, and would stay paused until its exclusive volume has followed";
+    }
+    if (r != NULL && paused_arrival_ms(r) > r->heartbeat_ms &&
+        (s->opt.live_arrival == ARRIVE_PAUSED || always_arrives_paused(s, vm))) {
+        return "the VM must arrive paused (C5), and would miss a heartbeat of its guest cluster";
+    }
+    return NULL;
+}
+
+bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
+{
+    const struct rule *r = member_rule(vm);
+
+    if (r == NULL || paused_arrival_ms(r) <= r->heartbeat_ms) {
+        return false;
+    }
+    text_format(why, TEXT_SIZE,
+                "the VM must arrive paused (C5), and the predicted pause of %s exceeds the heartbeat of its "
+                "guest cluster (%s, rule %llu); %sraise the guests' timeout and --heartbeat to at least %s, "
+                "or stop the VM and start it on the other node",
+                duration_text(paused_arrival_ms(r)).text, duration_text(r->heartbeat_ms).text,
+                (unsigned long long)r->id,
+                always_arrives_paused(s, vm)           ? ""
+                : s->opt.live_arrival == ARRIVE_PAUSED ? "set the option live_arrival=direct, or "
+                                                       : "use a volume with working image locks, or ",
+                duration_text((SWITCH_MS + PAUSED_ARRIVAL_MS) * 3 / 2).text);
+    return true;
+}
+
+bool member_must_run(const struct vm *vm)
+{
+    return member_rule(vm) != NULL && vm->claims != 0 && vm->claim[0].obs != OBS_PAUSED;
+}
+
+int member_check_live(struct apply *a, const struct vm *vm)
+{
+    const char *obstacle = member_obstacle(a->s, vm);
+    char why[TEXT_SIZE];
+
+    if (obstacle == NULL || vm->claims == 0) {
+        return 0;
+    }
+    (void)reject(a, RC_REFUSED, "cannot live-migrate VM '%s': %s", vm->name,
+                 vm_exclusive(a->s, vm) == NULL && member_pauses_too_long(a->s, vm, why) ? why : obstacle);
+    advise(a, "stop the member in order (clusterctl vm stop %s), then: clusterctl vm start %s --node NODE",
+           vm->name, vm->name);
+    return RC_REFUSED;
+}
+
+int member_check_pause(struct apply *a, const struct vm *vm, const char *what)
+{
+    if (!member_must_run(vm)) {
+        return 0;
+    }
+    (void)reject(a, RC_REFUSED,
+                 "VM '%s' cannot be %s, because it would miss heartbeats of its guest cluster (rule %llu)",
+                 vm->name, what, (unsigned long long)member_rule(vm)->id);
+    advise(a, "use live migration, or stop the member in order: clusterctl vm stop %s", vm->name);
+    return RC_REFUSED;
+}

@@ -1,0 +1,231 @@
+/*
+ * shared_disk.c - <shareable/> disks, the only exception to S8. QEMU does not lock them, so the cluster lets
+ * several VMs run on one only if they are in the same `guests` rule.
+ */
+#include "core/fence/disk_fence.h"
+#include "core/guest/guest.h"
+
+#include <string.h>
+
+#define DISK_BIT(i) (UINT64_C(1) << (i))
+
+static uint64_t bit_of(char (*disk)[PATH_SIZE], unsigned disks, const char *path)
+{
+    for (unsigned i = 0; i < disks && i < DISKS_MAX; i++) {
+        if (strcmp(disk[i], path) == 0) {
+            return DISK_BIT(i);
+        }
+    }
+    return 0;
+}
+
+void shared_read(const struct event *e, const char *prefix, struct vm_next *d)
+{
+    size_t len = strlen(prefix);
+
+    d->shared = d->reserved = 0;
+    for (unsigned i = 0; i < e->kvs; i++) {
+        const char *key = strncmp(e->kv[i].key, prefix, len) == 0 ? e->kv[i].key + len : "";
+
+        if (strcmp(key, "shared") == 0) {
+            d->shared |= bit_of(d->disk, d->disks, e->kv[i].value);
+        } else if (strcmp(key, "reserved") == 0) {
+            d->reserved |= bit_of(d->disk, d->disks, e->kv[i].value);
+        }
+    }
+}
+
+bool vm_shares(const struct vm *vm, const char *path)
+{
+    return vm->shared != 0 && (vm->shared & bit_of(vm->disk, vm->disks, path)) != 0;
+}
+
+bool vm_will_share(const struct vm *vm, const char *path)
+{
+    const struct vm_next *next = vm->next;
+
+    return vm_shares(vm, path) ||
+           (next != NULL && (next->shared & bit_of(next->disk, next->disks, path)) != 0);
+}
+
+/* ---- who may run beside whom ---- */
+
+/* The first of these disks (`which` has a bit for each) that the VM shares too, now or after an edit. */
+static const char *in_common(char (*disk)[PATH_SIZE], unsigned disks, uint64_t which, const struct vm *vm)
+{
+    for (unsigned i = 0; i < disks; i++) {
+        if ((which & DISK_BIT(i)) != 0 && vm_will_share(vm, disk[i])) {
+            return disk[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_active(const struct vm *vm)
+{
+    return vm->claims != 0 || vm->wanted == WANT_RUNNING;
+}
+
+struct rival {
+    const struct vm *vm; /* NULL: there is none */
+    const char *disk;
+};
+
+/* A VM outside the guest cluster of `vm` that runs on one of these disks; with `soon`, also one that should.
+ */
+static struct rival find_rival(const struct state *s, const struct vm *vm, char (*disk)[PATH_SIZE],
+                               unsigned disks, uint64_t shared, bool soon)
+{
+    unsigned n = 0;
+    struct vm *const *sharing = shared != 0 ? state_subset(s, VMS_SHARING, &n) : NULL;
+
+    for (unsigned i = 0; i < n; i++) {
+        const struct vm *other = sharing[i];
+        bool fellow = other == vm || (member_rule(vm) != NULL && member_rule(vm) == member_rule(other));
+        const char *path = !fellow && (soon ? is_active(other) : other->claims != 0)
+                               ? in_common(disk, disks, shared, other)
+                               : NULL;
+
+        if (path != NULL) {
+            return (struct rival){other, path};
+        }
+    }
+    return (struct rival){NULL, NULL};
+}
+
+/* S8 */
+bool shared_is_taken(const struct state *s, const struct vm *vm, char *why)
+{
+    struct rival r = find_rival(s, vm, vm->disk, vm->disks, vm->shared, false);
+
+    if (r.vm != NULL && why != NULL) {
+        text_format(why, TEXT_SIZE,
+                    "VM '%s' uses shared disk '%.150s', and no 'guests' rule contains both VMs (S8)",
+                    r.vm->name, r.disk);
+    }
+    return r.vm != NULL;
+}
+
+bool rule_separates(const struct rule *r, const struct vm *vm, const struct vm *other)
+{
+    if (r->kind != RULE_GUESTS || other == vm) {
+        return r->kind == RULE_APART && other != vm;
+    }
+    /* G2: the storage sees only the host, so it could not tell the two VMs apart. */
+    return in_common(vm->disk, vm->disks, vm->reserved, other) != NULL ||
+           in_common(other->disk, other->disks, other->reserved, vm) != NULL;
+}
+
+/* ---- commands ---- */
+
+static int refuse_rival(struct apply *a, const struct vm *vm, struct rival r)
+{
+    if (r.vm == NULL) {
+        return 0;
+    }
+    (void)reject(
+        a, RC_REFUSED,
+        "VM '%s' cannot share disk '%.200s' with VM '%s', because no 'guests' rule contains both (S8)",
+        vm->name, r.disk, r.vm->name);
+    advise(a, "if the guests coordinate their writes, list all of them: clusterctl rule add guests %s %s",
+           r.vm->name, vm->name);
+    return RC_REFUSED;
+}
+
+int shared_check_start(struct apply *a, const struct vm *vm)
+{
+    return refuse_rival(a, vm, find_rival(a->s, vm, vm->disk, vm->disks, vm->shared, true));
+}
+
+/* G2: the guests' reservations would replace those of the hosts. */
+static int check_lun(struct apply *a, const char *vm, char (*disk)[PATH_SIZE], unsigned disks,
+                     uint64_t reserved, const struct fence_device *f)
+{
+    for (unsigned i = 0; i < disks; i++) {
+        if ((reserved & DISK_BIT(i)) != 0 && fence_has_disk(a->s, f, disk[i])) {
+            (void)reject(a, RC_REFUSED,
+                         "LUN '%.200s' cannot be used both for the SCSI reservations of VM '%s' and by fence "
+                         "device '%s' (G2)",
+                         disk[i], vm, f->name);
+            advise(a, "give the guest cluster a LUN that no fence device lists");
+            return RC_REFUSED;
+        }
+    }
+    return 0;
+}
+
+/* A running VM would get the disk immediately. */
+static int check_running(struct apply *a, const struct vm *vm, const struct vm_next *d)
+{
+    const struct rule *r = member_rule(vm);
+
+    for (unsigned i = 0; r != NULL && i < r->vms; i++) {
+        const struct vm *other = r->vm[i];
+        const char *lun = other != vm && (other->reserved_on & vm->reserved_on) != 0
+                              ? in_common(d->disk, d->disks, d->reserved, other)
+                              : NULL;
+
+        if (lun != NULL) {
+            (void)reject(a, RC_REFUSED,
+                         "VMs '%s' and '%s' run on one node, so they cannot both reserve LUN '%.200s' (G2)",
+                         vm->name, other->name, lun);
+            advise(a, "migrate one of them first: clusterctl vm migrate %s", vm->name);
+            return RC_REFUSED;
+        }
+    }
+    return refuse_rival(a, vm, find_rival(a->s, vm, d->disk, d->disks, d->shared, true));
+}
+
+int shared_check_definition(struct apply *a, const struct vm *vm, const struct vm_next *d)
+{
+    for (unsigned i = 0; i < a->s->fences && d->reserved != 0; i++) {
+        if (check_lun(a, a->e->subject, d->disk, d->disks, d->reserved, a->s->fence[i]) != 0) {
+            return a->out->rc;
+        }
+    }
+    return vm != NULL && d->shared != 0 && is_active(vm) ? check_running(a, vm, d) : 0;
+}
+
+int shared_check_fence(struct apply *a, const struct fence_device *f)
+{
+    unsigned n;
+    struct vm *const *sharing = state_subset(a->s, VMS_SHARING, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        const struct vm *vm = sharing[i];
+        const struct vm_next *next = vm->next;
+
+        if (check_lun(a, vm->name, vm->disk, vm->disks, vm->reserved, f) != 0 ||
+            (next != NULL && check_lun(a, vm->name, next->disk, next->disks, next->reserved, f) != 0)) {
+            return a->out->rc;
+        }
+    }
+    return 0;
+}
+
+int shared_check_rule_removal(struct apply *a, const struct rule *r)
+{
+    for (unsigned i = 0; r->kind == RULE_GUESTS && i < r->vms; i++) {
+        const struct vm *vm = r->vm[i];
+
+        for (unsigned k = 0; k < r->vms && is_active(vm); k++) {
+            const struct vm *other = r->vm[k];
+            const char *disk = other != vm && is_active(other) && vm->next != NULL
+                                   ? in_common(vm->next->disk, vm->next->disks, vm->next->shared, other)
+                                   : NULL;
+
+            if (disk == NULL && other != vm && is_active(other)) {
+                disk = in_common(vm->disk, vm->disks, vm->shared, other);
+            }
+            if (disk != NULL) {
+                (void)reject(a, RC_REFUSED,
+                             "rule %llu lets VMs '%s' and '%s' run on shared disk '%.200s' (S8)",
+                             (unsigned long long)r->id, vm->name, other->name, disk);
+                advise(a, "stop all but one of these VMs first. To add members or change the heartbeat, "
+                          "repeat 'clusterctl rule add guests' instead");
+                return RC_REFUSED;
+            }
+        }
+    }
+    return 0;
+}

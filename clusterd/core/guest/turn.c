@@ -1,0 +1,165 @@
+/*
+ * turn.c - only one member of a guest cluster at a time is migrated or reset (G1).
+ *
+ * That member holds the turn until it has been responsive for a while. If it stays unresponsive, its turn is
+ * overdue: migrations of the others then fail instead of waiting (L2), and resets go ahead.
+ */
+#include "common/units.h"
+#include "core/exclusive.h"
+#include "core/guest/guest.h"
+
+#define REST_HEARTBEATS 5
+#define REST_MIN_MS     5000
+#define REST_MAX_MS     60000
+#define OVERDUE_MS      300000
+
+void turn_take(const struct apply *a, struct vm *vm)
+{
+    if (member_rule(vm) != NULL) {
+        vm->turn = (struct vm_turn){.index = a->index,
+                                    .awaits_agent = vm->turn.awaits_agent || vm->guest != GUEST_UNKNOWN,
+                                    .awaits_check = vm->turn.awaits_check || vm->check.passed_at != 0};
+    }
+}
+
+bool turn_awaits_agent(const struct vm *vm)
+{
+    return vm->turn.awaits_agent && (vm->guest != GUEST_ANSWERS || vm->guest_at < vm->changed);
+}
+
+static bool awaits_check(const struct vm *vm)
+{
+    return vm->turn.awaits_check && vm->set.check[0] != '\0' &&
+           (vm->check.state != CHECK_PASSED || vm->check.index < vm->changed);
+}
+
+/* Why the others still wait for it (static storage); NULL: it is responsive, or an operator has stopped it.
+ */
+static const char *unresponsive(const struct vm *vm)
+{
+    if (vm->claims == 0 && vm->wanted != WANT_RUNNING) {
+        return NULL;
+    }
+    return vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING ? "is not running"
+           : turn_awaits_agent(vm)                            ? "has a guest agent that has not answered"
+           : awaits_check(vm)                                 ? "has not passed its application check"
+                                                              : NULL;
+}
+
+static uint32_t rest_ms(const struct vm *vm)
+{
+    const struct rule *r = member_rule(vm);
+    uint32_t ms = r != NULL ? REST_HEARTBEATS * r->heartbeat_ms : 0;
+
+    return ms < REST_MIN_MS ? REST_MIN_MS : ms > REST_MAX_MS ? REST_MAX_MS : ms;
+}
+
+/* ---- the timer ---- */
+
+/* False: it has none. Its number changes with every interruption, so that the time counts from the last. */
+static bool timer_of(const struct vm *vm, struct deadline *out)
+{
+    bool rests = unresponsive(vm) == NULL;
+    uint64_t since = vm->guest_at > vm->check.index ? vm->guest_at : vm->check.index;
+
+    since = since > vm->changed ? since : vm->changed;
+    *out = (struct deadline){DL_TURN, name_hash(vm->name), rests ? 2 * since : 2 * vm->turn.index + 1,
+                             rests ? rest_ms(vm) : OVERDUE_MS};
+    return vm->turn.index != 0 && (rests ? vm->job == 0 : !vm->turn.overdue && vm->job != vm->turn.index);
+}
+
+void turn_deadlines(const struct vm *vm, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+{
+    struct deadline timer;
+
+    if (vm->turn.index != 0 && timer_of(vm, &timer)) {
+        cb(ctx, &timer);
+    }
+}
+
+int deadline_turn(struct apply *a)
+{
+    unsigned n;
+    struct vm *const *timed = state_subset(a->s, VMS_TIMED, &n);
+    struct deadline timer;
+
+    for (unsigned i = 0; i < n; i++) {
+        struct vm *vm = timed[i];
+
+        if (timer_of(vm, &timer) && timer.id == a->e->id && timer.n == a->e->index) {
+            if (unresponsive(vm) == NULL) {
+                vm->turn = (struct vm_turn){.index = 0};
+            } else {
+                vm->turn.overdue = true;
+            }
+            return 0;
+        }
+    }
+    return reject(a, RC_REFUSED, "the timer is obsolete, because the guest cluster member has changed since");
+}
+
+/* ---- who waits ---- */
+
+const struct vm *turn_delays_reset(const struct vm *vm)
+{
+    const struct rule *r = member_rule(vm);
+
+    for (unsigned i = 0; r != NULL && i < r->vms; i++) {
+        if (r->vm[i] != vm && r->vm[i]->turn.index != 0 && !r->vm[i]->turn.overdue) {
+            return r->vm[i];
+        }
+    }
+    return NULL;
+}
+
+/* The member that has the turn, or takes it by a decision of this round; NULL: none. */
+static const struct vm *holder(const struct decide *d, const struct rule *r, const struct vm *vm)
+{
+    for (unsigned i = 0; i < r->vms; i++) {
+        if (r->vm[i] != vm && r->vm[i]->turn.index != 0) {
+            return r->vm[i];
+        }
+    }
+    for (unsigned i = 0; d->out != NULL && i < d->out->n; i++) {
+        const struct event *e = &d->out->e[i];
+        bool takes = e->kind == EV_JOB ? e->to != 0 && job_row(e->num)->subject == OF_VM
+                                       : e->kind == EV_OP_BEGIN && e->num == OP_RESET;
+        const struct vm *other = takes ? state_vm(d->s, e->subject) : NULL;
+
+        if (other != NULL && other != vm && member_rule(other) == r) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+bool turn_lets_migrate(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    const struct rule *r = member_rule(vm);
+    const struct vm *other;
+    const char *state;
+    char why[TEXT_SIZE];
+
+    /* D8: a VM that has lost its disks is stalled already. D13: one that follows its volume cannot wait. */
+    if (r == NULL || d->s->shows_all || (o->flags & EVF_LOSS) != 0 || vm_exclusive(d->s, vm) != NULL) {
+        return true;
+    }
+    other = holder(d, r, vm);
+    if (other == NULL) {
+        return true;
+    }
+    state = unresponsive(other);
+    if (other->turn.overdue && state != NULL) {
+        text_format(why, sizeof why,
+                    "guest cluster member '%s' %s since it was migrated or reset; repair or stop that VM, or "
+                    "add rule %llu again to stop waiting for it (G1)",
+                    other->name, state, (unsigned long long)r->id);
+        decide_op_failed(d, o, why);
+    } else {
+        decide_note(d,
+                    "guest cluster member '%s' must first be responsive for %s after its migration or reset "
+                    "(rule %llu)",
+                    other->name, duration_text(rest_ms(other)).text, (unsigned long long)r->id);
+    }
+    return false;
+}

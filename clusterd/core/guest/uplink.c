@@ -1,0 +1,126 @@
+/* uplink.c - VMs avoid a node whose bridge has lost its uplink, and leave it with network_loss=move. */
+#include "core/guest/guest.h"
+#include "core/optimize.h"
+
+#include <string.h>
+
+#define RETRY_MS 60000 /* between two migrations of one VM, because a link may flap */
+
+static bool list_has(const char *list, const char *name, size_t len)
+{
+    for (size_t n; *list != '\0'; list += n + (list[n] == '\n')) {
+        n = strcspn(list, "\n");
+        if (n == len && strncmp(list, name, len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void uplinks_text(const char *list, char out[TEXT_SIZE])
+{
+    out[0] = '\0';
+    for (size_t n; *list != '\0'; list += n + (list[n] == '\n')) {
+        size_t kind = strcspn(list, ":\n"), name = kind + (list[kind] == ':'), len = strlen(out);
+
+        n = strcspn(list, "\n");
+        text_format(out + len, TEXT_SIZE - len, "%s%.*s '%.*s'", len > 0 ? ", " : "", (int)kind, list,
+                    (int)(n - name), list + name);
+    }
+}
+
+bool uplink_is_lost(const struct node *n, const char *network)
+{
+    return list_has(n->uplinks.lost, network, strlen(network));
+}
+
+int apply_node_uplinks(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct node *n = state_node(a->s, e->node);
+    const char *lost = e->text != NULL ? e->text : "";
+
+    if (n == NULL || e->node != e->origin || strlen(lost) >= sizeof n->uplinks.lost) {
+        return reject(a, RC_BAD_INPUT, "an invalid report about the uplinks of node %u is ignored", e->node);
+    }
+    n->uplinks.since_ms = strcmp(n->uplinks.lost, lost) != 0 ? e->time_ms : n->uplinks.since_ms;
+    memset(n->uplinks.lost, 0, sizeof n->uplinks.lost);
+    memcpy(n->uplinks.lost, lost, strlen(lost));
+    return 0;
+}
+
+const char *vm_lost_network(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < vm->networks && s->node[node].uplinks.lost[0] != '\0'; i++) {
+        if (uplink_is_lost(&s->node[node], vm->network[i])) {
+            return vm->network[i];
+        }
+    }
+    return NULL;
+}
+
+node_set vm_without_uplink(const struct decide *d, const struct vm *vm)
+{
+    node_set set = 0;
+
+    for (node_set left = d->no_uplink; left != 0; left &= left - 1) {
+        set |= vm_lost_network(d->s, vm, node_set_first(left)) != NULL ? left & -left : 0;
+    }
+    return set;
+}
+
+bool vm_follows_network(const struct state *s, const struct vm *vm)
+{
+    return vm->set.network_loss == VM_LOSS_DEFAULT ? s->opt.network_loss == LOSS_MOVE
+                                                   : vm->set.network_loss == VM_LOSS_MOVE;
+}
+
+/* When a switch fails or returns, its nodes report that one after the other within network_loss_ms. */
+static node_set recently_changed(const struct decide *d)
+{
+    node_set set = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (optimize_is_recent(d, d->s->node[id].uplinks.since_ms, d->s->opt.network_loss_ms)) {
+            set |= NODE_BIT(id);
+        }
+    }
+    return set;
+}
+
+static void leave(struct decide *d, const struct vm *vm, const struct node *n)
+{
+    const struct place p = {.avoid = vm_without_uplink(d, vm) | recently_changed(d), .need_room = true};
+    char why[TEXT_SIZE], text[TEXT_SIZE], name[TEXT_SIZE];
+    bool soon = false;
+    uint32_t to = (d->open & ~p.avoid) != 0 ? place_choose(d, vm, &p, &soon, why) : 0;
+
+    if (to != 0) {
+        uplinks_text(vm_lost_network(d->s, vm, n->id), name);
+        text_format(text, sizeof text, "%.80s has no uplink on node '%s' (network_loss=move); %.200s", name,
+                    n->name, why);
+        place_take(d, vm, to);
+        (void)decide_emit_begin(d, vm, OP_LIVE, 0, n->id, to, text);
+    }
+}
+
+void uplinks_decide(struct decide *d)
+{
+    for (node_set left = d->s->disarm.index == 0 ? d->no_uplink : 0; left != 0; left &= left - 1) {
+        const struct node *n = &d->s->node[node_set_first(left)];
+        unsigned count;
+        struct vm *const *on = state_on(d->s, n->id, &count);
+
+        if (!decide_ready(d, n->id) || (recently_changed(d) & NODE_BIT(n->id)) != 0) {
+            continue;
+        }
+        for (unsigned i = 0; i < count; i++) {
+            const struct vm *vm = on[i];
+
+            if (vm_follows_network(d->s, vm) && optimize_can_move(d, vm) && vm->claim[0].node == n->id &&
+                vm_lost_network(d->s, vm, n->id) != NULL && !optimize_is_recent(d, vm->moved_ms, RETRY_MS)) {
+                leave(d, vm, n);
+            }
+        }
+    }
+}

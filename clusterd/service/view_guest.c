@@ -1,0 +1,61 @@
+/* view_guest.c - application checks and lost uplinks, as the status and `explain` show them. */
+#include "core/guest/guest.h"
+#include "service/view_impl.h"
+
+#include <string.h>
+
+struct json_object *view_app_check(const struct view *v, const struct vm *vm)
+{
+    struct json_object *o = json_object_new_object();
+    bool failed = vm->check.state == CHECK_FAILED;
+
+    view_put_text(o, "probe", vm->set.check);
+    view_put_text(o, "state", app_check_key(vm));
+    view_put_time(o, "since", vm->check.since_ms);
+    view_put_text(o, "answer", vm->check.answer);
+    view_put_text(o, "no_action", failed ? app_check_excuse(v->s, vm) : NULL);
+    return o;
+}
+
+void view_app_check_problem(const struct view *v, const struct vm *vm, struct json_object *list)
+{
+    const char *excuse = app_check_excuse(v->s, vm);
+    char hint[TEXT_SIZE];
+
+    text_format(hint, sizeof hint,
+                "check the application in the guest; to reset the VM: clusterctl vm reset %s", vm->name);
+    view_put_problem(list, PROBLEM_CHECK_FAILED, vm->name, hint,
+                     "the application check '%.100s' of VM '%s' has failed: %s; %s%s", vm->set.check,
+                     vm->name, vm->check.answer,
+                     excuse != NULL ? "the VM is left running: " : "on_check_failed applies shortly",
+                     excuse != NULL ? excuse : "");
+}
+
+void view_uplink_problems(const struct view *v, struct json_object *list)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(v->s, id);
+        char names[TEXT_SIZE];
+        unsigned count, cut = 0, stay = 0;
+        struct vm *const *on;
+
+        if (n == NULL || n->state != NODE_ONLINE || n->uplinks.lost[0] == '\0') {
+            continue;
+        }
+        on = state_on(v->s, id, &count);
+        for (unsigned i = 0; i < count; i++) {
+            bool lost = vm_claim(on[i], id) != NULL && vm_lost_network(v->s, on[i], id) != NULL;
+
+            cut += lost;
+            stay += lost && !vm_follows_network(v->s, on[i]);
+        }
+        uplinks_text(n->uplinks.lost, names);
+        view_put_problem(list, PROBLEM_UPLINK_LOST, n->name,
+                         stay > 0
+                             ? "check the cable and the bridge's ports (bridge link); to migrate such VMs "
+                               "automatically: clusterctl option set network_loss=move"
+                             : "check the cable and the bridge's ports (bridge link)",
+                         "node '%s' has no uplink for %.200s, which %u VM%s there use%s", n->name, names, cut,
+                         cut == 1 ? "" : "s", cut == 1 ? "s" : "");
+    }
+}

@@ -1,0 +1,34 @@
+/* Any text as the setting `check`, and as a guest's answers to it. */
+#include "tests/fuzz/fuzz.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/app_check.h"
+#include "vm/app_answer.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char *text = strndup((const char *)data, size);
+    char address[APP_ADDRESSES_MAX][SUBNET_ADDRESS];
+    struct app_check check;
+    unsigned n;
+
+    if (text == NULL) {
+        return 0;
+    }
+    if (app_check_parse(text, &check)) {
+        assert(check.kind == APP_CHECK_AGENT ? check.target[0] != '\0' : check.port != 0);
+        assert(strpbrk(check.target, check.kind == APP_CHECK_HTTP ? " \r\n" : "\r\n") == NULL);
+    }
+    assert(app_http_status(text) >= 0 && app_http_status(text) <= 999);
+    n = app_guest_addresses(text, "<mac address='52:54:00:12:34:56'/>", address);
+    assert(n <= APP_ADDRESSES_MAX);
+    for (unsigned i = 0; i < n; i++) {
+        assert(strncmp(address[i], "127.", 4) != 0 && strncmp(address[i], "169.254.", 8) != 0 &&
+               strcmp(address[i], "::1") != 0);
+    }
+    free(text);
+    return 0;
+}

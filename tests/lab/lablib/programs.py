@@ -1,0 +1,64 @@
+"""Debian's programs in a test guest: an archive that is appended to its initramfs, and a shell to run them."""
+
+import pathlib
+import re
+import shutil
+import tempfile
+from collections.abc import Iterable
+
+from .guest import CACHE, SCSI_MODULES, kernel
+from .shell import locked, run
+
+SHELL_PORT = 23
+# The packages are unpacked, not installed: they would start services on this machine.
+PACKAGES = {"usr/bin/etcd": "etcd-server", "usr/sbin/qemu-ga": "qemu-guest-agent liburing2",
+            "usr/bin/sg_persist": "sg3-utils libsgutils2-1.4[0-9]$", "usr/bin/sg_dd": "sg3-utils"}
+START = f"""/bin/busybox --install -s /bin
+export PATH=/bin:/usr/bin:/usr/sbin
+mkdir -p /tmp /run /var/run /dev/shm /etc
+echo root:x:0:0::/:/bin/sh >/etc/passwd
+nc -ll -p {SHELL_PORT} -e sh &
+"""
+
+
+def _unpacked(program: str) -> pathlib.Path:
+    """The root directory that contains PROGRAM."""
+    if program not in PACKAGES:
+        return pathlib.Path("/")
+    target = CACHE / f"program-{pathlib.Path(program).name}"
+    with locked(CACHE), tempfile.TemporaryDirectory(dir=CACHE) as work:
+        if not target.exists():
+            run("apt-get", "download", "-q", *PACKAGES[program].split(), cwd=work, deadline_s=300)
+            for package in pathlib.Path(work).glob("*.deb"):
+                run("dpkg", "-x", package, f"{work}/all")
+            pathlib.Path(work, "all").rename(target)
+    return target
+
+
+def _copy(source: pathlib.Path, target: pathlib.Path) -> None:
+    target.parent.mkdir(parents=True, exist_ok=True)
+    shutil.copy(source, target)
+
+
+def append(initrd: pathlib.Path, programs: Iterable[str], script: str, scsi: bool = False) -> None:
+    """Adds PROGRAMS with their libraries to an initramfs. The guest runs SCRIPT at each boot."""
+    with tempfile.TemporaryDirectory() as work:
+        root = pathlib.Path(work)
+        for program in programs:
+            source = _unpacked(program)
+            _copy(source / program, root / program)
+            needs = run("env", f"LD_LIBRARY_PATH={source}/usr/lib/x86_64-linux-gnu", "ldd", source / program).stdout
+            for library in map(pathlib.Path, re.findall(r"(/\S+) \(0x", needs)):
+                directory = "lib64" if library.name.startswith("ld-") else "lib/x86_64-linux-gnu"
+                _copy(library, root / directory / library.name)
+        modules = [name for name in SCSI_MODULES if scsi and (kernel() / f"scsi/{name}.ko").exists()]
+        for name in modules:
+            _copy(kernel() / f"scsi/{name}.ko", root / "modules" / name)
+        load = "".join(f"insmod /modules/{name}\n" for name in modules)
+        (root / "programs").write_text(START + load + script, encoding="ascii")
+        run("sh", "-c", 'find . | cpio -o -H newc --quiet >>"$1"', "sh", initrd, cwd=root)
+
+
+def shell_command(address: str, timeout_s: int = 5) -> list[str]:
+    """Runs its standard input in the guest. The input must end with `exit`."""
+    return ["busybox", "nc", "-w", str(timeout_s), address, str(SHELL_PORT)]
