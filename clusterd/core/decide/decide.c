@@ -202,14 +202,14 @@ struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_ki
         decide_op_failed(d, o, text);
         return NULL;
     }
-    /* H1, L1: a migration pauses or saves the VM, and it could not be resumed before that host has answered.
-     */
-    if (o != NULL && op_row(o->kind)->moves && (kind == JOB_MIGRATE || kind == JOB_SAVE) &&
-        vm->abroad == ABROAD_GOES) {
+    /* H1, L1, L2: the VM cannot be resumed before that host has answered, which is not asked while the VM has
+     * another operation. A migration would pause or save the VM. */
+    if (o != NULL && vm->abroad == ABROAD_GOES &&
+        (kind == JOB_RESUME || (op_row(o->kind)->moves && (kind == JOB_MIGRATE || kind == JOB_SAVE)))) {
         text_format(text, sizeof text,
-                    "the VM cannot be migrated until external host '%s' confirms that the VM did not arrive "
+                    "the VM cannot be %s until external host '%s' confirms that the VM did not arrive "
                     "there (H1)",
-                    vm->abroad_uri);
+                    kind == JOB_RESUME ? "resumed" : "migrated", vm->abroad_uri);
         decide_op_failed(d, o, text);
         return NULL;
     }
