@@ -14,6 +14,7 @@
 #include "core/copy.h"
 #include "core/op/op.h"
 #include "core/storage_driver.h"
+#include "core/volume_identity.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -345,8 +346,17 @@ static uint32_t who_deletes(const struct decide *d, const struct vm *vm, bool *s
     const struct place p = {.prefer = vm->owner};
     char why[TEXT_SIZE];
     uint32_t node = place_choose(d, vm, &p, soon, why);
+    const struct volume *v;
 
-    return node != 0 || *soon ? node : who_asks(d, vm);
+    node = node != 0 || *soon ? node : who_asks(d, vm);
+    v = node != 0 && d->s->level >= IDENTITY_LEVEL ? copy_unverified_volume(d->s, vm, node) : NULL;
+    if (v == NULL) {
+        return node;
+    }
+    /* D9, L2: the job would be rejected there. An exclusive volume does not come to that node by itself. */
+    *soon =
+        volume_is_exclusive(v) ? volume_is_being_verified(v, node) : volume_is_missing_briefly(v, node, why);
+    return copy_node(d, vm, true);
 }
 
 static void finish(struct decide *d, const struct vm *vm, const struct op *o)

@@ -351,6 +351,8 @@ void storage_next(struct decide *d, const struct vm *vm, const struct op *o);
 bool storage_settles(struct decide *d, const struct vm *vm);
 /* What a move has left is done: old files are deleted, the firmware's follow one that is off. */
 bool storage_clears_up(struct decide *d, const struct vm *vm);
+/* A node that has all volumes of the files in vm->copy; 0: none. */
+uint32_t copy_node(const struct decide *d, const struct vm *vm, bool deletes);
 
 /* ---- volume_remove.c ---- */
 

@@ -83,9 +83,9 @@ static unsigned rank(const struct decide *d, uint32_t node, uint32_t prefer)
     return (d->s->node[node].mode != MODE_DRAINED ? 2 : 0) + (node == prefer ? 1 : 0);
 }
 
-/* A node that has all volumes of these files; 0: none. A logical volume is active where its VM is. Deleting
- * other disks need not wait until the nodes have identified the VM's new devices. */
-static uint32_t copy_node(const struct decide *d, const struct vm *vm, bool deletes)
+/* A logical volume is active where its VM is. Deleting other disks need not wait until the nodes have
+ * identified the VM's new devices. */
+uint32_t copy_node(const struct decide *d, const struct vm *vm, bool deletes)
 {
     uint32_t prefer = vm->claims ? vm->claim[0].node : vm->owner, best = 0;
     bool group = copy_has_group(d->s, vm->copy), there = vm->claims != 0 && group;
