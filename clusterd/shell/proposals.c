@@ -310,6 +310,7 @@ static void send_proposal(struct proposals *q, const struct proposal *p)
 
 bool proposals_flush(struct proposals *q)
 {
+    bool known = replica_self(q->replica) != NULL;
     bool own = replica_leads(q->replica), done = false;
 
     expire(q);
@@ -322,8 +323,10 @@ bool proposals_flush(struct proposals *q)
         q->sent_term = q->replica->term;
         q->sent_seq = 0;
     }
-    for (struct proposal *p = q->queue; p != NULL && p->seq < q->queue->seq + WINDOW; p = p->next) {
-        if (p->seq <= q->sent_seq) {
+    for (struct proposal *p = q->queue; p != NULL && (p->seq < q->queue->seq + WINDOW || !known);
+         p = p->next) {
+        /* Nothing of an unknown session is taken before its EV_NODE_UP, so that must pass a full window. */
+        if (p->seq <= q->sent_seq || (p->seq >= q->queue->seq + WINDOW && p->kind != EV_NODE_UP)) {
             continue;
         }
         if (p->kind == EV_NODE_UP && q->up_refused > 0 && q->base->now < q->up_ms) {

@@ -958,6 +958,27 @@ static void an_announcement_in_vain_is_made_ever_less(void **state)
     kit_close(&k);
 }
 
+/* A node that is still catching up may queue many commands before it can announce itself. */
+static void an_announcement_passes_a_full_window(void **state)
+{
+    struct journal_load l = kit_stored(1, FEATURE_LEVEL);
+    struct event e;
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    assert_null(k.sh->proposals.queue);
+    assert_null(replica_self(&k.sh->replica));
+    for (unsigned i = 0; i < 100; i++) {
+        event_init(&e, EV_CMD_ARM);
+        assert_int_equal(propose(&k.sh->proposals, &e, 0), 0);
+        event_fini(&e);
+    }
+    kit_pass(&k, 2000);
+    assert_non_null(replica_self(&k.sh->replica));
+    kit_close(&k);
+}
+
 static void new_term(struct kit *k)
 {
     struct journal_event resign = {.type = JOURNAL_EV_RESIGN};
@@ -1374,6 +1395,7 @@ int main(void)
         cmocka_unit_test(a_node_that_may_still_be_fenced_is_barred),
         cmocka_unit_test(after_a_loss_of_quorum_the_others_get_time),
         cmocka_unit_test(an_announcement_in_vain_is_made_ever_less),
+        cmocka_unit_test(an_announcement_passes_a_full_window),
         cmocka_unit_test(a_time_begins_anew_in_each_term),
         cmocka_unit_test(what_was_decided_ends_with_its_term),
         cmocka_unit_test(a_new_cluster_has_jobs_of_its_own),
