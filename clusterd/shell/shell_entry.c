@@ -103,6 +103,7 @@ static bool take_message(struct shell *sh, uint32_t from, uint8_t type, struct r
     case SHELL_TELL:
         return remote_told(&sh->remote, from, r);
     case SHELL_LOAD:
+        sh->decider.dirty = true; /* a migration that waits for a slot may now prefer another target */
         return load_heard(&sh->load, from, r);
     case SHELL_DIGEST:
         return digest_message(&sh->digest, from, r);
