@@ -41,10 +41,11 @@ void check_heard(struct host *h)
     }
 }
 
-/* What was begun to end VMs is called off when the quorum is back. */
+/* What was begun to end VMs is called off when the quorum is back. A daemon that has just woken only
+ * postpones the end of its lease to listen; with a watchdog it needs an answered heartbeat first (W1). */
 void check_called_off(struct host *h)
 {
-    bool back = journal_is_open(h->sh->replica.j) && !lease_is_over(&h->sh->lease);
+    bool back = journal_is_open(h->sh->replica.j) && h->sh->base.now < lease_begin_ms(&h->sh->lease);
 
     if (journal_is_open(h->sh->replica.j)) {
         h->word_at = (journal_heard_ms(h->sh->replica.j) - h->clock_base) * MS;
