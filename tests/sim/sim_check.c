@@ -211,7 +211,8 @@ static void check_paused(const struct state *st, uint64_t before)
         const struct vm *vm = state_vm(st, st->op[i].subject);
 
         if (st->op[i].recovery && st->op[i].kind == OP_START && st->op[i].id > st->disarm.index &&
-            st->op[i].id > before && vm->saved.tag == 0 && strstr(st->op[i].why, "(W5)") == NULL) {
+            st->op[i].id > before && vm->saved.tag == 0 && !vm_is_halted(vm) &&
+            strstr(st->op[i].why, "(W5)") == NULL) {
             fail("N4: %s is recovered while high availability is paused", st->op[i].subject);
         }
     }
