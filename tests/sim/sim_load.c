@@ -72,7 +72,7 @@ static void check_empty(const struct host *h)
         const struct vm_world *w = &sim.vm[i];
 
         if (w->q[h->id] == Q_RUNNING && w->known && !w->lied &&
-            ((w->by_hand | w->unmarked | w->stray) & NODE_BIT(h->id + 1)) == 0) {
+            ((w->by_hand | w->in_shutdown | w->unmarked | w->stray) & NODE_BIT(h->id + 1)) == 0) {
             fail("N7: %s shuts down to save power while it runs %s", h->name, w->name);
         }
     }

@@ -47,6 +47,7 @@ void world_set(int vm, int host, enum q q)
     w->io_error &= ~NODE_BIT(host + 1);
     w->q[host] = q;
     w->by_hand &= q == Q_NONE ? ~NODE_BIT(host + 1) : ~(node_set)0;
+    w->in_shutdown &= q == Q_NONE ? ~NODE_BIT(host + 1) : ~(node_set)0;
     w->unmarked &= q == Q_NONE ? ~NODE_BIT(host + 1) : ~(node_set)0;
     if (q == Q_RUNNING) {
         if (old == Q_NONE || w->restored[host] != 0) {
@@ -919,6 +920,7 @@ void world_start_by_hand(int vm, int host)
         !w->at_site && !stale_has(w, &w->last, h)) {
         sim.stats.started_by_hand++;
         w->by_hand |= NODE_BIT(host + 1);
+        w->in_shutdown |= h->shutdown_at != 0 ? NODE_BIT(host + 1) : 0;
         w->unmarked |= NODE_BIT(host + 1);
         w->lost = 0; /* he knows what he does */
         w->image[host] = w->last;
