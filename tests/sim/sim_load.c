@@ -114,17 +114,30 @@ static void shut_down(struct host *h)
     }
 }
 
+/* N7: its shutdown has failed, so the node stays drained until it boots, or for 15 minutes. */
+static bool failed_to_shut_down(const struct host *h)
+{
+    const struct node *n = h->sh != NULL ? replica_self(&h->sh->replica) : NULL;
+
+    return n != NULL && h->shutdown_at == 0 &&
+           (n->sleep.state == SLEEP_OFF || n->sleep.state == SLEEP_WAKING);
+}
+
 void load_look(void)
 {
     for (int i = 0; i < sim.n; i++) {
         struct host *h = &sim.hosts[i];
+        bool impatient = sim.phase == PHASE_LIVENESS && sim.now > sim.healed_at + PATIENCE_US;
 
         if (h->shutdown_at != 0 && sim.now >= h->shutdown_at && !h->paused) {
             shut_down(h);
-        } else if (h->asleep && sim.phase == PHASE_LIVENESS && sim.now > sim.healed_at + PATIENCE_US) {
+        } else if (h->asleep && impatient) {
             trace("%s: the operator presses its power button", h->name);
             h->asleep = false;
             host_on(h);
+        } else if (impatient && failed_to_shut_down(h)) {
+            trace("%s: the operator shuts it down", h->name);
+            h->shutdown_at = sim.now;
         }
     }
 }
