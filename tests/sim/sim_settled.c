@@ -56,7 +56,8 @@ static bool joins_after_the_sick(const struct state *st, const struct node *n)
 /* The cluster tries to wake it for 15 minutes, which is longer than the simulator waits. */
 static bool broke_asleep(const struct node *n)
 {
-    return n->id != 0 && n->sleep.state != SLEEP_AWAKE && sim.hosts[n->id - 1].broken;
+    return n->id != 0 && n->sleep.state != SLEEP_AWAKE &&
+           (sim.hosts[n->id - 1].broken || sim.hosts[n->id - 1].sick == SICK_DISK);
 }
 
 static bool nodes_settled(const struct state *st, char *why, size_t size)
