@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/exclusive.h"
+#include "core/exclusive_move.h"
 #include "journal/internal.h"
 #include "sim_load.h"
 
@@ -153,6 +155,22 @@ static bool on_a_sick_host(const struct state *st, const struct vm *vm)
     return false;
 }
 
+/* D5, D13: it has migrated ahead of its exclusive volume, which a sick host may have mounted and cannot
+ * release. Only an operator may fence that host. */
+static bool awaits_volume_of_the_sick(const struct state *st, const struct vm *vm)
+{
+    const struct volume *v = vm_is_on_placeholders(vm) ? vm_exclusive(st, vm) : NULL;
+
+    for (int k = 0; v != NULL && k < sim.n; k++) {
+        if (sim.hosts[k].sick != SICK_NOT && (v->held & NODE_BIT(k + 1)) != 0 &&
+            (sim.hosts[k].sick == SICK_DISK || st->node[k + 1].state == NODE_JOINING ||
+             exclusive_user(st, v, (uint32_t)k + 1) != NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The operation, or a part of it. */
 static bool op_waits_for_the_sick(const struct state *st, const struct op *o)
 {
@@ -270,6 +288,9 @@ static bool vm_settled(const struct state *st, int i, char *why, size_t size)
     if (sim.forced && vm->wanted == WANT_RUNNING && runs == 0 &&
         strstr(vm->error, "its disk is not there") != NULL) {
         return true; /* A16: its disks had moved, and only those who were given up knew where to */
+    }
+    if (awaits_volume_of_the_sick(st, vm)) {
+        return true;
     }
     if (vm->suspended && vm->wanted == WANT_RUNNING && vm->claims == 1 && vm->claim[0].obs == OBS_PAUSED) {
         return true; /* by hand: it stays so */
