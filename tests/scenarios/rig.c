@@ -223,6 +223,7 @@ static void event_word(const struct rig *r, struct event *e, char *word)
                         : strcmp(word, "warm") == 0   ? EVF_WARM
                         : strcmp(word, "sleep") == 0  ? EVF_SLEEP
                         : strcmp(word, "loss") == 0   ? EVF_LOSS
+                        : strcmp(word, "check") == 0  ? EVF_CHECK
                         : strcmp(word, "paused") == 0 ? EVF_PAUSED
                         : strcmp(word, "volume") == 0 ? EVF_VOLUME
                                                       : 0;

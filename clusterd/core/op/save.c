@@ -49,8 +49,8 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (!vm_savable(d->s, vm)) { /* L2: that became known since the operation began */
         char why[TEXT_SIZE];
 
-        text_format(why, sizeof why, "the VM cannot be saved: %s",
-                    vm->fixed[0] != '\0' ? vm->fixed : "it has no shared volume for its saved state");
+        text_format(why, sizeof why, "the VM cannot be saved%s%s", vm->fixed[0] != '\0' ? ": " : "",
+                    vm->fixed);
         decide_op_failed(d, o, why);
     } else {
         (void)decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node, "requested by an operator");

@@ -49,7 +49,7 @@ class Hosts:
         kind = Machine if settings["machines"] else Container
         self.hosts = [kind(self, f"node{number}", number) for number in range(1, settings["nodes"] + 1)]
         if settings["storage"]:
-            self.hosts.append(kind(self, "storage", STORAGE))
+            self.hosts.append((Machine if settings["storage"] == "machine" else kind)(self, "storage", STORAGE))
 
     def host(self, name):
         return self.chosen([name])[0]
@@ -65,13 +65,14 @@ class Hosts:
         return [known[name] for name in names] or self.hosts
 
     def up(self, nodes, machines, storage, release=DEFAULT_RELEASE, lean=False):
-        """LEAN: machines have one CPU and no AppArmor, which makes them much cheaper to emulate."""
+        """LEAN: machines have one CPU and no AppArmor, which makes them much cheaper to emulate. STORAGE: whether
+        there is such a host; "machine" makes it one also among containers."""
         if self.dir.exists() or self.network.path.exists():
             raise LabError(f"there are hosts '{self.name}' already, or something of them was left (hosts down)")
         if not 1 <= nodes <= NODES_MAX:
             raise LabError(f"1 to {NODES_MAX} hosts")
         self.release = release
-        self._provide_image(machines)
+        self._provide_image(machines or storage == "machine")
         (self.dir / "shared").mkdir(parents=True)
         self._keep({"nodes": nodes, "machines": machines, "storage": storage, "release": release, "lean": lean})
         self.cgroup.create()

@@ -11,7 +11,9 @@ from lablib import net
 
 __all__ = ["GuestCluster"]
 
-TIMEOUT_MS = 2000  # etcd's election timeout and corosync's token timeout; twice etcd's default because of emulation
+# etcd's election timeout and corosync's token timeout. Without KVM, the target's QEMU must translate all guest code
+# again after a migration, which stalls etcd for up to 2 s more than the migration itself.
+TIMEOUT_MS = 4000
 NAMES = ["db1", "db2", "db3"]
 ADDRESSES = [net.guest_address(number) for number in (1, 2, 3)]
 PEERS = ",".join(f"{name}=http://{address}:2380" for name, address in zip(NAMES, ADDRESSES))
