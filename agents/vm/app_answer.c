@@ -23,7 +23,7 @@ static bool is_remote(int family, const char *text, char out[SUBNET_ADDRESS])
     struct in6_addr a = IN6ADDR_ANY_INIT;
     const unsigned char *b = a.s6_addr;
 
-    if (inet_pton(family, text, &a) != 1 ||
+    if (text == NULL || inet_pton(family, text, &a) != 1 ||
         (family == AF_INET ? b[0] == 0 || b[0] == 127 || b[0] >= 224 || (b[0] == 169 && b[1] == 254)
                            : (b[0] & 0xe0) != 0x20 && (b[0] & 0xfe) != 0xfc)) {
         return false;
@@ -56,7 +56,7 @@ unsigned app_guest_addresses(const char *reply, const char *xml, char out[APP_AD
             json_object *interface = json_object_array_get_idx(interfaces, i);
             const char *mac = get_text(interface, "hardware-address");
 
-            if (strlen(mac) == strlen("52:54:00:12:34:56") && strcasestr(xml, mac) != NULL) {
+            if (mac != NULL && strlen(mac) == strlen("52:54:00:12:34:56") && strcasestr(xml, mac) != NULL) {
                 n = add_addresses(interface, families[f], out, n);
             }
         }

@@ -1,7 +1,6 @@
 #include "common/app_check.h"
 
 #include <arpa/inet.h>
-#include <stdlib.h>
 #include <string.h>
 
 static bool skip(const char **at, const char *prefix)
@@ -33,8 +32,11 @@ static bool read_address(const char **at, char out[SUBNET_ADDRESS])
 static bool read_port(const char **at, uint16_t *out)
 {
     size_t digits = strspn(*at, "0123456789");
-    unsigned long port = digits > 0 && digits <= 5 ? strtoul(*at, NULL, 10) : 0;
+    unsigned port = 0;
 
+    for (size_t i = 0; i < digits && digits <= 5; i++) {
+        port = 10 * port + (unsigned)((*at)[i] - '0');
+    }
     *at += digits;
     *out = (uint16_t)port;
     return port > 0 && port <= UINT16_MAX;
