@@ -138,6 +138,11 @@ static void keep_heartbeat(struct steer *s, uint32_t heartbeat_ms)
     s->may_slow = false;
 }
 
+static bool uses_networks(const struct copying *c)
+{
+    return c->data_uri[0] == '\0' && !c->route.tunnelled;
+}
+
 /* QEMU does not survive post-copy with several streams. */
 static void steer_begin(struct copying *c, virDomainPtr dom, long until)
 {
@@ -151,6 +156,7 @@ static void steer_begin(struct copying *c, virDomainPtr dom, long until)
     }
     c->steer.may_post_copy = wants_post_copy(c) && !method_is_parallel(c->method) && c->method != METHOD_RDMA;
     c->steer.may_pack = c->may_pack;
+    c->steer.may_change_network = uses_networks(c);
     c->steer.compresses = method_compresses(c->method) && ocf_int("heartbeat_ms") == 0;
     share_begin(&c->steer.share, &c->lanes, dom);
     c->limit_mib = c->steer.share.mib;
@@ -258,6 +264,17 @@ static bool goes_without_post_copy(struct copying *c)
     return true;
 }
 
+static bool changes_network(struct copying *c)
+{
+    if (c->steer.changes_network) {
+        ocf_say("progress: step: restarting the migration on network '%s', because the available networks "
+                "have changed",
+                c->steer.told.assigned);
+        lanes_replace(&c->lanes, &c->steer.told);
+    }
+    return c->steer.changes_network;
+}
+
 /* Before anything has switched another try may do: without post-copy, by another method, or by another
  * network. C5: the VM runs here, and is certainly not there. */
 static bool tries_again(struct copying *c, enum job_end end, long until)
@@ -270,7 +287,7 @@ static bool tries_again(struct copying *c, enum job_end end, long until)
     }
     return (end == JOB_FAILED || stalled) && !c->steer.switched && ocf_now_ms() < until &&
            vm_state_afterwards() == VIRT_RUNNING && vm_state_at(c->route.uri) == VIRT_ABSENT &&
-           (goes_without_post_copy(c) || (!stalled && goes_by_next_method(c)) ||
+           (changes_network(c) || goes_without_post_copy(c) || (!stalled && goes_by_next_method(c)) ||
             lanes_next(&c->lanes, stalled ? "stopped transferring data" : c->why));
 }
 
@@ -323,7 +340,7 @@ enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target
     beside = virt_beside(dom);
     pace_await_last(beside);
     choose_method(c, dom);
-    lanes_read(&c->lanes, c->data_uri[0] != '\0' || c->route.tunnelled ? "" : ocf_get("migration_networks"));
+    lanes_read(&c->lanes, uses_networks(c) ? ocf_get("migration_networks") : "");
     lanes_try(&c->lanes);
     do {
         watch.stalled_ms = lanes_are_left(&c->lanes) ? STALLED_MS : 0;

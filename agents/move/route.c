@@ -174,6 +174,7 @@ void lanes_read(struct lanes *l, const char *text)
         text += len;
     }
     l->lane[l->n++] = (struct lane){.mib = (unsigned long)ocf_int("migrate_bandwidth")};
+    memcpy(l->assigned, l->lane[0].name, sizeof l->assigned);
 }
 
 /* ---- who answers ---- */
@@ -312,6 +313,17 @@ bool lanes_next(struct lanes *l, const char *why)
     note(l, &l->lane[l->at], why);
     l->at++;
     return true;
+}
+
+void lanes_replace(struct lanes *l, const struct lanes *told)
+{
+    struct lanes next = *told;
+
+    note(l, lanes_now(l), "was replaced during the migration");
+    memcpy(next.passed, l->passed, sizeof next.passed);
+    next.changes = l->changes + 1;
+    *l = next;
+    lanes_try(l);
 }
 
 void lanes_say(const struct lanes *l)

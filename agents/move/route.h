@@ -33,6 +33,8 @@ struct lane {
 struct lanes {
     struct lane lane[LANES_MAX]; /* the best first */
     unsigned n, at;              /* at: the one that is tried now */
+    char assigned[64];           /* the network that clusterd named first */
+    unsigned changes;            /* how often lanes_replace() was called */
     char passed[300];            /* why others were not taken, or did not carry it; empty: there were none */
 };
 
@@ -51,6 +53,8 @@ int lanes_put_host(const struct lanes *l, const struct route *route, virTypedPar
 bool lanes_are_left(const struct lanes *l); /* behind the one that is tried now */
 /* This one has not carried it, for that reason. False: there is no other. */
 bool lanes_next(struct lanes *l, const char *why);
+/* Takes clusterd's new list. */
+void lanes_replace(struct lanes *l, const struct lanes *told);
 /* Prints which one has carried it, where that is not the first. */
 void lanes_say(const struct lanes *l);
 

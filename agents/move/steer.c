@@ -18,13 +18,14 @@
 #include "move/converge.h"
 #include "move/transport.h"
 
-#define ANY_MIB          (INT64_MAX >> 20) /* libvirt's own word for it */
-#define MIB              (1024ull * 1024)
-#define SHORT_MS         1000 /* a migration that takes no longer needs no steering */
-#define STOP_TOLD_MAX_MS 1000000
-#define RATE_MS          10000 /* after that the first pass tells how long it takes */
-#define RETRY_MS         1000
-#define ASK_MS           10000
+#define ANY_MIB             (INT64_MAX >> 20) /* libvirt's own word for it */
+#define MIB                 (1024ull * 1024)
+#define NETWORK_CHANGES_MAX 3    /* a link may flap */
+#define SHORT_MS            1000 /* a migration that takes no longer needs no steering */
+#define STOP_TOLD_MAX_MS    1000000
+#define RATE_MS             10000 /* after that the first pass tells how long it takes */
+#define RETRY_MS            1000
+#define ASK_MS              10000
 
 /* ---- the bandwidth limit ---- */
 
@@ -40,28 +41,51 @@ static bool set_speed(virDomainPtr dom, unsigned long mib)
     return true;
 }
 
-/* What clusterd has said last of the network that is taken now; before it has said anything: what it said at
- * the beginning. */
-static unsigned long read_limit(const struct lanes *l)
+/* False: clusterd has told nothing since the migration began. */
+static bool read_told(struct lanes *told)
 {
-    const struct lane *lane = lanes_now(l);
-    AUTO_CLOSE int fd = lane->name[0] != '\0' ? open(ocf_get("told"), O_RDONLY | O_CLOEXEC) : -1;
-    struct lanes now;
+    AUTO_CLOSE int fd = open(ocf_get("told"), O_RDONLY | O_CLOEXEC);
     char text[8192];
-    ssize_t n;
+    ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : 0;
 
-    if (fd < 0) {
-        return lane->mib;
-    }
-    n = read(fd, text, sizeof text - 1);
     text[n > 0 ? n : 0] = '\0';
-    lanes_read(&now, text);
-    for (unsigned i = 0; i + 1 < now.n; i++) {
-        if (strcmp(now.lane[i].name, lane->name) == 0) {
-            return now.lane[i].mib;
+    lanes_read(told, text);
+    return told->n > 1;
+}
+
+static const struct lane *find_lane(const struct lanes *l, const char *name)
+{
+    for (unsigned i = 0; i + 1 < l->n; i++) {
+        if (strcmp(l->lane[i].name, name) == 0) {
+            return &l->lane[i];
         }
     }
-    return lane->mib;
+    return NULL;
+}
+
+/* The latest limit for the network that is in use. */
+static unsigned long read_limit(const struct lanes *l)
+{
+    struct lanes told;
+    const struct lane *latest = read_told(&told) ? find_lane(&told, lanes_now(l)->name) : NULL;
+
+    return (latest != NULL ? latest : lanes_now(l))->mib;
+}
+
+/* REQ-L12: QEMU cannot change its connection, so the migration begins again. That pays only in the first half
+ * of the first pass, or if its network has failed. */
+static bool should_change_network(struct steer *s, const struct pace *p)
+{
+    const struct lanes *l = s->share.lanes;
+    const char *own = lanes_now(l)->name;
+
+    if (!s->may_change_network || l->changes >= NETWORK_CHANGES_MAX || !read_told(&s->told) ||
+        strcmp(s->told.assigned, l->assigned) == 0 || strcmp(s->told.assigned, own) == 0) {
+        return false;
+    }
+    s->changes_network =
+        (own[0] != '\0' && find_lane(&s->told, own) == NULL) || (p->pass == 1 && p->left > p->total / 2);
+    return s->changes_network;
 }
 
 void share_begin(struct share *s, const struct lanes *l, virDomainPtr dom)
@@ -319,7 +343,7 @@ bool steer(void *arg, const struct pace *p)
     if (p->pass == 0 || s->switched || now - s->began < SHORT_MS) {
         return true;
     }
-    if (s->may_pack && should_pack(s, p, now)) {
+    if (should_change_network(s, p) || (s->may_pack && should_pack(s, p, now))) {
         return false;
     }
     if (s->dirty == 0) {

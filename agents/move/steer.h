@@ -34,7 +34,10 @@ struct steer {
     bool may_pack;  /* it can begin anew, with its memory packed … */
     bool slow_line; /* … and should: given up for that */
     bool compresses;
-    struct share share; /* of the line */
+    bool may_change_network; /* clusterd chooses its network, … */
+    bool changes_network;    /* … and has assigned another one: given up for that */
+    struct lanes told;       /* the new list */
+    struct share share;      /* of the line */
     /* Its own. */
     long began, pass_began, looked; /* ocf_now_ms() */
     struct pace pace;

@@ -149,6 +149,37 @@ void network_choose(struct decide *d, struct event *job)
     }
 }
 
+/* The best network for the job if it began now, or its own if that is as good. */
+static const char *best_for(const struct state *s, const struct job *j, const char *own)
+{
+    const struct network *way[NETWORKS_KEPT];
+    node_set ends = NODE_BIT(j->node) | NODE_BIT(j->to);
+    unsigned n = network_ways(s, NULL, j->node, j->to, way);
+
+    for (unsigned i = 0; i < n && way[i]->order == way[0]->order; i++) {
+        if (strcmp(way[i]->name, own) == 0 &&
+            count(s, NULL, own, ends) <= count(s, NULL, way[0]->name, ends)) {
+            return own;
+        }
+    }
+    return n > 0 ? way[0]->name : "";
+}
+
+void networks_respread(struct state *s)
+{
+    /* The newest first, because it has the least to send again. */
+    for (unsigned i = s->level >= RESPREAD_LEVEL ? s->jobs : 0; i-- > 0;) {
+        struct job *j = &s->job[i];
+        char own[sizeof j->network];
+
+        if (j->kind == JOB_MIGRATE) {
+            memcpy(own, j->network, sizeof own);
+            memset(j->network, 0, sizeof j->network); /* so that it does not count itself */
+            text_copy(j->network, sizeof j->network, best_for(s, j, own));
+        }
+    }
+}
+
 static void list_way(const struct state *s, const struct job *j, const struct network *n, char *out,
                      size_t size)
 {

@@ -12,6 +12,8 @@
 
 #define NETWORK_LIMIT_MIN (UINT64_C(1) << 20) /* libvirt counts in MiB a second */
 
+#define RESPREAD_LEVEL 7
+
 /* The bits of enum network_role, from the lowest. */
 #define NETWORK_ROLES "migration|storage|clients|heartbeat|management"
 enum network_role {
@@ -38,6 +40,8 @@ unsigned network_ways(const struct state *s, const struct decisions *more, uint3
                       const struct network *way[NETWORKS_KEPT]);
 /* Decides for a JOB_MIGRATE whose ends are known; its why says so. */
 void network_choose(struct decide *d, struct event *job);
+/* REQ-L12: a network has appeared or failed, so running migrations may get another one. */
+void networks_respread(struct state *s);
 /* The memory of the operation's VM goes, or went, that way; empty: by corosync's addresses. */
 void network_taken(struct state *s, uint64_t op, const char *network);
 /*

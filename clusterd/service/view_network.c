@@ -58,6 +58,30 @@ static node_set in_state(const struct view *v, const struct network *n, const ch
     return set;
 }
 
+/* REQ-F8: what the nodes risk without the network. */
+static void say_risks(uint32_t roles, char out[TEXT_SIZE])
+{
+    static const struct {
+        enum network_role role;
+        const char *risk;
+    } risks[] = {
+        {ROLE_STORAGE, "their VMs may lose access to their disks"},
+        {ROLE_HEARTBEAT, "they are fenced if no other corosync link works"},
+        {ROLE_CLIENTS, "clients may not reach their VMs"},
+        {ROLE_MANAGEMENT, "they may be unreachable for operators, and unable to reach fence devices"},
+        {ROLE_MIGRATION, "their live migrations use another network"},
+    };
+
+    out[0] = '\0';
+    for (size_t i = 0; i < sizeof risks / sizeof *risks; i++) {
+        size_t len = strlen(out);
+
+        if ((roles & risks[i].role) != 0) {
+            text_format(out + len, TEXT_SIZE - len, "%s%s", len > 0 ? "; " : "", risks[i].risk);
+        }
+    }
+}
+
 void view_network_problems(const struct view *v, struct json_object *list)
 {
     char names[512], text[TEXT_SIZE], hint[SUBNET_SIZE + 120];
@@ -68,10 +92,13 @@ void view_network_problems(const struct view *v, struct json_object *list)
 
         choices_text(NETWORK_ROLES, n->roles, text);
         if (down != 0) {
+            char risks[TEXT_SIZE];
+
+            say_risks(n->roles, risks);
             view_put_problem(list, PROBLEM_NETWORK_DOWN, n->name,
                              "check the cable, the switch port and the interface on those nodes: ip link",
-                             "network '%s' (%s) is down on %s", n->name, text,
-                             view_names_text(v, down, names, sizeof names));
+                             "network '%s' (%s) is down on %s: %s", n->name, text,
+                             view_names_text(v, down, names, sizeof names), risks);
         }
         if (missing != 0 && (n->roles & ROLE_MIGRATION) != 0) {
             (void)snprintf(

@@ -196,9 +196,10 @@ static void put_method(struct vm_call *c)
 /* By which networks the memory of a migration's VM may go, and how fast. False: its agent knows that. */
 static bool list_ways(const struct state *st, struct run *r, char out[WAYS_SIZE])
 {
+    const struct job *current = state_job(st, r->job.id); /* its network can change */
     struct hash now;
 
-    network_list_ways(st, &r->job, out, WAYS_SIZE);
+    network_list_ways(st, current != NULL ? current : &r->job, out, WAYS_SIZE);
     now = hash_bytes((struct hash){0, 0}, out, strlen(out));
     if (out[0] == '\0' || memcmp(&now, &r->ways, sizeof now) == 0) {
         return false;

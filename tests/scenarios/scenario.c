@@ -143,8 +143,9 @@ static void show(struct rig *r, char **w, unsigned n)
     for (unsigned i = 0; i < s->jobs; i++) {
         const struct job *j = &s->job[i];
 
-        printf("    job %llu %s %s on %u, %u s\n", (unsigned long long)j->id, job_row(j->kind)->word,
-               j->subject, j->node, j->timeout_ms / 1000);
+        printf("    job %llu %s %s on %u, %u s%s%s\n", (unsigned long long)j->id, job_row(j->kind)->word,
+               j->subject, j->node, j->timeout_ms / 1000, j->network[0] != '\0' ? ", network " : "",
+               j->network);
     }
 }
 

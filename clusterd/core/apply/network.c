@@ -119,6 +119,7 @@ int cmd_network_add(struct apply *a)
     }
     fields_apply(&network_type, network_type.command, a->e, a->s->level, n);
     text_copy(n->subnet, sizeof n->subnet, subnet); /* in its canonical form */
+    networks_respread(a->s);
     return 0;
 }
 
@@ -132,6 +133,7 @@ int cmd_network_remove(struct apply *a)
         return RC_NOT_FOUND;
     }
     state_remove_network(a->s, n);
+    networks_respread(a->s);
     return 0;
 }
 
@@ -173,6 +175,7 @@ int apply_node_networks(struct apply *a)
             take_place(n, e->node, e->kv[i].value);
         }
     }
+    networks_respread(a->s);
     return 0;
 }
 
