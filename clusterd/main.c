@@ -439,6 +439,9 @@ static int make_shell(struct daemon *d, struct err *err)
     }
     memcpy(c.boot, d->boot, sizeof c.boot);
     c.userspace = host_userspace();
+    if (host_write_name(d->conf.state_dir, d->info.name, err) != 0) {
+        log_warning("%s; VMs that show this file to their guest cannot run here", err->msg);
+    }
     memcpy(c.name, d->info.name, sizeof c.name);
     memcpy(c.address, d->info.address, sizeof c.address);
     memcpy(c.cluster, d->info.cluster, sizeof c.cluster);

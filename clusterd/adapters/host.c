@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,6 +64,22 @@ int host_lock(const char *path, struct err *err)
         return err_set(err, RC_IO, "cannot write '%s': %s", path, strerror(errno));
     }
     return 0; /* fd stays open: the lock is ours until the end */
+}
+
+/* The size is the same on all hosts, because a guest reads it only when it boots. */
+int host_write_name(const char *dir, const char *name, struct err *err)
+{
+    g_autofree char *path = g_build_filename(dir, "host-name", NULL);
+    g_autofree char *text = g_strdup_printf("%-63.63s\n", name);
+    g_autofree char *old = NULL;
+
+    if (g_file_get_contents(path, &old, NULL, NULL) && strcmp(old, text) == 0) {
+        return 0;
+    }
+    if (!g_file_set_contents(path, text, -1, NULL) || set_mode(path, 0644) != 0) {
+        return err_set(err, RC_IO, "cannot write '%s': %s", path, strerror(errno));
+    }
+    return 0;
 }
 
 int host_boot_id(char out[40], struct err *err)

@@ -12,6 +12,8 @@
 int host_make_dir(const char *path, unsigned mode, struct err *err);
 /* Takes the lock (A2) for as long as this process lives. RC_REFUSED names the process that has it. */
 int host_lock(const char *path, struct err *err);
+/* REQ-F13: writes DIR/host-name, which a VM can show to its guest as a fw_cfg file. */
+int host_write_name(const char *dir, const char *name, struct err *err);
 int host_boot_id(char out[40], struct err *err);
 /* Which userspace of this boot runs, from 1: `systemctl soft-reboot` begins the next one, and the boot's id
  * stays. 0: systemd does not say. Asked over D-Bus. */

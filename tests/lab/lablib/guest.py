@@ -22,7 +22,7 @@ PACKAGE = "linux-image-cloud-amd64"
 MODULES = ["virtio_ring", "virtio", "virtio_pci_legacy_dev", "virtio_pci_modern_dev", "virtio_pci", "virtio_blk",
            "failover", "net_failover", "virtio_net", "button", "evdev"]
 BLOCK, SLOTS, MAGIC = 4096, 1024, 0x4742414C  # as in guest/guest.c
-OPTIONAL_MODULES = ["efivarfs", "virtio_console", "virtio_balloon"]  # loaded where a guest needs them
+OPTIONAL_MODULES = ["efivarfs", "virtio_console", "virtio_balloon", "qemu_fw_cfg"]  # loaded where needed
 SCSI_MODULES = ["scsi_common", "scsi_mod", "virtio_scsi", "sg"]  # see programs.py
 DISK_MIB = 8
 IMAGES = "/var/lib/libvirt/images"  # on a host's own disk
@@ -110,7 +110,7 @@ TPM = """
 
 def kernel():
     """The folder with vmlinuz and the modules, unpacked (not installed) from the distribution's package."""
-    target = CACHE / "kernel-4"  # another one when _pick() changes
+    target = CACHE / "kernel-5"  # another one when _pick() changes
     with locked(CACHE):
         if not target.exists():
             _fetch_kernel(target)
