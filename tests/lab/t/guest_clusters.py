@@ -92,9 +92,12 @@ class GuestCluster(Cluster):
         return more, seconds
 
     def migrate(self, times):
+        """Each member several times in a row, because the cluster waits 5 timeouts before it moves another one."""
         for number in range(times):
-            free, = {host.name for host in self.lab.hosts} - self.places()
-            self.ctl("vm", "migrate", NAMES[number % 3], "--to", free, deadline_s=180)
+            one = self.members[number // max(4, times // 9) % 3]
+            free = min({host.name for host in self.lab.hosts} - self.places())
+            self.ctl("vm", "migrate", one.name, "--to", free, deadline_s=180)
+            wait_until(f"etcd in {one.name} answers", lambda: self.etcd_status(one), 60)
 
     def maintain(self, migrations, spread=True):
         self.migrate(migrations)
@@ -106,7 +109,7 @@ class GuestCluster(Cluster):
         self.ctl("update", "--run", "/bin/true", "--reboot", "never", "--settle", "1s", deadline_s=900)
 
     def compare(self, migrations):
-        """Maintenance causes no more elections than an idle time of the same length, which is returned."""
+        """Maintenance causes no more elections than an idle time of the same length."""
         busy, seconds = self.count(f"{migrations} migrations, two drains and a rolling update",
                                    lambda: self.maintain(migrations))
         if busy:
@@ -114,4 +117,3 @@ class GuestCluster(Cluster):
             check(not busy - idle, f"no more elections than while idle: {busy}, {idle}")
         for one in self.members:
             check(one.evidence()["lives"] == 1, f"{one.name} has kept running")
-        return seconds
