@@ -31,12 +31,23 @@ static void declares_cluster(struct event *e)
     }
 }
 
-static void sets_check(struct event *e)
+static bool runs_quietly(const struct state *st, int i)
+{
+    const struct vm *vm = state_vm(st, sim.vm[i].name);
+
+    return vm != NULL && vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->op == 0;
+}
+
+static void sets_check(struct event *e, const struct state *st)
 {
     static const char *const actions[] = {"report", "reset", "restart", "move"};
+    int vm = (int)draw((uint64_t)sim.vms);
 
+    for (int tries = 0; tries < sim.vms && !runs_quietly(st, vm); tries++) {
+        vm = (vm + 1) % sim.vms;
+    }
     e->kind = EV_CMD_VM_SET;
-    (void)snprintf(e->subject, sizeof e->subject, "%s", sim.vm[draw((uint64_t)sim.vms)].name);
+    (void)snprintf(e->subject, sizeof e->subject, "%s", sim.vm[vm].name);
     event_put(e, "check", chance(900) ? "tcp:5432" : "none");
     event_put(e, "check_interval_ms", "1000");
     event_put(e, "check_failures", "2");
@@ -58,7 +69,7 @@ bool guest_wish(struct event *e, const struct host *h)
         event_put(e, "network_loss", "move");
         event_put(e, "network_loss_ms", "10000");
     } else {
-        sets_check(e);
+        sets_check(e, st);
     }
     return true;
 }
@@ -72,7 +83,7 @@ void guest_checks(struct agent *a)
         struct vm_world *w = &sim.vm[i];
 
         if (w->q[a->host] == Q_RUNNING) {
-            w->app_hangs = chaos() && (w->app_hangs || chance(15));
+            w->app_hangs = w->app_hangs || (sim.phase == PHASE_CHAOS && chance(150));
             agent_say(a, "check %s %s\n", w->uuid,
                       w->app_hangs || never_passes(i) ? "failed connection refused" : "passed connected");
         }

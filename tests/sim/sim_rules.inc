@@ -4,6 +4,17 @@
  * not rare (seen less than 40 times in 2,000 seeds). A * stands for anything, and | separates alternatives, such as
  * the two texts of a WORDING(). The first row that fits counts.
  */
+{"deadline: guest-cluster timer expired *", false},
+{"deadline rejected: the timer is obsolete, because the guest cluster member has changed since", true},
+{"op-begin live-migrate: # members of the guest cluster *", true},
+{"job migrate: *; guest cluster rule #: *", true},
+{"*node _ has the fewest other members of the VM's guest cluster*", false},
+{"* rejected: *guest cluster*|op-end operation: *guest cluster*", true},
+{"*: bridge _ has no uplink on node _ *", true},
+{"*node _ has an uplink for all networks of the VM*", false},
+{"op-begin *: the application check _ has failed: *", true},
+{"job *: the application check _ has failed: *|job *because the VM failed its check on its previous node*", true},
+{"vm-check rejected: *|op-begin rejected: * (G#)", true},
 {"deadline: loss timer expired (time for a node to regain access to a volume)", false},
 {"deadline rejected: the timer is obsolete, because the node has regained access to the volume or is down", true},
 {"op-begin live-migrate: * (D#)", true},

@@ -489,7 +489,8 @@ static void vm_reset(struct agent *a)
         agent_failed(a, "it does not run");
         return;
     }
-    if (o != NULL && o->kind == OP_RESET && o->recovery && !w->hangs) {
+    if (o != NULL && o->kind == OP_RESET && o->recovery &&
+        !((o->flags & EVF_CHECK) != 0 ? w->app_hangs : w->hangs)) {
         fail("%s is reset on %s though its guest does not hang", w->name, sim.hosts[a->host].name);
     }
     w->crashes++; /* it counts as one */

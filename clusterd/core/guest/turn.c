@@ -11,7 +11,7 @@
 #define REST_HEARTBEATS 5
 #define REST_MIN_MS     5000
 #define REST_MAX_MS     60000
-#define OVERDUE_MS      300000
+#define OVERDUE_MS      240000
 
 void turn_take(const struct apply *a, struct vm *vm)
 {
