@@ -154,7 +154,7 @@ void help_key(const struct option_row *row, char *out, size_t size)
 
     out[0] = '\0';
     append(out, size, "%s", row->help);
-    if (row->list || row->hours || row->address || row->check) {
+    if (row->list || row->hours || row->address || row->check || row->volume) {
         return;
     }
     memcpy((char *)&at_default + row->offset, &row->dflt, sizeof row->dflt);

@@ -294,17 +294,19 @@ static bool has_vm(struct cli *c, const char *name)
     return has;
 }
 
-/* Where its disks come: --volume, or the volume that its first disk was on. Borrowed from the list. */
+/* Where its disks come: --volume, the volume of its first disk, or this node's default. Borrowed from the
+ * list. */
 static int find_volume(struct cli *c, struct json_object *volumes, struct json_object *backup,
                        struct json_object **volume)
 {
     const char *name = cli_value(c, "volume");
 
     *volume = name == NULL ? volume_of(volumes, out_text(backup, "disk")) : NULL;
-    for (size_t i = 0; i < out_length(volumes) && name != NULL && *volume == NULL; i++) {
+    for (size_t i = 0; i < out_length(volumes) && *volume == NULL; i++) {
         struct json_object *o = json_object_array_get_idx(volumes, i);
 
-        *volume = strcmp(out_text(o, "name"), name) == 0 ? o : NULL;
+        *volume =
+            (name != NULL ? strcmp(out_text(o, "name"), name) == 0 : !out_is_null(o, "default")) ? o : NULL;
     }
     if (*volume != NULL && strcmp(out_text(*volume, "type"), "directory") == 0) {
         return 0;

@@ -88,7 +88,7 @@ static int run_cancel(struct cli *c)
         return rc;
     }
     if (out_is_null(result, "operation")) {
-        printf("operation %s: its failure is no longer shown in the status\n", c->arg[0]);
+        printf("operation %s: cancelled, and no longer shown in the status\n", c->arg[0]);
     } else {
         printf("operation %s: cancellation requested; it stops as soon as that is safe (clusterctl ops wait "
                "%s)\n",

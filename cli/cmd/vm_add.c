@@ -154,13 +154,11 @@ static int add_arrival(struct cli *c, const struct addition *a, struct json_obje
     if (!arrives(c)) {
         return 0;
     }
-    if (!cli_flag(c, "storage")) {
-        return cli_refuse(c, RC_USAGE, "list the volumes: clusterctl volume list",
-                          "--storage VOLUME is required: it selects the volume for the imported VM's disks");
-    }
     (void)json_object_object_del(args, "start");
     put_text(args, "from_uri", cli_value(c, "from"));
-    put_text(args, "storage", cli_value(c, "storage"));
+    if (cli_flag(c, "storage")) {
+        put_text(args, "storage", cli_value(c, "storage"));
+    }
     if (cli_flag(c, "to")) {
         put_text(args, "to", cli_value(c, "to"));
     }
@@ -419,7 +417,7 @@ static int run_add(struct cli *c)
     rc = check_options(c);
     rc = rc != 0 ? rc : read_domain(c, a);
     rc = rc != 0 || !local_disks_wanted(c) ? rc : local_disks_move(c, &a->xml, &a->len);
-    if (rc == 0 && arrives(c) && cli_flag(c, "storage")) {
+    if (rc == 0 && arrives(c)) {
         a->survey = external_prepare_arrival(c, a->xml);
         rc = external_check_survey(c, a->survey);
     }

@@ -152,7 +152,8 @@ static void diff_removed(struct changes *d, struct json_object *now, struct json
 /* ---- options and settings ---- */
 
 /* Each row's value in both; a key that a model does not have is at its default. vm NULL: options. */
-static void diff_pairs(struct changes *d, const char *vm, struct json_object *now, struct json_object *wanted)
+static void diff_rows(struct changes *d, const char *vm, struct json_object *now, struct json_object *wanted,
+                      bool of_volumes)
 {
     struct options options;
     struct vm_settings settings;
@@ -166,8 +167,8 @@ static void diff_pairs(struct changes *d, const char *vm, struct json_object *no
         const char *key = rows[i].key, *a, *b;
         struct change *c;
 
-        if (rows[i].list) {
-            continue; /* diff_order() */
+        if (rows[i].list || rows[i].volume != of_volumes) {
+            continue; /* lists: diff_order() */
         }
 
         option_text(&rows[i], vm ? (const void *)&settings : &options, dflt, sizeof dflt);
@@ -183,6 +184,11 @@ static void diff_pairs(struct changes *d, const char *vm, struct json_object *no
         }
         say(c, vm ? "%s: %s -> %s" : "%.0s%s -> %s", key, a, b);
     }
+}
+
+static void diff_pairs(struct changes *d, const char *vm, struct json_object *now, struct json_object *wanted)
+{
+    diff_rows(d, vm, now, wanted, false);
 }
 
 /* ---- volumes, networks, fence devices and alerts ---- */
@@ -584,6 +590,7 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
     memset(d, 0, sizeof *d);
     diff_pairs(d, NULL, out_get(now, "options"), out_get(wanted, "options"));
     diff_volumes(d, out_get(now, "volumes"), out_get(wanted, "volumes"));
+    diff_rows(d, NULL, out_get(now, "options"), out_get(wanted, "options"), true);
     diff_witness(d, now, wanted);
     /* Networks that go come first, for another may get their subnets. */
     diff_removed(d, now, wanted, &config_networks, "network", "network remove");

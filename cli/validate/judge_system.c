@@ -91,7 +91,7 @@ static void judge_state(const struct inspected *h, struct json_object *facts, st
         findings_add(f, WARNING, h->host, "unattended-upgrades",
                      "turn it off (dpkg-reconfigure unattended-upgrades), and update one host at a time: "
                      "clusterctl update",
-                     "it can install packages%s on several hosts at once, or during a rolling update",
+                     "it can install packages%s on several hosts simultaneously, or during a rolling update",
                      strcmp(judge_text(facts, "unattended_upgrades"), "reboots") == 0 ? " and reboot" : "");
     }
     if (managers == NULL) {

@@ -162,7 +162,9 @@ static const struct command node[] = {
      .details = "migration=off disables live migration to and from the node. VMs that can be saved use quick "
                 "migration (save, then restore on the target node) instead. migration=auto is the default.\n\n"
                 "wake=MAC wakes the sleeping node by Wake-on-LAN. wake=fence, the default, uses its fence "
-                "devices.",
+                "devices.\n\n"
+                "default_volume=VOLUME overrides that cluster option for VMs that are imported to the node or "
+                "restored on it. default_volume=none removes the override.",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
              {.word = "KEY=VALUE…", .type = ARG_PAIRS, .many = true, .key = "set", .needed = ALWAYS}}},
     {.name = "node add",
@@ -246,7 +248,8 @@ static const struct command vm[] = {
               .help = "add an existing libvirt VM (given by name or UUID) from NODE, or from a host outside "
                       "the cluster at URI"},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
-              .help = "with --from: the volume for the VM's disks"},
+              .help = "with --from: the volume for the VM's disks (default with a URI: default_volume of the "
+                      "node given with --to, or of the cluster)"},
              {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to",
               .help = "with --from URI: the target node (default: chosen by the cluster)"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true, .key = "networks",
@@ -437,7 +440,7 @@ static const struct command vm[] = {
                       "(default: the latest)"},
              {.option = "volume", .value = "VOLUME", .type = ARG_VOLUME,
               .help = "the volume to restore the disks to (default: the volume that held the VM's first "
-                      "disk)"},
+                      "disk, or else default_volume)"},
              {.option = "list", .help = "only list the recovery points and their images"}}},
     {.name = "vm reclaim",
      .summary = "run a VM in the cluster again when it is unknown whether its migration to an outside host "

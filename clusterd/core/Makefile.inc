@@ -66,6 +66,7 @@ libcore_a_SOURCES = \
 	clusterd/core/decide/fence.c clusterd/core/decide/lost_path.c \
 	clusterd/core/decide/node.c \
 	clusterd/core/decide/volume.c \
+	clusterd/core/default_volume.c clusterd/core/default_volume.h \
 	clusterd/core/definition.c \
 	clusterd/core/describe.c \
 	clusterd/core/fence/disk_fence.c clusterd/core/fence/disk_fence.h \

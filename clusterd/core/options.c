@@ -11,36 +11,38 @@
 
 static const struct option_row option_table[] = {
 #define X(field, dflt, min, max, level, help)                                                                \
-    {#field, NULL, help, dflt, min, max, level, offsetof(struct options, field), false, false, false, false},
+    {#field, NULL, help, dflt, min, max, level, .offset = offsetof(struct options, field)},
     OPTION_NUMBERS(X)
 #undef X
 #define X(field, dflt, choices, level, help)                                                                 \
-    {#field, choices, help, dflt, 0, 0, level, offsetof(struct options, field), false, false, false, false},
+    {#field, choices, help, dflt, 0, 0, level, .offset = offsetof(struct options, field)},
         OPTION_WORDS(X)
 #undef X
 #define X(field, level, help)                                                                                \
-    {#field, NULL, help, 0, 0, 0, level, offsetof(struct options, field), false, true, false, false},
+    {#field, NULL, help, 0, 0, 0, level, .offset = offsetof(struct options, field), .hours = true},
             OPTION_HOURS(X)
 #undef X
 #define X(field, since, text)                                                                                \
     {.key = #field, .help = text, .level = since, .offset = offsetof(struct options, field), .address = true},
                 OPTION_ADDRESSES(X)
 #undef X
+#define X(field, since, text)                                                                                \
+    {.key = #field, .help = text, .level = since, .offset = offsetof(struct options, field), .volume = true},
+                    OPTION_VOLUMES(X)
+#undef X
 };
 
 static const struct option_row vm_table[] = {
 #define X(field, dflt, min, max, level, help)                                                                \
-    {#field, NULL,  help,  dflt, min, max, level, offsetof(struct vm_settings, field),                       \
-     false,  false, false, false},
+    {#field, NULL, help, dflt, min, max, level, .offset = offsetof(struct vm_settings, field)},
     VM_NUMBERS(X)
 #undef X
 #define X(field, dflt, choices, level, help)                                                                 \
-    {#field, choices, help,  dflt, 0, 0, level, offsetof(struct vm_settings, field),                         \
-     false,  false,   false, false},
+    {#field, choices, help, dflt, 0, 0, level, .offset = offsetof(struct vm_settings, field)},
         VM_WORDS(X)
 #undef X
 #define X(field, level, help)                                                                                \
-    {#field, NULL, help, 0, 0, 0, level, offsetof(struct vm_settings, field), true, false, false, false},
+    {#field, NULL, help, 0, 0, 0, level, .offset = offsetof(struct vm_settings, field), .list = true},
             VM_LISTS(X)
 #undef X
 #define X(field, since, text)                                                                                \
@@ -82,8 +84,8 @@ static void rows_init(const struct option_row *rows, unsigned n, void *base)
     for (unsigned i = 0; i < n; i++) {
         if (rows[i].list || rows[i].check) {
             memset(list_of(&rows[i], base), 0, OPTION_TEXT_SIZE);
-        } else if (rows[i].address) {
-            memset(list_of(&rows[i], base), 0, SUBNET_ADDRESS);
+        } else if (rows[i].address || rows[i].volume) {
+            memset(list_of(&rows[i], base), 0, rows[i].volume ? NAME_SIZE : SUBNET_ADDRESS);
         } else {
             *field_of(&rows[i], base) = rows[i].dflt;
         }
@@ -244,12 +246,26 @@ static int check_set(const struct option_row *row, void *base, const char *value
     return 0;
 }
 
+int option_volume_parse(const char *value, char name[NAME_SIZE], struct err *err)
+{
+    if (!name_valid(value)) {
+        return err_set(err, RC_USAGE,
+                       "invalid value '%.100s' for default_volume: expected a volume's name, or none", value);
+    }
+    memset(name, 0, NAME_SIZE);
+    (void)snprintf(name, NAME_SIZE, "%s", strcmp(value, "none") == 0 ? "" : value);
+    return 0;
+}
+
 static int row_set(const struct option_row *row, void *base, const char *value, struct err *err)
 {
     uint32_t v = 0;
 
     if (row->check) {
         return check_set(row, base, value, err);
+    }
+    if (row->volume) {
+        return option_volume_parse(value, list_of(row, base), err);
     }
     if (row->address) {
         return cluster_address_parse(value, list_of(row, base), err);
@@ -330,10 +346,10 @@ void option_text(const struct option_row *row, const void *base, char *out, size
     uint32_t v;
     const char *c = row->choices;
 
-    if (row->list || row->address || row->check) {
+    if (row->list || row->address || row->check || row->volume) {
         const char *text = (const char *)base + row->offset;
 
-        (void)snprintf(out, size, "%s", row->address && text[0] == '\0' ? "none" : text);
+        (void)snprintf(out, size, "%s", (row->address || row->volume) && text[0] == '\0' ? "none" : text);
         return;
     }
     memcpy(&v, (const char *)base + row->offset, sizeof v);

@@ -121,6 +121,12 @@
     X(address, CLUSTER_ADDRESS_LEVEL,                                                                        \
       "floating IP address that the coordinator holds, for Cockpit, metrics and SSH, or none")
 
+#define DEFAULT_VOLUME_LEVEL 7
+/* X(field, level, help) for names of volumes; the field is empty for none */
+#define OPTION_VOLUMES(X)                                                                                    \
+    X(default_volume, DEFAULT_VOLUME_LEVEL,                                                                  \
+      "volume for imported VMs and replicas if the command names no volume, or none")
+
 #define VM_NUMBERS(X)                                                                                        \
     X(restart_limit, 5, 0, 1000, 1,                                                                          \
       "maximum automatic restarts within restart_window_ms; after that the VM stays failed")                 \
@@ -201,6 +207,9 @@ struct options {
 #define X(field, level, help) uint32_t field;
     OPTION_HOURS(X)
 #undef X
+#define X(field, level, help) char field[NAME_SIZE];
+    OPTION_VOLUMES(X)
+#undef X
 #define X(field, level, help) char field[SUBNET_ADDRESS];
     OPTION_ADDRESSES(X)
 #undef X
@@ -228,6 +237,7 @@ struct option_row {
     bool hours;
     bool address;
     bool check; /* by default empty */
+    bool volume;
 };
 /* This minute of the day is among those hours. */
 bool hours_have(uint32_t hours, unsigned minute);
@@ -240,6 +250,8 @@ void vm_settings_init(struct vm_settings *s);
  * RC_REFUSED when it came with a later feature level than `level`, the cluster's (A13; FEATURE_LEVEL where no
  * cluster is at hand). */
 int options_set(struct options *o, unsigned level, const char *key, const char *value, struct err *err);
+/* "none" gives an empty name. */
+int option_volume_parse(const char *value, char name[NAME_SIZE], struct err *err);
 int vm_settings_set(struct vm_settings *s, unsigned level, const char *key, const char *value,
                     struct err *err);
 /* Writes a row's present value as text; OPTION_TEXT_SIZE is enough for any. */

@@ -155,6 +155,7 @@ struct node {
     struct node_power sleep;
     struct node_update update;
     struct node_uplinks uplinks;
+    char default_volume[NAME_SIZE]; /* empty: the option of that name applies */
 };
 
 enum vm_wanted { WANT_STOPPED, WANT_RUNNING, WANT_SAVED, WANT_PAUSED };

@@ -1,4 +1,5 @@
 /* state_edit.c - objects come into the state and leave it. */
+#include "core/default_volume.h"
 #include "core/state_edit.h"
 
 #include <stdarg.h>
@@ -185,6 +186,7 @@ int state_add_volume(struct state *s, struct volume *v)
 
 void state_remove_volume(struct state *s, struct volume *v)
 {
+    default_volume_forget(s, v->name);
     list_drop((void **)s->volume, s->volumes--, v);
     free(v);
 }

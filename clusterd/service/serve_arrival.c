@@ -11,6 +11,7 @@
 #include "common/json.h"
 #include "common/json_access.h"
 #include "core/copy.h"
+#include "core/default_volume.h"
 #include "core/storage_driver.h"
 
 #define SHARED_LEVEL 7 /* older agents cannot import a disk in place */
@@ -96,13 +97,17 @@ static const char *shared_image(void *call, const struct domain_disk *image)
 int arriving_init(struct arriving *from, struct call *c, struct admission *in)
 {
     const char *uri = arg_text(c, "from_uri"), *volume = arg_text(c, "storage");
+    const struct node *to =
+        arg_text(c, "to") != NULL ? state_node_by_name(c->view.s, arg_text(c, "to")) : NULL;
 
     if (uri == NULL) {
         return 0;
     }
+    volume = volume != NULL ? volume : default_volume(c->view.s, to != NULL ? to->id : 0);
     if (volume == NULL) {
         (void)err_set(c->err, RC_USAGE, "no target volume was given for the VM's disks");
-        err_hint(c->err, "add --storage VOLUME; to list the volumes: clusterctl volume list");
+        err_hint(c->err, "add --storage VOLUME, or set the option default_volume; to list the volumes: "
+                         "clusterctl volume list");
         return RC_USAGE;
     }
     if (state_volume(c->view.s, volume) == NULL) {

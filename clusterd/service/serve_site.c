@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/default_volume.h"
 #include "core/exclusive.h"
 #include "core/images.h"
 #include "core/site.h"
@@ -45,11 +46,26 @@ static int fill_secret(struct call *c, const char *arg, const char *as)
     return arg_text(c, arg) == NULL ? 0 : event_put(&c->event, as, arg_text(c, arg));
 }
 
+/* A site that is known keeps its volume. */
+static int fill_replica_volume(struct call *c)
+{
+    const struct site *site = state_site(c->view.s, c->event.subject);
+    const char *name = site != NULL && site->volume[0] != '\0' ? site->volume : default_volume(c->view.s, 0);
+
+    if (name == NULL) {
+        (void)err_set(c->err, RC_USAGE, "no volume was given for the replicas");
+        err_hint(c->err, "add --volume VOLUME, or set the option default_volume");
+        return RC_USAGE;
+    }
+    return event_put(&c->event, "volume", name) != 0 ? err_set(c->err, RC_NO_MEMORY, "out of memory") : 0;
+}
+
 static int c_site_accept(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
     rc = rc != 0 ? rc : fill_fields(c, &site_type);
+    rc = rc != 0 || arg_text(c, "volume") != NULL ? rc : fill_replica_volume(c);
     rc = rc != 0 ? rc : fill_word(c, "peer");
     return rc != 0 ? rc : fill_secret(c, "hash", "param.hash");
 }

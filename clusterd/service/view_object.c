@@ -1,5 +1,6 @@
 /* view_object.c - nodes, VMs, volumes, fence devices and rules as documents. */
 #include "common/secret.h"
+#include "core/default_volume.h"
 #include "core/processor.h"
 #include "service/view_fence.h"
 #include "service/view_impl.h"
@@ -290,6 +291,10 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
     if (volume_is_exclusive(vol)) {
         view_put(o, "agents", agents_of(v, vol));
         view_put(o, "may_be_mounted_on", view_node_names(v, vol->held));
+    }
+    if (default_volume(v->s, v->world.self) != NULL &&
+        strcmp(default_volume(v->s, v->world.self), vol->name) == 0) {
+        view_put_bool(o, "default", true);
     }
     if (full) {
         struct json_object *vms = json_object_new_array();

@@ -212,9 +212,9 @@ static void writes_must_not_linger_in_a_page_cache(void **unused)
     refused(HEAD MEMORY DISK(VOLUMES "/v/a", "writeback") "</domain>", RC_REFUSED, "cache mode 'writeback'",
             "cache='none'");
     refused(HEAD MEMORY DISK(VOLUMES "/v/a", "unsafe") "</domain>", RC_REFUSED, "'unsafe'", "cache='none'");
-    refused(HEAD MEMORY "<devices><disk type='file'><driver cache='none'/><source file='" VOLUMES
+    refused(HEAD MEMORY "<devices><disk type='file'><driver type='qcow2' cache='none'/><source file='" VOLUMES
                         "/v/a'/><shareable/></disk></devices></domain>",
-            RC_REFUSED, "<shareable/>", "image lock");
+            RC_REFUSED, "<shareable/>", "raw");
     assert_int_equal(parse(HEAD MEMORY DISK(VOLUMES "/v/a", "directsync") "</domain>"), 0);
     domain_vm_fini(&d);
     assert_int_equal(parse(HEAD MEMORY "<devices><disk type='file'><source file='" VOLUMES

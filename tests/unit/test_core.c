@@ -487,12 +487,12 @@ static void the_digest_covers_every_field(void **unused)
     vm->next = calloc(1, sizeof *vm->next);
     vm->next->xml = strdup("<domain/>");
     FILL(vm->name), FILL(vm->uuid), FILL(vm->saved.path), FILL(vm->error);
-    FILL(vm->set.start_after);
+    FILL(vm->set.start_after), FILL(vm->set.check);
     FILL(vm->restart), FILL(vm->end.cause), FILL(vm->end.text), FILL(vm->lacks_what), FILL(vm->tied);
     FLIP(s, vm, struct vm, END(struct vm, name), END(struct vm, uuid), FIELD(struct vm, xml),
          GAP(struct vm, cpus, disks), FIELD(struct vm, disks), FIELD(struct vm, networks),
          FIELD(struct vm, disk), FIELD(struct vm, network), GAP(struct vm, networks, disk),
-         END(struct vm, set.start_after), GAP(struct vm, home, claim),
+         END(struct vm, set.start_after), END(struct vm, set.check), GAP(struct vm, home, claim),
          GAP(struct vm, claim[0].node, claim[0].index), GAP(struct vm, claim[0].ran, claim[0].arrived),
          GAP(struct vm, claim[1].node, claim[1].index), GAP(struct vm, claim[1].ran, claim[1].arrived),
          GAP(struct vm, claim[2].node, claim[2].index), GAP(struct vm, claim[2].ran, claim[2].arrived),
@@ -543,7 +543,7 @@ static void the_digest_covers_every_field(void **unused)
          GAP(struct network, subnet, roles), GAP(struct network, order, limit),
          offsetof(struct network, address), 7 * sizeof net->address[0], END(struct network, address[7]),
          AFTER(struct network, address[7]), sizeof *net - AFTER(struct network, address[7]));
-    FILL(s->disarm.by), FILL(s->opt.address), FILL(s->address.error);
+    FILL(s->disarm.by), FILL(s->opt.address), FILL(s->opt.default_volume), FILL(s->address.error);
     FILL(s->rolling.program), FILL(s->rolling.blocked), FILL(s->rolling.abort), FILL(s->rolling.error);
     FILL(s->rolling.still_vm);
     FLIP(s, &s->rolling, struct rolling, END(struct rolling, program), END(struct rolling, blocked),
@@ -551,9 +551,9 @@ static void the_digest_covers_every_field(void **unused)
          END(struct rolling, abort), END(struct rolling, error), END(struct rolling, still_vm));
     FLIP(s, s, struct state, FIELD(struct state, rolling), GAP(struct state, level, term),
          GAP(struct state, startup, cold), END(struct state, opt.address),
-         GAP(struct state, opt.address, address), END(struct state, address.error),
-         GAP(struct state, disarm.ms, disarm.since_ms), END(struct state, disarm.by),
-         FIELD(struct state, node), offsetof(struct state, vm),
+         END(struct state, opt.default_volume), GAP(struct state, opt.address, address),
+         END(struct state, address.error), GAP(struct state, disarm.ms, disarm.since_ms),
+         END(struct state, disarm.by), FIELD(struct state, node), offsetof(struct state, vm),
          sizeof(struct state) - offsetof(struct state, vm));
     /* What is owned, apart. */
     flip_all(s, vm->xml, strlen(vm->xml), NULL, 0, "a VM's XML");
@@ -565,7 +565,7 @@ static void the_digest_covers_every_field(void **unused)
     flip_all(s, r->vm[0]->name, 1, NULL, 0, "a rule's VM");
     r->possible = 3;
     FLIP(s, r, struct rule, FIELD(struct rule, vm), FIELD(struct rule, vms), GAP(struct rule, kind, vm),
-         GAP(struct rule, vms, possible));
+         GAP(struct rule, vms, possible), TAIL(struct rule, heartbeat_ms));
     state_free(s);
 }
 /* Two builds of one level may put a notice into other words: that alone is no other state. */

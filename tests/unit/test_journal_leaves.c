@@ -38,8 +38,10 @@ static void a9_a_departure_outlasts_a_stall(void **unused)
     (void)unused;
     kit_begin(&k, 1, 2);
     kit_elect(&k, true);
+    kit_wait(&k, 10);
     assert_int_equal(kit_change(&k, JOURNAL_EV_MEMBER_LEAVES, 1), RC_BUSY);
-    k.j->now_ms += 60000;
+    k.j->now_ms += 6000;
+    journal_peer(k.j, 2)->heard_ms = k.j->now_ms; /* it is heard, but has not answered yet */
     assert_int_equal(jvoters_leaves(k.j, 1), RC_BUSY);
     kit_end(&k);
 }

@@ -1,6 +1,7 @@
 /* command.c - what an operator asked for: checked, refused with a reason, or begun. */
 #include "core/address.h"
 #include "core/alert.h"
+#include "core/default_volume.h"
 #include "core/op/op.h"
 #include "core/network.h"
 #include "core/rolling/rolling.h"
@@ -31,7 +32,8 @@ static int cmd_option_set(struct apply *a)
             return a->out->rc = rc;
         }
     }
-    if (address_change(a, o.address) != 0) {
+    if (default_volume_check(a, a->s->opt.default_volume, o.default_volume) != 0 ||
+        address_change(a, o.address) != 0) {
         return a->out->rc;
     }
     a->s->opt = o;

@@ -136,6 +136,9 @@ void c_head(struct codec *c, struct state *s)
         c_u64(c, &s->address.term);
         C_STR(c, s->address.error);
     }
+    if (c->level >= DEFAULT_VOLUME_LEVEL) {
+        C_STR(c, s->opt.default_volume);
+    }
     if (c->level >= ROLLING_LEVEL) {
         c_fields(c, &rolling_type, &s->rolling);
     }

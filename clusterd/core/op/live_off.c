@@ -3,6 +3,7 @@
  * network cards do not bear it: then no VM leaves it live, and none comes so. The same holds for one without
  * certificates where migration_transport=tls.
  */
+#include "core/default_volume.h"
 #include "core/op/op.h"
 
 #include <string.h>
@@ -18,9 +19,13 @@ int cmd_node_set(struct apply *a)
     if (a->e->kvs == 1 && event_get(a->e, "wake") != NULL) {
         return sleep_set_wake(a, n, event_get(a->e, "wake"));
     }
+    if (a->e->kvs == 1 && event_get(a->e, "default_volume") != NULL && a->s->level >= DEFAULT_VOLUME_LEVEL) {
+        return default_volume_set(a, n, event_get(a->e, "default_volume"));
+    }
     if (a->e->kvs != 1 || value == NULL || (strcmp(value, "auto") != 0 && strcmp(value, "off") != 0)) {
-        return reject(a, RC_USAGE,
-                      "specify exactly one setting: migration=auto, migration=off, wake=fence or wake=MAC");
+        return reject(
+            a, RC_USAGE,
+            "specify exactly one setting: migration=auto|off, wake=fence|MAC or default_volume=VOLUME|none");
     }
     n->no_live = strcmp(value, "off") == 0;
     return 0;
