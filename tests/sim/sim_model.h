@@ -313,6 +313,7 @@ struct vm_world {
     node_set crashed;      /* hosts on which the VM's last QEMU process crashed */
     node_set suspended;    /* an operator has suspended it there himself */
     node_set in_shutdown;  /* N7: an operator started it there after that host's shutdown had begun */
+    node_set in_update;    /* N8: … or while that host was being updated */
     node_set halted;       /* W5: its node has paused it there, for want of a quorum */
     node_set placeholders; /* D13: its QEMU there has not reopened its images */
     node_set io_error;     /* D8: its disk has failed there, and QEMU has paused it */

@@ -146,10 +146,11 @@ static void check_stops(const struct state *st)
 static void check_empty(const struct host *h)
 {
     for (int i = 0; i < sim.vms; i++) {
-        const struct vm_world *w = &sim.vm[i];
+        struct vm_world *w = &sim.vm[i];
 
+        w->in_update |= w->by_hand & NODE_BIT(h->id + 1);
         if (w->q[h->id] == Q_RUNNING && w->known && !w->lied &&
-            ((w->by_hand | w->unmarked | w->stray) & NODE_BIT(h->id + 1)) == 0) {
+            ((w->in_update | w->unmarked | w->stray) & NODE_BIT(h->id + 1)) == 0) {
             fail("N8: %s runs %s while it is being updated", h->name, w->name);
         }
     }
