@@ -128,8 +128,10 @@ static int check_order(const struct store *s, uint64_t point, uint64_t base, uin
 {
     bool fits = part > 0 ? point == s->coming && part == s->parts
                          : point > s->coming && (base == 0 || base == s->newest || base == s->coming);
+    /* The sender began before the replica was seeded, and would replace the seed. */
+    bool unaware = part == 0 && base == 0 && s->newest == 0 && s->coming != 0;
 
-    if (fits) {
+    if (fits && !unaware) {
         return RC_OK;
     }
     (void)err_set(e, RC_REFUSED,

@@ -851,8 +851,8 @@ static const struct command replica[] = {
              {.option = "end", .help = "stop and delete the copy"}}},
     {.name = "replica seed",
      .summary = "load a replica's initial copy from local disk images instead of sending it over the network",
-     .details = "At the primary site, add the replica and pause it, so that the replica site knows the VM. "
-                "Then run this command on a node of the replica site. Finally, resume the replica. The "
+     .details = "At the primary site, add the replica. Pause it when `clusterctl replica list` at the replica "
+                "site shows the VM. Then run this command on a node of the replica site. Finally, resume the replica. The "
                 "images given with --disk may be copies made while the VM was running. They are compared "
                 "with the VM's disks, and only the differences are sent.",
      .local = true,

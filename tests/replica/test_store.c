@@ -566,6 +566,7 @@ static void a_disk_that_was_carried_here_is_compared(void **unused)
     again();
     assert_int_equal(s.newest, 0);
     refused(store_offer(&s, 1, 0, 1, MIB, path, &at, &e), RC_REFUSED, "out of order");
+    refused(store_offer(&s, s.coming + 1, 0, 0, MIB, path, &at, &e), RC_REFUSED, "out of order");
     ok(store_sums(&s, "vda", 0, 64, sums, &e));
     m.point = s.coming; /* numbers go on from there */
     model_step(&m, 3, 10);
