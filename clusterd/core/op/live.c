@@ -124,10 +124,11 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     const struct claim *c = &vm->claim[0];
     char why[TEXT_SIZE];
 
+    if (vm->claims != 0 && leaves_paused(d, vm, o)) {
+        return;
+    }
     if (vm->claims == 0) {
         decide_op_failed(d, o, "the VM stopped during the migration");
-    } else if (leaves_paused(d, vm, o)) {
-        return;
     } else if (c->obs == OBS_PAUSED && vm->suspended && c->node == o->from) {
         decide_op_failed(
             d, o, "the VM was suspended manually, so only quick migration (save and restore) can move it");
