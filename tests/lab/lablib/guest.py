@@ -262,10 +262,18 @@ def check(lab, name, since=None):
     home, disk = guests(lab)[name]["disk"] or (None, None)
     hosts = [lab.host(home)] if home else lab.running_hosts()
     if disk and hosts and evidence["acknowledged_writes"]:
-        highest = highest_write(hosts[0].file(disk))
+        highest = highest_write(_find_disk(hosts[0], name, disk))
         evidence["highest_write_on_disk"] = highest
         evidence["lost_writes"] += max(0, evidence["last_acknowledged_write"] - highest)
     return evidence
+
+
+def _find_disk(host, name, disk):
+    """The guest's first disk. A storage migration takes it to another volume, under a new name."""
+    if host.file(disk).exists():
+        return host.file(disk)
+    moved = json.loads(host.run("clusterctl", "--json", "vm", "show", name).stdout)["disks"][0]
+    return host.file(moved.replace("/var/lib/clusterd/volumes/", "/srv/", 1))
 
 
 def highest_write(image):
