@@ -111,7 +111,7 @@ void settle(struct rig *r)
         put(r, &r->held.e[i]);
     }
     decisions_fini(&r->held);
-    if ((r->w.present & NODE_BIT(r->w.self)) == 0) {
+    if (r->w.self == 0 || (r->w.present & NODE_BIT(r->w.self)) == 0) {
         return; /* the coordinator is gone: nobody decides before the next opens its term */
     }
     see_stopped(r);
