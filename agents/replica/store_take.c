@@ -324,10 +324,17 @@ int store_take(struct store *s, uint64_t point, uint32_t part, struct err *e)
 
 bool store_is_due(const struct store *s)
 {
+    const struct layer *newest = store_layer(s, 0);
     uint64_t bytes = 0;
 
     for (unsigned i = 0; i < s->has->waitings; i++) {
-        bytes += s->has->waiting[i].bytes;
+        const struct waiting *w = &s->has->waiting[i];
+
+        /* An hourly recovery point can be listed and chosen only once it is applied. */
+        if (w->last && s->keep > 0 && (newest == NULL || store_keeps(newest->at.time_ms, w->time_ms))) {
+            return true;
+        }
+        bytes += w->bytes;
     }
     return bytes >= STORE_DUE_BYTES || s->has->waitings >= DUE_WAITING;
 }
