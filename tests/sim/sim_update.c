@@ -143,6 +143,14 @@ static void check_stops(const struct state *st)
     }
 }
 
+bool update_has_begun(const struct host *h)
+{
+    const struct state *st = h->sh != NULL ? h->sh->replica.st : NULL;
+
+    return st != NULL && rolling_running(st) != NULL && st->rolling.node == (uint32_t)h->id + 1 &&
+           st->rolling.step >= ROLLING_INSTALL;
+}
+
 static void check_empty(const struct host *h)
 {
     for (int i = 0; i < sim.vms; i++) {

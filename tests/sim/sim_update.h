@@ -14,6 +14,8 @@ void update_prepare(struct agent *a);
 void update_install(struct agent *a);
 void update_reboot(struct agent *a);
 void update_check(struct agent *a);
+/* The host has been drained, and its update is being installed or checked. */
+bool update_has_begun(const struct host *h);
 /* Checks N8. */
 void update_look(void);
 

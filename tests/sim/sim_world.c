@@ -923,6 +923,7 @@ void world_start_by_hand(int vm, int host)
         sim.stats.started_by_hand++;
         w->by_hand |= NODE_BIT(host + 1);
         w->in_shutdown |= h->shutdown_at != 0 ? NODE_BIT(host + 1) : 0;
+        w->in_update |= update_has_begun(h) ? NODE_BIT(host + 1) : 0;
         w->unmarked |= NODE_BIT(host + 1);
         w->lost = 0; /* he knows what he does */
         w->image[host] = w->last;
