@@ -102,18 +102,6 @@ uint32_t copy_node(const struct decide *d, const struct vm *vm, bool deletes)
     return best;
 }
 
-/* D9: the VM runs on a node that may see a copy of the volume. */
-static void await_volume(struct decide *d, const struct op *o, const struct volume *v, uint32_t node)
-{
-    char why[TEXT_SIZE];
-
-    if (volume_is_missing_briefly(v, node, why)) {
-        decide_note(d, "%s", why);
-    } else {
-        decide_op_end(d, o, OPS_FAILED, why);
-    }
-}
-
 /* C1: the VM may already run on that node. L2: no operation waits for a node that cannot report. */
 static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
 {
@@ -141,6 +129,18 @@ static bool gets_volume(const struct decide *d, const struct volume *v, uint32_t
     }
     exclusive_say(d, v, node, &soon, why);
     return soon && (v->held & v->wait) == 0 && d->s->node[node].mode == MODE_ACTIVE;
+}
+
+/* D9, L2: the VM runs on a node that may see a copy of the volume, or that has not mounted it. */
+static void await_volume(struct decide *d, const struct op *o, const struct volume *v, uint32_t node)
+{
+    char why[TEXT_SIZE];
+
+    if (gets_volume(d, v, node, why)) {
+        decide_note(d, "%s", why);
+    } else {
+        decide_op_end(d, o, OPS_FAILED, why);
+    }
 }
 
 /* The node will be able to copy the stopped VM without an operator's help. Otherwise why has the reason. */
