@@ -29,7 +29,7 @@
 {"deadline: libvirt timer expired (time for a hung libvirtd to recover)", true},
 {"deadline rejected: the timer is obsolete, because libvirtd's state or libvirt_fence_ms has changed", true},
 {"op-begin fence: * (N#)", true},
-{"op-end operation: the VM cannot be resumed until *", true},
+{"op-end operation: the VM cannot be resumed until *|op-end operation: the VM may be running on external *", true},
 {"op-end operation: the VM cannot be saved*", true},
 {"update-step update: the host has passed all checks", false},
 {"update-step update: the host has rebooted and joined the cluster", false},

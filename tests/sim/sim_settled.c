@@ -179,6 +179,9 @@ static bool op_waits_for_the_sick(const struct state *st, const struct op *o)
     if (vm != NULL && copied_on_a_sick_host(vm)) {
         return true;
     }
+    if (o->kind == OP_ARRIVE && !has_healthy_node(st)) { /* H1: no node can ask the external host */
+        return true;
+    }
     for (unsigned i = 0; i < st->ops; i++) { /* a volume that is drained waits for each VM on it */
         const struct op *part = &st->op[i];
 

@@ -213,6 +213,11 @@ struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_ki
         decide_op_failed(d, o, text);
         return NULL;
     }
+    if (o != NULL && kind == JOB_START && vm->abroad != ABROAD_NO) { /* H1, L2: it would be rejected */
+        text_format(text, sizeof text, "the VM may be running on external host '%s' (H1)", vm->abroad_uri);
+        decide_op_failed(d, o, text);
+        return NULL;
+    }
     d->nodes_wait |= o != NULL && op_row(o->kind)->moves && vm_exclusive(d->s, vm) != NULL; /* it follows */
     e = job_row(kind)->since <= d->s->level ? decide_emit(d, EV_JOB, "%s", why) : NULL;
     if (e != NULL) {
