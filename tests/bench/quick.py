@@ -1,13 +1,26 @@
 """The downtime of a quick migration, compared with saving the VM first."""
 
+import contextlib
+import functools
+import itertools
+import os
+import pathlib
+import threading
+from collections.abc import Iterator
+
 from downtimes import SMALL_MIB, downtime_ms, wait_for_lock_test
-from figures import compare
+from figures import compare, row
 from storage import alternate, move, turns
 from vms import Cluster
 
 FULL_MIB = (512, 1024, 2048)
 SYSTEM_MIB = 384
 RATE = 10  # MiB that it changes each second
+# REQ-Q4: each link's bytes per second, and the downtimes in seconds that were published for Hyper-V by MiB of memory.
+LINKS = {"1 GbE": (125_000_000, {512: 8, 1024: 16, 2048: 32, 4096: 64, 8192: 120}),
+         "4 Gb FC": (500_000_000, {512: 2, 1024: 4, 2048: 8, 4096: 16, 8192: 32})}
+KERNEL_SHARE = 0.03  # of a guest's memory, plus KERNEL_MIB, cannot be filled
+KERNEL_MIB = 96
 
 
 def idle(pairs):
@@ -45,4 +58,69 @@ def quick(pairs):
 
             compare(f"quick migration, {full} MiB in use, downtime", *alternate(pairs, "warm", "cold", measure),
                     "<= 0.2 x", "saved first")
+            t.ctl("vm", "stop", guest.name, "--force")
+
+
+@contextlib.contextmanager
+def throttled(device: str, rate: int) -> Iterator[None]:
+    """Limits reads and writes of the lab's loop device to RATE bytes per second each. Needs cgroup v1's blkio."""
+    number = pathlib.Path("/sys/block", os.path.basename(device), "dev").read_text(encoding="ascii").strip()
+
+    def limit(value: int) -> None:
+        for way in ("read", "write"):
+            pathlib.Path(f"/sys/fs/cgroup/blkio/blkio.throttle.{way}_bps_device").write_text(f"{number} {value}",
+                                                                                             encoding="ascii")
+    limit(rate)
+    try:
+        yield
+    finally:
+        limit(0)
+
+
+@contextlib.contextmanager
+def uncached_restore(t: Cluster, target: str) -> Iterator[None]:
+    """The lab's hosts share one page cache. Drops the saved state from it as soon as TARGET begins to restore."""
+    done = threading.Event()
+
+    def watch() -> None:
+        with open(t.host(target).dir / "log/clusterd.log", encoding="utf-8", errors="replace") as log:
+            log.seek(0, os.SEEK_END)
+            while "(restore '" not in log.read() and not done.wait(0.005):
+                pass
+        for path in t.host(target).file("/srv/vol1/.clusterd").glob("*.save*"):
+            with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+    watcher = threading.Thread(target=watch)
+    watcher.start()
+    try:
+        yield
+    finally:
+        done.set()
+        watcher.join()
+
+
+def mib_read_and_written(device: str) -> tuple[int, int]:
+    fields = pathlib.Path("/sys/block", os.path.basename(device), "stat").read_text(encoding="ascii").split()
+    return int(fields[2]) // 2048, int(fields[6]) // 2048
+
+
+def on_links() -> None:
+    """Guests with full memory on a volume as slow as a storage link, beside the published times. One run each."""
+    with Cluster(nodes=2) as t:
+        wait_for_lock_test(t)
+        device, = t.lab.volume_devices()
+        for mib in LINKS["1 GbE"][1]:
+            guest = t.add(f"full{mib}", node="node1", memory=mib, dirty_rate=RATE,
+                          full_mib=int(mib * (1 - KERNEL_SHARE)) - KERNEL_MIB)
+            guest.wait_boots(1, 600)
+            targets = turns("node2", "node1")
+            for (link, (rate, published)), method in itertools.product(LINKS.items(), ("cold", "auto")):
+                t.ctl("option", "set", f"quick_method={method}")
+                target, before = targets(), mib_read_and_written(device)
+                with throttled(device, rate), uncached_restore(t, target):
+                    ms = downtime_ms(guest, functools.partial(move, t, guest.name, "--quick", "--to", target))
+                read, written = (now - old for now, old in zip(mib_read_and_written(device), before))
+                row(f"quick migration, {mib} MiB, {link}, {method}", f"{ms / 1000:.1f} s",
+                    f"published: {published[mib]} s", f"{written} MiB written, {read} MiB read")
             t.ctl("vm", "stop", guest.name, "--force")
