@@ -1,0 +1,52 @@
+"""A Debian guest that is set up like Debian's cloud images: systemd, netplan, cloud-init and sshd."""
+
+import pathlib
+import shutil
+import tempfile
+
+from .guest import CACHE, PACKAGE
+from .programs import SHELL_PORT
+from .shell import locked, run
+
+PACKAGES = f"systemd-sysv,udev,dbus,{PACKAGE},cloud-init,netplan.io,iproute2,openssh-server,busybox,genisoimage"
+SHELL_UNIT = f"""[Unit]
+After=cloud-init.service
+[Service]
+ExecStart=/bin/busybox nc -ll -p {SHELL_PORT} -e sh
+[Install]
+WantedBy=multi-user.target
+"""
+DISK_SIZE = "900M"
+
+
+def image() -> pathlib.Path:
+    """The directory with the guest's tree `root`, and `disk.raw`, `vmlinuz` and `initrd`. Built once, in minutes."""
+    target = CACHE / "debian/1"
+    target.parent.mkdir(parents=True, exist_ok=True)
+    with locked(target.parent), tempfile.TemporaryDirectory(dir=target.parent) as work:
+        if not target.exists():
+            new = pathlib.Path(work, "new")
+            root = new / "root"
+            new.mkdir()
+            run("mmdebstrap", "--mode=root", "--variant=minbase", "--quiet", f"--include={PACKAGES}",
+                "--dpkgopt=force-unsafe-io", "bookworm", root, deadline_s=900)
+            (root / "etc/systemd/system/shell.service").write_text(SHELL_UNIT, encoding="ascii")
+            (root / "etc/fstab").write_text("/dev/vda / ext4 defaults 0 0\n", encoding="ascii")
+            run("chroot", root, "systemctl", "enable", "shell", "systemd-networkd")
+            shutil.copy(next(root.glob("boot/vmlinuz-*")), new / "vmlinuz")
+            shutil.copy(next(root.glob("boot/initrd.img-*")), new / "initrd")
+            run("mkfs.ext4", "-q", "-d", root, new / "disk.raw", DISK_SIZE, deadline_s=300)
+            new.rename(target)
+    return target
+
+
+def write_seed(target: pathlib.Path, files: dict[str, str]) -> None:
+    """Writes a disk image for cloud-init's NoCloud data source."""
+    root = image() / "root"
+    with tempfile.TemporaryDirectory(dir=root / "tmp") as work:
+        for name, text in files.items():
+            pathlib.Path(work, name).write_text(text, encoding="ascii")
+        inside = f"/tmp/{pathlib.Path(work).name}"
+        run("chroot", root, "genisoimage", "-quiet", "-volid", "cidata", "-joliet", "-rock", "-o", f"{inside}/seed.iso",
+            *(f"{inside}/{name}" for name in files))
+        shutil.copy(pathlib.Path(work, "seed.iso"), target)
