@@ -99,6 +99,7 @@ libcli_a_SOURCES = \
 	cli/setup/join.c \
 	cli/setup/links.c cli/setup/links.h \
 	cli/setup/next.c cli/setup/next.h \
+	cli/setup/roles.c cli/setup/roles.h \
 	cli/setup/secrets.c cli/setup/secrets.h \
 	cli/setup/setup.c cli/setup/setup.h \
 	cli/setup/totem.c cli/setup/totem.h \
@@ -118,6 +119,7 @@ libcli_a_SOURCES = \
 	cli/validate/judge_network.c \
 	cli/validate/judge_ports.c \
 	cli/validate/judge_processors.c \
+	cli/validate/judge_roles.c \
 	cli/validate/judge_system.c \
 	cli/validate/judge_timing.c \
 	cli/validate/judge_vms.c \

@@ -4,6 +4,7 @@
 #include "common/cluster_address.h"
 #include "output/output.h"
 #include "query.h"
+#include "setup.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -73,18 +74,12 @@ static struct json_object *find_problem(struct json_object *status)
     return NULL;
 }
 
-/* A new cluster reaches its feature level shortly after it has quorum. */
-static int set_option(struct cli *c, const char *address, int64_t until)
+static int set_option(struct cli *c, const char *address)
 {
     struct json_object *args = json_object_new_object();
     AUTO_JSON struct json_object *result = NULL;
 
-    for (bool ready = false; !ready && client_now_ms() < until; client_pause(c, POLL_MS)) {
-        AUTO_JSON struct json_object *quorum = NULL;
-
-        ready = client_call(c, "quorum", NULL, &quorum, NULL) == 0 &&
-                out_int(quorum, "feature_level") >= CLUSTER_ADDRESS_LEVEL;
-    }
+    setup_wait_level(c, CLUSTER_ADDRESS_LEVEL);
     put_json(args, "set", client_args("address", address, NULL));
     return query_get(c, "option set", args, &result, "set the address of the running cluster");
 }
@@ -123,6 +118,6 @@ int setup_address_assign(struct cli *c)
         return 0;
     }
     (void)cluster_address_parse(given, address, NULL);
-    rc = set_option(c, given, client_now_ms() + WAIT_MS);
+    rc = set_option(c, given);
     return rc != 0 || address[0] == '\0' ? rc : wait_for_holder(c, client_now_ms() + WAIT_MS);
 }

@@ -16,6 +16,7 @@
 #define CONFIGURE_MS 300000 /* a host that starts its services for the first time under load */
 #define WAIT_MS      180000
 #define ALONE_MS     5000 /* an empty cluster is created by itself in less */
+#define LEVEL_MS     30000
 #define POLL_MS      300
 
 /*
@@ -53,7 +54,9 @@ int setup_judge(struct cli *c, struct validation *v)
     /* A cluster that was set up without KVM, as in a lab, does not need it on further hosts. */
     const char *kvm = get_text(judge_facts(&v->in.host[0], "processors"), "kvm");
     bool emulates = v->in.joining != NULL && kvm != NULL && strcmp(kvm, "works") != 0;
-    struct json_object *document;
+    const char *html = cli_value(c, "html");
+    AUTO_JSON struct json_object *document = NULL;
+    int rc;
 
     json_object_put(v->in.status); /* the hosts are tested, not their cluster */
     v->in.status = NULL;
@@ -64,13 +67,13 @@ int setup_judge(struct cli *c, struct validation *v)
         cli_note(c, "warning: KVM does not work on this node, so it is not required on the other hosts");
         findings_drop(&v->findings, is_kvm);
     }
+    document = report_document(v);
     if (findings_verdict(&v->findings) != PASSED && !c->json && !c->xml) {
-        document = report_document(v);
         report_print(document, false);
-        json_object_put(document);
     }
-    if (findings_verdict(&v->findings) != FAILED) {
-        return 0;
+    rc = html != NULL ? report_write(c, document, html) : 0;
+    if (rc != 0 || findings_verdict(&v->findings) != FAILED) {
+        return rc;
     }
     if (cli_flag(c, "force")) {
         cli_note(c, "warning: %u validation tests failed; continuing because of --force",
@@ -227,6 +230,17 @@ int setup_wait(struct cli *c, const struct setup_plan *plan, struct json_object 
     }
     return cli_refuse(c, RC_TIMED_OUT, "show the votes: clusterctl quorum",
                       "timed out waiting for quorum: %s", out_text(*quorum, "problem"));
+}
+
+void setup_wait_level(struct cli *c, unsigned level)
+{
+    for (int64_t until = client_now_ms() + LEVEL_MS; client_now_ms() < until; client_pause(c, POLL_MS)) {
+        AUTO_JSON struct json_object *quorum = NULL;
+
+        if (client_call(c, "quorum", NULL, &quorum, NULL) == 0 && out_int(quorum, "feature_level") >= level) {
+            return;
+        }
+    }
 }
 
 void setup_end(struct cli *c, const struct setup_plan *plan, const struct inspection *in,

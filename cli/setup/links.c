@@ -101,6 +101,14 @@ static bool is_inner(const char *interface)
     return false;
 }
 
+/* REQ-F8: heartbeat networks come first. Storage and migration traffic can delay corosync's packets. */
+static unsigned role_rank(const char *address, const struct inspection *in)
+{
+    bool busy = judge_has_role(in, address, "storage") || judge_has_role(in, address, "migration");
+
+    return (judge_has_role(in, address, "heartbeat") ? 8 : 0) + (busy ? 0 : 4);
+}
+
 static int by_rank(const void *a, const void *b)
 {
     return (int)((const struct network *)b)->rank - (int)((const struct network *)a)->rank;
@@ -128,7 +136,7 @@ static unsigned find_networks(const struct inspection *in, unsigned here, struct
         new->prefix = (unsigned)out_int(a, "prefix");
         if (read_address(out_text(a, "address"), new) && new->prefix <= (new->family == AF_INET ? 32 : 128) &&
             !is_inner(out_text(a, "interface")) && !is_known(out, n, new) && is_common(new, in)) {
-            new->rank = rank(new, a, in);
+            new->rank = role_rank(out_text(a, "address"), in) + rank(new, a, in);
             n++;
         }
     }

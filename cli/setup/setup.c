@@ -4,6 +4,7 @@
 #include "ask.h"
 #include "next.h"
 #include "output/output.h"
+#include "roles.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -76,8 +77,14 @@ static int take_hosts(struct cli *c, struct setup *s)
 static int decide(struct cli *c, struct setup *s)
 {
     struct errs all = {.n = 0};
-    int rc = setup_decide(c->arg[0], cli_value(c, "networks"), &s->v.in, 0, &s->plan, &all);
+    const char *roles = cli_value(c, "roles");
+    int rc = 0;
 
+    if (roles != NULL) {
+        s->v.in.networks = s->v.in.networks != NULL ? s->v.in.networks : json_object_new_array();
+        rc = errs_keep(&all, setup_roles_parse(roles, s->v.in.networks, errs_next(&all)));
+    }
+    rc = rc != 0 ? rc : setup_decide(c->arg[0], cli_value(c, "networks"), &s->v.in, 0, &s->plan, &all);
     if (rc == 0) {
         rc = errs_keep(&all, setup_address_check(cli_value(c, "address"), &s->v.in, errs_next(&all)));
     }
@@ -141,6 +148,7 @@ static int configure(struct cli *c, struct setup *s)
     cli_note(c, "waiting for quorum");
     rc = setup_wait(c, &s->plan, &quorum);
     rc = rc != 0 ? rc : setup_address_assign(c);
+    rc = rc != 0 ? rc : setup_roles_store(c, s->v.in.networks);
     if (rc == 0) {
         setup_end(c, &s->plan, &s->v.in, s->report, quorum);
     }

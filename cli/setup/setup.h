@@ -27,6 +27,8 @@ int setup_trust(struct cli *c, const struct setup_plan *plan, const char *author
 /* Waits until all nodes of the plan are there, and the cluster has its quorum. *quorum, as `quorum` answers,
  * is owned by the caller. */
 int setup_wait(struct cli *c, const struct setup_plan *plan, struct json_object **quorum);
+/* A new cluster reaches its feature level shortly after it has quorum. Waits for that, at most 30 s. */
+void setup_wait_level(struct cli *c, unsigned level);
 /* Says what has come to be, and what comes next. */
 void setup_end(struct cli *c, const struct setup_plan *plan, const struct inspection *in,
                struct json_object *report, struct json_object *quorum);

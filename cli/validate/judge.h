@@ -29,6 +29,7 @@ struct inspection {
     struct json_object *stops;   /* by the name of a VM: its stop_timeout_ms */
     struct json_object *options; /* those of `option list` */
     struct json_object *volumes; /* those of the status; kept when only the hosts are judged */
+    struct json_object *networks; /* the same, and those of `cluster setup --roles` */
 };
 
 /* All topics, in the report's order. */
@@ -43,6 +44,11 @@ const char *judge_text(struct json_object *o, const char *key);
 
 /* Whether a node can be called so: with a name that begins with "localhost" libvirt moves no VM to it. */
 bool judge_is_node_name(const char *name);
+
+/* Whether the address is on a network with that role. With NULL: whether any network has the role. */
+bool judge_has_role(const struct inspection *in, const char *address, const char *role);
+/* A part of the topic `network`. */
+void judge_roles(const struct inspection *in, struct findings *f);
 
 /* The topics. Each looks at all hosts. */
 void judge_system(const struct inspection *in, struct findings *f);

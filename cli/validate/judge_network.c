@@ -263,5 +263,6 @@ void judge_network(const struct inspection *in, struct findings *f)
         judge_links(&in->host[i], f);
     }
     judge_bridges(in, f);
+    judge_roles(in, f);
     ways_fini(&w);
 }

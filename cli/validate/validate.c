@@ -172,6 +172,7 @@ static void inspect(struct cli *c, struct validation *v, char *const *host, unsi
     findings_init(&v->findings);
     choose_hosts(v, host, hosts);
     v->in.volumes = json_object_get(out_get(v->in.status, "volumes"));
+    v->in.networks = json_object_get(out_get(v->in.status, "networks"));
     for_new_host = sources_request(v->in.volumes);
     asked = prepare(&v->in, &n, false);
     for (unsigned i = 0; i < n; i++) {
@@ -278,5 +279,6 @@ void validate_fini(struct validation *v)
     json_object_put(v->in.stops);
     json_object_put(v->in.options);
     json_object_put(v->in.volumes);
+    json_object_put(v->in.networks);
     findings_fini(&v->findings);
 }

@@ -74,6 +74,11 @@ static const struct command cluster[] = {
              {.option = "networks", .value = "ADDRESS/BITS,…", .type = ARG_TEXT,
               .help = "subnets for the corosync links, primary link first (default: up to two subnets that "
                       "all hosts share)"},
+             {.option = "roles", .value = "SUBNET=ROLE+ROLE,…", .type = ARG_TEXT,
+              .help = "add networks with the roles heartbeat, storage, clients, management or migration; "
+                      "corosync's links prefer heartbeat networks and avoid storage and migration networks"},
+             {.option = "html", .value = "FILE", .type = ARG_PATH,
+              .help = "write the validation report to FILE, as a self-contained HTML page"},
              {.option = "address", .value = "IP", .type = ARG_TEXT,
               .help = "floating address for Cockpit, metrics and SSH: an unused address in a subnet that all "
                       "hosts share"},
@@ -88,6 +93,8 @@ static const struct command cluster[] = {
                 "existing nodes must be online. If the command is interrupted, run it again to continue.",
      .local = true,
      .arg = {{.word = "HOST", .type = ARG_TEXT, .needed = ON_LINE},
+             {.option = "html", .value = "FILE", .type = ARG_PATH,
+              .help = "write the validation report to FILE, as a self-contained HTML page"},
              {.option = "address", .value = "ADDRESS", .type = ARG_TEXT,
               .help = "the host's IP addresses for corosync, one per link, separated by commas (default: its "
                       "addresses in the subnets of the other nodes)"},
@@ -669,9 +676,10 @@ static const struct command network[] = {
      .details = "Each node detects its own address in the subnet. A live migration uses the migration "
                 "network with the lowest --order that is up on both nodes. Migrations are spread over "
                 "networks with the same order. Without a migration network, corosync's addresses are used. "
-                "For roles other than migration, the cluster only monitors the links.\n\n"
+                "`status` reports what is at risk when a link fails, and `validate` checks that each network "
+                "is used for its roles.\n\n"
                 "Run the command again for an existing network to replace all of its settings. See "
-                "docs/migration.md.",
+                "docs/networks.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "network", .needed = ALWAYS},
              {.fields = &network_type}}},
     {.name = "network remove",

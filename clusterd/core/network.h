@@ -12,6 +12,7 @@
 
 #define NETWORK_LIMIT_MIN (UINT64_C(1) << 20) /* libvirt counts in MiB a second */
 
+#define NETWORKS_LEVEL 6
 #define RESPREAD_LEVEL 7
 
 /* The bits of enum network_role, from the lowest. */

@@ -44,6 +44,7 @@ void judged_init(struct judged *j, const char *hosts, const char *status,
     j->in.stops = json_object_get(out_get(j->in.status, "stops"));
     j->in.options = json_object_get(out_get(j->in.status, "options"));
     j->in.volumes = json_object_get(out_get(j->in.status, "volumes"));
+    j->in.networks = json_object_get(out_get(j->in.status, "networks"));
     findings_init(&j->f);
     findings_topic(&j->f, "test", "Test");
     fn(&j->in, &j->f);
@@ -63,6 +64,7 @@ void judged_fini(struct judged *j)
     json_object_put(j->in.stops);
     json_object_put(j->in.options);
     json_object_put(j->in.volumes);
+    json_object_put(j->in.networks);
     json_object_put(j->hosts);
     findings_fini(&j->f);
 }

@@ -203,6 +203,61 @@ static void test_links_that_corosync_has_lost(void **state)
     judged_fini(&j);
 }
 
+/* ---- roles ---- */
+
+static const char role_hosts[] =
+    "{'node1': {'network': {'addresses': [{'address': '10.0.0.1', 'interface': 'br0'},"
+    "                                     {'address': '10.1.0.1', 'interface': 'eno2'},"
+    "                                     {'address': '10.2.0.1', 'interface': 'eno3'}],"
+    "                       'bridges': ['br0'],"
+    "                       'links': [{'here': true, 'link': 0, 'address': '10.1.0.1'}]},"
+    "           'volumes': {'mounts': [{'path': '/mnt/vol1', 'options': 'rw,clientaddr=10.2.0.1,hard'}]}}}";
+
+static void test_networks_that_are_used_for_their_roles(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judged_init(&j, role_hosts,
+                "{'cluster': {'address': '10.0.0.10'},"
+                " 'networks': [{'subnet': '10.0.0.0/24', 'roles': ['clients', 'management']},"
+                "              {'subnet': '10.1.0.0/24', 'roles': ['heartbeat']},"
+                "              {'subnet': '10.2.0.0/24', 'roles': ['migration', 'storage']},"
+                "              {'subnet': '10.3.0.0/24', 'roles': ['clients']}]}",
+                judge_roles);
+    assert_int_equal(j.f.count[WARNING], 0);
+    assert_non_null(judged_seen(&j, PASSED, NULL, "roles"));
+    judged_fini(&j);
+}
+
+static void test_each_misused_role_is_named(void **state)
+{
+    static const struct {
+        const char *subnet, *roles, *host, *seen;
+    } cases[] = {
+        {"10.3.0.0/24", "'migration'", "node1", "the host has no address in 10.3.0.0/24 (migration)"},
+        {"10.1.0.0/24", "'clients'", "node1", "interface eno2 on the client network 10.1.0.0/24 is not"},
+        {"10.2.0.0/24", "'heartbeat'", "node1", "corosync has no link on a heartbeat network"},
+        {"10.1.0.0/24", "'heartbeat'", "node1", "every heartbeat link also carries"},
+        {"10.1.0.0/24", "'heartbeat', 'migration'", "node1", "every heartbeat link also carries"},
+        {"10.0.0.0/24", "'storage'", "node1", "/mnt/vol1 is not mounted over a storage network"},
+        {"10.1.0.0/24", "'management'", NULL, "the cluster address 10.0.0.10 is not on a management"},
+    };
+    char status[256];
+    struct judged j;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        (void)snprintf(status, sizeof status,
+                       "{'cluster': {'address': '10.0.0.10'}, 'networks': [{'subnet': '%s', 'roles': [%s]}]}",
+                       cases[i].subnet, cases[i].roles);
+        judged_init(&j, role_hosts, status, judge_roles);
+        assert_int_equal(j.f.count[WARNING], 1);
+        assert_non_null(strstr(judged_seen(&j, WARNING, cases[i].host, "roles"), cases[i].seen));
+        judged_fini(&j);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -215,6 +270,8 @@ int main(void)
         cmocka_unit_test(test_a_firewall_that_setup_opens_is_a_warning),
         cmocka_unit_test(test_a_host_with_unknown_addresses_causes_no_false_findings),
         cmocka_unit_test(test_links_that_corosync_has_lost),
+        cmocka_unit_test(test_networks_that_are_used_for_their_roles),
+        cmocka_unit_test(test_each_misused_role_is_named),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

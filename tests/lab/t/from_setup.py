@@ -29,11 +29,11 @@ class BareHosts(Cluster):
         give_ssh(self.lab.hosts[0])
         return self
 
-    def set_up(self, *options):
-        """Runs `cluster setup` and returns its output. --force is needed because the hosts may lack KVM."""
+    def set_up(self, *options, force=True):
+        """Runs `cluster setup` and returns its output. --force is needed if the hosts lack KVM."""
         first, *others = self.lab.hosts
         first.run("sh", "-c", f'(clusterctl cluster setup "$@"; echo "exit $?") >{LOG} 2>&1 &', "sh", self.lab.name,
-                  *[host.name for host in others], "--force", *options)
+                  *[host.name for host in others], *["--force"] * force, *options)
 
         def output(pattern):
             text = first.run("cat", LOG, check=False).stdout

@@ -1,0 +1,153 @@
+/* judge_roles.c - whether each network is used for the roles that the operator gave it (REQ-F8). */
+#include "judge.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/subnet.h"
+#include "listing.h"
+#include "output/output.h"
+
+static bool has_role(struct json_object *network, const char *role)
+{
+    return out_has(out_get(network, "roles"), role);
+}
+
+static bool contains(struct json_object *network, const char *address)
+{
+    struct subnet s;
+
+    return subnet_parse(judge_text(network, "subnet"), &s) && subnet_has_text(&s, address);
+}
+
+bool judge_has_role(const struct inspection *in, const char *address, const char *role)
+{
+    for (size_t i = 0; i < out_length(in->networks); i++) {
+        struct json_object *network = json_object_array_get_idx(in->networks, i);
+
+        if (has_role(network, role) && (address == NULL || contains(network, address))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the host's entry of "addresses" that is in the network, or NULL. */
+static struct json_object *address_in(struct json_object *facts, struct json_object *network)
+{
+    struct json_object *list = out_get(facts, "addresses");
+
+    for (size_t i = 0; i < out_length(list); i++) {
+        if (contains(network, judge_text(json_object_array_get_idx(list, i), "address"))) {
+            return json_object_array_get_idx(list, i);
+        }
+    }
+    return NULL;
+}
+
+/* A host needs no address of its own on the clients' network, but its VMs need a bridge. */
+static void judge_addresses(const struct inspection *in, struct json_object *network, struct findings *f)
+{
+    bool only_clients = has_role(network, "clients") && out_length(out_get(network, "roles")) == 1;
+    const char *subnet = judge_text(network, "subnet");
+
+    for (unsigned i = 0; i < in->hosts; i++) {
+        struct json_object *facts = judge_facts(&in->host[i], "network"), *own = address_in(facts, network);
+
+        if (facts != NULL && own == NULL && !only_clients) {
+            findings_add(f, WARNING, in->host[i].host, "roles", "give the host an address in that subnet",
+                         "the host has no address in %s (%s)", subnet, out_join(out_get(network, "roles")));
+        } else if (own != NULL && has_role(network, "clients") &&
+                   !out_has(out_get(facts, "bridges"), judge_text(own, "interface"))) {
+            findings_add(f, WARNING, in->host[i].host, "roles",
+                         "create a bridge on that interface, unless the VMs use macvtap or Open vSwitch",
+                         "interface %s on the client network %s is not a bridge, so VMs cannot attach to it",
+                         judge_text(own, "interface"), subnet);
+        }
+    }
+}
+
+static void judge_heartbeat(const struct inspection *in, const struct inspected *host, struct findings *f)
+{
+    struct json_object *links = out_get(judge_facts(host, "network"), "links");
+    unsigned heartbeat = 0, quiet = 0;
+
+    if (out_length(links) == 0 || !judge_has_role(in, NULL, "heartbeat")) {
+        return;
+    }
+    for (size_t i = 0; i < out_length(links); i++) {
+        struct json_object *link = json_object_array_get_idx(links, i);
+        const char *address = judge_text(link, "address");
+        /* Without a migration network, migrations use corosync's first link. */
+        bool busy = judge_has_role(in, address, "storage") || judge_has_role(in, address, "migration") ||
+                    (out_int(link, "link") == 0 && !judge_has_role(in, NULL, "migration"));
+
+        if (out_bool(link, "here") && judge_has_role(in, address, "heartbeat")) {
+            heartbeat++;
+            quiet += !busy;
+        }
+    }
+    if (heartbeat == 0) {
+        findings_add(f, WARNING, host->host, "roles",
+                     "add a link on that network to corosync.conf, or remove the network's heartbeat role",
+                     "corosync has no link on a heartbeat network");
+    } else if (quiet == 0) {
+        findings_add(f, WARNING, host->host, "roles",
+                     "use other networks for storage and migration, for example: clusterctl network add NAME "
+                     "--subnet SUBNET --role migration",
+                     "every heartbeat link also carries storage or migration traffic, which can delay "
+                     "heartbeats until a node is fenced");
+    }
+}
+
+/* The kernel shows an NFS 4 mount's local address as the option clientaddr. */
+static void judge_storage(const struct inspection *in, const struct inspected *host, struct findings *f)
+{
+    struct json_object *mounts = out_get(judge_facts(host, "volumes"), "mounts");
+
+    for (size_t i = 0; i < out_length(mounts) && judge_has_role(in, NULL, "storage"); i++) {
+        struct json_object *mount = json_object_array_get_idx(mounts, i);
+        const char *option = strstr(judge_text(mount, "options"), "clientaddr=");
+        char address[SUBNET_ADDRESS];
+
+        if (option != NULL && sscanf(option, "clientaddr=%45[^,]", address) == 1 &&
+            !judge_has_role(in, address, "storage")) {
+            findings_add(f, WARNING, host->host, "roles",
+                         "mount the share by the server's address on the storage network",
+                         "%s is not mounted over a storage network", judge_text(mount, "path"));
+        }
+    }
+}
+
+static void judge_management(const struct inspection *in, struct findings *f)
+{
+    const char *address = get_text(out_get(in->status, "cluster"), "address");
+
+    if (address != NULL && judge_has_role(in, NULL, "management") &&
+        !judge_has_role(in, address, "management")) {
+        findings_add(f, WARNING, NULL, "roles",
+                     "choose an address on a management network: clusterctl option set address=IP",
+                     "the cluster address %s is not on a management network", address);
+    }
+}
+
+void judge_roles(const struct inspection *in, struct findings *f)
+{
+    struct listing all = LISTING_INIT;
+    unsigned before = f->count[WARNING];
+
+    for (size_t i = 0; i < out_length(in->networks); i++) {
+        struct json_object *network = json_object_array_get_idx(in->networks, i);
+
+        judge_addresses(in, network, f);
+        listing_add(&all, "%s (%s)", judge_text(network, "subnet"), out_join(out_get(network, "roles")));
+    }
+    for (unsigned i = 0; i < in->hosts; i++) {
+        judge_heartbeat(in, &in->host[i], f);
+        judge_storage(in, &in->host[i], f);
+    }
+    judge_management(in, f);
+    if (all.n > 0 && f->count[WARNING] == before) {
+        findings_add(f, PASSED, NULL, "roles", NULL, "%s", listing_text(&all));
+    }
+}
