@@ -12,6 +12,7 @@
  * asking by itself.
  */
 #include "core/copy.h"
+#include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/storage_driver.h"
 #include "core/volume_identity.h"
@@ -109,6 +110,19 @@ static int check(struct apply *a, const struct vm *vm)
     }
     if (vm->fixed[0] != '\0') {
         return reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
+    }
+    if (vm->shared != 0) { /* S8: the cluster could no longer tell who writes to that disk */
+        (void)reject(a, RC_REFUSED, "VM '%s' has a shared disk, so it cannot leave the cluster (S8)",
+                     vm->name);
+        advise(a, "detach the shared disk first: clusterctl vm edit %s", vm->name);
+        return RC_REFUSED;
+    }
+    if (member_rule(vm) != NULL) { /* G1: this migration would neither take turns nor limit its pause */
+        (void)reject(a, RC_REFUSED, "VM '%s' is a member of a guest cluster (rule %llu)", vm->name,
+                     (unsigned long long)member_rule(vm)->id);
+        advise(a, "take the VM out of that rule first: clusterctl rule remove %llu",
+               (unsigned long long)member_rule(vm)->id);
+        return RC_REFUSED;
     }
     if (a->s->level < TARGETS_LEVEL &&
         vm_device(a->s, vm) != NULL) { /* A13: an older agent would copy it blindly */
