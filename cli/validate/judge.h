@@ -42,6 +42,8 @@ struct json_object *judge_facts(const struct inspected *host, const char *topic)
 /* A text member, or "-". Valid as long as its object, which out_text()'s is not. */
 const char *judge_text(struct json_object *o, const char *key);
 
+/* Whether a node of the status was powered off to save power. */
+bool judge_is_asleep(struct json_object *node);
 /* Whether a node can be called so: with a name that begins with "localhost" libvirt moves no VM to it. */
 bool judge_is_node_name(const char *name);
 

@@ -42,6 +42,12 @@ static void judge_quorum(struct findings *f, struct json_object *cluster)
     }
 }
 
+bool judge_is_asleep(struct json_object *node)
+{
+    return strcmp(judge_text(node, "power"), "asleep") == 0 &&
+           strcmp(judge_text(node, "state"), "offline") == 0;
+}
+
 static void judge_nodes(struct findings *f, struct json_object *nodes)
 {
     for (size_t i = 0; i < out_length(nodes); i++) {
@@ -51,7 +57,9 @@ static void judge_nodes(struct findings *f, struct json_object *nodes)
         char hint[160];
 
         (void)snprintf(hint, sizeof hint, "to see why: clusterctl explain node %s", name);
-        if (strcmp(state, "online") != 0) {
+        if (judge_is_asleep(n)) {
+            findings_add(f, PASSED, name, "node", NULL, "asleep to save power, and therefore not tested");
+        } else if (strcmp(state, "online") != 0) {
             findings_add(f, FAILED, name, "node", hint, "the node is not online (state: %s)", state);
         } else if (strcmp(mode, "active") != 0) {
             (void)snprintf(hint, sizeof hint, "when maintenance is finished: clusterctl node resume %s",

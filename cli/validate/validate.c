@@ -51,7 +51,7 @@ static void keep_status(struct inspection *in)
     in->status = NULL;
 }
 
-/* Those that are asked for; else the nodes of the cluster; else this one. */
+/* Those that are asked for; else the nodes of the cluster that are awake; else this one. */
 static void choose_hosts(struct validation *v, char *const *host, unsigned hosts)
 {
     struct json_object *nodes = out_get(v->in.status, "nodes");
@@ -65,12 +65,12 @@ static void choose_hosts(struct validation *v, char *const *host, unsigned hosts
     v->in.hosts = 0;
     for (unsigned i = 0; i < n; i++) {
         const char *name = hosts > 0 ? host[i] : nodes != NULL ? node_name(nodes, i) : v->here;
-        bool again = false;
+        bool skip = hosts == 0 && nodes != NULL && judge_is_asleep(json_object_array_get_idx(nodes, i));
 
         for (unsigned k = 0; k < v->in.hosts; k++) {
-            again |= strcmp(v->in.host[k].host, name) == 0;
+            skip |= strcmp(v->in.host[k].host, name) == 0;
         }
-        if (!again) {
+        if (!skip) {
             v->in.host[v->in.hosts++].host = name;
         }
     }
