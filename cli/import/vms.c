@@ -229,7 +229,7 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
          "to save the VM instead: clusterctl vm stop --save VM"},
         {"monitor_scripts",
          "clusterd does not run the scripts in monitor_scripts, which check services in the guest",
-         "let systemd inside the guest restart its services"},
+         "check the service with clusterd instead, for example: clusterctl vm set VM check=tcp:5432"},
         {"shutdown_mode",
          "clusterd ignores Pacemaker's shutdown_mode, and will shut the guest down through ACPI and its "
          "guest agent",
