@@ -19,7 +19,7 @@ RATE = 10  # MiB that it changes each second
 # REQ-Q4: each link's bytes per second, and the downtimes in seconds that were published for Hyper-V by MiB of memory.
 LINKS = {"1 GbE": (125_000_000, {512: 8, 1024: 16, 2048: 32, 4096: 64, 8192: 120}),
          "4 Gb FC": (500_000_000, {512: 2, 1024: 4, 2048: 8, 4096: 16, 8192: 32})}
-KERNEL_SHARE = 0.03  # of a guest's memory, plus KERNEL_MIB, cannot be filled
+KERNEL_SHARE = 0.08  # of a guest's memory, plus KERNEL_MIB, cannot be filled
 KERNEL_MIB = 96
 
 
