@@ -142,8 +142,20 @@ static void judge_networks(const struct inspection *in, const struct ways *w, st
 
 /* ---- what corosync says ---- */
 
+static bool is_asleep(const struct inspection *in, const char *name)
+{
+    struct json_object *nodes = out_get(in->status, "nodes");
+
+    for (size_t i = 0; i < out_length(nodes); i++) {
+        if (strcmp(judge_text(json_object_array_get_idx(nodes, i), "name"), name) == 0) {
+            return judge_is_asleep(json_object_array_get_idx(nodes, i));
+        }
+    }
+    return false;
+}
+
 /* Its links are tried by itself, all the time. */
-static void judge_links(const struct inspected *host, struct findings *f)
+static void judge_links(const struct inspection *in, const struct inspected *host, struct findings *f)
 {
     struct json_object *links = out_get(judge_facts(host, "network"), "links");
     struct listing down = LISTING_INIT;
@@ -153,7 +165,7 @@ static void judge_links(const struct inspected *host, struct findings *f)
     for (size_t i = 0; i < out_length(links); i++) {
         struct json_object *l = json_object_array_get_idx(links, i);
 
-        if (out_bool(l, "here")) {
+        if (out_bool(l, "here") || is_asleep(in, judge_text(l, "node"))) {
             continue;
         }
         if (!out_bool(l, "connected")) {
@@ -260,7 +272,7 @@ void judge_network(const struct inspection *in, struct findings *f)
     judge_networks(in, &w, f);
     judge_ports(in, &w, f);
     for (unsigned i = 0; i < in->hosts; i++) {
-        judge_links(&in->host[i], f);
+        judge_links(in, &in->host[i], f);
     }
     judge_bridges(in, f);
     judge_roles(in, f);
