@@ -1,6 +1,7 @@
 /* host.c - the program's frame: a request in, one action, an answer out. */
 #include "host/host.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,15 +12,44 @@
 #include "common/rc.h"
 #include "host/update.h"
 
-#define REQUEST_MAX (1024 * 1024)
+#define REQUEST_MAX  (1024 * 1024)
+#define LOCK_FILE    "/run/clusterd-host.lock"
+#define LOCK_WAIT_S  30
+#define LOCK_TRIES_S 10 /* per second */
 
-static const struct {
+/* `configure` continues on a host after `cluster setup` was interrupted, so a repeated setup must wait for
+ * it. A probe listens on corosync's port: a corosync that started meanwhile would run without any link. */
+static const struct action {
     const char *name;
     int (*run)(struct json_object *request, struct json_object *result, struct err *err);
+    short lock; /* F_UNLCK: it takes no lock */
 } actions[] = {
-    {"inspect", inspect},           {"probe", probe},           {"configure", configure}, {"issue", issue},
-    {"fence-agents", fence_agents}, {"ocf-agents", ocf_agents}, {"site-key", site_key},   {"life", life},
-    {"packages", update_packages}};
+    {"inspect", inspect, F_RDLCK},           {"probe", probe, F_RDLCK},
+    {"configure", configure, F_WRLCK},       {"issue", issue, F_UNLCK},
+    {"fence-agents", fence_agents, F_UNLCK}, {"ocf-agents", ocf_agents, F_UNLCK},
+    {"site-key", site_key, F_UNLCK},         {"life", life, F_UNLCK},
+    {"packages", update_packages, F_UNLCK},
+};
+
+/* Only root can open the lock file. Other users run without it, so they cannot block a setup. */
+static int run_action(const struct action *a, struct json_object *request, struct json_object *result,
+                      struct err *err)
+{
+    AUTO_CLOSE int fd = a->lock != F_UNLCK ? open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600) : -1;
+    struct flock lock = {.l_type = a->lock}; /* unlike flock(), not inherited by a child that may hang */
+
+    for (unsigned tries = 0; fd >= 0 && fcntl(fd, F_SETLK, &lock) != 0; tries++) {
+        if (tries == LOCK_WAIT_S * LOCK_TRIES_S) {
+            (void)err_set(err, RC_BUSY,
+                          "another setup or validation is still running on this host after %d s",
+                          LOCK_WAIT_S);
+            err_hint(err, "wait until it has finished, then repeat the command");
+            return RC_BUSY;
+        }
+        (void)usleep(1000000 / LOCK_TRIES_S);
+    }
+    return a->run(request, result, err);
+}
 
 void put_all(struct json_object *o, struct json_object *from)
 {
@@ -116,7 +146,7 @@ int main(int argc, char **argv)
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);
-            rc = request == NULL ? err.rc : actions[i].run(request, result, &err);
+            rc = request == NULL ? err.rc : run_action(&actions[i], request, result, &err);
             json_object_put(request);
         }
     }
