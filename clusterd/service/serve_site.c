@@ -390,6 +390,7 @@ static int check_live(struct call *c, const struct vm *vm)
     }
     (void)err_set(c->err, RC_REFUSED, "the memory of VM '%s' cannot be sent to another site: %s", vm->name,
                   vm->fixed[0] != '\0' ? vm->fixed
+                  : vm->shared != 0    ? "the VM shares a disk with other VMs"
                                        : "the VM has no volume that can store the memory meanwhile");
     err_hint(c->err, "to move the VM with a reboot, run at the other site: clusterctl replica failover %s",
              vm->name);
