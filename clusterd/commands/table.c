@@ -775,8 +775,8 @@ static const struct command replica[] = {
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "replica pause",
      .summary = "pause the replication of a VM",
-     .details = "Changes to the VM's disks are still tracked, and are sent after `clusterctl replica resume "
-                "VM`.",
+     .details = "A transfer that is already running, such as the initial copy, is completed. Later changes to "
+                "the VM's disks are tracked, and are sent after `clusterctl replica resume VM`.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "replica resume",
      .summary = "resume the replication of a VM",
