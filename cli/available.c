@@ -19,16 +19,6 @@ static struct json_object *storage_of(const struct asked *node)
     return out_get(out_get(node->result, "available"), "storage");
 }
 
-static bool contains(struct json_object *list, const char *key, const char *text)
-{
-    for (size_t i = 0; i < out_length(list); i++) {
-        if (strcmp(out_text(json_object_array_get_idx(list, i), key), text) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The last part of the source if that is a free name, else volN. `names` maps the sources so far to theirs.
  */
 static const char *choose_name(const char *source, struct json_object *names, struct json_object *volumes)
@@ -40,7 +30,7 @@ static const char *choose_name(const char *source, struct json_object *names, st
                                          : "");
 
     for (unsigned n = 1; out_is_null(names, source); n++) {
-        bool taken = !name_valid(name.text) || contains(volumes, "name", name.text);
+        bool taken = !name_valid(name.text) || out_find(volumes, "name", name.text) != NULL;
 
         JSON_EACH(names, it)
         {
@@ -82,7 +72,8 @@ static struct json_object *describe(struct json_object *storage, const struct as
 
     for (unsigned i = 0; i < n; i++) {
         if (storage_of(&nodes[i]) != NULL) {
-            append_text(contains(storage_of(&nodes[i]), "id", id.text) ? seen : missing, nodes[i].host);
+            append_text(out_find(storage_of(&nodes[i]), "id", id.text) != NULL ? seen : missing,
+                        nodes[i].host);
         }
     }
     put_text(o, "kind", out_text(storage, "kind"));
@@ -106,7 +97,7 @@ struct json_object *available_merge(const struct asked *nodes, unsigned n, struc
             bool local =
                 strcmp(out_text(o, "kind"), "mount") != 0 && n > 1 && out_length(out_get(o, "seen_on")) < 2;
 
-            if (local || contains(all, "path", get_text(o, "path"))) {
+            if (local || out_find(all, "path", get_text(o, "path")) != NULL) {
                 json_object_put(o);
             } else {
                 put_command(o, names, volumes);

@@ -59,6 +59,19 @@ bool out_has(struct json_object *list, const char *text)
     return false;
 }
 
+struct json_object *out_find(struct json_object *list, const char *key, const char *text)
+{
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+        const char *one = get_text(o, key);
+
+        if (one != NULL && strcmp(one, text) == 0) {
+            return o;
+        }
+    }
+    return NULL;
+}
+
 static char *ring(size_t size)
 {
     static char *slot[RING];

@@ -40,9 +40,9 @@ static int place(const char *address, const struct inspected *host, char own[SUB
     return rc;
 }
 
-int setup_address_check(const char *given, const struct inspection *in, struct err *err)
+int setup_address_check(const char *given, struct inspection *in, struct err *err)
 {
-    char address[SUBNET_ADDRESS] = "", first[SUBNET_ADDRESS] = "", own[SUBNET_ADDRESS] = "";
+    char *address = in->new_address, first[SUBNET_ADDRESS] = "", own[SUBNET_ADDRESS] = "";
     int rc = given != NULL ? cluster_address_parse(given, address, err) : 0;
 
     for (unsigned i = 0; i < in->hosts && rc == 0 && address[0] != '\0'; i++) {

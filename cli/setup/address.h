@@ -7,8 +7,8 @@
 #include "cli.h"
 #include "validate/judge.h"
 
-/* Checks that every inspected host could hold the address. `given` may be NULL. */
-int setup_address_check(const char *given, const struct inspection *in, struct err *err);
+/* Parses the address into in->new_address, and checks that every host could hold it. `given` may be NULL. */
+int setup_address_check(const char *given, struct inspection *in, struct err *err);
 /* Sets the option if --address was given, and waits until a node holds the address. Prints its errors. */
 int setup_address_assign(struct cli *c);
 

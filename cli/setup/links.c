@@ -101,12 +101,10 @@ static bool is_inner(const char *interface)
     return false;
 }
 
-/* REQ-F8: heartbeat networks come first. Storage and migration traffic can delay corosync's packets. */
+/* REQ-F8: heartbeat networks come first, storage and migration networks last. */
 static unsigned role_rank(const char *address, const struct inspection *in)
 {
-    bool busy = judge_has_role(in, address, "storage") || judge_has_role(in, address, "migration");
-
-    return (judge_has_role(in, address, "heartbeat") ? 8 : 0) + (busy ? 0 : 4);
+    return (judge_has_role(in, address, "heartbeat") ? 8 : 0) + (judge_is_busy_network(in, address) ? 0 : 4);
 }
 
 static int by_rank(const void *a, const void *b)

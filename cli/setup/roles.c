@@ -11,24 +11,21 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct json_object *find(struct json_object *networks, const char *key, const char *value)
-{
-    for (size_t i = 0; i < out_length(networks); i++) {
-        if (strcmp(out_text(json_object_array_get_idx(networks, i), key), value) == 0) {
-            return json_object_array_get_idx(networks, i);
-        }
-    }
-    return NULL;
-}
+#define FORM                                                                                                 \
+    "list each subnet once, as in 10.0.0.0/24=management+clients,10.1.0.0/24=heartbeat; the other roles "    \
+    "are storage and migration"
 
-/* A network is named after its first role: "storage", then "storage2". */
-static struct json_object *append(struct json_object *networks, const char *subnet, const char *role)
+/* A new network is named after its first role: "storage", then "storage2". */
+static struct json_object *find_or_append(struct json_object *networks, const char *subnet, const char *role)
 {
-    struct json_object *network;
+    struct json_object *network = out_find(networks, "subnet", subnet);
     char name[NAME_SIZE];
 
+    if (network != NULL) {
+        return network;
+    }
     (void)snprintf(name, sizeof name, "%s", role);
-    for (unsigned n = 2; find(networks, "name", name) != NULL; n++) {
+    for (unsigned n = 2; out_find(networks, "name", name) != NULL; n++) {
         (void)snprintf(name, sizeof name, "%s%u", role, n);
     }
     network = client_args("name", name, "subnet", subnet, NULL);
@@ -36,75 +33,72 @@ static struct json_object *append(struct json_object *networks, const char *subn
     return network;
 }
 
-static bool parse_one(const char *text, struct json_object *networks)
+static bool read_one(const char *key, const char *value, struct json_object *networks,
+                     struct json_object *requests)
 {
-    char pair[TEXT_SIZE], subnet[SUBNET_SIZE], *roles;
-    struct json_object *network, *list;
+    char roles[TEXT_SIZE], subnet[SUBNET_SIZE];
+    struct json_object *network, *list, *request;
     struct subnet s;
 
-    (void)snprintf(pair, sizeof pair, "%s", text);
-    roles = strchr(pair, '=');
-    if (roles == NULL) {
-        return false;
-    }
-    *roles++ = '\0';
+    (void)snprintf(roles, sizeof roles, "%s", value);
     for (char *plus = roles; (plus = strchr(plus, '+')) != NULL;) {
         *plus = ',';
     }
-    if (!subnet_parse(pair, &s) || s.prefix == 0 || choices_parse(NETWORK_ROLES, roles) == 0) {
+    if (!subnet_parse(key, &s) || s.prefix == 0 || choices_parse(NETWORK_ROLES, roles) == 0) {
         return false;
     }
     subnet_text(&s, subnet);
-    list = query_split(roles);
-    network = find(networks, "subnet", subnet);
-    if (network != NULL && !out_is_null(network, "given")) {
-        json_object_put(list);
+    if (out_find(requests, "subnet", subnet) != NULL) {
         return false;
     }
-    network = network != NULL ? network : append(networks, subnet, text_at(list, 0));
+    list = query_split(roles);
+    network = find_or_append(networks, subnet, text_at(list, 0));
     put_json(network, "roles", list);
-    put_text(network, "given", roles);
+    request = client_args("network", out_text(network, "name"), "subnet", subnet, "roles", roles, NULL);
+    if (out_has(list, "migration")) { /* an existing network keeps these */
+        put_int(request, "order", out_int(network, "order"));
+        put_int(request, "limit", out_int(network, "limit"));
+    }
+    append_json(requests, request);
     return true;
 }
 
-int setup_roles_parse(const char *text, struct json_object *networks, struct err *err)
+int setup_roles_read(struct cli *c, struct json_object *networks, struct json_object *requests)
 {
-    AUTO_JSON struct json_object *list = query_split(text);
+    AUTO_JSON struct json_object *option = json_object_new_object();
+    int rc = query_option_pairs(c, "roles", "pairs", FORM, option);
 
-    for (size_t i = 0; i < out_length(list); i++) {
-        if (!parse_one(text_at(list, i), networks)) {
-            (void)err_set(err, RC_USAGE, "'%.100s' is not a valid value for --roles", text_at(list, i));
-            err_hint(err,
-                     "list each subnet once, as in 10.0.0.0/24=management+clients,10.1.0.0/24=heartbeat; "
-                     "the other roles are storage and migration");
-            return RC_USAGE;
-        }
+    if (rc != 0) {
+        return rc;
     }
-    if (out_length(networks) > NETWORKS_KEPT) {
-        return err_set(err, RC_USAGE, "a cluster can have at most %d networks", NETWORKS_KEPT);
+    JSON_EACH(out_get(option, "pairs"), it)
+    {
+        const char *key = json_object_iter_peek_name(&it);
+        const char *value = json_object_get_string(json_object_iter_peek_value(&it));
+
+        if (!read_one(key, value, networks, requests)) {
+            return cli_refuse(c, RC_USAGE, FORM, "'%.60s=%.100s' is not a valid value for --roles", key,
+                              value);
+        }
+        if (out_length(networks) > NETWORKS_KEPT) {
+            return cli_refuse(c, RC_USAGE, NULL, "a cluster can have at most %d networks", NETWORKS_KEPT);
+        }
     }
     return 0;
 }
 
-int setup_roles_store(struct cli *c, struct json_object *networks)
+int setup_roles_store(struct cli *c, struct json_object *requests)
 {
     int rc = 0;
 
-    for (size_t i = 0; i < out_length(networks) && rc == 0; i++) {
-        struct json_object *n = json_object_array_get_idx(networks, i), *args;
+    if (out_length(requests) > 0) {
+        setup_wait_level(c, NETWORKS_LEVEL);
+    }
+    for (size_t i = 0; i < out_length(requests) && rc == 0; i++) {
         AUTO_JSON struct json_object *result = NULL;
 
-        if (out_is_null(n, "given")) {
-            continue;
-        }
-        setup_wait_level(c, NETWORKS_LEVEL);
-        args = client_args("network", out_text(n, "name"), "subnet", out_text(n, "subnet"), "roles",
-                           out_text(n, "given"), NULL);
-        if (out_has(out_get(n, "roles"), "migration")) { /* an existing network keeps these */
-            put_int(args, "order", out_int(n, "order"));
-            put_int(args, "limit", out_int(n, "limit"));
-        }
-        rc = query_get(c, "network add", args, &result, "add a network to the running cluster");
+        rc = query_get(c, "network add", json_object_get(json_object_array_get_idx(requests, i)), &result,
+                       "add a network to the running cluster");
     }
     return rc;
 }

@@ -5,13 +5,12 @@
 #define CLI_SETUP_ROLES_H
 
 #include "cli.h"
-#include "common/err.h"
 
-/* Parses "SUBNET=ROLE+ROLE,…" and appends {"name", "subnet", "roles"} to `networks`. A subnet that is
- * already listed gets the new roles. Returns 0 or RC_USAGE. */
-int setup_roles_parse(const char *text, struct json_object *networks, struct err *err);
-/* Adds the networks that setup_roles_parse() has appended or changed to the running cluster. Returns 0, or
- * the code of the printed error. */
-int setup_roles_store(struct cli *c, struct json_object *networks);
+/* Reads --roles into the array `networks`, as {"name", "subnet", "roles"}. A subnet that is already listed
+ * gets the new roles. Appends the arguments of one `network add` per subnet to `requests`. Returns 0, or the
+ * code of the printed error. */
+int setup_roles_read(struct cli *c, struct json_object *networks, struct json_object *requests);
+/* Sends those requests to the running cluster. Returns 0, or the code of the printed error. */
+int setup_roles_store(struct cli *c, struct json_object *requests);
 
 #endif

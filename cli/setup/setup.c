@@ -18,8 +18,9 @@ struct setup {
     struct validation v;
     struct setup_plan plan;
     struct secrets secrets;
-    struct json_object *report; /* owned; of each host */
-    char **host;                /* owned, the texts, too; the first is this host */
+    struct json_object *report;       /* owned; of each host */
+    struct json_object *new_networks; /* owned; the `network add` requests for --roles */
+    char **host;                      /* owned, the texts, too; the first is this host */
     unsigned hosts;
 };
 
@@ -77,14 +78,14 @@ static int take_hosts(struct cli *c, struct setup *s)
 static int decide(struct cli *c, struct setup *s)
 {
     struct errs all = {.n = 0};
-    const char *roles = cli_value(c, "roles");
-    int rc = 0;
+    int rc;
 
-    if (roles != NULL) {
-        s->v.in.networks = s->v.in.networks != NULL ? s->v.in.networks : json_object_new_array();
-        rc = errs_keep(&all, setup_roles_parse(roles, s->v.in.networks, errs_next(&all)));
+    s->v.in.networks = s->v.in.networks != NULL ? s->v.in.networks : json_object_new_array();
+    rc = setup_roles_read(c, s->v.in.networks, s->new_networks);
+    if (rc != 0) {
+        return rc;
     }
-    rc = rc != 0 ? rc : setup_decide(c->arg[0], cli_value(c, "networks"), &s->v.in, 0, &s->plan, &all);
+    rc = setup_decide(c->arg[0], cli_value(c, "networks"), &s->v.in, 0, &s->plan, &all);
     if (rc == 0) {
         rc = errs_keep(&all, setup_address_check(cli_value(c, "address"), &s->v.in, errs_next(&all)));
     }
@@ -148,7 +149,7 @@ static int configure(struct cli *c, struct setup *s)
     cli_note(c, "waiting for quorum");
     rc = setup_wait(c, &s->plan, &quorum);
     rc = rc != 0 ? rc : setup_address_assign(c);
-    rc = rc != 0 ? rc : setup_roles_store(c, s->v.in.networks);
+    rc = rc != 0 ? rc : setup_roles_store(c, s->new_networks);
     if (rc == 0) {
         setup_end(c, &s->plan, &s->v.in, s->report, quorum);
     }
@@ -158,7 +159,7 @@ static int configure(struct cli *c, struct setup *s)
 
 int setup_cluster(struct cli *c)
 {
-    struct setup s = {.report = json_object_new_array()};
+    struct setup s = {.report = json_object_new_array(), .new_networks = json_object_new_array()};
     int rc = geteuid() == 0 ? take_hosts(c, &s)
                             : cli_refuse(c, RC_DENIED, NULL, "you must be root to set up a cluster");
 
@@ -175,5 +176,6 @@ int setup_cluster(struct cli *c)
     }
     free(s.host);
     json_object_put(s.report);
+    json_object_put(s.new_networks);
     return rc;
 }

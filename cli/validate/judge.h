@@ -6,6 +6,7 @@
 #define CLI_JUDGE_H
 
 #include "common/err.h"
+#include "common/subnet.h"
 #include "findings.h"
 
 struct inspected {
@@ -18,7 +19,8 @@ struct inspected {
 struct inspection {
     struct inspected *host; /* owned, with what hangs on it */
     unsigned hosts;
-    const char *joining; /* the host that `cluster join` adds, or NULL; borrowed */
+    const char *joining;              /* the host that `cluster join` adds, or NULL; borrowed */
+    char new_address[SUBNET_ADDRESS]; /* of `cluster setup --address`, or empty */
     /* Of the cluster that they are nodes of; owned, NULL: there is none. */
     struct json_object *status;  /* `clusterctl --json status` */
     struct json_object *fences;  /* those of `fence list`; "test": the operation that has asked the device, or
@@ -49,6 +51,8 @@ bool judge_is_node_name(const char *name);
 
 /* Whether the address is on a network with that role. With NULL: whether any network has the role. */
 bool judge_has_role(const struct inspection *in, const char *address, const char *role);
+/* Whether the address is on a storage or migration network, whose traffic can delay corosync's packets. */
+bool judge_is_busy_network(const struct inspection *in, const char *address);
 /* A part of the topic `network`. */
 void judge_roles(const struct inspection *in, struct findings *f);
 

@@ -142,18 +142,6 @@ static void judge_networks(const struct inspection *in, const struct ways *w, st
 
 /* ---- what corosync says ---- */
 
-static bool is_asleep(const struct inspection *in, const char *name)
-{
-    struct json_object *nodes = out_get(in->status, "nodes");
-
-    for (size_t i = 0; i < out_length(nodes); i++) {
-        if (strcmp(judge_text(json_object_array_get_idx(nodes, i), "name"), name) == 0) {
-            return judge_is_asleep(json_object_array_get_idx(nodes, i));
-        }
-    }
-    return false;
-}
-
 /* Its links are tried by itself, all the time. */
 static void judge_links(const struct inspection *in, const struct inspected *host, struct findings *f)
 {
@@ -164,8 +152,9 @@ static void judge_links(const struct inspection *in, const struct inspected *hos
 
     for (size_t i = 0; i < out_length(links); i++) {
         struct json_object *l = json_object_array_get_idx(links, i);
+        struct json_object *node = out_find(out_get(in->status, "nodes"), "name", judge_text(l, "node"));
 
-        if (out_bool(l, "here") || is_asleep(in, judge_text(l, "node"))) {
+        if (out_bool(l, "here") || judge_is_asleep(node)) {
             continue;
         }
         if (!out_bool(l, "connected")) {

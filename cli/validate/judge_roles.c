@@ -32,6 +32,11 @@ bool judge_has_role(const struct inspection *in, const char *address, const char
     return false;
 }
 
+bool judge_is_busy_network(const struct inspection *in, const char *address)
+{
+    return judge_has_role(in, address, "storage") || judge_has_role(in, address, "migration");
+}
+
 /* Returns the host's entry of "addresses" that is in the network, or NULL. */
 static struct json_object *address_in(struct json_object *facts, struct json_object *network)
 {
@@ -79,7 +84,7 @@ static void judge_heartbeat(const struct inspection *in, const struct inspected 
         struct json_object *link = json_object_array_get_idx(links, i);
         const char *address = judge_text(link, "address");
         /* Without a migration network, migrations use corosync's first link. */
-        bool busy = judge_has_role(in, address, "storage") || judge_has_role(in, address, "migration") ||
+        bool busy = judge_is_busy_network(in, address) ||
                     (out_int(link, "link") == 0 && !judge_has_role(in, NULL, "migration"));
 
         if (out_bool(link, "here") && judge_has_role(in, address, "heartbeat")) {
@@ -121,7 +126,8 @@ static void judge_storage(const struct inspection *in, const struct inspected *h
 
 static void judge_management(const struct inspection *in, struct findings *f)
 {
-    const char *address = get_text(out_get(in->status, "cluster"), "address");
+    const char *address =
+        in->new_address[0] != '\0' ? in->new_address : get_text(out_get(in->status, "cluster"), "address");
 
     if (address != NULL && judge_has_role(in, NULL, "management") &&
         !judge_has_role(in, address, "management")) {

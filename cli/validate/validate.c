@@ -29,14 +29,7 @@ static const char *node_name(struct json_object *nodes, size_t i)
 
 static bool is_node(const struct inspection *in, const char *host)
 {
-    struct json_object *nodes = out_get(in->status, "nodes");
-
-    for (size_t i = 0; i < out_length(nodes); i++) {
-        if (strcmp(node_name(nodes, i), host) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return out_find(out_get(in->status, "nodes"), "name", host) != NULL;
 }
 
 /* Drops the status where none of the hosts is a node of the cluster here. */

@@ -362,7 +362,7 @@ static void clones_and_silent_hosts_are_named(void **unused)
 
 static const char *address_refusal(const char *address)
 {
-    const struct inspection in = {.host = host, .hosts = 2};
+    struct inspection in = {.host = host, .hosts = 2};
     static struct err err;
 
     return setup_address_check(address, &in, &err) == 0 ? "" : err.msg;

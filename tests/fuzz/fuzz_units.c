@@ -1,10 +1,11 @@
-/* Any bytes as a duration, size, rate and time: what is accepted is within its bounds. */
+/* Any bytes as a duration, size, rate, time and subnet: what is accepted is within its bounds. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>
 #include <string.h>
 
 #include "common/rate.h"
+#include "common/subnet.h"
 #include "timestamp.h"
 #include "common/units.h"
 
@@ -12,7 +13,8 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char text[128] = "";
+    char text[128] = "", canonical[SUBNET_SIZE];
+    struct subnet subnet, again;
     uint64_t bytes = 0;
     int64_t ms = 0;
 
@@ -25,6 +27,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     if (size_parse(text, 1, RATE_MAX, &bytes) || rate_parse(text, &bytes)) {
         assert(bytes <= RATE_MAX);
+    }
+    if (subnet_parse(text, &subnet)) {
+        subnet_text(&subnet, canonical);
+        assert(subnet_parse(canonical, &again) && again.prefix == subnet.prefix);
     }
     return 0;
 }
