@@ -123,6 +123,8 @@ static void check_host(const struct inspection *in, unsigned i, unsigned here, s
 {
     const char *host = in->host[i].host;
     struct json_object *own = membership(in, i), *mine = membership(in, here), *conf = conf_of(in, i);
+    /* After an interrupted setup, the cluster can form between the inspections of this host and the other. */
+    bool formed_meanwhile = conf != NULL && is_same(own, mine, "key") && out_is_null(mine, "journal");
 
     if (conf != NULL && strcmp(out_text(conf, "cluster"), plan->cluster) != 0) {
         refuse(all, RC_REFUSED, way_out(own, i == here), "%s already belongs to cluster '%s'", host,
@@ -138,7 +140,7 @@ static void check_host(const struct inspection *in, unsigned i, unsigned here, s
                "omit that host, or first remove it from its current cluster: clusterctl node remove NODE",
                "%s belongs to a different cluster that is also named '%s' (its corosync key differs)", host,
                plan->cluster);
-    } else if (!out_is_null(own, "journal") && !(i == here && conf != NULL) &&
+    } else if (!out_is_null(own, "journal") && !(i == here && conf != NULL) && !formed_meanwhile &&
                !is_same(own, mine, "journal")) {
         refuse(all, RC_REFUSED,
                "if that cluster's data is no longer needed, stop clusterd on that host (systemctl stop "

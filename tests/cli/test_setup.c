@@ -260,6 +260,18 @@ static void a_cluster_of_the_same_name_is_another_one(void **unused)
     assert_non_null(strstr(all.v[0].msg, "was started on node2"));
 }
 
+static void a_cluster_that_forms_during_the_inspection_is_this_one(void **unused)
+{
+    (void)unused;
+    is(0, CONF("prod", TWO) ", \"key\": \"aa\"");
+    is(1, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"22\"");
+    assert_int_equal(decide(2, NULL), 0);
+    assert_false(plan.empty); /* so no second cluster is created */
+    is(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
+    assert_int_equal(decide(2, NULL), RC_REFUSED);
+    assert_non_null(strstr(all.v[0].msg, "node2 still holds the journal"));
+}
+
 static void a_cluster_has_the_nodes_that_it_has(void **unused)
 {
     (void)unused;
@@ -395,6 +407,7 @@ int main(void)
         cmocka_unit_test_teardown(an_authority_of_an_earlier_cluster_is_not_used, forget),
         cmocka_unit_test_teardown(a_host_of_another_cluster_is_refused, forget),
         cmocka_unit_test_teardown(a_cluster_of_the_same_name_is_another_one, forget),
+        cmocka_unit_test_teardown(a_cluster_that_forms_during_the_inspection_is_this_one, forget),
         cmocka_unit_test_teardown(a_cluster_has_the_nodes_that_it_has, forget),
         cmocka_unit_test_teardown(networks_are_chosen_or_named, forget),
         cmocka_unit_test_teardown(a_second_network_is_a_second_link, forget),
