@@ -32,8 +32,8 @@ def a_volume_is_bound_and_works():
     expect(agent(1, "SharedVolume", "monitor", **there).rc == 7)
     for number in (1, 2):
         answer = agent(number, "SharedVolume", "start", **there)
-        expect(answer.rc == 0 and re.fullmatch(r"free_bytes: \d+", answer.out[0])
-               and re.fullmatch(r"size_bytes: \d+", answer.out[1]), answer)
+        expect(answer.rc == 0 and re.fullmatch(r"latency_ms: \d+ free_bytes: \d+ size_bytes: \d+", " ".join(answer.out)),
+               answer)
         expect(agent(number, "SharedVolume", "start", **there).rc == 0)
         expect(agent(number, "SharedVolume", "monitor", **there).rc == 0)
         expect(host(1).file(f"/srv/vol1/.clusterd/node{number}.stamp").read_text(encoding="ascii").startswith(f"node{number} "))
@@ -178,7 +178,7 @@ def a_full_volume_is_one_still():
         expect(agent(1, "SharedVolume", "stop", **there).rc == 0)
         host(1).run("sh", "-c", f"dd if=/dev/zero of={source}/filler bs=1k 2>/dev/null; true")
         answer = agent(1, "SharedVolume", "start", **there)
-        expect(answer.rc == 0 and answer.out[0] == "free_bytes: 0", "its stamp is written where it stands:", answer)
+        expect(answer.rc == 0 and "free_bytes: 0" in answer.out, "its stamp is written where it stands:", answer)
         host(1).run("sh", "-c", f"rm {source}/.clusterd/node1.stamp; dd if=/dev/zero of={source}/more bs=1k 2>/dev/null; true")
         answer = agent(1, "SharedVolume", "monitor", **there)
         expect(answer.rc == 0 and "is full" in answer.out[0], "there is no room for one:", answer)
@@ -336,7 +336,8 @@ def a_qemu_whose_last_writes_hang_has_not_ended():
     finally:
         host(1).run("fsfreeze", "-u", below)
         until("its QEMU has ended", lambda: vm.line(1) is None, 20)
-        host(1).run("umount", folder, below)
+        for path in (folder, below):  # the kernel releases the files of asynchronous writes shortly after the exit
+            until(f"{path} is unmounted", lambda: host(1).run("umount", path, check=False).returncode == 0, 10)
 
 
 @test
