@@ -334,7 +334,9 @@ def a_limit_holds_for_all_disks_together():
 def killed(moving, pid):
     """The agent with its child, at once: nobody ends what it has begun."""
     children = host(1).run("pgrep", "-P", pid).stdout.split()
-    host(1).run("kill", "-KILL", *children, pid)
+    host(1).run("kill", "-STOP", *children)  # neither process may react to the other's death
+    host(1).run("kill", "-KILL", pid)
+    host(1).run("kill", "-KILL", *children, check=False)  # they may have died with their parent
 
 
 @test
