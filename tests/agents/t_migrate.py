@@ -51,9 +51,9 @@ def a_guest_moves_live():
 def a_migration_that_takes_too_long_leaves_the_guest_at_home():
     vm = Vm("g1").fresh(1).booted()
     answer = vm.fails(1, "migrate_to", "timed out after", "still running on node1",
-                      **{**vm.slow(1, 2), "CRM_meta_timeout": "4000"})
+                      **{**vm.slow(1, 2), "CRM_meta_timeout": "10000"})  # a fifth of it is left for the abort
     progress = [line for line in answer.out if line.startswith("progress: ")]
-    expect(2 <= len(progress) <= 8, "at most two a second:", progress)
+    expect(2 <= len(progress) <= 2 * 10, "at most two a second:", progress)
     expect(all(re.fullmatch(r"progress: \d\.\d\d remaining=\d+ total=\d+ dirty=\d+ pass=\d+", line) for line in progress), progress)
     vm.is_at(1)
     vm.is_at(2, "absent")
