@@ -50,6 +50,7 @@ static virDomainPtr start(virConnectPtr conn)
 static int send_away(struct action *a, struct copying *c, const char *target)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
+    enum virt_state there;
     long long remaining;
 
     if (!ocf_bool("again") && (dom = start(a->conn)) == NULL) {
@@ -65,9 +66,10 @@ static int send_away(struct action *a, struct copying *c, const char *target)
         return err_set(&a->error, RC_FAILED, "cannot migrate the canary VM to node '%s': %s", target,
                        c->why[0] != '\0' ? c->why : "the migration timed out");
     }
-    if (vm_state_at(c->route.uri) != VIRT_RUNNING) {
-        return err_set(&a->error, RC_FAILED, "the canary VM is not running after its migration to node '%s'",
-                       target);
+    there = vm_await_state_at(c->route.uri);
+    if (there != VIRT_RUNNING) {
+        return err_set(&a->error, RC_FAILED, "the canary VM's state is %s after its migration to node '%s'",
+                       virt_state_word(there), target);
     }
     return RC_OK;
 }

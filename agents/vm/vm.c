@@ -145,18 +145,23 @@ enum virt_state vm_state_at(const char *uri)
     return state;
 }
 
-enum virt_state vm_state_afterwards(void)
+enum virt_state vm_await_state_at(const char *uri)
 {
     long left = ocf_left_ms() / 2 - ASK_MS, until = ocf_now_ms() + (left < RESTART_MS ? left : RESTART_MS);
     enum virt_state state;
 
     for (;;) {
-        state = vm_state_at(ocf_get("hypervisor"));
+        state = vm_state_at(uri);
         if ((state != VIRT_UNKNOWN && state != VIRT_SAVING) || ocf_now_ms() >= until || bounded_cancelled()) {
             return state;
         }
         ocf_sleep_ms(LOOK_MS);
     }
+}
+
+enum virt_state vm_state_afterwards(void)
+{
+    return vm_await_state_at(ocf_get("hypervisor"));
 }
 
 int vm_load_live(virDomainPtr dom, struct domain *d, struct err *e)

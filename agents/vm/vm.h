@@ -50,6 +50,8 @@ enum virt_state vm_state_at(const char *uri);
  * asked for. So this waits until there is one that knows, within our time and unless we are cancelled.
  */
 enum virt_state vm_state_afterwards(void);
+/* The same for the libvirt at `uri`. */
+enum virt_state vm_await_state_at(const char *uri);
 /*
  * Read the XML of an active domain into d, by domain_load() or domain_parse(). d must be zeroed, and is still
  * empty after a failure.

@@ -1,6 +1,7 @@
 """Live migration."""
 
 import re
+import time
 
 from hosts import (
     LAB,
@@ -57,6 +58,23 @@ def a_migration_that_takes_too_long_leaves_the_guest_at_home():
     expect(all(re.fullmatch(r"progress: \d\.\d\d remaining=\d+ total=\d+ dirty=\d+ pass=\d+", line) for line in progress), progress)
     vm.is_at(1)
     vm.is_at(2, "absent")
+
+
+@test
+def the_canary_waits_for_a_slow_target():
+    vm = Vm("g1")
+    uuid = "c0ffee00-0000-4000-8000-000000000001"
+    with vm.background(1, "canary", config="", uuid=uuid, **vm.slow(1, 2)) as (process, pid):
+        until("the migration begins", lambda: uuid in host(2).run("virsh", "list", "--uuid").stdout, 20)
+        host(1).run("pkill", "-STOP", "-P", pid, check=False)  # the child that talks to libvirt
+        until("libvirt finishes it", lambda: uuid not in host(1).run("virsh", "list", "--uuid").stdout, 20)
+        with hung_libvirtd(2):
+            host(1).run("pkill", "-CONT", "-P", pid, check=False)
+            time.sleep(4)  # longer than one query may take
+        answer = vm.finish(process)
+    expect(answer.rc == 0, answer)
+    vm.ok(2, "canary", config="", uuid=uuid, again="1", **vm.move(2, 1))
+    expect(all(uuid not in host(n).run("virsh", "list", "--uuid").stdout for n in (1, 2)), "the canary is stopped")
 
 
 @test
