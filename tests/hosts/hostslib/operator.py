@@ -184,6 +184,11 @@ class Operator:
         print(self.on("node1", f"clusterctl cluster setup prod {others} --force --timeout {180 * self.slow}"))
         self.await_the_cluster(hosts)
 
+    def disable_apparmor(self):
+        """libvirtd does not answer while it loads a VM's AppArmor profile. That takes up to a minute on an emulated
+        host, and then clusterd restarts libvirtd."""
+        self.everywhere("echo 'security_driver = \"none\"' >>/etc/libvirt/qemu.conf && systemctl restart libvirtd")
+
     def shared(self, name, addresses=""):
         """Both hosts log in to the iSCSI LUN (../lun). Returns its path, which is the same on both."""
         first, second = self.everywhere(f"./lun use {name} {addresses}")
