@@ -441,8 +441,7 @@ int inventory_done(struct inventory *inv, const struct run_result *res, struct l
 
     inv->runs->inventory = false;
     if (rc != 0 || res->code != 0) {
-        base_log(inv->base, LOG_L_WARNING, "cannot list the VMs on this host: %s",
-                 err.msg[0] ? err.msg : res->reason);
+        base_log(inv->base, LOG_L_WARNING, "VM inventory failed: %s", err.msg[0] ? err.msg : res->reason);
     }
     /* libvirt restarts: unknown, not absent */
     inv->failed = rc != 0 || !found->reachable;
