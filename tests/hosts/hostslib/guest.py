@@ -35,17 +35,21 @@ lab_dirty=0 lab_disks=1 lab_pace={pace}</cmdline>
     <interface type='bridge'><source bridge='br0'/><model type='virtio'/></interface>
     <serial type='pty'/>
     <memballoon model='none'/>{devices}
-  </devices>
+  </devices>{odd}
 </domain>
 """
+ODD = """
+  <qemu:commandline xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0'>{}
+  </qemu:commandline>""".format(guest.ODD.format(kib=128 * 1024 - 8))
 
 
 class Guest:
     """Its name ends with its number: 'web1'. Its files are on the volume AT, and so is its disk, unless that is the
-    block device DISK. PACE: as the lab's guests have it."""
+    block device DISK. PACE: as the lab's guests have it. ODD: without KVM, use the lab's workaround for the writes that
+    QEMU loses during a live migration."""
 
-    def __init__(self, hosts, name, at=AT, disk=None, pace=1):
-        self.hosts, self.name, self.at, self.disk, self.pace = hosts, name, at, disk, pace
+    def __init__(self, hosts, name, at=AT, disk=None, pace=1, odd=False):
+        self.hosts, self.name, self.at, self.disk, self.pace, self.odd = hosts, name, at, disk, pace, odd
         self.address = net.guest_address(int(name[-1]))
         self.socket = hosts.dir / "collector.sock"
         if not self.socket.exists():
@@ -71,7 +75,7 @@ class Guest:
             name=self.name, at=self.at, kind="kvm" if kvm else "qemu", cpu="qemu64" if kvm else "Nehalem",
             type="block" if self.disk else "file", source=f"dev='{self.disk}'" if self.disk else file,
             devices=devices, address=self.address, prefix=net.PREFIX, collector=net.COLLECTOR,
-            port=net.COLLECTOR_PORT, pace=self.pace), encoding="ascii")
+            port=net.COLLECTOR_PORT, pace=self.pace, odd=ODD if self.odd and not kvm else ""), encoding="ascii")
         host.copy([folder])
         host.run(f"cp -r /root/{self.name} {volume}/", deadline_s=300)
 
