@@ -300,6 +300,18 @@ static void only_a_disk_in_use_keeps_a_vm_down(void **unused)
          "echo \"<source file='/x'/>\" >other && begin other && [ -z \"$(ls run/hook.* 2>&-)\" ]");
 }
 
+/* C7: the agent below refuses every VM that is not an incoming migration. */
+static void an_arrival_is_valid_once_and_not_for_long(void **unused)
+{
+    (void)unused;
+    write_file("ocf/resource.d/clusterd/VirtualMachine",
+               "#!/bin/sh\n[ \"$OCF_RESKEY_arrives\" = 1 ] || exit 4\n");
+    make("cd $D && export CLUSTERD_RUN=$D/run OCF_ROOT=$D/ocf && begin() { sh $HOOK $1 $2 begin - <xml; } && "
+         "begin web1 migrate && ! begin web2 prepare && begin web1 prepare && ! begin web1 prepare && "
+         "begin web1 migrate && touch -d '3 minutes ago' run/arriving.web1 && ! begin web1 prepare && "
+         "[ ! -e run/arriving.web1 ]");
+}
+
 static void only_a_folder_of_dev_can_be_a_group(void **unused)
 {
     (void)unused;
@@ -321,6 +333,7 @@ int main(void)
         cmocka_unit_test(a_vm_finds_its_volumes_active),
         cmocka_unit_test(a_shared_group_is_activated_in_shared_mode),
         cmocka_unit_test(only_a_disk_in_use_keeps_a_vm_down),
+        cmocka_unit_test(an_arrival_is_valid_once_and_not_for_long),
         cmocka_unit_test(only_a_folder_of_dev_can_be_a_group),
     };
 
