@@ -12,8 +12,7 @@ from lablib.shell import LabError, wait_until
 from . import page
 from .hosts import DEFAULT_RELEASE, RELEASES
 
-# Under emulation nothing is in time: corosync's token and clusterd's elections wait longer there.
-PATIENT = "election_ms = 3000\\nheartbeat_ms = 500\\ncommit_ms = 20000\\n"
+EXIT_TIMED_OUT = 8
 
 # What differs between docs/install.md and the test's hosts: (text on the page, text that is typed).
 SUBSTITUTIONS = [
@@ -35,6 +34,7 @@ def check(true, what):
 
 class Operator:
     TOKEN_MS = 5000  # corosync's token timeout on whole machines
+    HEARTBEAT_MS = 500  # clusterd's heartbeat interval on whole machines; its timeouts are multiples of this
     LEAN = False  # see Hosts.up()
     STEPS = []
 
@@ -161,7 +161,9 @@ class Operator:
     def prepare_hosts(self, hosts):
         """An operator accepts each host's SSH key at the first login."""
         if self.machines:
-            self.everywhere(f"mkdir -p /etc/clusterd && printf '{PATIENT}' >/etc/clusterd/clusterd.conf && "
+            timers = (f"heartbeat_ms = {self.HEARTBEAT_MS}\\nelection_ms = {6 * self.HEARTBEAT_MS}\\n"
+                      f"commit_ms = {40 * self.HEARTBEAT_MS}\\n")
+            self.everywhere(f"mkdir -p /etc/clusterd && printf '{timers}' >/etc/clusterd/clusterd.conf && "
                             "systemctl try-restart clusterd", hosts)
             # Under emulation, libvirt's first probe of QEMU takes longer than the validation waits.
             self.everywhere("virsh capabilities", hosts)
@@ -181,7 +183,10 @@ class Operator:
     def set_up_the_cluster(self, hosts):
         self.prepare_hosts(hosts)
         others = " ".join(host.name for host in hosts[1:])
-        print(self.on("node1", f"clusterctl cluster setup prod {others} --force --timeout {180 * self.slow}"))
+        setup = f"clusterctl cluster setup prod {others} --force --timeout {180 * self.slow}"
+        if self.machines:  # an emulated host can take too long to configure; setup then says to repeat the command
+            setup += f" || {{ [ $? -eq {EXIT_TIMED_OUT} ] && {setup}; }}"
+        print(self.on("node1", setup))
         self.await_the_cluster(hosts)
 
     def disable_apparmor(self):
