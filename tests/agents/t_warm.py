@@ -7,6 +7,8 @@ import time
 
 from hosts import QUICK_STOP, Vm, expect, host, test, until
 
+REPLY_OFFSET = 4096  # in the progress file of a save (agents/move/growing.h)
+
 
 def begun(name="g1", **options):
     return Vm(name, **options).fresh(1).booted()
@@ -80,6 +82,18 @@ def cleanup_blocked():
         waits.unlink(missing_ok=True)
 
 
+def hold_save_until_target_loads(vm, exited):
+    """The save itself waits only 3 s for the target's QEMU, which needs longer to start on a busy machine."""
+    memory, progress = (host(1).file(f"{vm.state}.{suffix}") for suffix in ("tmp", "told"))
+    qemu = f"^/usr/bin/qemu.*guest={vm.name},"
+    until("the save has begun", lambda: exited.exists() or (memory.exists() and memory.stat().st_size > 16 << 20), 60)
+    host(1).run("pkill", "-STOP", "-f", qemu, check=False)  # with a fast target, it may have exited
+    try:
+        until("the target replies", lambda: any(progress.read_bytes()[REPLY_OFFSET:]), 25)
+    finally:
+        host(1).run("pkill", "-CONT", "-f", qemu, check=False)
+
+
 @test
 def a_complete_save_survives_the_death_of_libvirtd():
     """S7: libvirtd dies between QEMU's exit and its reply. A target that is loading finishes before that."""
@@ -87,9 +101,13 @@ def a_complete_save_survives_the_death_of_libvirtd():
         vm = begun()
         before = vm.evidence()
         with receiving(vm) if received else contextlib.nullcontext((None, 0)) as (process, _), \
-                cleanup_blocked() as waits, vm.background(1, "save", warm="1") as (save, _):
+                cleanup_blocked() as waits, vm.background(1, "save", warm="1", CRM_meta_timeout="60000") as (save, _):
+            if received:
+                hold_save_until_target_loads(vm, waits)
             until("QEMU has exited", waits.exists, 60)
-            expect(process is None or vm.finish(process).rc == 0, "the target has all of the memory")
+            if received:
+                answer = vm.finish(process)
+                expect(answer.rc == 0, "the target has all of the memory", answer)
             expect(save.poll() is None, "the save waits for libvirt")
             host(1).service("libvirtd", "kill")
             host(1).service("libvirtd", "start")
