@@ -1,7 +1,7 @@
 /*
  * mail.c - the program of alerts that are mails: hands one to the host's sendmail.
  *
- * What happened stands in the environment (clusterd/shell/alerting.h), and names and texts in it may come
+ * What happened stands in the environment (clusterd/shell/job/alerting.h), and names and texts in it may come
  * from a guest, an agent or a volume. So nothing of it can begin another header: a header gets no control
  * characters, and the subject is encoded where it is not plain ASCII. `sendmail` in the environment is
  * another program that takes a mail as that one does, such as msmtp.

@@ -55,7 +55,7 @@ static int print_decisions(struct state *s, struct err *err)
     return rc != 0 ? err_set(err, rc, "out of memory") : 0;
 }
 
-/* As shell/driver.c reads it. */
+/* As shell/consensus/driver.c reads it. */
 static int read_entry(const struct state *s, const struct journal_entry *entry, struct event *e,
                       struct err *err)
 {

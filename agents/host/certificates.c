@@ -205,7 +205,7 @@ void inspect_certificates(struct json_object *request, struct json_object *facts
 
 /*
  * This host's certificates stay good, also where its address has changed: looked at when clusterd
- * starts, and then every five minutes (clusterd/shell/certificates.h).
+ * starts, and then every five minutes (clusterd/shell/host/certificates.h).
  */
 
 #define OWN_PEM_MAX       65536

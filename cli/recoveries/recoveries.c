@@ -39,11 +39,11 @@ enum phrase {
 /* Histories outlive upgrades: add a new wording, and never remove an old one. */
 /* released wording */
 static const char *const phrases[PHRASES][WORDINGS] = {
-    /* clusterd/shell/trail.c */
+    /* clusterd/shell/consensus/trail.c */
     [REJECTED] = {" - rejected: "},
     [SAME_BOOT] = {" is up again"},
     [FENCED_NODE] = {" (of node '"},
-    /* clusterd/shell/decider.c */
+    /* clusterd/shell/cluster/decider.c */
     [LAST_CONTACT] = {"; the last contact with the node was ", "; it was last heard "},
     /* clusterd/core/describe.c */
     [FENCE_JOB] = {"fence node '"},

@@ -1,8 +1,8 @@
 /*
  * hung_libvirt.h - a node whose libvirtd does not respond (N6).
  *
- * The node restarts libvirtd (shell/libvirt_watch.h) and reports the result. If the restart has failed, the
- * coordinator fences the node after libvirt_fence_ms.
+ * The node restarts libvirtd (shell/vm/libvirt_watch.h) and reports the result. If the restart has failed,
+ * the coordinator fences the node after libvirt_fence_ms.
  */
 #ifndef CLUSTERD_CORE_HUNG_LIBVIRT_H
 #define CLUSTERD_CORE_HUNG_LIBVIRT_H

@@ -7,7 +7,7 @@
 
 #include "core/op/storage_firmware.h"
 #include "core/state_edit.h"
-#include "shell/progress.h"
+#include "shell/base/progress.h"
 
 /* Of so many VMs so many have left. */
 static double drained(const struct state *s, const struct op *op)

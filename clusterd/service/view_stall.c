@@ -7,7 +7,7 @@
 
 #include "common/units.h"
 #include "core/cancel.h"
-#include "shell/progress.h"
+#include "shell/base/progress.h"
 
 #define JOB_STALL_MS  60000  /* an agent is running */
 #define WAIT_STALL_MS 300000 /* no agent is running */

@@ -1,68 +1,70 @@
 # Facts -> journal -> core -> effects.
 noinst_LIBRARIES += libshell.a
 libshell_a_SOURCES = \
-	clusterd/shell/address.c clusterd/shell/address.h \
-	clusterd/shell/agent_output.c clusterd/shell/agent_output.h \
-	clusterd/shell/alerting.c clusterd/shell/alerting.h \
-	clusterd/shell/arbiter.c clusterd/shell/arbiter.h \
-	clusterd/shell/base.c clusterd/shell/base.h \
-	clusterd/shell/bridges.c clusterd/shell/bridges.h \
-	clusterd/shell/cancel.c clusterd/shell/cancel.h \
-	clusterd/shell/certificates.c clusterd/shell/certificates.h \
-	clusterd/shell/counts.c clusterd/shell/counts.h \
-	clusterd/shell/deadlines.c clusterd/shell/deadlines.h \
-	clusterd/shell/decider.c clusterd/shell/decider.h \
-	clusterd/shell/departure.c clusterd/shell/departure.h \
-	clusterd/shell/digest.c clusterd/shell/digest.h \
-	clusterd/shell/driver.c clusterd/shell/driver.h \
-	clusterd/shell/fence_prestart.c clusterd/shell/fence_prestart.h \
-	clusterd/shell/fence_probe.c clusterd/shell/fence_probe.h \
-	clusterd/shell/fencing.c clusterd/shell/fencing.h \
-	clusterd/shell/firmware.c clusterd/shell/firmware.h \
-	clusterd/shell/follow.c clusterd/shell/follow.h \
-	clusterd/shell/app_checks.c clusterd/shell/app_checks.h \
-	clusterd/shell/uplinks.c clusterd/shell/uplinks.h \
-	clusterd/shell/guests.c clusterd/shell/guests.h \
-	clusterd/shell/images.c clusterd/shell/images.h \
-	clusterd/shell/intake.c clusterd/shell/intake.h \
-	clusterd/shell/inventory.c clusterd/shell/inventory.h \
-	clusterd/shell/job.c clusterd/shell/job.h \
-	clusterd/shell/job_params.c clusterd/shell/job_params.h \
-	clusterd/shell/job_result.c clusterd/shell/job_result.h \
-	clusterd/shell/jobs.c clusterd/shell/jobs.h \
-	clusterd/shell/load.c clusterd/shell/load.h \
-	clusterd/shell/load_counters.c clusterd/shell/load_counters.h \
-	clusterd/shell/lease.c clusterd/shell/lease.h \
-	clusterd/shell/libvirt_watch.c clusterd/shell/libvirt_watch.h \
-	clusterd/shell/listing.c clusterd/shell/listing.h \
-	clusterd/shell/local_state.c clusterd/shell/local_state.h \
-	clusterd/shell/members.c clusterd/shell/members.h \
-	clusterd/shell/members_order.c \
-	clusterd/shell/networks.c clusterd/shell/networks.h \
-	clusterd/shell/noted.c clusterd/shell/noted.h \
-	clusterd/shell/outbox.c clusterd/shell/outbox.h \
-	clusterd/shell/params.c clusterd/shell/params.h \
-	clusterd/shell/persist.c clusterd/shell/persist.h \
-	clusterd/shell/places.c clusterd/shell/places.h \
-	clusterd/shell/presence.c clusterd/shell/presence.h \
-	clusterd/shell/probe.c clusterd/shell/probe.h \
-	clusterd/shell/processors.c clusterd/shell/processors.h \
-	clusterd/shell/progress.c clusterd/shell/progress.h \
-	clusterd/shell/proposals.c clusterd/shell/proposals.h \
-	clusterd/shell/pulse.c clusterd/shell/pulse.h \
-	clusterd/shell/remote.c clusterd/shell/remote.h \
-	clusterd/shell/runs.c clusterd/shell/runs.h \
-	clusterd/shell/self_stop.c clusterd/shell/self_stop.h \
-	clusterd/shell/settings.h \
+	clusterd/ports/address.h \
+	clusterd/ports/network.h \
+	clusterd/ports/ports.h \
+	clusterd/shell/base/base.c clusterd/shell/base/base.h \
+	clusterd/shell/base/local_state.c clusterd/shell/base/local_state.h \
+	clusterd/shell/base/outbox.c clusterd/shell/base/outbox.h \
+	clusterd/shell/base/presence.c clusterd/shell/base/presence.h \
+	clusterd/shell/base/progress.c clusterd/shell/base/progress.h \
+	clusterd/shell/base/settings.h \
+	clusterd/shell/cluster/arbiter.c clusterd/shell/cluster/arbiter.h \
+	clusterd/shell/cluster/deadlines.c clusterd/shell/cluster/deadlines.h \
+	clusterd/shell/cluster/decider.c clusterd/shell/cluster/decider.h \
+	clusterd/shell/cluster/departure.c clusterd/shell/cluster/departure.h \
+	clusterd/shell/cluster/members.c clusterd/shell/cluster/members.h \
+	clusterd/shell/cluster/members_order.c \
+	clusterd/shell/cluster/self_stop.c clusterd/shell/cluster/self_stop.h \
+	clusterd/shell/cluster/watchdog.c clusterd/shell/cluster/watchdog.h \
+	clusterd/shell/consensus/counts.c clusterd/shell/consensus/counts.h \
+	clusterd/shell/consensus/digest.c clusterd/shell/consensus/digest.h \
+	clusterd/shell/consensus/driver.c clusterd/shell/consensus/driver.h \
+	clusterd/shell/consensus/intake.c clusterd/shell/consensus/intake.h \
+	clusterd/shell/consensus/lease.c clusterd/shell/consensus/lease.h \
+	clusterd/shell/consensus/persist.c clusterd/shell/consensus/persist.h \
+	clusterd/shell/consensus/proposals.c clusterd/shell/consensus/proposals.h \
+	clusterd/shell/consensus/pulse.c clusterd/shell/consensus/pulse.h \
+	clusterd/shell/consensus/status.c clusterd/shell/consensus/status.h \
+	clusterd/shell/consensus/trail.c clusterd/shell/consensus/trail.h \
+	clusterd/shell/consensus/witness.c clusterd/shell/consensus/witness.h \
+	clusterd/shell/host/address.c clusterd/shell/host/address.h \
+	clusterd/shell/host/bridges.c clusterd/shell/host/bridges.h \
+	clusterd/shell/host/certificates.c clusterd/shell/host/certificates.h \
+	clusterd/shell/host/load.c clusterd/shell/host/load.h \
+	clusterd/shell/host/load_counters.c clusterd/shell/host/load_counters.h \
+	clusterd/shell/host/networks.c clusterd/shell/host/networks.h \
+	clusterd/shell/host/probe.c clusterd/shell/host/probe.h \
+	clusterd/shell/host/processors.c clusterd/shell/host/processors.h \
+	clusterd/shell/host/uplinks.c clusterd/shell/host/uplinks.h \
+	clusterd/shell/host/volume_check.c clusterd/shell/host/volume_check.h \
+	clusterd/shell/host/volumes.c clusterd/shell/host/volumes.h \
+	clusterd/shell/job/alerting.c clusterd/shell/job/alerting.h \
+	clusterd/shell/job/cancel.c clusterd/shell/job/cancel.h \
+	clusterd/shell/job/fence_prestart.c clusterd/shell/job/fence_prestart.h \
+	clusterd/shell/job/fence_probe.c clusterd/shell/job/fence_probe.h \
+	clusterd/shell/job/fencing.c clusterd/shell/job/fencing.h \
+	clusterd/shell/job/job.c clusterd/shell/job/job.h \
+	clusterd/shell/job/job_params.c clusterd/shell/job/job_params.h \
+	clusterd/shell/job/job_result.c clusterd/shell/job/job_result.h \
+	clusterd/shell/job/jobs.c clusterd/shell/job/jobs.h \
+	clusterd/shell/run/agent_output.c clusterd/shell/run/agent_output.h \
+	clusterd/shell/run/params.c clusterd/shell/run/params.h \
+	clusterd/shell/run/remote.c clusterd/shell/run/remote.h \
+	clusterd/shell/run/runs.c clusterd/shell/run/runs.h \
 	clusterd/shell/shell.c clusterd/shell/shell.h \
 	clusterd/shell/shell_entry.c \
 	clusterd/shell/shell_impl.h \
 	clusterd/shell/shell_query.c \
-	clusterd/shell/status.c clusterd/shell/status.h \
-	clusterd/shell/trail.c clusterd/shell/trail.h \
-	clusterd/shell/volume_check.c clusterd/shell/volume_check.h \
-	clusterd/shell/volumes.c clusterd/shell/volumes.h \
-	clusterd/shell/watchdog.c clusterd/shell/watchdog.h \
-	clusterd/shell/witness.c clusterd/shell/witness.h \
-	clusterd/shell/writes.c clusterd/shell/writes.h \
-	clusterd/ports/address.h clusterd/ports/network.h clusterd/ports/ports.h
+	clusterd/shell/vm/app_checks.c clusterd/shell/vm/app_checks.h \
+	clusterd/shell/vm/firmware.c clusterd/shell/vm/firmware.h \
+	clusterd/shell/vm/follow.c clusterd/shell/vm/follow.h \
+	clusterd/shell/vm/guests.c clusterd/shell/vm/guests.h \
+	clusterd/shell/vm/images.c clusterd/shell/vm/images.h \
+	clusterd/shell/vm/inventory.c clusterd/shell/vm/inventory.h \
+	clusterd/shell/vm/libvirt_watch.c clusterd/shell/vm/libvirt_watch.h \
+	clusterd/shell/vm/listing.c clusterd/shell/vm/listing.h \
+	clusterd/shell/vm/noted.c clusterd/shell/vm/noted.h \
+	clusterd/shell/vm/places.c clusterd/shell/vm/places.h \
+	clusterd/shell/vm/writes.c clusterd/shell/vm/writes.h

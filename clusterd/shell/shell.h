@@ -19,7 +19,7 @@
 
 #include "core/core.h"
 #include "ports/ports.h"
-#include "shell/settings.h"
+#include "shell/base/settings.h"
 
 struct shell;
 
@@ -68,7 +68,8 @@ int shell_force(struct shell *sh, node_set down, node_set alive, const char *by,
 /* `cluster create`: the first creation although configured nodes are absent (A10). 0, or err says why not. */
 int shell_create(struct shell *sh, struct err *err);
 /* Has a node run the program `host` with this action (inspect, probe, life) and request, JSON
- * (shell/remote.h). Its answer comes by client_port.told; or by .answer what was in the way, maybe at once.
+ * (shell/run/remote.h). Its answer comes by client_port.told; or by .answer what was in the way, maybe at
+ * once.
  */
 void shell_ask(struct shell *sh, uint64_t request, uint32_t node, const char *action, const char *text,
                uint32_t timeout_ms);

@@ -1,6 +1,6 @@
 /* shell_entry.c - the entry points: what comes in, and what an operator orders. */
 #include "shell/shell.h"
-#include "shell/agent_output.h"
+#include "shell/run/agent_output.h"
 #include "shell/shell_impl.h"
 
 #include <inttypes.h>

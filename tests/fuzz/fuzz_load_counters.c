@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "shell/load_counters.h"
+#include "shell/host/load_counters.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

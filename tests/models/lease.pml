@@ -1,6 +1,6 @@
 /*
  * lease.pml - the lease under which a node pets its watchdog, and the deadline after which its VMs start elsewhere
- * without a fence (W1, W2, W3; S3). Not in it: that the coordinator's answer alone counts as well (shell/pulse.h).
+ * without a fence (W1, W2, W3; S3). Not in it: that the coordinator's answer alone counts as well (shell/consensus/pulse.h).
  *
  * Invariants: (S3) when the takeover deadline has passed, the lost node runs nothing: its VMs have ended or its
  * watchdog has reset it, and it holds no lease under which it could start one.

@@ -17,7 +17,7 @@
  *   agent = WRITES      agents/move/warm.c: warm_save(); `file` is PART while libvirt writes it, WHOLE when QEMU has ended
  *   NAMES, TOLD         agents/move/save.c: publish(); NAMED: it is synced, and has its checksum. Only then `told`: warm_tell()
  *   BACK, GOES          agents/move/save.c: fail_ended()
- *   again, AGAIN        shell/job_result.c: save_again(); agents/move/save.c: take_up()
+ *   again, AGAIN        shell/job/job_result.c: save_again(); agents/move/save.c: take_up()
  *   INCOMING, told      agents/move/restore.c: follow(), finish()
  *   restore()           agents/move/restore.c: absent(), restore_in()
  *

@@ -93,7 +93,7 @@ static void nothing_missed(struct rig *r)
     decisions_fini(&d);
 }
 
-/* What the shell makes of it (shell/presence.c). */
+/* What the shell makes of it (shell/base/presence.c). */
 static void see_stopped(struct rig *r)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {

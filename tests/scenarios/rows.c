@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "shell/trail.h"
+#include "shell/consensus/trail.h"
 
 static FILE *file;
 static struct base base;

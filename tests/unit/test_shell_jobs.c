@@ -10,7 +10,7 @@
 
 #include "core/state_edit.h"
 #include "journal/internal.h"
-#include "shell/agent_output.h"
+#include "shell/run/agent_output.h"
 #include "tests/unit/shell_kit.h"
 
 /* ---------------------------------------------------------------------------------------------------- jobs

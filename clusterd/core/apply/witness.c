@@ -1,4 +1,4 @@
-/* witness.c - where the disk witness is (A12). The journal has it as a member, and shell/witness.c
+/* witness.c - where the disk witness is (A12). The journal has it as a member, and shell/consensus/witness.c
  * opens it. */
 #include "core/op/op.h"
 

@@ -1,7 +1,7 @@
 /*
  * app_check.c - what the cluster does when the application in a guest fails its check (G3).
  *
- * The VM's node counts failures and observes the grace period (shell/app_checks.c). This file has the
+ * The VM's node counts failures and observes the grace period (shell/vm/app_checks.c). This file has the
  * conditions that need the state of the whole cluster.
  */
 #include "core/guest/guest.h"

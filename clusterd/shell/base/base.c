@@ -1,0 +1,74 @@
+#include "shell/base/base.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#define STALL_MS 5000 /* this daemon itself stood still: what it has not heard meanwhile proves nothing */
+
+void base_log(struct base *b, enum log_level level, const char *fmt, ...)
+{
+    char text[1024];
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    b->p.client.log(b->p.client.ctx, level, text);
+}
+
+void base_fail(struct base *b, const char *fmt, ...)
+{
+    char text[1024];
+    va_list ap;
+
+    if (b->failed) {
+        return;
+    }
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    b->failed = true;
+    base_log(b, LOG_L_ERROR, "alarm: clusterd is exiting: %s", text);
+}
+
+void base_fail_read(struct base *b, const char *what, uint64_t index, const struct err *err)
+{
+    if (err->rc != RC_REFUSED) {
+        base_fail(b, "cannot read %s %llu: %s", what, (unsigned long long)index, err->msg);
+        return;
+    }
+    b->outdated = !b->failed;
+    base_fail(b, "cannot use %s %llu: %s; %s; nothing was changed on this node, and its VMs keep running",
+              what, (unsigned long long)index, err->msg, err->hint);
+}
+
+void base_clock(struct base *b)
+{
+    uint64_t now = b->p.clock.now_ms(b->p.clock.ctx);
+
+    if (now >= b->now + STALL_MS) {
+        b->awake_ms = now;
+    }
+    b->now = now > b->now ? now : b->now;
+}
+
+void base_refuse_newer(const struct base *b, unsigned level, struct err *err)
+{
+    (void)refuse_newer(err,
+                       "it was written by a newer clusterd and requires feature level %u, but this clusterd "
+                       "supports only level %u",
+                       level, b->cfg.feature_level);
+}
+
+void base_put(struct base *b, struct event *e, const char *key, const char *fmt, ...)
+{
+    char value[EVENT_VALUE_MAX + 1];
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(value, sizeof value, fmt, ap);
+    va_end(ap);
+    if (event_put(e, key, value) != 0) {
+        base_fail(b, "out of memory");
+    }
+}

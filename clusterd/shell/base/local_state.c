@@ -1,0 +1,142 @@
+#include "shell/base/local_state.h"
+
+#define WELL_MS 500 /* a coordinator is heard more often */
+
+#define MANY_ADDITIONS   16
+#define ADDITIONS_GAP_MS 3000
+
+void replica_fini(struct replica *r)
+{
+    journal_free(r->j);
+    state_free(r->st);
+    state_free(r->known);
+}
+
+const struct node *replica_self(const struct replica *r)
+{
+    const struct node *n = state_node(r->st, r->base->cfg.self);
+
+    return n != NULL && n->session == r->base->cfg.session ? n : NULL;
+}
+
+bool replica_is_current(const struct replica *r)
+{
+    return journal_is_open(r->j) && journal_heard_lately(r->j, r->base->now) && !r->rebuild &&
+           r->applied >= journal_heard_commit(r->j);
+}
+
+bool replica_is_led(const struct replica *r)
+{
+    uint64_t slack = journal_is_coordinator(r->j) ? journal_slack_ms(r->j) : 0;
+
+    return journal_is_open(r->j) && r->base->now < journal_heard_ms(r->j) + WELL_MS + slack;
+}
+
+bool replica_leads(const struct replica *r)
+{
+    return journal_is_coordinator(r->j) && journal_is_open(r->j) && !r->rebuild && r->st->term == r->term;
+}
+
+const char *replica_node_name(const struct replica *r, uint32_t id)
+{
+    const struct node *n = state_node(r->st, id);
+
+    return n != NULL ? n->name : "";
+}
+
+bool replica_has_member(const struct replica *r, uint32_t node)
+{
+    const struct journal_members *m = journal_members(r->j);
+
+    for (size_t i = 0; i < m->n; i++) {
+        if (m->v[i].node == node) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool replica_is_removed(const struct replica *r)
+{
+    bool removed = false;
+
+    for (unsigned i = 0; i < r->st->ops; i++) { /* the last word counts */
+        const struct op *o = &r->st->op[i];
+
+        if (o->node == r->base->cfg.self && (o->kind == OP_NODE_ADD || o->kind == OP_NODE_REMOVE) &&
+            o->state != OPS_FAILED) {
+            removed = o->kind == OP_NODE_REMOVE;
+        }
+    }
+    return removed;
+}
+
+unsigned replica_votes(const struct replica *r, node_set nodes, unsigned *all)
+{
+    const struct journal_members *m = journal_members(r->j);
+    unsigned votes = 0;
+
+    *all = 0;
+    for (size_t i = 0; i < m->n; i++) {
+        bool in = m->v[i].kind == JOURNAL_WITNESS
+                      ? nodes != 0 && journal_witness_favours(r->j)
+                      : m->v[i].node <= NODES_MAX && (nodes & NODE_BIT(m->v[i].node)) != 0;
+
+        *all += m->v[i].votes;
+        votes += in ? m->v[i].votes : 0;
+    }
+    return votes;
+}
+
+bool replica_renew(struct replica *r, struct state *fresh, uint64_t index)
+{
+    if (fresh == NULL) {
+        base_fail(r->base, "out of memory");
+        return false;
+    }
+    replica_keep(r, r->st, fresh);
+    r->st = fresh;
+    r->applied = index;
+    r->rebuild = false;
+    r->listener.renewed(r->listener.ctx);
+    return true;
+}
+
+void replica_keep(struct replica *r, struct state *old, const struct state *fresh)
+{
+    if (r->known == NULL && old->index > fresh->index) {
+        r->known = old;
+    } else {
+        state_free(old);
+    }
+}
+
+const struct state *replica_known(const struct replica *r)
+{
+    return r->known != NULL ? r->known : r->st;
+}
+
+void replica_forget(struct replica *r)
+{
+    if (r->known != NULL && (replica_is_current(r) || r->st->index >= r->known->index)) {
+        state_free(r->known);
+        r->known = NULL;
+    }
+}
+
+void replica_count_additions(struct replica *r, const struct event *e)
+{
+    if (e->kind == EV_CMD_VM_ADD) {
+        r->additions = r->base->now < r->added_ms + ADDITIONS_GAP_MS ? r->additions + 1 : 1;
+        r->added_ms = r->base->now;
+    } else if (event_who(e->kind) == 'C') {
+        r->additions = 0; /* it may be a start, which waits for the checks */
+    }
+}
+
+uint64_t replica_adding_until_ms(const struct replica *r)
+{
+    uint64_t until = r->added_ms + ADDITIONS_GAP_MS;
+
+    return r->additions >= MANY_ADDITIONS && r->base->now < until ? until : 0;
+}

@@ -1,0 +1,132 @@
+#include "shell/base/outbox.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/hash.h"
+
+#define LOST_MS 60000 /* a message that has not come back after this time is repeated anyway */
+
+struct outgoing {
+    struct outgoing *next;
+    size_t len;
+    uint8_t data[];
+};
+
+void outbox_init(struct outbox *out, struct base *base)
+{
+    *out = (struct outbox){.base = base, .end = &out->first, .retry_ms = NEVER};
+}
+
+void outbox_fini(struct outbox *out)
+{
+    while (out->first != NULL) {
+        struct outgoing *o = out->first;
+
+        out->first = o->next;
+        free(o);
+    }
+}
+
+/* Returns false if the message is dropped. */
+static bool send_or_queue(struct outbox *out, const void *data, size_t len)
+{
+    struct message_port *msg = &out->base->p.msg;
+    int rc = out->first == NULL ? msg->send(msg->ctx, data, len) : RC_BUSY;
+    struct outgoing *o;
+
+    if (rc != RC_BUSY) {
+        return rc == 0;
+    }
+    if (out->n >= OUTGOING_MAX || (o = malloc(sizeof *o + len)) == NULL) {
+        return false;
+    }
+    o->next = NULL;
+    o->len = len;
+    memcpy(o->data, data, len);
+    *out->end = o;
+    out->end = &o->next;
+    out->n++;
+    return true;
+}
+
+static uint64_t hash_of(const void *data, size_t len)
+{
+    return hash_bytes((struct hash){0, 0}, data, len).lo;
+}
+
+static struct in_flight *in_flight_at(struct outbox *out, unsigned i)
+{
+    return &out->in_flight[(out->oldest + i) % IN_FLIGHT_MAX];
+}
+
+static void drop_oldest(struct outbox *out, unsigned count)
+{
+    out->oldest = (out->oldest + count) % IN_FLIGHT_MAX;
+    out->in_flights -= count;
+}
+
+static void send_tracked(struct outbox *out, const void *data, size_t len, uint64_t hash)
+{
+    if (send_or_queue(out, data, len)) {
+        drop_oldest(out, out->in_flights == IN_FLIGHT_MAX ? 1 : 0);
+        *in_flight_at(out, out->in_flights++) = (struct in_flight){hash, out->base->now};
+    }
+}
+
+void outbox_send(struct outbox *out, const void *data, size_t len)
+{
+    send_tracked(out, data, len, hash_of(data, len));
+}
+
+void outbox_repeat(struct outbox *out, const void *data, size_t len)
+{
+    uint64_t hash = hash_of(data, len);
+
+    for (unsigned i = 0; i < out->in_flights; i++) {
+        const struct in_flight *f = in_flight_at(out, i);
+
+        if (f->hash == hash && out->base->now < f->sent_ms + LOST_MS) {
+            return;
+        }
+    }
+    send_tracked(out, data, len, hash);
+}
+
+uint64_t outbox_returned(struct outbox *out, const void *data, size_t len)
+{
+    uint64_t hash = hash_of(data, len);
+
+    for (unsigned i = 0; i < out->in_flights; i++) {
+        const struct in_flight *f = in_flight_at(out, i);
+
+        if (f->hash == hash) {
+            drop_oldest(out, i + 1); /* corosync keeps the order, so earlier ones are lost */
+            out->transit_ms = out->base->now - f->sent_ms;
+            return out->transit_ms;
+        }
+    }
+    return 0;
+}
+
+void outbox_forget(struct outbox *out)
+{
+    out->in_flights = 0;
+}
+
+void outbox_flush(struct outbox *out)
+{
+    struct message_port *msg = &out->base->p.msg;
+
+    while (out->first != NULL && msg->send(msg->ctx, out->first->data, out->first->len) != RC_BUSY) {
+        struct outgoing *o = out->first;
+
+        out->first = o->next;
+        out->n--;
+        free(o);
+    }
+    if (out->first == NULL) {
+        out->end = &out->first;
+    }
+    out->retry_ms = out->first == NULL ? NEVER : out->base->now + OUTGOING_RETRY_MS;
+}

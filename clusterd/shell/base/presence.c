@@ -1,0 +1,325 @@
+#include "shell/base/presence.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define LOOK_MS                                                                                              \
+    1000 /* between two looks; what ails a node is said as often, by an observer as well (observer.c) */
+#define AILS_MS   5000  /* what passes sooner is no ailment; what was not repeated for so long is over */
+#define LATE_MS   30000 /* what a node runs is known within a second of its coming */
+#define BACK_MS   5000  /* … and sooner is said that a node is back that was lost: its VMs may be down */
+#define SILENT_MS 60000 /* longer than a disk that hangs, and is reset, may hold up a daemon */
+#define HELD_MS   1500  /* own words come back sooner, unless corosync is forming a ring */
+#define PROOF_MS  250   /* after a gap the next one is said so soon: it proves the ring (S2) */
+#define DEAF_MS   3000  /* where no term is open it says something each second (say_ailments()) */
+#define BEAT_MS   2000  /* a heartbeat on the witness is written some times a second */
+#define LAST_MS   500   /* … and the last one of a dead host is read no later after the ring has lost it */
+#define ALONE_MS  2000  /* corosync's quorum word lags behind each change of the ring */
+
+/* ---- this node ---- */
+
+/* True once it has lasted. */
+static bool lasts(const struct presence *p, uint64_t *since_ms, bool is_so)
+{
+    *since_ms = !is_so ? 0 : *since_ms != 0 ? *since_ms : p->base->now;
+    return is_so && p->base->now >= *since_ms + AILS_MS;
+}
+
+static void say_ailments(struct presence *p, bool blind, bool unstored)
+{
+    uint8_t text[] = {SHELL_AILS, SHELL_MESSAGE_FORMAT, 0};
+
+    if (lasts(p, &p->blind_ms, blind)) {
+        text[2] |= 1u << AIL_BLIND;
+    }
+    if (lasts(p, &p->unstored_ms, unstored)) {
+        text[2] |= 1u << AIL_UNSTORED;
+    }
+    /* Where the journal says nothing: does it come back? (S2) */
+    if (text[2] != 0 || !replica_is_led(p->replica)) {
+        outbox_repeat(p->outbox, text, sizeof text);
+    }
+}
+
+/* ---- all of them ---- */
+
+static bool said(const struct presence *p, uint32_t node, enum ailment what)
+{
+    uint64_t ms = p->peer[node].said_ms[what];
+
+    return ms != 0 && p->base->now < ms + AILS_MS;
+}
+
+/* A2: who counts is the clusterd that speaks. One that lives says something many times a second. */
+static bool is_silent(const struct presence *p, uint32_t node)
+{
+    uint64_t heard = p->peer[node].heard_ms, came = p->peer[node].came_ms;
+
+    heard = heard > came ? heard : came;
+    heard = heard > p->base->awake_ms ? heard : p->base->awake_ms;
+    heard = heard > p->formed_ms ? heard : p->formed_ms;
+    return node != p->base->cfg.self && p->base->now >= heard + SILENT_MS;
+}
+
+/* C3, N1: it is there, and does not get ready in this term, for so long that it may never be. */
+static bool is_late(struct presence *p, uint32_t node)
+{
+    const struct node *n = state_node(p->replica->st, node);
+    uint64_t *since = &p->peer[node].unsaid_ms;
+    bool lost = n != NULL && n->state == NODE_UNCLEAN;
+    bool unsaid = n != NULL && (lost || n->state == NODE_JOINING ||
+                                (n->state == NODE_ONLINE && n->inventory_term != p->replica->st->term));
+
+    *since = !unsaid ? 0 : *since != 0 ? *since : p->base->now;
+    return unsaid && p->base->now >= *since + (lost ? BACK_MS : LATE_MS);
+}
+
+/* Who has not been seen since there is a quorum again: its switch port, or its host, may just be slower. */
+static node_set coming(const struct presence *p)
+{
+    uint64_t since = p->gathered_ms;
+
+    return since != 0 && p->base->now < since + p->replica->st->opt.restart_grace_ms ? ~p->seen : 0;
+}
+
+/* N2: its clusterd was asked to end. Who updates corosync stops and starts it as well, in seconds. */
+static bool is_stopped(struct presence *p, uint32_t node)
+{
+    const struct node *n = state_node(p->replica->st, node);
+    uint64_t *gone = &p->peer[node].gone_ms;
+
+    if ((p->ring & NODE_BIT(node)) != 0) {
+        *gone = 0;
+        p->peer[node].gone_wall_ms = 0;
+    } else if (*gone == 0) {
+        *gone = p->base->now;
+        p->peer[node].gone_wall_ms = p->base->p.clock.wall_ms(p->base->p.clock.ctx);
+    }
+    return n != NULL && n->stopped &&
+           (*gone == 0 || p->base->now < *gone + p->replica->st->opt.restart_grace_ms);
+}
+
+/* A12: who writes to the witness; of those who are out of the ring, since then. */
+static void look_at_witness(struct presence *p, struct world *w)
+{
+    struct journal_witness_status s;
+
+    journal_witness_status(p->replica->j, &s);
+    p->writing = w->beating = 0;
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        uint64_t gone = p->peer[id].gone_ms;
+
+        if (s.here && s.beat_ms[id] != 0 && p->base->now < s.beat_ms[id] + BEAT_MS) {
+            p->writing |= NODE_BIT(id);
+            w->beating |= gone != 0 && s.beat_ms[id] > gone + LAST_MS ? NODE_BIT(id) : 0;
+        }
+    }
+}
+
+/* By this host's clock, and what it takes for the time of the day. */
+static bool is_quiet(const struct presence *p)
+{
+    const struct clock_port *c = &p->base->p.clock;
+    unsigned minute = c->minute != NULL ? c->minute(c->ctx) : (unsigned)(c->wall_ms(c->ctx) / 60000 % 1440);
+
+    return hours_have(p->replica->st->opt.quiet_hours, minute);
+}
+
+static void look(struct presence *p, struct world *w)
+{
+    w->present = w->stopped = w->observing = w->blind = w->unstored = w->late = w->barred = 0;
+    w->ring = p->ring;
+    w->coming = coming(p);
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        node_set bit = NODE_BIT(id);
+
+        w->stopped |= is_stopped(p, id) ? bit : 0;
+        if ((p->group & bit) == 0) {
+            p->peer[id].unsaid_ms = 0;
+            continue;
+        }
+        if (is_late(p, id)) {
+            *(node_barred_by(p->replica->st, &p->replica->st->node[id]) != NULL ? &w->barred : &w->late) |=
+                bit;
+        }
+        w->blind |= said(p, id, AIL_BLIND) ? bit : 0;
+        w->unstored |= said(p, id, AIL_UNSTORED) ? bit : 0;
+        if (said(p, id, AIL_OBSERVING)) {
+            w->observing |= bit; /* it takes no part */
+        } else if (!is_silent(p, id)) {
+            w->present |= bit;
+        }
+    }
+    w->late &= w->present;
+    w->barred &= w->present;
+    w->quiet = is_quiet(p);
+    look_at_witness(p, w);
+}
+
+/* Once, when it begins: `status` names it for as long as it lasts. */
+static void log_news(struct presence *p, const struct world *w)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const char *ails = core_ailment(w, id);
+
+        if (ails != NULL && ails != core_ailment(&p->world, id) && (w->stopped & NODE_BIT(id)) == 0) {
+            base_log(p->base, LOG_L_ERROR, "alarm: node %u is unhealthy: %s", id, ails);
+        }
+        if ((p->group & NODE_BIT(id)) != 0 && ((w->present | w->observing) & NODE_BIT(id)) == 0 &&
+            (p->world.present & NODE_BIT(id)) != 0) {
+            base_log(p->base, LOG_L_ERROR,
+                     "alarm: clusterd on node %u appears to be hung: no heartbeat for %u s", id,
+                     SILENT_MS / 1000);
+        }
+    }
+}
+
+static bool is_same(const struct world *a, const struct world *b)
+{
+    return a->witness == b->witness && a->quiet == b->quiet &&
+           memcmp(a, b, offsetof(struct world, witness)) == 0;
+}
+
+bool presence_consider(struct presence *p, bool blind, bool unstored)
+{
+    struct world w = p->world;
+
+    if (p->base->now < p->look_ms) {
+        return false;
+    }
+    if (p->base->now >= p->said_ms + LOOK_MS) {
+        p->said_ms = p->base->now;
+        say_ailments(p, blind, unstored);
+    }
+    p->look_ms = p->said_ms + LOOK_MS; /* a look between two puts off no word */
+    look(p, &w);
+    if (is_same(&w, &p->world)) {
+        return false;
+    }
+    log_news(p, &w);
+    p->world = w;
+    return true;
+}
+
+uint64_t presence_next_ms(const struct presence *p)
+{
+    return p->look_ms;
+}
+
+/* ---- what comes in ---- */
+
+void presence_view(struct presence *p, node_set group, node_set ring, bool quorate)
+{
+    if (quorate && !p->quorate && p->base->now >= p->alone_ms + ALONE_MS) {
+        p->gathered_ms = p->base->now;
+        p->seen = 0;
+    } else if (!quorate && p->quorate) {
+        p->alone_ms = p->base->now;
+    }
+    p->seen |= ring;
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if ((group & ~p->group & NODE_BIT(id)) != 0) {
+            p->peer[id].came_ms = p->base->now;
+        }
+    }
+    p->group = group;
+    p->ring = ring;
+    p->quorate = quorate;
+    p->formed_ms = p->base->now;
+    p->look_ms = 0;
+    if (!journal_is_large(p->replica->j)) { /* a large cluster can have many changes in a row */
+        p->said_ms = 0;                     /* a new ring wants to hear of everybody */
+    }
+}
+
+void presence_heard(struct presence *p, uint32_t node)
+{
+    if (node >= 1 && node <= NODES_MAX) {
+        if (is_silent(p, node)) {
+            p->look_ms = 0;
+        }
+        if (node == p->base->cfg.self && p->base->now > p->peer[node].heard_ms + HELD_MS) {
+            p->steady_ms = p->base->now;
+            p->said_ms = p->base->now + PROOF_MS - LOOK_MS;
+            if (p->look_ms != 0) { /* A15: news that is waiting for a look must not wait longer */
+                p->look_ms = p->said_ms + LOOK_MS;
+            }
+        }
+        p->peer[node].heard_ms = p->word_ms = p->base->now;
+    }
+}
+
+void presence_ails(struct presence *p, uint32_t node, unsigned what)
+{
+    for (int ail = 0; ail < AILMENTS && node >= 1 && node <= NODES_MAX; ail++) {
+        if ((what & 1u << ail) != 0) {
+            p->look_ms = said(p, node, (enum ailment)ail) ? p->look_ms : 0;
+            p->peer[node].said_ms[ail] = p->base->now;
+        }
+    }
+}
+
+/* All nodes see it in the journal, so that any of them can tell the operator. */
+static void note_refusal(struct presence *p, const struct event *e, const struct applied *a)
+{
+    struct err **refusal = &p->peer[e->origin <= NODES_MAX ? e->origin : 0].refusal;
+
+    free(*refusal);
+    *refusal = a->rc != 0 ? malloc(sizeof **refusal) : NULL;
+    if (*refusal != NULL) {
+        **refusal = a->err;
+    }
+}
+
+void presence_applied(struct presence *p, const struct event *e, const struct applied *a)
+{
+    if (e->kind != EV_NODE_UP) {
+        return;
+    }
+    if (a->rc == 0) { /* what its last daemon said is over */
+        memset(p->peer[e->node].said_ms, 0, sizeof p->peer[e->node].said_ms);
+        p->look_ms = 0;
+    }
+    if (!a->duplicate) {
+        note_refusal(p, e, a);
+    }
+}
+
+void presence_fini(struct presence *p)
+{
+    for (unsigned i = 0; i <= NODES_MAX; i++) {
+        free(p->peer[i].refusal);
+    }
+}
+
+/* ---- what others ask ---- */
+
+bool presence_is_deaf(const struct presence *p)
+{
+    uint64_t last = p->peer[p->base->cfg.self].heard_ms;
+
+    last = last > p->formed_ms ? last : p->formed_ms;
+    last = last > p->base->awake_ms ? last : p->base->awake_ms;
+    return p->quorate && !journal_is_open(p->replica->j) &&
+           p->base->now > last + p->base->p.msg.ring_ms(p->base->p.msg.ctx) + DEAF_MS;
+}
+
+const struct err *presence_refusal(const struct presence *p, uint32_t node)
+{
+    return node <= NODES_MAX && (p->group & NODE_BIT(node)) != 0 ? p->peer[node].refusal : NULL;
+}
+
+void presence_world(const struct presence *p, struct world *w)
+{
+    const struct journal_members *m = journal_members(p->replica->j);
+
+    *w = p->world;
+    w->witness = !journal_members_settled(p->replica->j);
+    for (size_t i = 0; i < m->n; i++) {
+        if (m->v[i].kind == JOURNAL_NODE && m->v[i].node <= NODES_MAX) {
+            w->members |= NODE_BIT(m->v[i].node);
+            w->unborn |= m->v[i].votes == 0 && m->v[i].incarnation == 0 ? NODE_BIT(m->v[i].node) : 0;
+        }
+        w->witness = w->witness || m->v[i].kind == JOURNAL_WITNESS;
+    }
+}

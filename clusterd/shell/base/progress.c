@@ -1,0 +1,189 @@
+#include "shell/base/progress.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/buf.h"
+
+#define PROGRESS_MS 500 /* between two broadcasts of one operation's progress */
+#define RATE_LOOKS  16  /* so many of them the rate is the mean of */
+
+/* Its own slot, else the oldest, which is its own from now on. */
+static unsigned slot_of(struct progress *p, uint64_t op)
+{
+    unsigned slot = 0;
+
+    for (unsigned i = 0; i < PROGRESS_MAX; i++) {
+        if (p->last[i].op == op) {
+            return i;
+        }
+        if (p->last[i].ms < p->last[slot].ms) {
+            slot = i;
+        }
+    }
+    memset(&p->last[slot], 0, sizeof p->last[slot]);
+    p->last[slot].op = op;
+    return slot;
+}
+
+static void note_change(struct progress *p, unsigned slot, bool changed)
+{
+    if (changed) {
+        p->last[slot].advanced_ms = p->base->p.clock.wall_ms(p->base->p.clock.ctx);
+    }
+}
+
+static void send(struct progress *p, struct buf *b)
+{
+    if (!b->failed) {
+        outbox_send(p->outbox, b->data, b->len);
+    }
+    buf_fini(b);
+}
+
+void progress_note(struct progress *p, uint64_t op, double fraction, bool tell)
+{
+    unsigned slot = slot_of(p, op);
+    struct buf b = BUF_INIT;
+
+    if (tell && p->last[slot].ms != 0 && p->base->now < p->last[slot].ms + PROGRESS_MS && fraction < 1) {
+        return;
+    }
+    /* Its own broadcast comes back rounded, which is no change. */
+    note_change(p, slot, fabs(fraction - p->last[slot].fraction) > 1e-5);
+    p->last[slot].fraction = fraction;
+    p->last[slot].ms = p->base->now;
+    if (tell) {
+        buf_u8(&b, SHELL_PROGRESS);
+        buf_u8(&b, SHELL_MESSAGE_FORMAT);
+        buf_u64(&b, op);
+        buf_u32(&b, (uint32_t)(fraction * 1e6));
+        send(p, &b);
+    }
+}
+
+/* The mean of the last looks, so that the expected end does not jump. What a guest writes meanwhile makes the
+ * total grow; less done than before is another disk, or another pass. */
+static void measure(struct progress *p, unsigned slot, uint64_t remaining, uint64_t total)
+{
+    struct progress_bytes *was = &p->last[slot].bytes;
+    uint64_t ms = p->base->now - p->last[slot].bytes_ms, done = total - remaining,
+             before = was->total - was->remaining;
+    double rate = (double)was->rate;
+
+    if (was->total == 0 || done < before || ms == 0) {
+        p->last[slot].looks = 0;
+        return;
+    }
+    p->last[slot].looks += p->last[slot].looks < RATE_LOOKS;
+    rate += ((double)(done - before) * 1000 / (double)ms - rate) / p->last[slot].looks;
+    was->rate = (uint64_t)rate;
+}
+
+void progress_note_bytes(struct progress *p, uint64_t op, uint64_t remaining, uint64_t total, bool tell)
+{
+    unsigned slot = slot_of(p, op);
+    struct buf b = BUF_INIT;
+
+    if (tell && p->last[slot].bytes_ms != 0 && p->base->now < p->last[slot].bytes_ms + PROGRESS_MS) {
+        return;
+    }
+    note_change(p, slot, remaining != p->last[slot].bytes.remaining || total != p->last[slot].bytes.total);
+    measure(p, slot, remaining, total);
+    p->last[slot].bytes.remaining = remaining;
+    p->last[slot].bytes.total = total;
+    p->last[slot].bytes_ms = p->last[slot].ms = p->base->now;
+    if (tell) {
+        buf_u8(&b, SHELL_BYTES);
+        buf_u8(&b, SHELL_MESSAGE_FORMAT);
+        buf_u64(&b, op);
+        buf_u64(&b, remaining);
+        buf_u64(&b, total);
+        send(p, &b);
+    }
+}
+
+void progress_note_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_t pass, bool tell)
+{
+    unsigned slot = slot_of(p, op);
+    struct progress_live *live = &p->last[slot].live;
+    struct buf b = BUF_INIT;
+
+    if (tell && p->last[slot].live_ms != 0 && p->base->now < p->last[slot].live_ms + PROGRESS_MS) {
+        return;
+    }
+    note_change(p, slot, pass != live->pass);
+    live->dirty = dirty;
+    live->pass = pass;
+    p->last[slot].live_ms = p->last[slot].ms = p->base->now;
+    if (tell) {
+        buf_u8(&b, SHELL_PASS);
+        buf_u8(&b, SHELL_MESSAGE_FORMAT);
+        buf_u64(&b, op);
+        buf_u64(&b, dirty);
+        buf_u32(&b, pass);
+        send(p, &b);
+    }
+}
+
+void progress_note_step(struct progress *p, uint64_t op, const char *text)
+{
+    unsigned slot = slot_of(p, op);
+    struct progress_live *live = &p->last[slot].live;
+
+    if (live->steps == STEPS_MAX) {
+        live->steps--;
+        memmove(live->step[0], live->step[1], sizeof live->step - sizeof live->step[0]);
+    }
+    (void)snprintf(live->step[live->steps++], PROGRESS_STEP, "%s", text);
+    live->post_copy =
+        live->post_copy || strstr(text, "(post-copy)") != NULL; /* as agents/move/steer.c words it */
+    p->last[slot].ms = p->base->now;
+}
+
+const struct progress_live *progress_live_of(const struct progress *p, uint64_t op)
+{
+    for (unsigned i = 0; i < PROGRESS_MAX; i++) {
+        if (p->last[i].op == op && op != 0) {
+            return p->last[i].live.pass != 0 || p->last[i].live.steps != 0 ? &p->last[i].live : NULL;
+        }
+    }
+    return NULL;
+}
+
+/* An operation without a slot may have lost it to others. It has not reported since the oldest of them did.
+ */
+int64_t progress_time_of(const struct progress *p, uint64_t op)
+{
+    uint64_t oldest = UINT64_MAX;
+
+    for (unsigned i = 0; i < PROGRESS_MAX; i++) {
+        if (p->last[i].op == op) {
+            return p->last[i].advanced_ms;
+        }
+        oldest = p->last[i].ms < oldest ? p->last[i].ms : oldest;
+    }
+    return oldest == 0 ? 0
+                       : p->base->p.clock.wall_ms(p->base->p.clock.ctx) - (int64_t)(p->base->now - oldest);
+}
+
+double progress_of(const struct progress *p, uint64_t op)
+{
+    for (unsigned i = 0; i < PROGRESS_MAX; i++) {
+        if (p->last[i].op == op && op != 0) {
+            return p->last[i].fraction;
+        }
+    }
+    return -1;
+}
+
+struct progress_bytes progress_bytes_of(const struct progress *p, uint64_t op)
+{
+    for (unsigned i = 0; i < PROGRESS_MAX; i++) {
+        if (p->last[i].op == op && op != 0) {
+            return p->last[i].bytes;
+        }
+    }
+    return (struct progress_bytes){0, 0, 0};
+}

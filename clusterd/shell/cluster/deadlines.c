@@ -1,0 +1,247 @@
+#include "shell/cluster/deadlines.h"
+
+#include <stdlib.h>
+
+#include "core/decide/decide.h"
+#include "core/exclusive_move.h"
+
+#define RETRY_RARE_MS  120000
+#define RETRY_FRESH_MS (RETRY_RARE_MS + 60000) /* what fails later than that has worked meanwhile */
+
+void deadlines_fini(struct deadlines *dl)
+{
+    free(dl->watched);
+    free(dl->retried);
+}
+
+/* ---- volumes that fail again and again ---- */
+
+static struct retried *find_retried(const struct deadlines *dl, uint64_t id)
+{
+    for (unsigned i = 0; i < dl->retries; i++) {
+        if (dl->retried[i].id == id) {
+            return &dl->retried[i];
+        }
+    }
+    return NULL;
+}
+
+/* Who removes one has something else in hand, and waits for it. */
+static bool is_removed(const struct deadlines *dl, uint64_t id)
+{
+    const struct state *s = dl->replica->st;
+
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if ((name_hash(s->volume[i]->name) ^ id) <= NODES_MAX) { /* a node's number is left */
+            return s->volume[i]->removing;
+        }
+    }
+    return true;
+}
+
+/* D13: paused VMs wait for this volume, so its pauses do not grow. */
+static bool is_awaited(const struct deadlines *dl, uint64_t id)
+{
+    const struct state *s = dl->replica->st;
+    struct volume_group g;
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        volume_group_of(s, vm_is_on_placeholders(vm) ? vm_exclusive(s, vm) : NULL, &g);
+        for (unsigned k = 0; k < g.volumes; k++) {
+            if ((name_hash(g.volume[k]->name) ^ vm->claim[0].node) == id) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Out of memory it is tried as often as before. */
+static void note_retry(struct deadlines *dl, uint64_t id)
+{
+    struct retried *r = find_retried(dl, id), *more;
+
+    for (unsigned i = 0; i < dl->retries && r == NULL; i++) {
+        if (dl->base->now > dl->retried[i].at_ms + RETRY_FRESH_MS) { /* it works by now, or is gone */
+            r = &dl->retried[i];
+            *r = (struct retried){.id = id};
+        }
+    }
+    if (r == NULL && (more = realloc(dl->retried, (dl->retries + 1) * sizeof *more)) != NULL) {
+        dl->retried = more;
+        r = &more[dl->retries++];
+        *r = (struct retried){.id = id};
+    }
+    if (r != NULL) {
+        r->times = dl->base->now > r->at_ms + RETRY_FRESH_MS ? 1 : r->times + 1;
+        r->at_ms = dl->base->now;
+    }
+}
+
+/* How long it waits that has failed once more. */
+static uint64_t retry_ms(const struct deadlines *dl, const struct deadline *d)
+{
+    const struct retried *r = d->kind == DL_VOLUME ? find_retried(dl, d->id) : NULL;
+    uint64_t ms = d->ms;
+
+    if (r != NULL && is_awaited(dl, d->id)) {
+        return ms;
+    }
+    for (unsigned n = r != NULL && dl->base->now <= r->at_ms + RETRY_FRESH_MS ? r->times : 0;
+         n > 0 && ms < RETRY_RARE_MS; n--) {
+        ms *= 2;
+    }
+    return r == NULL || ms < RETRY_RARE_MS ? ms : d->ms > RETRY_RARE_MS ? d->ms : RETRY_RARE_MS;
+}
+
+void deadlines_storage(struct deadlines *dl, uint32_t node, const char *volume)
+{
+    for (unsigned i = 0; i < dl->watches; i++) {
+        if (dl->watched[i].kind == DL_VOLUME && dl->watched[i].id == (name_hash(volume) ^ node)) {
+            dl->watched[i].due_ms = dl->base->now;
+        }
+    }
+}
+
+/* ---- all of them ---- */
+
+static int watched_cmp(const void *a, const void *b)
+{
+    const struct watched *x = a, *y = b;
+
+    if (x->kind != y->kind) {
+        return x->kind < y->kind ? -1 : 1;
+    }
+    if (x->id != y->id) {
+        return x->id < y->id ? -1 : 1;
+    }
+    return x->n < y->n ? -1 : x->n > y->n;
+}
+
+struct collected {
+    const struct deadlines *dl;
+    struct watched *v;
+    unsigned n, cap;
+    bool failed;
+};
+
+static void collect(void *ctx, const struct deadline *d)
+{
+    struct collected *c = ctx;
+    uint64_t from;
+
+    if ((d->kind == DL_ARM || d->kind == DL_STEADY || d->kind == DL_SCHEDULE) &&
+        c->dl->replica->st->index == c->dl->replica->opened) {
+        return; /* how much of it is over, only this term's next entry tells: the last one may be old
+                 */
+    }
+    if (c->n == c->cap) {
+        unsigned cap = c->cap ? 2 * c->cap : 16;
+        struct watched *more = realloc(c->v, cap * sizeof *more);
+
+        if (more == NULL) {
+            c->failed = true;
+            return;
+        }
+        c->v = more;
+        c->cap = cap;
+    }
+    /* What has passed of a cold start's time counts when that is changed: by this clock, for those of several
+     * hosts differ. */
+    from = d->kind == DL_STARTUP ? c->dl->term_ms : c->dl->base->now;
+    c->v[c->n++] =
+        (struct watched){.kind = d->kind, .id = d->id, .n = d->n, .due_ms = from + retry_ms(c->dl, d)};
+}
+
+/* What the state waits for, with the times at which each was first seen in this term (W2). */
+static void watch(struct deadlines *dl)
+{
+    struct collected c = {dl, NULL, 0, 0, false};
+    bool same_term = dl->term == dl->replica->term;
+
+    dl->term_ms = same_term ? dl->term_ms : dl->base->now;
+    core_deadlines(dl->replica->st, collect, &c);
+    if (c.failed) {
+        free(c.v);
+        base_fail(dl->base, "out of memory");
+        return;
+    }
+    if (c.n > 0) {
+        qsort(c.v, c.n, sizeof *c.v, watched_cmp);
+    }
+    for (unsigned i = 0; i < c.n && same_term && dl->watches > 0; i++) {
+        const struct watched *old = bsearch(&c.v[i], dl->watched, dl->watches, sizeof *old, watched_cmp);
+
+        if (old != NULL) {
+            c.v[i].due_ms = old->due_ms;
+            c.v[i].put_off = old->put_off;
+        }
+    }
+    free(dl->watched);
+    dl->watched = c.v;
+    dl->watches = c.n;
+    dl->term = dl->replica->term;
+    dl->index = dl->replica->applied;
+}
+
+bool deadlines_consider(struct deadlines *dl)
+{
+    struct world world;
+    bool some = false;
+
+    if (!replica_leads(dl->replica) || dl->digest->disputed) {
+        return false;
+    }
+    if (dl->term != dl->replica->term || dl->index != dl->replica->applied) {
+        watch(dl);
+    }
+    presence_world(dl->presence, &world);
+    for (unsigned i = 0; i < dl->watches && !dl->base->failed; i++) {
+        struct watched *w = &dl->watched[i];
+        struct event e;
+        uint64_t index;
+
+        if (w->kind == DL_GRACE && ((world.observing | world.unstored) & NODE_BIT(w->id)) != 0) {
+            /* A15: neither a crash loop nor a full disk resets a host, nor does the restart that ends it. */
+            w->due_ms = dl->base->now + dl->replica->st->opt.restart_grace_ms;
+            continue;
+        }
+        if (!w->put_off && w->due_ms < lease_listens_ms(dl->lease)) {
+            /* That node is back, or that job has ended: what says so may wait for us. */
+            w->due_ms = lease_listens_ms(dl->lease);
+            w->put_off = true; /* … but no more often: a slow disk may hold us up for ever */
+        }
+        if (dl->base->now < w->due_ms) {
+            continue;
+        }
+        event_init(&e, EV_DEADLINE);
+        e.num = w->kind;
+        e.id = w->id;
+        e.index = w->n;
+        core_deadline_why(dl->replica->st, w->kind, w->id, e.why);
+        e.origin = dl->base->cfg.self;
+        e.session = dl->base->cfg.session;
+        e.time_ms = dl->base->p.clock.wall_ms(dl->base->p.clock.ctx);
+        /* If the state still waits for it when this one has been applied, it is proposed again, not sooner.
+         */
+        w->due_ms = dl->base->now + (driver_propose(dl->driver, &e, &index) == 0 ? 1000 : OUTGOING_RETRY_MS);
+        event_fini(&e);
+        if (w->kind == DL_VOLUME && !is_removed(dl, w->id)) {
+            note_retry(dl, w->id);
+        }
+        some = true;
+    }
+    return some;
+}
+
+uint64_t deadlines_next_ms(const struct deadlines *dl)
+{
+    uint64_t next = NEVER;
+
+    for (unsigned i = 0; i < dl->watches && replica_leads(dl->replica) && !dl->digest->disputed; i++) {
+        next = dl->watched[i].due_ms < next ? dl->watched[i].due_ms : next;
+    }
+    return next;
+}

@@ -1,0 +1,117 @@
+#include "shell/cluster/decider.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/optimize.h"
+
+/* After decisions that were all rejected: something else has to happen first. Twice as long each time, 26 s
+ * at most: each try is an entry. */
+#define DECIDE_PAUSE_MS  200u
+#define DECIDE_DOUBLINGS 7
+
+/* How long the loss went unseen: only who has heard the node can say so. */
+static void say_heard(const struct decider *dc, struct event *e)
+{
+    uint64_t heard = e->node <= NODES_MAX ? dc->presence->peer[e->node].heard_ms : 0;
+    size_t len = strlen(e->why);
+
+    if (heard != 0) {
+        /* released wording: up to level 6, an older clusterctl may parse this text for its recoveries */
+        (void)snprintf(e->why + len, sizeof e->why - len,
+                       WORDING(dc->replica->st, "; the last contact with the node was %.2f s earlier",
+                               "; it was last heard %.2f s before"),
+                       (double)(dc->base->now - heard) / 1000);
+    }
+}
+
+/* Proposes what was decided; what the journal cannot take now is decided again later (level-triggered). */
+static void put_decisions(struct decider *dc, struct decisions *d)
+{
+    for (unsigned i = 0; i < d->n; i++) {
+        struct event *e = &d->e[i];
+        uint64_t index = 0;
+
+        e->origin = dc->base->cfg.self;
+        e->session = dc->base->cfg.session;
+        e->seq = 0;
+        e->time_ms = dc->base->p.clock.wall_ms(dc->base->p.clock.ctx);
+        if (e->kind == EV_NODE_LOST) {
+            say_heard(dc, e);
+        }
+        if (driver_propose(dc->driver, e, &index) != 0) {
+            dc->dirty = true;
+            dc->decide_ms = dc->base->now + OUTGOING_RETRY_MS;
+            break;
+        }
+        dc->decided = index;
+    }
+}
+
+static bool may_decide(const struct decider *dc)
+{
+    return replica_leads(dc->replica) && replica_is_current(dc->replica) &&
+           dc->replica->applied >= dc->decided && !dc->digest->disputed;
+}
+
+/* It waits until all else is decided and applied, so it never delays a recovery. */
+static uint64_t optimize_due_ms(const struct decider *dc)
+{
+    return may_decide(dc) && !dc->dirty && !dc->base->leaving && dc->replica->st->level >= LOAD_LEVEL
+               ? dc->optimize_ms
+               : NEVER;
+}
+
+bool decider_consider(struct decider *dc)
+{
+    bool optimizes = dc->base->now >= optimize_due_ms(dc);
+    struct decisions d = {NULL, 0, 0};
+    struct world w;
+    bool some = false;
+
+    if (optimizes) {
+        dc->optimize_ms = dc->base->now + load_interval_ms(&dc->replica->st->opt) / OPTIMIZE_PER_SAMPLE;
+    } else if (!may_decide(dc) || !dc->dirty || dc->base->now < dc->decide_ms) {
+        return false;
+    }
+    dc->dirty = false;
+    dc->moved = dc->refused = false;
+    presence_world(dc->presence, &w);
+    if ((optimizes ? core_optimize(dc->replica->st, &w, &d) : core_decide(dc->replica->st, &w, &d)) != 0) {
+        base_fail(dc->base, "out of memory"); /* its last word may lack a half: nothing of it is proposed */
+    } else {
+        some = d.n > 0;
+        put_decisions(dc, &d);
+    }
+    decisions_fini(&d);
+    return some;
+}
+
+uint64_t decider_next_ms(const struct decider *dc)
+{
+    return replica_leads(dc->replica) && !dc->digest->disputed && dc->dirty && dc->decide_ms > dc->base->now
+               ? dc->decide_ms
+               : optimize_due_ms(dc);
+}
+
+void decider_anew(struct decider *dc)
+{
+    dc->dirty = true;
+    dc->decide_ms = 0;
+}
+
+void decider_applied(struct decider *dc, const struct event *e, const struct applied *a)
+{
+    bool ours = e->seq == 0 && e->origin == dc->base->cfg.self && e->session == dc->base->cfg.session;
+
+    dc->dirty = dc->dirty || !a->duplicate;
+    if (a->rc == 0 && !a->duplicate) {
+        dc->moved = true;
+        dc->decide_ms = 0;
+        dc->rounds_without_effect = 0;
+    } else if (ours && !dc->moved && !dc->refused) {
+        dc->refused = true;
+        dc->decide_ms = dc->base->now + (DECIDE_PAUSE_MS << dc->rounds_without_effect);
+        dc->rounds_without_effect += dc->rounds_without_effect < DECIDE_DOUBLINGS;
+    }
+}

@@ -1,0 +1,163 @@
+#include "shell/cluster/departure.h"
+
+#define LEFT_AGAIN_MS 200
+#define LEAVE_LONG_MS                                                                                        \
+    45000 /* but where a VM is sent to arrive paused, or there is no ring: systemd waits 60 s */
+#define LAST_WORD_MS 3000 /* of it, for "stopped, and VMs run on" where agents are at work */
+#define REOPENS_MS   1500 /* a term that corosync interrupts goes on sooner */
+#define ANSWERED_MS  1200 /* by then each heartbeat of a new ring was answered */
+
+/* C5: a VM that arrives paused goes on by the word of the agent that sends it. Unheard, it would have
+ * crashed. */
+static bool sends_paused(const struct departure *dp)
+{
+    for (const struct run *r = dp->runs->first; r != NULL; r = r->next) {
+        if (r->job.kind == JOB_MIGRATE && (r->job.flags & EVF_PAUSED) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void departure_begin(struct departure *dp)
+{
+    struct journal_event ends = {.type = JOURNAL_EV_ENDS};
+
+    dp->base->leaving = true;
+    driver_feed(dp->driver, &ends, NULL);
+    dp->base->leave_ms = dp->base->now + (sends_paused(dp) ? LEAVE_LONG_MS : LEAVE_MS);
+    dp->last_ms = dp->base->now + LEAVE_LONG_MS;
+}
+
+static bool is_counted_on(const struct departure *dp)
+{
+    const struct node *self = replica_self(dp->replica);
+
+    return self != NULL && (self->state == NODE_ONLINE || self->state == NODE_JOINING);
+}
+
+/*
+ * N2: its last word: nothing of ours runs here; or VMs run on, so that nobody fences the host for a daemon
+ * that was asked to end. That is also said when the time is nearly over (`late`): an agent may go on for
+ * long, and what refuses the other word may last.
+ */
+static enum event_kind last_word(const struct departure *dp, bool late)
+{
+    bool can_stop = dp->replica->st->level >= event_level(EV_NODE_STOPPED);
+
+    if (!is_counted_on(dp)) {
+        return EV_NONE;
+    }
+    if ((!late || !can_stop) && !node_holds_vms(dp->replica->st, dp->base->cfg.self) &&
+        !node_holds_mounts(dp->replica->st, dp->base->cfg.self)) {
+        return EV_NODE_LEFT;
+    }
+    return can_stop ? EV_NODE_STOPPED : EV_NONE;
+}
+
+/* The others here are no majority without its vote, and with it they are: nobody but a coordinator can let it
+ * rest. */
+static bool is_needed(const struct departure *dp)
+{
+    unsigned all,
+        others = replica_votes(dp->replica, dp->presence->group & ~NODE_BIT(dp->base->cfg.self), &all);
+    unsigned own = replica_votes(dp->replica, NODE_BIT(dp->base->cfg.self), &all);
+
+    return others > 0 && 2 * others <= all && 2 * (others + own) > all;
+}
+
+/* A term that was open a moment ago may be so again: corosync counts anew when its list changes, or takes a
+ * dead host out of its ring (A9); or the last coordinator has left as well, and the disks are slow. Who went
+ * without a word would take its vote along; 0: it is open, or will not be. */
+static uint64_t reopens_ms(const struct departure *dp)
+{
+    uint32_t ring = dp->presence->quorate ? dp->base->p.msg.ring_ms(dp->base->p.msg.ctx) : 0;
+    uint64_t from = dp->lease->open_ms + ring, formed = dp->presence->formed_ms;
+    uint64_t until = (formed > from ? formed : from) + REOPENS_MS;
+
+    if (dp->presence->quorate && is_needed(dp)) {
+        until = dp->last_ms - LEAVE_MS;
+    }
+    return !journal_is_open(dp->replica->j) && dp->replica->st->term != 0 && until < dp->last_ms ? until : 0;
+}
+
+/* A9: after delays, a term stays open for a long time without a word. If corosync is removing a dead host in
+ * that time, the node waits for the new ring, as in reopens_ms(). */
+static void outlast_silence(struct departure *dp)
+{
+    uint64_t until =
+        dp->lease->open_ms + dp->base->p.msg.ring_ms(dp->base->p.msg.ctx) + REOPENS_MS + LEAVE_MS;
+
+    if (journal_is_open(dp->replica->j) && dp->base->now > dp->lease->open_ms + LEAVE_MS / 2 &&
+        dp->base->leave_ms < until && until <= dp->last_ms) {
+        dp->base->leave_ms = until;
+    }
+}
+
+/* W1: corosync needs another while to take this host out of its ring, too. Nodes whose watchdogs others rely
+ * on get an answer in between, or two whiles in a row would be longer than their leases. */
+static uint64_t answered_ms(const struct departure *dp)
+{
+    return dp->lease->pulse->asked_ms != 0 ? dp->presence->formed_ms + ANSWERED_MS : 0;
+}
+
+void departure_consider(struct departure *dp)
+{
+    bool said = dp->said_ms != 0 && !is_counted_on(dp); /* committed: nothing of us counts any more */
+    bool late;
+    struct event e;
+
+    if (!dp->base->leaving || dp->may_exit || dp->base->failed) {
+        return;
+    }
+    if (!said) {
+        outlast_silence(dp);
+    }
+    late = dp->base->now + LAST_WORD_MS >= dp->base->leave_ms;
+    if (!said && dp->base->now < reopens_ms(dp)) {
+        if (dp->base->leave_ms < reopens_ms(dp) + LEAVE_MS) { /* what is to be said is said then */
+            dp->base->leave_ms = reopens_ms(dp) + LEAVE_MS;
+        }
+        return;
+    }
+    if (!said && dp->base->now < dp->base->leave_ms && journal_is_open(dp->replica->j)) {
+        enum event_kind word = last_word(dp, late);
+        bool works = dp->runs->first != NULL && !(late && word == EV_NODE_STOPPED);
+
+        if (works || dp->proposals->queue != NULL || !replica_is_current(dp->replica) ||
+            dp->base->now < answered_ms(dp)) {
+            return;
+        }
+        if (word != EV_NONE) {
+            if (dp->base->now < dp->said_ms || (word == EV_NODE_LEFT && inventory_owed(dp->inventory))) {
+                return;
+            }
+            /* It is rejected while a job for this node is in flight. */
+            dp->said_ms = dp->base->now + LEFT_AGAIN_MS;
+            event_init(&e, word);
+            e.node = dp->base->cfg.self;
+            e.flags = late && node_holds_vms(dp->replica->st, dp->base->cfg.self) ? EVF_FORCE : 0;
+            propose(dp->proposals, &e, 0);
+            event_fini(&e);
+            return;
+        }
+    }
+    if (said && dp->base->now < dp->base->leave_ms && answered_ms(dp) > dp->base->now) {
+        return; /* W1: its last word was proposed in the previous ring and committed in this one */
+    }
+    driver_resign(dp->driver);
+    dp->may_exit = true;
+}
+
+uint64_t departure_next_ms(const struct departure *dp)
+{
+    uint64_t next = dp->base->leave_ms, now = dp->base->now, reopens, answered = answered_ms(dp);
+
+    if (!dp->base->leaving || dp->may_exit) {
+        return NEVER;
+    }
+    next = dp->said_ms > now && dp->said_ms < next ? dp->said_ms : next;
+    next = answered > now && answered < next ? answered : next;
+    reopens = reopens_ms(dp);
+    return reopens > now && reopens < next ? reopens : next;
+}

@@ -1,0 +1,350 @@
+#include "shell/cluster/members.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define MEMBERS_RETRY_MS 200
+#define LISTS_RETRY_MS   10000 /* corosync.conf could not be written */
+#define ARBITER_LEVEL    6
+#define EXPECT_MS        600 /* corosync's word for a new ring may come a little later */
+
+/* ---- the journal's members ---- */
+
+/* A9: a vote that rests since another node was rebooted, and whose node is away. */
+static bool wake_votes(struct members *ms)
+{
+    const struct journal_members *m = journal_members(ms->replica->j);
+    unsigned votes;
+
+    (void)replica_votes(ms->replica, 0, &votes);
+    for (size_t i = 0; i < m->n && votes % 2 == 0; i++) { /* else it would cost a vote more */
+        const struct node *n = state_node(ms->replica->st, m->v[i].node);
+        struct journal_event ev = {.type = JOURNAL_EV_MEMBER_WAKE, .member = {m->v[i].node}};
+
+        if (m->v[i].votes == 0 && m->v[i].incarnation != 0 && n != NULL &&
+            !node_is_leaving(ms->replica->st, n) && (ms->presence->group & NODE_BIT(n->id)) == 0 &&
+            driver_feed(ms->driver, &ev, NULL) == RC_OK) {
+            ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A16: no vote for an evicted node before it has rebooted, nor while a fence agent may still power it off. */
+static void admit_voters(struct members *ms)
+{
+    const struct state *st = ms->replica->st;
+    struct journal_event ev = {.type = JOURNAL_EV_ADMIT, .admit = {~(node_set)0}};
+
+    if (journal_members(ms->replica->j)->forced == 0) {
+        return;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        ev.admit.nodes &= ~(st->node[id].outcast ? NODE_BIT(id) : 0);
+    }
+    for (unsigned i = 0; i < st->jobs; i++) {
+        ev.admit.nodes &= ~(st->job[i].kind == JOB_FENCE ? NODE_BIT(st->job[i].to) : 0);
+    }
+    if (ev.admit.nodes != ms->admitted || ms->admitted_term != st->term) {
+        ms->admitted = ev.admit.nodes;
+        ms->admitted_term = st->term;
+        (void)driver_feed(ms->driver, &ev, NULL);
+    }
+}
+
+static void removal_failed(struct members *ms, const struct op *o, const char *why)
+{
+    struct event e;
+    uint64_t index;
+
+    event_init(&e, EV_OP_END);
+    e.id = o->id;
+    e.num = OPS_FAILED;
+    e.origin = ms->base->cfg.self;
+    e.session = ms->base->cfg.session;
+    e.time_ms = ms->base->p.clock.wall_ms(ms->base->p.clock.ctx);
+    if (event_set_text(&e, why) == 0) {
+        (void)driver_propose(ms->driver, &e, &index);
+    }
+    event_fini(&e);
+}
+
+/* A9: who is to be fenced by order does without its vote, whoever is coordinator meanwhile; if it was not
+ * fenced, or the order was refused, it votes again. */
+static void rest_ordered_votes(struct members *ms)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(ms->replica->st, id);
+        bool wanted = n != NULL && n->fence_wanted && (ms->presence->group & NODE_BIT(id)) != 0 &&
+                      !ms->digest->disputed; /* A14: its vote may tell who is right */
+        struct journal_event ev = {.type = wanted ? JOURNAL_EV_MEMBER_LEAVES : JOURNAL_EV_MEMBER_STAYS,
+                                   .member = {id}};
+
+        if (wanted ? (ms->intake->ordered & NODE_BIT(id)) == 0
+                   : (ms->intake->ordered & NODE_BIT(id)) != 0 && ms->base->now >= ms->intake->ordered_ms) {
+            ms->intake->ordered ^= NODE_BIT(id);
+            driver_feed(ms->driver, &ev, NULL);
+        }
+    }
+}
+
+static bool wants_witness(const struct members *ms)
+{
+    return ms->replica->st->witness.index != 0 && !ms->replica->st->witness.removing;
+}
+
+/* A12: it is a member for as long as it is wanted. Where those who are there could not go on without its vote
+ * it stays until they can. */
+static void drive_witness(struct members *ms)
+{
+    bool wanted = wants_witness(ms);
+    struct journal_event ev = {.type = wanted ? JOURNAL_EV_MEMBER_ADD : JOURNAL_EV_MEMBER_REMOVE,
+                               .member = {JOURNAL_WITNESS_ID}};
+
+    if (replica_has_member(ms->replica, JOURNAL_WITNESS_ID) != wanted) {
+        ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
+        (void)driver_feed(ms->driver, &ev, NULL);
+    }
+}
+
+/* A11: the set has the quorum device as long as corosync does, and there are halves. */
+static void drive_arbiter(struct members *ms)
+{
+    unsigned votes;
+    bool has = replica_has_member(ms->replica, JOURNAL_ARBITER_ID), wanted;
+    struct journal_event ev = {.member = {JOURNAL_ARBITER_ID}};
+
+    (void)replica_votes(ms->replica, 0, &votes);
+    wanted = ms->base->cfg.arbiter && ms->replica->st->witness.index == 0 && votes % 2 == 0 &&
+             ms->replica->st->level >= ARBITER_LEVEL;
+    if (wanted != has) {
+        ev.type = wanted ? JOURNAL_EV_MEMBER_ADD : JOURNAL_EV_MEMBER_REMOVE;
+        ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
+        (void)driver_feed(ms->driver, &ev, NULL);
+    }
+}
+
+/* One change at a time: the next follows when this one is committed. */
+static void drive_changes(struct members *ms)
+{
+    rest_ordered_votes(ms);
+    if (wake_votes(ms)) {
+        return;
+    }
+    for (unsigned i = 0; i < ms->replica->st->ops; i++) {
+        const struct op *o = &ms->replica->st->op[i];
+        struct journal_event ev = {.type = o->kind == OP_NODE_ADD ? JOURNAL_EV_MEMBER_ADD
+                                                                  : JOURNAL_EV_MEMBER_REMOVE};
+        bool wanted = o->kind == OP_NODE_ADD;
+
+        if ((o->kind != OP_NODE_ADD && o->kind != OP_NODE_REMOVE) || o->state >= OPS_DONE ||
+            state_node(ms->replica->st, o->node) == NULL ||
+            replica_has_member(ms->replica, o->node) == wanted ||
+            (wanted && state_unlisted(ms->replica->st) != NULL)) {
+            continue;
+        }
+        ev.member.node = o->node;
+        ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
+        if (!wanted && journal_entry_at(ms->replica->j, ms->replica->applied + 1) != NULL) {
+            return; /* its last words may not be applied yet, or that this removal has failed */
+        }
+        /* An operator has started one there by hand since. Nobody would end it, or hear of it, once the node
+         * is no member. */
+        if (!wanted && node_holds_vms(ms->replica->st, o->node) && journal_is_coordinator(ms->replica->j)) {
+            removal_failed(ms, o, "the node cannot be removed while a VM is running on it (C1)");
+        } else if (driver_feed(ms->driver, &ev, NULL) == RC_REFUSED && !wanted &&
+                   journal_is_coordinator(ms->replica->j)) {
+            /* Now, or for as long as the others stay away. */
+            removal_failed(ms, o,
+                           "without this node, the voters that are online would not have a quorum (A9)");
+        }
+        return;
+    }
+    drive_witness(ms);
+    drive_arbiter(ms);
+}
+
+/* ---- corosync's lists ---- */
+
+/*
+ * Whom corosync is to list. No ring lasts where some of it do not know each other: so all write the same, and
+ * one that was removed stays listed while its corosync is in the ring, or a member is away whose list has it.
+ */
+static unsigned whom_to_list(const struct members *ms, struct member_node list[NODES_MAX])
+{
+    unsigned n = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *node = state_node(ms->replica->st, id);
+
+        if (node != NULL || replica_has_member(ms->replica, id) ||
+            ((ms->presence->ring | ms->replica->st->lingering) & NODE_BIT(id)) != 0) {
+            list[n++] = (struct member_node){id, node ? node->name : "", node ? node->address : ""};
+        }
+    }
+    return n;
+}
+
+/*
+ * A12: whether corosync is to count the witness: as the journal does, while the nodes that vote, or whose
+ * votes rest, are even in number. Then it needs as many votes with it as without it, and takes it in and out
+ * without a moment's harm. And for as long as it still votes there: a coordinator that needs its vote to take
+ * it away needs corosync's quorum, too.
+ */
+static bool counts_witness(const struct members *ms)
+{
+    const struct journal_members *m = journal_members(ms->replica->j);
+    unsigned voters = 0;
+    bool votes = false;
+
+    for (size_t i = 0; i < m->n; i++) {
+        voters += m->v[i].kind == JOURNAL_NODE && (m->v[i].votes > 0 || m->v[i].rests);
+        votes = votes || (m->v[i].kind == JOURNAL_WITNESS && m->v[i].votes > 0);
+    }
+    return votes || (wants_witness(ms) && voters > 0 && voters % 2 == 0);
+}
+
+/* The list that this node is to write, in short. */
+static struct hash lists_hash(const struct member_node list[], unsigned n, bool witness, bool all)
+{
+    struct hash h = hash_bytes((struct hash){witness, 0}, &all, sizeof all);
+
+    for (unsigned i = 0; i < n; i++) {
+        h = hash_bytes(h, &list[i].id, sizeof list[i].id);
+        h = hash_bytes(h, list[i].name, strlen(list[i].name) + 1);
+        h = hash_bytes(h, list[i].address, strlen(list[i].address) + 1);
+    }
+    return h;
+}
+
+/* A9: a node that is added waits until all have said this. */
+static void lists_say(struct members *ms)
+{
+    const struct node *self = replica_self(ms->replica);
+    struct event e;
+
+    if (self == NULL || !self->unlisted || proposal_waits(ms->proposals, EV_NODE_LISTS)) {
+        return;
+    }
+    event_init(&e, EV_NODE_LISTS);
+    e.node = ms->base->cfg.self;
+    e.index = ms->replica->applied;
+    if (propose(ms->proposals, &e, 0) != 0) {
+        ms->lists_ms = ms->base->now + LISTS_RETRY_MS;
+    }
+    event_fini(&e);
+}
+
+/* Everybody keeps corosync's list in step, as soon as it knows that it knows the newest. */
+static void tell_corosync(struct members *ms)
+{
+    struct member_node list[NODES_MAX];
+    struct hash h;
+    unsigned n;
+    bool all, witness;
+
+    if (ms->base->p.member.ctx == NULL || !replica_has_member(ms->replica, ms->base->cfg.self) ||
+        (ms->replica->applied == ms->seen && ms->base->now < ms->lists_ms)) {
+        return;
+    }
+    ms->seen = ms->replica->applied;
+    ms->lists_ms = NEVER;
+    all = state_unlisted(ms->replica->st) == NULL;
+    n = whom_to_list(ms, list);
+    witness = counts_witness(ms);
+    h = lists_hash(list, n, witness, all);
+    if (!hash_eq(h, ms->told)) {
+        if (!ms->base->p.member.members(ms->base->p.member.ctx, list, n, witness, all,
+                                        journal_is_coordinator(ms->replica->j))) {
+            ms->lists_ms = ms->base->now + LISTS_RETRY_MS;
+            return;
+        }
+        ms->told = h;
+    }
+    lists_say(ms);
+}
+
+/* ---- corosync's votes ---- */
+
+/* The log's set counts, not corosync's list (A9), which also has those who have no vote: a node that was
+ * added and has not come yet, one given up by a forced quorum. corosync shall expect the set's votes only. */
+static bool expects_too_much(const struct members *ms)
+{
+    unsigned votes, present = replica_votes(ms->replica, ms->presence->group, &votes);
+
+    return !ms->presence->quorate && ms->base->p.member.ctx != NULL && 2 * present > votes;
+}
+
+/* S2: who has missed entries may not know of voters that were added, and would take a minority for the
+ * quorum. Where nobody else has a vote nobody went on without this node, whatever its disk did. */
+static bool has_newest(const struct members *ms)
+{
+    struct journal_status *status = malloc(sizeof *status);
+    bool newest = status != NULL, others = false;
+
+    if (newest) {
+        journal_status(ms->replica->j, status);
+        for (size_t i = 0; i < status->n_peers; i++) {
+            const struct journal_peer_status *p = &status->peers[i];
+
+            newest = newest && !(p->present && p->ahead);
+            others = others || (p->member.kind == JOURNAL_NODE && p->member.node != ms->base->cfg.self &&
+                                p->member.votes > 0);
+        }
+    }
+    free(status);
+    return newest && (ms->persist->error[0] == '\0' || !others);
+}
+
+static void expect_votes(struct members *ms)
+{
+    unsigned votes;
+
+    if (!expects_too_much(ms)) {
+        ms->expect_ms = ms->base->now + EXPECT_MS;
+    } else if (ms->base->now >= ms->expect_ms) {
+        ms->expect_ms = ms->base->now + 2 * EXPECT_MS;
+        if (has_newest(ms)) {
+            (void)replica_votes(ms->replica, 0, &votes);
+            ms->base->p.member.expect(ms->base->p.member.ctx, votes);
+        }
+    }
+}
+
+/* A12: a change of the ring cannot wait for a word, so it is given all the time. */
+static void tell_witness(const struct members *ms)
+{
+    const struct member_port *p = &ms->base->p.member;
+
+    if (p->ctx != NULL && p->witness != NULL) {
+        p->witness(p->ctx, counts_witness(ms), journal_witness_favours(ms->replica->j));
+    }
+}
+
+void members_consider(struct members *ms)
+{
+    tell_witness(ms);
+    expect_votes(ms);
+    if (replica_leads(ms->replica) && replica_is_current(ms->replica)) {
+        admit_voters(ms);
+    }
+    if (!replica_is_current(ms->replica) || !journal_members_settled(ms->replica->j)) {
+        return;
+    }
+    tell_corosync(ms);
+    if (replica_leads(ms->replica) && ms->base->now >= ms->change_ms) {
+        drive_changes(ms);
+    }
+}
+
+uint64_t members_next_ms(const struct members *ms)
+{
+    uint64_t next;
+
+    if (!journal_is_open(ms->replica->j)) { /* otherwise it waits for whatever comes next */
+        return expects_too_much(ms) ? ms->expect_ms : NEVER;
+    }
+    next = ms->change_ms > ms->base->now ? ms->change_ms : NEVER;
+    return ms->lists_ms > ms->base->now && ms->lists_ms < next ? ms->lists_ms : next;
+}

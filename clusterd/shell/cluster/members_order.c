@@ -1,0 +1,281 @@
+/* members_order.c - a cluster begins, or goes on without its majority, by an operator's order. */
+#include "shell/cluster/members.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/units.h"
+
+#define ALIVE_LEVEL 7
+
+/* ---- creation (A10) ---- */
+
+static int create_refused(const struct members *ms, int rc, struct err *err)
+{
+    struct journal_status *status = malloc(sizeof *status);
+
+    if (status == NULL) {
+        return err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    journal_status(ms->replica->j, status);
+    if (status->role == JOURNAL_WAITING) {
+        rc = err_set(err, RC_BUSY, "this node cannot access its cluster database (journal) on disk yet");
+    } else if (status->role != JOURNAL_EMPTY) {
+        rc = err_set(err, RC_REFUSED, "this node already belongs to a cluster");
+        err_hint(err, "to see that cluster, run: clusterctl status");
+    } else if (ms->base->cfg.odd_quorum.rc != 0) {
+        rc = err_set(err, RC_REFUSED, "corosync is not configured for a simple majority quorum: %s",
+                     ms->base->cfg.odd_quorum.msg);
+        err_hint(err, "%s", ms->base->cfg.odd_quorum.hint);
+    } else if (rc == RC_NO_QUORUM) {
+        (void)err_set(err, rc,
+                      "cannot create the cluster while corosync has no quorum: the unreachable nodes could "
+                      "create a second cluster (split brain)");
+        err_hint(err, "start corosync on a majority of the nodes in its nodelist, or remove nodes that do "
+                      "not exist from corosync.conf");
+    } else if (rc == RC_BUSY) {
+        (void)err_set(err, rc, "another node has not yet reported whether it belongs to a cluster");
+        err_hint(err, "try again in a second");
+    } else {
+        (void)err_set(err, rc,
+                      "another node in corosync.conf already belongs to a cluster; add this node to that "
+                      "cluster instead of creating a new one");
+        err_hint(err, "on a member of that cluster, run: clusterctl node add NODE --address ADDRESS");
+    }
+    free(status);
+    return rc;
+}
+
+/* A11: corosync has its quorum by a device that remembers nothing: the other half may have had it before. */
+static bool is_half_of_configured(const struct members *ms)
+{
+    return ms->base->cfg.arbiter &&
+           2 * (unsigned)__builtin_popcountll(ms->presence->group) <= ms->base->cfg.configureds;
+}
+
+int members_create(struct members *ms, struct err *err)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_CREATE};
+    int rc = is_half_of_configured(ms) ? RC_NO_QUORUM : driver_feed(ms->driver, &ev, NULL);
+
+    if (rc != 0) {
+        return create_refused(ms, rc, err);
+    }
+    base_log(ms->base, LOG_L_NOTICE, "creating the cluster at an operator's request");
+    return 0;
+}
+
+/* ---- forced quorum (A16) ---- */
+
+/* A13: what is said of a forced quorum can be read by those who go on. */
+static int force_level(const struct members *ms, uint32_t id, struct err *err)
+{
+    unsigned needed = event_level(EV_QUORUM_FORCED);
+    const struct node *n = state_node(ms->replica->st, id);
+    unsigned known = id == ms->base->cfg.self ? ms->base->cfg.feature_level
+                     : n != NULL              ? n->feature_level
+                                              : needed;
+    char name[NAME_SIZE];
+
+    if (known >= needed) {
+        return 0;
+    }
+    (void)err_set(err, RC_REFUSED,
+                  "%s supports only feature level %u, but forcing quorum requires level %u (A13)",
+                  status_node_name(ms->status, id, name), known, needed);
+    err_hint(err, "upgrade clusterd on that node, or power the node off so that it is evicted with the other "
+                  "absent nodes; then run: clusterctl quorum force");
+    return RC_REFUSED;
+}
+
+/* A voter that is here, and whose vote does not count. */
+static int force_uncounted(const struct members *ms, const struct journal_peer_status *p, struct err *err)
+{
+    char buffer[NAME_SIZE];
+    const char *name = status_node_name(ms->status, p->member.node, buffer);
+    struct world w;
+    int rc;
+
+    presence_world(ms->presence, &w);
+    if (p->anew) {
+        rc = err_set(err, RC_REFUSED,
+                     "%s has lost its copy of the cluster state (the journal), so it cannot vote", name);
+        err_hint(err, "power that node off, force quorum without it (clusterctl quorum force), then power it "
+                      "on; it rejoins automatically");
+    } else if ((w.observing & NODE_BIT(p->member.node)) != 0) {
+        rc = err_set(err, RC_REFUSED,
+                     "clusterd on %s cannot vote, because it is idle after a failure (observer mode)", name);
+        err_hint(err, "check the log on that node and restart clusterd there (systemctl restart clusterd), "
+                      "or power the node off so that it is evicted too");
+    } else {
+        rc = err_set(err, RC_BUSY, "%s has not yet reported how recent its copy of the cluster state is",
+                     name);
+        err_hint(err, "try again. If this persists, check the log on that node, or power that node off and "
+                      "force quorum without it");
+    }
+    return rc;
+}
+
+/* The members that are not here; why it cannot be, in err. */
+static int force_check(const struct members *ms, const struct journal_status *s, node_set down,
+                       node_set *given, struct err *err)
+{
+    char name[NAME_SIZE];
+
+    if (s->open || s->role == JOURNAL_LEADER || s->role == JOURNAL_FOLLOWER) {
+        return err_set(
+            err, RC_REFUSED,
+            "there is no need to force quorum: the cluster has already elected a coordinator node");
+    }
+    if (s->role == JOURNAL_EMPTY || !s->member || (!s->voter && s->present_votes > 0)) {
+        (void)err_set(err, RC_REFUSED, "this node has no vote, so quorum cannot be forced from this node");
+        err_hint(err,
+                 "run this command on a node that has a vote; to list the votes, run: clusterctl quorum");
+        return RC_REFUSED;
+    }
+    for (size_t i = 0; i < s->n_peers; i++) {
+        const struct journal_peer_status *p = &s->peers[i];
+        uint32_t id = p->member.node;
+        node_set bit = p->member.kind == JOURNAL_NODE ? NODE_BIT(id) : 0;
+
+        if (bit == 0) {
+            continue; /* A12: a witness decides nothing by itself; nobody is left who could ask it */
+        }
+        if (p->present && p->member.votes == 0 && (s->voter || !p->counted || !p->ahead)) {
+            continue; /* where no vote is left the newest journal goes on */
+        }
+        if (!p->present && (ms->presence->ring & bit) != 0) {
+            (void)err_set(err, RC_REFUSED, "%s is still running corosync, so it cannot be evicted (N3)",
+                          status_node_name(ms->status, id, name));
+            err_hint(err, "start clusterd on that node (systemctl start clusterd), or power the node off");
+            return RC_REFUSED;
+        }
+        if (!p->present) {
+            if ((down & bit) == 0) {
+                /* One without a vote as well: the others may have given it one since, and be gone (A9). */
+                (void)err_set(err, RC_REFUSED, "%s is absent, but you did not confirm that it is powered off",
+                              status_node_name(ms->status, id, name));
+                err_hint(err, "run clusterctl quorum force, and type the name of each absent node to confirm "
+                              "that it is powered off");
+                return RC_REFUSED;
+            }
+            *given |= bit;
+        } else if ((down & bit) != 0) {
+            return err_set(err, RC_REFUSED, "%s is online, so it cannot be evicted (N3)",
+                           status_node_name(ms->status, id, name));
+        } else if (!p->counted) {
+            return force_uncounted(ms, p, err);
+        } else if (p->ahead) {
+            (void)err_set(err, RC_REFUSED,
+                          "%s has a newer copy of the cluster state than this node, so forcing quorum here "
+                          "would lose changes",
+                          status_node_name(ms->status, id, name));
+            err_hint(err, "on that node, run: clusterctl quorum force");
+            return RC_REFUSED;
+        } else if (force_level(ms, id, err) != 0) {
+            return RC_REFUSED;
+        }
+    }
+    return *given != 0
+               ? 0
+               : err_set(err, RC_REFUSED, "no voting node is absent, so there is no need to force quorum");
+}
+
+static int force_now(struct members *ms, const struct journal_status *s, node_set given, node_set alive,
+                     const char *by, bool off, struct err *err)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_FORCE};
+    uint32_t nodes[NODES_MAX + 1];
+    struct buf b = BUF_INIT;
+    struct event e;
+    int64_t age_ms;
+    int rc;
+
+    event_init(&e, EV_QUORUM_FORCED);
+    e.id = given;
+    e.index = s->last;
+    e.num = ms->replica->st->term;
+    e.origin = ms->base->cfg.self;
+    e.session = ms->base->cfg.session;
+    e.time_ms = ms->base->p.clock.wall_ms(ms->base->p.clock.ctx);
+    age_ms = e.time_ms - ms->replica->st->time_ms;
+    (void)snprintf(e.by, sizeof e.by, "%s", by);
+    (void)snprintf(e.why, sizeof e.why,
+                   "%s; the cluster continues from this node's journal, which ends at entry %llu and was "
+                   "last changed %s earlier (%s)",
+                   off ? "this partition has half of the votes, and the other nodes are powered off"
+                       : "the nodes that hold most of the votes are permanently gone",
+                   (unsigned long long)s->last, duration_text(age_ms > 0 ? age_ms : 0).text,
+                   off ? "A11" : "A16");
+    if (off) {
+        base_put(ms->base, &e, "off", "1");
+    }
+    if (alive != 0) {
+        base_put(ms->base, &e, "alive", "%llu", (unsigned long long)alive);
+    }
+    event_encode(&e, &b);
+    event_fini(&e);
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if ((given & NODE_BIT(id)) != 0) {
+            nodes[ev.force.n++] = id;
+        }
+    }
+    for (size_t i = 0; i < s->n_peers; i++) {
+        if (s->peers[i].member.kind == JOURNAL_WITNESS && !s->peers[i].present) {
+            nodes[ev.force.n++] = JOURNAL_WITNESS_ID;
+        }
+    }
+    ev.force.given = nodes;
+    ev.force.payload = b.data;
+    ev.force.len = b.len;
+    rc = b.failed ? RC_NO_MEMORY : driver_feed(ms->driver, &ev, NULL);
+    buf_fini(&b);
+    if (rc != 0) {
+        return err_set(err, rc,
+                       rc == RC_BUSY ? "one of the nodes that are still running has not yet reported how "
+                                       "recent its copy of the cluster state is; try again"
+                                     : "quorum cannot be forced from this node now; check the votes "
+                                       "(clusterctl quorum). If another surviving node has a newer copy of "
+                                       "the cluster database, force quorum on that node");
+    }
+    ms->expect_ms = ms->base->now; /* corosync need not be given time to say that it is not quorate */
+    base_log(ms->base, LOG_L_WARNING, "alarm: quorum was forced by %s", by);
+    return 0;
+}
+
+/* A16: below this level every evicted node counts as off, so one that is alive cannot be evicted safely. */
+static int force_alive(const struct members *ms, node_set alive, struct err *err)
+{
+    if (alive == 0 || ms->replica->st->level >= ALIVE_LEVEL) {
+        return 0;
+    }
+    (void)err_set(err, RC_REFUSED,
+                  "forcing quorum without nodes that may still be running requires cluster feature level %u, "
+                  "but the cluster is at level %u (A16)",
+                  ALIVE_LEVEL, ms->replica->st->level);
+    err_hint(err, "power those nodes off, wait until the storage has released their locks, then run: "
+                  "clusterctl quorum force");
+    return RC_REFUSED;
+}
+
+int members_force(struct members *ms, node_set down, node_set alive, const char *by, bool off,
+                  struct err *err)
+{
+    struct journal_status *status = malloc(sizeof *status);
+    node_set given = 0;
+    int rc;
+
+    if (status == NULL) {
+        return err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    journal_status(ms->replica->j, status);
+    rc = force_check(ms, status, down, &given, err);
+    if (rc == 0) {
+        rc = force_alive(ms, alive & given, err);
+    }
+    if (rc == 0) {
+        rc = force_now(ms, status, given, alive & given, by, off, err);
+    }
+    free(status);
+    return rc;
+}

@@ -1,0 +1,341 @@
+#include "shell/cluster/self_stop.h"
+
+#include <string.h>
+
+#include "common/units.h"
+#include "core/fence/disk_fence.h"
+#include "core/timing.h"
+#include "shell/run/agent_output.h"
+
+#define UUID_LEN     36
+#define ASK_PERCENT  95  /* the agent's end; its own force begins at about FORCE_PERCENT */
+#define LATE_PERCENT 300 /* so long libvirt may still bring what an agent wanted that was killed */
+
+static uint32_t left_ms(const struct self_stop *s, unsigned percent, uint32_t least)
+{
+    uint64_t end = lease_after_ms(s->lease, percent);
+    uint32_t past = lease_past_ms(s->lease);
+
+    least = past > least ? past : least;
+    return end > s->base->now + least ? (uint32_t)(end - s->base->now) : least;
+}
+
+/* ---- what the cluster wants (W5) ---- */
+
+/* Others start its VMs after a time, and count on their end here: its watchdog's (W2), or that after which
+ * its disks are cut off (D7). */
+static bool is_relied_on(const struct self_stop *s)
+{
+    const struct state *st = replica_known(s->replica);
+    uint32_t self = s->base->cfg.self;
+
+    return s->lease->pulse->bound || state_fences_of(st, self) > fences_of_power(st, self);
+}
+
+enum no_quorum self_stop_way(const struct self_stop *s)
+{
+    enum no_quorum way = (enum no_quorum)replica_known(s->replica)->opt.no_quorum;
+
+    return way == NO_QUORUM_RESET && !s->lease->pulse->bound ? NO_QUORUM_STOP : way;
+}
+
+/* What is paused stays so, for as long as nobody counts on its end. */
+static bool spares_paused(const struct self_stop *s)
+{
+    return self_stop_way(s) == NO_QUORUM_PAUSE && !(s->forced && is_relied_on(s));
+}
+
+/* ---- which are paused: libvirt may hang when that matters ---- */
+
+static bool is_noted(const struct buf *paused, const char *uuid)
+{
+    for (size_t at = 0; at + UUID_LEN <= paused->len; at += UUID_LEN) {
+        if (memcmp(paused->data + at, uuid, UUID_LEN) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* By what this look says, or by the last one that could tell. */
+static bool stands_paused(const struct self_stop *s, const struct listing *list, const char *uuid)
+{
+    enum obs_state obs = list != NULL && list->reachable ? listing_obs(list, uuid) : OBS_UNKNOWN;
+
+    return obs == OBS_PAUSED || (obs == OBS_UNKNOWN && is_noted(&s->paused, uuid));
+}
+
+static void note_paused(struct self_stop *s, const struct listing *list)
+{
+    struct buf now = BUF_INIT;
+
+    for (unsigned i = 0; i < list->n; i++) {
+        if (stands_paused(s, list, list->vm[i].uuid)) {
+            buf_raw(&now, list->vm[i].uuid, UUID_LEN);
+        }
+    }
+    buf_fini(&s->paused);
+    s->paused = now;
+}
+
+void self_stop_done(struct self_stop *s, struct run *r, const struct run_result *res)
+{
+    char state[32];
+
+    if (res->started && res->code == 0 && output_value(res->output, RESULT_state, state, sizeof state) &&
+        strcmp(state, "paused") == 0) {
+        buf_raw(&s->paused, r->uuid, UUID_LEN);
+    }
+    run_free(s->runs, r);
+}
+
+/* ---- a VM ends, or is paused ---- */
+
+static void halt(struct self_stop *s, const struct vm *vm)
+{
+    struct run *r = run_new(s->runs, RUN_SELF_STOP);
+    struct params param = {0};
+
+    if (r == NULL) {
+        return;
+    }
+    base_log(s->base, LOG_L_WARNING, "no quorum: pausing VM '%s'", vm->name);
+    if (run_vm_agent(s->runs, r, vm, "pause", left_ms(s, ASK_PERCENT, 100), &param) != 0) {
+        run_free(s->runs, r);
+    }
+}
+
+static void stop(struct self_stop *s, const struct vm *vm)
+{
+    struct run *r = run_new(s->runs, RUN_SELF_STOP);
+    struct params param = {0};
+    uint32_t timeout = s->forced ? left_ms(s, 100, 1000) : left_ms(s, ASK_PERCENT, 100);
+
+    if (r == NULL) {
+        return;
+    }
+    s->inventory->ends_vms = true;
+    r->force = s->forced;
+    if (r->force) {
+        params_put(&param, VM_PARAM(force), "1");
+    }
+    base_log(s->base, LOG_L_WARNING, "no quorum: VM '%s' is being %s", vm->name,
+             r->force ? "killed" : "shut down");
+    if (run_vm_agent(s->runs, r, vm, "stop", timeout, &param) != 0) {
+        run_free(s->runs, r);
+    }
+}
+
+/* Something of ours is at work on it already; in the last stage only what is as forceful counts. */
+static bool is_ending(const struct self_stop *s, const struct vm *vm)
+{
+    for (const struct run *r = s->runs->first; r != NULL; r = r->next) {
+        if (strcmp(r->uuid, vm->uuid) == 0 && !r->cancelled && (r->force || !s->forced)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True: there is something to do about it, or has been. */
+static bool consider(struct self_stop *s, const struct vm *vm, const struct listing *list)
+{
+    bool comes = list != NULL && listing_obs(list, vm->uuid) == OBS_INCOMING;
+
+    if (spares_paused(s) && stands_paused(s, list, vm->uuid)) {
+        return false;
+    }
+    if (is_ending(s, vm)) {
+        return true;
+    }
+    if (self_stop_way(s) == NO_QUORUM_RESET && !s->forced) {
+        s->reset_ms = s->reset_ms != 0 ? s->reset_ms : s->base->now;
+    } else if (spares_paused(s) && !s->forced && !comes) {
+        halt(s, vm);
+    } else {
+        stop(s, vm); /* what could not be paused in time, too */
+    }
+    return true;
+}
+
+/* What this node's daemons have started, though no state here names it any more: its journal was lost. */
+static bool end_unknown(struct self_stop *s, const struct state *st, const struct listing *list, bool *open)
+{
+    struct vm vm = {0};
+    bool any = false;
+
+    for (unsigned i = 0; i < list->n; i++) {
+        const struct listed_vm *v = &list->vm[i];
+
+        if (!v->marked || state_vm_by_uuid(st, v->uuid) != NULL) {
+            continue;
+        }
+        any = true;
+        memcpy(vm.uuid, v->uuid, sizeof vm.uuid);
+        memcpy(vm.name, v->uuid, sizeof v->uuid);
+        *open = consider(s, &vm, list) || *open;
+    }
+    return any;
+}
+
+/* Where libvirt does not answer, whatever may be here is killed in the end: what the state says, and what
+ * QEMU processes there are. */
+static bool may_be_here(const struct self_stop *s, const struct listing *list, const struct vm *vm)
+{
+    const struct claim *c = vm_claim(vm, s->base->cfg.self);
+    bool seen = list != NULL && listing_obs(list, vm->uuid) != OBS_ABSENT;
+
+    if (list == NULL || !list->reachable) {
+        return s->forced && (c != NULL || seen);
+    }
+    return seen;
+}
+
+static bool is_busy(const struct self_stop *s)
+{
+    for (const struct run *r = s->runs->first; r != NULL; r = r->next) {
+        if (r->uuid[0] != '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
+void self_stop_go_on(struct self_stop *s, const struct listing *list)
+{
+    const struct state *st = replica_known(s->replica);
+    uint32_t pause = st->opt.no_quorum_timeout_ms / 40;
+    bool told = list != NULL && list->reachable, any = !told, open = !told;
+
+    if (!s->begun || !lease_is_over(s->lease)) { /* who has just woken listens first */
+        return;
+    }
+    if (told) {
+        note_paused(s, list);
+    }
+    for (unsigned i = 0; i < st->vms; i++) {
+        const struct vm *vm = st->vm[i];
+
+        if (!may_be_here(s, list, vm)) {
+            continue;
+        }
+        any = true;
+        open = consider(s, vm, list) || open;
+    }
+    any = ((told || (list != NULL && s->forced)) && end_unknown(s, st, list, &open)) || any;
+    /* W1, D5: what is mounted here ends with this host: others mount it once its watchdog has reset it. */
+    s->ended = told && !any && !is_busy(s) && !node_holds_mounts(st, s->base->cfg.self);
+    pause = pause < 1000 ? pause : 1000;
+    open = open || s->runs->first != NULL || s->base->now < lease_after_ms(s->lease, LATE_PERCENT);
+    s->look_ms = s->base->now + (open ? pause : st->opt.monitor_interval_ms);
+}
+
+/* Whatever still goes on about a VM here, a slow shutdown or a start, has had its time. Nobody's word is
+ * waited for: what the state says is here is killed, and what was seen here, and asked to end. */
+static void force(struct self_stop *s)
+{
+    s->forced = true;
+    for (struct run *r = s->runs->first; r != NULL; r = r->next) {
+        if (r->uuid[0] != '\0' || r->purpose == RUN_INVENTORY) {
+            s->base->p.run.cancel(s->base->p.run.ctx, r->id);
+        }
+    }
+    self_stop_go_on(s, NULL);
+    for (struct run *r = s->runs->first; r != NULL; r = r->next) {
+        const struct vm *vm = state_vm_by_uuid(replica_known(s->replica), r->uuid);
+        struct vm unknown = {0};
+
+        memcpy(unknown.uuid, r->uuid, sizeof unknown.uuid);
+        memcpy(unknown.name, r->uuid, sizeof r->uuid);
+        vm = vm != NULL ? vm : &unknown;
+        if (r->purpose == RUN_SELF_STOP && !is_ending(s, vm)) {
+            (void)consider(s, vm, NULL);
+        }
+    }
+    s->look_ms = s->base->now;
+}
+
+/* What was begun to end VMs is called off. */
+static void call_off(struct self_stop *s)
+{
+    base_log(s->base, LOG_L_NOTICE, "quorum is restored: no more VMs will be stopped or paused");
+    s->begun = s->forced = s->ended = false;
+    s->reset_ms = 0;
+    buf_reset(&s->paused);
+    for (struct run *r = s->runs->first; r != NULL; r = r->next) {
+        if (r->purpose == RUN_SELF_STOP) {
+            run_cancel(s->runs, r);
+        }
+    }
+    inventory_ask(s->inventory, true);
+}
+
+static void begin(struct self_stop *s)
+{
+    static const char *const ways[] = {
+        [NO_QUORUM_STOP] = "stopping the VMs on this node",
+        [NO_QUORUM_PAUSE] = "pausing the VMs on this node (no_quorum=pause)",
+        [NO_QUORUM_RESET] = "the watchdog will reset this host if it runs any VMs (no_quorum=reset)"};
+
+    s->begun = true;
+    s->look_ms = s->base->now;
+    base_log(s->base, LOG_L_WARNING, "no quorum for %s: %s (no_quorum_timeout_ms=%u)",
+             duration_text((int64_t)(s->base->now - lease_heard_ms(s->lease))).text, ways[self_stop_way(s)],
+             replica_known(s->replica)->opt.no_quorum_timeout_ms);
+}
+
+void self_stop_consider(struct self_stop *s)
+{
+    replica_forget(s->replica);
+    lease_consider(s->lease);
+    status_log_spared(s->status);
+    if (s->begun && s->base->now < lease_begin_ms(s->lease)) {
+        call_off(s);
+    }
+    if (!lease_is_over(s->lease)) {
+        return;
+    }
+    if (!s->begun) {
+        begin(s);
+    }
+    if (!s->forced && s->base->now >= lease_after_ms(s->lease, FORCE_PERCENT)) {
+        force(s);
+    }
+    if (!s->runs->inventory && s->base->now >= s->look_ms) {
+        inventory_start(s->inventory);
+    }
+}
+
+uint64_t self_stop_next_ms(const struct self_stop *s)
+{
+    uint64_t next;
+
+    if (!lease_is_over(s->lease)) {
+        return lease_end_ms(s->lease);
+    }
+    next = s->runs->inventory ? NEVER : s->look_ms;
+    if (!s->forced && lease_after_ms(s->lease, FORCE_PERCENT) < next) {
+        next = lease_after_ms(s->lease, FORCE_PERCENT);
+    }
+    return next;
+}
+
+const char *self_stop_says(const struct self_stop *s)
+{
+    if (!s->begun) {
+        return NULL;
+    }
+    if (s->ended) {
+        return "no VMs are running on this node any more";
+    }
+    if (s->reset_ms != 0) {
+        return "the watchdog will reset this host, which kills its VMs (no_quorum=reset)";
+    }
+    return spares_paused(s) ? "the VMs on this node are paused until quorum is restored (no_quorum=pause)"
+                            : "the VMs on this node are being stopped";
+}
+
+void self_stop_fini(struct self_stop *s)
+{
+    buf_fini(&s->paused);
+}

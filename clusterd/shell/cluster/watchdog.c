@@ -1,0 +1,147 @@
+#include "shell/cluster/watchdog.h"
+
+#include <string.h>
+
+#define EMPTY_MS 60000 /* where no VM is left, it resets a host whose clusterd hangs for so long */
+#define AGAIN_MS 1000
+#define FREE     UINT64_MAX /* nobody relies on it */
+
+static const struct watchdog_port *port(const struct watchdog *w)
+{
+    return &w->base->p.watchdog;
+}
+
+/* What the cluster knows of this boot, whichever daemon has said it. */
+static const struct node *known_self(const struct watchdog *w)
+{
+    const struct node *n = state_node(replica_known(w->replica), w->base->cfg.self);
+
+    return n != NULL && strcmp(n->boot, w->base->cfg.boot) == 0 ? n : NULL;
+}
+
+/* How long after its last answered heartbeat this node may be petted, or FREE. */
+static uint64_t bound_ms(const struct watchdog *w)
+{
+    const struct node *n = known_self(w);
+    uint64_t bound = FREE, asked;
+
+    if (n != NULL && n->armed_ms != 0) {
+        bound = n->armed_ms - n->watchdog_ms;
+    }
+    if (w->asked_ms != 0 && proposal_waits(w->proposals, EV_NODE_ARMED)) {
+        asked = w->asked_ms - port(w)->timeout_ms;
+        bound = asked < bound ? asked : bound;
+    }
+    return bound;
+}
+
+/* W4, W6, N4: it promises something only where the promise can be kept, and is wanted. */
+static uint32_t wanted_ms(const struct watchdog *w)
+{
+    const struct state *s = w->replica->st;
+
+    if (port(w)->lease == NULL || !port(w)->trusted || s->disarm.index != 0) {
+        return 0;
+    }
+    return lease_whole_ms(w->lease) + port(w)->timeout_ms;
+}
+
+static void promise(struct watchdog *w)
+{
+    const struct node *self = replica_self(w->replica);
+    uint32_t wanted = wanted_ms(w);
+    struct event e;
+
+    if (self == NULL || (self->state != NODE_ONLINE && self->state != NODE_JOINING) ||
+        self->armed_ms == wanted || w->replica->st->level < event_level(EV_NODE_ARMED) || w->base->leaving ||
+        w->base->now < w->again_ms || proposal_waits(w->proposals, EV_NODE_ARMED) ||
+        !replica_is_current(w->replica) || (wanted != 0 && w->pulse->held_ms == 0)) {
+        return; /* not answered yet: what an earlier daemon has promised holds */
+    }
+    event_init(&e, EV_NODE_ARMED);
+    e.node = w->base->cfg.self;
+    e.num = wanted;
+    e.index = wanted != 0 ? port(w)->timeout_ms : 0;
+    if (propose(w->proposals, &e, 0) == 0) {
+        w->asked_ms = wanted;
+    }
+    w->again_ms = w->base->now + AGAIN_MS;
+    event_fini(&e);
+}
+
+static void say_starved(struct watchdog *w, bool starved)
+{
+    if (starved && !w->starved) {
+        base_log(w->base, LOG_L_ERROR,
+                 "alarm: self-fencing: this node has lost contact with the majority and still has VMs; the "
+                 "watchdog will reset this host in %.1f s%s (W1)",
+                 port(w)->timeout_ms / 1e3,
+                 w->self_stop->reset_ms != 0 ? " because no_quorum=reset is set" : "");
+    } else if (!starved && w->starved) {
+        base_log(w->base, LOG_L_NOTICE, "self-fencing is cancelled: clusterd is feeding the watchdog again");
+    }
+    w->starved = starved;
+}
+
+/* Weakened only now that it is committed (W3): its VMs run on without this daemon, or clusterd.conf names no
+ * watchdog any more. */
+static void release(struct watchdog *w)
+{
+    if (!w->released) {
+        port(w)->release(port(w)->ctx);
+    }
+    w->released = true;
+}
+
+/*
+ * Until when it is petted. A daemon that has just begun goes on under the lease of the one before it: what
+ * the state says is of the past until this daemon is in it.
+ */
+static uint64_t until_ms(struct watchdog *w)
+{
+    uint64_t bound = bound_ms(w), until, empty = w->base->now + EMPTY_MS;
+
+    w->joined = w->joined || replica_self(w->replica) != NULL;
+    if (!w->joined) {
+        until = port(w)->held_ms != 0 ? port(w)->held_ms : FREE;
+    } else if (bound == FREE) {
+        until = FREE;
+    } else {
+        until = w->pulse->held_ms != 0 ? w->pulse->held_ms + bound : port(w)->held_ms;
+    }
+    w->pulse->bound = until != FREE;
+    if (w->self_stop->reset_ms != 0 && w->self_stop->reset_ms < until) {
+        return w->self_stop->reset_ms; /* no_quorum=reset */
+    }
+    return w->self_stop->ended && lease_is_over(w->lease) && until < empty ? empty : until; /* C4 */
+}
+
+void watchdog_consider(struct watchdog *w)
+{
+    uint64_t until;
+
+    w->pulse->wanted = port(w)->lease != NULL && !w->released;
+    promise(w);
+    if (!w->pulse->wanted) {
+        w->pulse->bound = false;
+        return;
+    }
+    until = until_ms(w);
+    if (until == FREE && (w->base->leaving || port(w)->retired)) {
+        release(w);
+        return;
+    }
+    if (until != w->until_ms) {
+        w->until_ms = until;
+        port(w)->lease(port(w)->ctx, until, bound_ms(w));
+    }
+    say_starved(w, w->base->now >= until);
+}
+
+uint64_t watchdog_next_ms(const struct watchdog *w)
+{
+    if (!w->pulse->wanted || w->until_ms == FREE || w->starved) {
+        return NEVER;
+    }
+    return w->until_ms > w->base->now + EMPTY_MS / 2 ? w->until_ms - EMPTY_MS / 2 : w->until_ms;
+}

@@ -1,0 +1,27 @@
+#include "shell/consensus/counts.h"
+
+void counts_consider(struct counts *c)
+{
+    const struct replica *r = c->replica;
+    bool leads = journal_is_coordinator(r->j) && r->st->term == r->term;
+
+    if (leads && !c->leads) {
+        c->begin = r->st->tally;
+    } else if (!leads && c->leads) {
+        tally_add(&c->sum, &r->st->tally, &c->begin);
+    }
+    c->leads = leads;
+}
+
+void counts_anew(struct counts *c)
+{
+    c->leads = false;
+}
+
+void counts_get(const struct counts *c, struct tally *out)
+{
+    *out = c->sum;
+    if (c->leads) {
+        tally_add(out, &c->replica->st->tally, &c->begin);
+    }
+}

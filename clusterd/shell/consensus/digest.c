@@ -1,0 +1,263 @@
+#include "shell/consensus/digest.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/*
+ * A digest reads the whole state, so the interval grows with the number of VMs. Each interval is a multiple
+ * of the shorter ones: two nodes still meet if their states differ in size, or if one runs a release that
+ * stays at EVERY_LARGE. A digest is also made whenever a daemon has announced itself.
+ */
+#define EVERY_SMALL 64
+#define EVERY_LARGE 1024
+#define LARGE_VMS   512
+#define AGAIN_MS    2000 /* while they differ: somebody may have begun anew */
+
+static bool is_point(const struct state *st, const struct event *e)
+{
+    uint64_t every = st->vms < LARGE_VMS ? EVERY_SMALL : EVERY_LARGE;
+
+    while (st->vms >= LARGE_VMS && every < 2 * (uint64_t)st->vms) {
+        every *= 2;
+    }
+    return st->index % every == 0 || e->kind == EV_NODE_UP;
+}
+
+static const struct digest_report *report_at(const struct digest *d, uint32_t node, uint64_t term,
+                                             uint64_t index)
+{
+    for (unsigned i = 0; i < DIGESTS_KEPT; i++) {
+        const struct digest_report *r = &d->report[node][i];
+
+        if (r->index == index && r->term == term && index != 0) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+static void keep(struct digest *d, uint32_t node, const struct digest_report *r)
+{
+    if (report_at(d, node, r->term, r->index) == NULL) {
+        d->report[node][d->next[node]++ % DIGESTS_KEPT] = *r;
+    }
+}
+
+struct weight {
+    unsigned votes, nodes;
+};
+
+/* The witness holds no state, so it has no say here. */
+static void add(struct weight *t, const struct journal_member *m)
+{
+    t->votes += m->kind == JOURNAL_NODE ? m->votes : 0;
+    t->nodes += m->kind == JOURNAL_NODE && m->incarnation != 0;
+}
+
+/* Who holds this digest at that entry; *silent: who is present and has not said yet; *all: who has come. */
+static struct weight count(const struct digest *d, const struct digest_report *r, struct weight *silent,
+                           struct weight *all)
+{
+    const struct journal_members *m = journal_members(d->replica->j);
+    struct weight same = {0};
+
+    *silent = *all = same;
+    for (size_t i = 0; i < m->n; i++) {
+        const struct journal_member *member = &m->v[i];
+        const struct digest_report *said;
+
+        add(all, member);
+        if (member->node > NODES_MAX) {
+            continue;
+        }
+        said = report_at(d, member->node, r->term, r->index);
+        if (said == NULL && (d->presence->group & NODE_BIT(member->node)) != 0) {
+            add(silent, member);
+        } else if (said != NULL && hash_eq(said->digest, r->digest)) {
+            add(&same, member);
+        }
+    }
+    return same;
+}
+
+static bool is_most(struct weight t, struct weight all)
+{
+    return 2 * t.votes > all.votes && 2 * t.nodes > all.nodes;
+}
+
+static struct weight sum(struct weight a, struct weight b)
+{
+    return (struct weight){a.votes + b.votes, a.nodes + b.nodes};
+}
+
+static void say(struct digest *d, uint64_t index, const char *text)
+{
+    if (strcmp(d->why, text) != 0) {
+        snprintf(d->why, sizeof d->why, "%s", text);
+        base_log(d->base, LOG_L_ERROR, "alarm: at journal entry %llu: %s", (unsigned long long)index, text);
+    }
+}
+
+static void differs(struct digest *d, const struct digest_report *own, uint32_t node,
+                    const struct digest_report *other)
+{
+    struct weight all, silent, mine = count(d, own, &silent, &all), theirs = count(d, other, &silent, &all);
+    char text[JOURNAL_TEXT_MAX];
+
+    /* A9: while votes rest one may be waking at this moment, ours as well: without our journal nobody would
+     * have the majority then. */
+    if (is_most(theirs, all) && all.votes < all.nodes && (d->doubt_ms == 0 || d->base->now < d->doubt_ms)) {
+        d->disputed = true;
+        d->doubt = *own;
+        d->doubt_ms = d->doubt_ms != 0 ? d->doubt_ms : d->base->now + AGAIN_MS;
+        snprintf(text, sizeof text,
+                 "this node's cluster state differs from the majority's; checking again before replacing it "
+                 "with the majority's state (A14)");
+        say(d, own->index, text);
+    } else if (is_most(theirs, all)) {
+        d->outvoted = true;
+        snprintf(text, sizeof text,
+                 "this node's cluster state differs from the majority's; this node takes no action until it "
+                 "has resynchronized (A14)");
+        say(d, own->index, text);
+    } else if (is_most(mine, all)) {
+        d->disputed = false;
+        snprintf(text, sizeof text,
+                 "the cluster state of node %u differs from the majority's; that node will copy the "
+                 "majority's state automatically (A14)",
+                 node);
+        say(d, own->index, text);
+    } else if (!is_most(sum(mine, silent), all) && !is_most(sum(theirs, silent), all)) {
+        d->disputed = true;
+        snprintf(text, sizeof text,
+                 "this node and node %u have different versions of the cluster state, and no majority agrees "
+                 "with either; the cluster makes no decisions, and VMs keep running (A14)",
+                 node);
+        say(d, own->index, text);
+    }
+}
+
+/* What is known of one entry's state, after somebody has spoken of it. */
+static void judge(struct digest *d, uint64_t term, uint64_t index)
+{
+    const struct digest_report *own = report_at(d, d->base->cfg.self, term, index);
+    struct weight all, silent;
+    bool equal = true;
+
+    if (own == NULL || d->outvoted || d->replica->rebuild) {
+        return;
+    }
+    for (uint32_t node = 1; node <= NODES_MAX; node++) {
+        const struct digest_report *other = report_at(d, node, term, index);
+
+        if (other != NULL && !hash_eq(other->digest, own->digest)) {
+            equal = false;
+            differs(d, own, node, other);
+        }
+    }
+    if (!equal || !is_most(count(d, own, &silent, &all), all)) {
+        return;
+    }
+    d->disputed = false;
+    if (silent.nodes == 0 && d->why[0] != '\0') {
+        base_log(d->base, LOG_L_NOTICE, "all nodes have the same cluster state again");
+        d->why[0] = '\0';
+    }
+}
+
+static void tell(struct digest *d)
+{
+    struct digest_report r = {d->replica->st->term, d->replica->st->index, state_digest(d->replica->st)};
+    struct buf b = BUF_INIT;
+
+    if (hash_eq(r.digest, (struct hash){0, 0})) {
+        base_fail(d->base, "out of memory");
+        return;
+    }
+    buf_u8(&b, SHELL_DIGEST);
+    buf_u8(&b, SHELL_MESSAGE_FORMAT);
+    buf_u64(&b, r.term);
+    buf_u64(&b, r.index);
+    buf_u64(&b, r.digest.lo);
+    buf_u64(&b, r.digest.hi);
+    if (!b.failed) {
+        outbox_send(d->outbox, b.data, b.len);
+    }
+    buf_fini(&b);
+    keep(d, d->base->cfg.self, &r);
+    judge(d, r.term, r.index);
+}
+
+/* When many daemons start together, the digest after the last one's announcement checks them all. */
+static bool announcement_follows(const struct replica *r)
+{
+    const struct journal_entry *entry;
+    bool found = false;
+
+    for (uint64_t i = r->st->index + 1;
+         !found && i <= journal_heard_commit(r->j) && (entry = journal_entry_at(r->j, i)) != NULL; i++) {
+        struct event e;
+
+        if (entry->kind == JOURNAL_DATA && event_decode(&e, entry->payload, entry->len, NULL) == 0) {
+            found = e.kind == EV_NODE_UP;
+            event_fini(&e);
+        }
+    }
+    return found;
+}
+
+void digest_applied(struct digest *d, const struct event *e)
+{
+    if (d->replica->st->index > d->replica->replayed && is_point(d->replica->st, e) &&
+        !(e->kind == EV_NODE_UP && announcement_follows(d->replica))) {
+        tell(d);
+    }
+}
+
+bool digest_message(struct digest *d, uint32_t from, struct rd *r)
+{
+    struct digest_report report;
+
+    report.term = rd_u64(r);
+    report.index = rd_u64(r);
+    report.digest.lo = rd_u64(r);
+    report.digest.hi = rd_u64(r);
+    if (!rd_done(r) || from < 1 || from > NODES_MAX) {
+        return false;
+    }
+    if (from != d->base->cfg.self) {
+        keep(d, from, &report);
+        judge(d, report.term, report.index);
+    }
+    return true;
+}
+
+void digest_forget(struct digest *d)
+{
+    d->doubt_ms = 0;
+    memset(d->report[d->base->cfg.self], 0, sizeof d->report[0]);
+}
+
+void digest_consider(struct digest *d)
+{
+    if (d->doubt_ms != 0 && d->base->now >= d->doubt_ms && !d->replica->rebuild) {
+        judge(d, d->doubt.term, d->doubt.index);
+        d->doubt_ms = d->base->now + AGAIN_MS;
+    }
+    if (d->outvoted) {
+        d->outvoted = d->disputed = false;
+        d->doubt_ms = 0;
+        driver_begin_anew(d->driver, d->why);
+    }
+    if (d->disputed && d->base->now >= d->again_ms && !d->replica->rebuild) {
+        d->again_ms = d->base->now + AGAIN_MS;
+        tell(d);
+    }
+}
+
+uint64_t digest_next_ms(const struct digest *d)
+{
+    uint64_t doubt = d->doubt_ms != 0 ? d->doubt_ms : NEVER;
+
+    return !d->disputed || d->replica->rebuild ? NEVER : doubt < d->again_ms ? doubt : d->again_ms;
+}

@@ -1,0 +1,356 @@
+#include "shell/consensus/driver.h"
+
+#include <stdlib.h>
+
+/* ---- applying ---- */
+
+static void apply_event(struct driver *d, const struct event *e, const struct journal_entry *entry)
+{
+    struct applied a;
+    struct history_row row;
+    const char *wrong;
+
+    trail_begin(d->trail, e, &row);
+    core_apply(d->replica->st, e, entry->term, entry->index, &a);
+    if (a.rc == RC_NO_MEMORY) {
+        /* Rejected here alone: this state would be another one from now on (S5). The next start begins with
+         * the entries. */
+        base_fail(d->base, "out of memory");
+        return;
+    }
+    if (!a.duplicate) {
+        trail_end(d->trail, e, entry, &a, &row);
+    }
+    wrong = a.broken != NULL ? a.broken : core_check_touched(d->replica->st);
+    if (wrong != NULL && d->broken == NULL) {
+        d->broken = wrong;
+        base_log(d->base, LOG_L_ERROR,
+                 "alarm: the cluster state is inconsistent after applying entry %llu of the cluster database "
+                 "(journal): %s",
+                 (unsigned long long)entry->index, wrong);
+    }
+    d->replica->listener.applied(d->replica->listener.ctx, e, &a);
+}
+
+/* A13: what a node must know that meets this entry. */
+static unsigned entry_level(const struct event *e)
+{
+    return e->kind == EV_LEVEL && e->num > event_level(e->kind) ? (unsigned)e->num : event_level(e->kind);
+}
+
+/* The coordinator's word at the opening of its term: what the journal put there, then what we gave it. */
+static void apply_open(struct driver *d, const struct journal_entry *entry)
+{
+    struct event e;
+    struct err err = ERR_INIT;
+    struct rd r;
+    uint32_t node;
+    uint64_t session;
+
+    rd_init(&r, entry->payload, entry->len);
+    node = rd_u32(&r);
+    session = rd_u64(&r);
+    if (event_decode(&e, r.p, rd_left(&r), &err) == 0 && e.kind != EV_OPEN) {
+        err_set(&err, RC_CORRUPT,
+                "the entry should record the start of election term %llu, but contains a different event",
+                (unsigned long long)entry->term);
+        event_fini(&e);
+    }
+    if (err.rc != 0) {
+        base_fail_read(d->base, "journal entry", entry->index, &err);
+        return;
+    }
+    e.origin = node;
+    e.session = session;
+    e.num = entry->term;
+    e.time_ms = d->replica->st->time_ms; /* its author could not stamp it; windows measure from facts */
+    d->replica->opened = entry->index;
+    apply_event(d, &e, entry);
+    event_fini(&e);
+}
+
+static void apply_data(struct driver *d, const struct journal_entry *entry)
+{
+    struct event e;
+    struct err err = ERR_INIT;
+
+    if (event_decode(&e, entry->payload, entry->len, &err) == 0 &&
+        entry_level(&e) > d->base->cfg.feature_level) {
+        base_refuse_newer(d->base, entry_level(&e), &err);
+    }
+    if (err.rc == 0) {
+        apply_event(d, &e, entry);
+    } else {
+        /* Going on without it would make this node's state another one (S5). */
+        base_fail_read(d->base, "journal entry", entry->index, &err);
+    }
+    event_fini(&e);
+}
+
+static void apply_upto(struct driver *d, uint64_t index)
+{
+    if (d->replica->rebuild) {
+        (void)replica_renew(d->replica, state_new(), 0);
+    }
+    while (!d->base->failed && d->replica->applied < index) {
+        const struct journal_entry *entry = journal_entry_at(d->replica->j, d->replica->applied + 1);
+
+        if (entry == NULL) {
+            base_fail(
+                d->base,
+                "committed entry %llu is missing from this node's copy of the cluster database (journal)",
+                (unsigned long long)d->replica->applied + 1);
+            return;
+        }
+        if (entry->kind == JOURNAL_OPEN) {
+            apply_open(d, entry);
+        } else if (entry->kind == JOURNAL_DATA) {
+            apply_data(d, entry);
+        } else {
+            d->replica->listener.changed(d->replica->listener.ctx, false); /* other members */
+        }
+        d->replica->applied++;
+    }
+}
+
+/* ---- actions ---- */
+
+static void role(struct driver *d, const struct journal_action *a, bool known)
+{
+    bool new_term = known && a->role.term != d->replica->term;
+
+    d->replica->term = new_term ? a->role.term : d->replica->term;
+    d->replica->coordinator = known ? a->role.node : 0;
+    d->replica->listener.changed(d->replica->listener.ctx, new_term);
+    if (a->type == JOURNAL_SEARCHING) {
+        base_log(d->base, LOG_L_INFO, "no coordinator: %s", a->text);
+        return;
+    }
+    base_log(d->base, LOG_L_INFO, "%s node %u, term %llu%s%s",
+             a->type == JOURNAL_COORDINATOR ? "elected coordinator:"
+             : a->type == JOURNAL_OPENED    ? "coordinator is active:"
+             : a->type == JOURNAL_RESIGNED  ? "coordinator resigned:"
+                                            : "following coordinator",
+             a->role.node, (unsigned long long)a->role.term, a->text[0] ? ": " : "", a->text);
+}
+
+/* A job's number means something in one cluster only. */
+static void created(struct driver *d, const struct journal_action *a)
+{
+    struct journal_status *status = malloc(sizeof *status);
+
+    if (status == NULL) {
+        base_fail(d->base, "out of memory");
+        return;
+    }
+    journal_status(d->replica->j, status);
+    if (status->cluster.lo != d->cluster.lo || status->cluster.hi != d->cluster.hi) {
+        d->cluster = status->cluster;
+        d->replica->job_mark = 0;
+        d->replica->replayed = 0; /* nor does an entry's */
+    } else if (journal_members(d->replica->j)->forced > d->persist->line && d->replica->job_mark > 0) {
+        /* A16, C2: what had been committed is lost, and other jobs have its numbers: which of them this
+         * daemon has begun already nobody can tell. Another one has begun none. */
+        base_fail(d->base, "quorum was forced on other nodes while this node was absent; clusterd is "
+                           "exiting, because it must restart to rejoin the cluster");
+    }
+    free(status);
+    base_log(d->base, LOG_L_NOTICE, "this node is now a member of the cluster%s%s", a->text[0] ? ": " : "",
+             a->text);
+}
+
+/* The others have given this node's place away: where an operator has removed it, its corosync goes, too. */
+static void leave_corosync(struct driver *d)
+{
+    if (replica_is_removed(d->replica) && d->base->p.member.ctx != NULL) {
+        d->base->p.member.leave(d->base->p.member.ctx);
+    }
+}
+
+static void carry_out(struct driver *d, const struct journal_action *a)
+{
+    switch (a->type) {
+    case JOURNAL_SEND:
+        outbox_repeat(d->outbox, a->send.data, a->send.len);
+        break;
+    case JOURNAL_PERSIST:
+        persist_write(d->persist, &a->persist);
+        break;
+    case JOURNAL_COMMIT:
+        apply_upto(d, a->commit.index);
+        break;
+    case JOURNAL_COORDINATOR:
+    case JOURNAL_OPENED:
+    case JOURNAL_FOLLOWING:
+        role(d, a, true);
+        break;
+    case JOURNAL_RESIGNED:
+    case JOURNAL_SEARCHING:
+        role(d, a, false);
+        break;
+    case JOURNAL_CREATED:
+        created(d, a);
+        break;
+    case JOURNAL_TAKE_SNAPSHOT:
+        persist_take_snapshot(d->persist);
+        break;
+    case JOURNAL_READ_SNAPSHOT:
+        persist_read_snapshot(d->persist, a->read.index, a->read.offset, a->read.len);
+        break;
+    case JOURNAL_WITNESS_IO:
+        witness_io(d->witness, a);
+        break;
+    case JOURNAL_RELOAD:
+        base_log(d->base, LOG_L_WARNING, "reloading the journal from disk: %s", a->text);
+        persist_reload_in(d->persist, a->reload.delay_ms);
+        break;
+    case JOURNAL_SET_ASIDE:
+        leave_corosync(d);
+        persist_set_aside(d->persist, a->text);
+        break;
+    case JOURNAL_ALARM:
+        base_log(d->base, LOG_L_ERROR, "alarm: %s", a->text);
+        break;
+    }
+}
+
+/* ---- events ---- */
+
+int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actions *out)
+{
+    struct journal_actions actions;
+    int rc;
+
+    if (out == NULL) {
+        out = &actions;
+    }
+    ev->now_ms = d->base->now;
+    if ((ev->type == JOURNAL_EV_TICK || ev->type == JOURNAL_EV_MESSAGE) && ev->now_ms > d->journal_ms &&
+        ev->now_ms - d->journal_ms > ev->delay_ms) {
+        ev->delay_ms = ev->now_ms - d->journal_ms; /* this daemon was busy, or did not get the CPU */
+    }
+    d->unsettled = d->unsettled || ev->more;
+    rc = journal_step(d->replica->j, ev, out);
+    if (rc == RC_NO_MEMORY) {
+        base_fail(d->base, "out of memory");
+        return rc;
+    }
+    for (size_t i = 0; i < out->n && !d->base->failed; i++) {
+        carry_out(d, &out->v[i]);
+    }
+    d->journal_ms = out->deadline_ms;
+    return rc;
+}
+
+void driver_tick(struct driver *d)
+{
+    struct journal_event tick = {.type = JOURNAL_EV_TICK};
+
+    if (d->unsettled || d->base->now >= d->journal_ms) {
+        d->unsettled = false;
+        tick.tick.ring_ms = d->base->p.msg.ring_ms(d->base->p.msg.ctx);
+        driver_feed(d, &tick, NULL);
+    }
+}
+
+void driver_drain(struct driver *d)
+{
+    for (unsigned i = 0; i < d->persist->answers && !d->base->failed; i++) {
+        struct journal_event ev = d->persist->answer[i]; /* the array may move */
+
+        base_clock(d->base); /* the disk has taken its time */
+        driver_feed(d, &ev, NULL);
+        persist_answer_fini(&ev);
+        d->persist->answer[i].type = JOURNAL_EV_TICK;
+        if (ev.type == JOURNAL_EV_START) {
+            witness_forgotten(d->witness);
+        }
+        persist_reload(d->persist);
+    }
+    d->persist->answers = 0;
+    if (d->witness->news.type != 0 && !d->base->failed) {
+        struct journal_event ev = d->witness->news; /* what follows may begin the next I/O */
+
+        d->witness->news.type = 0;
+        driver_feed(d, &ev, NULL);
+    }
+}
+
+bool driver_is_busy(const struct driver *d)
+{
+    return d->persist->answers > 0 || d->witness->news.type != 0 || d->unsettled;
+}
+
+int driver_propose(struct driver *d, const struct event *e, uint64_t *index)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_PROPOSE, .more = true};
+    struct journal_actions out;
+    struct buf b = BUF_INIT;
+    int rc;
+
+    event_encode(e, &b);
+    if (b.failed) {
+        buf_fini(&b);
+        return RC_NO_MEMORY;
+    }
+    ev.propose.payload = b.data;
+    ev.propose.len = b.len;
+    rc = driver_feed(d, &ev, &out);
+    *index = out.index;
+    buf_fini(&b);
+    return rc;
+}
+
+void driver_resign(struct driver *d)
+{
+    struct journal_event resign = {.type = JOURNAL_EV_RESIGN};
+
+    if (journal_is_coordinator(d->replica->j)) {
+        driver_feed(d, &resign, NULL);
+    }
+}
+
+void driver_begin_anew(struct driver *d, const char *why)
+{
+    driver_resign(d);
+    persist_set_aside(d->persist, why);
+    /* At once: the journal does not know, and would take a message for the store that is gone. */
+    persist_reload(d->persist);
+}
+
+int driver_init(struct driver *d, struct err *err)
+{
+    struct journal_config c = {.node = d->base->cfg.self, .session = d->base->cfg.session};
+    struct event open;
+    int rc;
+
+    event_init(&open, EV_OPEN);
+    rc = event_put(&open, "boot", d->base->cfg.boot);
+    event_encode(&open, &d->open_data);
+    event_fini(&open);
+    if (rc != 0 || d->open_data.failed) { /* half of it, committed, could be read by nobody ever */
+        return err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    c.election_ms = d->base->cfg.election_ms;
+    c.heartbeat_ms = d->base->cfg.heartbeat_ms;
+    c.commit_ms = d->base->cfg.commit_ms;
+    c.snapshot_entries = c.tail_entries = d->base->cfg.snapshot_entries;
+    c.seed = d->base->p.clock.random(d->base->p.clock.ctx);
+    c.odd_quorum = d->base->cfg.odd_quorum.rc != 0 ? d->base->cfg.odd_quorum.msg : NULL;
+    c.n_configured = d->base->cfg.configureds;
+    for (unsigned i = 0; i < d->base->cfg.configureds; i++) {
+        c.configured[i] = d->base->cfg.configured[i];
+    }
+    c.open_data = d->open_data.data;
+    c.open_len = d->open_data.len;
+    d->replica->j = journal_new(&c);
+    if (d->replica->j == NULL) {
+        return err_set(err, RC_NO_MEMORY, "cannot initialize the journal");
+    }
+    return 0;
+}
+
+void driver_fini(struct driver *d)
+{
+    buf_fini(&d->open_data);
+}

@@ -1,0 +1,87 @@
+#include "shell/consensus/intake.h"
+
+#include <string.h>
+
+#include "core/fence/verify.h"
+
+#define ORDERED_MS 10000
+
+/* Its number is the next of its session; EV_NODE_UP begins one (again, when the node was taken for down). */
+static bool in_order(const struct intake *in, const struct event *e, bool *repeat)
+{
+    const struct node *n = state_node(in->replica->st, e->origin);
+    struct taken last = in->taken[e->origin];
+
+    if (last.session == 0 && n != NULL) {
+        last = (struct taken){n->session, n->seq};
+    }
+    *repeat = last.session == e->session && e->seq <= last.seq;
+    if (last.session != e->session) {
+        return e->kind == EV_NODE_UP;
+    }
+    return e->seq == last.seq + 1;
+}
+
+/* A9: neither a daemon that is stopped, for a planned reboot or with its VMs running on, nor an order to
+ * fence a node costs the others the quorum: a node's last word, or the order, is taken when they can do
+ * without its vote. It is said again until then; by force where VMs run on and its time is nearly over, for
+ * without a word their host would be fenced. */
+static bool may_take(struct intake *in, const struct event *e)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_MEMBER_LEAVES, .member = {e->node}};
+    const struct node *n = state_node(in->replica->st, e->node);
+    bool ordered = e->kind == EV_CMD_NODE_FENCE && n != NULL && n->state != NODE_OFFLINE &&
+                   fence_is_possible(in->replica->st, n->id);
+    bool stops = e->kind == EV_NODE_STOPPED;
+    bool leaves = e->kind == EV_NODE_LEFT || ordered || stops;
+
+    if (ordered) {
+        in->ordered |= NODE_BIT(e->node);
+        in->ordered_ms = in->base->now + ORDERED_MS;
+    }
+    return !leaves || driver_feed(in->driver, &ev, NULL) != RC_BUSY || (e->flags & EVF_FORCE) != 0;
+}
+
+bool intake_take(struct intake *in, uint32_t from, const void *data, size_t len)
+{
+    struct event e;
+    uint64_t index;
+    bool repeat = false, taken = false;
+    char who;
+
+    if (!replica_leads(in->replica) || from < 1 || from > NODES_MAX ||
+        !replica_has_member(in->replica, from) || event_decode(&e, data, len, NULL) != 0) {
+        return false;
+    }
+    who = event_who(e.kind);
+    if (e.origin == from && e.session != 0 && (who == 'C' || (who == 'F' && e.node == from)) &&
+        in_order(in, &e, &repeat) && may_take(in, &e)) {
+        e.time_ms = in->base->p.clock.wall_ms(in->base->p.clock.ctx);
+        in->taken[from] = (struct taken){e.session, e.seq}; /* before: applying it looks here */
+        taken = driver_propose(in->driver, &e, &index) == 0;
+        if (!taken) {
+            in->taken[from] = (struct taken){e.session, e.seq - 1};
+        }
+    }
+    event_fini(&e);
+    return taken || repeat;
+}
+
+void intake_applied(struct intake *in, const struct event *e, const struct applied *a)
+{
+    const struct node *n = state_node(in->replica->st, e->origin);
+
+    if (a->rc != 0 && e->seq != 0 && (n == NULL || n->session != e->session || n->seq < e->seq)) {
+        /* It did not count: it may come again. */
+        in->taken[e->origin <= NODES_MAX ? e->origin : 0].session = 0;
+    }
+    if (e->kind == EV_CMD_NODE_FENCE) {
+        in->ordered_ms = in->base->now; /* A9: it is in the state now, or was refused */
+    }
+}
+
+void intake_begin(struct intake *in)
+{
+    memset(in->taken, 0, sizeof in->taken);
+    in->ordered = 0;
+}

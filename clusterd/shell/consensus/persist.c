@@ -1,0 +1,278 @@
+#include "shell/consensus/persist.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RELOAD_MS     1000
+#define RELOAD_MAX_MS 10000
+#define HEAR_MS       3000 /* who hung over the last try hears that all is well before the next one (S2) */
+
+void persist_answer_fini(struct journal_event *ev)
+{
+    if (ev->type == JOURNAL_EV_SNAPSHOT_DATA) {
+        free((void *)(uintptr_t)ev->data.data);
+    }
+}
+
+void persist_fini(struct persist *ps)
+{
+    for (unsigned i = 0; i < ps->answers; i++) {
+        persist_answer_fini(&ps->answer[i]);
+    }
+    free(ps->answer);
+}
+
+static void add_answer(struct persist *ps, const struct journal_event *ev)
+{
+    if (ps->answers == ps->answers_cap) {
+        unsigned cap = ps->answers_cap ? 2 * ps->answers_cap : 8;
+        struct journal_event *more = realloc(ps->answer, cap * sizeof *more);
+
+        if (more == NULL) {
+            base_fail(ps->base, "out of memory");
+            return;
+        }
+        ps->answer = more;
+        ps->answers_cap = cap;
+    }
+    ps->answer[ps->answers++] = *ev;
+}
+
+/* ---- writing ---- */
+
+/* The state as a snapshot says it; NULL: the daemon stops. */
+static struct state *snapshot_state(struct persist *ps, const struct journal_snapshot *s, const uint8_t *blob)
+{
+    struct err err = ERR_INIT;
+    struct state *st = s->index == 0 ? state_new() : state_decode(blob, s->size, &err);
+
+    if (st != NULL && st->level > ps->base->cfg.feature_level) {
+        base_refuse_newer(ps->base, st->level, &err);
+        state_free(st);
+        st = NULL;
+    }
+    if (st == NULL) {
+        base_fail_read(ps->base, "the journal snapshot at entry", s->index, &err);
+    }
+    return st;
+}
+
+void persist_write(struct persist *ps, const struct journal_persist *p)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_PERSISTED};
+    struct err err = ERR_INIT;
+    struct state *fresh = NULL;
+    bool fsync_failed = false;
+    int rc = RC_IO;
+
+    if (p->install != NULL && (fresh = snapshot_state(ps, p->install, p->blob)) == NULL) {
+        return; /* what cannot be read is not stored either */
+    }
+    if (ps->is_void) {
+        fsync_failed = true;
+        err_set(&err, RC_IO, "an earlier fsync failed");
+    } else {
+        rc = ps->base->p.store.persist(ps->base->p.store.ctx, ps->replica->j, p, &fsync_failed, &err);
+    }
+    ps->error[0] = '\0';
+    if (rc != 0) {
+        snprintf(ps->error, sizeof ps->error, "the journal cannot be written: %s%s%s", err.msg,
+                 err.hint[0] ? "; " : "", err.hint);
+        base_log(ps->base, LOG_L_ERROR, "%s", ps->error);
+    }
+    ev.persisted.seq = p->seq;
+    ev.persisted.result = rc == 0        ? JOURNAL_PERSIST_OK
+                          : fsync_failed ? JOURNAL_FSYNC_FAILED
+                                         : JOURNAL_PERSIST_FAILED;
+    if (rc == 0 && fresh != NULL) {
+        (void)replica_renew(ps->replica, fresh, p->install->index);
+    } else {
+        state_free(fresh);
+    }
+    add_answer(ps, &ev);
+}
+
+void persist_take_snapshot(struct persist *ps)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_SNAPSHOT_TAKEN};
+    struct journal_snapshot s;
+    struct buf blob = BUF_INIT;
+    struct err err = ERR_INIT;
+    bool fsync_failed = false;
+    int rc;
+
+    if (ps->replica->rebuild || !journal_snapshot_describe(ps->replica->j, ps->replica->applied, &s)) {
+        return;
+    }
+    state_encode(ps->replica->st, &blob);
+    if (blob.failed || blob.len > JOURNAL_SNAPSHOT_MAX) {
+        base_log(ps->base, LOG_L_ERROR, "cannot take a journal snapshot: %s",
+                 blob.failed ? "out of memory" : "the cluster state is too large");
+        goto out;
+    }
+    s.size = blob.len;
+    s.digest = hash_bytes((struct hash){0, 0}, blob.data, blob.len);
+    rc = ps->base->p.store.snapshot(ps->base->p.store.ctx, &s, blob.data, &fsync_failed, &err);
+    base_clock(ps->base); /* C2: what was heard before may be old by now */
+    if (rc != 0) {
+        base_log(ps->base, LOG_L_ERROR, "cannot write the journal snapshot: %s", err.msg);
+        ps->is_void = ps->is_void || fsync_failed;
+        goto out;
+    }
+    ev.taken.index = s.index;
+    ev.taken.size = s.size;
+    ev.taken.digest = s.digest;
+    add_answer(ps, &ev);
+out:
+    buf_fini(&blob);
+}
+
+int persist_copy_snapshot(struct persist *ps, uint64_t index, uint64_t offset, void *out, size_t len)
+{
+    int rc = ps->base->p.store.snapshot_read(ps->base->p.store.ctx, index, offset, out, len);
+
+    if (rc == RC_CORRUPT) {
+        /* Nobody can be brought up to date with it. This node is still whole in memory, and may be needed for
+         * a majority: a new one takes its place; what else the disk has lost shows at the next start. */
+        base_log(ps->base, LOG_L_ERROR,
+                 "alarm: the snapshot of the cluster state (at change %llu) is corrupt on disk; taking a new "
+                 "snapshot; check this host's disk",
+                 (unsigned long long)index);
+        persist_take_snapshot(ps);
+    }
+    return rc;
+}
+
+void persist_read_snapshot(struct persist *ps, uint64_t index, uint64_t offset, size_t len)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_SNAPSHOT_DATA, .data = {.index = index, .offset = offset}};
+    uint8_t *piece = malloc(len ? len : 1);
+
+    if (piece != NULL && persist_copy_snapshot(ps, index, offset, piece, len) == 0) {
+        ev.data.data = piece; /* owned by the event, persist_answer_fini() */
+        ev.data.len = len;
+    } else {
+        free(piece);
+    }
+    add_answer(ps, &ev);
+}
+
+/* ---- reading ---- */
+
+void persist_reload_in(struct persist *ps, uint64_t ms)
+{
+    base_clock(ps->base); /* the last try is over */
+    ps->reload_ms = ps->base->now + (lease_hangs(ps->lease) && ms < HEAR_MS ? HEAR_MS : ms);
+}
+
+/* Gives the journal what the store holds; the state follows where the store is ahead of it or began anew. */
+static int adopt(struct persist *ps, const struct journal_load *load)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_START};
+    struct state *fresh = NULL;
+    uint64_t applied = ps->replica->rebuild ? 0 : ps->replica->applied; /* of what is stored now */
+    int rc = journal_load(ps->replica->j, load);
+
+    if (rc != 0) {
+        return rc;
+    }
+    if (load->incarnation == 0) {
+        ps->replica->rebuild = true; /* A10: this node takes the state from the others */
+    } else if (load->snapshot.index > applied) {
+        fresh = snapshot_state(ps, &load->snapshot, load->blob);
+        if (fresh == NULL) {
+            return ps->base->outdated ? RC_REFUSED : RC_CORRUPT;
+        }
+        (void)replica_renew(ps->replica, fresh, load->snapshot.index);
+    }
+    ps->is_void = false;
+    add_answer(ps, &ev);
+    return 0;
+}
+
+int persist_start(struct persist *ps, const struct journal_load *load, struct err *err)
+{
+    int rc = adopt(ps, load);
+
+    ps->replica->replayed = load->commit;
+    if (rc == RC_REFUSED) {
+        (void)refuse_newer(err, "the stored log of cluster changes (journal) was written by a newer version "
+                                "of clusterd; this version has not modified it");
+    } else if (rc != 0) {
+        err_set(err, rc, "cannot use this node's copy of the cluster database (journal): %s", rc_key(rc));
+    }
+    return rc;
+}
+
+/* The disk is gone, or its file system has turned read-only. An end of this daemon would get the host fenced,
+ * and its VMs with it: it stays, says what ails it, and tries again. */
+static void wait_for_disk(struct persist *ps, const char *what, const struct err *err)
+{
+    char text[sizeof ps->error];
+
+    snprintf(text, sizeof text, "the journal cannot be %s: %s", what, err->msg);
+    if (strcmp(text, ps->error) != 0) {
+        memcpy(ps->error, text, sizeof text);
+        base_log(ps->base, LOG_L_ERROR, "alarm: %s; check this host's disk", text);
+    }
+    ps->reload_pause_ms = ps->reload_pause_ms == 0                  ? RELOAD_MS
+                          : 2 * ps->reload_pause_ms < RELOAD_MAX_MS ? 2 * ps->reload_pause_ms
+                                                                    : RELOAD_MAX_MS;
+    persist_reload_in(ps, ps->reload_pause_ms);
+}
+
+/* A16: the line that this daemon has been in, whatever its journal forgets. */
+static void note_line(struct persist *ps)
+{
+    uint64_t line = journal_members(ps->replica->j)->forced;
+
+    ps->line = line > ps->line ? line : ps->line;
+}
+
+bool persist_set_aside(struct persist *ps, const char *why)
+{
+    struct err err = ERR_INIT;
+
+    note_line(ps);
+    base_log(ps->base, LOG_L_ERROR, "alarm: moving the journal aside and starting with an empty one: %s",
+             why);
+    if (ps->base->p.store.set_aside(ps->base->p.store.ctx, why, &err) != 0) {
+        if (why != ps->aside_why) {
+            snprintf(ps->aside_why, sizeof ps->aside_why, "%s", why);
+        }
+        wait_for_disk(ps, "moved aside", &err);
+        return false;
+    }
+    ps->aside_why[0] = '\0';
+    ps->replica->rebuild = true;
+    ps->reload_ms = ps->base->now;
+    return true;
+}
+
+void persist_reload(struct persist *ps)
+{
+    struct journal_load load;
+    struct err err = ERR_INIT;
+    int rc;
+
+    if (ps->base->now < ps->reload_ms ||
+        (ps->aside_why[0] != '\0' && !persist_set_aside(ps, ps->aside_why))) {
+        return;
+    }
+    ps->reload_ms = NEVER;
+    note_line(ps); /* the store may set itself aside */
+    memset(&load, 0, sizeof load);
+    rc = ps->base->p.store.load(ps->base->p.store.ctx, &load, &err);
+    if (rc == RC_IO) {
+        wait_for_disk(ps, "read", &err);
+    } else if (rc != 0) {
+        base_fail(ps->base, "the journal cannot be read: %s", err.msg);
+    } else if ((rc = adopt(ps, &load)) != 0) {
+        base_fail(ps->base, "the journal cannot be used: %s", rc_key(rc));
+    } else if (ps->reload_pause_ms != 0) {
+        ps->reload_pause_ms = 0;
+        ps->error[0] = '\0'; /* that it could not be read; the next write tells whether that works */
+    }
+    journal_load_fini(&load);
+}

@@ -1,0 +1,371 @@
+#include "shell/consensus/proposals.h"
+
+#include "config.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+
+#define WINDOW         64    /* maximum number of proposals in flight */
+#define RESEND_MS      300   /* they are sent again when nothing came back for so long */
+#define COMMAND_MS     10000 /* a command that was not committed by then is answered: timed out */
+#define COMMAND_MAX_MS 25000 /* the same while messages are slow; a client waits for 30 s */
+
+/* A commit takes four messages. Only the current delay counts: after a delay that is over, a node that leaves
+ * must still repeat its last proposal within seconds (A9). */
+#define COMMIT_STEPS 4
+
+/* After an announcement that was refused: twice as long each time, 16 s at most: each try is an entry. */
+#define UP_PAUSE_MS  1000u
+#define UP_DOUBLINGS 4
+
+void proposals_init(struct proposals *q, struct base *base, struct replica *replica, struct outbox *outbox,
+                    struct intake *intake)
+{
+    *q = (struct proposals){base, replica, outbox, intake, .queue_end = &q->queue};
+}
+
+int propose(struct proposals *q, struct event *e, uint64_t request)
+{
+    struct proposal *p = calloc(1, sizeof *p);
+    struct buf b = BUF_INIT;
+
+    e->origin = q->base->cfg.self;
+    e->session = q->base->cfg.session;
+    e->seq = q->seq + 1;
+    event_encode(e, &b);
+    if (p == NULL || b.failed || b.len > JOURNAL_PAYLOAD_MAX) {
+        int rc = p == NULL || b.failed ? RC_NO_MEMORY : RC_BAD_INPUT;
+
+        free(p);
+        buf_fini(&b);
+        return rc;
+    }
+    q->seq++;
+    p->seq = e->seq;
+    p->kind = e->kind;
+    p->request = request;
+    p->asked_ms = event_who(e->kind) == 'C' ? q->base->now : NEVER;
+    p->data = b.data;
+    p->len = b.len;
+    *q->queue_end = p;
+    q->queue_end = &p->next;
+    q->queued++;
+    return 0;
+}
+
+int propose_about(struct proposals *q, const char *subject, const struct event *fact, const char *text)
+{
+    CLEANUP(event_fini) struct event e = *fact;
+    int rc = text != NULL ? event_set_text(&e, text) : 0;
+
+    e.node = q->base->cfg.self;
+    (void)snprintf(e.subject, sizeof e.subject, "%s", subject);
+    return rc != 0 ? rc : propose(q, &e, 0);
+}
+
+bool proposal_waits(const struct proposals *q, enum event_kind kind)
+{
+    for (const struct proposal *p = q->queue; p != NULL; p = p->next) {
+        if (p->kind == kind) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void queue_pop(struct proposals *q)
+{
+    struct proposal *p = q->queue;
+
+    q->queue = p->next;
+    if (q->queue == NULL) {
+        q->queue_end = &q->queue;
+    }
+    q->queued--;
+    free(p->data);
+    free(p);
+}
+
+void proposals_fini(struct proposals *q)
+{
+    while (q->queue != NULL) {
+        queue_pop(q);
+    }
+}
+
+/* ---- answers ---- */
+
+static void answer(struct proposals *q, struct proposal *p, int rc, const struct err *err, uint64_t op)
+{
+    if (p->asked_ms != NEVER) {
+        p->asked_ms = NEVER;
+        q->base->p.client.answer(q->base->p.client.ctx, p->request, rc, err, op);
+    }
+}
+
+/* What the state has of ours is answered. e: what was applied; NULL: it came with a snapshot. */
+static void settle(struct proposals *q, const struct event *e, const struct applied *a)
+{
+    const struct node *n = state_node(q->replica->st, q->base->cfg.self);
+    struct err unseen = ERR_INIT;
+
+    if (n == NULL || n->session != q->base->cfg.session) {
+        return;
+    }
+    q->announced = true;
+    while (q->queue != NULL && q->queue->seq <= n->seq) {
+        if (e != NULL && e->origin == q->base->cfg.self && e->session == q->base->cfg.session &&
+            e->seq == q->queue->seq) {
+            answer(q, q->queue, a->rc, a->rc ? &a->err : NULL, a->op);
+        } else { /* it came with a snapshot */
+            err_set(&unseen, RC_TIMED_OUT,
+                    "this node did not receive the result of the command; the command may have taken effect");
+            err_hint(&unseen, "to check whether it took effect, run: clusterctl events");
+            answer(q, q->queue, RC_TIMED_OUT, &unseen, 0);
+        }
+        queue_pop(q);
+        q->sent_ms = q->base->now;
+    }
+}
+
+static bool is_refused(const struct proposals *q, const struct event *e, const struct applied *a)
+{
+    return e->kind == EV_NODE_UP && e->origin == q->base->cfg.self && e->session == q->base->cfg.session &&
+           a->rc != 0 && !a->duplicate;
+}
+
+void proposals_applied(struct proposals *q, const struct event *e, const struct applied *a)
+{
+    if (is_refused(q, e, a)) {
+        q->up_ms = q->base->now + (UP_PAUSE_MS << q->up_refused);
+        q->up_refused += q->up_refused < UP_DOUBLINGS;
+    }
+    settle(q, e, a);
+}
+
+void proposals_caught_up(struct proposals *q)
+{
+    settle(q, NULL, NULL);
+}
+
+/* The same request (its number stays), said anew. */
+static void replace(struct proposal *p, struct event *e)
+{
+    struct buf b = BUF_INIT;
+
+    e->seq = p->seq;
+    event_encode(e, &b);
+    if (b.failed) {
+        buf_fini(&b);
+        return;
+    }
+    free(p->data);
+    p->data = b.data;
+    p->len = b.len;
+}
+
+/* Nobody waits for the command any more: where it has not been taken yet, it shall not happen hours later,
+ * when the quorum is back. */
+static void withdraw(struct proposals *q, struct proposal *p)
+{
+    struct event old, e;
+
+    if (q->replica->st->level < event_level(EV_WITHDRAWN) || event_decode(&old, p->data, p->len, NULL) != 0) {
+        return;
+    }
+    event_init(&e, EV_WITHDRAWN);
+    e.node = e.origin = q->base->cfg.self;
+    e.session = q->base->cfg.session;
+    memcpy(e.subject, old.subject, sizeof e.subject);
+    if (event_set_text(&e, event_key(old.kind)) == 0) {
+        replace(p, &e);
+        p->kind = EV_WITHDRAWN;
+    }
+    event_fini(&e);
+    event_fini(&old);
+}
+
+static uint64_t expires_ms(const struct proposals *q, const struct proposal *p)
+{
+    uint64_t ms = COMMAND_MS + COMMIT_STEPS * q->outbox->transit_ms;
+
+    return p->asked_ms == NEVER ? NEVER : p->asked_ms + (ms < COMMAND_MAX_MS ? ms : COMMAND_MAX_MS);
+}
+
+static void expire(struct proposals *q)
+{
+    struct err err = ERR_INIT;
+
+    for (struct proposal *p = q->queue; p != NULL; p = p->next) {
+        if (q->base->now >= expires_ms(q, p)) {
+            err_set(
+                &err, RC_TIMED_OUT,
+                "a majority of the nodes did not confirm the command within %d s; it may still take effect",
+                (int)((expires_ms(q, p) - p->asked_ms) / 1000));
+            err_hint(&err, "check whether it took effect (clusterctl events) and whether the cluster has "
+                           "quorum (clusterctl quorum)");
+            answer(q, p, RC_TIMED_OUT, &err, 0);
+            withdraw(q, p);
+        }
+    }
+}
+
+/* ---- what this node says of itself ---- */
+
+static int put_userspace(const struct proposals *q, struct event *e)
+{
+    uint64_t n = q->base->cfg.userspace;
+
+    return n != 0 ? event_putf(e, "userspace", "%llu", (unsigned long long)n) : 0;
+}
+
+/* The state does not have this daemon as a member that is there: say so, again and again. */
+static void announce(struct proposals *q)
+{
+    const struct node *n = state_node(q->replica->st, q->base->cfg.self);
+    struct proposal *waits = q->queue;
+    struct event e;
+    bool known = n != NULL && n->session == q->base->cfg.session;
+    uint64_t after = n != NULL ? n->session : 0;
+
+    while (waits != NULL && waits->kind != EV_NODE_UP) {
+        waits = waits->next;
+    }
+    if (!replica_is_current(q->replica) || q->base->leaving ||
+        (known && (n->state == NODE_JOINING || n->state == NODE_ONLINE)) ||
+        (waits != NULL ? known || q->up_after == after : q->base->now < q->up_ms)) {
+        return;
+    }
+    if (q->announced && !known && n != NULL && n->session != 0) {
+        base_fail(q->base, "another clusterd has joined the cluster with this node's ID (%u)",
+                  q->base->cfg.self);
+        return;
+    }
+    event_init(&e, EV_NODE_UP);
+    e.node = q->base->cfg.self;
+    if (event_put(&e, "name", q->base->cfg.name) == 0 && event_put(&e, "boot", q->base->cfg.boot) == 0 &&
+        event_putf(&e, "memory_mib", "%llu", (unsigned long long)q->base->cfg.memory_mib) == 0 &&
+        event_putf(&e, "cpus", "%u", q->base->cfg.cpus) == 0 &&
+        event_putf(&e, "feature_level", "%u", q->base->cfg.feature_level) == 0 &&
+        event_putf(&e, "after", "%llu", (unsigned long long)after) == 0 && put_userspace(q, &e) == 0 &&
+        event_put(&e, "version", PACKAGE_VERSION) == 0) {
+        if (waits != NULL) {
+            e.origin = q->base->cfg.self;
+            e.session = q->base->cfg.session;
+            replace(waits, &e);
+        } else {
+            (void)propose(q, &e, 0);
+        }
+        q->up_after = after;
+    }
+    event_fini(&e);
+    q->up_ms = q->base->now + UP_PAUSE_MS;
+    q->up_refused = 0;
+}
+
+/* A9: where corosync reaches this node is part of what all know, once the cluster's level has it. */
+static void announce_address(struct proposals *q)
+{
+    const struct node *n = replica_self(q->replica);
+    struct event e;
+
+    if (n == NULL || q->base->cfg.address[0] == '\0' ||
+        (strcmp(n->address, q->base->cfg.address) == 0 &&
+         (n->userspace == q->base->cfg.userspace || q->replica->st->level < 3)) ||
+        q->replica->st->level < event_level(EV_NODE_ADDRESS) || !replica_is_current(q->replica) ||
+        q->base->leaving || proposal_waits(q, EV_NODE_ADDRESS)) {
+        return;
+    }
+    event_init(&e, EV_NODE_ADDRESS);
+    e.node = q->base->cfg.self;
+    if (event_put(&e, "address", q->base->cfg.address) == 0 && put_userspace(q, &e) == 0) {
+        propose(q, &e, 0);
+    }
+    event_fini(&e);
+}
+
+/* ---- sending ---- */
+
+static uint64_t resend_ms(const struct proposals *q)
+{
+    return q->sent_ms + RESEND_MS + COMMIT_STEPS * q->outbox->transit_ms;
+}
+
+static void send_proposal(struct proposals *q, const struct proposal *p)
+{
+    struct buf b = BUF_INIT;
+
+    buf_u8(&b, SHELL_PROPOSE);
+    buf_u8(&b, SHELL_MESSAGE_FORMAT);
+    buf_u32(&b, q->replica->coordinator);
+    buf_blob(&b, p->data, p->len);
+    if (!b.failed) {
+        outbox_repeat(q->outbox, b.data, b.len);
+    }
+    buf_fini(&b);
+}
+
+bool proposals_flush(struct proposals *q)
+{
+    bool known = replica_self(q->replica) != NULL;
+    bool own = replica_leads(q->replica), done = false;
+
+    expire(q);
+    announce(q);
+    announce_address(q);
+    if (q->queue == NULL || q->replica->coordinator == 0 || !journal_is_open(q->replica->j)) {
+        return false;
+    }
+    if (q->sent_term != q->replica->term || q->base->now >= resend_ms(q)) {
+        q->sent_term = q->replica->term;
+        q->sent_seq = 0;
+    }
+    for (struct proposal *p = q->queue; p != NULL && (p->seq < q->queue->seq + WINDOW || !known);
+         p = p->next) {
+        /* Nothing of an unknown session is taken before its EV_NODE_UP, so that must pass a full window. */
+        if (p->seq <= q->sent_seq || (p->seq >= q->queue->seq + WINDOW && p->kind != EV_NODE_UP)) {
+            continue;
+        }
+        if (p->kind == EV_NODE_UP && q->up_refused > 0 && q->base->now < q->up_ms) {
+            q->sent_seq = p->seq; /* as if it were sent: it is looked at again with the others */
+            q->sent_ms = q->base->now;
+            continue;
+        }
+        if (own) {
+            if (!intake_take(q->intake, q->base->cfg.self, p->data, p->len)) {
+                continue; /* what it cannot take now comes again; a new EV_NODE_UP behind it may pass */
+            }
+            q->sent_seq = p->seq; /* it is still there: what it caused waits (persist.h) */
+            q->sent_ms = q->base->now;
+            done = true;
+            continue;
+        }
+        send_proposal(q, p);
+        q->sent_seq = p->seq;
+        if (p == q->queue) { /* what is new must not put off what was lost */
+            q->sent_ms = q->base->now;
+        }
+        done = true;
+    }
+    return done;
+}
+
+uint64_t proposals_next_ms(const struct proposals *q)
+{
+    uint64_t next = q->outbox->retry_ms;
+
+    if (q->queue != NULL && q->replica->coordinator != 0 && journal_is_open(q->replica->j) &&
+        resend_ms(q) < next) {
+        next = resend_ms(q);
+    }
+    for (const struct proposal *p = q->queue; p != NULL; p = p->next) {
+        next = expires_ms(q, p) < next ? expires_ms(q, p) : next;
+    }
+    if (q->up_ms > q->base->now && q->up_ms < next) {
+        next = q->up_ms;
+    }
+    return next;
+}

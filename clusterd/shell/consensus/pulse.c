@@ -1,0 +1,207 @@
+#include "shell/consensus/pulse.h"
+
+#define ASKED_MS 5000 /* for so long a node that fell silent is answered */
+
+/* ---- what this node answers ---- */
+
+/* An entry that may lose a node for good: after it is stored here, nobody is answered before it is applied.
+ */
+static bool may_lose(const struct journal_entry *entry)
+{
+    struct event e;
+    bool may;
+
+    if (entry->kind != JOURNAL_DATA) {
+        return false;
+    }
+    may = event_decode(&e, entry->payload, entry->len, NULL) != 0 || e.kind == EV_NODE_LOST ||
+          e.kind == EV_DEADLINE || e.kind == EV_CMD_NODE_FENCE || e.kind == EV_QUORUM_FORCED;
+    event_fini(&e);
+    return may;
+}
+
+static bool is_losing(const struct pulse *p)
+{
+    const struct journal_entry *entry;
+
+    for (uint64_t i = p->replica->applied + 1; (entry = journal_entry_at(p->replica->j, i)) != NULL; i++) {
+        if (may_lose(entry)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool counts(const struct pulse *p, uint32_t id)
+{
+    const struct node *n = state_node(p->replica->st, id);
+
+    return n != NULL && n->state != NODE_UNCLEAN && n->state != NODE_OFFLINE;
+}
+
+/* As coordinator it answers what it had heard before a majority answered itself: nobody else led then. */
+static void answer(struct pulse *p, uint32_t first, uint32_t last)
+{
+    uint64_t until = replica_leads(p->replica) ? journal_heard_ms(p->replica->j) : p->base->now;
+
+    if (p->replica->rebuild || !journal_is_voter(p->replica->j) || is_losing(p)) {
+        return;
+    }
+    for (uint32_t id = first; id <= last; id++) {
+        if (p->heard[id].sent_ms != 0 && p->heard[id].heard_ms <= until && counts(p, id)) {
+            p->answered[id] = p->heard[id];
+        }
+    }
+}
+
+/* ---- whether it is answered ---- */
+
+/* Majorities of one set have a voter in common, and so have those of two sets that follow each other (A9). */
+static uint64_t members_hash(const struct pulse *p)
+{
+    const struct journal_members *m = journal_members(p->replica->j);
+    uint64_t h = m->n;
+
+    for (size_t i = 0; i < m->n; i++) {
+        h = (h ^ m->v[i].node ^ (uint64_t)m->v[i].votes << 32) * 0x100000001b3u;
+        h = (h ^ m->v[i].incarnation) * 0x100000001b3u;
+    }
+    return h;
+}
+
+/* The newest heartbeat that voters with a majority of the votes have answered, or a later one. */
+static uint64_t majority_ms(const struct pulse *p)
+{
+    const struct journal_members *m = journal_members(p->replica->j);
+    uint64_t members = members_hash(p), best = 0;
+
+    for (size_t i = 0; i < m->n; i++) {
+        uint64_t at = m->v[i].node <= NODES_MAX ? p->voter[m->v[i].node].sent_ms : 0;
+        unsigned votes = 0, all = 0;
+
+        for (size_t k = 0; k < m->n; k++) {
+            uint32_t node = m->v[k].node;
+
+            all += m->v[k].votes;
+            if (node <= NODES_MAX && p->voter[node].members == members && p->voter[node].sent_ms >= at) {
+                votes += m->v[k].votes;
+            }
+        }
+        best = at > best && 2 * votes > all ? at : best;
+    }
+    return best;
+}
+
+static void hold(struct pulse *p, uint64_t ms)
+{
+    p->held_ms = ms > p->held_ms && ms <= p->base->now ? ms : p->held_ms;
+}
+
+/* ---- words ---- */
+
+void pulse_head(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, uint64_t members)
+{
+    buf_u8(b, SHELL_PULSE);
+    buf_u8(b, SHELL_MESSAGE_FORMAT);
+    buf_u64(b, session);
+    buf_u64(b, sent_ms);
+    buf_u8(b, leads);
+    buf_u64(b, members);
+}
+
+static void say(struct pulse *p)
+{
+    bool leads = replica_leads(p->replica);
+    struct buf b = BUF_INIT;
+
+    pulse_head(&b, p->base->cfg.session, p->wanted ? p->base->now : 0, leads, members_hash(p));
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (p->answered[id].sent_ms != 0 && p->base->now < p->answered[id].heard_ms + ASKED_MS) {
+            buf_u32(&b, id);
+            buf_u64(&b, p->answered[id].session);
+            buf_u64(&b, p->answered[id].sent_ms);
+        }
+    }
+    if (b.failed) {
+        base_fail(p->base, "out of memory");
+    } else {
+        outbox_send(p->outbox, b.data, b.len);
+    }
+    buf_fini(&b);
+}
+
+static bool is_due(const struct pulse *p)
+{
+    return p->wanted || (p->asked_ms != 0 && p->base->now < p->asked_ms + ASKED_MS);
+}
+
+void pulse_consider(struct pulse *p)
+{
+    if (!is_due(p)) {
+        return;
+    }
+    if (replica_leads(p->replica) &&
+        counts(p, p->base->cfg.self)) { /* not one that is to be fenced by order */
+        hold(p, journal_heard_ms(p->replica->j));
+    }
+    if (p->base->now >= p->next_ms) {
+        p->next_ms = p->base->now + PULSE_MS;
+        answer(p, 1, NODES_MAX);
+        say(p);
+    }
+}
+
+uint64_t pulse_next_ms(const struct pulse *p)
+{
+    return is_due(p) ? p->next_ms : NEVER;
+}
+
+static void take_answer(struct pulse *p, uint32_t from, uint64_t members, bool leads, uint64_t sent_ms)
+{
+    p->voter[from].members = members;
+    p->voter[from].sent_ms = sent_ms;
+    hold(p, leads ? sent_ms : majority_ms(p));
+}
+
+bool pulse_heard(struct pulse *p, uint32_t from, struct rd *r)
+{
+    struct beat beat = {.session = rd_u64(r), .sent_ms = rd_u64(r), .heard_ms = p->base->now};
+    bool leads = rd_u8(r) != 0;
+    uint64_t members = rd_u64(r);
+
+    if (r->bad || from < 1 || from > NODES_MAX) {
+        return false;
+    }
+    if (beat.sent_ms != 0) {
+        answer(p, from, from); /* the one before: by now a coordinator may, and it would be forgotten */
+        p->heard[from] = beat;
+        p->asked_ms = p->base->now;
+    }
+    while (!r->bad && rd_left(r) > 0) {
+        uint32_t id = rd_u32(r);
+        uint64_t session = rd_u64(r), sent_ms = rd_u64(r);
+
+        if (!r->bad && id == p->base->cfg.self && session == p->base->cfg.session) {
+            take_answer(p, from, members, leads, sent_ms);
+        }
+    }
+    return rd_done(r);
+}
+
+uint64_t pulse_of_coordinator(struct rd *r, uint32_t self, uint64_t session)
+{
+    uint64_t newest = 0;
+    bool leads;
+
+    (void)rd_u64(r); /* its own heartbeat */
+    (void)rd_u64(r);
+    leads = rd_u8(r) != 0;
+    (void)rd_u64(r);
+    while (!r->bad && rd_left(r) > 0) {
+        uint32_t id = rd_u32(r);
+        uint64_t of = rd_u64(r), sent_ms = rd_u64(r);
+
+        newest = !r->bad && id == self && of == session && sent_ms > newest ? sent_ms : newest;
+    }
+    return leads && rd_done(r) ? newest : 0;
+}

@@ -1,0 +1,128 @@
+#include "shell/consensus/status.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WAITS_MS 2000
+
+const char *status_node_name(const struct status *s, uint32_t id, char out[NAME_SIZE])
+{
+    const struct node *n = state_node(s->replica->st, id);
+
+    if (n != NULL) {
+        return n->name;
+    }
+    if (id == JOURNAL_WITNESS_ID) {
+        return "the witness";
+    }
+    (void)snprintf(out, NAME_SIZE, "node %u", id);
+    return out;
+}
+
+static void say_why(const struct status *s, const struct journal_status *j, char *why, size_t size)
+{
+    const char *between = "; waiting for ";
+    char name[NAME_SIZE];
+    size_t at;
+
+    if (!j->missing || j->stopped[0] != '\0') {
+        (void)snprintf(why, size, "%s", j->stopped[0] ? j->stopped : j->why);
+        return;
+    }
+    at = (size_t)snprintf(why, size, "only %u of %u votes available, %u needed", j->counted_votes, j->votes,
+                          j->quorum);
+    for (size_t i = 0; i < j->n_peers && at < size; i++) {
+        if (j->peers[i].member.votes > 0 && !j->peers[i].counted && !j->peers[i].anew) {
+            at += (size_t)snprintf(why + at, size - at, "%s%s", between,
+                                   status_node_name(s, j->peers[i].member.node, name));
+            between = ", ";
+        }
+    }
+    for (size_t i = 0; i < j->n_peers && at < size; i++) {
+        if (j->peers[i].member.votes > 0 && j->peers[i].anew) { /* nobody can wait for that one */
+            at += (size_t)snprintf(why + at, size - at, "; %s has lost its journal and cannot vote",
+                                   status_node_name(s, j->peers[i].member.node, name));
+        }
+    }
+}
+
+static void say_arbiter(const struct status *s, char *why, size_t size)
+{
+    size_t at = strlen(why);
+
+    if (s->arbiter[0] != '\0') {
+        (void)snprintf(why + at, size - at, "; %s", s->arbiter);
+    }
+}
+
+bool status_quorate(const struct status *s, char *why, size_t size)
+{
+    struct journal_status *status;
+
+    why[0] = '\0';
+    if (journal_is_open(s->replica->j) && s->replica->st->term != 0 && !s->base->failed) {
+        return true;
+    }
+    if (s->persist->error[0] != '\0') {
+        snprintf(why, size, "%s%s", s->persist->error,
+                 lease_is_spared(s->lease) ? "; VMs on this node keep running as long as corosync has "
+                                             "quorum, but cannot be managed until the journal is usable again"
+                                           : "");
+        return false;
+    }
+    if (replica_is_removed(s->replica)) {
+        snprintf(why, size, "this host was removed from the cluster");
+        return false;
+    }
+    if (s->presence->ring == 0) {
+        snprintf(why, size, "corosync is not responding on this host");
+        return false;
+    }
+    if (presence_is_deaf(s->presence)) {
+        snprintf(why, size,
+                 "corosync has quorum but delivers no messages; check that the nodelist in "
+                 "/etc/corosync/corosync.conf is the same on all nodes");
+        return false;
+    }
+    status = malloc(sizeof *status);
+    if (status != NULL) {
+        journal_status(s->replica->j, status);
+        say_why(s, status, why, size);
+        free(status);
+        say_arbiter(s, why, size);
+    }
+    return false;
+}
+
+void status_log_waits(struct status *s)
+{
+    char why[JOURNAL_TEXT_MAX];
+
+    if (s->base->now < s->look_ms) {
+        return;
+    }
+    s->look_ms = s->base->now + WAITS_MS;
+    if (status_quorate(s, why, sizeof why)) {
+        s->why[0] = '\0';
+    } else if (strcmp(why, s->why) != 0) {
+        memcpy(s->why, why, sizeof why);
+        base_log(s->base, LOG_L_NOTICE, "no quorum: %s", why);
+    }
+}
+
+uint64_t status_next_ms(const struct status *s)
+{
+    return journal_is_open(s->replica->j) ? NEVER : s->look_ms;
+}
+
+void status_log_spared(struct status *s)
+{
+    bool spared = s->persist->error[0] != '\0' && lease_is_spared(s->lease);
+    char why[sizeof s->persist->error + 200];
+
+    if (spared && !s->spared && !status_quorate(s, why, sizeof why)) {
+        base_log(s->base, LOG_L_ERROR, "alarm: %s", why);
+    }
+    s->spared = spared;
+}

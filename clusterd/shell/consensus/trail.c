@@ -1,0 +1,148 @@
+#include "shell/consensus/trail.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/secret.h"
+#include "core/state_edit.h"
+
+#define TRIM_MS      (10 * 60 * 1000)
+#define TRIM_SOON_MS 1000 /* while there is more */
+
+void trail_init(struct trail *t, struct base *base, struct replica *replica)
+{
+    *t = (struct trail){base, replica, base->now + TRIM_MS};
+}
+
+static bool concerns_vm(const struct trail *t, const struct event *e, const struct job *job,
+                        char vm[NAME_SIZE])
+{
+    const struct op *op =
+        e->kind == EV_OP_END || e->kind == EV_CMD_OP_CANCEL ? state_op(t->replica->st, e->id) : NULL;
+    const char *name = job != NULL ? job->subject : op != NULL ? op->subject : e->subject;
+
+    if (name[0] == '\0' || state_vm(t->replica->st, name) == NULL) {
+        return false;
+    }
+    snprintf(vm, NAME_SIZE, "%s", name);
+    return true;
+}
+
+/* What only the state knows, and people want to know of it afterwards. */
+static void add_detail(const struct state *st, const struct event *e, const struct job *job, char *text,
+                       size_t size)
+{
+    const struct node *n = state_node(st, e->node);
+    const char *boot = event_get(e, "boot");
+    size_t len = strlen(text);
+
+    if (job != NULL && job->kind == JOB_FENCE && state_node(st, job->to) != NULL) {
+        /* one device may switch several off at a time */
+        snprintf(text + len, size - len, " (of node '%s')", st->node[job->to].name);
+    } else if (e->kind == EV_NODE_UP && n != NULL && boot != NULL) {
+        snprintf(text + len, size - len, strcmp(n->boot, boot) == 0 ? " again" : " after a boot");
+    }
+}
+
+/* A row is one line. */
+static void tidy(char *text)
+{
+    char *to = text;
+
+    for (const char *at = text; *at != '\0'; at++) { /* a volume's agents are a line each */
+        if (*at != '\n') {
+            *to++ = *at;
+        } else if (at[1] != ' ' && at[1] != '\0') {
+            *to++ = ' ';
+        }
+    }
+    *to = '\0';
+}
+
+/* The node that it is about: of a fence the one that is switched off, not the one that asks its device. */
+static const struct node *concerned_node(const struct state *st, const struct event *e, const struct job *job)
+{
+    if (job != NULL && job->kind == JOB_FENCE) {
+        return state_node(st, job->to);
+    }
+    return state_node(st, e->kind == EV_JOB && e->num == JOB_FENCE ? e->to : e->node);
+}
+
+void trail_begin(const struct trail *t, const struct event *e, struct history_row *row)
+{
+    const struct state *st = t->replica->st;
+    const struct job *job = e->kind == EV_JOB_RESULT ? state_job(st, e->id) : NULL;
+    const struct node *n = concerned_node(st, e, job);
+
+    memset(row, 0, sizeof *row);
+    snprintf(row->kind, sizeof row->kind, "%s", event_key(e->kind));
+    if (event_who(e->kind) == 'C' && e->by[0] != '\0') {
+        text_format(row->why, sizeof row->why, "requested by %s%s%s", e->by, e->why[0] ? ": " : "", e->why);
+    } else {
+        snprintf(row->why, sizeof row->why, "%s", e->why);
+    }
+    core_describe(st, e, row->text, sizeof row->text);
+    secret_mask_command(row->text, sizeof row->text);
+    tidy(row->text);
+    add_detail(st, e, job, row->text, sizeof row->text);
+    concerns_vm(t, e, job, row->vm);
+    if (n != NULL) {
+        snprintf(row->node, sizeof row->node, "%s", n->name);
+    }
+    if (job != NULL) {
+        row->op = job->op;
+    } else if (e->kind == EV_JOB || e->kind == EV_OP_END || e->kind == EV_CMD_OP_CANCEL) {
+        row->op = e->id;
+    }
+}
+
+void trail_end(struct trail *t, const struct event *e, const struct journal_entry *entry,
+               const struct applied *a, struct history_row *row)
+{
+    enum log_level level = entry->index <= t->replica->replayed ? LOG_L_DEBUG : LOG_L_NOTICE;
+    size_t len = strlen(row->text);
+    const char *why;
+
+    if (a->routine) {
+        base_log(t->base, LOG_L_DEBUG, "%s", row->text);
+        return;
+    }
+    row->time_ms = e->time_ms;
+    row->term = entry->term;
+    row->index = entry->index;
+    if (a->op != 0) {
+        row->op = a->op;
+    }
+    if (row->vm[0] == '\0') {
+        concerns_vm(t, e, NULL, row->vm); /* it came into being just now */
+    }
+    if (a->rc != 0) {
+        snprintf(row->text + len, sizeof row->text - len, " - rejected: %s", a->err.msg);
+    }
+    why = strstr(row->text, row->why) == NULL ? row->why : ""; /* an operation's end has it in its text */
+    base_log(t->base, level, "%s%s%s%s", row->text, why[0] ? " (" : "", why, why[0] ? ")" : "");
+    if (a->alarm && level == LOG_L_NOTICE) {
+        base_log(t->base, LOG_L_ERROR, "alarm: %s", a->err.msg);
+    }
+    if (a->rc == 0 && a->alarm) {
+        snprintf(row->text + len, sizeof row->text - len, " - %s", a->err.msg);
+    }
+    t->base->p.store.history_add(t->base->p.store.ctx, row);
+}
+
+void trail_trim(struct trail *t)
+{
+    if (t->base->now >= t->trim_ms) {
+        bool more = t->base->p.store.history_trim(t->base->p.store.ctx, t->replica->st->opt.history_max_days,
+                                                  t->replica->st->opt.history_max_mib,
+                                                  t->base->p.clock.wall_ms(t->base->p.clock.ctx));
+
+        t->trim_ms = t->base->now + (more ? TRIM_SOON_MS : TRIM_MS);
+    }
+}
+
+const char *trail_error(const struct trail *t)
+{
+    return t->base->p.store.history_error != NULL ? t->base->p.store.history_error(t->base->p.store.ctx)
+                                                  : NULL;
+}

@@ -1,0 +1,262 @@
+#include "shell/consensus/witness.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/units.h"
+
+#define BLOCK        4096
+#define RETRY_MS     250
+#define RETRY_MAX_MS 5000 /* its vote is missing for so long after it has come back */
+
+static uint64_t padded(uint64_t bytes)
+{
+    return (bytes + BLOCK - 1) / BLOCK * BLOCK;
+}
+
+static void tell(struct witness_link *w, const struct journal_event *ev)
+{
+    w->news = *ev;
+}
+
+static void tell_size(struct witness_link *w, uint64_t size)
+{
+    tell(w, &(struct journal_event){.type = JOURNAL_EV_WITNESS, .witness = {size}});
+}
+
+static void io_end(struct witness_link *w)
+{
+    free(w->io.data);
+    memset(&w->io, 0, sizeof w->io);
+}
+
+void witness_fini(struct witness_link *w)
+{
+    if (w->phase != WITNESS_CLOSED) {
+        w->base->p.witness.close(w->base->p.witness.ctx);
+    }
+    io_end(w);
+}
+
+/* ---- open and close ---- */
+
+static void shut(struct witness_link *w)
+{
+    if (w->phase != WITNESS_CLOSED) {
+        w->base->p.witness.close(w->base->p.witness.ctx);
+    }
+    if (w->phase == WITNESS_OPEN) {
+        tell_size(w, 0);
+    }
+    w->phase = WITNESS_CLOSED;
+    w->size = 0;
+    io_end(w);
+}
+
+/* It is tried again, less and less often. */
+static void lose(struct witness_link *w, const struct err *err)
+{
+    bool new = strcmp(w->error.msg, err->msg) != 0;
+
+    shut(w);
+    w->error = *err;
+    if (new) {
+        base_log(w->base, LOG_L_ERROR, "this node cannot use the witness: %s%s%s", err->msg,
+                 err->hint[0] ? "; " : "", err->hint);
+    }
+    w->pause_ms = w->pause_ms == 0                 ? RETRY_MS
+                  : 2 * w->pause_ms < RETRY_MAX_MS ? 2 * w->pause_ms
+                                                   : RETRY_MAX_MS;
+    w->retry_ms = w->base->now + w->pause_ms;
+}
+
+static int try_open(struct witness_link *w, struct err *err)
+{
+    const struct volume *v = state_volume(replica_known(w->replica), w->at.volume);
+    char path[PATH_SIZE + sizeof "/" WITNESS_FILE];
+
+    if (w->at.volume[0] != '\0' && v != NULL) {
+        (void)snprintf(path, sizeof path, "%s/" WITNESS_FILE, v->source);
+    } else {
+        (void)snprintf(path, sizeof path, "%s", w->at.path);
+    }
+    return w->base->p.witness.open(w->base->p.witness.ctx, path, w->at.volume[0] == '\0', err);
+}
+
+void witness_consider(struct witness_link *w)
+{
+    const struct witness *wanted = &replica_known(w->replica)->witness;
+    struct err err = ERR_INIT;
+
+    if (w->base->p.witness.ctx == NULL) {
+        return;
+    }
+    if (wanted->index != w->at.index) {
+        shut(w);
+        w->at = *wanted;
+        w->error.rc = 0;
+        w->error.msg[0] = '\0';
+        w->retry_ms = w->pause_ms = 0;
+    }
+    if (w->at.index != 0 && w->phase == WITNESS_CLOSED && w->base->now >= w->retry_ms) {
+        w->phase = WITNESS_OPENING;
+        if (try_open(w, &err) != 0) {
+            w->phase = WITNESS_CLOSED;
+            lose(w, &err);
+        }
+    }
+}
+
+uint64_t witness_next_ms(const struct witness_link *w)
+{
+    return w->at.index != 0 && w->phase == WITNESS_CLOSED ? w->retry_ms : NEVER;
+}
+
+void witness_opened(struct witness_link *w, uint64_t size, const struct err *err)
+{
+    if (w->phase != WITNESS_OPENING) {
+        return;
+    }
+    if (err->rc != 0) {
+        lose(w, err);
+        return;
+    }
+    w->phase = WITNESS_OPEN;
+    w->size = size;
+    w->open_ms = w->base->now;
+    tell_size(w, size);
+    if (w->error.rc == 0) {
+        base_log(w->base, LOG_L_INFO, "opened the witness %s (%s)", w->at.path, size_text(size).text);
+    }
+}
+
+bool witness_waits_for(const struct witness_link *w, const struct volume *v)
+{
+    return w->at.index != 0 && w->phase == WITNESS_CLOSED && w->error.rc != 0 &&
+           strcmp(w->at.volume, v->name) == 0;
+}
+
+/* ---- what the journal orders ---- */
+
+/* On a volume without room it can be opened and read, and fails at the next write: it works once it has done
+ * so for as long as it was left alone before. */
+static void works(struct witness_link *w)
+{
+    if (w->error.rc != 0 && w->base->now < w->open_ms + w->pause_ms) {
+        return;
+    }
+    if (w->error.rc != 0) {
+        base_log(w->base, LOG_L_INFO, "the witness is usable again");
+    }
+    w->pause_ms = 0;
+    w->error.rc = 0;
+    w->error.msg[0] = '\0';
+}
+
+static void answer(struct witness_link *w, bool ok)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_WITNESS_DONE,
+                               .done = {.seq = w->io.seq, .ok = ok, .data = w->io.data}};
+
+    if (ok) {
+        works(w);
+    }
+    w->io.busy = false; /* what was read is kept until the next one begins */
+    if (w->io.forgotten) {
+        tell_size(w, w->size);
+    } else {
+        tell(w, &ev);
+    }
+}
+
+/* Of the stored snapshot, and zeros behind its end. */
+static bool copy_piece(struct witness_link *w)
+{
+    uint64_t left = w->io.len - w->io.done;
+    size_t n = left < w->io.piece ? (size_t)left : w->io.piece;
+
+    memset(w->io.data + n, 0, w->io.piece - n);
+    return persist_copy_snapshot(w->persist, w->io.snapshot, w->io.done, w->io.data, n) == 0;
+}
+
+static void next_piece(struct witness_link *w)
+{
+    const struct witness_port *p = &w->base->p.witness;
+    uint64_t left = padded(w->io.len) - w->io.done, at = w->io.offset + w->io.done;
+    struct err err = ERR_INIT;
+    int rc;
+
+    if (left == 0 || w->io.forgotten) {
+        answer(w, true);
+        return;
+    }
+    w->io.piece = left < WITNESS_PIECE ? (size_t)left : WITNESS_PIECE;
+    if (w->io.op == JOURNAL_WITNESS_COPY && !copy_piece(w)) {
+        answer(w, false); /* there is a newer one */
+        return;
+    }
+    if (w->io.op == JOURNAL_WITNESS_READ) {
+        rc = p->read(p->ctx, at, w->io.piece);
+    } else {
+        rc = p->write(p->ctx, at, w->io.data + (w->io.op == JOURNAL_WITNESS_COPY ? 0 : w->io.done),
+                      w->io.piece);
+    }
+    if (rc != 0) {
+        err_set(&err, rc, "the helper process for witness I/O has exited");
+        lose(w, &err);
+    }
+}
+
+void witness_io(struct witness_link *w, const struct journal_action *a)
+{
+    size_t room = (size_t)padded(a->io.len);
+
+    if (w->phase != WITNESS_OPEN || w->news.type != 0) {
+        return; /* the journal hears at once that the disk is gone, or another one */
+    }
+    io_end(w);
+    if (a->io.op == JOURNAL_WITNESS_COPY && room > WITNESS_PIECE) {
+        room = WITNESS_PIECE;
+    }
+    w->io.data = malloc(room ? room : 1);
+    if (w->io.data == NULL) {
+        base_fail(w->base, "out of memory");
+        return;
+    }
+    if (a->io.op == JOURNAL_WITNESS_WRITE) {
+        memcpy(w->io.data, a->io.data, a->io.len);
+    }
+    w->io.busy = true;
+    w->io.seq = a->io.seq;
+    w->io.op = a->io.op;
+    w->io.offset = a->io.offset;
+    w->io.len = a->io.len;
+    w->io.snapshot = a->io.snapshot;
+    next_piece(w);
+}
+
+void witness_done(struct witness_link *w, const uint8_t *data, const struct err *err)
+{
+    if (!w->io.busy) {
+        return;
+    }
+    if (err->rc != 0) {
+        lose(w, err);
+        return;
+    }
+    if (w->io.op == JOURNAL_WITNESS_READ) {
+        memcpy(w->io.data + w->io.done, data, w->io.piece);
+    }
+    w->io.done += w->io.piece;
+    next_piece(w);
+}
+
+void witness_forgotten(struct witness_link *w)
+{
+    if (w->io.busy) {
+        w->io.forgotten = true;
+    } else if (w->phase == WITNESS_OPEN) {
+        tell_size(w, w->size);
+    }
+}

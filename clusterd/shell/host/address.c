@@ -1,0 +1,81 @@
+#include "shell/host/address.h"
+
+#include <string.h>
+
+#include "core/address.h"
+
+#define RENEW_MS   (CLUSTER_ADDRESS_LIFETIME_S * 1000 / 3)
+#define PENDING_MS 250
+#define GAP_MS     500 /* corosync reports the quorum of each new membership a moment after the membership */
+/* If the previous coordinator hangs, its host keeps the address until it expires. That is not a problem. */
+#define TAKEOVER_MS (CLUSTER_ADDRESS_LIFETIME_S * 1000 + 3 * RENEW_MS)
+
+/* error: empty if this node holds the address. */
+static void report(struct address *a, const char *error)
+{
+    const struct address_report *known = address_report(a->replica->st);
+    struct event e;
+
+    if ((known != NULL && strncmp(known->error, error, sizeof known->error - 1) == 0) ||
+        replica_self(a->replica) == NULL || proposal_waits(a->proposals, EV_CLUSTER_ADDRESS)) {
+        return;
+    }
+    event_init(&e, EV_CLUSTER_ADDRESS);
+    e.node = a->base->cfg.self;
+    base_put(a->base, &e, "address", "%s", a->wanted);
+    if (error[0] == '\0' || event_set_text(&e, error) == 0) {
+        (void)propose(a->proposals, &e, 0); /* after a failure, the next renewal tries again */
+    }
+    event_fini(&e);
+}
+
+/* Otherwise the address would be interrupted whenever a node joins or leaves. */
+static bool awaits_quorum(struct address *a)
+{
+    const struct journal *j = a->replica->j;
+
+    if (a->wanted[0] == '\0' || a->base->leaving || !journal_is_coordinator(j) || journal_is_open(j)) {
+        a->gap_ends_ms = 0;
+    } else if (a->gap_ends_ms == 0) {
+        a->gap_ends_ms = a->base->now + GAP_MS;
+    }
+    return a->base->now < a->gap_ends_ms;
+}
+
+void address_consider(struct address *a)
+{
+    const struct address_port *port = &a->base->p.address;
+    bool leads = replica_leads(a->replica) && !a->base->leaving;
+    const char *wanted = leads ? a->replica->st->opt.address : "";
+    uint64_t now = a->base->now;
+    struct err err = ERR_INIT;
+    enum address_state state;
+
+    if (port->hold == NULL || awaits_quorum(a)) {
+        return;
+    }
+    a->leads_ms = !leads ? 0 : a->leads_ms != 0 ? a->leads_ms : now;
+    if (strcmp(a->wanted, wanted) != 0) {
+        if (a->wanted[0] != '\0') {
+            base_log(a->base, LOG_L_NOTICE, "releasing the cluster address %s", a->wanted);
+            port->release(port->ctx);
+        }
+        text_copy(a->wanted, sizeof a->wanted, wanted);
+        a->renew_ms = now;
+    }
+    if (now < address_next_ms(a)) {
+        return;
+    }
+    state = port->hold(port->ctx, a->wanted, &err);
+    a->renew_ms = now + (state == ADDRESS_PENDING ? PENDING_MS : RENEW_MS);
+    if (state == ADDRESS_HELD) {
+        report(a, "");
+    } else if (state == ADDRESS_FAILED && now >= a->leads_ms + TAKEOVER_MS) {
+        report(a, err.msg);
+    }
+}
+
+uint64_t address_next_ms(const struct address *a)
+{
+    return a->wanted[0] == '\0' ? NEVER : a->gap_ends_ms != 0 ? a->gap_ends_ms : a->renew_ms;
+}

@@ -1,0 +1,25 @@
+/*
+ * address.h - the coordinator holds the cluster's floating address while it has quorum, and reports the
+ * result.
+ *
+ * This is not a probe (probe.h), because it must also act when quorum is lost.
+ */
+#ifndef CLUSTERD_SHELL_ADDRESS_H
+#define CLUSTERD_SHELL_ADDRESS_H
+
+#include "shell/consensus/proposals.h"
+
+struct address {
+    struct base *base;
+    struct replica *replica;
+    struct proposals *proposals;
+    char wanted[SUBNET_ADDRESS]; /* what the port was last asked to hold; empty: nothing */
+    uint64_t renew_ms;
+    uint64_t leads_ms;    /* since when this node is the coordinator; 0: it is not */
+    uint64_t gap_ends_ms; /* without quorum, the address is kept until then; 0: there is no such gap */
+};
+
+void address_consider(struct address *a);
+uint64_t address_next_ms(const struct address *a);
+
+#endif

@@ -1,0 +1,115 @@
+#include "shell/host/bridges.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define LOOK_MS 10000 /* also after a start: libvirt may still be starting its networks */
+
+/* A VM's card. */
+struct card {
+    const char *name; /* "bridge:br0", "network:default" */
+    const struct vm *vm;
+};
+
+void bridges_begin(struct bridges *b, uint64_t now)
+{
+    b->look_ms = now + LOOK_MS;
+}
+
+void bridges_fini(struct bridges *b)
+{
+    free(b->missing);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(((const struct card *)a)->name, ((const struct card *)b)->name);
+}
+
+/* All VMs' cards by the names of their networks; the caller frees them. NULL: none, or no memory. */
+static struct card *list_cards(const struct state *st, unsigned *n)
+{
+    struct card *all;
+    unsigned cards = 0;
+
+    *n = 0;
+    for (unsigned i = 0; i < st->vms; i++) {
+        cards += st->vm[i]->networks;
+    }
+    all = cards > 0 ? malloc(cards * sizeof *all) : NULL;
+    for (unsigned i = 0; all != NULL && i < st->vms; i++) {
+        for (unsigned k = 0; k < st->vm[i]->networks; k++) {
+            all[(*n)++] = (struct card){st->vm[i]->network[k], st->vm[i]};
+        }
+    }
+    if (*n > 0) {
+        qsort(all, *n, sizeof *all, by_name);
+    }
+    return all;
+}
+
+/* Those before *at have smaller names. */
+static bool was_missing(const struct bridges *b, unsigned *at, const char *name)
+{
+    while (*at < b->missings && strcmp(b->missing[*at], name) < 0) {
+        (*at)++;
+    }
+    return *at < b->missings && strcmp(b->missing[*at], name) == 0;
+}
+
+/* False: no memory. The next look sees it. */
+static bool note_missing(struct bridges *b, const char *name)
+{
+    char(*more)[NAME_SIZE] = realloc(b->missing, (b->missings + 1) * sizeof *more);
+
+    if (more != NULL) {
+        memcpy(more[b->missings++], name, strlen(name) + 1);
+        b->missing = more;
+    }
+    return more != NULL;
+}
+
+void bridges_look(struct bridges *b, const struct base *base, const struct state *st,
+                  void (*changed)(void *arg, const struct vm *vm), void *arg)
+{
+    const struct network_port *port = &base->cfg.networks;
+    struct bridges now = {.look_ms = base->now + LOOK_MS};
+    unsigned cards = 0, at = 0, end;
+    struct card *card;
+
+    if (port->has == NULL || base->now < b->look_ms) {
+        return;
+    }
+    card = list_cards(st, &cards);
+    for (unsigned i = 0; i < cards; i = end) {
+        bool was = was_missing(b, &at, card[i].name);
+        bool missing = !port->has(port->ctx, card[i].name) && note_missing(&now, card[i].name);
+
+        for (end = i; end < cards && strcmp(card[end].name, card[i].name) == 0; end++) {
+            if (missing != was) {
+                changed(arg, card[end].vm);
+            }
+        }
+    }
+    free(card);
+    bridges_fini(b);
+    *b = now;
+}
+
+void bridges_each(const struct state *st, void (*cb)(void *arg, const char *name), void *arg)
+{
+    unsigned cards;
+    struct card *card = list_cards(st, &cards);
+
+    for (unsigned i = 0; i < cards; i++) {
+        if (i == 0 || strcmp(card[i].name, card[i - 1].name) != 0) {
+            cb(arg, card[i].name);
+        }
+    }
+    free(card);
+}
+
+uint64_t bridges_next_ms(const struct bridges *b, const struct base *base)
+{
+    return base->cfg.networks.has != NULL ? b->look_ms : NEVER;
+}

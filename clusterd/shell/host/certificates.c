@@ -1,0 +1,118 @@
+#include "shell/host/certificates.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "shell/run/agent_output.h"
+
+#define CHECK_MS 300000 /* libvirt's TLS socket can fail at any time */
+#define WANT_MS  20000  /* while it has none, and has to: an operator gives it one */
+#define LOOK_MS  60000  /* libvirt may hang */
+
+static struct hash list_hash(const struct certificates *c)
+{
+    const struct hash zero = {0, 0};
+    const char *list = c->replica->st->revoked;
+
+    return list[0] != '\0' ? hash_bytes(zero, list, strlen(list)) : zero;
+}
+
+/* VMs may go by TLS alone. */
+static bool must_have(const struct certificates *c)
+{
+    return c->replica->st->opt.migration_transport == MEMORY_BY_TLS;
+}
+
+static bool is_due(const struct certificates *c)
+{
+    return c->base->now >= c->look_ms || !hash_eq(c->refused, list_hash(c)) || c->needed != must_have(c);
+}
+
+static void certificates_consider(void *module)
+{
+    struct certificates *c = module;
+    struct run_spec spec = {.agent = "host", .action = "certificates", .timeout_ms = LOOK_MS};
+    struct params none = {0};
+    struct run *r;
+
+    if (!is_due(c) || (r = run_new(c->runs, RUN_CERTIFICATES)) == NULL) {
+        return;
+    }
+    c->refused = list_hash(c);
+    c->needed = must_have(c);
+    c->look_ms = c->base->now + CHECK_MS;
+    spec.request = c->replica->st->revoked;
+    if (run_program(c->runs, r, &spec, &none) != 0) {
+        run_free(c->runs, r);
+    }
+}
+
+static uint64_t certificates_next_ms(const void *module)
+{
+    const struct certificates *c = module;
+
+    return is_due(c) ? c->base->now : c->look_ms;
+}
+
+/* Better told now than by the first VM that cannot move. */
+static void judge_tls(const struct certificates *c, const char *serials, char trouble[TEXT_SIZE])
+{
+    const char *uri = c->base->cfg.migration_uri != NULL ? c->base->cfg.migration_uri : "";
+
+    if (!must_have(c) || strstr(uri, "+tls://") != NULL) {
+        return;
+    }
+    if (uri[0] != '\0') {
+        (void)snprintf(trouble, TEXT_SIZE,
+                       "migration_uri '%.200s' in the node's clusterd.conf conflicts with "
+                       "migration_transport=tls; remove migration_uri",
+                       uri);
+    } else if (serials[0] == '\0') {
+        (void)snprintf(trouble, TEXT_SIZE,
+                       "the node has no certificate, but migration_transport=tls requires one; to issue it, "
+                       "run: clusterctl cluster setup NAME HOST…");
+    }
+}
+
+static void certificates_done(void *module, struct run *r, const struct run_result *res)
+{
+    struct certificates *c = module;
+    const struct node *self = replica_self(c->replica);
+    char serials[sizeof self->serials] = "", trouble[TEXT_SIZE] = "";
+    bool no_tls = false;
+    struct event e;
+
+    event_init(&e, EV_NODE_CERTIFICATE);
+    e.node = c->base->cfg.self;
+    (void)output_value(res->output, RESULT_serials, serials, sizeof serials);
+    (void)output_value(res->output, RESULT_trouble, trouble, sizeof trouble);
+    if (!res->started || res->timed_out || res->code != 0) {
+        base_log(c->base, LOG_L_WARNING, "cannot check this host's certificates: %s",
+                 res->timed_out ? "timed out" : res->reason);
+        snprintf(trouble, sizeof trouble,
+                 "the node could not check its certificates; run on that node: journalctl -u clusterd");
+    } else if (trouble[0] == '\0') {
+        judge_tls(c, serials, trouble);
+        c->look_ms = c->base->now + (trouble[0] == '\0' ? CHECK_MS : WANT_MS);
+        no_tls = trouble[0] != '\0' && serials[0] == '\0';
+    }
+    if (self != NULL && !r->cancelled &&
+        (strcmp(self->certificate, trouble) != 0 || self->no_tls != no_tls ||
+         (serials[0] && strcmp(self->serials, serials) != 0)) &&
+        ((serials[0] != '\0' && event_put(&e, "serials", serials) != 0) ||
+         (no_tls && event_put(&e, "tls", "no") != 0) ||
+         (trouble[0] != '\0' && event_set_text(&e, trouble) != 0) || propose(c->proposals, &e, 0) != 0)) {
+        base_fail(c->base, "cannot report the status of this host's certificates to the cluster");
+    }
+    event_fini(&e);
+    run_free(c->runs, r);
+}
+
+const struct probe certificates_probe = {
+    .fact = EV_NODE_CERTIFICATE,
+    .purpose = RUN_CERTIFICATES,
+    .one_at_a_time = true,
+    .consider = certificates_consider,
+    .next_ms = certificates_next_ms,
+    .done = certificates_done,
+};

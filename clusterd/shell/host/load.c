@@ -1,0 +1,118 @@
+#include "shell/host/load.h"
+
+#include "common/cleanup.h"
+
+void load_clock(struct load_watch *w)
+{
+    w->table.now_ms = w->base->now + 1;
+    w->table.wall_ms = w->base->p.clock.wall_ms(w->base->p.clock.ctx);
+}
+
+static void send_sample(struct load_watch *w, const struct node_sample *sample)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+
+    buf_u8(&b, SHELL_LOAD);
+    buf_u8(&b, SHELL_MESSAGE_FORMAT);
+    buf_u32(&b, sample->cpu);
+    buf_u32(&b, sample->stall);
+    buf_u32(&b, sample->available_mib);
+    buf_u32(&b, sample->vms);
+    for (unsigned i = 0; i < sample->vms; i++) {
+        buf_u64(&b, sample->vm[i].key);
+        for (unsigned f = 0; f < LOAD_FIGURES; f++) {
+            buf_u32(&b, sample->vm[i].of[f]);
+        }
+    }
+    if (!b.failed) {
+        outbox_send(w->outbox, b.data, b.len);
+    }
+}
+
+bool load_heard(struct load_watch *w, uint32_t from, struct rd *r)
+{
+    struct node_sample sample;
+
+    sample.cpu = rd_u32(r);
+    sample.stall = rd_u32(r);
+    sample.available_mib = rd_u32(r);
+    sample.vms = rd_u32(r);
+    if (sample.vms > LOAD_VMS_MAX || from == 0 || from > NODES_MAX) {
+        return false;
+    }
+    for (unsigned i = 0; i < sample.vms; i++) {
+        sample.vm[i].key = rd_u64(r);
+        for (unsigned f = 0; f < LOAD_FIGURES; f++) {
+            sample.vm[i].of[f] = rd_u32(r);
+        }
+    }
+    if (rd_done(r)) {
+        load_clock(w);
+        loads_add(&w->table, w->replica->st, from, &sample);
+    }
+    return rd_done(r);
+}
+
+static uint64_t next_ms(const void *module)
+{
+    const struct load_watch *w = module;
+
+    return w->read_ms + load_interval_ms(&w->replica->st->opt);
+}
+
+static void consider(void *module)
+{
+    struct load_watch *w = module;
+    struct run_spec spec = {.agent = "VirtualMachine", .action = "load", .timeout_ms = AGENT_LOOK_MS};
+    struct run *r = w->base->now >= next_ms(w) ? run_new(w->runs, RUN_LOAD) : NULL;
+    struct params param = {0};
+
+    if (r == NULL) {
+        return;
+    }
+    w->read_ms = w->base->now;
+    if (w->base->cfg.libvirt_run_dir != NULL) {
+        params_put(&param, VM_PARAM(libvirt_run_dir), "%s", w->base->cfg.libvirt_run_dir);
+    }
+    if (run_agent(w->runs, r, &spec, &param) != 0) {
+        run_free(w->runs, r);
+    }
+}
+
+static void done(void *module, struct run *r, const struct run_result *res)
+{
+    struct load_watch *w = module;
+    struct node_sample sample;
+    struct load_counters now = {0};
+    bool read = res->started && !res->timed_out && res->code == 0 && load_counters_parse(res->output, &now);
+
+    if (!read && !w->failing && !r->cancelled) {
+        base_log(w->base, LOG_L_WARNING, "cannot measure the load of this host: %s",
+                 res->reason[0] != '\0' ? res->reason : "the agent's output is incomplete");
+    }
+    if (read && load_counters_rates(&w->counters, &now, w->replica->st, w->base->cfg.self, &sample)) {
+        send_sample(w, &sample);
+    }
+    w->failing = !read;
+    load_counters_fini(&w->counters);
+    w->counters = now;
+    run_free(w->runs, r);
+}
+
+static void fini(void *module)
+{
+    struct load_watch *w = module;
+
+    load_counters_fini(&w->counters);
+    loads_fini(&w->table);
+}
+
+const struct probe load_probe = {
+    .fact = EV_BALANCE_RESULT, /* it proposes nothing, but older nodes could not read its samples */
+    .purpose = RUN_LOAD,
+    .one_at_a_time = true,
+    .consider = consider,
+    .next_ms = next_ms,
+    .done = done,
+    .fini = fini,
+};

@@ -1,0 +1,27 @@
+/* load.h - samples this host's load, multicasts it, and collects the samples of all nodes (core/load.h). */
+#ifndef CLUSTERD_SHELL_LOAD_H
+#define CLUSTERD_SHELL_LOAD_H
+
+#include "shell/host/load_counters.h"
+#include "shell/base/outbox.h"
+#include "shell/host/probe.h"
+
+struct load_watch {
+    struct base *base;
+    struct replica *replica;
+    struct outbox *outbox;
+    struct runs *runs;
+    struct loads table;
+    struct load_counters counters; /* of the last reading */
+    uint64_t read_ms;              /* when that began */
+    bool failing;
+};
+
+extern const struct probe load_probe;
+
+/* Updates the table's clocks. */
+void load_clock(struct load_watch *w);
+/* SHELL_LOAD; false: it makes no sense. */
+bool load_heard(struct load_watch *w, uint32_t from, struct rd *r);
+
+#endif

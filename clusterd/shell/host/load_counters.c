@@ -1,0 +1,91 @@
+#include "shell/host/load_counters.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "shell/run/agent_output.h"
+
+#define LINE_SIZE 256
+
+void load_counters_fini(struct load_counters *c)
+{
+    free(c->vm);
+    memset(c, 0, sizeof *c);
+}
+
+static int by_uuid(const void *a, const void *b)
+{
+    return strcmp(((const struct vm_counters *)a)->uuid, ((const struct vm_counters *)b)->uuid);
+}
+
+bool load_counters_parse(const char *output, struct load_counters *c)
+{
+    char text[LINE_SIZE];
+    const char *line;
+    size_t len;
+
+    *c = (struct load_counters){.vm = malloc(LOAD_VMS_MAX * sizeof *c->vm)};
+    while (c->vm != NULL && (line = output_line(&output, &len)) != NULL) {
+        struct vm_counters *v = &c->vm[c->vms];
+
+        (void)snprintf(text, sizeof text, "%.*s", (int)(len < LINE_SIZE ? len : LINE_SIZE), line);
+        if (c->vms < LOAD_VMS_MAX &&
+            sscanf(text, "vm %39s %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64,
+                   v->uuid, &v->pid, &v->cpu_us, &v->ready_us, &v->swap_kib, &v->disk_bytes,
+                   &v->network_bytes) == 7) {
+            c->vms++;
+        } else if (sscanf(text, "host %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64, &c->time_us, &c->cpu_us,
+                          &c->stall_us, &c->available_kib) == 4) { /* the last line */
+            qsort(c->vm, c->vms, sizeof *c->vm, by_uuid);
+            return true;
+        }
+    }
+    c->time_us = 0;
+    return false;
+}
+
+static uint32_t clamped(double value)
+{
+    return value < UINT32_MAX ? (uint32_t)value : UINT32_MAX;
+}
+
+/* A counter falls when a vCPU or a network interface is unplugged. */
+static uint32_t rate(uint64_t before, uint64_t now, double factor)
+{
+    return now > before ? clamped((double)(now - before) * factor) : 0;
+}
+
+bool load_counters_rates(const struct load_counters *before, const struct load_counters *now,
+                         const struct state *s, uint32_t node, struct node_sample *out)
+{
+    double us, share, kib_s;
+
+    if (before->time_us == 0 || now->time_us <= before->time_us) {
+        return false;
+    }
+    us = (double)(now->time_us - before->time_us);
+    share = ONE_CPU / us;
+    kib_s = 1e6 / 1024 / us;
+    out->cpu = rate(before->cpu_us, now->cpu_us, share);
+    out->stall = rate(before->stall_us, now->stall_us, share);
+    out->available_mib = clamped((double)now->available_kib / 1024);
+    out->vms = 0;
+    for (unsigned i = 0; i < now->vms; i++) {
+        const struct vm_counters *v = &now->vm[i],
+                                 *old = bsearch(v, before->vm, before->vms, sizeof *v, by_uuid);
+        const struct vm *vm = state_vm_by_uuid(s, v->uuid);
+
+        if (old != NULL && old->pid == v->pid && vm != NULL && vm_claim(vm, node) != NULL) {
+            out->vm[out->vms++] =
+                (struct vm_sample){load_key(vm),
+                                   {[LOAD_CPU] = rate(old->cpu_us, v->cpu_us, share),
+                                    [LOAD_READY] = rate(old->ready_us, v->ready_us, share),
+                                    [LOAD_SWAP] = clamped((double)v->swap_kib / 1024),
+                                    [LOAD_DISK] = rate(old->disk_bytes, v->disk_bytes, kib_s),
+                                    [LOAD_NETWORK] = rate(old->network_bytes, v->network_bytes, kib_s)}};
+        }
+    }
+    return true;
+}

@@ -1,0 +1,79 @@
+#include "shell/host/networks.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define LOOK_MS 2000
+#define BACK_MS 5000 /* a link that is up again for so long is no flapping one */
+
+static bool may_look(const struct networks *n)
+{
+    return n->base->cfg.networks.find != NULL && n->replica->st->networks > 0;
+}
+
+/* It was said to be down, and is up: since when. The place is the network's own, until another takes it. */
+static bool has_stayed(struct networks *n, unsigned place, const struct network *net, bool up)
+{
+    if (strcmp(n->up_of[place], net->name) != 0) {
+        (void)snprintf(n->up_of[place], sizeof n->up_of[place], "%s", net->name);
+        n->up_ms[place] = 0;
+    }
+    n->up_ms[place] = !up ? 0 : n->up_ms[place] != 0 ? n->up_ms[place] : n->base->now;
+    return up && n->base->now >= n->up_ms[place] + BACK_MS;
+}
+
+/* Adds what is new of one network to the fact. */
+static void look(struct networks *n, unsigned place, struct event *e)
+{
+    const struct network *net = n->replica->st->network[place];
+    node_set self = NODE_BIT(n->base->cfg.self);
+    const char *known = net->address[n->base->cfg.self];
+    char address[SUBNET_ADDRESS] = "";
+    bool up = false, told = (net->told & self) != 0, was = (net->up & self) != 0;
+
+    if (known[0] != '\0') {
+        (void)snprintf(address, sizeof address, "%s", known); /* of several it stays with this one */
+    }
+    if (!n->base->cfg.networks.find(n->base->cfg.networks.ctx, net->subnet, address, &up)) {
+        return;
+    }
+    if (told && !was && known[0] != '\0' && !has_stayed(n, place, net, up)) {
+        up = false;
+    }
+    if (!told || up != was || strcmp(address, known) != 0) {
+        base_put(n->base, e, net->name, "%s%s", address, address[0] != '\0' && !up ? ",down" : "");
+    }
+}
+
+static void networks_consider(void *module)
+{
+    struct networks *n = module;
+    struct event e;
+
+    if (!may_look(n) || n->base->now < n->look_ms || proposal_waits(n->proposals, EV_NODE_NETWORKS)) {
+        return;
+    }
+    n->look_ms = n->base->now + LOOK_MS;
+    event_init(&e, EV_NODE_NETWORKS);
+    e.node = n->base->cfg.self;
+    for (unsigned i = 0; i < n->replica->st->networks; i++) {
+        look(n, i, &e);
+    }
+    if (e.kvs > 0) {
+        (void)propose(n->proposals, &e, 0); /* else the next look says it */
+    }
+    event_fini(&e);
+}
+
+static uint64_t networks_next_ms(const void *module)
+{
+    const struct networks *n = module;
+
+    return may_look(n) && !proposal_waits(n->proposals, EV_NODE_NETWORKS) ? n->look_ms : NEVER;
+}
+
+const struct probe networks_probe = {
+    .fact = EV_NODE_NETWORKS,
+    .consider = networks_consider,
+    .next_ms = networks_next_ms,
+};

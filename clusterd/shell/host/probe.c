@@ -1,0 +1,19 @@
+#include "shell/host/probe.h"
+
+bool probe_may_run(const struct probe *p, const struct runs *rs)
+{
+    return rs->replica->st->level >= event_level(p->fact) && !rs->base->leaving &&
+           !(p->one_at_a_time && runs_has(rs, p->purpose)) && replica_self(rs->replica) != NULL &&
+           replica_is_current(rs->replica);
+}
+
+void probe_consider(const struct probe *p, struct runs *rs, void *module)
+{
+    /* N2: the daemon's exit waits for every program, and one may hang on a storage path. */
+    if (rs->base->leaving && p->done != NULL) {
+        runs_cancel(rs, p->purpose);
+    }
+    if (probe_may_run(p, rs)) {
+        p->consider(module);
+    }
+}

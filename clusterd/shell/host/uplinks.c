@@ -1,0 +1,85 @@
+#include "shell/host/uplinks.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/guest/guest.h"
+#include "shell/host/bridges.h"
+
+#define INTERVAL_MS 5000 /* half of the least network_loss_ms */
+#define HAD_MAX     4096
+
+struct survey {
+    struct uplinks *u;
+    const struct node *self;
+    char lost[UPLINKS_SIZE];
+};
+
+static bool has_had(const struct uplinks *u, uint64_t hash)
+{
+    for (unsigned i = 0; i < u->hads; i++) {
+        if (u->had[i] == hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void survey_network(void *arg, const char *name)
+{
+    struct survey *s = arg;
+    struct uplinks *u = s->u;
+    const struct network_port *port = &u->base->cfg.networks;
+    enum uplink state = port->uplink(port->ctx, name);
+    bool had = has_had(u, name_hash(name));
+    size_t len = strlen(s->lost);
+    uint64_t *more = state != UPLINK_NONE && !had && u->hads < HAD_MAX
+                         ? realloc(u->had, (u->hads + 1) * sizeof *more)
+                         : NULL;
+
+    if (more != NULL) {
+        u->had = more;
+        u->had[u->hads++] = name_hash(name);
+    }
+    if ((state == UPLINK_DOWN || (state == UPLINK_NONE && (had || uplink_is_lost(s->self, name)))) &&
+        len + strlen(name) + 1 < sizeof s->lost) {
+        text_format(s->lost + len, sizeof s->lost - len, "%s%s", len > 0 ? "\n" : "", name);
+    }
+}
+
+static uint64_t uplinks_next_ms(const void *module)
+{
+    const struct uplinks *u = module;
+
+    return u->base->cfg.networks.uplink != NULL && !proposal_waits(u->proposals, EV_NODE_UPLINKS) ? u->next_ms
+                                                                                                  : NEVER;
+}
+
+static void uplinks_consider(void *module)
+{
+    struct uplinks *u = module;
+    struct survey s = {.u = u, .self = replica_self(u->replica)};
+
+    if (u->base->now < uplinks_next_ms(u)) {
+        return;
+    }
+    u->next_ms = u->base->now + INTERVAL_MS;
+    bridges_each(u->replica->st, survey_network, &s);
+    if (strcmp(s.lost, s.self->uplinks.lost) != 0) {
+        /* If this fails, the next survey reports it. */
+        (void)propose_about(u->proposals, "", &(struct event){.kind = EV_NODE_UPLINKS},
+                            s.lost[0] != '\0' ? s.lost : NULL);
+    }
+}
+
+static void uplinks_fini(void *module)
+{
+    free(((struct uplinks *)module)->had);
+}
+
+const struct probe uplinks_probe = {
+    .fact = EV_NODE_UPLINKS,
+    .consider = uplinks_consider,
+    .next_ms = uplinks_next_ms,
+    .fini = uplinks_fini,
+};

@@ -1,0 +1,328 @@
+#include "shell/host/volume_check.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/copy.h"
+#include "core/op/op.h"
+#include "core/volume_identity.h"
+#include "shell/run/agent_output.h"
+
+#define RENEW_MS      15000 /* the age of the newest copy that can pass for the volume after a total outage */
+#define RENEW_EACH_MS 2000  /* with many volumes, one round in this time */
+#define RETRY_MS      5000  /* after a read that failed */
+#define ANNOUNCE_MS   2000  /* an announcement that was not applied is repeated after this time */
+#define VERIFY_MS     10000
+
+void volume_checks_fini(struct volume_checks *vc)
+{
+    free(vc->check);
+}
+
+/* ---- parameters of agents ---- */
+
+static void put_cluster(struct volume_checks *vc, const char *name, struct params *param)
+{
+    struct journal_status status;
+
+    journal_status(vc->replica->j, &status);
+    params_put(param, name, "%016llx%016llx", (unsigned long long)status.cluster.hi,
+               (unsigned long long)status.cluster.lo);
+}
+
+void volume_checks_put(struct volume_checks *vc, const struct volume *v, const struct job *job,
+                       struct params *param)
+{
+    bool accepted = job != NULL && identity_accepts(v, job);
+
+    if (vc->replica->st->level < IDENTITY_LEVEL) {
+        return;
+    }
+    put_cluster(vc, VOLUME_PARAM(cluster_id), param);
+    params_put(param, VOLUME_PARAM(cluster), "%s", vc->base->cfg.cluster);
+    if (accepted) {
+        params_put(param, VOLUME_PARAM(owner), "take");
+        return;
+    }
+    params_put(param, VOLUME_PARAM(nonce), "%llu", (unsigned long long)v->id.current);
+    params_put(param, VOLUME_PARAM(storage_id), "%s", v->id.storage);
+    /* D9: that VM would open its disks before this node has verified the new mount. */
+    if (volume_awaits_arrival(vc->replica->st, v, vc->base->cfg.self)) {
+        params_put(param, VOLUME_PARAM(hold_arrivals), "1");
+    }
+    if (v->removing) {
+        params_put(param, VOLUME_PARAM(owner), "release");
+    } else if (v->size_bytes == 0) {
+        params_put(param, VOLUME_PARAM(owner), "check");
+    }
+}
+
+void volume_checks_put_vm(struct volume_checks *vc, const struct vm *vm, enum job_kind kind,
+                          struct params *param)
+{
+    static const bool uses_disks[JOB_KINDS] = {
+        [JOB_START] = true,   [JOB_RESTORE] = true, [JOB_RESUME] = true, [JOB_SAVE] = true,
+        [JOB_MIGRATE] = true, [JOB_MIRROR] = true,  [JOB_COPY] = true,   [JOB_HAND_OVER] = true};
+    const struct state *st = vc->replica->st;
+    char list[EVENT_VALUE_MAX];
+    size_t len = 0;
+
+    for (unsigned i = 0; i < st->volumes && uses_disks[kind] && len + NAME_SIZE + 24 < sizeof list; i++) {
+        const struct volume *v = st->volume[i];
+        bool used = vm_is_on(vm, v) || (job_row(kind)->time == TIME_COPY && copy_is_on(vm->copy, v));
+
+        /* D8: a VM may leave a node that has lost the volume, and a read there would only hang. */
+        if (v->id.current != 0 && used && (v->lost & NODE_BIT(vc->base->cfg.self)) == 0) {
+            len += (size_t)snprintf(list + len, sizeof list - len, "%s%s=%llu", len > 0 ? " " : "", v->name,
+                                    (unsigned long long)v->id.current);
+        }
+    }
+    if (len > 0) {
+        put_cluster(vc, VM_PARAM(cluster_id), param);
+        params_put(param, VM_PARAM(nonces), "%s", list);
+    }
+}
+
+/* ---- reading and writing ---- */
+
+static struct volume_check *find(const struct volume_checks *vc, const char *name)
+{
+    for (unsigned i = 0; i < vc->checks; i++) {
+        if (strcmp(vc->check[i].name, name) == 0) {
+            return &vc->check[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_running(const struct volume_checks *vc, const struct volume *v)
+{
+    for (const struct run *r = vc->runs->first; r != NULL; r = r->next) {
+        if (r->purpose == RUN_VERIFY && strcmp(r->job.subject, v->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint64_t period_ms(const struct volume_checks *vc)
+{
+    uint64_t ms = (uint64_t)RENEW_EACH_MS * vc->replica->st->volumes;
+
+    return ms > RENEW_MS ? ms : RENEW_MS;
+}
+
+/* step: NONCE_WRITTEN to write the nonce, NONCE_READ to look for it. key: the agent's parameter for it;
+ * NULL if this node has read it before, so that the agent does not wait for it. */
+static void verify(struct volume_checks *vc, const struct volume *v, enum nonce_step step, uint64_t nonce,
+                   const char *key)
+{
+    struct run *r = run_new(vc->runs, RUN_VERIFY);
+    struct params param = {0};
+
+    if (r == NULL) {
+        return;
+    }
+    (void)snprintf(r->job.subject, sizeof r->job.subject, "%s", v->name);
+    r->result.num = step;
+    r->result.index = nonce;
+    volume_checks_put(vc, v, NULL, &param);
+    if (key != NULL) {
+        params_put(&param, key, "%llu", (unsigned long long)nonce);
+    }
+    params_put(&param, VOLUME_PARAM(node_id), "%u", vc->base->cfg.self);
+    if (run_volume_agent(vc->runs, r, v, "verify", VERIFY_MS, &param) != 0) {
+        const struct run_result res = {.reason = "the SharedVolume agent could not be started"};
+
+        volume_checks_done(vc, r, &res);
+    }
+}
+
+static void report(struct volume_checks *vc, const struct volume *v, struct event *e)
+{
+    e->kind = EV_VOLUME_NONCE;
+    e->node = vc->base->cfg.self;
+    (void)snprintf(e->subject, sizeof e->subject, "%s", v->name);
+    if (propose(vc->proposals, e, 0) != 0) {
+        base_fail(vc->base,
+                  "cannot report to the cluster whether this node sees the expected storage for volume '%s'",
+                  v->name);
+    }
+}
+
+static void wake_at(struct volume_checks *vc, uint64_t ms)
+{
+    vc->next_ms = ms < vc->next_ms ? ms : vc->next_ms;
+}
+
+static void announce(struct volume_checks *vc, const struct volume *v, struct volume_check *c)
+{
+    uint64_t due_ms = nonce_is_due(v) || c->announce_ms > c->renew_ms ? c->announce_ms : c->renew_ms;
+    struct event e;
+
+    if (vc->base->now < due_ms) {
+        wake_at(vc, due_ms);
+        return;
+    }
+    c->announce_ms = vc->base->now + ANNOUNCE_MS;
+    wake_at(vc, c->announce_ms);
+    event_init(&e, EV_VOLUME_NONCE);
+    e.num = NONCE_ANNOUNCE;
+    report(vc, v, &e);
+    event_fini(&e);
+}
+
+static void consider(struct volume_checks *vc, const struct volume *v, struct volume_check *c)
+{
+    uint32_t self = vc->base->cfg.self;
+    uint64_t expected = nonce_expected(v, self);
+
+    if (is_running(vc, v)) {
+        return;
+    }
+    if ((v->id.unknown & NODE_BIT(self)) != 0 && c->read_ms > vc->base->now + RETRY_MS) {
+        c->read_ms = vc->base->now + RETRY_MS;
+    }
+    if (v->id.writer == self && !v->id.written && c->written != v->id.pending) {
+        c->written = c->read = v->id.pending;
+        c->read_ms = vc->base->now + 2 * period_ms(vc);
+        verify(vc, v, NONCE_WRITTEN, v->id.pending, VOLUME_PARAM(write_nonce));
+    } else if (expected > c->read || vc->base->now >= c->read_ms) {
+        const char *key = expected > c->read ? VOLUME_PARAM(await_nonce) : NULL;
+
+        c->read = expected;
+        c->read_ms = vc->base->now + 2 * period_ms(vc);
+        verify(vc, v, NONCE_READ, expected, key);
+    } else if (nonce_writer(v) == self) {
+        announce(vc, v, c);
+    }
+    wake_at(vc, c->read_ms);
+}
+
+static bool is_checked(const struct volume_checks *vc, const struct volume *v)
+{
+    return v != NULL && v->id.has_nonce && !v->removing && (v->online & NODE_BIT(vc->base->cfg.self)) != 0;
+}
+
+void volume_checks_consider(struct volume_checks *vc)
+{
+    const struct state *st = vc->replica->st;
+
+    vc->next_ms = NEVER;
+    if (vc->base->leaving) { /* N2: storage that hangs must not delay the daemon's exit */
+        runs_cancel(vc->runs, RUN_VERIFY);
+    }
+    if (vc->base->leaving || replica_self(vc->replica) == NULL || !replica_is_current(vc->replica)) {
+        return;
+    }
+    if (vc->checks < st->volumes) {
+        struct volume_check *more = realloc(vc->check, st->volumes * sizeof *more);
+
+        if (more == NULL) {
+            base_fail(vc->base, "out of memory");
+            return;
+        }
+        memset(more + vc->checks, 0, (st->volumes - vc->checks) * sizeof *more);
+        vc->check = more;
+    }
+    vc->checks = st->volumes;
+    for (unsigned i = 0; i < st->volumes; i++) {
+        const struct volume *v = st->volume[i];
+        struct volume_check *c = &vc->check[i];
+
+        if (!is_checked(vc, v)) {
+            c->name[0] = '\0';
+            continue;
+        }
+        if (strcmp(c->name, v->name) != 0) {
+            *c = (struct volume_check){.read_ms = vc->base->now + period_ms(vc)};
+            (void)snprintf(c->name, sizeof c->name, "%s", v->name);
+        }
+        consider(vc, v, c);
+    }
+}
+
+uint64_t volume_checks_next_ms(const struct volume_checks *vc)
+{
+    return vc->checks > 0 && replica_is_current(vc->replica) ? vc->next_ms : NEVER;
+}
+
+/* Brings forward the next round, or the next read, of each volume of the VM. */
+static void hurry(struct volume_checks *vc, const char *name, bool round)
+{
+    const struct state *st = vc->replica->st;
+    const struct vm *vm = state_vm(st, name);
+
+    for (unsigned i = 0; vm != NULL && i < vm->disks; i++) {
+        const struct volume *v = vm_volume(st, vm->disk[i]);
+        struct volume_check *c = v != NULL ? find(vc, v->name) : NULL;
+
+        if (c != NULL) {
+            *(round ? &c->renew_ms : &c->read_ms) = 0;
+        }
+    }
+}
+
+void volume_checks_applied(struct volume_checks *vc, const struct event *e, const struct applied *a)
+{
+    struct volume_check *c = e->kind == EV_VOLUME_NONCE && a->rc == 0 ? find(vc, e->subject) : NULL;
+    const struct op *o = e->kind == EV_OP_END && a->rc == 0 ? state_op(vc->replica->st, e->id) : NULL;
+
+    if (c != NULL && e->num == NONCE_ANNOUNCE) {
+        c->renew_ms = vc->base->now + period_ms(vc);
+    } else if (c != NULL && e->num == NONCE_WRITTEN) {
+        c->announce_ms = 0;
+    } else if (o != NULL && (o->kind == OP_STOP || o->kind == OP_SAVE)) {
+        hurry(vc, o->subject, true); /* a copy from before its last write must not have the current nonce */
+    } else if (e->kind == EV_JOB && e->num == JOB_MIGRATE && e->to == vc->base->cfg.self && a->rc == 0) {
+        hurry(vc, e->subject, false); /* no agent of ours runs on the target of a live migration */
+    }
+}
+
+void volume_checks_doubt(struct volume_checks *vc, const struct volume *v)
+{
+    struct volume_check *c = find(vc, v->name);
+
+    if (c != NULL) {
+        c->read_ms = 0;
+    }
+}
+
+/* Completes e from the agent's output. Returns whether the cluster has to know. */
+static bool read_result(struct volume_checks *vc, const struct volume *v, const struct run_result *res,
+                        struct event *e)
+{
+    bool ran = res->started && !res->timed_out && res->code == 0, wrote = e->num == NONCE_WRITTEN;
+    char value[32];
+
+    if (ran && output_value(res->output, RESULT_remounted, value, sizeof value)) {
+        e->num = NONCE_REMOUNTED;
+    } else if (ran && output_value(res->output, RESULT_full, value, sizeof value)) {
+        e->num = NONCE_FULL;
+    } else if (ran && output_value(res->output, RESULT_nonce, value, sizeof value)) {
+        e->id = number_of(value, 0);
+        return wrote || nonce_is_news(v, vc->base->cfg.self, e->index, e->id);
+    } else {
+        e->num = NONCE_UNKNOWN; /* D9: never "different", and never a lost volume */
+        (void)event_set_text(e, res->reason);
+        return wrote || (v->id.unknown & NODE_BIT(vc->base->cfg.self)) == 0;
+    }
+    return true;
+}
+
+void volume_checks_done(struct volume_checks *vc, struct run *r, const struct run_result *res)
+{
+    const struct volume *v = state_volume(vc->replica->st, r->job.subject);
+    struct volume_check *c = find(vc, r->job.subject);
+
+    if (is_checked(vc, v) && c != NULL && !r->cancelled) {
+        if (read_result(vc, v, res, &r->result)) {
+            report(vc, v, &r->result);
+        }
+        if (r->result.num == NONCE_REMOUNTED) { /* it is rejected while the volume is busy */
+            c->read_ms = vc->base->now + RETRY_MS;
+        }
+    }
+    run_free(vc->runs, r);
+}

@@ -1,0 +1,131 @@
+#include "shell/job/alerting.h"
+
+#include <stdio.h>
+#include <time.h>
+
+#include "common/secret.h"
+#include "common/why.h"
+#include "core/alert.h"
+
+/* ---- what it is told ---- */
+
+static void put_time(struct params *param, int64_t ms)
+{
+    time_t seconds = (time_t)(ms / 1000);
+    char day[24] = "";
+    struct tm tm;
+
+    if (gmtime_r(&seconds, &tm) == NULL || strftime(day, sizeof day, "%Y-%m-%dT%H:%M:%S", &tm) == 0) {
+        day[0] = '\0';
+    }
+    params_put(param, "CLUSTERD_TIME", "%s.%03dZ", day, (int)(ms % 1000));
+    params_put(param, "CRM_alert_timestamp", "%s.%03dZ", day, (int)(ms % 1000));
+    params_put(param, "CRM_alert_timestamp_epoch", "%lld", (long long)seconds);
+    params_put(param, "CRM_alert_timestamp_usec", "%06d", (int)(ms % 1000) * 1000);
+}
+
+/* As Pacemaker has it for a resource: a VM or a volume. */
+static void put_resource(struct params *param, const struct notice *n)
+{
+    params_put(param, "CRM_alert_rsc", "%s", n->subject);
+    params_put(param, "CRM_alert_task", "%s", n->good ? "start" : "monitor");
+    params_put(param, "CRM_alert_interval", "0");
+    params_put(param, "CRM_alert_target_rc", "0");
+    params_put(param, "CRM_alert_rc", "%d", n->good ? 0 : 1);
+    params_put(param, "CRM_alert_status", "%d", n->good ? 0 : 4);
+}
+
+static void put_pacemaker(struct jobs *js, struct params *param, const struct notice *n)
+{
+    const struct node *node = state_node_by_name(js->replica->st, n->node);
+    const char *kind = "attribute", *desc = n->text;
+
+    if ((n->classes & ALERT_NODE) != 0) {
+        kind = "node";
+        desc = n->good ? "member" : "lost";
+        params_put(param, "CRM_alert_nodeid", "%u", node != NULL ? node->id : 0);
+    } else if ((n->classes & ALERT_FENCING) != 0) {
+        kind = "fencing";
+        params_put(param, "CRM_alert_task", "off");
+        params_put(param, "CRM_alert_rc", "%d", n->good ? 0 : 1);
+    } else if ((n->classes & (ALERT_VM | ALERT_VOLUME)) != 0) {
+        kind = "resource";
+        put_resource(param, n);
+    } else {
+        params_put(param, "CRM_alert_attribute_name", "%s", event_key((enum event_kind)n->event));
+        params_put(param, "CRM_alert_attribute_value", "%s", n->text);
+    }
+    params_put(param, "CRM_alert_version", "%s", "2.1"); /* whose variables these are */
+    params_put(param, "CRM_alert_kind", "%s", kind);
+    params_put(param, "CRM_alert_node", "%s", n->node);
+    params_put(param, "CRM_alert_desc", "%s", desc);
+    params_put(param, "CRM_alert_node_sequence", "%llu", (unsigned long long)n->index);
+}
+
+static void put_notice(struct jobs *js, struct params *param, const struct alert *al, const struct notice *n)
+{
+    bool volume = (n->classes & ALERT_VOLUME) != 0, vm = state_vm(js->replica->st, n->subject) != NULL;
+
+    params_put(param, "CLUSTERD_CLUSTER", "%s", js->base->cfg.cluster);
+    params_put(param, "CLUSTERD_ALERT", "%s", al->name);
+    params_put(param, "CLUSTERD_INDEX", "%llu", (unsigned long long)n->index);
+    params_put(param, "CLUSTERD_CLASS", "%s", notice_class(n));
+    params_put(param, "CLUSTERD_SEVERITY", "%s",
+               n->good                             ? "ok"
+               : (n->classes & ALERT_PROBLEM) != 0 ? "problem"
+                                                   : "notice");
+    params_put(param, "CLUSTERD_KIND", "%s", event_key((enum event_kind)n->event));
+    params_put(param, "CLUSTERD_NODE", "%s", n->node);
+    params_put(param, "CLUSTERD_VM", "%s", vm && !volume ? n->subject : "");
+    params_put(param, "CLUSTERD_VOLUME", "%s", volume ? n->subject : "");
+    params_put(param, "CLUSTERD_TEXT", "%s", n->text);
+    params_put(param, "CLUSTERD_WHY", "%s", why_plain(n->why));
+    params_put(param, "CLUSTERD_MISSED", "%u", al->missed);
+    put_time(param, n->time_ms);
+    put_pacemaker(js, param, n);
+    if (al->recipient[0] != '\0') {
+        params_put(param, "CRM_alert_recipient", "%s", al->recipient);
+        params_put(param, "CLUSTERD_RECIPIENT", "%s", al->recipient);
+    }
+}
+
+/* ---- the program ---- */
+
+int alerting_run(struct jobs *js, struct run *r)
+{
+    const struct alert *al = state_alert(js->replica->st, r->job.subject);
+    const struct notice *n = al != NULL ? alert_next(js->replica->st, al) : NULL;
+    struct run_spec spec = {.agent = "alert", .action = "alert", .timeout_ms = r->job.timeout_ms};
+    struct params param = {0};
+    struct notice masked;
+
+    if (n == NULL || n->index != r->job.loss) {
+        return RC_NOT_FOUND;
+    }
+    for (unsigned i = 0; i < al->params; i++) {
+        params_put(&param, al->param[i].key, "%s", al->param[i].value);
+    }
+    masked = *n;
+    secret_mask_command(masked.text, sizeof masked.text);
+    put_notice(js, &param, al, &masked);
+    spec.program = al->program;
+    return run_program(js->runs, r, &spec, &param);
+}
+
+void alerting_done(struct jobs *js, struct run *r, const struct run_result *res)
+{
+    int code = !res->started ? CODE_NOT_STARTED : res->timed_out ? CODE_TIMED_OUT : res->code;
+
+    if (code != 0) {
+        base_log(js->base, LOG_L_WARNING, "alert '%s' could not deliver the notification for event %llu: %s",
+                 r->job.subject, (unsigned long long)r->job.loss, res->reason);
+    }
+    job_finish(js, r, (uint64_t)(int64_t)code, OBS_UNKNOWN, code != 0 ? res->reason : "");
+}
+
+void alerting_cancel(struct jobs *js, struct run *r)
+{
+    if (!r->cancelled && js->base->leaving && js->base->now + LEAVE_MS / 2 >= js->base->leave_ms) {
+        run_cancel(js->runs, r);
+    }
+}

@@ -1,0 +1,28 @@
+#include "shell/job/cancel.h"
+
+#include "core/cancel.h"
+#include "shell/base/progress.h"
+
+bool cancel_interrupts(const struct jobs *js, const struct run *r)
+{
+    const struct state *s = js->replica->st;
+    const struct op *o = state_op(s, r->job.op);
+
+    if (o == NULL || !o->cancel || r->clears_up) {
+        return false;
+    }
+    if (r->job.kind == JOB_MIGRATE && progress_is_post_copy(progress_live_of(js->progress, o->id))) {
+        return false; /* C5: its agent must stay to resume the migration if the link fails */
+    }
+    return cancel_effect_on(s, &r->job) == CANCEL_INTERRUPTS;
+}
+
+/* S7: the saved state is committed, so the VM can be restored from its file. Every later agent of the VM on
+ * this node would wait behind the receiver. */
+bool cancel_ends_receiving(const struct jobs *js, const struct run *r)
+{
+    const struct vm *vm = state_vm(js->replica->st, r->job.subject);
+    const struct op *o = state_op(js->replica->st, r->job.op);
+
+    return vm != NULL && vm->saved.tag == r->job.id && (o == NULL || o->cancel || o->state >= OPS_DONE);
+}

@@ -1,0 +1,105 @@
+#include "shell/job/fence_prestart.h"
+
+#include "core/decide/decide.h"
+
+#define QUIET_MS    200 /* by default a coordinator says something twice as often (quiet_after_ms()) */
+#define PROOF_MS    50  /* … and what it said while this daemon was busy has been read by then */
+#define AGENTS_EACH 2   /* one for "off", one for "status" (fencing.c) */
+
+/* Two heartbeats, which may have been set to be rare (clusterd.conf). */
+static uint64_t quiet_after_ms(const struct doubt *d)
+{
+    uint64_t two = 2 * (uint64_t)d->base->cfg.heartbeat_ms;
+
+    return two > QUIET_MS ? two : QUIET_MS;
+}
+
+/* Nobody is heard, not even this node itself, though a term is open. */
+static bool is_quiet(struct doubt *d)
+{
+    uint64_t now = d->base->now;
+
+    if (now < d->presence->word_ms + quiet_after_ms(d)) {
+        d->quiet_ms = 0;
+        return false;
+    }
+    d->quiet_ms = d->quiet_ms != 0 ? d->quiet_ms : now;
+    return now >= d->quiet_ms + PROOF_MS && (d->about != 0 || replica_is_led(d->replica));
+}
+
+/* Who would be fenced, if it were lost. */
+static node_set in_doubt(const struct doubt *d, bool quiet)
+{
+    const struct state *s = d->replica->st;
+    node_set found = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = &s->node[id];
+        bool runs =
+            n->state == NODE_ONLINE || n->state == NODE_UNCLEAN || (n->state == NODE_GRACE && !n->stopped);
+        bool gone = (d->presence->group & NODE_BIT(id)) == 0;
+
+        if (runs && (gone || quiet) && id != d->base->cfg.self && !fence_runs(s, id)) {
+            found |= NODE_BIT(id);
+        }
+    }
+    return found;
+}
+
+/* The coordinator fences; or who is likely to follow it, where it may be lost itself (A3: of equals the
+ * lowest). */
+static bool may_fence(const struct doubt *d, node_set doubted)
+{
+    uint32_t first = d->replica->coordinator;
+    node_set others;
+
+    if (first == 0 || first == d->base->cfg.self) {
+        return first != 0;
+    }
+    others = d->presence->group & ~NODE_BIT(first);
+    return (doubted & NODE_BIT(first)) != 0 && (others & -others) == NODE_BIT(d->base->cfg.self);
+}
+
+static void prepare(const struct doubt *d, node_set nodes)
+{
+    const struct runner_port *run = &d->base->p.run;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct fence_device *f =
+            (nodes & NODE_BIT(id)) != 0 ? fence_device_after(d->replica->st, id, 0) : NULL;
+
+        if (f != NULL) {
+            run->prepare(run->ctx, f->agent, AGENTS_EACH);
+        }
+    }
+}
+
+void doubt_consider(struct doubt *d)
+{
+    const struct state *s = d->replica->st;
+    node_set now = in_doubt(d, is_quiet(d));
+
+    if (s->disarm.index != 0 || d->base->leaving) { /* N4: nothing is fenced */
+        if (d->about != 0) {
+            d->base->p.run.prepare(d->base->p.run.ctx, NULL, 0);
+        }
+        now = 0;
+    }
+    if (now != 0 && (replica_self(d->replica) == NULL || !may_fence(d, now))) {
+        now = 0;
+    }
+    if ((now & ~d->about) != 0) {
+        base_log(d->base, LOG_L_INFO, "%s: preloading fence agents in case fencing is needed",
+                 d->quiet_ms != 0 ? "this node is receiving no heartbeats from any node"
+                                  : "a node may have failed");
+    }
+    prepare(d, now & ~d->about);
+    d->about = now;
+}
+
+uint64_t doubt_next_ms(const struct doubt *d)
+{
+    uint64_t next = d->quiet_ms != 0 ? d->quiet_ms + PROOF_MS : d->presence->word_ms + quiet_after_ms(d);
+
+    return next > d->base->now ? next : NEVER; /* seen; the next word, or corosync's, begins anew */
+}

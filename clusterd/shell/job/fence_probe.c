@@ -1,0 +1,256 @@
+#include "shell/job/fence_probe.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/fence/disk_fence.h"
+#include "core/fence/fence.h"
+#include "core/fence/verify.h"
+#include "shell/job/fencing.h"
+
+#define FIRST_MS     1000  /* `fence add` tests a new device itself, and some devices allow one login only */
+#define PAUSE_MS     2000  /* after the first round; it doubles, … */
+#define PAUSE_MAX_MS 60000 /* … up to this */
+
+static bool may_probe(const struct jobs *js)
+{
+    return js->replica->st->level >= FENCE_VERIFY_LEVEL && !js->base->leaving && js->presence->quorate &&
+           journal_is_open(js->replica->j) && replica_self(js->replica) != NULL;
+}
+
+/* A fence, a confirmation or a test needs the device, and must not queue behind a query that hangs. */
+static bool is_needed(const struct state *s, const struct fence_device *f)
+{
+    for (unsigned i = 0; i < s->jobs; i++) {
+        const struct job *j = &s->job[i];
+
+        if ((j->kind == JOB_FENCE && !j->orphan && (f->nodes & NODE_BIT(j->to)) != 0) ||
+            (j->kind == JOB_FENCE_STATUS && strcmp(j->subject, f->name) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Nodes that are up, and for which a query could verify the device. D7: a key is verified as it is
+ * registered. */
+static node_set missing_of(const struct jobs *js, const struct fence_device *f)
+{
+    const struct state *s = js->replica->st;
+    node_set open = f != NULL ? f->nodes & ~f->verified & js->presence->group : 0;
+
+    return open == 0 || fence_has_keys(s, f) || fence_is_message(f->agent) ? 0 : open & fence_nodes_up(s);
+}
+
+/* Who queries the device about the target in this round. Many hosts cannot reach their own BMC. */
+static uint32_t whose_turn(const struct jobs *js, const struct fence_device *f, uint32_t target,
+                           unsigned round)
+{
+    node_set able = fence_nodes_up(js->replica->st) & js->presence->group & ~NODE_BIT(target);
+
+    if (able == 0) {
+        return target;
+    }
+    round = (round + (unsigned)__builtin_ctzll(f->nodes)) % (unsigned)__builtin_popcountll(able);
+    for (; round > 0; round--) {
+        able &= able - 1;
+    }
+    return (uint32_t)__builtin_ctzll(able) + 1;
+}
+
+static void begin_round(const struct jobs *js, struct fence_pending *p, const struct fence_device *f)
+{
+    uint64_t pause = (uint64_t)PAUSE_MS << (p->rounds < 8 ? p->rounds : 8);
+    bool idle = p->todo == 0; /* else a plug that hangs would keep the later ones from their turn */
+
+    for (uint32_t id = 1; id <= NODES_MAX && idle; id++) {
+        if ((p->missing & NODE_BIT(id)) != 0 && whose_turn(js, f, id, p->rounds) == js->base->cfg.self) {
+            p->todo |= NODE_BIT(id);
+        }
+    }
+    p->rounds++;
+    p->next_ms = js->base->now + (pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS);
+}
+
+static bool is_running(const struct jobs *js, const char *device)
+{
+    for (const struct run *r = js->runs->first; r != NULL; r = r->next) {
+        if (r->purpose == RUN_FENCE_PROBE && strcmp(r->device, device) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void query_next(struct jobs *js, struct fence_pending *p)
+{
+    struct run *r = run_new(js->runs, RUN_FENCE_PROBE);
+
+    if (r == NULL) {
+        return;
+    }
+    r->job.to = (uint32_t)__builtin_ctzll(p->todo) + 1;
+    r->job.timeout_ms = js->replica->st->opt.fence_timeout_ms;
+    r->index = js->replica->applied;
+    text_copy(r->device, sizeof r->device, p->name);
+    p->todo &= p->todo - 1;
+    if (fencing_run(js, r, "status") != 0) {
+        run_free(js->runs, r); /* the next round tries again */
+    }
+}
+
+/* NULL: out of memory, the daemon stops. */
+static struct fence_pending *pending_of(struct fence_probe *fp, const struct fence_device *f)
+{
+    struct fence_pending *p = fp->first;
+
+    while (p != NULL && strcmp(p->name, f->name) != 0) {
+        p = p->next;
+    }
+    if (p == NULL) {
+        p = calloc(1, sizeof *p);
+        if (p == NULL) {
+            base_fail(fp->jobs->base, "out of memory");
+            return NULL;
+        }
+        text_copy(p->name, sizeof p->name, f->name);
+        p->next = fp->first;
+        fp->first = p;
+    }
+    return p;
+}
+
+static void probe_device(struct fence_probe *fp, const struct fence_device *f)
+{
+    struct jobs *js = fp->jobs;
+    node_set missing = missing_of(js, f);
+    struct fence_pending *p = missing != 0 ? pending_of(fp, f) : NULL;
+
+    if (p == NULL) {
+        return;
+    }
+    if (p->added != f->added || (missing & ~p->missing) != 0) {
+        p->next_ms = js->base->now + (p->added != f->added ? FIRST_MS : 0);
+        p->added = f->added;
+        p->rounds = 0;
+    }
+    p->missing = missing;
+    p->todo &= missing;
+    if (js->base->now >= p->next_ms) {
+        begin_round(js, p, f);
+    }
+    if (p->todo != 0 && !is_needed(js->replica->st, f) && !is_running(js, f->name)) {
+        query_next(js, p);
+    }
+}
+
+/* Drops the schedules that are no longer needed, or all. */
+static void drop_pending(struct fence_probe *fp, bool all)
+{
+    for (struct fence_pending **at = &fp->first; *at != NULL;) {
+        struct fence_pending *p = *at;
+
+        if (all || missing_of(fp->jobs, state_fence(fp->jobs->replica->st, p->name)) == 0) {
+            *at = p->next;
+            free(p);
+        } else {
+            at = &p->next;
+        }
+    }
+}
+
+static void cancel_queries(struct jobs *js, bool all)
+{
+    const struct state *s = js->replica->st;
+
+    for (struct run *r = js->runs->first; r != NULL; r = r->next) {
+        const struct fence_device *f;
+
+        if (r->purpose != RUN_FENCE_PROBE || r->cancelled) {
+            continue;
+        }
+        f = state_fence(s, r->device);
+        if (all || f == NULL || f->added > r->index || is_needed(s, f)) {
+            run_cancel(js->runs, r);
+        }
+    }
+}
+
+static void refute(struct jobs *js, const struct fence_device *f)
+{
+    struct event e;
+
+    event_init(&e, EV_FENCE_REFUTED);
+    e.node = js->base->cfg.self;
+    e.index = js->replica->applied;
+    text_copy(e.subject, sizeof e.subject, f->name);
+    if (propose(js->proposals, &e, 0) != 0) {
+        base_fail(js->base,
+                  "fence device '%s' shows a wrong power state for this node, but the cluster could not be "
+                  "notified",
+                  f->name);
+    }
+    event_fini(&e);
+}
+
+void fence_probe_consider(struct fence_probe *fp)
+{
+    struct jobs *js = fp->jobs;
+    const struct state *s = js->replica->st;
+    bool may = may_probe(js);
+
+    cancel_queries(js, !may);
+    drop_pending(fp, !may);
+    for (unsigned i = 0; i < s->fences && may; i++) {
+        if ((s->fence[i]->said_off & NODE_BIT(js->base->cfg.self)) != 0 &&
+            !proposal_waits(js->proposals, EV_FENCE_REFUTED)) {
+            refute(js, s->fence[i]);
+        }
+        probe_device(fp, s->fence[i]);
+    }
+}
+
+uint64_t fence_probe_next_ms(const struct fence_probe *fp)
+{
+    uint64_t next = NEVER;
+
+    for (const struct fence_pending *p = fp->first; p != NULL; p = p->next) {
+        next = p->next_ms < next ? p->next_ms : next;
+    }
+    return next;
+}
+
+static bool is_news(const struct fence_device *f, uint32_t node, uint64_t answer)
+{
+    if (answer == FENCE_SAYS_OFF) {
+        return ((f->said_off | f->refuted | f->cut) & NODE_BIT(node)) == 0;
+    }
+    return answer == FENCE_SAYS_ON || f->error[0] == '\0';
+}
+
+void fence_probe_done(struct fence_probe *fp, struct run *r, const struct run_result *res)
+{
+    struct jobs *js = fp->jobs;
+    const struct fence_device *f = state_fence(js->replica->st, r->device);
+    bool ended = res->started && !res->timed_out;
+    struct event e;
+
+    event_init(&e, EV_FENCE_SEEN);
+    e.node = js->base->cfg.self;
+    e.to = r->job.to;
+    e.index = r->index;
+    e.num = ended && res->code == 0 ? FENCE_SAYS_ON : ended && fencing_says_off(res) ? FENCE_SAYS_OFF : 1;
+    text_copy(e.subject, sizeof e.subject, r->device);
+    if (!r->cancelled && (missing_of(js, f) & NODE_BIT(e.to)) != 0 && is_news(f, e.to, e.num) &&
+        ((e.num == 1 && event_set_text(&e, fencing_why_unread(res)) != 0) ||
+         propose(js->proposals, &e, 0) != 0)) {
+        base_fail(js->base, "cannot report the status of fence device '%s' to the cluster", r->device);
+    }
+    event_fini(&e);
+    run_free(js->runs, r);
+}
+
+void fence_probe_fini(struct fence_probe *fp)
+{
+    drop_pending(fp, true);
+}

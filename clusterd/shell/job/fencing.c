@@ -1,0 +1,266 @@
+#include "shell/job/fencing.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "core/fence/disk_fence.h"
+#include "core/fence/fence.h"
+#include "shell/run/agent_output.h"
+
+/*
+ * D7: the key of a node for fence_scsi. The agent would make one of the node's name, which another one may
+ * get, too; or of its place in corosync's list, which changes.
+ */
+static bool put_key(struct jobs *js, const struct fence_device *f, uint32_t target, struct params *param)
+{
+    const char *name = replica_node_name(js->replica, target);
+
+    if (strcmp(f->agent, "fence_scsi") != 0 ||
+        fence_own(f->param, f->params, "key", strlen("key"), name) != NULL) {
+        return false;
+    }
+    params_put(param, "key", "c%07llx%04x",
+               (unsigned long long)(name_hash(js->base->cfg.cluster) & 0xfffffff), target);
+    params_put(param, "plug", "%s", name);
+    return true;
+}
+
+/* What the agent needs for this target. False: of the device's nodes nothing tells it which one that is. */
+static bool put_fence_params(const struct fence_device *f, const char *target, struct params *param)
+{
+    bool told = (f->nodes & (f->nodes - 1)) == 0;
+
+    for (unsigned i = 0; i < f->params; i++) {
+        const char *key = f->param[i].key, *value = f->param[i].value;
+        size_t len = strcspn(key, ".");
+        char plain[NAME_SIZE];
+
+        if (key[len] == '\0' && fence_own(f->param, f->params, key, len, target) == NULL) {
+            params_put(param, key, "%s", value);
+        } else if (key[len] == '.' && strcmp(key + len + 1, target) == 0) {
+            (void)snprintf(plain, sizeof plain, "%.*s", (int)len, key);
+            params_put(param, plain, "%s", value);
+            told = true;
+        }
+    }
+    return told;
+}
+
+/*
+ * By default, fence_ipmilan sleeps for 2 s after its power-off command. S3 does not depend on that sleep: the
+ * agent polls until the BMC reports OFF, and a separate status query must confirm it.
+ */
+static void put_power_wait(const struct fence_device *f, const char *target, struct params *param)
+{
+    static const char key[] = "power_wait";
+    bool is_set = fence_own(f->param, f->params, key, strlen(key), target) != NULL;
+
+    for (unsigned i = 0; i < f->params; i++) {
+        is_set = is_set || strcmp(f->param[i].key, key) == 0;
+    }
+    if (!is_set && strcmp(f->agent, "fence_ipmilan") == 0) {
+        params_put(param, key, "0");
+    }
+}
+
+int fencing_run(struct jobs *js, struct run *r, const char *action)
+{
+    const struct fence_device *f = state_fence(js->replica->st, r->device);
+    struct run_spec spec = {.fence = true, .action = action, .timeout_ms = r->job.timeout_ms};
+    struct params param = {0};
+    uint32_t target;
+
+    if (f == NULL) {
+        return RC_NOT_FOUND;
+    }
+    if (fence_is_message(f->agent)) {
+        return RC_USAGE; /* N5: at any feature level */
+    }
+    target = r->purpose == RUN_OWN_KEY ? js->base->cfg.self : r->job.to;
+    if (!put_fence_params(f, replica_node_name(js->replica, target), &param) &&
+        !put_key(js, f, target, &param)) {
+        params_fini(&param);
+        return RC_REFUSED;
+    }
+    put_power_wait(f, replica_node_name(js->replica, target), &param);
+    spec.agent = f->agent;
+    spec.serial = f->name;
+    spec.goes_on = r->job.kind == JOB_FENCE && strcmp(action, "status") == 0;
+    return run_program(js->runs, r, &spec, &param);
+}
+
+int fencing_off(struct jobs *js, struct run *r)
+{
+    const struct fence_device *f = state_fence(js->replica->st, r->device);
+
+    if (f != NULL && fence_has_keys(js->replica->st, f)) {
+        r->purpose = RUN_OWN_KEY;
+        return fencing_run(js, r, "status");
+    }
+    return fencing_run(js, r, "off");
+}
+
+void fencing_own_key_done(struct jobs *js, struct run *r, const struct run_result *res)
+{
+    char why[TEXT_SIZE];
+    int rc;
+
+    if (res->started && !res->timed_out && res->code == 0) {
+        r->purpose = RUN_OFF;
+        rc = fencing_run(js, r, "off");
+        if (rc != 0) {
+            fencing_failed(js, r, job_why_not_started(rc));
+        }
+        return;
+    }
+    if (res->started && !res->timed_out && fencing_says_off(res)) {
+        base_put(js->base, &r->result, "keys", "lost");
+        fencing_failed(js, r,
+                       "this node's SCSI reservation key is no longer registered on the disks, so disk "
+                       "fencing has no effect; all nodes will register their keys again (D7)");
+        return;
+    }
+    snprintf(why, sizeof why,
+             "cannot check whether this node's SCSI reservation key is registered on the disks: %.290s (D7)",
+             fencing_why_unread(res));
+    fencing_failed(js, r, why);
+}
+
+/* N1: the loss for which it was begun is over: the node is back, or known to be down and about to be
+ * repaired. Its agent may reach a BMC that was dead until now, and would switch off a host that has just
+ * come. N2: or this daemon ends, and may not say that nothing runs here while one is at work: others go on.
+ */
+void fencing_cancel(struct jobs *js, struct run *r)
+{
+    const struct node *to = state_node(js->replica->st, r->job.to);
+    bool over = to == NULL || to->loss != r->job.loss;
+    bool leaves = js->base->leaving && js->base->now + LEAVE_MS / 2 >= js->base->leave_ms;
+
+    if (!r->cancelled && (over || leaves)) {
+        base_log(js->base, LOG_L_NOTICE, "cancelling the fencing of node '%s': %s",
+                 replica_node_name(js->replica, r->job.to),
+                 over ? "the node has rejoined or is known to be down" : "clusterd is stopping on this node");
+        run_cancel(js->runs, r);
+    }
+}
+
+/*
+ * A fence agent's status 2 is "off"; but a shell ends with 2 for a script that is broken, and Python for one
+ * that it cannot open. So the agent has to say it as well, as those of fence-agents do ("Status: OFF").
+ */
+bool fencing_says_off(const struct run_result *res)
+{
+    const char *at = res->output, *line;
+    size_t len;
+
+    while (res->code == 2 && (line = output_line(&at, &len)) != NULL) {
+        if (len >= 3 && strncasecmp(line + len - 3, "off", 3) == 0 &&
+            (len == 3 || !isalnum((unsigned char)line[len - 4]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *fencing_why_unread(const struct run_result *res)
+{
+    return res->reason[0] == '\0' && res->code == 2
+               ? "the fence agent exited with status 2 (powered off), but its output does not confirm this: "
+                 "no line ends with \"off\""
+               : res->reason;
+}
+
+void fencing_failed(struct jobs *js, struct run *r, const char *why)
+{
+    char text[TEXT_SIZE];
+
+    snprintf(text, sizeof text, "'%s': %.300s", r->device, why);
+    job_finish(js, r, 1, OBS_UNKNOWN, strcmp(r->device, r->job.subject) == 0 ? why : text);
+}
+
+/*
+ * S3: r->device says that the node is off. Others of its level may give it power too (two supplies on two
+ * PDUs): they are switched off one after the other. By then somebody may have switched on an earlier one, so
+ * in the end all but the last are asked once more.
+ */
+static void next_device(struct jobs *js, struct run *r)
+{
+    const struct state *st = js->replica->st;
+    const struct fence_device *f = state_fence(st, r->device), *next;
+    const struct job *job = state_job(st, r->job.id);
+    uint32_t node = r->job.to;
+    int rc = RC_NOT_FOUND;
+
+    next = f != NULL ? state_fence_next(st, node, f->level, f->name) : NULL;
+    if (f != NULL && next == NULL && !r->status_only) {
+        r->status_only = true;
+        next = state_fence_next(st, node, f->level, "");
+    }
+    if (next != NULL && r->status_only && state_fence_next(st, node, next->level, next->name) == NULL) {
+        job_finish(js, r, 0, OBS_UNKNOWN, r->reason);
+        return;
+    }
+    if (!r->status_only && (job == NULL || job->orphan || !js->presence->quorate)) {
+        fencing_failed(js, r,
+                       "the remaining fence devices were not tried: either fencing timed out, or the node "
+                       "that was doing the fencing lost contact with the cluster"); /* C2 */
+        return;
+    }
+    if (next != NULL) {
+        snprintf(r->device, sizeof r->device, "%s", next->name);
+        r->purpose = r->status_only ? RUN_STATUS : RUN_OFF;
+        r->code = 0;
+        r->off_repeated = false;
+        rc = r->status_only ? fencing_run(js, r, "status") : fencing_off(js, r);
+    }
+    if (rc != 0) {
+        fencing_failed(js, r, job_why_not_started(rc));
+    }
+}
+
+/*
+ * N5: `off` has failed, and the status is OFF. Either the device was only slow, and a second `off` succeeds
+ * because the host is already off. Or the device no longer knows the plug (fence_virt), and it fails again.
+ */
+static void repeat_off(struct jobs *js, struct run *r)
+{
+    const struct job *job = state_job(js->replica->st, r->job.id);
+    char why[TEXT_SIZE];
+
+    if (!r->off_repeated && job != NULL && !job->orphan && js->presence->quorate) { /* C2 */
+        r->off_repeated = true;
+        r->purpose = RUN_OFF;
+        if (fencing_run(js, r, "off") == 0) {
+            return;
+        }
+    }
+    snprintf(why, sizeof why,
+             "the device reports OFF, but this is not trusted because the power-off command failed: %.250s",
+             r->reason);
+    fencing_failed(js, r, why);
+}
+
+void fencing_status_done(struct jobs *js, struct run *r, const struct run_result *res)
+{
+    char reason[TEXT_SIZE];
+
+    if (res->started && !res->timed_out && fencing_says_off(res)) {
+        if (r->code == 0) {
+            next_device(js, r);
+        } else {
+            repeat_off(js, r);
+        }
+        return;
+    }
+    if (r->code != 0) {
+        fencing_failed(js, r, r->reason);
+        return;
+    }
+    snprintf(reason, sizeof reason, "the power-off command succeeded, but the status check %s: %.180s",
+             res->started && !res->timed_out && res->code == 0 ? "reports that the node is still on"
+                                                               : "failed",
+             fencing_why_unread(res));
+    fencing_failed(js, r, reason);
+}

@@ -1,0 +1,85 @@
+#include "shell/job/job.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/fence/fence.h"
+
+bool job_is_launch(enum job_kind k)
+{
+    return job_row(k)->needs == NEEDS_NOWHERE;
+}
+
+/* C1: a launch needs that the VM exists nowhere. One that has begun nothing leaves it so, and gives the claim
+ * back that was entered for it: the VM is tried elsewhere. */
+enum obs_state job_untouched(const struct job *j)
+{
+    /* C6: what has read its memory there may stand there still. */
+    return job_is_launch(j->kind) && (j->flags & EVF_WARM) == 0 ? OBS_ABSENT : OBS_UNKNOWN;
+}
+
+const char *job_why_not_started(int rc)
+{
+    return rc == RC_NOT_FOUND
+               ? "the VM, volume or fence device that this action needs no longer exists in the cluster"
+           : rc == RC_REFUSED ? "the fence device serves several nodes, but has no parameter that selects "
+                                "the node to fence (S1)"
+           : rc == RC_USAGE   ? FENCE_MESSAGE_WHY " (N5)"
+                              : rc_key(rc);
+}
+
+/* C4: what the VM has left in this host's page cache is written out first. False: there is nothing of that.
+ */
+static bool sync_first(struct jobs *js, struct run *r, uint64_t num, const char *reason)
+{
+    const struct vm *vm =
+        job_row(r->job.kind)->subject == OF_VM ? state_vm(js->replica->st, r->job.subject) : NULL;
+
+    if (vm == NULL || !writes_are_left(js->inventory->writes, vm)) {
+        return false;
+    }
+    r->purpose = RUN_LAST_SYNC;
+    r->code = (int)(int64_t)num;
+    memmove(r->reason, reason, strnlen(reason, sizeof r->reason - 1) + 1);
+    r->reason[sizeof r->reason - 1] = '\0';
+    return writes_sync(js->inventory->writes, r, vm) == 0;
+}
+
+void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs, const char *reason)
+{
+    struct event *e = &r->result;
+
+    /* D8: a QEMU that has sent its memory elsewhere has no write in flight. */
+    bool moved = r->job.kind == JOB_MIGRATE && num == 0;
+
+    if (obs == OBS_ABSENT && r->purpose != RUN_LAST_SYNC && !moved) {
+        if (sync_first(js, r, num, reason)) {
+            return;
+        }
+        obs = r->purpose == RUN_LAST_SYNC ? OBS_UNKNOWN : obs; /* it could not be begun */
+    }
+
+    base_log(js->base, LOG_L_INFO, "action %llu (%s '%s') finished on this node with result code %llu",
+             (unsigned long long)r->job.id, job_row(r->job.kind)->word, r->job.subject,
+             (unsigned long long)num);
+    e->id = r->job.id;
+    e->node = js->base->cfg.self;
+    e->num = num;
+    e->obs = obs;
+    snprintf(e->subject, sizeof e->subject, "%s", r->job.subject);
+    if (num == 0 && (r->job.kind == JOB_SAVE || (r->job.kind == JOB_MIGRATE && obs == OBS_ABSENT))) {
+        base_put(js->base, e, "memory", "%s", r->job.kind == JOB_SAVE ? "saved" : "arrived");
+    }
+    if (r->told && (r->job.kind == JOB_MIRROR || r->job.kind == JOB_SETTLE ||
+                    (r->job.flags & EVF_FOLLOWS) != 0)) { /* D2 */
+        char hash[33];
+
+        hash_hex(r->xml_hash, hash);
+        base_put(js->base, e, "definition", "%s", hash);
+    }
+    if (event_set_text(e, reason) != 0 || propose(js->proposals, e, 0) != 0) {
+        base_fail(js->base, "cannot report the result of action %llu to the cluster",
+                  (unsigned long long)r->job.id);
+    }
+    run_free(js->runs, r);
+}

@@ -1,0 +1,571 @@
+#include "shell/job/job_params.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/net_disk.h"
+#include "core/copy.h"
+#include "core/exclusive_move.h"
+#include "core/fence/disk_fence.h"
+#include "core/guest/guest.h"
+#include "core/images.h"
+#include "core/network.h"
+#include "core/site.h"
+#include "core/volume_identity.h"
+#include "shell/vm/images.h"
+
+#define CANARY_UUID "c1a57e4d-ca4a-4400-8000-000000000001"
+#define WAYS_SIZE   (NETWORKS_KEPT * (NAME_SIZE + SUBNET_ADDRESS + 16))
+
+/* A call of VirtualMachine that is being prepared. */
+struct vm_call {
+    struct jobs *js;
+    const struct state *st;
+    struct run *r;
+    const struct vm *vm;
+    struct params param;
+    struct run_spec spec;
+};
+
+static bool has_flag(const struct vm_call *c, uint32_t flag)
+{
+    return (c->r->job.flags & flag) != 0;
+}
+
+/* ---- cluster options ---- */
+
+/* offset: of the option in struct options. */
+static void put_option(struct vm_call *c, const char *name, size_t offset)
+{
+    char text[OPTION_TEXT_SIZE];
+    unsigned n;
+    const struct option_row *rows = option_rows(&n);
+
+    for (unsigned i = 0; i < n; i++) {
+        if (rows[i].offset == offset) {
+            option_text(&rows[i], &c->st->opt, text, sizeof text);
+            params_put(&c->param, name, "%s", text);
+        }
+    }
+}
+
+static void put_options(struct vm_call *c)
+{
+#define X(job_kind, option, name)                                                                            \
+    if (c->r->job.kind == (job_kind)) {                                                                      \
+        put_option(c, VM_PARAM(name), offsetof(struct options, option));                                     \
+    }
+    OPTION_PARAMS(X)
+#undef X
+}
+
+/* ---- start, stop, save, restore ---- */
+
+/* D1: what the VM takes from this host must still be the same. */
+static void put_files(struct vm_call *c)
+{
+    if (c->st->level >= event_level(EV_VM_HOST)) {
+        params_put(&c->param, VM_PARAM(files), "%llu",
+                   (unsigned long long)(c->vm->files != NULL ? c->vm->files[c->js->base->cfg.self] : 0));
+    }
+}
+
+/* C7: its locks on the VM's disks say nothing any more. A node that has left in order may be on. */
+static bool is_off(const struct state *s, const struct vm *vm, const struct node *n)
+{
+    return n->state == NODE_OFFLINE ? n->fenced || n->error[0] != '\0'
+                                    : n->state == NODE_UNCLEAN && vm_is_cut_off(s, vm, n->id); /* D7 */
+}
+
+/* A file server may keep a lost host's locks for a while. */
+static void put_nodes_off(struct vm_call *c)
+{
+    char names[NODES_MAX * NAME_SIZE] = "";
+    size_t len = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(c->st, id);
+
+        if (n != NULL && is_off(c->st, c->vm, n)) {
+            len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? " " : "", n->name);
+        }
+    }
+    if (len > 0) {
+        params_put(&c->param, VM_PARAM(nodes_off), "%s", names);
+    }
+}
+
+static void put_start(struct vm_call *c)
+{
+    put_files(c);
+    if (c->vm->cpu_model[0] != '\0') {
+        params_put(&c->param, VM_PARAM(cpu_model), "%s", c->vm->cpu_model);
+    }
+    put_nodes_off(c);
+    if (c->vm->saved.path[0] != '\0') {
+        params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path); /* spent once it runs */
+    }
+}
+
+static void put_stop(struct vm_call *c)
+{
+    if (has_flag(c, EVF_FORCE)) {
+        params_put(&c->param, VM_PARAM(force), "1");
+    }
+}
+
+/* H1: it goes to another site with its memory. What it has written last has to be there before it ends. */
+static void put_last_cycle(struct vm_call *c)
+{
+    if (vm_goes_to_site(c->vm)) {
+        params_put(&c->param, VM_PARAM(last_cycle), "%s/.clusterd/replica/%s",
+                   vm_scratch_path(c->st, c->vm, c->js->base->cfg.self), c->vm->uuid);
+    }
+}
+
+static void put_save(struct vm_call *c)
+{
+    params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
+    params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)c->r->job.id);
+    params_put(&c->param, VM_PARAM(warm), "%d", has_flag(c, EVF_WARM) || vm_goes_live(c->st, c->vm));
+    params_put(&c->param, VM_PARAM(again), "%d", c->r->save_taken_over);
+    put_last_cycle(c);
+}
+
+/* S7: of the save that is to be restored. Nobody may have said whether it was one: then it entered the claim
+ * here. */
+static uint64_t saved_tag(const struct jobs *js, const struct vm *vm)
+{
+    const struct claim *c = vm_claim(vm, js->base->cfg.self);
+
+    return vm->saved.tag != 0 || c == NULL ? vm->saved.tag : c->index;
+}
+
+static void put_restore(struct vm_call *c)
+{
+    put_nodes_off(c);
+    params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
+    params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)saved_tag(c->js, c->vm));
+    params_put(&c->param, VM_PARAM(warm), "%d", has_flag(c, EVF_WARM));
+}
+
+static void put_resume(struct vm_call *c)
+{
+    const struct op *o = state_op(c->st, c->r->job.op);
+
+    c->spec.urgent = true; /* a guest stands still until it is resumed */
+    if (o != NULL && o->kind == OP_STORAGE) {
+        params_put(&c->param, VM_PARAM(disks_moved), "1");
+    }
+    if (c->vm->saved.consumed) {
+        params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path); /* spent once it runs */
+        if (has_flag(c, EVF_PAUSED)) {
+            params_put(&c->param, VM_PARAM(stay_paused), "1");
+        }
+    }
+}
+
+/* ---- live migration ---- */
+
+/* The operator's own way to the target, or else all that is known of it. */
+static void put_way(struct vm_call *c)
+{
+    const struct node *n = state_node(c->st, c->r->job.to);
+    const char *uri = c->js->base->cfg.migration_uri;
+
+    if (uri != NULL && uri[0] != '\0') {
+        params_put(&c->param, VM_PARAM(migration_uri), "%s", uri);
+    } else if (n != NULL && n->address[0] != '\0') {
+        params_put(&c->param, VM_PARAM(node_addresses), "%s", n->address);
+    }
+}
+
+/* For one move an operator may say it; else it is the cluster's option. */
+static void put_method(struct vm_call *c)
+{
+    const struct op *o = state_op(c->st, c->r->job.op);
+
+    if (o != NULL && o->kind == OP_LIVE && o->method[0] != '\0') {
+        params_put(&c->param, VM_PARAM(migrate_method), "%s", o->method);
+    } else {
+        put_option(c, VM_PARAM(migrate_method), offsetof(struct options, migration_method));
+    }
+}
+
+/* By which networks the memory of a migration's VM may go, and how fast. False: its agent knows that. */
+static bool list_ways(const struct state *st, struct run *r, char out[WAYS_SIZE])
+{
+    const struct job *current = state_job(st, r->job.id); /* its network can change */
+    struct hash now;
+
+    network_list_ways(st, current != NULL ? current : &r->job, out, WAYS_SIZE);
+    now = hash_bytes((struct hash){0, 0}, out, strlen(out));
+    if (out[0] == '\0' || memcmp(&now, &r->ways, sizeof now) == 0) {
+        return false;
+    }
+    r->ways = now;
+    return true;
+}
+
+static void put_networks(struct vm_call *c)
+{
+    unsigned own = network_own_limit(c->st, &c->r->job);
+    char ways[WAYS_SIZE];
+
+    if (list_ways(c->st, c->r, ways)) {
+        params_put(&c->param, VM_PARAM(migration_networks), "%s", ways);
+    }
+    if (own != 0) {
+        params_put(&c->param, VM_PARAM(migrate_bandwidth), "%u", own);
+    }
+    c->spec.is_told = true;
+}
+
+void jobs_share_networks(struct jobs *js)
+{
+    const struct runner_port *runner = &js->base->p.run;
+    char ways[WAYS_SIZE];
+
+    for (struct run *r = js->runs->first; r != NULL; r = r->next) {
+        if (r->purpose == RUN_JOB && r->job.kind == JOB_MIGRATE && !r->cancelled && runner->tell != NULL &&
+            state_job(js->replica->st, r->job.id) != NULL && list_ways(js->replica->st, r, ways)) {
+            runner->tell(runner->ctx, r->id, ways);
+        }
+    }
+}
+
+/* D13: the exclusive volumes that follow the VM. */
+static void put_volumes_along(struct vm_call *c)
+{
+    CLEANUP(buf_fini) struct buf volumes = BUF_INIT;
+    struct volume_group g;
+    char line[OCF_AGENTS_SIZE + 2 * PATH_SIZE];
+
+    volume_group_of(c->st, vm_exclusive(c->st, c->vm), &g);
+    for (unsigned i = 0; i < g.volumes; i++) {
+        const char *at = g.volume[i]->agents;
+
+        text_format(line, sizeof line, "%s\n%s\n", g.volume[i]->path, g.volume[i]->source);
+        buf_raw(&volumes, line, strlen(line));
+        while (ocf_agents_next(&at, line, sizeof line)) {
+            if (ocf_agents_is_name(line)) {
+                buf_raw(&volumes, line, strlen(line));
+                buf_u8(&volumes, ' ');
+            }
+        }
+        buf_u8(&volumes, '\n');
+    }
+    buf_u8(&volumes, 0);
+    c->param.failed = c->param.failed || volumes.failed;
+    params_put(&c->param, VM_PARAM(exclusive_volumes), "%s", image_list_text(&volumes));
+}
+
+static void put_migrate(struct vm_call *c)
+{
+    const struct shell_config *cfg = &c->js->base->cfg;
+    const struct job *j = &c->r->job;
+
+    put_files(c);
+    params_put(&c->param, META_PARAM(migrate_source), "%s", cfg->name);
+    params_put(&c->param, META_PARAM(migrate_target), "%s", replica_node_name(c->js->replica, j->to));
+    put_way(c);
+    put_method(c);
+    params_put(&c->param, VM_PARAM(migrate_stop_max_ms), "%u", c->vm->set.migrate_downtime_ms);
+    params_put(&c->param, VM_PARAM(migrate_line_kib_s), "%u", pace_known_line(&c->st->node[cfg->self].pace));
+    params_put(&c->param, VM_PARAM(migrate_post_copy), "%d", c->vm->set.post_copy != 0);
+    if (member_rule(c->vm) != NULL && !has_flag(c, EVF_LOSS)) {
+        params_put(&c->param, VM_PARAM(heartbeat_ms), "%u", member_rule(c->vm)->heartbeat_ms);
+    }
+    if (has_flag(c, EVF_PAUSED)) {
+        params_put(&c->param, VM_PARAM(migrate_paused), "1");
+    }
+    if (vm_storage_is_shared(c->st, c->vm, j->node, j->to) || !has_flag(c, EVF_PAUSED) ||
+        has_flag(c, EVF_LOSS | EVF_VOLUME)) {
+        /* libvirt recognises few file systems as shared. Both nodes have read the same nonce (D9);
+         * without one, proven image locks show it (C5). D8: otherwise the VM would start cold on the same
+         * disk. */
+        params_put(&c->param, VM_PARAM(migrate_unsafe), "1");
+    }
+    if (has_flag(c, EVF_VOLUME)) {
+        put_volumes_along(c);
+    }
+    put_networks(c);
+}
+
+/* ---- external hosts ---- */
+
+static void put_take_over(struct vm_call *c)
+{
+    params_put(&c->param, VM_PARAM(remote_uri), "%s", c->vm->abroad_uri);
+    params_put(&c->param, VM_PARAM(limit), "%llu", (unsigned long long)c->vm->abroad_limit);
+    params_put(&c->param, VM_PARAM(off), "%d", c->vm->wanted == WANT_STOPPED);
+    params_put(&c->param, VM_PARAM(stays), "%d", has_flag(c, EVF_STAYS));
+    params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)c->vm->op);
+}
+
+/* H1: what the agents need to know of the host that a VM goes to. Both may see a volume under its source's
+ * name. */
+static void put_away(struct vm_call *c)
+{
+    const struct vm_away *w = c->vm->away;
+    char sources[4096];
+    size_t len = 0;
+
+    if (w == NULL) {
+        return;
+    }
+    sources[0] = '\0';
+    for (unsigned i = 0; i < c->st->volumes && len < sizeof sources; i++) {
+        const struct volume *v = c->st->volume[i];
+
+        if (strpbrk(v->source, " =") == NULL &&
+            len + strlen(v->name) + strlen(v->source) + 2 < sizeof sources) {
+            len += (size_t)snprintf(sources + len, sizeof sources - len, "%s%s=%s", len > 0 ? " " : "",
+                                    v->name, v->source);
+        }
+    }
+    params_put(&c->param, VM_PARAM(remote_uri), "%s", c->vm->abroad_uri);
+    params_put(&c->param, VM_PARAM(remote_host), "%s", w->host);
+    params_put(&c->param, VM_PARAM(remote_pool), "%s", w->pool);
+    params_put(&c->param, VM_PARAM(networks), "%s", w->networks);
+    params_put(&c->param, VM_PARAM(limit), "%llu", (unsigned long long)w->limit);
+    params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)w->tag);
+    params_put(&c->param, VM_PARAM(sources), "%s", sources);
+    params_put(&c->param, VM_PARAM(check), "%d", w->check);
+    params_put(&c->param, VM_PARAM(keep), "%d", w->keep);
+    params_put(&c->param, VM_PARAM(force), "%d", has_flag(c, EVF_FORCE));
+}
+
+/* ---- disks ---- */
+
+/* What the agent needs to reach the block devices and network disks of the VM's storage migration. */
+static void put_targets(struct vm_call *c)
+{
+    char secrets[EVENT_VALUE_MAX], checked[TARGETS_MAX * 22];
+    size_t len = 0;
+
+    for (unsigned i = 0; i < c->st->volumes; i++) {
+        const struct volume *v = c->st->volume[i];
+
+        if (v->secret[0] != '\0' && copy_is_on(c->vm->copy, v) &&
+            len + strlen(v->source) + sizeof v->secret + 2 < sizeof secrets) {
+            len += (size_t)snprintf(secrets + len, sizeof secrets - len, "%s%s=%s", len > 0 ? " " : "",
+                                    v->source, v->secret);
+        }
+    }
+    if (len > 0) {
+        params_put(&c->param, VM_PARAM(secrets), "%s", secrets);
+    }
+    len = 0;
+    for (unsigned i = 0; i < c->vm->targets; i++) {
+        len += (size_t)snprintf(checked + len, sizeof checked - len, "%s%llu", i > 0 ? " " : "",
+                                (unsigned long long)c->vm->target[i].id);
+    }
+    if (len > 0) {
+        params_put(&c->param, VM_PARAM(checked), "%s", checked);
+    }
+}
+
+static void put_delete(struct vm_call *c)
+{
+    put_targets(c);
+    if (c->vm->abroad == ABROAD_GONE) { /* H1: committed; D3: its disks go, too */
+        params_put(&c->param, VM_PARAM(gone), "1");
+    }
+}
+
+static void put_copy(struct vm_call *c)
+{
+    put_targets(c);
+    if (c->vm->copy != NULL) {
+        params_put(&c->param, VM_PARAM(limit), "%llu", (unsigned long long)copy_limit(c->st, c->vm->copy));
+        params_put(&c->param, VM_PARAM(quick), "%d", c->vm->copy->quick);
+        params_put(&c->param, VM_PARAM(keep), "%d", c->vm->copy->keep && c->st->level >= TARGETS_LEVEL);
+    }
+}
+
+/* The files that the job moves or deletes, a path a line. False: it is about none. */
+static bool list_paths(const struct state *st, const struct run *r, const struct vm *vm, struct buf *b)
+{
+    if (vm->copy == NULL ||
+        ((r->job.flags & EVF_FOLLOWS) == 0 && r->job.kind != JOB_MIRROR && r->job.kind != JOB_SETTLE &&
+         r->job.kind != JOB_COPY && r->job.kind != JOB_DELETE && r->job.kind != JOB_MAKE_DISKS)) {
+        return false;
+    }
+    if (r->job.kind == JOB_DELETE) {
+        (void)copy_waste(st, vm, b);
+    } else {
+        copy_list(vm->copy, r->job.kind, b);
+    }
+    buf_u8(b, 0);
+    return true;
+}
+
+static void put_user(void *ctx, const char *path, const char *user)
+{
+    buf_raw(ctx, path, strlen(path));
+    buf_u8(ctx, '\t');
+    buf_raw(ctx, user, strlen(user));
+    buf_u8(ctx, '\n');
+}
+
+/* D3, D12: the disks and files that the job must not overwrite. False: the job copies nothing. */
+static bool list_disk_users(const struct state *st, const struct run *r, const struct vm *vm, struct buf *b)
+{
+    bool copies = r->job.kind == JOB_MAKE_DISKS || r->job.kind == JOB_MIRROR || r->job.kind == JOB_COPY;
+
+    if (!copies || vm->copy == NULL) {
+        return false;
+    }
+    copy_disk_users(st, vm, put_user, b);
+    buf_u8(b, 0);
+    return true;
+}
+
+/* D10, D11: what the agent checks before a start or a stop. False: the job has nothing to do with that. */
+static bool list_images(const struct jobs *js, const struct run *r, const struct vm *vm, struct buf *b,
+                        struct params *param)
+{
+    const struct state *st = js->replica->st;
+    const struct op *o = state_op(st, r->job.op);
+    uint32_t self = js->base->cfg.self;
+    bool starts =
+        r->job.kind == JOB_START || (r->job.kind == JOB_RESTORE && o != NULL && o->kind == OP_START);
+    bool asked = o != NULL && !o->recovery && o->parent == 0;
+    bool stops = (r->job.kind == JOB_STOP || r->job.kind == JOB_SAVE) && vm->claims > 0 &&
+                 vm->claim[0].node == self && !vm->claim[0].half &&
+                 (vm_volumes_online(st, vm) & NODE_BIT(self)) != 0;
+
+    if (st->level < IMAGES_LEVEL || (!starts && !stops)) {
+        return false;
+    }
+    images_list_record(vm, b);
+    if (starts) {
+        images_list_others(st, vm, self, asked, b);
+        images_put_time(js->replica, o != NULL ? o->id : r->job.id, param);
+        params_put(param, VM_PARAM(image_check), "%s",
+                   o != NULL && o->kind == OP_START && (o->phase & START_CONFIRMED) != 0 ? "confirmed"
+                   : vm->images.record == NULL                                           ? "first"
+                                                                                         : "start");
+        params_put(param, VM_PARAM(images_sealed), "%d", vm->images.sealed && vm->images.launches == 1);
+    } else if (images_job_is_guarded(st, vm, r->job.kind, self)) {
+        params_put(param, VM_PARAM(image_check), "guard");
+    }
+    return starts || vm->images.learned;
+}
+
+/* ---- running the agent ---- */
+
+/* The parameters that only one kind of job has. */
+static void (*const put_by_kind[JOB_KINDS])(struct vm_call *c) = {
+    [JOB_START] = put_start,         [JOB_STOP] = put_stop,          [JOB_SAVE] = put_save,
+    [JOB_RESTORE] = put_restore,     [JOB_RESUME] = put_resume,      [JOB_MIGRATE] = put_migrate,
+    [JOB_TAKE_OVER] = put_take_over, [JOB_HAND_OVER] = put_away,     [JOB_ASK] = put_away,
+    [JOB_RELEASE] = put_away,        [JOB_DELETE] = put_delete,      [JOB_MIRROR] = put_copy,
+    [JOB_COPY] = put_copy,           [JOB_MAKE_DISKS] = put_targets,
+};
+
+int job_run_vm(struct jobs *js, struct run *r)
+{
+    const struct vm *vm = state_vm(js->replica->st, r->job.subject);
+    struct vm_call c = {.js = js,
+                        .st = js->replica->st,
+                        .r = r,
+                        .vm = vm,
+                        .spec = {.action = job_row(r->job.kind)->action, .timeout_ms = r->job.timeout_ms}};
+    CLEANUP(buf_fini) struct buf paths = BUF_INIT;
+    CLEANUP(buf_fini) struct buf images = BUF_INIT;
+    CLEANUP(buf_fini) struct buf users = BUF_INIT;
+
+    if (vm == NULL) {
+        return RC_NOT_FOUND;
+    }
+    if (r->job.kind == JOB_PROBE) {
+        return job_run_look(js, r, vm);
+    }
+    volume_checks_put_vm(js->volumes->checks, vm, r->job.kind, &c.param);
+    put_options(&c);
+    if (put_by_kind[r->job.kind] != NULL) {
+        put_by_kind[r->job.kind](&c);
+    }
+    if (list_paths(c.st, r, vm, &paths)) {
+        c.spec.paths = (const char *)paths.data;
+    }
+    if (list_images(js, r, vm, &images, &c.param)) {
+        c.spec.images = image_list_text(&images);
+    }
+    if (list_disk_users(c.st, r, vm, &users)) {
+        c.spec.disk_users = (const char *)users.data;
+        put_nodes_off(&c);
+    }
+    if (paths.failed || images.failed || users.failed) {
+        params_fini(&c.param);
+        return RC_NO_MEMORY;
+    }
+    return run_vm_spec(js->runs, r, vm, &c.spec, &c.param);
+}
+
+int job_run_look(struct jobs *js, struct run *r, const struct vm *vm)
+{
+    struct params param = {0};
+
+    r->purpose = RUN_LOOK;
+    if (r->job.kind == JOB_PROBE || r->job.kind == JOB_MIGRATE || r->job.kind == JOB_MIRROR) {
+        params_put(&param, VM_PARAM(ended), "%s %s", vm->uuid, vm->name);
+        params_put(&param, VM_PARAM(detail), "1");
+    } else if (r->job.kind == JOB_SAVE) {
+        params_put(&param, VM_PARAM(detail), "1");
+    }
+    return run_vm_agent(js->runs, r, vm, "inventory", AGENT_LOOK_MS, &param);
+}
+
+int job_run_receive(struct jobs *js, struct run *r, const struct vm *vm)
+{
+    struct params param = {0};
+
+    params_put(&param, VM_PARAM(state_file), "%s", vm->saved.path);
+    params_put(&param, VM_PARAM(tag), "%llu", (unsigned long long)r->job.id);
+    return run_vm_agent(js->runs, r, vm, "receive", r->job.timeout_ms, &param);
+}
+
+/* The canary VM takes the same route as a real one. */
+int job_run_canary(struct jobs *js, struct run *r)
+{
+    struct vm_call c = {.js = js, .st = js->replica->st, .r = r};
+
+    c.spec =
+        (struct run_spec){.agent = "VirtualMachine", .action = "canary", .timeout_ms = r->job.timeout_ms};
+    params_put(&c.param, META_PARAM(migrate_source), "%s", js->base->cfg.name);
+    params_put(&c.param, META_PARAM(migrate_target), "%s", replica_node_name(js->replica, r->job.to));
+    params_put(&c.param, VM_PARAM(uuid), "%s", CANARY_UUID);
+    params_put(&c.param, VM_PARAM(again), "%d", r->job.node == c.st->rolling.node);
+    put_way(&c);
+    put_option(&c, VM_PARAM(migrate_transport), offsetof(struct options, migration_transport));
+    return run_agent(js->runs, r, &c.spec, &c.param);
+}
+
+int job_run_volume(struct jobs *js, struct run *r)
+{
+    const struct volume *v = state_volume(js->replica->st, r->job.subject);
+    struct params param = {0};
+
+    if (v == NULL) {
+        return RC_NOT_FOUND;
+    }
+    params_put(&param, VOLUME_PARAM(source), "%s", v->source);
+    if (r->job.kind == JOB_VOLUME_START && v->size_bytes != 0) {
+        params_put(&param, VOLUME_PARAM(known), "1"); /* some node has written to it before */
+    }
+    volume_checks_put(js->volumes->checks, v, &r->job, &param);
+    if (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY) {
+        params_put(&param, VOLUME_PARAM(proof), "image-%u",
+                   r->job.kind == JOB_LOCK_HOLD ? r->job.node : r->job.to);
+        params_put(&param, VOLUME_PARAM(hold_ms), "1500");
+        params_put(&param, VOLUME_PARAM(want), "%s",
+                   r->job.kind == JOB_LOCK_HOLD ? ""
+                   : r->job.flags & EVF_HELD    ? "refused"
+                                                : "granted");
+    }
+    return run_volume_agent(js->runs, r, v, job_row(r->job.kind)->action, r->job.timeout_ms, &param);
+}

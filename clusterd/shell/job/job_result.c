@@ -1,0 +1,193 @@
+#include "shell/job/job_result.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/rolling/rolling.h"
+#include "core/site.h"
+#include "shell/run/agent_output.h"
+#include "shell/job/alerting.h"
+#include "shell/job/fencing.h"
+#include "shell/job/job_params.h"
+
+#define LOG_LINES_MAX 20
+#define LOG_LINE_MAX  300
+
+static enum obs_state output_state(const struct run_result *res)
+{
+    char value[32];
+
+    return output_value(res->output, RESULT_state, value, sizeof value) ? obs_from_key(value) : OBS_UNKNOWN;
+}
+
+/* What the agent said of its work is worth more than its exit code to whoever looks for a reason later. */
+static void log_output(struct jobs *js, const struct run *r, const char *output)
+{
+    const char *line;
+    size_t len;
+
+    for (unsigned n = 0; n < LOG_LINES_MAX && (line = output_line(&output, &len)) != NULL; n++) {
+        if (!line_has_key(line, len, RESULT_progress) && !line_has_key(line, len, RESULT_xml) && len > 0) {
+            /* what it notes went another way than it should */
+            base_log(js->base, line_has_key(line, len, RESULT_note) ? LOG_L_WARNING : LOG_L_INFO,
+                     "job %llu output: %.*s", (unsigned long long)r->job.id,
+                     (int)(len < LOG_LINE_MAX ? len : LOG_LINE_MAX), line);
+        }
+    }
+}
+
+/*
+ * S6, S7: a save's agent was killed, maybe with all its processes: libvirt goes on then, and would end the VM
+ * with its memory in a file that has no name. So another agent sees to what was begun, and begins nothing
+ * itself (C2). True: it is at work.
+ */
+static bool save_again(struct jobs *js, struct run *r, const struct run_result *res)
+{
+    bool killed = res->started && !res->timed_out && res->code < 0;
+
+    if (r->job.kind != JOB_SAVE || !killed || r->cancelled || r->save_taken_over) {
+        return false;
+    }
+    r->save_taken_over = true;
+    base_log(js->base, LOG_L_WARNING,
+             "the process that was saving VM '%s' was killed (%s); starting a new process to finish the save",
+             r->job.subject, res->reason);
+    return job_run_vm(js, r) == 0;
+}
+
+static void action_done(struct jobs *js, struct run *r, const struct run_result *res)
+{
+    const struct vm *vm =
+        job_row(r->job.kind)->subject == OF_VM ? state_vm(js->replica->st, r->job.subject) : NULL;
+    enum obs_state obs = res->started && !res->timed_out && res->code == 0 ? output_state(res) : OBS_UNKNOWN;
+    char begun[8], cold[300];
+
+    if (save_again(js, r, res)) {
+        return;
+    }
+    r->code = !res->started ? CODE_NOT_STARTED : res->timed_out ? CODE_TIMED_OUT : res->code;
+    snprintf(r->reason, sizeof r->reason, "%s", res->reason);
+    if (r->code == 0 && (r->job.flags & EVF_WARM) != 0 &&
+        output_value(res->output, RESULT_cold, cold, sizeof cold)) {
+        snprintf(r->reason, sizeof r->reason,
+                 "the downtime was longer because the VM's memory could not be copied in advance: %s", cold);
+    }
+    if (r->code == 0 && r->job.kind == JOB_SAVE && r->save_taken_over) {
+        snprintf(r->reason, sizeof r->reason,
+                 "the save agent was killed, and another agent finished the save");
+    }
+    if (r->job.kind == JOB_FENCE_STATUS && r->code == 2 && !fencing_says_off(res)) {
+        r->code = 1;
+        snprintf(r->reason, sizeof r->reason, "%s", fencing_why_unread(res));
+    }
+    run_keep_output(js->runs, r, res);
+    log_output(js, r, res->output);
+    if (r->job.kind == JOB_VOLUME_LOOK && (!res->started || res->timed_out) && js->replica->st->level >= 7) {
+        base_put(js->base, &r->result, "unfinished", "yes");
+    }
+    if (res->started && !res->timed_out && res->code != 0 &&
+        output_value(res->output, RESULT_begun, begun, sizeof begun) && strcmp(begun, "no") == 0) {
+        obs = job_untouched(&r->job);
+        inventory_ask(js->inventory, true); /* does libvirt answer? */
+    }
+    if (vm != NULL && r->code != 0 &&
+        (job_is_launch(r->job.kind) || r->job.kind == JOB_RESUME ||
+         event_get(&r->result, "different") != NULL)) {
+        volumes_doubt(js->volumes, vm);
+    }
+    if (vm != NULL && r->code != 0 && job_is_launch(r->job.kind)) {
+        places_doubt(js->places, vm);
+    }
+    if (vm != NULL && obs == OBS_UNKNOWN && job_run_look(js, r, vm) == 0) {
+        return; /* what became of it? */
+    }
+    if (r->job.kind == JOB_FENCE) {
+        /* Only its status proves it (S3). It is also read after an `off` that failed: see repeat_off(). */
+        r->purpose = RUN_STATUS;
+        if (fencing_run(js, r, "status") == 0) {
+            return;
+        }
+        r->code = r->code ? r->code : CODE_NOT_STARTED;
+    }
+    job_finish(js, r, (uint64_t)(int64_t)r->code, obs, r->reason);
+}
+
+/* Its host knows of no end of the VM, which was never seen to run there: it was on its way, and has not come.
+ */
+static bool never_came(const struct vm *vm, uint32_t self, const struct listed_vm *end)
+{
+    const struct claim *c = vm != NULL ? vm_claim(vm, self) : NULL;
+
+    return c != NULL && !c->ran && strcmp(end->cause, "unknown") == 0;
+}
+
+static void look_done(struct jobs *js, struct run *r, const struct run_result *res)
+{
+    const struct vm *vm = state_vm(js->replica->st, r->job.subject);
+    enum obs_state obs = OBS_UNKNOWN;
+    struct listing list;
+
+    if (res->started && !res->timed_out && res->code == 0 && listing_parse(res->output, &list, NULL) == 0) {
+        const struct listed_vm *end = list.reachable ? listing_ended(&list, r->uuid) : NULL;
+
+        obs = list.reachable ? listing_obs(&list, r->uuid) : OBS_UNKNOWN;
+        if (list.reachable && listing_shut_down(&list, r->uuid)) {
+            base_put(js->base, &r->result, "ended", "shutdown");
+        }
+        if (list.reachable && vm != NULL && vm_goes_live(js->replica->st, vm) &&
+            listing_suspended(&list, r->uuid)) {
+            base_put(js->base, &r->result, "suspended", "yes");
+        }
+        if (end != NULL && js->replica->st->level >= 3 && !never_came(vm, js->base->cfg.self, end)) {
+            base_put(js->base, &r->result, "cause", "%s", end->cause);
+            base_put(js->base, &r->result, "why", "%s", end->why);
+        }
+        listing_fini(&list);
+    }
+    if (r->job.kind == JOB_PROBE) {
+        if (js->replica->st->level < 2 && vm != NULL && vm->changed > r->job.id) {
+            obs = OBS_UNKNOWN; /* C1: the other end has spoken since, and no state of this level minds that */
+        }
+        r->code = obs == OBS_UNKNOWN ? 1 : 0;
+        snprintf(r->reason, sizeof r->reason, "%s",
+                 obs == OBS_UNKNOWN ? "libvirt cannot determine the state of the VM" : "");
+    }
+    job_finish(js, r, (uint64_t)(int64_t)r->code, obs, r->reason);
+}
+
+void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
+{
+    if (r->cancelled && r->job.kind == JOB_FENCE) { /* nothing more of it is begun */
+        fencing_failed(js, r,
+                       js->base->leaving ? "clusterd is stopping on the node that was to perform this action"
+                                         : "fencing was cancelled because it is no longer needed: the node "
+                                           "has rejoined or is known to be down");
+    } else if (js->base->leaving && job_is_of_rolling(r->job.kind) && (r->cancelled || res->code != 0)) {
+        run_free(js->runs, r); /* the next daemon repeats it; an installation continues meanwhile */
+    } else if (r->job.kind == JOB_ALERT) {
+        alerting_done(js, r, res);
+    } else if (r->purpose == RUN_LAST_SYNC) {
+        job_finish(js, r, (uint64_t)(int64_t)r->code,
+                   writes_synced(js->inventory->writes, r, res) ? OBS_ABSENT : OBS_UNKNOWN, r->reason);
+    } else if (r->purpose == RUN_LOOK) {
+        look_done(js, r, res);
+    } else if (r->purpose == RUN_OWN_KEY) {
+        fencing_own_key_done(js, r, res);
+    } else if (r->purpose == RUN_STATUS) {
+        fencing_status_done(js, r, res);
+    } else {
+        action_done(js, r, res);
+    }
+}
+
+void jobs_received(struct jobs *js, struct run *r, const struct run_result *res)
+{
+    if (!res->started || res->timed_out || res->code != 0) {
+        base_log(js->base, LOG_L_NOTICE,
+                 "failed to preload the memory of VM '%s' on this node (preloading reads it while the source "
+                 "node is still saving it): %s",
+                 r->job.subject, res->reason);
+    }
+    run_free(js->runs, r);
+    inventory_ask(js->inventory, true);
+}

@@ -1,0 +1,261 @@
+#include "shell/job/jobs.h"
+
+#include <stdio.h>
+
+#include "core/exclusive_move.h"
+#include "core/rolling/rolling.h"
+#include "core/volume_identity.h"
+#include "shell/job/alerting.h"
+#include "shell/job/cancel.h"
+#include "shell/job/fencing.h"
+#include "shell/job/job_params.h"
+
+/* ---- starting ---- */
+
+/* N7: the program `host` powers this host off, or wakes the one whose address is the job's subject. */
+static int run_host_action(struct jobs *js, struct run *r)
+{
+    struct run_spec spec = {.agent = "host",
+                            .action = job_row(r->job.kind)->action,
+                            .request = r->job.subject,
+                            .timeout_ms = r->job.timeout_ms};
+    struct params none = {0};
+
+    return run_program(js->runs, r, &spec, &none);
+}
+
+/* N8. The request is described in agents/host/update.h. */
+static int run_update_step(struct jobs *js, struct run *r)
+{
+    const struct state *s = js->replica->st;
+    const struct rolling *u = &s->rolling;
+    char request[PATH_SIZE + 128];
+    struct run_spec spec = {.agent = "host",
+                            .action = job_row(r->job.kind)->action,
+                            .request = request,
+                            .timeout_ms = r->job.timeout_ms};
+    struct params none = {0};
+
+    text_format(request, sizeof request, "%llu-%lld %llu %d %u %s\n", (unsigned long long)u->op,
+                (long long)u->began_ms, (unsigned long long)u->list, s->node[r->job.node].update.changed,
+                u->boot_ms, u->program);
+    return run_program(js->runs, r, &spec, &none);
+}
+
+static int start_agent(struct jobs *js, struct run *r)
+{
+    switch (job_row(r->job.kind)->subject) {
+    case OF_VM:
+        return job_run_vm(js, r);
+    case OF_VOLUME:
+        return job_run_volume(js, r);
+    case OF_FENCE:
+        snprintf(r->device, sizeof r->device, "%s", r->job.subject);
+        return r->job.kind == JOB_FENCE ? fencing_off(js, r)
+                                        : fencing_run(js, r, job_row(r->job.kind)->action);
+    case OF_ALERT:
+        return alerting_run(js, r);
+    case OF_NODE:
+        return r->job.kind == JOB_CANARY        ? job_run_canary(js, r)
+               : job_is_of_rolling(r->job.kind) ? run_update_step(js, r)
+                                                : run_host_action(js, r);
+    case OF_NONE:
+        break;
+    }
+    return RC_NOT_FOUND;
+}
+
+static void start_job(struct jobs *js, const struct job *job)
+{
+    const struct op *o = state_op(js->replica->st, job->op);
+    struct run *r = run_new(js->runs, RUN_JOB);
+    int rc;
+
+    if (r == NULL) {
+        return;
+    }
+    r->job = *job;
+    r->clears_up = o != NULL && o->cancel;
+    base_log(js->base, LOG_L_INFO, "started job %llu (%s '%s') on this node as one step of an operation",
+             (unsigned long long)job->id, job_row(job->kind)->word, job->subject);
+    /* Where libvirt hangs, so would the agent. */
+    if (job_is_launch(job->kind) && js->inventory->failed) {
+        job_finish(js, r, CODE_NOT_STARTED, job_untouched(job), "libvirt is not responding");
+        return;
+    }
+    rc = start_agent(js, r);
+    if (rc != 0) { /* nothing has been done; what is there is as unknown as before */
+        job_finish(js, r, CODE_NOT_STARTED, job_untouched(job), job_why_not_started(rc));
+    }
+}
+
+/* It is never begun; whoever waits for its end is told. */
+static void refuse_job(struct jobs *js, const struct job *job, const char *why)
+{
+    struct run *r = run_new(js->runs, RUN_JOB);
+
+    if (r != NULL) {
+        r->job = *job;
+        job_finish(js, r, CODE_NOT_STARTED, job_untouched(job), why);
+    }
+}
+
+/*
+ * C1: the VM is being saved elsewhere, and its claim here was entered for this: its memory is read here
+ * meanwhile. Nobody waits for the end; whoever restores it looks at what there is.
+ */
+static void start_receiving(struct jobs *js, const struct job *j)
+{
+    const struct vm *vm = state_vm(js->replica->st, j->subject);
+    const struct claim *c = vm != NULL ? vm_claim(vm, js->base->cfg.self) : NULL;
+    struct run *r = c != NULL && c->index == j->id && !js->base->leaving && !js->inventory->failed
+                        ? run_new(js->runs, RUN_RECEIVE)
+                        : NULL;
+
+    if (r == NULL) {
+        return;
+    }
+    r->job = *j;
+    if (job_run_receive(js, r, vm) != 0) {
+        run_free(js->runs, r);
+    }
+}
+
+void jobs_start(struct jobs *js)
+{
+    if (!replica_is_current(js->replica) || replica_self(js->replica) == NULL || lease_is_over(js->lease) ||
+        js->digest->disputed) {
+        return;
+    }
+    for (unsigned i = 0; i < js->replica->st->jobs && !js->base->failed; i++) {
+        const struct job *j = &js->replica->st->job[i];
+
+        if (j->id > js->replica->job_mark && j->kind == JOB_SAVE && (j->flags & EVF_WARM) != 0 &&
+            j->to == js->base->cfg.self) {
+            start_receiving(js, j);
+        }
+        if (j->id <= js->replica->job_mark || j->node != js->base->cfg.self ||
+            j->session != js->base->cfg.session) {
+            continue;
+        }
+        if (j->orphan) { /* N1: no fence for a loss that was before this one */
+            refuse_job(js, j,
+                       "the action was not started because the node that was to run it had lost contact with "
+                       "the cluster");
+        } else if (!js->base->leaving) {
+            start_job(js, j);
+        } else if (job_is_of_rolling(j->kind)) {
+            continue; /* it is repeated for the next daemon */
+        } else if (job_row(j->kind)->subject != OF_VM || job_is_launch(j->kind)) {
+            /* N2: it would keep it from being "empty, leaving" */
+            refuse_job(js, j, "clusterd is stopping on the node that was to perform this action");
+        }
+    }
+    js->replica->job_mark =
+        js->replica->applied > js->replica->job_mark ? js->replica->applied : js->replica->job_mark;
+}
+
+/* ---- ending ---- */
+
+/* S6, S7: its node was lost for a while, and with its job the result counts no more: what it saves would be
+ * thrown away, and what arrives paused taken for a half. Ended now, the VM goes on. True: so it is. */
+static bool cancel_unawaited(struct jobs *js, struct run *r)
+{
+    if (!replica_is_current(js->replica) || state_job(js->replica->st, r->job.id) != NULL) {
+        return false;
+    }
+    if (!r->cancelled) {
+        base_log(js->base, LOG_L_NOTICE,
+                 "aborting the %s action for '%s': the cluster is no longer waiting for its result",
+                 job_row(r->job.kind)->word, r->job.subject);
+        run_cancel(js->runs, r);
+    }
+    return true;
+}
+
+/* Its save has ended, and not well. S7: one whose node is lost for a moment may have. */
+static void cancel_receiving(struct jobs *js, struct run *r)
+{
+    const struct vm *vm = state_vm(js->replica->st, r->job.subject);
+    const struct claim *source = vm != NULL ? vm_claim(vm, r->job.node) : NULL;
+    bool failed = state_job(js->replica->st, r->job.id) == NULL &&
+                  (vm == NULL || vm->saved.tag != r->job.id) &&
+                  (source == NULL || source->obs != OBS_UNKNOWN);
+
+    if (replica_is_current(js->replica) && (failed || cancel_ends_receiving(js, r)) && !r->cancelled) {
+        run_cancel(js->runs, r);
+    }
+}
+
+/* D9: a copy can take hours, and the node's other VMs on the volume would stay paused for that long. */
+static bool cancel_for_mount(struct jobs *js, struct run *r)
+{
+    const struct volume *v = copy_delays_mount(js->replica->st, &r->job);
+
+    if (v != NULL) {
+        base_log(js->base, LOG_L_NOTICE,
+                 "aborting the disk copy of VM '%s': volume '%s' has failed on this node (D9)",
+                 r->job.subject, v->name);
+        run_cancel(js->runs, r);
+    }
+    return v != NULL;
+}
+
+/* A migration towards a node that is gone, or that an operator cancels, would wait for its time-out; ended
+ * now, the VM goes on at its source (S6). What became of it is looked at afterwards, as ever. */
+void jobs_cancel(struct jobs *js)
+{
+    for (struct run *r = js->runs->first; r != NULL; r = r->next) {
+        const struct node *to = state_node(js->replica->st, r->job.to);
+        const struct op *o = state_op(js->replica->st, r->job.op);
+        const struct vm *vm = to != NULL && job_row(r->job.kind)->subject == OF_VM
+                                  ? state_vm(js->replica->st, r->job.subject)
+                                  : NULL;
+        bool copies = job_row(r->job.kind)->time == TIME_COPY;
+        bool warm = r->job.kind == JOB_SAVE && (r->job.flags & EVF_WARM) != 0;
+
+        if (r->purpose == RUN_RECEIVE) {
+            cancel_receiving(js, r);
+            continue;
+        }
+        if (r->purpose == RUN_JOB && (r->job.kind == JOB_SAVE || r->job.kind == JOB_MIGRATE || copies) &&
+            cancel_unawaited(js, r)) {
+            continue;
+        }
+        if (r->job.kind == JOB_FENCE) {
+            fencing_cancel(js, r);
+            continue;
+        }
+        if (r->purpose == RUN_JOB && js->base->leaving && !r->cancelled &&
+            (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY || job_is_of_rolling(r->job.kind))) {
+            run_cancel(js->runs, r); /* N2: it must not keep the node from leaving in order */
+            continue;
+        }
+        if (r->job.kind == JOB_ALERT) {
+            alerting_cancel(js, r);
+            continue;
+        }
+        if (r->purpose != RUN_JOB || r->cancelled || cancel_for_mount(js, r)) {
+            continue;
+        }
+        if (vm != NULL && vm_storage_differs(js->replica->st, vm, to->id)) { /* D9 */
+            base_log(js->base, LOG_L_NOTICE,
+                     "aborting action %s '%s': node '%s' and the other nodes use different storage for the "
+                     "VM's volume",
+                     job_row(r->job.kind)->word, r->job.subject, to->name);
+            run_cancel(js->runs, r);
+        } else if (vm != NULL && (r->job.flags & EVF_VOLUME) != 0 &&
+                   exclusive_move_is_futile(js->replica->st, vm, r->job.node)) {
+            base_log(js->base, LOG_L_NOTICE,
+                     "aborting the live migration of VM '%s': another VM on its exclusive volume is staying",
+                     vm->name);
+            run_cancel(js->runs, r);
+        } else if (((r->job.kind == JOB_MIGRATE || copies || warm) && to != NULL &&
+                    (to->state == NODE_UNCLEAN || to->state == NODE_OFFLINE)) ||
+                   cancel_interrupts(js, r) || (o != NULL && copies && o->state >= OPS_DONE)) {
+            base_log(js->base, LOG_L_NOTICE, "aborting job %s '%s': %s", job_row(r->job.kind)->word,
+                     r->job.subject, o != NULL && o->cancel ? "cancelled" : "the target node is lost");
+            run_cancel(js->runs, r);
+        }
+    }
+}

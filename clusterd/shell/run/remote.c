@@ -1,0 +1,380 @@
+#include "shell/run/remote.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ANSWER_MAX (1024 * 1024) /* a runner's output is far shorter */
+
+struct question {
+    struct question *next;
+    uint64_t id, request;
+    uint32_t node;
+    bool heard;
+    uint64_t until_ms;
+    struct buf answer; /* what has come of it */
+};
+
+struct errand {
+    struct errand *next;
+    uint64_t id; /* the asker's */
+    uint32_t from;
+    uint64_t run;      /* 0: it has ended, … */
+    struct buf answer; /* … and this is what it has printed, … */
+    size_t sent;       /* … of which so much is on its way */
+    uint64_t until_ms;
+};
+
+static void drop_question(struct remote *rm, struct question *q)
+{
+    struct question **at = &rm->asked;
+
+    while (*at != q) {
+        at = &(*at)->next;
+    }
+    *at = q->next;
+    buf_fini(&q->answer);
+    free(q);
+}
+
+static void drop_errand(struct remote *rm, struct errand *e)
+{
+    struct errand **at = &rm->errands;
+
+    while (*at != e) {
+        at = &(*at)->next;
+    }
+    *at = e->next;
+    buf_fini(&e->answer);
+    free(e);
+}
+
+void remote_fini(struct remote *rm)
+{
+    while (rm->asked != NULL) {
+        drop_question(rm, rm->asked);
+    }
+    while (rm->errands != NULL) {
+        drop_errand(rm, rm->errands);
+    }
+}
+
+/* ---- the node that asks ---- */
+
+static void answer(struct remote *rm, uint64_t request, const struct err *err)
+{
+    rm->base->p.client.answer(rm->base->p.client.ctx, request, err->rc, err, 0);
+}
+
+static void fail(struct remote *rm, struct question *q, const struct err *err)
+{
+    uint64_t request = q->request;
+
+    drop_question(rm, q);
+    answer(rm, request, err);
+}
+
+/* What can be said at once. */
+static int refuse(const struct remote *rm, uint32_t node, const char *text, struct err *err)
+{
+    if ((rm->presence->group & NODE_BIT(node)) == 0) {
+        (void)err_set(err, RC_UNREACHABLE, "clusterd on that node is not reachable");
+        err_hint(err, "check that the host is powered on, then run there: systemctl status clusterd");
+    } else if (strlen(text) > EVENT_TEXT_MAX) {
+        (void)err_set(err, RC_BAD_INPUT, "the request is longer than %d bytes", EVENT_TEXT_MAX);
+    }
+    return err->rc;
+}
+
+void remote_ask(struct remote *rm, uint64_t request, uint32_t node, const char *action, const char *text,
+                uint32_t timeout_ms)
+{
+    struct question *q = NULL;
+    struct err err = ERR_INIT;
+    struct buf b = BUF_INIT;
+
+    if (refuse(rm, node, text, &err) != 0) {
+        answer(rm, request, &err);
+        return;
+    }
+    while (rm->last_id == 0) { /* what a daemon before this one has asked is answered to nobody */
+        rm->last_id = rm->base->p.clock.random(rm->base->p.clock.ctx);
+    }
+    timeout_ms = timeout_ms < REMOTE_MAX_MS ? timeout_ms : REMOTE_MAX_MS;
+    buf_u8(&b, SHELL_ASK);
+    buf_u8(&b, SHELL_MESSAGE_FORMAT);
+    buf_u32(&b, node);
+    buf_u64(&b, ++rm->last_id);
+    buf_u32(&b, timeout_ms);
+    buf_str(&b, action);
+    buf_str(&b, text);
+    if (b.failed || (q = calloc(1, sizeof *q)) == NULL) {
+        (void)err_set(&err, RC_NO_MEMORY, "out of memory");
+        answer(rm, request, &err);
+    } else {
+        *q = (struct question){.next = rm->asked,
+                               .id = rm->last_id,
+                               .request = request,
+                               .node = node,
+                               .until_ms = rm->base->now + REMOTE_HEARD_MS,
+                               .answer = BUF_INIT};
+        rm->asked = q;
+        outbox_send(rm->outbox, b.data, b.len);
+    }
+    buf_fini(&b);
+}
+
+static struct question *find_question(const struct remote *rm, uint32_t from, uint64_t id)
+{
+    struct question *q = rm->asked;
+
+    while (q != NULL && (q->id != id || q->node != from)) {
+        q = q->next;
+    }
+    return q;
+}
+
+static void take_part(struct remote *rm, struct question *q, const uint8_t *part, size_t len, size_t total)
+{
+    struct err err = ERR_INIT;
+    uint64_t request = q->request;
+
+    buf_raw(&q->answer, part, len);
+    if (q->answer.len >= total) {
+        buf_u8(&q->answer, '\0');
+    }
+    if (q->answer.failed) {
+        (void)err_set(&err, RC_NO_MEMORY, "out of memory");
+        fail(rm, q, &err);
+    } else if (q->answer.len > total) {
+        rm->base->p.client.told(rm->base->p.client.ctx, request, (const char *)q->answer.data);
+        drop_question(rm, q);
+    }
+}
+
+/* This node's own words come round to it, too: then the next piece may follow, so that an answer never fills
+ * the ring. */
+static void go_on(struct remote *rm, uint32_t to, uint64_t id);
+
+bool remote_told(struct remote *rm, uint32_t from, struct rd *r)
+{
+    uint32_t to = rd_u32(r);
+    uint64_t id = rd_u64(r);
+    uint8_t word = rd_u8(r);
+    uint32_t n = rd_u32(r); /* REMOTE_HEARD: the time that the program has; REMOTE_PART: bytes of all */
+    size_t len;
+    const uint8_t *data = rd_blob(r, &len);
+    struct err err = ERR_INIT;
+    struct question *q;
+
+    if (!rd_done(r) || word > REMOTE_FAILED || n > ANSWER_MAX) {
+        return false;
+    }
+    q = to == rm->base->cfg.self ? find_question(rm, from, id) : NULL;
+    if (q != NULL && word == REMOTE_HEARD) {
+        q->heard = true;
+        q->until_ms = rm->base->now + n + REMOTE_TRAVEL_MS;
+    } else if (q != NULL && word == REMOTE_PART) {
+        take_part(rm, q, data, len, n);
+    } else if (q != NULL) {
+        (void)err_set(&err, RC_FAILED, "%.*s", (int)len, (const char *)data);
+        fail(rm, q, &err);
+    }
+    if (from == rm->base->cfg.self && word == REMOTE_PART) {
+        go_on(rm, to, id);
+    }
+    return true;
+}
+
+/* ---- the node that is asked ---- */
+
+static void tell(struct remote *rm, uint32_t to, uint64_t id, enum remote_word word, size_t n,
+                 const void *data, size_t len)
+{
+    struct buf b = BUF_INIT;
+
+    buf_u8(&b, SHELL_TELL);
+    buf_u8(&b, SHELL_MESSAGE_FORMAT);
+    buf_u32(&b, to);
+    buf_u64(&b, id);
+    buf_u8(&b, (uint8_t)word);
+    buf_u32(&b, (uint32_t)n);
+    buf_blob(&b, data, len);
+    if (!b.failed) { /* else its time runs out there */
+        outbox_send(rm->outbox, b.data, b.len);
+    }
+    buf_fini(&b);
+}
+
+static void tell_failed(struct remote *rm, uint32_t to, uint64_t id, const char *why)
+{
+    tell(rm, to, id, REMOTE_FAILED, 0, why, strlen(why));
+}
+
+static void send_piece(struct remote *rm, struct errand *e)
+{
+    size_t left = e->answer.len - e->sent, len = left < REMOTE_PIECE ? left : REMOTE_PIECE;
+
+    tell(rm, e->from, e->id, REMOTE_PART, e->answer.len, e->answer.data + e->sent, len);
+    e->sent += len;
+}
+
+static void go_on(struct remote *rm, uint32_t to, uint64_t id)
+{
+    struct errand *e = rm->errands;
+
+    while (e != NULL && (e->id != id || e->from != to || e->run != 0)) {
+        e = e->next;
+    }
+    if (e != NULL && e->sent < e->answer.len) {
+        send_piece(rm, e);
+    } else if (e != NULL) {
+        drop_errand(rm, e);
+    }
+}
+
+static void begin(struct remote *rm, uint32_t from, uint64_t id, const char *action, const char *text,
+                  uint32_t timeout_ms)
+{
+    struct run_spec spec = {.agent = "host", .action = action, .timeout_ms = timeout_ms, .request = text};
+    struct errand *e = calloc(1, sizeof *e);
+    struct run *r = e != NULL ? run_new(rm->runs, RUN_HOST) : NULL;
+    struct params none = {0};
+
+    if (r == NULL || run_program(rm->runs, r, &spec, &none) != 0) {
+        if (r != NULL) {
+            run_free(rm->runs, r);
+        }
+        free(e);
+        tell_failed(rm, from, id, "that node is running too many helper programs (agents); try again later");
+        return;
+    }
+    *e = (struct errand){.next = rm->errands,
+                         .id = id,
+                         .from = from,
+                         .run = r->id,
+                         .answer = BUF_INIT,
+                         .until_ms = rm->base->now + timeout_ms + REMOTE_TRAVEL_MS};
+    rm->errands = e;
+    tell(rm, from, id, REMOTE_HEARD, timeout_ms, "", 0);
+}
+
+static unsigned running(const struct remote *rm)
+{
+    unsigned n = 0;
+
+    for (const struct errand *e = rm->errands; e != NULL; e = e->next) {
+        n++;
+    }
+    return n;
+}
+
+bool remote_asked(struct remote *rm, uint32_t from, struct rd *r)
+{
+    uint32_t to = rd_u32(r);
+    uint64_t id = rd_u64(r);
+    uint32_t timeout_ms = rd_u32(r);
+    char action[16], *text;
+
+    rd_str(r, action, sizeof action);
+    text = rd_strdup(r, EVENT_TEXT_MAX);
+    if (!rd_done(r) || text == NULL || timeout_ms > REMOTE_MAX_MS) {
+        free(text);
+        return false;
+    }
+    if (to != rm->base->cfg.self) {
+        /* another one's */
+    } else if (strcmp(action, "inspect") != 0 && strcmp(action, "probe") != 0 &&
+               strcmp(action, "life") != 0 && strcmp(action, "packages") != 0) {
+        tell_failed(rm, from, id,
+                    "clusterd on that node does not accept this type of request from another node");
+    } else if (rm->base->leaving) {
+        tell_failed(rm, from, id, "clusterd is stopping on that node");
+    } else if (running(rm) >= REMOTE_RUNS_MAX) {
+        tell_failed(rm, from, id, "that node is busy with other requests; try again later");
+    } else {
+        begin(rm, from, id, action, text, timeout_ms);
+    }
+    free(text);
+    return true;
+}
+
+void remote_done(struct remote *rm, struct run *r, const struct run_result *res)
+{
+    struct errand *e = rm->errands;
+
+    while (e != NULL && e->run != r->id) {
+        e = e->next;
+    }
+    run_free(rm->runs, r);
+    if (e == NULL) {
+        return;
+    }
+    e->run = 0;
+    if (res->started && !res->timed_out && res->output[0] != '\0') { /* its errors are such an answer, too */
+        buf_raw(&e->answer, res->output, strlen(res->output));
+    }
+    if (e->answer.len == 0 || e->answer.failed) {
+        tell_failed(rm, e->from, e->id,
+                    res->reason[0] != '\0' ? res->reason
+                                           : "the resource agent on that node returned no output");
+        drop_errand(rm, e);
+    } else {
+        send_piece(rm, e);
+    }
+}
+
+/* ---- time ---- */
+
+static void give_up(struct remote *rm, struct question *q)
+{
+    struct err err = ERR_INIT;
+
+    if ((rm->presence->group & NODE_BIT(q->node)) == 0) {
+        (void)err_set(&err, RC_UNREACHABLE, "clusterd on that node disconnected before it replied");
+    } else if (q->heard) {
+        (void)err_set(&err, RC_TIMED_OUT, "timed out waiting for that node to reply");
+    } else {
+        (void)err_set(&err, RC_TIMED_OUT,
+                      "clusterd on that node is not responding; it is hung or too old for this request");
+        err_hint(&err, "install the same version of clusterd on that node as on this one");
+    }
+    fail(rm, q, &err);
+}
+
+static bool is_over(const struct remote *rm, const struct question *q)
+{
+    return rm->base->now >= q->until_ms || (rm->presence->group & NODE_BIT(q->node)) == 0;
+}
+
+void remote_consider(struct remote *rm)
+{
+    if (rm->base->leaving) { /* N2: its end waits for all that runs */
+        runs_cancel(rm->runs, RUN_HOST);
+    }
+    for (struct question *q = rm->asked, *next; q != NULL; q = next) {
+        next = q->next;
+        if (is_over(rm, q)) {
+            give_up(rm, q);
+        }
+    }
+    for (struct errand *e = rm->errands, *next; e != NULL; e = next) {
+        next = e->next;
+        if (e->run == 0 && rm->base->now >= e->until_ms) { /* a piece was lost */
+            drop_errand(rm, e);
+        }
+    }
+}
+
+uint64_t remote_next_ms(const struct remote *rm)
+{
+    uint64_t next = NEVER;
+
+    for (const struct question *q = rm->asked; q != NULL; q = q->next) {
+        next = q->until_ms < next ? q->until_ms : next;
+    }
+    for (const struct errand *e = rm->errands; e != NULL; e = e->next) {
+        next = e->run == 0 && e->until_ms < next ? e->until_ms : next;
+    }
+    return next;
+}

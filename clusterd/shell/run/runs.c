@@ -1,0 +1,224 @@
+#include "shell/run/runs.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "shell/run/agent_output.h"
+
+struct run *run_new(struct runs *rs, enum run_purpose purpose)
+{
+    struct run *r = calloc(1, sizeof *r);
+
+    if (r == NULL) {
+        base_fail(rs->base, "out of memory");
+        return NULL;
+    }
+    r->purpose = purpose;
+    r->created_ms = rs->base->now;
+    r->index = rs->replica->applied;
+    event_init(&r->result, EV_JOB_RESULT);
+    r->next = rs->first;
+    rs->first = r;
+    return r;
+}
+
+void run_free(struct runs *rs, struct run *r)
+{
+    for (struct run **at = &rs->first; *at != NULL; at = &(*at)->next) {
+        if (*at == r) {
+            *at = r->next;
+            break;
+        }
+    }
+    if (r->uuid[0] != '\0' && rs->inventory) {
+        /* C3: it worked on the VM while the inventory looked; what that saw of it may be older. */
+        if (rs->touches < TOUCHED_MAX) {
+            snprintf(rs->touched[rs->touches], sizeof rs->touched[0], "%s", r->uuid);
+        }
+        rs->touches++;
+    }
+    event_fini(&r->result);
+    free(r);
+}
+
+void runs_fini(struct runs *rs)
+{
+    while (rs->first != NULL) {
+        run_free(rs, rs->first);
+    }
+}
+
+struct run *run_find(const struct runs *rs, uint64_t id)
+{
+    struct run *r = rs->first;
+
+    while (r != NULL && r->id != id) {
+        r = r->next;
+    }
+    return r;
+}
+
+struct run *run_of_vm(const struct runs *rs, const char *uuid)
+{
+    for (struct run *r = rs->first; r != NULL; r = r->next) {
+        if (r->uuid[0] != '\0' && strcmp(r->uuid, uuid) == 0) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+bool runs_touch(const struct runs *rs, const char *uuid)
+{
+    for (unsigned i = 0; i < rs->touches && i < TOUCHED_MAX; i++) {
+        if (strcmp(rs->touched[i], uuid) == 0) {
+            return true;
+        }
+    }
+    return rs->touches > TOUCHED_MAX || run_of_vm(rs, uuid) != NULL;
+}
+
+void run_cancel(struct runs *rs, struct run *r)
+{
+    r->cancelled = true;
+    rs->base->p.run.cancel(rs->base->p.run.ctx, r->id);
+}
+
+void runs_cancel(struct runs *rs, enum run_purpose purpose)
+{
+    for (struct run *r = rs->first; r != NULL; r = r->next) {
+        if (r->purpose == purpose && !r->cancelled) {
+            run_cancel(rs, r);
+        }
+    }
+}
+
+bool runs_has(const struct runs *rs, enum run_purpose purpose)
+{
+    const struct run *r = rs->first;
+
+    while (r != NULL && r->purpose != purpose) {
+        r = r->next;
+    }
+    return r != NULL;
+}
+
+/* ---- starting ---- */
+
+int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param)
+{
+    int rc;
+
+    spec->id = r->id = ++rs->last_id;
+    params_put(param, META_PARAM(timeout), "%u", spec->timeout_ms);
+    if (param->failed) {
+        base_fail(rs->base, "out of memory");
+    }
+    spec->param = param->kv;
+    spec->params = param->n;
+    rc = rs->base->failed ? RC_NO_MEMORY : rs->base->p.run.run(rs->base->p.run.ctx, spec);
+    params_fini(param);
+    return rc;
+}
+
+int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param)
+{
+    params_put(param, VM_PARAM(hypervisor), "%s", rs->base->cfg.hypervisor);
+    params_put(param, VM_PARAM(lock_dir), "%s", rs->base->cfg.agent_lock_dir);
+    params_put(param, VM_PARAM(volume_dir), "%s", rs->base->cfg.volume_dir);
+    return run_program(rs, r, spec, param);
+}
+
+const struct vm_next *run_pending_edit(const struct vm *vm)
+{
+    return vm->next != NULL && vm->next->after == AFTER_NOTHING ? vm->next : NULL;
+}
+
+void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+               struct params *param)
+{
+    if (rs->replica->st->level >= 3) {
+        params_put(param, VM_PARAM(whole), "1");
+    }
+    if (vm->set.host_cache != 0) {
+        params_put(param, VM_PARAM(host_cache), "1");
+    }
+    if (vm->shared != 0 || (vm->next != NULL && vm->next->shared != 0)) {
+        params_put(param, VM_PARAM(shared_disks), "1"); /* S8: core/guest/shared_disk.c */
+    }
+    if (run_pending_edit(vm) != NULL) {
+        spec->next_xml = vm->next->xml;
+        r->next_hash = vm->next->xml_hash;
+    }
+}
+
+int run_vm_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                struct params *param)
+{
+    spec->agent = "VirtualMachine";
+    /* S2: a kill waits for no agent that it is to overrule; the VM's lock keeps them apart, and it knows how
+     * to do without. */
+    spec->serial = r->force ? NULL : vm->uuid;
+    spec->urgent = spec->urgent || r->force;
+    spec->xml_uuid = vm->uuid;
+    spec->xml = vm->xml;
+    r->xml_hash = vm->xml_hash;
+    snprintf(r->uuid, sizeof r->uuid, "%s", vm->uuid);
+    params_put(param, VM_PARAM(uuid), "%s", vm->uuid);
+    run_whole(rs, r, vm, spec, param); /* for one that ends it: how it was when it ended */
+    return run_agent(rs, r, spec, param);
+}
+
+int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char *action, uint32_t timeout_ms,
+                 struct params *param)
+{
+    struct run_spec spec = {.action = action, .timeout_ms = timeout_ms};
+
+    return run_vm_spec(rs, r, vm, &spec, param);
+}
+
+void run_vm_look(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                 struct params *param)
+{
+    r->xml_hash = vm->xml_hash;
+    snprintf(r->job.subject, sizeof r->job.subject, "%s", vm->name);
+    spec->xml_uuid = vm->uuid;
+    spec->xml = vm->xml;
+    params_put(param, VM_PARAM(uuid), "%s", vm->uuid);
+    if (run_agent(rs, r, spec, param) != 0) {
+        run_free(rs, r);
+    }
+}
+
+int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, const char *action,
+                     uint32_t timeout_ms, struct params *param)
+{
+    struct run_spec spec = {.agent = "SharedVolume", .action = action, .timeout_ms = timeout_ms};
+
+    /* Starts wait for `verify`, so it must not queue behind a lock test. */
+    spec.serial = r->purpose == RUN_VERIFY ? NULL : v->path;
+    params_put(param, VOLUME_PARAM(name), "%s", v->name);
+    params_put(param, VOLUME_PARAM(path), "%s", v->path);
+    params_put(param, VOLUME_PARAM(type), "%s", v->type);
+    if (v->secret[0] != '\0') {
+        params_put(param, VOLUME_PARAM(secret), "%s", v->secret);
+    }
+    if (volume_is_exclusive(v)) {
+        params_put(param, VOLUME_PARAM(agents), "%s", v->agents);
+        if (!params_has(param, VOLUME_PARAM(source))) {
+            params_put(param, VOLUME_PARAM(source), "%s", v->source);
+        }
+    }
+    params_put(param, VOLUME_PARAM(node), "%s", rs->base->cfg.name);
+    return run_program(rs, r, &spec, param);
+}
+
+/* ---- results ---- */
+
+void run_keep_output(struct runs *rs, struct run *r, const struct run_result *res)
+{
+    if (output_copy(res->output, TO_JOB, rs->replica->st->level, &r->result) != 0) {
+        base_fail(rs->base, "out of memory");
+    }
+}

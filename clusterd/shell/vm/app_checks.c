@@ -1,0 +1,260 @@
+#include "shell/vm/app_checks.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/guest/guest.h"
+#include "core/state_edit.h"
+#include "shell/run/agent_output.h"
+
+#define PROBED_MAX 64    /* VMs in one run of the agent */
+#define RUN_MS     90000 /* it probes 16 at a time */
+#define SOON_MS    1000
+#define AWAITED_MS 2000 /* the interval while other members of a guest cluster wait for the VM */
+
+static void app_checks_fini(void *module)
+{
+    free(((struct app_checks *)module)->vm);
+}
+
+/* ---- which VMs ---- */
+
+static bool is_checked(const struct app_checks *c, const struct vm *vm)
+{
+    return vm != NULL && vm->set.check[0] != '\0' && vm->claims == 1 &&
+           vm->claim[0].node == c->base->cfg.self && vm->claim[0].obs == OBS_RUNNING && vm->job == 0;
+}
+
+static struct checked_vm *find(const struct app_checks *c, const char *uuid)
+{
+    for (unsigned i = 0; i < c->n; i++) {
+        if (strcmp(c->vm[i].uuid, uuid) == 0) {
+            return &c->vm[i];
+        }
+    }
+    return NULL;
+}
+
+static void begin_grace(const struct app_checks *c, struct checked_vm *v, const struct vm *vm)
+{
+    v->changed = vm->changed;
+    v->grace_ms = c->base->now + vm->set.check_grace_ms;
+    v->failures = 0;
+}
+
+/* Out of memory, the VM is not checked. */
+static void track(struct app_checks *c, const struct vm *vm)
+{
+    struct checked_vm *v = find(c, vm->uuid), *more;
+    uint64_t check = name_hash(vm->set.check);
+
+    if (v == NULL && (more = realloc(c->vm, (c->n + 1) * sizeof *more)) != NULL) {
+        c->vm = more;
+        v = &more[c->n++];
+        v->claim = 0;
+    }
+    if (v != NULL && (v->claim != vm->claim[0].index || v->check != check)) {
+        *v = (struct checked_vm){.claim = vm->claim[0].index, .check = check};
+        memcpy(v->uuid, vm->uuid, sizeof v->uuid);
+    }
+    if (v != NULL && (v->changed != vm->changed || v->grace_ms == 0)) {
+        begin_grace(c, v, vm); /* it was started, migrated, reset or paused */
+    }
+}
+
+static void take_stock(struct app_checks *c)
+{
+    unsigned n;
+    struct vm *const *here = state_on(c->replica->st, c->base->cfg.self, &n);
+
+    for (unsigned i = c->n; i-- > 0;) {
+        if (!is_checked(c, state_vm_by_uuid(c->replica->st, c->vm[i].uuid))) {
+            c->vm[i] = c->vm[--c->n];
+        }
+    }
+    for (unsigned i = 0; i < n; i++) {
+        if (is_checked(c, here[i])) {
+            track(c, here[i]);
+        }
+    }
+}
+
+/* ---- probing ---- */
+
+static uint64_t interval_ms(const struct vm *vm)
+{
+    bool awaited = vm->turn.index != 0 && !vm->turn.overdue && vm->check.index < vm->changed;
+
+    return awaited && vm->set.check_interval_ms > AWAITED_MS ? AWAITED_MS : vm->set.check_interval_ms;
+}
+
+static void probe(struct app_checks *c)
+{
+    struct run_spec spec = {.agent = "VirtualMachine", .action = "checks", .timeout_ms = RUN_MS};
+    char list[PROBED_MAX * (sizeof c->vm->uuid + APP_CHECK_SIZE + 1)] = "";
+    struct run *r = run_new(c->runs, RUN_APP_CHECKS);
+    struct params param = {0};
+    size_t len = 0;
+
+    for (unsigned i = 0, probed = 0; i < c->n && r != NULL; i++) {
+        struct checked_vm *v = &c->vm[i];
+        const struct vm *vm = state_vm_by_uuid(c->replica->st, v->uuid);
+
+        /* Those that are nearly due come along, so that one program serves many. */
+        v->probing = probed < PROBED_MAX &&
+                     (v->probed_ms == 0 || v->probed_ms + interval_ms(vm) * 3 / 4 <= c->base->now);
+        if (v->probing) {
+            len += (size_t)snprintf(list + len, sizeof list - len, "%s %s\n", v->uuid, vm->set.check);
+            v->probed_ms = c->base->now;
+            v->storage_worked = v->failures > 0 && v->doubted == 0;
+            probed++;
+        }
+    }
+    if (r != NULL) {
+        c->index = c->replica->applied;
+        params_put(&param, VM_PARAM(checks), "%s", list);
+        if (run_agent(c->runs, r, &spec, &param) != 0) {
+            run_free(c->runs, r);
+        }
+    }
+}
+
+static void app_checks_consider(void *module)
+{
+    struct app_checks *c = module;
+
+    if (c->base->now < c->next_ms) {
+        return;
+    }
+    take_stock(c);
+    c->next_ms = NEVER;
+    for (unsigned i = 0; i < c->n; i++) {
+        const struct checked_vm *v = &c->vm[i];
+        uint64_t due =
+            v->probed_ms != 0 ? v->probed_ms + interval_ms(state_vm_by_uuid(c->replica->st, v->uuid)) : 0;
+
+        c->next_ms = due < c->next_ms ? due : c->next_ms;
+    }
+    if (c->next_ms <= c->base->now) {
+        c->next_ms = c->base->now + SOON_MS;
+        probe(c);
+    }
+}
+
+static uint64_t app_checks_next_ms(const void *module)
+{
+    return ((const struct app_checks *)module)->next_ms;
+}
+
+static void app_checks_applied(void *module, const struct event *e)
+{
+    struct app_checks *c = module;
+    bool may_add = e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_DEADLINE ||
+                   e->kind == EV_OP_END || e->kind == EV_CMD_VM_SET || e->kind == EV_CMD_VM_EDIT;
+
+    if (may_add && c->next_ms > c->base->now + SOON_MS) {
+        c->next_ms = c->base->now + SOON_MS;
+    }
+}
+
+/* ---- results ---- */
+
+void app_checks_volume_works(struct app_checks *c, const char *volume)
+{
+    for (unsigned i = 0; i < c->n; i++) {
+        struct checked_vm *v = &c->vm[i];
+        const struct vm *vm = v->doubted != 0 ? state_vm_by_uuid(c->replica->st, v->uuid) : NULL;
+
+        for (unsigned k = 0; vm != NULL && k < vm->disks; k++) {
+            const struct volume *on = vm_volume(c->replica->st, vm->disk[k]);
+
+            v->doubted &= on == NULL || strcmp(on->name, volume) == 0 ? ~(UINT64_C(1) << k) : UINT64_MAX;
+        }
+    }
+}
+
+static void report(struct app_checks *c, const struct vm *vm, enum check_state state, const char *answer)
+{
+    struct event e;
+
+    if (state == vm->check.state &&
+        (state == CHECK_UNKNOWN ? strcmp(answer, vm->check.answer) == 0 : vm->check.index > vm->changed)) {
+        return;
+    }
+    event_init(&e, EV_VM_CHECK);
+    e.node = c->base->cfg.self;
+    e.index = c->index;
+    e.num = state;
+    memcpy(e.subject, vm->name, sizeof e.subject);
+    if (event_put(&e, "check", vm->set.check) == 0 && event_set_text(&e, answer) == 0) {
+        (void)propose(c->proposals, &e, 0); /* otherwise the next probe reports it */
+    }
+    event_fini(&e);
+}
+
+static void count_failure(struct app_checks *c, struct checked_vm *v, const struct vm *vm, const char *answer)
+{
+    const char *fault = app_check_host_fault(c->replica->st, vm);
+
+    if (fault != NULL || vm->op != 0) {
+        begin_grace(c, v, vm); /* the guest needs time to recover afterwards */
+        report(c, vm, CHECK_UNKNOWN, fault != NULL ? fault : "an operation on the VM is in progress");
+        return;
+    }
+    if (v->probed_ms < v->grace_ms) {
+        return;
+    }
+    if (v->failures++ == 0) {
+        v->doubted = vm->disks < 64 ? (UINT64_C(1) << vm->disks) - 1 : UINT64_MAX;
+    }
+    /* G3: a volume that hangs is not known to be lost until its own check times out. */
+    if (v->doubted != 0) {
+        volumes_doubt(c->volumes, vm);
+    }
+    if (v->failures >= vm->set.check_failures && v->storage_worked) {
+        report(c, vm, CHECK_FAILED, answer);
+    }
+}
+
+static void take_result(struct app_checks *c, const char *line)
+{
+    char uuid[40], word[16], answer[sizeof((struct vm *)0)->check.answer] = "";
+    struct checked_vm *v =
+        sscanf(line, "check %39s %15s %159[ -~]", uuid, word, answer) >= 2 ? find(c, uuid) : NULL;
+    const struct vm *vm = v != NULL && v->probing ? state_vm_by_uuid(c->replica->st, uuid) : NULL;
+
+    if (!is_checked(c, vm) || vm->changed != v->changed || name_hash(vm->set.check) != v->check) {
+        return;
+    }
+    v->probing = false;
+    if (strcmp(word, "failed") == 0) {
+        count_failure(c, v, vm, answer);
+        return;
+    }
+    v->failures = 0;
+    report(c, vm, strcmp(word, "passed") == 0 ? CHECK_PASSED : CHECK_UNKNOWN, answer);
+}
+
+static void app_checks_done(void *module, struct run *r, const struct run_result *res)
+{
+    struct app_checks *c = module;
+    const char *at = res->output, *line;
+    size_t len;
+
+    while (res->started && (line = output_line(&at, &len)) != NULL) {
+        take_result(c, line);
+    }
+    run_free(c->runs, r);
+}
+
+const struct probe app_checks_probe = {
+    .fact = EV_VM_CHECK,
+    .purpose = RUN_APP_CHECKS,
+    .one_at_a_time = true,
+    .consider = app_checks_consider,
+    .next_ms = app_checks_next_ms,
+    .applied = app_checks_applied,
+    .done = app_checks_done,
+    .fini = app_checks_fini,
+};

@@ -1,0 +1,70 @@
+#include "shell/vm/firmware.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define GATHER_MS 30000 /* half a MiB, to a volume that may be slow */
+
+void firmware_fini(struct firmware *f)
+{
+    noted_fini(&f->looked);
+}
+
+/* It has a folder for its firmware, by the UUID in its name. */
+static bool has_folder(const struct vm *vm)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const char *at = strstr(vm->disk[i], "/firmware/");
+
+        if (at != NULL && strstr(at, vm->uuid) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool firmware_waits(struct firmware *f, const struct vm *vm)
+{
+    struct params param = {0};
+    struct run *r;
+
+    /* One that the cluster has started has it all on its volume: what hosts have is older. */
+    if (vm->abroad != ABROAD_NO || vm->owner != 0 || vm->claims != 0 || !has_folder(vm) ||
+        noted_get(&f->looked, vm->uuid) != 0) {
+        return false;
+    }
+    r = runs_touch(f->runs, vm->uuid) ? NULL : run_new(f->runs, RUN_FIRMWARE);
+    if (r != NULL) {
+        if (run_vm_agent(f->runs, r, vm, "firmware", GATHER_MS, &param) != 0) {
+            run_free(f->runs, r);
+        }
+    }
+    return true;
+}
+
+/* Makes room by those that are no new VMs any more. */
+static void forget(struct firmware *f)
+{
+    for (unsigned i = f->looked.vms; i-- > 0;) {
+        const struct vm *vm = state_vm_by_uuid(f->replica->st, f->looked.vm[i].uuid);
+
+        if (vm == NULL || (vm->unseen & NODE_BIT(f->base->cfg.self)) == 0) {
+            f->looked.vm[i] = f->looked.vm[--f->looked.vms];
+        }
+    }
+}
+
+void firmware_done(struct firmware *f, struct run *r, const struct run_result *res)
+{
+    if (!res->started || res->timed_out || res->code != 0) {
+        base_log(f->base, LOG_L_WARNING,
+                 "VM %s cannot start yet: copying its UEFI variables and TPM state from this host to its "
+                 "volume failed: %s",
+                 r->uuid, res->reason);
+    } else {
+        forget(f);
+        noted_put(&f->looked, r->uuid, 1);
+    }
+    run_free(f->runs, r);
+}

@@ -1,0 +1,279 @@
+#include "shell/vm/guests.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/units.h"
+#include "core/guest/guest.h"
+#include "core/state_edit.h"
+#include "shell/run/agent_output.h"
+
+#define AGENT_CHANNEL "org.qemu.guest_agent." /* in a definition */
+#define FRESH_MS      300000 /* a guest boots within this: its agent is awaited, and asked often */
+#define OFTEN_MS      2000
+#define SOON_MS       1000  /* after an entry that may have brought a VM */
+#define SILENT_LOOKS  3     /* in a row, and over guest_hang_ms */
+#define ASKED_MAX     64    /* at a time */
+#define ASK_MS        90000 /* libvirt gives each agent 5 s, and five are asked at the same time */
+#define BY_ITSELF     5     /* packets a second: a kernel answers ARP and pings, though nothing else lives */
+
+static void guests_fini(void *module)
+{
+    struct guests *g = module;
+
+    free(g->seen);
+}
+
+/* ---- who is here ---- */
+
+static struct guest_seen *find(const struct guests *g, const char *uuid)
+{
+    for (unsigned i = 0; i < g->n; i++) {
+        if (strcmp(g->seen[i].uuid, uuid) == 0) {
+            return &g->seen[i];
+        }
+    }
+    return NULL;
+}
+
+static const struct claim *runs_here(const struct guests *g, const struct vm *vm)
+{
+    const struct claim *c = vm != NULL ? vm_claim(vm, g->base->cfg.self) : NULL;
+
+    return c != NULL && c->obs == OBS_RUNNING ? c : NULL;
+}
+
+/* Out of memory it is not asked. */
+static void note(struct guests *g, const struct vm *vm, const struct claim *c)
+{
+    struct guest_seen *v = find(g, vm->uuid), *more;
+
+    if (v == NULL && (more = realloc(g->seen, (g->n + 1) * sizeof *more)) != NULL) {
+        g->seen = more;
+        v = &more[g->n++];
+        v->claim = 0;
+    }
+    if (v != NULL && v->claim != c->index) {
+        *v = (struct guest_seen){.claim = c->index,
+                                 .has_agent = strstr(vm->xml, AGENT_CHANNEL) != NULL,
+                                 .answered = vm->guest != GUEST_UNKNOWN, /* before it moved here */
+                                 .came_ms = g->base->now,
+                                 .lived_ms = g->base->now};
+        memcpy(v->uuid, vm->uuid, sizeof v->uuid);
+    }
+    if (v != NULL) {
+        v->came_ms = turn_awaits_agent(vm) && !v->awaited ? g->base->now : v->came_ms;
+        v->awaited = turn_awaits_agent(vm);
+    }
+    if (v != NULL && (vm->op != 0 || vm->job != 0)) { /* what is done with it may make it slow */
+        v->lived_ms = g->base->now;
+        v->silent = 0;
+    }
+}
+
+static void take_stock(struct guests *g)
+{
+    const struct state *st = g->replica->st;
+    unsigned n;
+    struct vm *const *here = state_on(st, g->base->cfg.self, &n);
+
+    for (unsigned i = g->n; i-- > 0;) {
+        if (runs_here(g, state_vm_by_uuid(st, g->seen[i].uuid)) == NULL) {
+            g->seen[i] = g->seen[--g->n];
+        }
+    }
+    for (unsigned i = 0; i < n; i++) {
+        const struct claim *c = runs_here(g, here[i]);
+
+        if (c != NULL) {
+            note(g, here[i], c);
+        }
+    }
+}
+
+/* ---- asking ---- */
+
+static uint64_t pause_ms(const struct guests *g, const struct guest_seen *v)
+{
+    return (!v->answered || v->awaited) && g->base->now < v->came_ms + FRESH_MS
+               ? OFTEN_MS
+               : g->replica->st->opt.guest_hang_ms / 4;
+}
+
+static uint64_t due_ms(const struct guests *g, const struct guest_seen *v)
+{
+    return !v->has_agent ? NEVER : v->asked_ms != 0 ? v->asked_ms + pause_ms(g, v) : g->base->now;
+}
+
+static void ask(struct guests *g)
+{
+    struct run_spec spec = {.agent = "VirtualMachine", .action = "guests", .timeout_ms = ASK_MS};
+    char list[ASKED_MAX * sizeof g->seen->uuid + 1] = "";
+    struct run *r = run_new(g->runs, RUN_GUESTS);
+    unsigned asked = 0;
+    struct params param = {0};
+    size_t len = 0;
+
+    if (r == NULL) {
+        return;
+    }
+    for (unsigned i = 0; i < g->n && asked < ASKED_MAX; i++) {
+        struct guest_seen *v = &g->seen[i];
+
+        if (v->has_agent && due_ms(g, v) <= g->base->now + pause_ms(g, v) / 2) { /* one program for all */
+            len += (size_t)snprintf(list + len, sizeof list - len, "%s ", v->uuid);
+            v->asked_ms = g->base->now;
+            asked++;
+        }
+    }
+    g->index = g->replica->applied;
+    params_put(&param, VM_PARAM(guests), "%s", list);
+    if (run_agent(g->runs, r, &spec, &param) != 0) {
+        run_free(g->runs, r);
+    }
+}
+
+/* Has those asked that are due, all of them at once. */
+static void guests_consider(void *module)
+{
+    struct guests *g = module;
+    uint64_t next = NEVER;
+
+    if (g->base->now < g->look_ms) {
+        return;
+    }
+    take_stock(g);
+    for (unsigned i = 0; i < g->n; i++) {
+        uint64_t due = due_ms(g, &g->seen[i]);
+
+        next = due < next ? due : next;
+    }
+    g->look_ms = next;
+    if (next <= g->base->now) {
+        g->look_ms = g->base->now + SOON_MS;
+        ask(g);
+    }
+}
+
+static uint64_t guests_next_ms(const void *module)
+{
+    const struct guests *g = module;
+
+    return g->look_ms;
+}
+
+/* An entry was applied: a VM may have come. */
+static void guests_applied(void *module, const struct event *e)
+{
+    struct guests *g = module;
+
+    if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_LEVEL ||
+         e->kind == EV_OP_END) &&
+        g->look_ms > g->base->now + SOON_MS) {
+        g->look_ms = g->base->now + SOON_MS;
+    }
+}
+
+/* ---- what is said of them ---- */
+
+/* What an agent's line says of a guest. */
+struct guest_word {
+    char word[16];
+    uint64_t done, sent, picture;
+};
+
+/* Its agent is silent: does it do anything else? */
+static bool does_something(struct guest_seen *v, const struct guest_word *w, uint64_t now)
+{
+    bool new_picture = w->picture != v->picture[0] && w->picture != v->picture[1];
+    bool sends = w->sent - v->sent > BY_ITSELF * ((now - v->sent_ms) / 1000 + 1);
+    bool does = w->done != v->done || sends || new_picture;
+
+    v->done = w->done;
+    v->sent = w->sent;
+    v->sent_ms = now;
+    if (new_picture) {
+        v->picture[1] = v->picture[0];
+        v->picture[0] = w->picture;
+    }
+    return does;
+}
+
+static enum guest_state judge(struct guests *g, struct guest_seen *v, const struct vm *vm,
+                              const struct guest_word *w)
+{
+    bool answers = strcmp(w->word, "answers") == 0, silent = strcmp(w->word, "silent") == 0;
+    bool closed = !answers && !silent, was_closed = v->closed;
+
+    v->closed = closed;
+    v->answers = answers;
+    v->answered = (v->answered || answers) && !(closed && was_closed);
+    if (!silent || does_something(v, w, g->base->now)) {
+        v->lived_ms = g->base->now;
+        v->silent = 0;
+        return answers                                    ? GUEST_ANSWERS
+               : !v->answered || vm->guest == GUEST_HANGS ? GUEST_UNKNOWN
+                                                          : (enum guest_state)vm->guest;
+    }
+    v->silent++;
+    return v->answered && v->silent >= SILENT_LOOKS &&
+                   g->base->now >= v->lived_ms + g->replica->st->opt.guest_hang_ms
+               ? GUEST_HANGS
+               : (enum guest_state)vm->guest;
+}
+
+static void tell(struct guests *g, const struct guest_seen *v, const struct vm *vm, enum guest_state is)
+{
+    char text[200];
+    const struct event e = {.kind = EV_VM_GUEST, .index = g->index, .num = is};
+
+    if (is == vm->guest && (is != GUEST_HANGS || guest_hangs(vm)) &&
+        !(is == GUEST_ANSWERS && v->answers && turn_awaits_agent(vm))) {
+        return;
+    }
+    snprintf(text, sizeof text,
+             "the guest agent stopped responding, and the VM has shown no disk, network or display activity "
+             "for %s",
+             duration_text((int64_t)(g->base->now - v->lived_ms)).text);
+    if (propose_about(g->proposals, vm->name, &e, is == GUEST_HANGS ? text : NULL) != 0) {
+        base_fail(g->base, "cannot report the guest status of VM '%s' to the cluster", vm->name);
+    }
+}
+
+static void guests_done(void *module, struct run *r, const struct run_result *res)
+{
+    struct guests *g = module;
+    const char *at = res->output, *line;
+    size_t len;
+
+    while (res->started && (line = output_line(&at, &len)) != NULL) {
+        struct guest_word w;
+        char uuid[40];
+        const struct vm *vm;
+        struct guest_seen *v;
+
+        if (sscanf(line, "guest %39s %15s %" SCNu64 " %" SCNu64 " %" SCNu64, uuid, w.word, &w.done, &w.sent,
+                   &w.picture) != 5) {
+            continue;
+        }
+        v = find(g, uuid);
+        vm = state_vm_by_uuid(g->replica->st, uuid);
+        if (v != NULL && runs_here(g, vm) != NULL && vm->op == 0 && vm->job == 0) {
+            tell(g, v, vm, judge(g, v, vm, &w));
+        }
+    }
+    run_free(g->runs, r);
+}
+
+const struct probe guests_probe = {
+    .fact = EV_VM_GUEST,
+    .purpose = RUN_GUESTS,
+    .one_at_a_time = true,
+    .consider = guests_consider,
+    .next_ms = guests_next_ms,
+    .applied = guests_applied,
+    .done = guests_done,
+    .fini = guests_fini,
+};

@@ -1,0 +1,308 @@
+#include "shell/vm/images.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/images.h"
+#include "core/state_edit.h"
+#include "shell/run/agent_output.h"
+
+#define WATCH_MS     15000 /* D11: a lost image is in `status` within a minute, even if one run times out */
+#define AGENT_MS     20000
+#define SOON_MS      200
+#define LOOKS_AT_ONE 2
+#define NO_VM        "00000000-0000-0000-0000-000000000000"
+#define IMAGES_RETRY 2 /* noted instead of a situation, which is odd: examine it in the next round */
+
+static void images_fini(void *module)
+{
+    struct image_watch *im = module;
+
+    noted_fini(&im->examined);
+}
+
+static void look_soon(struct image_watch *im)
+{
+    if (im->look_ms > im->base->now + SOON_MS) {
+        im->look_ms = im->base->now + SOON_MS;
+    }
+}
+
+/* ---- which VMs ---- */
+
+static bool runs_here(const struct image_watch *im, const struct vm *vm)
+{
+    const struct claim *c = &vm->claim[0];
+
+    return vm->claims == 1 && c->node == im->base->cfg.self && !c->half &&
+           (c->obs == OBS_RUNNING || c->obs == OBS_PAUSED) &&
+           (vm_volumes_online(im->replica->st, vm) & NODE_BIT(c->node)) != 0;
+}
+
+/* It ended without a stop job and stays off. The first node that has its volumes records the final times. */
+static bool is_sealed_here(const struct image_watch *im, const struct vm *vm)
+{
+    node_set nodes;
+
+    if (vm->claims != 0 || vm->op != 0 || vm->wanted == WANT_RUNNING || !vm->images.learned ||
+        (vm->images.sealed && vm->images.launches == 0)) {
+        return false;
+    }
+    nodes = vm_volumes_online(im->replica->st, vm);
+    return (nodes & (~nodes + 1)) == NODE_BIT(im->base->cfg.self);
+}
+
+/* Changes whenever the VM has to be examined again; 0: it is not this node's to examine. */
+static uint64_t situation(const struct image_watch *im, const struct vm *vm)
+{
+    uint64_t part[3] = {vm->xml_hash.lo, vm->images.changed, 0};
+
+    if (runs_here(im, vm)) {
+        part[1] = vm->claim[0].index;
+        part[2] = noted_get(&im->follow->settled, vm->uuid);
+    } else if (!is_sealed_here(im, vm)) {
+        return 0;
+    }
+    return hash_bytes((struct hash){0, 0}, part, sizeof part).lo | 1;
+}
+
+/* ---- running the agent ---- */
+
+static unsigned count_runs(const struct image_watch *im, const char *subject)
+{
+    unsigned n = 0;
+
+    for (const struct run *r = im->runs->first; r != NULL; r = r->next) {
+        n += r->purpose == RUN_IMAGES && (subject == NULL || strcmp(r->job.subject, subject) == 0);
+    }
+    return n;
+}
+
+void images_put_time(const struct replica *r, uint64_t since, struct params *param)
+{
+    params_put(param, VM_PARAM(images_time), "%llu %llu %llu",
+               (unsigned long long)r->base->cfg.session + r->renewals, (unsigned long long)r->applied,
+               (unsigned long long)since);
+}
+
+static void examine(struct image_watch *im, const struct vm *vm)
+{
+    struct run_spec spec = {.agent = "VirtualMachine", .action = "images", .timeout_ms = AGENT_MS};
+    struct run *r = run_new(im->runs, RUN_IMAGES);
+    struct buf list = BUF_INIT;
+    struct params param = {0};
+
+    if (r == NULL) {
+        return;
+    }
+    images_list_record(vm, &list);
+    if (vm->claims != 0) {
+        images_list_others(im->replica->st, vm, im->base->cfg.self, false, &list);
+        images_put_time(im->replica, 0, &param); /* each start checks again */
+    }
+    spec.images = image_list_text(&list);
+    params_put(&param, VM_PARAM(image_check), "%s", vm->claims != 0 ? "running" : "stopped");
+    if (list.failed) {
+        base_fail(im->base, "out of memory");
+    }
+    run_vm_look(im->runs, r, vm, &spec, &param);
+    buf_fini(&list);
+}
+
+static void watch(struct image_watch *im)
+{
+    struct run_spec spec = {
+        .agent = "VirtualMachine", .action = "images", .timeout_ms = AGENT_MS, .xml_uuid = NO_VM};
+    const struct state *st = im->replica->st;
+    struct buf list = BUF_INIT;
+    struct params param = {0};
+    struct run *r;
+    unsigned n;
+    struct vm *const *here = state_on(st, im->base->cfg.self, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        if (runs_here(im, here[i]) && here[i]->images.learned) {
+            image_list_add_path(&list, IMAGE_VM, here[i]->uuid);
+            images_list_record(here[i], &list);
+        }
+    }
+    spec.images = image_list_text(&list);
+    if (spec.images[0] != '\0' && (r = run_new(im->runs, RUN_IMAGES)) != NULL) {
+        params_put(&param, VM_PARAM(image_check), "watch");
+        if (run_agent(im->runs, r, &spec, &param) != 0) {
+            run_free(im->runs, r);
+        }
+    }
+    buf_fini(&list);
+}
+
+/* Returns whether some VM is this node's to examine, now or later. */
+static bool examine_due(struct image_watch *im)
+{
+    const struct state *st = im->replica->st;
+    unsigned n, unsealed;
+    struct vm *const *candidate = state_on(st, im->base->cfg.self, &n);
+    bool any = false;
+
+    (void)state_subset(st, VMS_UNSEALED, &unsealed);
+    if (unsealed > 0) { /* rare: a stop job normally seals the images */
+        candidate = st->vm;
+        n = st->vms;
+    }
+    for (unsigned i = im->examined.vms; i-- > 0;) {
+        const struct vm *vm = state_vm_by_uuid(st, im->examined.vm[i].uuid);
+
+        if (vm == NULL || situation(im, vm) == 0) {
+            im->examined.vm[i] = im->examined.vm[--im->examined.vms];
+        }
+    }
+    for (unsigned i = 0; i < n && !im->base->failed; i++) {
+        const struct vm *vm = candidate[i];
+        uint64_t now = situation(im, vm), before = now != 0 ? noted_get(&im->examined, vm->uuid) : 0;
+
+        any = any || now != 0;
+        if (now != before && before != IMAGES_RETRY && vm->job == 0 && count_runs(im, vm->name) == 0 &&
+            count_runs(im, NULL) - count_runs(im, "") < LOOKS_AT_ONE) {
+            noted_put(&im->examined, vm->uuid, now);
+            examine(im, vm);
+        }
+    }
+    return any;
+}
+
+static void images_consider(void *module)
+{
+    struct image_watch *im = module;
+    bool round = im->base->now >= im->watch_ms;
+
+    if (im->base->now < im->look_ms && !round) {
+        return;
+    }
+    for (unsigned i = im->examined.vms; round && i-- > 0;) {
+        if (im->examined.vm[i].value == IMAGES_RETRY) {
+            im->examined.vm[i] = im->examined.vm[--im->examined.vms];
+        }
+    }
+    if (round && count_runs(im, "") == 0) {
+        watch(im);
+    }
+    im->look_ms = NEVER;
+    if (!examine_due(im)) {
+        im->watch_ms = NEVER;
+    } else if (round || im->watch_ms == NEVER) {
+        im->watch_ms = im->base->now + WATCH_MS;
+    }
+}
+
+static uint64_t images_next_ms(const void *module)
+{
+    const struct image_watch *im = module;
+
+    return im->look_ms < im->watch_ms ? im->look_ms : im->watch_ms;
+}
+
+/* An entry was applied: a VM may have arrived or stopped. */
+static void images_applied(void *module, const struct event *e)
+{
+    struct image_watch *im = module;
+
+    (void)e;
+    look_soon(im);
+}
+
+/* ---- what the agent has printed ---- */
+
+static void tell(struct image_watch *im, const struct run *r, const struct vm *vm, const char *record,
+                 bool sealed)
+{
+    const struct event e = {.kind = EV_VM_IMAGES, .index = r->index, .num = sealed};
+
+    if (vm->images.learned && vm->images.launches == 0 && vm->images.sealed == sealed &&
+        strcmp(vm->images.record, record) == 0) {
+        return;
+    }
+    if (propose_about(im->proposals, vm->name, &e, record) != 0) {
+        base_fail(im->base, "cannot report the disk images of VM '%s' to the cluster", vm->name);
+    }
+}
+
+/* False: the output has no complete record, or the VM has changed since the agent began. */
+static bool take_record(struct image_watch *im, const struct run *r, const char *output)
+{
+    const struct vm *vm = state_vm(im->replica->st, r->job.subject);
+    struct buf record = BUF_INIT;
+    const char *line, *value;
+    char end[16];
+    size_t len;
+    bool whole;
+
+    if (vm == NULL || !output_value(output, RESULT_recorded, end, sizeof end) ||
+        !hash_eq(vm->xml_hash, r->xml_hash) || vm->images.changed > r->index) {
+        return false;
+    }
+    while ((line = output_line(&output, &len)) != NULL) {
+        if ((value = line_value(line, &len, RESULT_record)) != NULL) {
+            buf_raw(&record, value, len);
+        }
+    }
+    buf_u8(&record, 0);
+    whole = !record.failed && record.len <= IMAGE_RECORD_MAX && image_list_is_valid((char *)record.data);
+    if (whole) {
+        tell(im, r, vm, (const char *)record.data, strcmp(end, "stopped") == 0);
+    }
+    buf_fini(&record);
+    return whole;
+}
+
+void images_told(struct image_watch *im, const struct run *r, const struct run_result *res)
+{
+    if (r->purpose == RUN_FOLLOW) {
+        look_soon(im);
+    }
+    /* A start that has failed may not have opened the files. */
+    if (r->purpose == RUN_JOB && res->started && im->replica->st->level >= IMAGES_LEVEL &&
+        (!job_row(r->job.kind)->brings_up || (res->code == 0 && !res->timed_out))) {
+        (void)take_record(im, r, res->output);
+    }
+}
+
+static void images_done(void *module, struct run *r, const struct run_result *res)
+{
+    struct image_watch *im = module;
+    const struct vm *vm = state_vm(im->replica->st, r->job.subject);
+    const char *at = res->started ? res->output : "", *line, *value;
+    char uuid[40];
+    size_t len;
+
+    if (vm != NULL && !take_record(im, r, at)) {
+        bool outdated = vm->images.changed > r->index || !hash_eq(vm->xml_hash, r->xml_hash);
+
+        if (outdated) {
+            noted_drop(&im->examined, vm->uuid);
+        } else {
+            noted_put(&im->examined, vm->uuid, IMAGES_RETRY);
+        }
+        if (res->timed_out || res->code != 0) {
+            base_log(im->base, LOG_L_INFO, "cannot check the disk images of VM '%s': %s", vm->name,
+                     res->reason);
+        }
+    }
+    while ((line = output_line(&at, &len)) != NULL) {
+        if ((value = line_value(line, &len, RESULT_changed)) != NULL) {
+            snprintf(uuid, sizeof uuid, "%.*s", (int)len, value);
+            noted_drop(&im->examined, uuid);
+        }
+    }
+    look_soon(im);
+    run_free(im->runs, r);
+}
+
+const struct probe images_probe = {
+    .fact = EV_VM_IMAGES,
+    .purpose = RUN_IMAGES,
+    .consider = images_consider,
+    .next_ms = images_next_ms,
+    .applied = images_applied,
+    .done = images_done,
+    .fini = images_fini,
+};

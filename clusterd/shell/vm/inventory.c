@@ -1,0 +1,495 @@
+#include "shell/vm/inventory.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/state_edit.h"
+
+#define LOOK_MIN_MS 100 /* between two that something asked for */
+#define LOOK_BUSY_MS                                                                                         \
+    1000 /* while jobs of ours, whose results tell, are what happens: one that was asked for waits */
+#define HANGS_MS     2000 /* one that takes so long waits for libvirt */
+#define PAUSE_MIN_MS 1000
+#define PAUSE_MAX_MS 10000
+
+/* ---- looking ---- */
+
+static bool is_here(const struct inventory *inv, const struct job *j)
+{
+    return job_row(j->kind)->subject == OF_VM &&
+           (j->node == inv->base->cfg.self || j->to == inv->base->cfg.self);
+}
+
+/* A job that moves, starts or ends a VM is at work on this node. */
+static bool is_busy(const struct inventory *inv)
+{
+    for (unsigned i = 0; i < inv->replica->st->jobs; i++) {
+        if (is_here(inv, &inv->replica->st->job[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* C3: no decision about this node's VMs before it has said, in this term, what it runs. */
+static bool term_unsaid(const struct inventory *inv)
+{
+    const struct node *n = replica_self(inv->replica);
+
+    return n != NULL && (n->state == NODE_JOINING || n->state == NODE_ONLINE) &&
+           n->inventory_term != inv->replica->st->term;
+}
+
+/* Another look is needed, after a growing pause. */
+static void look_again(struct inventory *inv, bool again)
+{
+    uint32_t pause = inv->pause_ms ? inv->pause_ms + PAUSE_MIN_MS : PAUSE_MIN_MS;
+
+    inv->pause_ms = !again ? 0 : pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS;
+    inv->due_ms = again ? inv->base->now + inv->pause_ms : 0;
+}
+
+void inventory_ask(struct inventory *inv, bool at_once)
+{
+    if (at_once || !inv->again) {
+        inv->asked_ms = at_once ? 0 : inv->base->now;
+    }
+    inv->again = true;
+}
+
+/* C1: a new VM cannot start until each node has reported whether it runs there. */
+static void ask_for_new_vm(struct inventory *inv, bool at_once)
+{
+    if (replica_adding_until_ms(inv->replica) != 0) {
+        inv->deferred = true;
+    } else {
+        inventory_ask(inv, at_once);
+    }
+}
+
+void inventory_start(struct inventory *inv)
+{
+    struct run_spec spec = {.agent = "VirtualMachine", .action = "inventory", .timeout_ms = AGENT_LOOK_MS};
+    struct run *r = run_new(inv->runs, RUN_INVENTORY);
+    struct params param = {0};
+
+    if (r == NULL) {
+        return;
+    }
+    inv->runs->inventory = true;
+    inv->runs->touches = 0;
+    inv->again = inv->deferred = false;
+    inv->index = inv->replica->applied;
+    inv->term = inv->replica->st->term;
+    inv->last_ms = inv->base->now;
+    params_put(&param, VM_PARAM(detail), "1");
+    if (lease_is_over(inv->lease)) { /* S2 cannot wait for a libvirt that hangs */
+        uint32_t least = replica_known(inv->replica)->opt.no_quorum_timeout_ms / 10;
+        uint32_t past = lease_past_ms(inv->lease);
+
+        spec.timeout_ms = past > least ? past : least;
+        params_put(&param, VM_PARAM(marks), "1");
+    }
+    if (inv->base->cfg.libvirt_run_dir != NULL) {
+        params_put(&param, VM_PARAM(libvirt_run_dir), "%s", inv->base->cfg.libvirt_run_dir);
+    }
+    if (inventory_owed(inv)) {
+        params_put(&param, VM_PARAM(definitions), "1");
+    }
+    if (inv->ended[0] != '\0') {
+        params_put(&param, VM_PARAM(ended), "%s", inv->ended);
+    }
+    if (run_agent(inv->runs, r, &spec, &param) != 0) {
+        run_free(inv->runs, r);
+        inv->runs->inventory = false;
+        look_again(inv, true);
+    }
+}
+
+/* When the next one is wanted: at once for the term's first, soon after shell_look, else at the interval;
+ * after one that left something open, after its pause. */
+static uint64_t due_ms(const struct inventory *inv)
+{
+    uint64_t regular = inv->last_ms + inv->replica->st->opt.monitor_interval_ms;
+    uint64_t deferred = inv->deferred ? replica_adding_until_ms(inv->replica) : NEVER;
+
+    regular = deferred < regular ? deferred : regular;
+    if (inv->again) {
+        uint64_t asked = inv->asked_ms + (inv->asked_ms && is_busy(inv) ? LOOK_BUSY_MS : 0);
+        uint64_t at = inv->last_ms + LOOK_MIN_MS > asked ? inv->last_ms + LOOK_MIN_MS : asked;
+
+        return at < regular ? at : regular;
+    }
+    if (inv->pause_ms > 0) {
+        return inv->due_ms < regular ? inv->due_ms : regular;
+    }
+    return term_unsaid(inv) ? 0 : regular;
+}
+
+bool inventory_owed(const struct inventory *inv)
+{
+    unsigned n;
+    struct vm *const *here = state_on(inv->replica->st, inv->base->cfg.self, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        if ((here[i]->unseen & NODE_BIT(inv->base->cfg.self)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool may_look(const struct inventory *inv)
+{
+    return !inv->runs->inventory && (!inv->base->leaving || inventory_owed(inv)) &&
+           replica_self(inv->replica) != NULL && replica_is_current(inv->replica) &&
+           !proposal_waits(inv->proposals, EV_INVENTORY) && !proposal_waits(inv->proposals, EV_VM_ENDED) &&
+           !proposal_waits(inv->proposals, EV_NODE_UP);
+}
+
+/* N2: nothing of ours runs here, and the end waits for all that runs: a libvirt that hangs would make it
+ * late, and the host, which goes off, would count as lost. */
+static void cancel_looks(struct inventory *inv)
+{
+    if (node_holds_vms(inv->replica->st, inv->base->cfg.self) || inventory_owed(inv) ||
+        lease_is_over(inv->lease)) {
+        return;
+    }
+    runs_cancel(inv->runs, RUN_FOLLOW);
+    if (inv->runs->inventory && inv->base->now >= inv->last_ms + HANGS_MS) {
+        runs_cancel(inv->runs, RUN_INVENTORY);
+    }
+}
+
+void inventory_consider(struct inventory *inv)
+{
+    if (inv->base->leaving) {
+        cancel_looks(inv);
+    }
+    if (may_look(inv) && inv->base->now >= due_ms(inv)) {
+        inventory_start(inv);
+    }
+}
+
+uint64_t inventory_next_ms(const struct inventory *inv)
+{
+    return may_look(inv) ? due_ms(inv) : NEVER;
+}
+
+/* ---- reporting ---- */
+
+/* A job of this session that the state knows, that runs here, or that brings the VM here: what an inventory
+ * says of it proves nothing. */
+static bool is_at_work(const struct inventory *inv, const struct vm *vm)
+{
+    const struct job *j = vm->job != 0 ? state_job(inv->replica->st, vm->job) : NULL;
+
+    return (j != NULL && is_here(inv, j)) || runs_touch(inv->runs, vm->uuid);
+}
+
+/* C4: its QEMU is gone, and its last writes may be in this host's memory alone. */
+static bool left_writes(const struct inventory *inv, const struct listing *list, const struct vm *vm)
+{
+    return listing_obs(list, vm->uuid) == OBS_ABSENT && writes_are_left(inv->writes, vm);
+}
+
+/* What may be said of one VM. While something of ours is, or was meanwhile, at work on it: nothing (C3). */
+static enum obs_state reported(const struct inventory *inv, const struct listing *list, const struct vm *vm)
+{
+    if (vm->changed > inv->index || is_at_work(inv, vm) || left_writes(inv, list, vm)) {
+        return OBS_UNKNOWN;
+    }
+    return listing_obs(list, vm->uuid);
+}
+
+/* Has what is left in the page cache written out; who runs begins anew. */
+static void consider_writes(struct inventory *inv, const struct listing *list, const struct vm *vm)
+{
+    if (listing_obs(list, vm->uuid) != OBS_ABSENT) {
+        writes_forget(inv->writes, vm->uuid);
+    } else if (left_writes(inv, list, vm) && !is_at_work(inv, vm)) {
+        writes_consider(inv->writes, vm);
+    }
+}
+
+/* It is gone without any order of the cluster's. Below level 3 it counts only where what is to be done
+ * depends on how it ended. */
+static bool end_matters(const struct inventory *inv, const struct listing *list, const struct vm *vm)
+{
+    const struct claim *c = vm_claim(vm, inv->base->cfg.self);
+
+    return c != NULL && c->obs != OBS_ABSENT && reported(inv, list, vm) == OBS_ABSENT &&
+           (inv->replica->st->level >= 3 ||
+            (vm->wanted == WANT_RUNNING && vm->op == vm_move_waits(inv->replica->st, vm) &&
+             vm->set.on_guest_shutdown == 0));
+}
+
+/* Notes those VMs whose end matters for another inventory, which tells of it. False when this one has done
+ * so. */
+static bool ask_for_ends(struct inventory *inv, const struct listing *list)
+{
+    char all[sizeof inv->ended] = "";
+    size_t len = 0;
+    bool new = false;
+    unsigned n;
+    struct vm *const *here = state_on(inv->replica->st, inv->base->cfg.self, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        const struct vm *vm = here[i];
+
+        /* So many at a time are no guests that shut down. */
+        if (len + sizeof vm->uuid + sizeof vm->name < sizeof all && end_matters(inv, list, vm)) {
+            new = new || strstr(inv->ended, vm->uuid) == NULL;
+            len += (size_t)snprintf(all + len, sizeof all - len, "%s %s ", vm->uuid, vm->name);
+        }
+    }
+    memcpy(inv->ended, all, sizeof all);
+    return new;
+}
+
+/* Says why a VM has ended. False: nothing is known of that, and the inventory tells that it is gone. */
+static bool tell_end(struct inventory *inv, const struct listing *list, const struct vm *vm)
+{
+    const struct listed_vm *end = listing_ended(list, vm->uuid);
+    struct event e;
+
+    if (end == NULL || inv->replica->st->level < 3) {
+        return false;
+    }
+    event_init(&e, EV_VM_ENDED);
+    e.node = inv->base->cfg.self;
+    e.index = inv->index;
+    e.flags = inv->ends_vms ? EVF_FORCE : 0;
+    snprintf(e.subject, sizeof e.subject, "%s", vm->name);
+    base_put(inv->base, &e, "cause", "%s", end->cause);
+    if (event_set_text(&e, end->why) != 0 || propose(inv->proposals, &e, 0) != 0) {
+        base_fail(inv->base, "cannot report to the cluster that VM '%s' has stopped", vm->name);
+    }
+    event_fini(&e);
+    return true;
+}
+
+/*
+ * libvirt has it, and does not know that it is the cluster's: it was started without clusterd, or would be by
+ * libvirt when this host boots (C3, S1). That is looked at in each inventory, so what fails is tried again.
+ */
+static void adopt(struct inventory *inv, const struct vm *vm)
+{
+    struct run *r = run_new(inv->runs, RUN_ADOPT);
+    struct params param = {0};
+
+    if (r == NULL) {
+        return;
+    }
+    base_log(inv->base, LOG_L_NOTICE,
+             "taking over VM '%s' from libvirt on this host: removing its persistent libvirt definition and "
+             "autostart",
+             vm->name);
+    if (run_vm_agent(inv->runs, r, vm, "adopt", AGENT_LOOK_MS, &param) != 0) {
+        run_free(inv->runs, r);
+    }
+}
+
+static const char *word(const struct inventory *inv, const struct listing *list, const struct vm *vm,
+                        enum obs_state obs)
+{
+    unsigned level = obs == OBS_PAUSED ? inv->replica->st->level : 0;
+
+    return level >= 3 && listing_suspended(list, vm->uuid)              ? "suspended"
+           : level >= NO_QUORUM_LEVEL && listing_halted(list, vm->uuid) ? "halted"
+                                                                        : obs_key(obs);
+}
+
+/* Neither the state nor libvirt has it on this node, which is true of most VMs in a large cluster. */
+static bool is_elsewhere(const struct inventory *inv, const struct listing *list, const struct vm *vm)
+{
+    return ((vm_claim_set(vm) | vm->unseen) & NODE_BIT(inv->base->cfg.self)) == 0 && vm->copy == NULL &&
+           !listing_has(list, vm->uuid);
+}
+
+/* Adds what is not absent to e. *differs: the state says something else; *open: something is unknown. */
+static int gather(struct inventory *inv, const struct listing *list, struct event *e, bool *differs,
+                  bool *open)
+{
+    for (unsigned i = 0; i < inv->replica->st->vms; i++) {
+        const struct vm *vm = inv->replica->st->vm[i];
+        const struct claim *c = vm_claim(vm, inv->base->cfg.self);
+        bool waits, copies = vm->copy != NULL && vm->copy->agent_on == inv->base->cfg.self && vm->job == 0;
+        enum obs_state obs;
+        int rc = 0;
+
+        if (is_elsewhere(inv, list, vm)) {
+            *open = *open || vm->changed > inv->index || is_at_work(inv, vm);
+            continue;
+        }
+        obs = reported(inv, list, vm);
+        waits = obs != OBS_UNKNOWN && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0 &&
+                firmware_waits(inv->firmware, vm);
+        consider_writes(inv, list, vm);
+        obs = waits ? OBS_UNKNOWN : obs;
+        if (obs == OBS_ABSENT && c != NULL && c->obs != OBS_ABSENT && tell_end(inv, list, vm) &&
+            (vm->unseen & NODE_BIT(inv->base->cfg.self)) == 0) {
+            continue;
+        }
+        if (obs != OBS_ABSENT && (obs != OBS_UNKNOWN || c != NULL || waits || copies ||
+                                  listing_obs(list, vm->uuid) != OBS_ABSENT)) {
+            rc = event_put(e, vm->uuid, word(inv, list, vm, obs));
+        } else if (obs == OBS_ABSENT && c != NULL && listing_shut_down(list, vm->uuid)) {
+            rc = event_put(e, vm->uuid, "shutdown");
+        }
+        if (rc != 0) {
+            return rc;
+        }
+        if ((obs == OBS_RUNNING && c == NULL) ||
+            (obs != OBS_UNKNOWN && (listing_autostart(list, vm->uuid) || listing_defined(list, vm->uuid)))) {
+            adopt(inv, vm);
+        }
+        if (vm->changed > inv->index && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0) {
+            ask_for_new_vm(inv, true); /* a command came in between, and its start waits for this word (C1) */
+        } else if (obs == OBS_UNKNOWN) {
+            *open = true;
+        } else if (copies || /* D3: an agent that outlived its job has ended */
+                   obs != (c != NULL ? c->obs : OBS_ABSENT) ||
+                   (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0 ||
+                   (c != NULL && c->arrived != 0)) { /* L1: known to be there only by our word */
+            *differs = true;
+        }
+    }
+    return 0;
+}
+
+static void report(struct inventory *inv, const struct listing *list)
+{
+    struct event e;
+    bool differs = false, open = false;
+
+    if (replica_self(inv->replica) == NULL || inv->term != inv->replica->st->term ||
+        !replica_is_current(inv->replica)) {
+        look_again(inv, false);
+        return;
+    }
+    if (inv->base->p.run.fence_orphans(inv->base->p.run.ctx)) {
+        look_again(inv, true);
+        return;
+    }
+    if (ask_for_ends(inv, list)) {
+        inventory_start(inv);
+        return;
+    }
+    event_init(&e, EV_INVENTORY);
+    e.node = inv->base->cfg.self;
+    e.index = inv->index;
+    e.num = inv->term;
+    e.flags = EVF_COMPLETE | (inv->ends_vms ? EVF_FORCE : 0);
+    if (gather(inv, list, &e, &differs, &open) != 0) {
+        base_log(inv->base, LOG_L_ERROR,
+                 "the list of VMs on this host is too large to report to the cluster");
+    } else if (term_unsaid(inv) || differs) {
+        propose(inv->proposals, &e, 0);
+    }
+    inv->ends_vms = inv->ends_vms && open;
+    event_fini(&e);
+    follow_consider(inv->follow, list);
+    look_again(inv, open);
+}
+
+/*
+ * N1: a node that is back waits for the end of the fence agent that an earlier daemon of this one had begun.
+ * That is known without libvirt, which may never answer: an inventory that is not complete says nothing of
+ * VMs.
+ */
+static void report_fences(struct inventory *inv)
+{
+    const struct state *st = inv->replica->st;
+    bool waited_for = false;
+    struct event e;
+
+    for (unsigned i = 0; i < st->jobs; i++) {
+        const struct job *j = &st->job[i];
+
+        waited_for = waited_for ||
+                     (j->node == inv->base->cfg.self && j->orphan && j->session != inv->base->cfg.session);
+    }
+    if (!waited_for || replica_self(inv->replica) == NULL || !replica_is_current(inv->replica) ||
+        st->level < 2 || inv->base->p.run.fence_orphans(inv->base->p.run.ctx)) {
+        return;
+    }
+    event_init(&e, EV_INVENTORY);
+    e.node = inv->base->cfg.self;
+    e.index = inv->index;
+    e.num = inv->term;
+    propose(inv->proposals, &e, 0);
+    event_fini(&e);
+}
+
+/* Where libvirt does not answer the agent fails, and says what QEMU processes there are all the same (S2). */
+static int read_output(const struct run_result *res, struct listing *list, struct err *err)
+{
+    static const char dead[] = "libvirt: unreachable\n";
+
+    if (!res->started || res->timed_out ||
+        (res->code != 0 && strncmp(res->output, dead, sizeof dead - 1) != 0)) {
+        return RC_FAILED;
+    }
+    return listing_parse(res->output, list, err);
+}
+
+int inventory_done(struct inventory *inv, const struct run_result *res, struct listing *found)
+{
+    struct err err = ERR_INIT;
+    int rc = read_output(res, found, &err);
+
+    inv->runs->inventory = false;
+    if (rc != 0 || res->code != 0) {
+        base_log(inv->base, LOG_L_WARNING, "VM inventory failed: %s", err.msg[0] ? err.msg : res->reason);
+    }
+    /* libvirt restarts: unknown, not absent */
+    inv->failed = rc != 0 || !found->reachable;
+    return rc;
+}
+
+void inventory_report(struct inventory *inv, const struct listing *found)
+{
+    if (inv->failed) {
+        report_fences(inv);
+        look_again(inv, true);
+    } else {
+        report(inv, found);
+    }
+}
+
+void inventory_adopted(struct inventory *inv, struct run *r, const struct run_result *res)
+{
+    if (!res->started || res->code != 0) {
+        base_log(inv->base, LOG_L_WARNING, "cannot bring libvirt VM %s under the cluster's control: %s",
+                 r->uuid, res->reason);
+    }
+    run_free(inv->runs, r);
+}
+
+/* REQ-F7: one that ran before it was added is to be compared with its definition, for who has added it waits.
+ */
+static bool has_found(const struct inventory *inv)
+{
+    unsigned n;
+    struct vm *const *here = state_on(inv->replica->st, inv->base->cfg.self, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        if (here[i]->found && vm_claim(here[i], inv->base->cfg.self) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void inventory_applied(struct inventory *inv, const struct event *e, const struct applied *a)
+{
+    if (e->kind == EV_INVENTORY && e->node == inv->base->cfg.self && a->rc == 0 && has_found(inv)) {
+        inventory_ask(inv, true);
+    } else if (e->kind == EV_INVENTORY && a->rc == 0 && inventory_owed(inv)) {
+        ask_for_new_vm(inv, false); /* it came too late to say that the VM does not run here */
+    }
+    if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_QUORUM_FORCED) && a->rc == 0) {
+        ask_for_new_vm(inv, true);
+    }
+}

@@ -1,0 +1,346 @@
+#include "shell/vm/listing.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/rc.h"
+#include "core/event.h"
+
+void listing_fini(struct listing *list)
+{
+    for (unsigned i = 0; i < list->n; i++) {
+        free(list->vm[i].why);
+    }
+    free(list->vm);
+    memset(list, 0, sizeof *list);
+}
+
+static int vm_cmp(const void *a, const void *b)
+{
+    return strcmp(((const struct listed_vm *)a)->uuid, ((const struct listed_vm *)b)->uuid);
+}
+
+static int uuid_cmp(const void *uuid, const void *vm)
+{
+    return strcmp(uuid, ((const struct listed_vm *)vm)->uuid);
+}
+
+static const struct listed_vm *find(const struct listing *list, const char *uuid)
+{
+    return list->n > 0 ? bsearch(uuid, list->vm, list->n, sizeof *list->vm, uuid_cmp) : NULL;
+}
+
+bool listing_has(const struct listing *list, const char *uuid)
+{
+    return find(list, uuid) != NULL;
+}
+
+enum obs_state listing_obs(const struct listing *list, const char *uuid)
+{
+    const struct listed_vm *vm = find(list, uuid);
+
+    return vm != NULL ? vm->obs : OBS_ABSENT;
+}
+
+bool listing_shut_down(const struct listing *list, const char *uuid)
+{
+    const struct listed_vm *vm = find(list, uuid);
+
+    return vm != NULL && vm->shut_down && vm->obs == OBS_ABSENT;
+}
+
+bool listing_defined(const struct listing *list, const char *uuid)
+{
+    const struct listed_vm *vm = find(list, uuid);
+
+    return vm != NULL && vm->defined;
+}
+
+bool listing_suspended(const struct listing *list, const char *uuid)
+{
+    const struct listed_vm *vm = find(list, uuid);
+
+    return vm != NULL && vm->suspended && vm->obs == OBS_PAUSED;
+}
+
+bool listing_halted(const struct listing *list, const char *uuid)
+{
+    const struct listed_vm *vm = find(list, uuid);
+
+    return vm != NULL && vm->halted && vm->obs == OBS_PAUSED;
+}
+
+const struct listed_vm *listing_ended(const struct listing *list, const char *uuid)
+{
+    const struct listed_vm *vm = find(list, uuid);
+
+    return vm != NULL && vm->cause[0] != '\0' && vm->obs == OBS_ABSENT ? vm : NULL;
+}
+
+bool listing_autostart(const struct listing *list, const char *uuid)
+{
+    const struct listed_vm *vm = find(list, uuid);
+
+    return vm != NULL && vm->autostart;
+}
+
+/* The next word of [*at, end), ended by a blank or the end; false when there is none. */
+static bool word(const char **at, const char *end, const char **w, size_t *len)
+{
+    while (*at < end && **at == ' ') {
+        (*at)++;
+    }
+    *w = *at;
+    while (*at < end && **at != ' ') {
+        (*at)++;
+    }
+    *len = (size_t)(*at - *w);
+    return *len > 0;
+}
+
+static bool word_is(const char *w, size_t len, const char *what)
+{
+    return len == strlen(what) && memcmp(w, what, len) == 0;
+}
+
+static bool uuid_valid(const char *w, size_t len)
+{
+    if (len != 36) {
+        return false;
+    }
+    for (size_t i = 0; i < len; i++) {
+        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
+
+        if (dash ? w[i] != '-' : !((w[i] >= '0' && w[i] <= '9') || (w[i] >= 'a' && w[i] <= 'f'))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Digits only, at most nine. */
+static bool number(const char *w, size_t len, unsigned *out)
+{
+    *out = 0;
+    for (size_t i = 0; i < len; i++) {
+        if (len > 9 || w[i] < '0' || w[i] > '9') {
+            return false;
+        }
+        *out = *out * 10 + (unsigned)(w[i] - '0');
+    }
+    return len > 0;
+}
+
+/* The agents' words beyond our own. What is on its way to another state is unknown until it is there. */
+static bool parse_state(const char *w, size_t len, enum obs_state *obs)
+{
+    static const char *const passing[] = {"unknown", "starting", "saving", "stopping"};
+
+    for (int o = OBS_ABSENT; o < OBS_COUNT; o++) {
+        if (word_is(w, len, obs_key((enum obs_state)o))) {
+            *obs = (enum obs_state)o;
+            return true;
+        }
+    }
+    for (size_t i = 0; i < sizeof passing / sizeof passing[0]; i++) {
+        if (word_is(w, len, passing[i])) {
+            *obs = OBS_UNKNOWN;
+            return true;
+        }
+    }
+    *obs = OBS_PAUSED; /* a crashed guest whose QEMU was kept: its memory is there, nothing runs */
+    return word_is(w, len, "crashed");
+}
+
+static bool hex(const char *w, size_t len, uint64_t *out)
+{
+    *out = 0;
+    for (size_t i = 0; i < len; i++) {
+        if (!isxdigit((unsigned char)w[i]) || *out > UINT64_MAX >> 4) {
+            return false;
+        }
+        *out = *out << 4 | (uint64_t)(w[i] <= '9' ? w[i] - '0' : (w[i] | 32) - 'a' + 10);
+    }
+    return true;
+}
+
+/* What stands as %XX becomes the byte again. Owned by the caller; NULL: no such text, or out of memory. */
+static char *unescape(const char *w, size_t len)
+{
+    char *text = malloc(len + 1);
+    uint64_t byte;
+    size_t n = 0;
+
+    for (size_t i = 0; text != NULL && i < len; i++) {
+        text[n++] = w[i];
+        if (w[i] == '%') {
+            if (len - i < 3 || !hex(w + i + 1, 2, &byte) || byte < ' ') {
+                free(text);
+                return NULL;
+            }
+            text[n - 1] = (char)byte;
+            i += 2;
+        }
+    }
+    if (text != NULL) {
+        text[n] = '\0';
+    }
+    return text;
+}
+
+/* Why it has ended: "cause=WORD", "why=TEXT". */
+static bool parse_end(const char *w, size_t len, struct listed_vm *vm)
+{
+    if (len > 6 && len - 6 < sizeof vm->cause && memcmp(w, "cause=", 6) == 0) {
+        memcpy(vm->cause, w + 6, len - 6);
+        vm->cause[len - 6] = '\0';
+        return true;
+    }
+    if (len > 4 && memcmp(w, "why=", 4) == 0 && vm->why == NULL) {
+        vm->why = unescape(w + 4, len - 4);
+        return vm->why != NULL;
+    }
+    return false;
+}
+
+/* The words at an inventory line's end, each of which may be there. */
+static bool parse_marks(const char *at, const char *end, struct listed_vm *vm)
+{
+    const char *w;
+    size_t len;
+
+    while (word(&at, end, &w, &len)) {
+        if (word_is(w, len, "marked")) {
+            vm->marked = true;
+        } else if (word_is(w, len, "autostart")) {
+            vm->autostart = true;
+        } else if (word_is(w, len, "defined")) {
+            vm->defined = true;
+        } else if (len > 4 && memcmp(w, "rev=", 4) == 0 && hex(w + 4, len - 4, &vm->rev)) {
+            continue;
+        } else if (!parse_end(w, len, vm)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool starts(const char *line, const char *end, const char *with)
+{
+    size_t len = strlen(with);
+
+    return (size_t)(end - line) >= len && memcmp(line, with, len) == 0;
+}
+
+/* "UUID STATE NAME pid=PID lock=free|held [rev=HEX] [marked] [autostart] [defined] [cause=WORD why=TEXT]" */
+static bool parse_vm(const char *at, const char *end, struct listed_vm *vm)
+{
+    const char *w;
+    size_t len;
+    unsigned pid;
+
+    if (!word(&at, end, &w, &len) || !uuid_valid(w, len)) {
+        return false;
+    }
+    memcpy(vm->uuid, w, len);
+    if (!word(&at, end, &w, &len)) {
+        return false;
+    }
+    vm->shut_down = word_is(w, len, "shutdown");
+    vm->suspended = word_is(w, len, "suspended");
+    vm->halted = word_is(w, len, "halted");
+    vm->obs = vm->suspended || vm->halted ? OBS_PAUSED : OBS_ABSENT;
+    if ((!vm->shut_down && !vm->suspended && !vm->halted && !parse_state(w, len, &vm->obs)) ||
+        !word(&at, end, &w, &len)) {
+        return false;
+    }
+    if (!word(&at, end, &w, &len) || len < 5 || memcmp(w, "pid=", 4) != 0) {
+        return false;
+    }
+    w += 4, len -= 4;
+    if (!number(*w == '-' ? w + 1 : w, *w == '-' ? len - 1 : len, &pid) || !word(&at, end, &w, &len)) {
+        return false;
+    }
+    if (!parse_marks(at, end, vm)) {
+        return false;
+    }
+    if (word_is(w, len, "lock=held")) {
+        vm->obs = OBS_UNKNOWN; /* C3: an agent that outlived its clusterd is at work on it */
+        return true;
+    }
+    return word_is(w, len, "lock=free");
+}
+
+static bool parse_line(struct listing *list, unsigned *cap, const char *line, const char *end, bool *ended)
+{
+    unsigned n;
+
+    if (starts(line, end, "end ")) {
+        *ended = true;
+        return number(line + 4, (size_t)(end - line) - 4, &n) && n == list->n;
+    }
+    if (!starts(line, end, "vm ") || list->n >= EVENT_KV_MAX) {
+        return false;
+    }
+    if (list->n == *cap) {
+        unsigned more = *cap ? 2 * *cap : 16;
+        struct listed_vm *vm = realloc(list->vm, more * sizeof *vm);
+
+        if (vm == NULL) {
+            return false;
+        }
+        list->vm = vm;
+        *cap = more;
+    }
+    memset(&list->vm[list->n], 0, sizeof list->vm[0]);
+    return parse_vm(line + 3, end, &list->vm[list->n++]); /* counted in any case: it may own a text */
+}
+
+static bool parse(const char *text, struct listing *list, unsigned *lines)
+{
+    unsigned cap = 0;
+    bool ended = false;
+
+    for (const char *line = text; *line != '\0';) {
+        const char *end = strchr(line, '\n');
+
+        if (end == NULL || ended) { /* cut, or something behind the end */
+            return false;
+        }
+        if (++*lines > 1) {
+            if (!parse_line(list, &cap, line, end, &ended)) {
+                return false;
+            }
+        } else if (word_is(line, (size_t)(end - line), "libvirt: ok")) {
+            list->reachable = true;
+        } else if (!word_is(line, (size_t)(end - line), "libvirt: unreachable")) {
+            return false;
+        }
+        line = end + 1;
+    }
+    return ended;
+}
+
+int listing_parse(const char *text, struct listing *out, struct err *err)
+{
+    unsigned lines = 0;
+
+    memset(out, 0, sizeof *out);
+    if (!parse(text, out, &lines)) {
+        listing_fini(out);
+        return err_set(err, RC_BAD_INPUT, "cannot parse line %u of the agent's list of VMs on this host",
+                       lines);
+    }
+    if (out->n > 1) {
+        qsort(out->vm, out->n, sizeof *out->vm, vm_cmp);
+    }
+    for (unsigned i = 1; i < out->n; i++) {
+        if (strcmp(out->vm[i - 1].uuid, out->vm[i].uuid) == 0) {
+            listing_fini(out);
+            return err_set(err, RC_BAD_INPUT, "the agent's list of VMs on this host contains a VM twice");
+        }
+    }
+    return 0;
+}

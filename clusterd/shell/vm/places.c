@@ -1,0 +1,488 @@
+#include "shell/vm/places.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/processor.h"
+#include "shell/run/agent_output.h"
+
+#define LOOK_MS     60000
+#define HASH_MS     600000 /* the checksum of a large file takes its time */
+#define BATCH_MIN   8
+#define BATCH_MS    60000                           /* what takes longer is checked singly */
+#define HUNG_MS     60000                           /* an older agent no longer holds up other checks */
+#define BATCH_UUID  "00000000-0000-0000-0000-%012u" /* names the file with its definitions */
+#define AGENTS_MAX  8                               /* including those that hang */
+#define SLOW_ROUNDS 10
+#define FORGOTTEN   2 /* in `known`, whose keys are odd */
+
+static void places_fini(void *module)
+{
+    struct places *p = module;
+
+    free(p->due);
+    free(p->known);
+    bridges_fini(&p->bridges);
+}
+
+/* ---- which definitions were looked at ---- */
+
+static uint64_t *slot(const struct places *p, uint64_t key)
+{
+    uint64_t i = key & (p->known_cap - 1);
+
+    while (p->known[i] != 0 && p->known[i] != key) {
+        i = (i + 1) & (p->known_cap - 1);
+    }
+    return &p->known[i];
+}
+
+static uint64_t key_of(const struct vm *vm)
+{
+    return vm->xml_hash.lo | 1;
+}
+
+static bool is_known(const struct places *p, const struct vm *vm)
+{
+    return p->known_cap > 0 && *slot(p, key_of(vm)) != 0;
+}
+
+/* Those of definitions that are gone go when it grows. */
+static void know(struct places *p, const struct vm *vm)
+{
+    struct places more = {.known_cap = 64};
+
+    if (2 * p->knowns >= p->known_cap) {
+        while (more.known_cap < 4 * (p->replica->st->vms + 1)) {
+            more.known_cap *= 2;
+        }
+        more.known = calloc(more.known_cap, sizeof *more.known);
+        if (more.known == NULL) {
+            return; /* it is looked at again */
+        }
+        for (unsigned i = 0; i < p->replica->st->vms; i++) {
+            const struct vm *other = p->replica->st->vm[i];
+
+            if (is_known(p, other) && *slot(&more, key_of(other)) == 0) {
+                *slot(&more, key_of(other)) = key_of(other);
+                more.knowns++;
+            }
+        }
+        free(p->known);
+        p->known = more.known;
+        p->known_cap = more.known_cap;
+        p->knowns = more.knowns;
+    }
+    if (!is_known(p, vm)) {
+        *slot(p, key_of(vm)) = key_of(vm);
+        p->knowns++;
+    }
+}
+
+/* The VM may get a definition that it had before, and what the nodes said about that one is gone. */
+static void forget(struct places *p, struct hash definition)
+{
+    uint64_t *known = p->known_cap > 0 ? slot(p, definition.lo | 1) : NULL;
+
+    if (known != NULL && *known != 0) {
+        *known = FORGOTTEN;
+    }
+}
+
+/* ---- looking ---- */
+
+/* For a VM that is not in the list yet. */
+static void append_due(struct places *p, const struct vm *vm)
+{
+    if (vm->abroad == ABROAD_COMES) {
+        return; /* its disks are still to come */
+    }
+    if (p->dues == p->cap) {
+        unsigned cap = p->cap > 0 ? 2 * p->cap : 16;
+        char(*due)[40] = realloc(p->due, cap * sizeof *due);
+
+        if (due == NULL) {
+            return; /* the next start says what is missing */
+        }
+        p->due = due;
+        p->cap = cap;
+    }
+    memcpy(p->due[p->dues++], vm->uuid, sizeof *p->due);
+}
+
+static void add_due(struct places *p, const struct vm *vm)
+{
+    for (unsigned i = 0; i < p->dues; i++) {
+        if (strcmp(p->due[i], vm->uuid) == 0) {
+            return;
+        }
+    }
+    append_due(p, vm);
+}
+
+/* VMs that a missing feature keeps off this node go last, because the list is taken from its end. */
+static void make_all_due(struct places *p)
+{
+    const struct state *st = p->replica->st;
+
+    p->dues = 0;
+    for (unsigned pass = 0; pass < 2; pass++) {
+        for (unsigned i = 0; i < st->vms; i++) {
+            if (((st->vm[i]->lacks_feature & NODE_BIT(p->base->cfg.self)) != 0) == (pass == 1)) {
+                append_due(p, st->vm[i]);
+            }
+        }
+    }
+}
+
+static void look(struct places *p, const struct vm *vm)
+{
+    struct run_spec spec = {.agent = "VirtualMachine", .action = "needs", .timeout_ms = HASH_MS};
+    const char *offers = node_offers(p->replica->st, p->base->cfg.self);
+    struct run *r = run_new(p->runs, RUN_PLACES);
+    struct params param = {0};
+
+    if (r == NULL) {
+        return;
+    }
+    know(p, vm);
+    if (offers[0] != '\0') {
+        params_put(&param, VM_PARAM(offers), "%s", offers);
+    }
+    run_vm_look(p->runs, r, vm, &spec, &param);
+}
+
+/* Every node checks every VM. With an agent for each, 8,000 new VMs would cost 64 nodes half a million
+ * processes. */
+static void look_at_batch(struct places *p, struct places_batch *b)
+{
+    struct run_spec spec = {.agent = "VirtualMachine", .action = "needs-many", .timeout_ms = BATCH_MS};
+    const char *offers = node_offers(p->replica->st, p->base->cfg.self);
+    struct run *r = run_new(p->runs, RUN_PLACES);
+    struct params param = {0};
+    struct buf xml = BUF_INIT;
+    const unsigned dues = p->dues;
+    char uuid[40];
+
+    if (r == NULL) {
+        return;
+    }
+    for (b->n = 0; p->dues > 0 && b->n < DEFINITIONS_MAX;) {
+        const struct vm *vm = state_vm_by_uuid(p->replica->st, p->due[--p->dues]);
+
+        if (vm != NULL) {
+            know(p, vm);
+            memcpy(b->vm[b->n].uuid, vm->uuid, sizeof vm->uuid);
+            b->vm[b->n++].xml_hash = vm->xml_hash;
+            buf_raw(&xml, vm->xml, strlen(vm->xml));
+            buf_u8(&xml, DEFINITION_END);
+        }
+    }
+    buf_u8(&xml, 0);
+    (void)snprintf(uuid, sizeof uuid, BATCH_UUID, (unsigned)(b - p->batch) + 1);
+    spec.xml_uuid = uuid;
+    spec.xml = xml.failed ? "" : (const char *)xml.data;
+    if (offers[0] != '\0') {
+        params_put(&param, VM_PARAM(offers), "%s", offers);
+    }
+    if (run_agent(p->runs, r, &spec, &param) == 0) {
+        b->run = r;
+    } else {
+        run_free(p->runs, r);
+        p->singly = dues - p->dues;
+        p->dues = dues;
+    }
+    buf_fini(&xml);
+}
+
+static struct places_batch *batch_of(struct places *p, const struct run *r)
+{
+    for (unsigned i = 0; i < PLACES_AT_ONCE; i++) {
+        if (p->batch[i].run == r) {
+            return &p->batch[i];
+        }
+    }
+    return NULL;
+}
+
+static void look_at_next(struct places *p)
+{
+    struct places_batch *unused = p->dues >= BATCH_MIN && p->singly == 0 ? batch_of(p, NULL) : NULL;
+    const struct vm *vm;
+
+    if (unused != NULL) {
+        look_at_batch(p, unused);
+        return;
+    }
+    p->singly -= p->singly > 0;
+    vm = state_vm_by_uuid(p->replica->st, p->due[--p->dues]);
+    if (vm != NULL) {
+        look(p, vm);
+    }
+}
+
+/* An agent may hang on a host file for HASH_MS. Other VMs must not wait that long for their check (L1). */
+static bool may_start_agent(const struct places *p)
+{
+    unsigned all = 0, recent = 0;
+
+    for (const struct run *r = p->runs->first; r != NULL; r = r->next) {
+        all += r->purpose == RUN_PLACES;
+        recent += r->purpose == RUN_PLACES && p->base->now < r->created_ms + HUNG_MS;
+    }
+    return recent < PLACES_AT_ONCE && all < AGENTS_MAX;
+}
+
+/* What was there before this daemon was looked at by the one before, unless something of it is a host's. */
+static void begin(struct places *p)
+{
+    if (!p->began) {
+        bridges_begin(&p->bridges, p->base->now);
+    }
+    for (unsigned i = 0; i < p->replica->st->vms && !p->began; i++) {
+        know(p, p->replica->st->vm[i]);
+    }
+    p->began = true;
+}
+
+static bool is_tied_by_more_than_features(const struct state *st, const struct vm *vm)
+{
+    node_set to;
+    bool tied = vm_is_tied(st, vm, &to, NULL);
+
+    for (uint32_t id = 1; id <= NODES_MAX && tied; id++) {
+        if (state_node(st, id) != NULL && ((to | vm->lacks_feature) & NODE_BIT(id)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Two cases can affect thousands of VMs, and are checked seldom. Block devices that are the same everywhere
+ * are checked at each start anyway, and missing features whenever this host's offers change. */
+static bool is_its_round(const struct places *p, const struct vm *vm)
+{
+    const struct state *st = p->replica->st;
+    const node_set self = NODE_BIT(p->base->cfg.self);
+    bool slow = p->rounds % SLOW_ROUNDS == 0;
+
+    if (vm_device(st, vm) == NULL) {
+        return vm_takes_of_host(vm) || (slow && (vm->lacks_feature & self) != 0);
+    }
+    return slow || (vm_hosts_silent(st, vm) & self) != 0 || is_tied_by_more_than_features(st, vm);
+}
+
+static void has_changed(void *arg, const struct vm *vm)
+{
+    add_due(arg, vm);
+}
+
+static void places_consider(void *module)
+{
+    struct places *p = module;
+    const struct state *st = p->replica->st;
+
+    begin(p);
+    bridges_look(&p->bridges, p->base, st, has_changed, p); /* REQ-L10 */
+    for (unsigned i = 0; p->base->now >= p->look_ms && i < st->vms; i++) {
+        if (is_its_round(p, st->vm[i])) {
+            add_due(p, st->vm[i]);
+        }
+    }
+    if (p->base->now >= p->look_ms) {
+        p->look_ms = p->base->now + LOOK_MS;
+        p->rounds++;
+    }
+    while (p->dues > 0 && may_start_agent(p) && !p->base->failed &&
+           (p->dues >= DEFINITIONS_MAX || replica_adding_until_ms(p->replica) == 0)) {
+        look_at_next(p);
+    }
+}
+
+static uint64_t places_next_ms(const void *module)
+{
+    const struct places *p = module;
+    uint64_t bridges_ms = bridges_next_ms(&p->bridges, p->base);
+    uint64_t added_ms = p->dues > 0 ? replica_adding_until_ms(p->replica) : 0;
+    uint64_t next = bridges_ms < p->look_ms ? bridges_ms : p->look_ms;
+
+    return added_ms != 0 && added_ms < next ? added_ms : next;
+}
+
+/* An entry was applied: definitions that it has changed are looked at. */
+static void places_applied(void *module, const struct event *e)
+{
+    struct places *p = module;
+    const struct state *st = p->replica->st;
+    const bool all = st->touched_all || st->touched_cluster; /* also finds VMs that came with a snapshot */
+
+    if (p->began && (e->kind == EV_LEVEL || (e->kind == EV_NODE_OFFERS && e->node == p->base->cfg.self))) {
+        make_all_due(p);
+        return;
+    }
+    for (unsigned i = 0; p->began && i < (all ? st->vms : st->touches); i++) {
+        const struct vm *vm = all ? st->vm[i] : st->touched[i];
+
+        if (vm->next != NULL) {
+            forget(p, vm->next->xml_hash);
+        }
+        if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_CMD_VM_EDIT ||
+             (e->kind == EV_VM_DISKS && vm_device(st, vm) != NULL)) && /* it may return to an earlier disk */
+            strcmp(e->subject, vm->name) == 0) {
+            forget(p, vm->xml_hash);
+        }
+        if (!is_known(p, vm) && vm->abroad != ABROAD_COMES) {
+            know(p, vm); /* every node's inventory touches a new VM, and must not search the list again */
+            add_due(p, vm);
+        }
+    }
+}
+
+void places_doubt(struct places *p, const struct vm *vm)
+{
+    if (probe_may_run(&places_probe, p->runs)) {
+        add_due(p, vm);
+    }
+}
+
+/* ---- what was seen ---- */
+
+/* Fills e from what the agent has printed. False: it has not said all. */
+static bool read_output(const struct run_result *res, unsigned level, struct event *e)
+{
+    char lacks[TEXT_SIZE] = "", value[TEXT_SIZE];
+    bool whole = output_value(res->output, RESULT_needs, value, sizeof value);
+    int rc = 0;
+
+    if (output_value(res->output, RESULT_lacks, lacks, sizeof lacks)) {
+        e->num = 1;
+        rc = event_set_text(e, lacks);
+    }
+    return whole && rc == 0 && output_copy(res->output, TO_HOST, level, e) == 0;
+}
+
+/* Nodes below level 7 word this reason differently. Keep the stored text, or old and new nodes would
+ * overwrite each other's in every round. False: out of memory. */
+static bool keep_fixed_text(const struct state *st, const struct vm *vm, struct event *e)
+{
+    for (unsigned i = 0; st->level < 7 && vm->fixed[0] != '\0' && i < e->kvs; i++) {
+        if (strcmp(e->kv[i].key, "fixed") == 0) {
+            char *stored = strdup(vm->fixed);
+
+            if (stored == NULL) {
+                return false;
+            }
+            free(e->kv[i].value);
+            e->kv[i].value = stored;
+        }
+    }
+    return true;
+}
+
+/* The cluster waits for what each node says of a new VM's block devices (D1, L2). */
+static void tell_unknown(struct places *p, const struct vm *vm, const char *reason)
+{
+    char text[TEXT_SIZE];
+    const struct event e = {.kind = EV_VM_HOST, .num = 1};
+
+    snprintf(text, sizeof text,
+             "the node cannot determine which block device the VM's disk refers to: %.300s", reason);
+    if ((vm_hosts_silent(p->replica->st, vm) & NODE_BIT(p->base->cfg.self)) != 0 &&
+        propose_about(p->proposals, vm->name, &e, text) != 0) {
+        base_fail(p->base,
+                  "cannot report to the cluster whether this host has the files, devices and networks that "
+                  "VM '%s' needs",
+                  vm->name);
+    }
+}
+
+/* xml_hash: of the definition that the agent was given. */
+static void take_result(struct places *p, const struct run *r, const struct vm *vm, struct hash xml_hash,
+                        const struct run_result *res)
+{
+    struct event e;
+
+    if (vm == NULL || !hash_eq(vm->xml_hash, xml_hash) || r->cancelled) {
+        return; /* it is another one by now, and was looked at as such */
+    }
+    event_init(&e, EV_VM_HOST);
+    e.node = p->base->cfg.self;
+    e.index = r->index;
+    snprintf(e.subject, sizeof e.subject, "%s", vm->name);
+    if (!res->started || res->timed_out || res->code != 0 || !read_output(res, p->replica->st->level, &e) ||
+        !keep_fixed_text(p->replica->st, vm, &e)) {
+        base_log(p->base, LOG_L_WARNING,
+                 "cannot check whether this host has the files, devices and networks that VM '%s' needs: %s",
+                 vm->name, res->reason);
+        tell_unknown(p, vm, res->reason);
+    } else if (vm_host_differs(p->replica->st, vm, &e) && propose(p->proposals, &e, 0) != 0) {
+        base_fail(p->base,
+                  "cannot report to the cluster whether this host has the files, devices and networks that "
+                  "VM '%s' needs",
+                  vm->name);
+    }
+    event_fini(&e);
+}
+
+/* The lines between "vm: UUID" and the next such line, if they are complete. The caller frees them. */
+static char *section_of(const char *output, const char *uuid)
+{
+    char head[64], end[32], *section;
+    const char *at, *next;
+
+    (void)snprintf(head, sizeof head, "vm: %s\n", uuid);
+    at = strstr(output, head);
+    if (at == NULL) {
+        return NULL;
+    }
+    next = strstr(at, "\nvm: ");
+    section = next != NULL ? strndup(at, (size_t)(next + 1 - at)) : strdup(at);
+    if (section != NULL && !output_value(section, RESULT_needs, end, sizeof end)) {
+        free(section);
+        return NULL;
+    }
+    return section;
+}
+
+/* A VM without a result gets an agent of its own, which has more time and reports why it fails. */
+static void take_batch(struct places *p, struct places_batch *b, const struct run_result *res)
+{
+    for (unsigned i = 0; i < b->n && !b->run->cancelled; i++) {
+        const struct vm *vm = state_vm_by_uuid(p->replica->st, b->vm[i].uuid);
+        char *section = vm != NULL && res->started ? section_of(res->output, vm->uuid) : NULL;
+
+        if (section != NULL) {
+            take_result(p, b->run, vm, b->vm[i].xml_hash,
+                        &(struct run_result){.started = true, .output = section});
+        } else if (vm != NULL) {
+            add_due(p, vm);
+            p->singly++;
+        }
+        free(section);
+    }
+    b->run = NULL;
+}
+
+static void places_done(void *module, struct run *r, const struct run_result *res)
+{
+    struct places *p = module;
+    struct places_batch *b = batch_of(p, r);
+
+    if (b != NULL) {
+        take_batch(p, b, res);
+    } else {
+        take_result(p, r, state_vm(p->replica->st, r->job.subject), r->xml_hash, res);
+    }
+    run_free(p->runs, r);
+}
+
+const struct probe places_probe = {
+    .fact = EV_VM_HOST,
+    .purpose = RUN_PLACES,
+    .consider = places_consider,
+    .next_ms = places_next_ms,
+    .applied = places_applied,
+    .done = places_done,
+    .fini = places_fini,
+};
