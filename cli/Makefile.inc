@@ -7,91 +7,100 @@ clusterctl_LDADD = libcli.a libservice.a libjson.a libcommands.a libdomain.a lib
 
 noinst_LIBRARIES += libcli.a
 libcli_a_SOURCES = \
-	cli/arrival.c cli/arrival.h \
-	cli/ask.c cli/ask.h \
-	cli/available.c cli/available.h \
-	cli/changes.c cli/changes.h \
 	cli/cli.h \
-	cli/client.c cli/client.h \
 	cli/cmd/alert.c \
 	cli/cmd/arm.c \
+	cli/cmd/available.c cli/cmd/available.h \
 	cli/cmd/backup.c \
+	cli/cmd/changes.c cli/cmd/changes.h \
 	cli/cmd/cluster.c \
 	cli/cmd/config.c \
 	cli/cmd/events.c \
 	cli/cmd/explain.c \
-	cli/cmd/load.c cli/load.h \
-	cli/cmd/update.c cli/update_text.c cli/update_text.h \
 	cli/cmd/failover.c \
-	cli/cmd/seed.c \
-	cli/cmd/fence.c cli/cmd/fence_agents.c \
+	cli/cmd/fence.c \
+	cli/cmd/fence_agent.c cli/cmd/fence_agent.h \
+	cli/cmd/fence_agents.c \
+	cli/cmd/load.c cli/cmd/load.h \
 	cli/cmd/metrics.c \
+	cli/cmd/network.c \
 	cli/cmd/node.c \
 	cli/cmd/ops.c \
 	cli/cmd/option.c \
+	cli/cmd/parameters.c cli/cmd/parameters.h \
 	cli/cmd/quorum.c \
 	cli/cmd/replica.c \
 	cli/cmd/rule.c \
-	cli/cmd/network.c \
+	cli/cmd/seed.c \
 	cli/cmd/site.c \
 	cli/cmd/status.c \
 	cli/cmd/trial.c \
+	cli/cmd/update.c \
 	cli/cmd/validate.c \
 	cli/cmd/vm.c \
 	cli/cmd/vm_add.c \
 	cli/cmd/vm_console.c \
 	cli/cmd/vm_edit.c \
 	cli/cmd/volume.c \
-	cli/cmd/witness.c \
-	cli/complete.c \
+	cli/cmd/volume_agents.c cli/cmd/volume_agents.h \
+	cli/cmd/witness.c cli/cmd/witness.h \
+	cli/cmd/witness_place.c \
 	cli/config/cluster.c \
-	cli/config/diff.c cli/config/diff.h cli/config/diff_site.c \
-	cli/config/domain.c cli/config/domain_text.c \
+	cli/config/diff.c cli/config/diff.h \
+	cli/config/diff_site.c \
+	cli/config/domain.c \
+	cli/config/domain_text.c \
 	cli/config/export.c \
 	cli/config/faults.c \
 	cli/config/file.c \
 	cli/config/model.c cli/config/model.h \
+	cli/config/order.c cli/config/order.h \
 	cli/config/schema.c \
 	cli/config/try.c \
-	cli/editor.c cli/editor.h \
-	cli/external.c cli/external.h \
-	cli/from_host.c cli/from_host.h \
-	cli/fence_agent.c cli/fence_agent.h \
-	cli/volume_agents.c cli/volume_agents.h \
-	cli/find.c \
 	cli/handlers.c \
-	cli/help.c \
+	cli/host/ask.c cli/host/ask.h \
+	cli/host/libvirt.c cli/host/libvirt.h \
+	cli/host/ssh.c cli/host/ssh.h \
 	cli/import/alerts.c \
 	cli/import/fences.c \
 	cli/import/import.c cli/import/import.h \
 	cli/import/options.c \
+	cli/import/orders.c \
 	cli/import/released.c \
 	cli/import/remarks.c \
-	cli/import/orders.c cli/import/rules.c cli/import/stack.c cli/import/stack.h \
+	cli/import/rules.c \
+	cli/import/stack.c cli/import/stack.h \
 	cli/import/vms.c \
 	cli/import/volumes.c \
-	cli/install.c cli/install.h \
-	cli/libvirt.c cli/libvirt.h \
-	cli/line.c \
-	cli/lists.c cli/lists.h \
-	cli/local_disks.c cli/local_disks.h \
-	cli/manual.c \
-	cli/copy_method.c cli/copy_method.h \
-	cli/measure.c cli/measure.h \
-	cli/metrics.c cli/metrics.h \
-	cli/names.c cli/names.h \
-	cli/nearest.c \
-	cli/order.c cli/order.h \
-	cli/images.c cli/images.h \
-	cli/outcome.c cli/outcome.h \
-	cli/output/output.c cli/output/output.h cli/output/table.c cli/output/text.c cli/output/xml.c \
-	cli/plan_text.c cli/plan_text.h \
-	cli/progress.c cli/progress.h \
-	cli/query.c cli/query.h \
-	cli/parameters.c cli/parameters.h \
+	cli/output/output.c cli/output/output.h \
+	cli/output/table.c \
+	cli/output/text.c \
+	cli/output/xml.c \
+	cli/parse/complete.c \
+	cli/parse/find.c \
+	cli/parse/help.c \
+	cli/parse/line.c \
+	cli/parse/manual.c \
+	cli/parse/nearest.c \
 	cli/read_file.c cli/read_file.h \
-	cli/received.c cli/received.h \
-	cli/recoveries/recoveries.c cli/recoveries/recoveries.h cli/recoveries/ask.c cli/recoveries/json.c cli/recoveries/text.c \
+	cli/recoveries/ask.c \
+	cli/recoveries/json.c \
+	cli/recoveries/recoveries.c cli/recoveries/recoveries.h \
+	cli/recoveries/text.c \
+	cli/replica/arrival.c cli/replica/arrival.h \
+	cli/replica/received.c cli/replica/received.h \
+	cli/replica/replica_runner.c cli/replica/replica_runner.h \
+	cli/replica/replica_storage.c cli/replica/replica_storage.h \
+	cli/replica/switch.c cli/replica/switch.h \
+	cli/replica/to_site.c cli/replica/to_site.h \
+	cli/request/client.c cli/request/client.h \
+	cli/request/names.c cli/request/names.h \
+	cli/request/outcome.c cli/request/outcome.h \
+	cli/request/progress.c cli/request/progress.h \
+	cli/request/query.c cli/request/query.h \
+	cli/request/timestamp.c cli/request/timestamp.h \
+	cli/request/value.c cli/request/value.h \
+	cli/request/wait.c cli/request/wait.h \
 	cli/setup/address.c cli/setup/address.h \
 	cli/setup/decide.c cli/setup/decide.h \
 	cli/setup/forecast.c cli/setup/forecast.h \
@@ -102,10 +111,6 @@ libcli_a_SOURCES = \
 	cli/setup/roles.c cli/setup/roles.h \
 	cli/setup/secrets.c cli/setup/secrets.h \
 	cli/setup/setup.c cli/setup/setup.h \
-	cli/setup/totem.c cli/setup/totem.h \
-	cli/replica_runner.c cli/replica_runner.h \
-	cli/ssh.c cli/ssh.h \
-	cli/storage.c cli/storage.h \
 	cli/validate/cluster.c cli/validate/cluster.h \
 	cli/validate/compare.c cli/validate/compare.h \
 	cli/validate/findings.c cli/validate/findings.h \
@@ -127,18 +132,26 @@ libcli_a_SOURCES = \
 	cli/validate/judge_watchdog.c \
 	cli/validate/listing.c cli/validate/listing.h \
 	cli/validate/reach.c cli/validate/reach.h \
-	cli/validate/report.c cli/validate/report.h cli/validate/report_html.c \
+	cli/validate/report.c cli/validate/report.h \
+	cli/validate/report_html.c \
 	cli/validate/ring.c cli/validate/ring.h \
 	cli/validate/timing.c cli/validate/timing.h \
+	cli/validate/totem.c cli/validate/totem.h \
 	cli/validate/validate.c cli/validate/validate.h \
 	cli/validate/ways.c cli/validate/ways.h \
-	cli/replica_storage.c cli/replica_storage.h \
-	cli/timestamp.c cli/timestamp.h \
-	cli/to_site.c cli/to_site.h \
-	cli/switch.c cli/switch.h \
-	cli/value.c cli/value.h \
-	cli/wait.c cli/wait.h \
-	cli/witness.h cli/witness_place.c
+	cli/view/lists.c cli/view/lists.h \
+	cli/view/metrics.c cli/view/metrics.h \
+	cli/view/plan_text.c cli/view/plan_text.h \
+	cli/view/update_text.c cli/view/update_text.h \
+	cli/vm/copy_method.c cli/vm/copy_method.h \
+	cli/vm/disk_images.c cli/vm/disk_images.h \
+	cli/vm/editor.c cli/vm/editor.h \
+	cli/vm/external.c cli/vm/external.h \
+	cli/vm/from_host.c cli/vm/from_host.h \
+	cli/vm/install.c cli/vm/install.h \
+	cli/vm/local_disks.c cli/vm/local_disks.h \
+	cli/vm/measure.c cli/vm/measure.h \
+	cli/vm/storage.c cli/vm/storage.h
 nodist_libcli_a_SOURCES = cli/configuration_rng.h
 libcli_a_CPPFLAGS = $(clusterctl_CPPFLAGS)
 libcli_a_CFLAGS = $(clusterctl_CFLAGS)

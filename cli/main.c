@@ -1,9 +1,9 @@
 /* main.c - clusterctl: reads the command line, and runs the one command that it names. */
 #include "config.h"
 
-#include "ask.h"
+#include "host/ask.h"
 #include "cli.h"
-#include "names.h"
+#include "request/names.h"
 
 #include <assert.h>
 #include <stdio.h>

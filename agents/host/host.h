@@ -6,7 +6,7 @@
  *
  * Both are one JSON object; the answer is {"rc": 0, "result": {…}} or {"rc": …, "error": {…}}, as clusterd's
  * are (docs/formats.md). clusterctl runs it here, over SSH as `clusterctl _host ACTION`, and through clusterd
- * on the nodes of its own cluster (cli/ask.h).
+ * on the nodes of its own cluster (cli/host/ask.h).
  *
  * To add a topic to what is looked at: its function in one of the files inspect*.c, its row in inspect.c, and
  * what is made of it in cli/validate/judge_TOPIC.c.

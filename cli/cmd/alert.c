@@ -1,9 +1,9 @@
 /* alert.c - alerts: who is told of what happens. */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
 #include "parameters.h"
-#include "query.h"
+#include "request/query.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* arm.c - high availability paused and resumed (N4). */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 #include <inttypes.h>
 #include <stdint.h>

@@ -8,13 +8,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "arrival.h"
+#include "replica/arrival.h"
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "query.h"
-#include "received.h"
-#include "replica_runner.h"
+#include "request/query.h"
+#include "replica/received.h"
+#include "replica/replica_runner.h"
 
 #define WAIT_MS  600000 /* for others who are at work on the VM, unless --timeout says otherwise */
 #define LOOK_MS  30000

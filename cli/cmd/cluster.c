@@ -1,7 +1,7 @@
 /* cluster.c - how a cluster comes to be, and grows. */
 #include "cli.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "setup/setup.h"
 
 #include <inttypes.h>

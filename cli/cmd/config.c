@@ -1,14 +1,14 @@
 /* config.c - the whole configuration as one XML document. */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "config/diff.h"
 #include "config/model.h"
-#include "images.h"
+#include "vm/disk_images.h"
 #include "import/import.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "validate/listing.h"
-#include "wait.h"
+#include "request/wait.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 /* events.c - the audit trail. */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "recoveries/recoveries.h"
 
 #include <inttypes.h>

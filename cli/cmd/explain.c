@@ -1,9 +1,9 @@
 /* explain.c - why a VM or a node is as it is. */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "common/units.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "recoveries/recoveries.h"
 
 #include <stdio.h>

@@ -4,13 +4,13 @@
 #include <string.h>
 #include <time.h>
 
-#include "arrival.h"
-#include "client.h"
+#include "replica/arrival.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "query.h"
-#include "received.h"
-#include "switch.h"
-#include "wait.h"
+#include "request/query.h"
+#include "replica/received.h"
+#include "replica/switch.h"
+#include "request/wait.h"
 #include "common/units.h"
 
 #define ALIVE_MS 600000 /* a site that has sent something since may be alive */

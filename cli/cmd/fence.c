@@ -1,11 +1,11 @@
 /* fence.c - fence devices: how a lost node is switched off. */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "fence_agent.h"
 #include "output/output.h"
 #include "parameters.h"
-#include "query.h"
-#include "wait.h"
+#include "request/query.h"
+#include "request/wait.h"
 
 #include "core/fence/fence.h"
 

@@ -1,6 +1,6 @@
 /* fence_agents.c - which kinds of fence devices there are, and what each has to be told. */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "fence_agent.h"
 #include "output/output.h"
 

@@ -1,11 +1,11 @@
 /* load.c - the measured load, and balancing it. */
 #include "load.h"
 
-#include "client.h"
+#include "request/client.h"
 #include "common/units.h"
 #include "output/output.h"
-#include "query.h"
-#include "wait.h"
+#include "request/query.h"
+#include "request/wait.h"
 
 #include <inttypes.h>
 #include <stdio.h>

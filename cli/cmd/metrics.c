@@ -1,7 +1,7 @@
 /* metrics.c - what Prometheus collects of this node. */
 #include "cli.h"
-#include "client.h"
-#include "metrics.h"
+#include "request/client.h"
+#include "view/metrics.h"
 #include "output/output.h"
 
 #include <errno.h>

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "common/units.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 /* "node1, node2 (down)": the nodes that have it, or lack it. */
 static const char *names(struct json_object *nodes, bool there, char *out, size_t size)

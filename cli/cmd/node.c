@@ -1,12 +1,12 @@
 /* node.c - nodes: looking at them, maintenance, fencing. */
 #include "cli.h"
-#include "client.h"
-#include "lists.h"
+#include "request/client.h"
+#include "view/lists.h"
 #include "load.h"
 #include "output/output.h"
-#include "plan_text.h"
-#include "query.h"
-#include "wait.h"
+#include "view/plan_text.h"
+#include "request/query.h"
+#include "request/wait.h"
 #include "common/units.h"
 
 #include <inttypes.h>

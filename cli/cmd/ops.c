@@ -1,10 +1,10 @@
 /* ops.c - operations in flight. */
 #include "cli.h"
-#include "client.h"
-#include "lists.h"
+#include "request/client.h"
+#include "view/lists.h"
 #include "output/output.h"
-#include "query.h"
-#include "wait.h"
+#include "request/query.h"
+#include "request/wait.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* option.c - settings of the whole cluster. */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* quorum.c - the votes. */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "witness.h"
 
 #include <inttypes.h>

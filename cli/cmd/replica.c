@@ -3,16 +3,16 @@
 #include <string.h>
 #include <time.h>
 
-#include "arrival.h"
+#include "replica/arrival.h"
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "core/site.h"
 #include "common/guest_address.h"
 #include "common/rate_hours.h"
 #include "output/output.h"
-#include "query.h"
-#include "replica_runner.h"
-#include "received.h"
+#include "request/query.h"
+#include "replica/replica_runner.h"
+#include "replica/received.h"
 #include "common/units.h"
 
 /* ---- list and show ---- */

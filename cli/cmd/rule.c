@@ -1,9 +1,9 @@
 /* rule.c - rules of placement: which VMs stay apart or together, and which nodes may have a VM. */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "common/units.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "query.h"
-#include "received.h"
+#include "request/query.h"
+#include "replica/received.h"
 
 #define SEED_MS 172800000 /* large disks, from slow ones */
 

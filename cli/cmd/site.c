@@ -2,13 +2,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ask.h"
+#include "host/ask.h"
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "common/rate.h"
 #include "common/units.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 #define KEY_MS       20000
 #define FINGERPRINT  64 /* digits of a key that are the authority; a '-' and the secret follow */

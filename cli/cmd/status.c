@@ -1,10 +1,10 @@
 /* status.c - the whole cluster at a glance: what is wrong stands first. */
 #include "changes.h"
 #include "cli.h"
-#include "client.h"
-#include "lists.h"
+#include "request/client.h"
+#include "view/lists.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 #include <inttypes.h>
 #include <poll.h>

@@ -2,12 +2,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "arrival.h"
-#include "client.h"
+#include "replica/arrival.h"
+#include "request/client.h"
 #include "common/name.h"
 #include "output/output.h"
-#include "query.h"
-#include "received.h"
+#include "request/query.h"
+#include "replica/received.h"
 
 #define COPY_MS 1800000 /* what has come and is not in the images yet is brought there first */
 

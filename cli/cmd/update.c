@@ -4,15 +4,15 @@
 #include <sys/random.h>
 #include <time.h>
 
-#include "ask.h"
+#include "host/ask.h"
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "plan_text.h"
-#include "query.h"
-#include "timestamp.h"
-#include "update_text.h"
-#include "wait.h"
+#include "view/plan_text.h"
+#include "request/query.h"
+#include "request/timestamp.h"
+#include "view/update_text.h"
+#include "request/wait.h"
 
 #define ASK_MS    40000
 #define LIST_MS   (15 * 60000) /* for all hosts to refresh and list their packages */

@@ -1,9 +1,9 @@
 /* vm_console.c - a VM's serial console, wherever it runs. */
 #include "cli.h"
-#include "client.h"
-#include "libvirt.h"
+#include "request/client.h"
+#include "host/libvirt.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 #include "domain/domain.h"
 #include "domain/xml_read.h"

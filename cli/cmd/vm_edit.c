@@ -1,13 +1,13 @@
 /* vm_edit.c - a VM's settings and its definition are changed, also while it runs. */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "config/model.h"
-#include "editor.h"
-#include "images.h"
+#include "vm/editor.h"
+#include "vm/disk_images.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "read_file.h"
-#include "wait.h"
+#include "request/wait.h"
 
 #include "common/hash.h"
 #include "domain/admit.h"

@@ -1,14 +1,14 @@
 /* volume.c - shared volumes. */
 #include "available.h"
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "common/rate.h"
-#include "lists.h"
+#include "view/lists.h"
 #include "common/units.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "volume_agents.h"
-#include "wait.h"
+#include "request/wait.h"
 
 #include <stdio.h>
 #include <string.h>

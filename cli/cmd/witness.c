@@ -1,8 +1,8 @@
 /* witness.c - the disk witness: where it is, and that it has its vote. */
 #include "cli.h"
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "witness.h"
 
 #include <stdio.h>

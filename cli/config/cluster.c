@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "core/options.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 #define WHAT "read the cluster's configuration"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "core/alert.h"
 #include "core/options.h"
 #include "order.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
 #include "common/units.h"
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
 
 struct json_object *config_fault(struct config_file *f, long line, const char *hint, const char *fmt, ...)

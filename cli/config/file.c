@@ -21,7 +21,7 @@
 #include "order.h"
 #include "output/output.h"
 #include "read_file.h"
-#include "replica_runner.h"
+#include "replica/replica_runner.h"
 
 #define X(text) ((const xmlChar *)(text))
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "output/output.h"
-#include "replica_runner.h"
+#include "replica/replica_runner.h"
 
 #define RULE_TEXT_MAX 65536 /* 256 VMs and 128 nodes, 64 bytes each */
 

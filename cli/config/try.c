@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "core/state.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "service/trial.h"
 
 struct attempt {

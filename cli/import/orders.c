@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "core/options.h"
-#include "order.h"
+#include "config/order.h"
 #include "output/output.h"
 
 #define CHAIN_MAX   20 /* as in core/order.c */

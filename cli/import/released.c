@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ask.h"
-#include "client.h"
+#include "host/ask.h"
+#include "request/client.h"
 #include "config/model.h"
 #include "domain/domain.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 #define ASK_MS 30000
 

@@ -1,7 +1,7 @@
 /* ask.c - what clusterd knows of recoveries: rows of the audit trail, and what waits now. */
 #include "recoveries/recoveries.h"
 
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
 
 #include <stdio.h>

@@ -1,9 +1,9 @@
 #include "address.h"
 
-#include "client.h"
+#include "request/client.h"
 #include "common/cluster_address.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "setup.h"
 
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include "common/buf.h"
 #include "common/err.h"
 #include "common/name.h"
-#include "totem.h"
+#include "validate/totem.h"
 #include "validate/judge.h"
 
 #include <stdbool.h>

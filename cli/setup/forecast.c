@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ask.h"
-#include "client.h"
+#include "host/ask.h"
+#include "request/client.h"
 #include "common/units.h"
 #include "output/output.h"
 #include "validate/cluster.h"

@@ -1,8 +1,8 @@
 /* hosts.c - what is done to hosts that become a cluster. */
 #include "setup.h"
 
-#include "ask.h"
-#include "client.h"
+#include "host/ask.h"
+#include "request/client.h"
 #include "forecast.h"
 #include "next.h"
 #include "output/output.h"

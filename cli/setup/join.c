@@ -1,8 +1,8 @@
 /* join.c - one more host for a cluster that runs: a node of it first, then configured like the others. */
 #include "setup.h"
 
-#include "ask.h"
-#include "client.h"
+#include "host/ask.h"
+#include "request/client.h"
 #include "output/output.h"
 
 #include <stdio.h>

@@ -1,11 +1,11 @@
 #include "roles.h"
 
-#include "client.h"
+#include "request/client.h"
 #include "common/subnet.h"
 #include "core/network.h"
 #include "core/objects/field.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "setup.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "secrets.h"
 
-#include "ask.h"
+#include "host/ask.h"
 #include "common/rc.h"
 #include "output/output.h"
 #include "read_file.h"

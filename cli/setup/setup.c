@@ -1,7 +1,7 @@
 #include "setup.h"
 
 #include "address.h"
-#include "ask.h"
+#include "host/ask.h"
 #include "next.h"
 #include "output/output.h"
 #include "roles.h"

@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "domain/xml_read.h"
 #include "output/output.h"
-#include "progress.h"
+#include "request/progress.h"
 
 #define FENCES_MS 60000 /* all devices are asked at the same time */
 #define PLANS_MS  20000

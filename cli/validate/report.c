@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
 
 struct json_object *report_document(const struct validation *v)

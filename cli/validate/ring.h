@@ -5,7 +5,7 @@
 #define CLI_VALIDATE_RING_H
 
 #include "judge.h"
-#include "setup/totem.h"
+#include "totem.h"
 
 /* Summarizes the probes that were sent to `addresses`, an array of strings. */
 struct totem_network ring_measure(const struct inspection *in, struct json_object *addresses);

@@ -6,7 +6,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "ask.h"
+#include "host/ask.h"
 #include "cluster.h"
 #include "output/output.h"
 #include "reach.h"

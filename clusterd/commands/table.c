@@ -1184,7 +1184,7 @@ const struct command command_requests[] = {
     {.name = "quorum life"}, /* `life` of agents/host/host.h */
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
     {.name = "vm images",
-     .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* cli/images.h */
+     .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* cli/vm/disk_images.h */
              {.key = "own", .type = ARG_FLAG}}}, /* without the other VMs' disks */
     {.name = "balance plan", .look = true},
     {.name = "update plan",

@@ -4,7 +4,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "available.h"
+#include "cmd/available.h"
 #include "output/output.h"
 
 static struct json_object *merge(const char *const *storage, unsigned n, const char *volumes)

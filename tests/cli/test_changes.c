@@ -4,7 +4,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "cli/changes.h"
+#include "cli/cmd/changes.h"
 
 static struct json_object *known;
 

@@ -5,8 +5,8 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "client.h"
-#include "fence_agent.h"
+#include "request/client.h"
+#include "cmd/fence_agent.h"
 #include "output/output.h"
 
 static const char metadata[] =

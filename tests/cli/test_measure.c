@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/measure.h"
+#include "cli/vm/measure.h"
 
 #define MIB (1 << 20)
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "metrics.h"
+#include "view/metrics.h"
 
 static void prints(const char *json, const char *text)
 {

@@ -6,7 +6,7 @@
 
 #include "common/rate.h"
 #include "common/subnet.h"
-#include "timestamp.h"
+#include "request/timestamp.h"
 #include "common/units.h"
 
 #define NOW 1774778400

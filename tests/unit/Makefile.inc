@@ -1,7 +1,7 @@
 include tests/unit/journal.inc
 include tests/unit/adapters.inc
 check_PROGRAMS += tests/unit/test_common
-tests_unit_test_common_SOURCES = tests/unit/test_common.c cli/timestamp.c
+tests_unit_test_common_SOURCES = tests/unit/test_common.c cli/request/timestamp.c
 tests_unit_test_common_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli
 tests_unit_test_common_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_common_LDADD = libcommon.a $(CMOCKA_LIBS)

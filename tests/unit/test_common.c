@@ -12,7 +12,7 @@
 #include "common/ocf_agents.h"
 #include "common/rate.h"
 #include "common/rc.h"
-#include "timestamp.h"
+#include "request/timestamp.h"
 #include "common/units.h"
 
 static void codec_round_trip(void **unused)

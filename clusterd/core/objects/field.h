@@ -5,7 +5,7 @@
  *
  *   the snapshot and the digest      core/codec/field.c: c_fields()
  *   usage, help and the man page     commands/commands.c: command_arg_next()
- *   command line -> request          cli/query.c: query_fields()
+ *   command line -> request          cli/request/query.c: query_fields()
  *   request -> event                 service/handler.c: fill_fields()
  *   event -> object                  core/objects/field.c: fields_apply()
  *   object -> JSON and --xml         service/view_put.c: view_put_fields()

@@ -3,11 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "received.h"
-#include "wait.h"
+#include "request/wait.h"
 
 /* ---- which replica, and which of its points ---- */
 

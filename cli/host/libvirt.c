@@ -11,10 +11,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "common/buf.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "read_file.h"
 #include "common/units.h"
 

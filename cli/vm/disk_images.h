@@ -1,5 +1,5 @@
 /*
- * images.h - asks the operator before a VM gets a disk that is not its newest state (D10).
+ * disk_images.h - asks the operator before a VM gets a disk that is not its newest state (D10).
  */
 #ifndef CLI_IMAGES_H
 #define CLI_IMAGES_H

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "output/output.h"
-#include "progress.h"
+#include "request/progress.h"
 #include "common/units.h"
 
 static void head(struct table *t, const char *const *titles)

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "ask.h"
-#include "client.h"
+#include "host/ask.h"
+#include "request/client.h"
 #include "output/output.h"
 
 #define DEADLINE_MS 30000

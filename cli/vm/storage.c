@@ -5,14 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "config/model.h"
 #include "copy_method.h"
 #include "measure.h"
 #include "output/output.h"
-#include "plan_text.h"
-#include "query.h"
-#include "wait.h"
+#include "view/plan_text.h"
+#include "request/query.h"
+#include "request/wait.h"
 #include "common/units.h"
 
 #define FILES_MAX 128 /* of one VM; the cluster moves fewer */

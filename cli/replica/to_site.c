@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "common/units.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "received.h"
 #include "replica_runner.h"
 

@@ -7,7 +7,7 @@
 
 #include "core/event.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "read_file.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"

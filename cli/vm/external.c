@@ -5,10 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client.h"
-#include "libvirt.h"
+#include "request/client.h"
+#include "host/libvirt.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 void external_put_networks(const struct cli *c, struct json_object *params)
 {

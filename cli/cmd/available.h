@@ -2,7 +2,7 @@
 #ifndef CLI_AVAILABLE_H
 #define CLI_AVAILABLE_H
 
-#include "ask.h"
+#include "host/ask.h"
 
 int available_list(struct cli *c);
 /*

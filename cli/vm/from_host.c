@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "common/units.h"
 #include "external.h"
-#include "libvirt.h"
+#include "host/libvirt.h"
 #include "output/output.h"
-#include "progress.h"
-#include "query.h"
+#include "request/progress.h"
+#include "request/query.h"
 
 static int check_options(struct cli *c)
 {

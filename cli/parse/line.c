@@ -9,8 +9,8 @@
 #include <libxml/xmlstring.h>
 
 #include "common/units.h"
-#include "names.h"
-#include "value.h"
+#include "request/names.h"
+#include "request/value.h"
 
 bool line_is_help(const char *word)
 {

@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "common/buf.h"
 #include "output/output.h"
 #include "read_file.h"

@@ -2,7 +2,7 @@
  * names. */
 #include "cli.h"
 #include "core/options.h"
-#include "names.h"
+#include "request/names.h"
 #include "output/output.h"
 
 #include <stdio.h>

@@ -8,13 +8,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "ask.h"
-#include "client.h"
+#include "host/ask.h"
+#include "request/client.h"
 #include "config/model.h"
 #include "domain/admit.h"
-#include "libvirt.h"
+#include "host/libvirt.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 #define X(text) ((const xmlChar *)(text))
 

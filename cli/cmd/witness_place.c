@@ -3,10 +3,10 @@
  * it. What cannot be seen is not refused: a disk that is another one on another node is found by the journal
  * as well, which marks its own.
  */
-#include "ask.h"
+#include "host/ask.h"
 #include "config/model.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "witness.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "ssh.h"
 
-#include "client.h"
+#include "request/client.h"
 #include "common/rc.h"
 #include "read_file.h"
 

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
 #include "read_file.h"
 

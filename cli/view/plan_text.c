@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 struct json_object *plan_names(const struct cli *c)
 {

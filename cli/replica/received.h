@@ -5,7 +5,7 @@
 #ifndef CLI_RECEIVED_H
 #define CLI_RECEIVED_H
 
-#include "ask.h"
+#include "host/ask.h"
 
 /* An action of that program. 0 and *result (owned by the caller), or a code and err. */
 int replicas_call(const char *action, struct json_object *request, long timeout_ms,

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "names.h"
+#include "request/names.h"
 
 const char *find_word_of(const struct command_group *g, const struct command *command)
 {

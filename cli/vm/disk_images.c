@@ -1,17 +1,17 @@
-#include "images.h"
+#include "disk_images.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client.h"
+#include "request/client.h"
 #include "common/image_list.h"
 #include "config/model.h"
 #include "domain/adapt.h"
-#include "libvirt.h"
+#include "host/libvirt.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 
 #define SCREEN_MIN  16 /* VMs */
 #define PROGRESS_MS 5000

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "arrival.h"
-#include "client.h"
+#include "request/client.h"
 #include "output/output.h"
-#include "query.h"
+#include "request/query.h"
 #include "received.h"
 
 #define MOVE_MS 86400000 /* terabytes to a slow volume */
